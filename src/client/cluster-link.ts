@@ -36,7 +36,7 @@ const MEMBER_FAULTS: readonly ErrorCode[] = [
   'ERR_DIVERGED',
 ];
 
-export type LinkRequest = Omit<CallsRequest, 'cluster' | 'index'>;
+export type LinkRequest = Omit<CallsRequest, 'birth' | 'cluster' | 'index'>;
 
 export interface LinkExchange {
   readonly endpoint: MemberEndpoint;
@@ -68,6 +68,8 @@ export function retryDelaysFor(members: number): RetryDelays {
 export class ClusterLink {
   /** The highest revision that a member has reported. */
   revision = 0;
+  /** The birth id of the cluster, once a member has named one. */
+  birth: string | undefined;
   /** The limit for a batch of writes, or 0 if the member that has answered last takes none. */
   maxBatchBytes = 0;
   /** The longest request that the members read. Undefined until one has answered. */
@@ -111,6 +113,7 @@ export class ClusterLink {
     const resets = this.#resets;
     const request: CallsRequest = {
       cluster: this.#cluster,
+      birth: this.birth,
       index: this.#index,
       waitMs,
       session,
@@ -120,7 +123,7 @@ export class ClusterLink {
     };
     const { abort, body } = endpoint.post(encodeValue(request), waitMs + GRACE_MS);
     const replies = body.then((bytes) =>
-      this.#take(decodeResponse(bytes, calls.length), endpoint, resets),
+      this.#take(decodeResponse(bytes, calls.length), request, endpoint, resets),
     );
     return { endpoint, replies, abort };
   }
@@ -168,8 +171,13 @@ export class ClusterLink {
     for (const endpoint of this.#endpoints) endpoint.close();
   }
 
-  #take(response: CallsResponse, endpoint: MemberEndpoint, resets: number): readonly Uint8Array[] {
-    const { ancestors = [], cluster, index, isLeader, replies, revision, urls } = response;
+  #take(
+    response: CallsResponse,
+    request: CallsRequest,
+    endpoint: MemberEndpoint,
+    resets: number,
+  ): readonly Uint8Array[] {
+    const { ancestors = [], birth, cluster, index, isLeader, replies, revision, urls } = response;
     const isOther = this.#cluster !== '' && cluster !== this.#cluster;
     const outcome = replies === undefined ? 'not-applied' : 'unknown';
     if (isOther && !this.#isSuccessor(cluster, ancestors)) {
@@ -177,12 +185,15 @@ export class ClusterLink {
       throw new CoxswainError('ERR_WRONG_CLUSTER', message, { outcome });
     }
     for (const ancestor of ancestors) this.#former.add(ancestor);
-    if (replies === undefined || isOther || resets !== this.#resets) {
+    // A member of an earlier release has no birth id, and makes the calls without looking at ours.
+    const isTwin = (birth ?? request.birth) !== undefined && birth !== (this.birth ?? birth);
+    if (replies === undefined || isOther || isTwin || resets !== this.#resets) {
       if (resets === this.#resets) this.#reset(response);
       const message = 'the cluster was restored from a backup, or was recreated';
       throw new CoxswainError('ERR_TRANSPORT', message, { outcome, retryable: true });
     }
     this.#cluster = cluster;
+    this.birth ??= birth;
     this.saw(index);
     this.revision = Math.max(this.revision, revision);
     this.contactMs = systemClock.now();
@@ -205,9 +216,10 @@ export class ClusterLink {
     return isSameName(cluster, this.#cluster) || ancestors.some(isKnown);
   }
 
-  #reset({ cluster, index, revision }: CallsResponse): void {
+  #reset({ birth, cluster, index, revision }: CallsResponse): void {
     if (cluster !== this.#cluster) this.#former.add(this.#cluster);
     this.#cluster = cluster;
+    this.birth = birth;
     this.#index = index;
     this.revision = revision;
     this.#resets++;

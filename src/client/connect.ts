@@ -96,7 +96,7 @@ export function createClient(
   options: ConnectOptions,
   socket?: MemberSocket,
 ): ClusterClient & {
-  readonly feed: Pick<PollingFeed, 'beginClosing'>;
+  readonly feed: Pick<PollingFeed, 'beginClosing' | 'birth'>;
   ready(options: WaitOptions): Promise<void>;
 } {
   return new HttpClusterClient({ ...checkConnectOptions(options), socket });

@@ -70,6 +70,10 @@ export class PollingFeed {
     return this.#link.revision;
   }
 
+  get birth(): string | undefined {
+    return this.#link.birth;
+  }
+
   changeAfter(position: number, watched: WatchedNames): Transaction | undefined {
     if (this.#void.size > 0 && this.#void.delete(idOf(watched))) throw restored();
     this.#asked = { watched, position };

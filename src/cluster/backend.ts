@@ -9,13 +9,12 @@ import type { ClusterProposer } from './machines/commands.ts';
 export type ChangeFeed = WatchedMachine & GrantFeed;
 
 export interface Backend {
-  /** Takes the commands of keys, and those of custom machines. */
+  /** Applies each command of keys and of custom machines exactly once. */
   readonly proposer: KvProposer & ClusterProposer;
-  /** Applies a command of keys exactly once. Default: `proposer` does that. */
-  readonly committer?: Pick<KvProposer, 'propose'>;
   /** `limits.maxCommandBytes`, if this process knows it. */
   readonly maxCommandBytes?: number;
-  readonly feed: ChangeFeed;
+  /** `birth` is the birth id of the cluster, as far as this process knows it. */
+  readonly feed: ChangeFeed & { readonly birth: string | undefined };
   readonly clock: Clock;
   readonly logger: Logger;
   /** True if a read with the consistency `local` shows what an earlier process has stored. */

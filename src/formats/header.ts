@@ -7,6 +7,7 @@ export const PROTOCOL_VERSION = 1;
 const MAGIC = 0x4358;
 const SINGLE_GROUP = 0;
 export const HEADER_BYTES = 32;
+const INCARNATION_AT = 16;
 
 /** Kinds of frames. The numbers are part of the format, and are never reused. */
 export const frameKinds = {
@@ -64,6 +65,16 @@ export function writeHeader(writer: ByteWriter, kind: FrameKind, origin: FrameOr
   writer.bytes(origin.cluster);
   writer.u53(origin.incarnation);
   writer.u53(origin.boot);
+}
+
+/** The store that a frame comes from, without decoding the rest. 0 if the frame is too short. */
+export function incarnationInFrame(frame: Uint8Array): number {
+  if (frame.length < HEADER_BYTES) return 0;
+  let incarnation = 0;
+  for (let at = INCARNATION_AT; at < INCARNATION_AT + 8; at++) {
+    incarnation = 256 * incarnation + (frame[at] as number);
+  }
+  return incarnation;
 }
 
 /** The caller checks the cluster. */

@@ -38,7 +38,7 @@ export {
   REQUEST_BYTES,
 } from './forward-fields.ts';
 export { FrameCodec, type FrameSource, type ReceivedFrame } from './frame-codec.ts';
-export { PROTOCOL_VERSION } from './header.ts';
+export { incarnationInFrame, PROTOCOL_VERSION } from './header.ts';
 export {
   BACKUP,
   decodeIdentity,

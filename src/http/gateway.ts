@@ -73,6 +73,10 @@ export class Gateway {
     throw badRequest('this member has no keys and locks, because its machine is not a KvMachine');
   }
 
+  get birth(): string | undefined {
+    return this.#keys?.birth;
+  }
+
   get revision(): number {
     return this.#keys?.revision ?? 0;
   }

@@ -35,6 +35,7 @@ import { advanceReads, receiveReadReply, receiveReadRequest } from './reads.ts';
 import {
   doubtsLeader,
   greet,
+  isFromTwinCluster,
   isGreeting,
   isProven,
   isUnknownStore,
@@ -183,7 +184,7 @@ function receive(state: RaftState, event: Receive): void {
   const { entries, from, message } = event;
   pinStore(state, event);
   if (!state.recognition.admitted && !isGreeting(message)) return;
-  if (doubtsLeader(state, event)) return;
+  if (doubtsLeader(state, event) || isFromTwinCluster(state, event)) return;
   switch (message.type) {
     case 'greeting':
       return receiveGreeting(state, from, event);

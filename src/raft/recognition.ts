@@ -97,6 +97,17 @@ export function isUnknownStore(state: RaftState, { from, incarnation }: Receive)
   return isVoter(state.config, from) && !isFirstStore(incarnation);
 }
 
+/**
+ * Does the message come from another cluster, which was created again from empty stores with the
+ * same name and members? Its terms and entries look like ours, so its appends would corrupt this
+ * log. A member has only one first store, so any other under its id belongs to no cluster of ours.
+ * A store that has joined later cannot be told from a successor that this member has not heard of.
+ */
+export function isFromTwinCluster(state: RaftState, event: Receive): boolean {
+  const { incarnation, message } = event;
+  return REQUESTS.has(message.type) && isFirstStore(incarnation) && isUnknownStore(state, event);
+}
+
 /** Notes it for `status()`: the member that had this id is not coming back. */
 export function noteUnknownStore({ leading }: RaftState, from: MemberId): void {
   const progress = leading?.progress.get(from);
@@ -220,6 +231,13 @@ const LEADERS: ReadonlySet<Message['type']> = new Set<Message['type']>([
   'heartbeat',
   'commit-notice',
   'snapshot-chunk',
+]);
+
+const REQUESTS: ReadonlySet<Message['type']> = new Set<Message['type']>([
+  ...LEADERS,
+  'pre-vote-request',
+  'vote-request',
+  'timeout-now',
 ]);
 
 /** The only messages that a first member accepts before it is admitted. */

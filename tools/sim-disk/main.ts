@@ -19,7 +19,7 @@ const usage = `npm run sim:disk -- OPTIONS
   --seed S               replays one seed with its trace, a line of JSON an event
   --ends N [--from F]    lets processes end at N pairs of calls of the disk, and opens what is left
   --canary               with any of these: disks that confirm before they have stored
-  --listed               with --seeds or --seed: growth by a list, lost stores and duplicate ids
+  --listed               with --seeds or --seed: growth by a list, lost stores, twins, duplicate ids
   --authors              with --seeds or --seed: mistakes in the code of a custom machine`;
 
 const options = {

@@ -18,6 +18,8 @@ export interface CachedKeys<V> {
   readonly revision: number;
   /** When the cluster confirmed these values, in ms since 1970. */
   readonly confirmedAt: number;
+  /** The birth id of that cluster, if it had one. */
+  readonly birth?: string | undefined;
   readonly values: Map<string, V>;
 }
 
@@ -38,14 +40,14 @@ export class CacheFile<V> {
    */
   read(limit: number = Number.POSITIVE_INFINITY): Promise<CachedKeys<V> | undefined> {
     return this.#opened('r', async (file) => {
-      const { confirmedAt, revision, text } = await this.#headerOf(file);
+      const { text, ...header } = await this.#headerOf(file);
       const start = Buffer.byteLength(text);
       const pieces = file.createReadStream({ start, encoding: 'utf8', autoClose: false });
       const values = new Map<string, V>();
       for await (const [key, bytes] of parseEntries(pieces)) {
         if (values.set(key, this.#codec.decode(bytes)).size >= limit) break;
       }
-      return { revision, confirmedAt, values };
+      return { ...header, values };
     }).catch((cause: Error) => {
       const what = `${this.path} is not a usable cache of the namespace '${this.#namespace}'`;
       throw new Error(`${what}: ${cause.message}`, { cause });
@@ -68,15 +70,17 @@ export class CacheFile<V> {
 
   /**
    * Overwrites only the time in the file, which is much cheaper than rewriting it. The keys have
-   * not changed between the revisions `from` and `to`. Resolves with false if the file has to be
-   * written, for example because it is from an earlier revision.
+   * not changed between the revision `from` and that of `keys`. Resolves with false if the file
+   * has to be written, for example because it is from an earlier revision.
    */
-  async refresh(from: number, to: number, confirmedAt: number): Promise<boolean> {
+  async refresh(from: number, keys: Omit<CachedKeys<V>, 'values'>): Promise<boolean> {
+    const { confirmedAt, revision: to } = keys;
     const isFresh = await this.#opened('r+', async (file) => {
-      const { revision, text } = await this.#headerOf(file);
+      const { birth, revision, text } = await this.#headerOf(file);
+      if (birth !== keys.birth) return false;
       // Another process is ahead, and has written it.
       if (revision > to) return true;
-      const fresh = headerText({ namespace: this.#namespace, revision, confirmedAt });
+      const fresh = headerText({ namespace: this.#namespace, revision, confirmedAt, birth });
       if (revision < from || fresh.length !== text.length) return false;
       await file.write(fresh, 0);
       return true;
@@ -93,9 +97,9 @@ export class CacheFile<V> {
   ): Promise<Omit<CachedKeys<V>, 'values'> & { readonly text: string }> {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(MAX_HEADER_BYTES), { position: 0 });
     const start = buffer.toString('utf8', 0, bytesRead);
-    const { confirmedAt, length, namespace, revision } = parseHeader(start);
+    const { length, namespace, ...header } = parseHeader(start);
     if (namespace !== this.#namespace) throw new Error('it holds another namespace');
-    return { confirmedAt, revision, text: start.slice(0, length) };
+    return { ...header, text: start.slice(0, length) };
   }
 
   async #opened<T>(flags: string, use: (file: FileHandle) => Promise<T>): Promise<T | undefined> {

@@ -19,15 +19,15 @@ export interface CacheHeader {
   readonly revision: number;
   /** When the cluster confirmed the values, in ms since 1970. */
   readonly confirmedAt: number;
+  /** The birth id of that cluster. Earlier releases ignore it. */
+  readonly birth?: string | undefined;
 }
 
 export type EncodedKey = readonly [key: string, bytes: Uint8Array];
 
-export function headerText({ confirmedAt, namespace, revision }: CacheHeader): string {
-  return JSON.stringify({ format: FORMAT, namespace, revision, confirmedAt, keys: [] }).slice(
-    0,
-    -2,
-  );
+export function headerText({ birth, confirmedAt, namespace, revision }: CacheHeader): string {
+  const fields = { format: FORMAT, namespace, revision, confirmedAt, birth, keys: [] };
+  return JSON.stringify(fields).slice(0, -2);
 }
 
 export function* cacheText(header: CacheHeader, entries: Iterable<EncodedKey>): Generator<string> {
@@ -47,12 +47,12 @@ export function* cacheText(header: CacheHeader, entries: Iterable<EncodedKey>): 
 export function parseHeader(text: string): CacheHeader & { readonly length: number } {
   const found = KEYS.exec(text);
   const length = found === null ? 0 : found.index + found[0].length;
-  const { confirmedAt, format, namespace, revision } =
+  const { birth, confirmedAt, format, namespace, revision } =
     found === null ? {} : JSON.parse(`${text.slice(0, length)}]}`);
   if (format !== FORMAT || !Number.isSafeInteger(revision) || !Number.isFinite(confirmedAt)) {
     throw new Error('it does not begin like a cache file');
   }
-  return { confirmedAt, namespace, revision, length };
+  return { confirmedAt, namespace, revision, length, ...(typeof birth === 'string' && { birth }) };
 }
 
 /** Parses the text after the header. Throws if it is damaged or cut short. */

@@ -59,10 +59,9 @@ export class CacheWriter<V> {
   }
 
   async #save(keys: CachedKeys<V>): Promise<void> {
-    const { confirmedAt, revision } = keys;
     const changedAt = this.#changedAt;
-    this.#savedAt = confirmedAt;
-    if (!this.#isChanged && (await this.#file.refresh(changedAt, revision, confirmedAt))) return;
+    this.#savedAt = keys.confirmedAt;
+    if (!this.#isChanged && (await this.#file.refresh(changedAt, keys))) return;
     for (let former = this.#former[0]; former !== undefined; former = this.#former[0]) {
       await this.#file.write(former, this.#pathOf(former));
       this.#former.shift();

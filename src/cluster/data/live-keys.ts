@@ -23,6 +23,7 @@ import {
 } from '../../kv/index.ts';
 import { isPlainObject, type Rules, TEXT, WAIT, withMethods } from '../../lib/check-arguments.ts';
 import type { Backend } from '../backend.ts';
+import { areTwins } from '../origin.ts';
 import { type CachedKeys, CacheFile } from './cache-file.ts';
 import { CacheWriter } from './cache-writer.ts';
 import { changedKeys, LiveEvents, observe } from './live-events.ts';
@@ -144,6 +145,8 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
   #lastResort: LiveValues<V, Out> | undefined;
   #values: LiveValues<V, Out>;
   #revision = 0;
+  /** The birth id of the cluster that the values are from. */
+  #birth: string | undefined;
   /** Undefined until there are values. */
   #source: LiveState['source'] | undefined;
   #confirmedMs = Number.NEGATIVE_INFINITY;
@@ -276,6 +279,7 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
     this.#source = source;
     this.#values = values;
     this.#revision = (stored ?? cached)?.revision ?? 0;
+    this.#birth = cached?.birth;
     if (cached) this.#confirmedMs = clock.now() - Math.max(0, clock.wallMs() - cached.confirmedAt);
     this.#log.report('fallback', `starts from ${SOURCES[source]}`, failure);
   }
@@ -322,10 +326,14 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
   }
 
   async #replace(versions: AsyncIterable<KvVersion<V>>, revision: number): Promise<void> {
+    const { birth } = this.#context.backend.feed;
     const values = await this.#collect(versions);
     const former = await this.#lostKeys(values.stored, revision);
     const changed = this.isObserved ? await changedKeys(this.#values.shown, values.shown) : [];
     this.#follower.ended.throwIfAborted();
+    if (areTwins(birth, this.#context.backend.feed.birth)) {
+      throw new CoxswainError('ERR_COMPACTED', 'the cluster was recreated while it was listed');
+    }
     if (former !== undefined) {
       const copy = this.#writer?.setAside(former);
       const message =
@@ -335,6 +343,7 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
     }
     this.#values = values;
     this.#revision = revision;
+    this.#birth = birth;
     this.#loss = undefined;
     this.#source = 'cluster';
     this.#writer?.changed(revision);
@@ -351,7 +360,8 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
     const last = isInMemory ? this.#current() : await this.#cache?.read(1).catch(() => undefined);
     const [key] = last?.values.keys() ?? [];
     if (last === undefined || key === undefined) return undefined;
-    const isLost = this.#loss !== undefined || revision < last.revision;
+    const isTwin = areTwins(last.birth, this.#context.backend.feed.birth);
+    const isLost = this.#loss !== undefined || revision < last.revision || isTwin;
     const existed = !isLost && (await this.#existed(key, last.revision));
     // Without that history, an empty namespace is no proof of a loss, but is worth a copy.
     if (existed ?? values.size > 0) return undefined;
@@ -429,6 +439,7 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
 
   #confirmed(revision: number, atMs: number): void {
     this.#revision = Math.max(this.#revision, revision);
+    this.#birth ??= this.#context.backend.feed.birth;
     this.#confirmedMs = atMs;
     this.#context.failing.delete(this);
     this.#log.recovered();
@@ -452,7 +463,12 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
   #current(): CachedKeys<V> {
     const { clock } = this.#context.backend;
     const confirmedAt = Math.max(0, Math.floor(clock.wallMs() - (clock.now() - this.#confirmedMs)));
-    return { revision: this.#revision, confirmedAt, values: this.#values.stored };
+    return {
+      revision: this.#revision,
+      confirmedAt,
+      birth: this.#birth,
+      values: this.#values.stored,
+    };
   }
 }
 

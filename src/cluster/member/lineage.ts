@@ -6,6 +6,7 @@ import type { Lineage } from '../../http/index.ts';
 import { KvClient, type KvMachine, type KvProposer } from '../../kv/index.ts';
 import { skipLostRevisions } from '../../sync/index.ts';
 import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';
+import { originOf } from '../origin.ts';
 import type { MemberNode } from './member-proposer.ts';
 
 /** A folder that `recover` has made. */
@@ -52,6 +53,12 @@ export async function settleLineage(parts: LineageParts): Promise<Lineage | unde
   const members = `members/${cluster}`;
   if ((await records.get(members, { signal })) !== undefined) {
     await records.delete(members, { signal });
+  }
+  // Two restores of one backup are two clusters, with the same origin.
+  const { birth } = keys;
+  if (birth !== undefined) {
+    const renewed = `${originOf(birth)}.${restored.store}`;
+    await proposer.propose({ type: 'birth', id: renewed, replaces: birth }, { signal });
   }
   await records.set(KEY, lineage, { signal });
   logger.info({ revision }, 'the restored cluster continues at a revision that was never used');

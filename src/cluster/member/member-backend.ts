@@ -33,6 +33,8 @@ import type { ClusterSettings } from '../options/check-options.ts';
 import { stderrLogger } from '../options/stderr-logger.ts';
 import { MachineFiles } from '../supervision/machine-files.ts';
 import { guardMachine, Supervisor } from '../supervision/supervisor.ts';
+import { Birth } from './birth.ts';
+import { readBirthFile, writeBirthFile } from './birth-file.ts';
 import { closeNode } from './close-node.ts';
 import { loadSites } from './load-sites.ts';
 import { machineStats } from './machine-stats.ts';
@@ -76,6 +78,7 @@ export class MemberBackend implements Backend {
   #state: 'open' | 'closing' | 'stopped' = 'open';
   #backups: BackupSchedule | undefined;
   #backingUp: Promise<void> | undefined;
+  #recording: Promise<void> | undefined;
   #lastFailure: Error | undefined;
   #supervisor: Supervisor | undefined;
   /** By machine: the commands that were edited since the last start. */
@@ -192,6 +195,7 @@ export class MemberBackend implements Backend {
       }).catch(logged);
     }
     await this.#files?.settled();
+    await this.#recording?.catch(() => undefined);
     await closeServer(this.#server);
     this.#claim.release();
     this.#state = 'stopped';
@@ -230,6 +234,18 @@ export class MemberBackend implements Backend {
     if (folder !== undefined) this.#label = await readFolderLabel(folder);
     this.#edited = (await this.#files?.checkCode()) ?? this.#edited;
     this.#server = await listenForHttp(settings, this.endpoints);
+    const birth = new Birth({
+      keys: this.feed,
+      recorded: folder === undefined ? undefined : await readBirthFile(folder),
+      record: async (record) => {
+        if (folder === undefined || this.#stopping.signal.aborted) return;
+        this.#recording = writeBirthFile(folder, record);
+        await this.#recording;
+      },
+      clock,
+      logger: this.logger,
+      signal: this.#stopping.signal,
+    });
     let caughtUp: () => void = () => undefined;
     const writable = new Promise<void>((resolve) => {
       caughtUp = resolve;
@@ -244,7 +260,8 @@ export class MemberBackend implements Backend {
         const transport = new TcpTransport(tcp);
         return this.#settings.compression ? compressed(transport, { clock }) : transport;
       },
-      openNode: (options) => this.#openNode(options, writable, caughtUp),
+      openNode: (options) => this.#openNode(options, writable, caughtUp, birth),
+      birthOf: birth.of,
       writable,
       machineVersions: this.#machine,
       signal: this.#stopping.signal,
@@ -261,6 +278,7 @@ export class MemberBackend implements Backend {
     options: ListedOptions,
     writable: Promise<void>,
     caughtUp: () => void,
+    birth: Birth,
   ): Promise<MemberNode & ListedNode> {
     const { clock, logger, sites } = this;
     const stateMachine = this.#machine;
@@ -288,7 +306,8 @@ export class MemberBackend implements Backend {
       caughtUp();
     };
     const parts = { node, keys: this.feed, engine: sites?.engine, restored, clock, logger, signal };
-    void prepare({ ...parts, caughtUp: settled, failed }).then((isDone) => {
+    const settleBirth = () => birth.settle(node as MemberNode & ListedNode, store);
+    void prepare({ ...parts, settleBirth, caughtUp: settled, failed }).then((isDone) => {
       if (!isDone) return;
       this.#serveClients(node);
       this.#gate.prepared();
@@ -357,6 +376,8 @@ export class MemberBackend implements Backend {
   #obstacle(): string | undefined {
     if (this.#state !== 'open') return `this member is ${this.#state}`;
     if (!this.#gate.isPrepared) return this.#explain();
+    const twins = this.#twins();
+    if (twins !== undefined) return twins;
     const [other] = this.#transport?.inOtherClusters() ?? [];
     // Of two clusters with one list, at most one has a majority of it, and only that one may serve.
     const voters = other === undefined ? undefined : this.node?.status().voters;
@@ -367,9 +388,16 @@ export class MemberBackend implements Backend {
     return canCommit ? undefined : 'no leader with a majority is known';
   }
 
+  #twins(): string | undefined {
+    const [twin] = this.#transport?.inTwinClusters() ?? [];
+    return twin && `there are two clusters of one name: ${twin} has a folder from the other one`;
+  }
+
   #explain(): string {
     const { node } = this;
     if (node === undefined) return this.#started?.discovery?.explain() ?? 'it is starting';
+    const twins = this.#twins();
+    if (twins !== undefined) return twins;
     if (this.#lastFailure === undefined) return 'it waits for a leader';
     return node.status().waitsToBeAdded ? NOT_ADDED : this.#lastFailure.message;
   }

@@ -1,6 +1,6 @@
 // Prepares a member for its first write: it has caught up with a leader, a new cluster has agreed
-// on the settings of its keys, a restored one has skipped its lost revisions, and the site has its
-// epoch.
+// on the settings of its keys, a restored one has skipped its lost revisions, the cluster has its
+// birth id, and the site has its epoch.
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import type { Lineage } from '../../http/index.ts';
@@ -10,6 +10,8 @@ import { type LineageParts, settleLineage } from './lineage.ts';
 
 export interface PrepareParts extends LineageParts {
   readonly engine: SyncEngine | undefined;
+  /** Stores or learns the birth id. */
+  readonly settleBirth?: () => Promise<void>;
   /** Is called when only the site is not ready yet, which the repair of members need not await. */
   readonly caughtUp: (lineage: Lineage | undefined) => void;
   /** Is called with the error of each attempt that has failed. */
@@ -30,7 +32,9 @@ export async function prepare(parts: PrepareParts): Promise<boolean> {
     try {
       await node.read({ type: 'machine-versions' }, { signal, timeoutMs: ATTEMPT_MS });
       await awaitSettings(parts);
-      parts.caughtUp(await settleLineage(parts));
+      const lineage = await settleLineage(parts);
+      await parts.settleBirth?.();
+      parts.caughtUp(lineage);
       await engine?.start();
       return !isOver();
     } catch (error) {

@@ -16,11 +16,16 @@ import type {
 } from '../../contracts/index.ts';
 import { areVersions } from '../machines/commands.ts';
 import { type Announcement, areCodePrints } from '../rules/index.ts';
+import { BirthGate } from './birth-gate.ts';
+import { ANNOUNCEMENT_POLLS } from './member-list.ts';
 
 export interface AnnouncingParts {
   readonly transport: Transport;
   readonly clock: Pick<Clock, 'now'>;
   readonly listed: readonly Member[];
+  readonly pollMs: number;
+  /** This member's birth id, once it is sure of it. */
+  readonly birth?: (() => string | undefined) | undefined;
   /** Returns this process's announcement, or undefined while it has nothing to say. */
   readonly announce: (self: Identity) => Announcement | undefined;
   /** Is called when an announcement says something new. */
@@ -38,6 +43,10 @@ export class AnnouncingTransport implements Transport {
   onHeard: ((from: MemberId, announcement: Announcement) => void) | undefined;
   readonly #parts: AnnouncingParts;
   readonly #heard = new Map<MemberId, { announcement: Announcement; atMs: number }>();
+  /** When each process of a twin cluster last announced itself. */
+  readonly #twins = new Map<MemberId, number>();
+  readonly #gate: BirthGate;
+  #pass: (from: MemberId, frame: Uint8Array) => void = () => undefined;
   #self: Identity | undefined;
   /** The peers that the node has named. */
   #peers: readonly Peer[] = [];
@@ -46,6 +55,9 @@ export class AnnouncingTransport implements Transport {
   constructor(parts: AnnouncingParts) {
     this.#parts = parts;
     this.supports = parts.transport.supports;
+    const { birth = () => undefined, clock, pollMs } = parts;
+    const pass = (from: MemberId, frame: Uint8Array) => this.#pass(from, frame);
+    this.#gate = new BirthGate({ clock, pollMs, birth, ask: (id) => this.ask(id), pass });
   }
 
   /** The incarnation of this process's store. Undefined until the transport is opened. */
@@ -55,9 +67,10 @@ export class AnnouncingTransport implements Transport {
 
   open(self: Identity, receive: (from: MemberId, frame: Uint8Array) => void): Promise<void> {
     this.#self = self;
+    this.#pass = receive;
     return this.#parts.transport.open(self, (from, frame) => {
       if (frame[0] === MAGIC[0] && frame[1] === MAGIC[1]) this.#receive(from, frame);
-      else receive(from, frame);
+      else this.#gate.receive(from, frame);
     });
   }
 
@@ -101,6 +114,14 @@ export class AnnouncingTransport implements Transport {
     return peers.filter(({ isInOtherCluster }) => isInOtherCluster).map(({ id }) => id);
   }
 
+  /** The processes whose cluster has the same name and first members, but another birth id. */
+  inTwinClusters(): readonly MemberId[] {
+    const { clock, pollMs } = this.#parts;
+    const sinceMs = clock.now() - ANNOUNCEMENT_POLLS * pollMs;
+    for (const [id, atMs] of this.#twins) if (atMs < sinceMs) this.#twins.delete(id);
+    return [...this.#twins.keys()];
+  }
+
   close(): Promise<void> {
     return this.#parts.transport.close();
   }
@@ -133,7 +154,17 @@ export class AnnouncingTransport implements Transport {
     const announcement = decodeAnnouncement(frame);
     if (announcement === undefined) return;
     if (frame[3] === 1) this.#announce(from, false);
+    this.#gate.heard(from, announcement);
     if (!this.#isNamed(from) && !listed.some(({ id }) => id === from)) return;
+    // A twin's store must neither be added to this cluster, nor be called useless.
+    if (this.#gate.isTwin(announcement.birth)) {
+      const isNew = !this.#twins.has(from);
+      this.#twins.set(from, clock.now());
+      this.#heard.delete(from);
+      if (isNew) changed();
+      return;
+    }
+    this.#twins.delete(from);
     const before = this.#heard.get(from)?.announcement;
     this.#heard.set(from, { announcement, atMs: clock.now() });
     this.onHeard?.(from, announcement);
@@ -155,6 +186,7 @@ function decodeAnnouncement(frame: Uint8Array): Announcement | undefined {
   try {
     const {
       address,
+      birth,
       code = [],
       founders,
       isJoiner,
@@ -162,13 +194,13 @@ function decodeAnnouncement(frame: Uint8Array): Announcement | undefined {
       phase,
       store,
     } = JSON.parse(Buffer.from(frame.subarray(HEADER_BYTES)).toString());
-    const texts: unknown[] = [address, store ?? '', ...founders];
+    const texts: unknown[] = [address, birth ?? '', store ?? '', ...founders];
     const isValid = Array.isArray(founders) && texts.every((text) => typeof text === 'string');
     if (!isValid || !PHASES.includes(phase)) return undefined;
     if (!areVersions(machines)) return undefined;
     const isCode = ([name, prints]: unknown[]) => typeof name === 'string' && areCodePrints(prints);
     if (!code.every(isCode)) return undefined;
-    const own = { store: store ?? undefined, isJoiner: isJoiner === true };
+    const own = { store: store ?? undefined, isJoiner: isJoiner === true, ...(birth && { birth }) };
     return { phase, address, founders, ...own, machines, ...(code.length > 0 && { code }) };
   } catch {
     return undefined;

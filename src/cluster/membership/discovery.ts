@@ -25,7 +25,7 @@ export class Discovery {
   readonly #wakeup: Wakeup;
 
   constructor(list: MemberList, transport: Transport) {
-    const { clock, listed, self } = list;
+    const { clock, listed, pollMs, self } = list;
     const founders = listed.map(({ id }) => id);
     this.#list = list;
     this.#wakeup = new Wakeup(clock);
@@ -33,6 +33,7 @@ export class Discovery {
       transport,
       clock,
       listed,
+      pollMs,
       announce: () => ({ phase: 'empty', address: self.address, founders, isJoiner: false }),
       changed: this.#wakeup.wake,
     });

@@ -38,23 +38,45 @@ export class Reconciler {
   #known: (StoredRecords & { readonly term: number }) | undefined;
   /** The warnings that were logged since the last step. */
   readonly #warned = new Set<string>();
+  #twins: readonly string[] = [];
 
   constructor(parts: ReconcilerParts) {
     this.#parts = parts;
   }
 
-  /** Resolves when `signal` aborts or the node has ended. It never rejects. */
-  async run(signal: AbortSignal): Promise<void> {
+  /**
+   * Resolves when `signal` aborts or the node has ended. It never rejects. It writes nothing until
+   * `writable` has resolved.
+   */
+  async run(signal: AbortSignal, writable: Promise<void> | undefined): Promise<void> {
     const { list, node, transport, wakeup } = this.#parts;
+    let isWritable = false;
+    void Promise.resolve(writable).then(() => {
+      isWritable = true;
+      wakeup.wake();
+    });
     for (const event of ['role', 'members', 'closed'] as const) node.on(event, wakeup.wake);
     while (!signal.aborted && node.status().running) {
-      const isLeader = node.status().role === 'leader';
+      const isLeader = isWritable && node.status().role === 'leader';
+      const hasTwins = this.#watchTwins();
       transport.callListed(isLeader);
       const isBusy =
         isLeader && (await this.#reconcile(signal).catch((error) => this.#fail(error)));
-      const idlePolls = isLeader ? IDLE_POLLS : FOLLOWER_POLLS;
+      const idlePolls = isLeader || hasTwins ? IDLE_POLLS : FOLLOWER_POLLS;
       await wakeup.pause(list.pollMs * (isBusy ? 1 : idlePolls), signal);
     }
+  }
+
+  /** Logs the processes of a twin cluster, and asks whether they are still in it. */
+  #watchTwins(): boolean {
+    const { list, transport } = this.#parts;
+    const twins = transport.inTwinClusters();
+    for (const id of twins) {
+      transport.ask(id);
+      if (!this.#twins.includes(id)) list.logger.error({ member: id }, twinCluster(id));
+    }
+    this.#twins = twins;
+    return twins.length > 0;
   }
 
   /** Takes at most one step. Returns false if the membership agrees with the list. */
@@ -136,6 +158,14 @@ export class Reconciler {
     this.#warned.add(message);
     this.#parts.list.logger.warn({}, message);
   }
+}
+
+function twinCluster(id: string): string {
+  return (
+    `there are two clusters of one name: ${id} has a folder from the other one, so this member ` +
+    'ignores it. One of the two was created again from empty folders, perhaps because ' +
+    'volumes were missing. Keep all folders, and start every member with that of one cluster'
+  );
 }
 
 function splitBrain(id: string): string {

@@ -25,6 +25,8 @@ export interface StartOptions<N extends ListedNode> extends MemberList {
   /** Creates a transport. Discovery has one of its own, which is closed before the node's opens. */
   readonly createTransport: () => Transport;
   readonly openNode: (options: ListedOptions) => Promise<N>;
+  /** Returns the birth id of the cluster that this store belongs to, once that is certain. */
+  readonly birthOf?: (store: string) => string | undefined;
   /** Reconciliation writes keys, so it begins only when this has resolved. Default: at once. */
   readonly writable?: Promise<void>;
   /** Ends discovery and reconciliation. The caller closes the node. */
@@ -72,21 +74,25 @@ async function openListed<N extends ListedNode>(
   storage: Storage,
   how: 'bootstrap' | 'join',
 ): Promise<N> {
-  const { clock, createTransport, listed, name, openNode, self, signal } = options;
+  const { birthOf, clock, createTransport, listed, name, openNode, pollMs, self, signal } = options;
   const wakeup = new Wakeup(clock);
   const { code = [], supported: machines = [] } = options.machineVersions ?? {};
   let node: N | undefined;
-  const transport = new AnnouncingTransport({
+  const birth = () => birthOf?.(transport.incarnation ?? '');
+  const transport: AnnouncingTransport = new AnnouncingTransport({
     transport: createTransport(),
     clock,
     listed,
-    announce: (identity) => node && { ...announcementOf(node, identity), machines, code },
+    pollMs,
+    birth,
+    announce: (identity) =>
+      node && { ...announcementOf(node, identity), birth: birth(), machines, code },
     changed: wakeup.wake,
   });
   const begin = how === 'bootstrap' ? { bootstrap: listed } : { join: true };
   node = await openNode({ cluster: name, ...self, ...begin, storage, transport });
   const reconciler = new Reconciler({ list: options, node, transport, wakeup });
-  void Promise.resolve(options.writable).then(() => reconciler.run(signal));
+  void reconciler.run(signal, options.writable);
   return node;
 }
 

@@ -9,7 +9,7 @@ import { systemClock, withDeadline } from '../../host/index.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import { wasClosed } from '../../lib/error-helpers.ts';
 import { offerQueryFeed, queryFeedOf } from '../../machines/live-queries/index.ts';
-import type { Backend, ChangeFeed } from '../backend.ts';
+import type { Backend } from '../backend.ts';
 import type { Cluster } from '../cluster.ts';
 import { handWrittenCalls, type UntypedCalls } from '../hand-written/calls.ts';
 import { LOCKS_GRACE_MS } from '../member/close-node.ts';
@@ -27,7 +27,7 @@ const GREETING_MS = 500;
 
 export class SharedBackend implements Backend {
   readonly proposer: Backend['proposer'];
-  readonly feed: ChangeFeed;
+  readonly feed: Backend['feed'];
   readonly clock: Clock;
   readonly logger: Logger;
   readonly site: string;

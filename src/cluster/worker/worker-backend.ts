@@ -2,13 +2,13 @@
 // over HTTP.
 import { createClient } from '../../client/index.ts';
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
-import type { Backend, ChangeFeed } from '../backend.ts';
+import type { Backend } from '../backend.ts';
 import { Endpoints } from '../endpoints.ts';
 import type { WorkerSettings } from '../options/check-options.ts';
 
 export class WorkerBackend implements Backend {
   readonly proposer: Backend['proposer'];
-  readonly feed: ChangeFeed;
+  readonly feed: Backend['feed'];
   readonly clock: Clock;
   readonly logger: Logger;
   readonly hasStoredState = false;

@@ -116,6 +116,8 @@ export class CallServer {
       await gateway.catchUp(wait);
       isOurs = request.index <= relay.standing().applied;
     }
+    // A client that knows the birth id has seen its entry, so this member has applied that by now.
+    isOurs &&= request.birth === undefined || request.birth === gateway.birth;
     const sessionRefusal = this.#sessions.refusalOf(exchange.principal, cluster, request);
     const batch = {
       exchange,
@@ -134,6 +136,7 @@ export class CallServer {
     }
     const response: CallsResponse = {
       cluster,
+      birth: gateway.birth,
       index: status.applied,
       revision: gateway.revision,
       isLeader: status.role === 'leader',

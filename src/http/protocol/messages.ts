@@ -45,6 +45,8 @@ export type OpenedSession = readonly [id: number, proof: string];
 export interface CallsRequest {
   /** The cluster id that the client has seen, or the empty string. */
   readonly cluster: string;
+  /** The birth id that the client has seen. Earlier releases neither send nor read it. */
+  readonly birth?: string | undefined;
   /** The highest log index that the client has seen. No answer is from an earlier state. */
   readonly index: number;
   readonly waitMs: number;
@@ -57,6 +59,8 @@ export interface CallsRequest {
 
 export interface CallsResponse {
   readonly cluster: string;
+  /** Tells the cluster from one that was created again under its id, if it has a birth id. */
+  readonly birth?: string | undefined;
   /** The log index and the revision that the member has applied. */
   readonly index: number;
   readonly revision: number;
@@ -175,8 +179,9 @@ export function decodeRequest(bytes: Uint8Array): CallsRequest {
 export function decodeResponse(bytes: Uint8Array, count: number): CallsResponse {
   const value = decodeValue(bytes, 'member', true);
   const fields = isPlainObject(value) ? value : NO_FIELDS;
-  const { ancestors = [], cluster, index, replies, revision, urls = [] } = fields;
-  const hasHead = typeof cluster === 'string' && isCount(index) && isCount(revision);
+  const { ancestors = [], birth = '', cluster, index, replies, revision, urls = [] } = fields;
+  const hasHead =
+    typeof cluster === 'string' && typeof birth === 'string' && isCount(index) && isCount(revision);
   const hasReplies = replies === undefined || (Array.isArray(replies) && replies.length === count);
   if (hasHead && hasReplies && [ancestors, urls].every(Array.isArray))
     return value as CallsResponse;

@@ -248,6 +248,12 @@ export type KvCommand =
    */
   | { readonly type: 'skip'; readonly to: number }
   /**
+   * Stores the birth id, which tells a cluster from one that was created again under its name. It
+   * takes no revision, and has no effect unless the present id is `replaces`. `openCluster` sends
+   * it. From machine version 11 on.
+   */
+  | { readonly type: 'birth'; readonly id: string; readonly replaces?: string | undefined }
+  /**
    * Purges the tombstones that no other site needs: deletions up to `revision` whose version
    * vectors are covered by `known`. Tombstones are kept once an `epoch` command has named a
    * cluster. One command removes a few thousand, so repeat it until its result says `removed: 0`.

@@ -33,6 +33,7 @@ const COMMANDS: {
   batch: { type: true, namespace: true, contentType: true, by: true, writes: true },
   restamp: { type: true, from: true, epoch: true },
   skip: { type: true, to: true },
+  birth: { type: true, id: true, replaces: true },
   grant: { type: true, ttlMs: true },
   renew: { type: true, lease: true },
   revoke: { type: true, lease: true },

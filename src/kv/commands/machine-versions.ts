@@ -68,4 +68,6 @@ export const KV_SINCE = {
 
   /** In `openCluster`, each custom machine has its own random numbers at each entry. */
   separateRandom: 11,
+  /** The command `birth`, and the birth id in the state and in snapshots. */
+  birth: 11,
 } as const;

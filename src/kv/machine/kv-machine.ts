@@ -42,7 +42,7 @@ import { copyVersion } from './copy-version.ts';
 import { beginEpoch } from './epochs.ts';
 import { GrantWaiters, type GrantWake } from './grant-waiters.ts';
 import { openCommand } from './open-command.ts';
-import { configure, pin, skipRevisions } from './operator-commands.ts';
+import { configure, evict, pin, skipRevisions } from './operator-commands.ts';
 import { prune } from './prune.ts';
 import { answer, answerPage, namesOfLease, type SizedAnswer } from './queries.ts';
 import { findRefusal } from './refusals.ts';
@@ -134,6 +134,11 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     return this.#state.machineVersion;
   }
 
+  /** @internal */
+  get birth(): string | undefined {
+    return this.#state.birth;
+  }
+
   /** The revision of the last write that was applied on this member. */
   get revision(): number {
     return this.#state.revision;
@@ -166,7 +171,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
       case 'revoke':
         return this.#revoke(command.lease, { timeMs, dateMs });
       case 'evict':
-        return this.#evict(command.lock, command.token);
+        return { ...this.#done(), evicted: evict(this.#state, command.lock, command.token) };
       case 'configure':
         configure(this.#state, command);
         return this.#done();
@@ -189,6 +194,9 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
         return this.#done();
       case 'skip':
         skipRevisions(this.#state, this.#watchers, command.to);
+        return this.#done();
+      case 'birth':
+        if (command.replaces === this.#state.birth) this.#state.birth = command.id;
         return this.#done();
       case 'forget':
         return { ...this.#done(), removed: this.#state.retention.forget(command) };
@@ -449,16 +457,6 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     } else this.#renew(known.lease, times.timeMs);
     const { lease = index, token = 0 } = locks.find(lock, claim) ?? {};
     return { ...this.#done(), lease, ...(token > 0 ? { token } : {}) };
-  }
-
-  #evict(lock: string, token: number | undefined): KvResult {
-    const { leases, locks } = this.#state;
-    const holders = locks.holders(lock).filter((each) => (token ?? each.token) === each.token);
-    for (const holder of holders) {
-      const lease = leases.get(holder.lease);
-      if (lease !== undefined) leases.put({ ...lease, isEvicted: true });
-    }
-    return { ...this.#done(), evicted: holders.map((holder) => holder.token) };
   }
 
   /** Grants the free permits of these locks to the first waiters whose leases are still valid. */

@@ -1,4 +1,4 @@
-// Applies the commands that write no key: `skip`, `configure` and `pin`.
+// Applies the commands that write no key: `skip`, `configure`, `pin` and `evict`.
 
 import type { KvCommand } from '../commands/commands.ts';
 import { KV_SINCE } from '../commands/machine-versions.ts';
@@ -50,4 +50,18 @@ export function pin(state: KvState, { tag, version: number, ...key }: PinCommand
   const version = state.versionOf(nameOf(key), number);
   if (version === undefined) return;
   state.pins.put(nameOf(key), { tag, version: { ...version, content: ownContent(version) } });
+}
+
+/** Returns the tokens of the holders that lose the lock. Without `token`, all of them do. */
+export function evict(
+  { leases, locks }: KvState,
+  lock: string,
+  token: number | undefined,
+): number[] {
+  const holders = locks.holders(lock).filter((each) => (token ?? each.token) === each.token);
+  for (const holder of holders) {
+    const lease = leases.get(holder.lease);
+    if (lease !== undefined) leases.put({ ...lease, isEvicted: true });
+  }
+  return holders.map((holder) => holder.token);
 }

@@ -175,9 +175,9 @@ function checkHeader(value: unknown, { revision }: KvState): ChangesHeader {
 }
 
 function readHeader(state: KvState, { clock, dueMs, leases, more, revision }: ChangesHeader): void {
-  const { adopted, locks, machineVersion, sites, term, timeMs, uploads = [] } = more;
+  const { adopted, birth, locks, machineVersion, sites, term, timeMs, uploads = [] } = more;
   if (locks === undefined || sites === undefined) throw corrupt('has an incomplete header');
-  Object.assign(state, { adopted, machineVersion, revision, term, timeMs });
+  Object.assign(state, { adopted, birth, machineVersion, revision, term, timeMs });
   state.settings = { ...state.settings, ...more.settings };
   state.clock = new HybridClock(clock);
   state.epochs = sites.epochs;

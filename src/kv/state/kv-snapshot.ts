@@ -58,6 +58,8 @@ export interface HeaderOfFormat2 extends Pick<KvState, 'adopted' | 'machineVersi
   readonly expiries?: number;
   /** From format 5 on: transactions whose last chunk has not arrived. */
   readonly uploads?: readonly Upload[];
+  /** From machine version 11 on. */
+  readonly birth?: string;
 }
 
 interface HeaderOfFormat3 {
@@ -108,6 +110,7 @@ export function moreOf(state: KvState): HeaderOfFormat2 {
     timeMs: state.timeMs,
     expiries: state.expiries.size,
     uploads: state.chunks.all(),
+    ...(state.birth !== undefined && { birth: state.birth }),
   };
 }
 
@@ -205,8 +208,8 @@ export async function readState(
     throw new CoxswainError('ERR_STORE_FORMAT', message);
   }
   if (head.format > 1 && head.more !== undefined) {
-    const { adopted, machineVersion, settings, term } = head.more;
-    Object.assign(state, { adopted, machineVersion, term });
+    const { adopted, birth, machineVersion, settings, term } = head.more;
+    Object.assign(state, { adopted, birth, machineVersion, term });
     if (head.format > 4) state.timeMs = head.more.timeMs;
     state.settings = { ...state.settings, ...settings };
     state.hash.loose = undefined;

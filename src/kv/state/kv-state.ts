@@ -66,6 +66,8 @@ export class KvState implements StateParts {
   term = 0;
   /** The log time of the last change or tick. Undefined before machine version 7. */
   timeMs: number | undefined;
+  /** Tells this cluster from others of its name. Undefined before machine version 11. */
+  birth: string | undefined;
   epochs: Epochs = { closed: [], cluster: undefined };
   readonly checksum: Checksum;
   readonly hash: StateHash = new StateHash();
@@ -154,6 +156,7 @@ export class KvState implements StateParts {
       hashRange === undefined ? [] : [hashRange, epochs, tombstones.forgotten];
     if (machineVersion >= KV_SINCE.locks) more.push(this.locks.lastToken);
     if (machineVersion >= KV_SINCE.stateTime) more.push(leases.hasLong ? this.timeMs : 0);
+    if (this.birth !== undefined) more.push(this.birth);
     for (const { parts, ...upload } of this.chunks.all()) {
       more.push(
         Object.entries(upload).sort(),

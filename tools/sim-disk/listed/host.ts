@@ -1,5 +1,7 @@
 // A machine of a run: a disk, and processes that come and go on it. Each process starts as
 // `openCluster` starts one, from its disk and a list of members.
+import { Birth, type BirthRecord } from '../../../src/cluster/member/birth.ts';
+import { prepare } from '../../../src/cluster/member/prepare.ts';
 import { startMember } from '../../../src/cluster/membership/start-member.ts';
 import type { LogWrite, MemberId, Storage } from '../../../src/contracts/index.ts';
 import type { CoxswainError } from '../../../src/errors.ts';
@@ -52,6 +54,9 @@ export class Host {
   process: HostProcess | undefined;
   readonly #site: HostSite;
   #disk: SimulatedDisk;
+  #birth: BirthRecord | undefined;
+  /** Its own disk, while it runs on another one. */
+  #unmounted: { readonly disk: SimulatedDisk; readonly birth: BirthRecord | undefined } | undefined;
   #starts = 0;
 
   constructor(site: HostSite, endpoint: string, address: string) {
@@ -64,6 +69,15 @@ export class Host {
 
   get node(): Node | undefined {
     return this.process?.node;
+  }
+
+  /** True while its own disk is missing. */
+  get isTwin(): boolean {
+    return this.#unmounted !== undefined;
+  }
+
+  get hasBirth(): boolean {
+    return this.#birth !== undefined && Number.parseInt(this.#birth.store, 16) === this.store;
   }
 
   start(): void {
@@ -90,6 +104,19 @@ export class Host {
     this.store = undefined;
   }
 
+  /** Ends the process. The next one finds an empty disk. */
+  unmount(): void {
+    this.#unmounted = { disk: this.#disk, birth: this.#birth };
+    this.loseDisk();
+  }
+
+  mount(): void {
+    this.end(false);
+    this.#disk = this.#unmounted?.disk ?? this.#disk;
+    this.#birth = this.#unmounted?.birth;
+    this.#unmounted = undefined;
+  }
+
   async #run(process: HostProcess): Promise<void> {
     const { plan } = this.#site;
     const { clock } = process;
@@ -102,17 +129,25 @@ export class Host {
     };
     const machine = await this.#newMachine();
     process.machine = machine;
+    const logger = { debug() {}, info: () => this.#site.decides(this), warn, error: warn };
+    const { signal } = new AbortController();
+    const common = { keys: machine, clock, logger, signal };
+    const record = async (birth: BirthRecord) => {
+      if (this.process === process) this.#birth = birth;
+    };
+    const birth = new Birth({ ...common, recorded: this.#birth, record });
     const started = await startMember({
       name: 'keys',
       self,
       listed: process.list.map((id) => (id === this.id ? self : { id, address: id })),
       clock,
-      logger: { debug() {}, info: () => this.#site.decides(this), warn, error: warn },
+      logger,
+      birthOf: birth.of,
       pollMs: HEARTBEAT_MS,
       replaceAfterMs: REPLACE_AFTER_MS,
       storage,
       createTransport: () => this.#newTransport(process),
-      signal: new AbortController().signal,
+      signal,
       openNode: async (options) => {
         const node = await RaftNode.open({
           ...options,
@@ -128,6 +163,9 @@ export class Host {
         process.node = node;
         // A first member whose id is taken prepares its store for joining while it closes.
         node.on('fault', (error) => node.once('closed', () => this.#stopped(process, error)));
+        const settleBirth = () => birth.settle(node, options.transport.incarnation ?? '');
+        const unused = { engine: undefined, restored: undefined, caughtUp() {}, failed() {} };
+        void prepare({ ...common, ...unused, node: node as never, settleBirth });
         return node;
       },
     });

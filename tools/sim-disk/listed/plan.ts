@@ -16,6 +16,8 @@ export interface ListedPlan {
   readonly isEarly: boolean;
   /** True if a majority of the stores may be lost. Then the cluster may never recover. */
   readonly isReckless: boolean;
+  /** True if in the end all stores go missing for a while, so that a twin cluster begins. */
+  readonly hasTwin: boolean;
   readonly snapshotEvery: number;
   readonly drop: number;
   readonly delayMs: number;
@@ -66,5 +68,6 @@ export function drawListedPlan(seed: number): ListedPlan {
       duplicate: maybe(1),
       reroute: maybe(2),
     },
+    hasTwin: draw.chance(0.5),
   };
 }

@@ -10,6 +10,8 @@ import { ListedSite } from './site.ts';
 
 const NAMESPACE = 'writes';
 const WRITE_EVERY_MS = 300;
+/** The log of a twin has to outgrow the real one. */
+const TWIN_WRITE_EVERY_MS = 20;
 const HEALING_MS = 10 * REPLACE_AFTER_MS;
 
 export interface ListedReport {
@@ -62,6 +64,7 @@ class ListedRun {
     this.#isWriting = false;
     this.#tidyUp();
     if (await this.#until(() => this.#followAdvice() && this.#isWhole(), HEALING_MS)) {
+      if (plan.hasTwin) await this.#loseAllStores();
       return this.#checkWrites();
     }
     if (judge.broken !== undefined) return 0;
@@ -74,16 +77,56 @@ class ListedRun {
   #write(): void {
     const { clock, draw, hosts, judge } = this.#site;
     if (!this.#isWriting) return;
-    const proposer = draw.pick(hosts).node;
-    const key = `key-${this.#writes++}`;
+    const { isTwin, node: proposer } = draw.pick(hosts);
+    const key = `${isTwin ? 'twin' : 'key'}-${this.#writes++}`;
     if (proposer !== undefined) {
       const written = new KvClient<number>({ proposer, namespace: NAMESPACE }).set(key, 1);
       written.then(
-        () => judge.confirmed.push(key),
+        () => isTwin || judge.confirmed.push(key),
         () => undefined,
       );
     }
-    clock.after(draw.exponential(WRITE_EVERY_MS), () => this.#write());
+    clock.after(draw.exponential(isTwin ? TWIN_WRITE_EVERY_MS : WRITE_EVERY_MS), () =>
+      this.#write(),
+    );
+  }
+
+  /**
+   * All hosts start without their disks, and create the cluster again with the lists that it had.
+   * The disks come back one by one, while writes go on.
+   */
+  async #loseAllStores(): Promise<void> {
+    const site = this.#site;
+    const { draw, hosts, judge, list, plan } = site;
+    const isWhole = (some: readonly Host[]) => () =>
+      some.every(({ hasBirth, node }) => hasBirth && node?.status().voters.length === some.length);
+    if (!(await this.#until(isWhole(hosts), HEALING_MS)))
+      return judge.fail('a birth id is missing');
+    site.say('all stores are missing', '');
+    for (const host of hosts) host.unmount();
+    this.#isWriting = true;
+    this.#write();
+    for (const size of new Set([plan.sizes[0] as number, list.length])) {
+      const some = hosts.slice(0, size);
+      site.list = list.slice(0, size);
+      for (const host of some) host.end(false);
+      for (const host of some) host.start();
+      if (!(await this.#until(isWhole(some), HEALING_MS))) return judge.fail('no twin begins');
+    }
+    for (const host of draw.shuffle(hosts)) {
+      // Another leader may have a store that joined later.
+      draw
+        .pick(hosts)
+        .node?.transferLeadership()
+        .catch(() => undefined);
+      await this.#until(() => false, draw.exponential(REPLACE_AFTER_MS));
+      site.say('gets its disk back', host.endpoint);
+      host.mount();
+      host.start();
+    }
+    this.#isWriting = false;
+    if (await this.#until(() => this.#isWhole(), HEALING_MS)) return;
+    judge.fail(`the old stores do not come together again: ${this.#describe()}`);
   }
 
   /** Stops one of two processes under an id, and starts all others with the latest list. */
@@ -131,6 +174,9 @@ class ListedRun {
         process?.machine?.query({ type: 'get', namespace: NAMESPACE, key }).versions[0] ===
         undefined;
       const lost = judge.confirmed.find(lacks);
+      const query = { type: 'list', namespace: NAMESPACE, prefix: 'twin', limit: 1 } as const;
+      const twins = process?.machine?.query(query);
+      if (twins?.versions.length) judge.fail(`${endpoint} has a write from a twin cluster`);
       if (lost !== undefined) judge.fail(`a confirmed write is lost: ${endpoint} lacks ${lost}`);
     }
     return judge.confirmed.length;

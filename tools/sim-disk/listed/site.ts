@@ -43,7 +43,8 @@ export class ListedSite implements HostSite {
   }
 
   statuses(): ReadonlyMap<Host, NodeStatus> {
-    return new Map(this.hosts.flatMap((host) => (host.node ? [[host, host.node.status()]] : [])));
+    const own = this.hosts.filter(({ isTwin }) => !isTwin);
+    return new Map(own.flatMap((host) => (host.node ? [[host, host.node.status()]] : [])));
   }
 
   /** The host that leads in the highest term. */
@@ -73,11 +74,11 @@ export class ListedSite implements HostSite {
   }
 
   applied(host: Host, index: number, command: unknown): void {
-    this.judge.applied(host, index, command);
+    if (!host.isTwin) this.judge.applied(host, index, command);
   }
 
   wrote(host: Host, batch: LogWrite): void {
-    this.judge.wrote(host, batch);
+    if (!host.isTwin) this.judge.wrote(host, batch);
   }
 
   /** A first member whose id has another store stops once. After a restart it waits. */

@@ -1,0 +1,85 @@
+// The birth id tells a cluster from a twin: one that was created again from empty folders, with the
+// same name and members. It is the random incarnation of the first store that proposes it.
+//
+// The id is replicated state. But a member needs it before it takes the first frame, and while it
+// catches up, its state may have the id of an ancestor. So it trusts its state only once it has
+// caught up, and keeps the id in a file for its next start.
+import type { Clock, Logger } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { pause } from '../../host/index.ts';
+import { KV_SINCE, type KvMachine, type KvProposer } from '../../kv/index.ts';
+import type { NodeStatus } from '../../node/index.ts';
+
+/** `store` shows whether the record was left behind by a store that is gone. */
+export interface BirthRecord {
+  readonly store: string;
+  readonly birth: string;
+}
+
+export interface BirthParts {
+  readonly keys: Pick<KvMachine, 'birth'>;
+  /** The record from an earlier start. */
+  readonly recorded: BirthRecord | undefined;
+  readonly record: (record: BirthRecord) => Promise<void>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly signal: AbortSignal;
+}
+
+type BornNode = Pick<KvProposer, 'propose' | 'read'> & { status(): NodeStatus };
+
+const LOOK_MS = 1000;
+
+export class Birth {
+  readonly #parts: BirthParts;
+  #known: BirthRecord | undefined;
+  #isWaiting = false;
+
+  constructor(parts: BirthParts) {
+    this.#parts = parts;
+    this.#known = parts.recorded;
+  }
+
+  readonly of = (store: string): string | undefined =>
+    this.#known?.store === store ? this.#known.birth : undefined;
+
+  /**
+   * Call it when the member has caught up. While an earlier release is among the members, it
+   * resolves without an id, and goes on in the background. It can be repeated.
+   */
+  async settle(node: BornNode, store: string): Promise<void> {
+    if ((await this.#learn(node, store)) || this.#isWaiting) return;
+    this.#isWaiting = true;
+    void this.#awaitVersion(node, store);
+  }
+
+  /** Resolves with false if the keys cannot store an id yet. */
+  async #learn(node: BornNode, store: string): Promise<boolean> {
+    const { keys, logger, record, signal } = this.#parts;
+    if (keys.birth === undefined) {
+      if (node.status().machineVersion < KV_SINCE.birth) return false;
+      await node.propose({ type: 'birth', id: store }, { signal });
+      await node.read({ type: 'lock', lock: '' }, { signal });
+    }
+    const { birth } = keys;
+    if (birth === undefined || birth === this.of(store)) return birth !== undefined;
+    this.#known = { store, birth };
+    await record(this.#known).catch((err: unknown) => {
+      logger.warn({ err }, 'the birth id of the cluster could not be written into the folder');
+    });
+    return true;
+  }
+
+  async #awaitVersion(node: BornNode, store: string): Promise<void> {
+    const { clock, logger, signal } = this.#parts;
+    const isOver = () => signal.aborted || !node.status().running;
+    for (await pause(clock, LOOK_MS, signal); !isOver(); await pause(clock, LOOK_MS, signal)) {
+      try {
+        if (await this.#learn(node, store)) return;
+      } catch (err) {
+        if (isOver() || (err instanceof CoxswainError && err.retryable)) continue;
+        return logger.warn({ err }, 'the cluster gets no birth id until this member restarts');
+      }
+    }
+  }
+}
