@@ -1,5 +1,8 @@
 // Sends calls in batches, and sends them again until they settle. The calls of one turn of the
 // event loop share a request. While all requests are in flight, later calls gather for the next.
+//
+// Commands keep their order. When one has to be sent again, no request leaves until those in flight
+// have ended, and then the earliest command goes first.
 import type { Cancel } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { systemClock } from '../host/index.ts';
@@ -16,14 +19,17 @@ import {
 } from '../http/protocol/index.ts';
 import { frameError } from '../lib/bytes.ts';
 import { Deque } from '../lib/deque.ts';
+import { isOutOfOrder } from '../lib/error-helpers.ts';
 import { retryDelayMs } from '../lib/retry-delay.ts';
-import { ClientSession } from './client-session.ts';
+import { ClientSession, rewind } from './client-session.ts';
 import { type ClusterLink, isMemberFault } from './cluster-link.ts';
 import { CongestionControl, FIRST_WAIT_MS } from './congestion-control.ts';
 import type { MemberEndpoint } from './endpoint.ts';
 import type { RemoteCall } from './remote-call.ts';
 
 const MAX_REQUESTS = 4;
+/** After one request has overtaken another, this many are sent one at a time. */
+const CAUTIOUS_REQUESTS = 32;
 const MAX_WAITING = 100_000;
 /** A member gives up this much earlier than the caller, who then learns the outcome. */
 const MARGIN_MS = 50;
@@ -41,19 +47,23 @@ export class CallBatcher {
   readonly #batches = new Set<readonly RemoteCall[]>();
   readonly #congestion = new CongestionControl();
   readonly #maxRequests: number;
+  #calls = 0;
+  #cautiousRequests = 0;
+  #mustRewind = false;
   #isScheduled = false;
   #isOpening = false;
   #failures = 0;
   #cancelPause: Cancel | undefined;
 
-  /** A batcher for commands has `openSession`. With `keepsOrder`, no request overtakes another. */
-  constructor(link: ClusterLink, openSession?: SessionOpener, keepsOrder = false) {
-    this.#maxRequests = keepsOrder ? 1 : MAX_REQUESTS;
+  /** A batcher for commands has `openSession`. With `isSerial`, one request is in flight. */
+  constructor(link: ClusterLink, openSession?: SessionOpener, isSerial = false) {
+    this.#maxRequests = isSerial ? 1 : MAX_REQUESTS;
     this.#link = link;
     this.#openSession = openSession;
   }
 
   add(call: RemoteCall): Promise<unknown> {
+    call.ordinal = ++this.#calls;
     if (this.#waiting.length < MAX_WAITING) this.#waiting.push(call);
     else call.fail('ERR_QUEUE_FULL', `${MAX_WAITING} calls wait in this client`, true);
     this.#schedule();
@@ -87,7 +97,14 @@ export class CallBatcher {
 
   readonly #flush = (): void => {
     this.#isScheduled = false;
-    while (this.#cancelPause === undefined && this.#batches.size < this.#maxRequests) {
+    if (this.#mustRewind) {
+      if (this.#batches.size > 0) return;
+      this.#mustRewind = false;
+      const repeats = this.#repeats.clear().filter(({ isSettled }) => !isSettled);
+      for (const call of rewind(repeats)) this.#repeats.push(call);
+    }
+    const maxRequests = this.#cautiousRequests > 0 ? 1 : this.#maxRequests;
+    while (this.#cancelPause === undefined && this.#batches.size < maxRequests) {
       const first = this.#peek()?.at(0);
       if (first === undefined) return;
       if (this.#openSession !== undefined && this.session === undefined) {
@@ -109,6 +126,7 @@ export class CallBatcher {
 
   #take(): readonly RemoteCall[] {
     const { session } = this;
+    if (this.#link.keepsOrder) session?.keepOrder();
     const batch: RemoteCall[] = [];
     const nowMs = systemClock.now();
     let bytes = 0;
@@ -162,6 +180,7 @@ export class CallBatcher {
     const { floor = 0, id: session = 0, proof } = this.session ?? {};
     const { endpoint, replies } = this.#link.send({ waitMs, session, proof, floor, calls });
     this.#batches.add(batch);
+    if (this.#cautiousRequests > 0) this.#cautiousRequests--;
     const ended = (hasFailed: boolean) => {
       // Reads leave no work behind, and those that need no leader must not wait for the others.
       if (session !== 0) this.#congestion.ended(bytes, systemClock.now() - sentMs, hasFailed);
@@ -191,7 +210,11 @@ export class CallBatcher {
         const isExpired = error.code === 'ERR_SESSION_EXPIRED';
         if (isExpired && call.session === this.session) this.session = undefined;
         hasFailed ||= isMemberFault(error);
-        if (isMemberFault(error) || (isExpired && !call.mayBeApplied)) this.#repeat(call);
+        if (isOutOfOrder(error)) {
+          call.attempts--;
+          this.#cautiousRequests = CAUTIOUS_REQUESTS;
+          this.#repeat(call);
+        } else if (isMemberFault(error) || (isExpired && !call.mayBeApplied)) this.#repeat(call);
         else call.failWith(error);
       }
     }
@@ -213,8 +236,9 @@ export class CallBatcher {
   /** An attempt in the last moment could only turn a known outcome into an unknown one. */
   #repeat(call: RemoteCall): void {
     const isLate = call.dueMs - systemClock.now() < MARGIN_MS;
-    if (isLate) call.giveUp();
-    else this.#repeats.push(call);
+    if (isLate) return call.giveUp();
+    this.#repeats.push(call);
+    this.#mustRewind = this.#openSession !== undefined;
   }
 
   #ended(batch: readonly RemoteCall[], endpoint: MemberEndpoint, hasFailed: boolean): void {

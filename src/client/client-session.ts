@@ -1,7 +1,8 @@
 // The client's side of a session in the log (thesis §6.3). A command keeps its sequence number
-// through all attempts, whichever members they reach, so the cluster applies it once.
+// through all attempts, whichever members they reach, so the cluster applies it once. The
+// leader logs the commands in the order of their numbers: see `node/requests/session-order.ts`.
 import type { OpenedSession } from '../http/protocol/index.ts';
-import { SESSION_WINDOW } from '../raft/index.ts';
+import { ORDERED_FLOOR, SESSION_WINDOW } from '../raft/index.ts';
 
 /** @internal */
 export class ClientSession {
@@ -31,6 +32,13 @@ export class ClientSession {
     return this.#floor === this.#last;
   }
 
+  /** Asks the leader to keep the order of later commands. It has no effect unless `isIdle`. */
+  keepOrder(): void {
+    if (this.#last >= ORDERED_FLOOR || !this.isIdle) return;
+    this.#floor = ORDERED_FLOOR;
+    this.#last = ORDERED_FLOOR;
+  }
+
   next(): number {
     return ++this.#last;
   }
@@ -40,4 +48,41 @@ export class ClientSession {
     else this.#settled.add(sequence);
     while (this.#settled.size > 0 && this.#settled.delete(this.#floor + 1)) this.#floor++;
   }
+}
+
+/** @internal */
+export interface NumberedCall {
+  /** Its place among the calls of its client. */
+  readonly ordinal: number;
+  /** True once an attempt has ended without a promise that it was not applied. */
+  readonly mayBeApplied: boolean;
+  session: ClientSession | undefined;
+  readonly sequence: number;
+}
+
+/**
+ * Sorts the calls that have to be sent again, while none is under way. A command that has failed
+ * for good leaves a gap, at which the leader would refuse the rest once more. So the calls at the
+ * end that were surely not applied give up their numbers, and get new ones without gaps.
+ *
+ * @internal
+ */
+export function rewind<T extends NumberedCall>(calls: readonly T[]): readonly T[] {
+  const sorted = [...calls].sort((one, other) => one.ordinal - other.ordinal);
+  for (const call of sorted.slice(sorted.findLastIndex(({ mayBeApplied }) => mayBeApplied) + 1)) {
+    call.session?.settle(call.sequence);
+    call.session = undefined;
+  }
+  return sorted;
+}
+
+/**
+ * Names the session for a command. Each custom machine has its own, so that one which refuses its
+ * commands for a while holds up neither the keys nor another machine.
+ *
+ * @internal
+ */
+export function laneOf(command: unknown): string | undefined {
+  const { machine, type } = (command ?? {}) as { type?: unknown; machine?: unknown };
+  return type === 'machine' && typeof machine === 'string' ? machine : undefined;
 }

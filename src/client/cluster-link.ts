@@ -74,6 +74,8 @@ export class ClusterLink {
   maxBatchBytes = 0;
   /** The longest request that the members read. Undefined until one has answered. */
   #maxRequestBytes: number | undefined;
+  /** True if the member that has answered last can keep the order of a session's commands. */
+  keepsOrder = false;
   /** When a member last answered. */
   contactMs: number = Number.NEGATIVE_INFINITY;
   readonly #settings: ClientSettings;
@@ -199,6 +201,7 @@ export class ClusterLink {
     this.contactMs = systemClock.now();
     this.maxBatchBytes = Number(response.maxBatchBytes) || 0;
     this.#maxRequestBytes = Number(response.maxRequestBytes) || MAX_REQUEST_BYTES;
+    this.keepsOrder = response.keepsOrder === true;
     if (response.canUpgrade === true) endpoint.upgraded.offered();
     if (urls !== undefined && urls.length > 0) this.#learn(urls);
     if (isLeader && urls !== undefined) this.#moveTo(endpoint);

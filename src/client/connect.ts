@@ -18,6 +18,7 @@ import { retryDelayMs } from '../lib/retry-delay.ts';
 import { offerQueryFeed } from '../machines/live-queries/index.ts';
 import type { GrantFeed } from '../services/index.ts';
 import { CallBatcher } from './call-batcher.ts';
+import { laneOf } from './client-session.ts';
 import { ClusterLink, isMemberFault } from './cluster-link.ts';
 import {
   type ClientSettings,
@@ -42,9 +43,9 @@ export interface ClusterClient<C = KvCommand, R = KvResult, Q = KvQuery, A = KvA
     AsyncDisposable {
   /**
    * Sends the command to one member after another, until it has the result or times out. It is
-   * applied at most once, and exactly once if the call resolves. Commands of calls that overlap can
-   * be applied in any order. Rejects like `RaftNode.propose`, and with ERR_ACCESS_DENIED,
-   * ERR_SESSION_EXPIRED or ERR_TRANSPORT.
+   * applied at most once, and exactly once if the call resolves. The commands for the keys, and
+   * those for one machine, are applied in the order of their calls, unless one fails. Rejects like
+   * `RaftNode.propose`, and with ERR_ACCESS_DENIED, ERR_SESSION_EXPIRED or ERR_TRANSPORT.
    */
   propose(command: C, options?: WaitOptions): Promise<Proposed<R>>;
   /** Whatever the `consistency`, the answer includes all that this client has written or read. */
@@ -108,7 +109,9 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
   readonly #link: ClusterLink;
   /** Reads have their own requests, so that they do not wait for the disk. */
   readonly #reads: CallBatcher;
-  readonly #writes: CallBatcher;
+  /** By `laneOf`. Each has a session. */
+  readonly #writes = new Map<string | undefined, CallBatcher>();
+  readonly #isSerial: boolean;
   readonly #batcher = new WriteBatcher({
     send: (command, options) => this.#propose(command, options),
     maxBytes: () => this.#link.maxBatchBytes,
@@ -126,11 +129,11 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
         queries.moved();
       },
       reset: () => {
-        this.#writes.session = undefined;
+        for (const writes of this.#writes.values()) writes.session = undefined;
         this.feed.reset();
         const leases = this.#leases;
         this.#leases = new AbortController();
-        this.#writes.failLeased(leasesLost());
+        this.#writes.get(undefined)?.failLeased(leasesLost());
         leases.abort(leasesLost());
       },
     });
@@ -139,10 +142,8 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
     const queries = new RemoteQueries(this.#link, read, this.#ended.signal);
     offerQueryFeed(this, queries);
     this.#reads = new CallBatcher(this.#link);
-    const open = (timeoutMs: number) =>
-      this.#reads.add(new RemoteCall(OPEN, NO_BODY, timeoutMs)) as Promise<OpenedSession>;
-    // Code that was written for a member relies on the order of its writes.
-    this.#writes = new CallBatcher(this.#link, open, settings.socket !== undefined);
+    // A member of an earlier release takes requests in any order.
+    this.#isSerial = settings.socket !== undefined;
   }
 
   get leasesValid(): AbortSignal {
@@ -157,9 +158,19 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
     if (options !== undefined) checkOptions('propose', options, WAIT);
     const call = this.#callOf(COMMAND, command, options);
     call.namesLease = namesLease(command as KvCommand);
-    const reply = await this.#writes.add(call);
+    const reply = await this.#writesOf(laneOf(command)).add(call);
     const [result, index, term] = reply as readonly [R, number, number];
     return { result, index, term };
+  }
+
+  #writesOf(lane: string | undefined): CallBatcher {
+    const known = this.#writes.get(lane);
+    if (known !== undefined) return known;
+    const open = (timeoutMs: number) =>
+      this.#reads.add(new RemoteCall(OPEN, NO_BODY, timeoutMs)) as Promise<OpenedSession>;
+    const writes = new CallBatcher(this.#link, open, this.#isSerial);
+    this.#writes.set(lane, writes);
+    return writes;
   }
 
   read(query: Q, options?: ReadOptions): Promise<A> {
@@ -213,21 +224,17 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
     this.#isEnded = true;
     this.#ended.abort(error);
     this.feed.end();
-    this.#writes.close(error);
+    for (const writes of this.#writes.values()) writes.close(error);
     this.#reads.close(error);
-    const { session } = this.#writes;
-    if (session !== undefined) {
-      // A session that stays open expires by itself.
+    // A session that stays open expires by itself.
+    const closing = [...this.#writes.values()].map(({ session }) => {
+      if (session === undefined) return undefined;
+      const { id, proof } = session;
       const calls = [[CLOSE, 0, NO_BODY] as const];
-      const request = {
-        waitMs: CLOSING_MS,
-        session: session.id,
-        proof: session.proof,
-        floor: 0,
-        calls,
-      };
-      await briefly(() => this.#link.send(request).replies);
-    }
+      const request = { waitMs: CLOSING_MS, session: id, proof, floor: 0, calls };
+      return briefly(() => this.#link.send(request).replies);
+    });
+    await Promise.all(closing);
     this.#link.close();
   }
 

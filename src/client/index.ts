@@ -15,7 +15,7 @@
  * @module coxswain/client
  */
 /** @internal */
-export { ClientSession } from './client-session.ts';
+export { ClientSession, laneOf, type NumberedCall, rewind } from './client-session.ts';
 export { type ClusterClient, connect, createClient, type RemoteFeed } from './connect.ts';
 /** @internal */
 export { MemberEndpoint, type PathRequest } from './endpoint.ts';

@@ -14,6 +14,8 @@ export class RemoteCall {
   readonly promise: Promise<unknown>;
   session: ClientSession | undefined;
   sequence = 0;
+  /** Its place among the calls of its batcher. */
+  ordinal = 0;
   attempts = 0;
   /** The members that have refused the whole request, for example its token: a count. */
   refusals = 0;

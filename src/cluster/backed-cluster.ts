@@ -3,7 +3,7 @@ import type { WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { SCHEMA, withDeadline } from '../host/index.ts';
 import { type JobStatus, listJobs } from '../job-status/index.ts';
-import { KvClient, listNamespaces } from '../kv/index.ts';
+import { type KvClient, listNamespaces } from '../kv/index.ts';
 import { ANYTHING, checkArgument, checkOptions, FUNCTION, WAIT } from '../lib/check-arguments.ts';
 import type { AnyDefinedMachine } from '../machines/defined/index.ts';
 import { offerQueryFeed, queryFeedOf } from '../machines/live-queries/index.ts';
@@ -12,6 +12,7 @@ import type { Backend, ChangeFeed } from './backend.ts';
 import type { Cluster, KeysSchemaOptions } from './cluster.ts';
 import { closingFeed } from './data/closing-feed.ts';
 import { type LiveContext, type LiveKeys, LiveMap, type LiveOptions } from './data/live-keys.ts';
+import { PlainClient } from './data/plain-client.ts';
 import { SchemaClient } from './data/schema-client.ts';
 import { WriteOrder } from './data/write-order.ts';
 import type { JobWork } from './jobs/job.ts';
@@ -117,7 +118,8 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     checkOptions('keys', options, { by: ANYTHING, codec: ANYTHING, schema: SCHEMA });
     const { schema, ...given } = options;
     const own = { ...given, proposer: this.proposer, machine: this.#feed, namespace };
-    if (schema === undefined) return new KvClient(own) as unknown as KvClient<Out, In>;
+    if (schema === undefined)
+      return new PlainClient(own, this.#writeOrder) as unknown as KvClient<Out, In>;
     return new SchemaClient(own, { schema, order: this.#writeOrder, clock: this.#backend.clock });
   };
 

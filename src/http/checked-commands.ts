@@ -13,6 +13,7 @@
 import type { Clock, Proposed, WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { isThenable, SendOrder, withDeadline } from '../host/index.ts';
+import { isOutOfOrder } from '../lib/error-helpers.ts';
 import type { MachineCall } from '../machines/defined/index.ts';
 import type { SequenceName } from '../raft/index.ts';
 import type { ServedNode } from './options.ts';
@@ -37,9 +38,10 @@ export class CheckedCommands {
     this.#parts = parts;
   }
 
-  /** Sends a command that needs no schema, after those of its session that do. */
-  inTurn(session: number, send: () => Sent): Sent {
-    return this.#orders.has(session) ? this.#enqueue(session, Promise.resolve(), send) : send();
+  /** Sends a command that needs no schema after `checking`, and after those before it. */
+  inTurn(session: number, send: () => Sent, checking?: Promise<void>): Sent {
+    if (checking === undefined && !this.#orders.has(session)) return send();
+    return this.#enqueue(session, checking ?? Promise.resolve(), send);
   }
 
   async propose(
@@ -64,7 +66,9 @@ export class CheckedCommands {
         return send(output);
       });
     } catch (error) {
-      if (isChecked && (error as CoxswainError).code !== 'ERR_SEQUENCE_REFUSED') throw error;
+      const { code } = error as CoxswainError;
+      const isReused = code === 'ERR_SEQUENCE_REFUSED' && !isOutOfOrder(error as CoxswainError);
+      if (isChecked && !isReused) throw error;
       await catchUp(wait);
       const earlier = node.relay.recall(name);
       if (earlier === undefined) throw error;

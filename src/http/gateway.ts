@@ -97,20 +97,21 @@ export class Gateway {
     const defined = this.#definedCall(principal, command);
     if (defined?.handWritten !== undefined)
       return this.#proposeChecked(principal, defined, wait, name);
-    const send = () =>
-      name === undefined
-        ? node.propose(command as never, wait)
-        : this.#checked.inTurn(name.session, () =>
-            node.relay.propose(name, command as never, wait).then(unlessWithheld),
-          );
     const checking = this.#checkCommand(principal, command, defined, wait);
+    if (name === undefined) {
+      const send = () => node.propose(command as never, wait);
+      return checking === undefined ? send() : checking.then(send);
+    }
     const given = command as KvCommand;
-    if (given.type === 'grant' && principal.namespaces !== undefined && name !== undefined) {
+    const send = () => {
+      if (given.type !== 'grant' || principal.namespaces === undefined) {
+        return node.relay.propose(name, command as never, wait).then(unlessWithheld);
+      }
       return node.relay
         .propose(name, ownedGrant(principal, given, name) as never, wait)
         .then((proposed) => ({ ...proposed, result: grantResult(proposed.result as KvResult) }));
-    }
-    return checking === undefined ? send() : checking.then(send);
+    };
+    return this.#checked.inTurn(name.session, send, checking);
   }
 
   /** Returns undefined for a query of keys. It may also throw. */

@@ -37,3 +37,8 @@ export function isLikelyBug(thrown: unknown): boolean {
   const name = (thrown as Partial<Error> | null | undefined)?.name;
   return name === 'TypeError' || name === 'ReferenceError';
 }
+
+/** True if a command was refused only because an earlier one of its session has to go first. */
+export function isOutOfOrder({ code, retryable }: CoxswainError): boolean {
+  return code === 'ERR_SEQUENCE_REFUSED' && retryable;
+}

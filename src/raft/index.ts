@@ -146,6 +146,7 @@ export {
   keptResult,
   type LoggedAt,
   type Opening,
+  ORDERED_FLOOR,
   openSession,
   recordResult,
   SESSION_WINDOW,

@@ -15,6 +15,14 @@ import { DELETIONS_PER_COPY } from '../lib/short-lived.ts';
  */
 export const SESSION_WINDOW = 1024;
 
+/**
+ * A session whose numbers begin above this one wants its commands applied in their order. The table
+ * treats it like any other, so earlier releases can apply its entries.
+ *
+ * @internal
+ */
+export const ORDERED_FLOOR: number = 2 ** 48;
+
 /** @internal */
 export interface Sessions {
   /** By the index of the entry that opened the session. */

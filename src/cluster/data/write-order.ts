@@ -25,6 +25,11 @@ export class WriteOrder {
     this.#clock = clock;
   }
 
+  /** True while a write of this namespace waits. */
+  isBusy(namespace: string): boolean {
+    return this.#orders.size > 0 && this.#orders.get(namespace)?.isBusy === true;
+  }
+
   send<T, O extends WaitOptions, R>(write: OrderedWrite<T, O, R>): Promise<R> {
     const { call, checked, namespace, options, send } = write;
     const order = this.#orders.get(namespace) ?? new SendOrder();

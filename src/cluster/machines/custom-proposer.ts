@@ -34,6 +34,10 @@ export class CustomProposer
     return this.#machine;
   }
 
+  get clock(): Clock {
+    return this.#clock;
+  }
+
   get isInForce(): boolean {
     return this.#isInForce;
   }

@@ -14,10 +14,10 @@ import {
   createHandler,
   type Lineage,
 } from '../../http/index.ts';
-import { KvMachine, type KvProposer } from '../../kv/index.ts';
+import { KvMachine } from '../../kv/index.ts';
 import { offerQueryFeed, type QueryFeed } from '../../machines/live-queries/index.ts';
 import { MemoryNetwork, MemoryStorage } from '../../memory/index.ts';
-import { defaultLimits, RaftNode } from '../../node/index.ts';
+import { defaultLimits, type NodeStatus, RaftNode } from '../../node/index.ts';
 import { compressed, TcpTransport } from '../../tcp/index.ts';
 import type { Backend } from '../backend.ts';
 import { Endpoints } from '../endpoints.ts';
@@ -50,7 +50,6 @@ const POLL_MS = 100;
 
 export class MemberBackend implements Backend {
   readonly proposer: Backend['proposer'];
-  readonly committer: Pick<KvProposer, 'propose'>;
   readonly maxCommandBytes: number;
   readonly feed: KvMachine;
   readonly clock: Clock;
@@ -137,7 +136,6 @@ export class MemberBackend implements Backend {
     ]);
     // The machine answers the commands of keys as a KvMachine does, which the types cannot say.
     this.proposer = proposer as unknown as Backend['proposer'];
-    this.committer = new SelfCallGuard(this.#gate.inSession(), () => all) as unknown as KvProposer;
     this.maxCommandBytes = settings.node.limits?.maxCommandBytes ?? defaultLimits.maxCommandBytes;
     this.feed = keys;
     this.clock = clock;
@@ -190,7 +188,7 @@ export class MemberBackend implements Backend {
         .catch(logged);
     else {
       await closeNode(this.node, this.#machine, this.clock, {
-        beforeHandover: () => this.#gate.closeSession(),
+        beforeHandover: () => this.#gate.closeSessions(),
         afterHandover: () => this.#supervisor?.close(),
       }).catch(logged);
     }
@@ -199,6 +197,11 @@ export class MemberBackend implements Backend {
     await closeServer(this.#server);
     this.#claim.release();
     this.#state = 'stopped';
+  }
+
+  /** Undefined until the member takes writes. */
+  get status(): NodeStatus | undefined {
+    return this.#gate.status();
   }
 
   /** Undefined while the member is ready. */

@@ -1,11 +1,11 @@
 // The proposer of a member, from the first moment on. There may be no node yet, and a node must not
 // take writes before the member has been prepared. Until then calls wait, each for its own time.
-// It also repeats a write that was surely not applied because its leader stepped down. The calls
-// of custom machines, and the commits of transactions, go through a session.
+// Commands go through sessions, so each is applied exactly once, in the order of the calls.
+import { laneOf } from '../../client/index.ts';
 import type { Clock, Proposed, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { pause, Waits } from '../../host/index.ts';
-import { WriteBatcher } from '../../kv/index.ts';
+import { SendOrder, Waits } from '../../host/index.ts';
+import { type KvProposer, untilKeysExpire, WriteBatcher } from '../../kv/index.ts';
 import { ANYTHING, checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import type { NodeStatus, RaftNode } from '../../node/index.ts';
 import type { ClusterCommand, ClusterProposer, ClusterQuery } from '../machines/commands.ts';
@@ -15,8 +15,6 @@ export type MemberNode = RaftNode<ClusterCommand, unknown, ClusterQuery, unknown
 
 /** The default of a node's `requestTimeoutMs`. */
 const DEFAULT_MS = 10_000;
-/** A member may need a moment to hear of the new leader. */
-const RESEND_MS = 5;
 const READ = { ...WAIT, consistency: ANYTHING };
 
 export class MemberProposer implements ClusterProposer {
@@ -27,10 +25,12 @@ export class MemberProposer implements ClusterProposer {
   /** The node, as soon as it takes reads, and as soon as it takes writes. */
   #reading: MemberNode | undefined;
   #writing: MemberNode | undefined;
-  #session: MemberSession | undefined;
+  /** By `laneOf`. */
+  readonly #sessions = new Map<string | undefined, MemberSession>();
+  /** The commands from before the member was prepared, and those behind them. */
+  readonly #early = new SendOrder();
   readonly #batcher = new WriteBatcher({
-    send: (command, options) =>
-      this.#send(this.#writing as MemberNode, command as ClusterCommand, options),
+    send: (command, options) => this.#send(command as ClusterCommand, options),
     maxBytes: () => this.#writing?.relay.maxBatchBytes() ?? 0,
   });
 
@@ -48,7 +48,6 @@ export class MemberProposer implements ClusterProposer {
 
   opened(node: MemberNode): void {
     this.#reading = node;
-    this.#session = new MemberSession(node, this.#clock, this.#defaultMs);
     this.#waits.look();
   }
 
@@ -64,28 +63,16 @@ export class MemberProposer implements ClusterProposer {
   }
 
   propose(command: ClusterCommand, options?: WaitOptions): Promise<Proposed<unknown>> {
-    if (this.#writing !== undefined) return this.#batcher.propose(command, options);
-    const send = (node: MemberNode, left: WaitOptions) => this.#send(node, command, left);
-    return this.#later('propose', () => this.#writing, options ?? {}, send);
-  }
-
-  /**
-   * Returns a proposer that also repeats a command whose outcome is unknown, and applies it once.
-   */
-  inSession(): Pick<MemberProposer, 'propose' | 'read' | 'status'> {
-    const send = (command: ClusterCommand, options: WaitOptions = {}) => {
-      if (this.#writing !== undefined) return this.#sendInSession(command, options);
-      const later = (_: MemberNode, left: WaitOptions) => this.#sendInSession(command, left);
-      return this.#later('propose', () => this.#writing, options, later);
-    };
-    return { propose: send, read: this.read.bind(this), status: this.status.bind(this) };
+    const isDirect = this.#writing !== undefined && !this.#early.isBusy;
+    return isDirect
+      ? this.#batcher.propose(command, options)
+      : this.#proposeLater(command, options);
   }
 
   read(query: ClusterQuery, options?: ReadOptions): Promise<unknown> {
     const open = this.#readerOf(query);
     if (open !== undefined) return open.read(query, options);
-    const send = (node: MemberNode, left: ReadOptions) => node.read(query, left);
-    return this.#later('read', () => this.#readerOf(query), options ?? {}, send);
+    return this.#readLater(query, options);
   }
 
   /** Resolves once writes are taken. Without `timeoutMs` it waits for as long as that takes. */
@@ -101,9 +88,12 @@ export class MemberProposer implements ClusterProposer {
     return this.#waits.until(() => this.#writing, this.#why, wait).catch(asNoLeader);
   }
 
-  /** `Locks` reads from it whether the version of the keys is about to rise. */
+  /**
+   * `Locks` and `KvClient` read the version of the keys from it. It is undefined until the member
+   * takes writes, because a write that waited for the version would lose its place.
+   */
   status(): NodeStatus | undefined {
-    return this.#reading?.status();
+    return this.#writing?.status();
   }
 
   readonly #why = (): string => `this member did not become ready: ${this.#explain()}`;
@@ -113,63 +103,60 @@ export class MemberProposer implements ClusterProposer {
     return query?.type === 'room' ? this.#writing : this.#reading;
   }
 
-  /** Ends the session, if there is one. It never rejects. */
-  async closeSession(): Promise<void> {
-    await this.#session?.close();
+  /** Ends the sessions. It never rejects. */
+  async closeSessions(): Promise<void> {
+    await Promise.all([...this.#sessions.values()].map((session) => session.close()));
   }
 
-  #send(
-    node: MemberNode,
-    command: ClusterCommand,
-    options: WaitOptions | undefined,
-  ): Promise<Proposed<unknown>> {
-    if (command?.type !== 'machine') return this.#sendOnce(node, command, options);
-    return this.#sendInSession(command, options);
-  }
-
-  #sendInSession(command: ClusterCommand, options?: WaitOptions): Promise<Proposed<unknown>> {
+  #send(command: ClusterCommand, options: WaitOptions | undefined): Promise<Proposed<unknown>> {
+    const lane = laneOf(command);
+    let session = this.#sessions.get(lane);
+    if (session === undefined) {
+      session = new MemberSession(this.#writing as MemberNode, this.#clock, this.#defaultMs);
+      this.#sessions.set(lane, session);
+    }
     try {
-      return (this.#session as MemberSession).propose(command, options);
+      return session.propose(command, options);
     } catch (error) {
       return Promise.reject(error);
     }
   }
 
-  async #sendOnce(
-    node: MemberNode,
+  async #proposeLater(
     command: ClusterCommand,
-    options: WaitOptions | undefined,
+    options: WaitOptions = {},
   ): Promise<Proposed<unknown>> {
-    const sentMs = this.#clock.now();
-    for (let left = options; ; ) {
-      try {
-        return await node.propose(command, left);
-      } catch (error) {
-        const dueMs = sentMs + (options?.timeoutMs ?? this.#defaultMs);
-        if (!isRefusedByOldLeader(error) || this.#clock.now() + RESEND_MS >= dueMs) throw error;
-        await pause(this.#clock, RESEND_MS, options?.signal);
-        left = { ...options, timeoutMs: Math.max(1, Math.ceil(dueMs - this.#clock.now())) };
-      }
-    }
+    checkOptions('propose', options, WAIT);
+    const left = this.#timeLeft(options);
+    const prepare = async (earlier: Promise<unknown>) => {
+      const node = await this.#until(() => this.#writing, left());
+      // The caller could not know the version of the keys yet: see `status`.
+      if (expires(command)) await untilKeysExpire(node as KvProposer, left());
+      await earlier;
+    };
+    return this.#early.send(prepare, () => this.#send(command, left()));
   }
 
-  async #later<T>(
-    call: 'propose' | 'read',
-    find: () => MemberNode | undefined,
-    options: ReadOptions,
-    send: (node: MemberNode, left: ReadOptions) => Promise<T>,
-  ): Promise<T> {
-    checkOptions(call, options, call === 'read' ? READ : WAIT);
-    const { signal, timeoutMs = this.#defaultMs } = options;
-    const dueMs = this.#clock.now() + timeoutMs;
-    const node = await this.#waits.until(find, this.#why, { signal, timeoutMs }).catch(asNoLeader);
-    return send(node, { ...options, timeoutMs: Math.max(1, Math.ceil(dueMs - this.#clock.now())) });
+  async #readLater(query: ClusterQuery, options: ReadOptions = {}): Promise<unknown> {
+    checkOptions('read', options, READ);
+    const left = this.#timeLeft(options);
+    return (await this.#until(() => this.#readerOf(query), left())).read(query, left());
+  }
+
+  #until(find: () => MemberNode | undefined, wait: WaitOptions): Promise<MemberNode> {
+    return this.#waits.until(find, this.#why, wait).catch(asNoLeader);
+  }
+
+  /** Returns a function that gives the options with what is left of their time. */
+  #timeLeft(options: ReadOptions): () => ReadOptions {
+    const dueMs = this.#clock.now() + (options.timeoutMs ?? this.#defaultMs);
+    return () => ({ ...options, timeoutMs: Math.max(1, Math.ceil(dueMs - this.#clock.now())) });
   }
 }
 
-function isRefusedByOldLeader(error: unknown): boolean {
-  if (!(error instanceof CoxswainError) || error.outcome !== 'not-applied') return false;
-  return error.code === 'ERR_NOT_LEADER' || error.code === 'ERR_LEADERSHIP_LOST';
+function expires(command: ClusterCommand): boolean {
+  if (command?.type !== 'write' || !Array.isArray(command.writes)) return false;
+  return command.writes.some((write) => write?.keepMs !== undefined);
 }
 
 /** A node reports the same situation with this code. */

@@ -1,12 +1,14 @@
-// The session in which a member sends the calls of the custom machines, so that each is applied
-// exactly once, as a worker's is. The node repeats a command while the leader changes. This adds
-// what the node leaves to a client: opening the session again, and waiting for room in its window.
-import { ClientSession } from '../../client/index.ts';
-import type { Clock, Proposed, WaitOptions } from '../../contracts/index.ts';
+// A session in which a member sends its own commands, so that each is applied exactly once and in
+// order, as a worker's is. The node repeats a command while the leader changes. This adds what the
+// node leaves to a client: opening the session again, waiting for room in its window, and going
+// back to the earliest command when the leader has refused later ones.
+import { ClientSession, type NumberedCall, rewind } from '../../client/index.ts';
+import type { Cancel, Clock, Proposed, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError, type ErrorCode } from '../../errors.ts';
 import { pause, whenAborted } from '../../host/index.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import { Deque } from '../../lib/deque.ts';
+import { isOutOfOrder } from '../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { isWithheld } from '../../machines/defined/index.ts';
 import type { RaftNode } from '../../node/index.ts';
@@ -15,27 +17,33 @@ import type { ClusterCommand } from '../machines/commands.ts';
 type SessionNode = Pick<RaftNode<ClusterCommand, unknown>, 'relay' | 'status'>;
 type SessionResult = Promise<Proposed<unknown>>;
 
-interface Call {
+interface Call extends NumberedCall {
   readonly command: ClusterCommand;
   readonly signal: AbortSignal | undefined;
   readonly dueMs: number;
+  sequence: number;
+  mayBeApplied: boolean;
+  /** Ends its wait in a queue: it is sent, or fails. Undefined while it does not wait. */
+  resume: ((how: ClientSession | CoxswainError) => void) | undefined;
 }
-
-/** Returns without sending if the call has ended meanwhile. */
-type WaitingCall = (how: ClientSession | CoxswainError) => void;
 
 const MAX_WAITING = 100_000;
 const REPEAT_DELAYS = { firstMs: 10, maxMs: 250 };
+/** A withheld result keeps the floor down, and later commands may be refused until it has come. */
+const REWIND_MS = 5;
 const CLOSING_MS = 500;
 
 export class MemberSession {
   readonly #node: SessionNode;
   readonly #clock: Clock;
   readonly #defaultMs: number;
-  readonly #waiting = new Deque<WaitingCall>();
-  /** The calls whose session has expired. They were made before those that wait. */
-  readonly #repeats = new Deque<WaitingCall>();
+  readonly #waiting = new Deque<Call>();
+  /** The calls that have to be sent again. They were made before those that wait. */
+  readonly #repeats = new Deque<Call>();
   #session: ClientSession | undefined;
+  #calls = 0;
+  #inFlight = 0;
+  #rewind: 'no' | 'due' | 'scheduled' = 'no';
   #isOpening = false;
 
   constructor(node: SessionNode, clock: Clock, defaultMs: number) {
@@ -47,11 +55,18 @@ export class MemberSession {
   /** Throws ERR_INVALID_OPTION. */
   propose(command: ClusterCommand, options: WaitOptions | undefined): SessionResult {
     if (options !== undefined) checkOptions('propose', options, WAIT);
-    const dueMs = this.#clock.now() + (options?.timeoutMs ?? this.#defaultMs);
-    const call = { command, signal: options?.signal, dueMs };
+    const call: Call = {
+      command,
+      signal: options?.signal,
+      dueMs: this.#clock.now() + (options?.timeoutMs ?? this.#defaultMs),
+      ordinal: ++this.#calls,
+      session: undefined,
+      sequence: 0,
+      mayBeApplied: false,
+      resume: undefined,
+    };
     const session = this.#session;
-    const isFirst = this.#waiting.length + this.#repeats.length === 0;
-    if (isFirst && session?.hasRoom === true) return this.#send(session, call, options);
+    if (!this.#hasQueue && session?.hasRoom === true) return this.#send(session, call, options);
     if (this.#waiting.length < MAX_WAITING) return this.#wait(call, this.#waiting);
     throw refusal('ERR_QUEUE_FULL', `${MAX_WAITING} calls wait on this member`);
   }
@@ -65,34 +80,49 @@ export class MemberSession {
     await this.#node.relay.close(session.id, { timeoutMs: CLOSING_MS }).catch(() => undefined);
   }
 
-  #send(session: ClientSession, call: Call, options: WaitOptions | undefined): SessionResult {
-    const sequence = session.next();
-    const settled = <T>(value: T): T => {
-      session.settle(sequence);
-      if (this.#waiting.length + this.#repeats.length > 0) this.#drain();
-      return value;
-    };
-    const answered = (proposed: Proposed<unknown>) => {
-      if (!isWithheld(proposed.result)) return settled(proposed);
-      return this.#askAgain(session, sequence, call, proposed).then(settled);
-    };
-    const failed = (error: CoxswainError) => {
-      const isExpired = error.code === 'ERR_SESSION_EXPIRED';
-      if (isExpired && this.#session === session) this.#session = undefined;
-      if (isExpired && error.outcome === 'not-applied') return this.#wait(call, this.#repeats);
-      throw settled(error);
-    };
-    return this.#attempt(session, sequence, call, options).then(answered, failed);
+  get #hasQueue(): boolean {
+    return this.#waiting.length + this.#repeats.length > 0;
   }
 
-  #attempt(
-    session: ClientSession,
-    sequence: number,
-    call: Call,
-    options?: WaitOptions,
-  ): SessionResult {
+  #send(session: ClientSession, call: Call, options: WaitOptions | undefined): SessionResult {
+    if (call.session !== session) {
+      call.session = session;
+      call.sequence = session.next();
+    }
+    this.#inFlight++;
+    return this.#attempt(session, call, options).then(
+      (proposed) => {
+        this.#inFlight--;
+        if (!isWithheld(proposed.result)) return this.#settle(call, proposed);
+        if (this.#hasQueue) this.#drain();
+        return this.#askAgain(session, call, proposed).then((last) => this.#settle(call, last));
+      },
+      (error: CoxswainError) => this.#failed(call, error),
+    );
+  }
+
+  #failed(call: Call, error: CoxswainError): SessionResult {
+    this.#inFlight--;
+    const isExpired = error.code === 'ERR_SESSION_EXPIRED';
+    if (isExpired && this.#session === call.session) this.#session = undefined;
+    const outcome = call.mayBeApplied ? 'unknown' : error.outcome;
+    if (!isOutOfOrder(error) && !(isExpired && outcome === 'not-applied')) {
+      throw this.#settle(call, overAllAttempts(call, error));
+    }
+    call.mayBeApplied = outcome !== 'not-applied';
+    if (this.#rewind === 'no') this.#rewind = 'due';
+    return this.#wait(call, this.#repeats);
+  }
+
+  #settle<T>(call: Call, value: T): T {
+    call.session?.settle(call.sequence);
+    if (this.#hasQueue) this.#drain();
+    return value;
+  }
+
+  #attempt(session: ClientSession, call: Call, options?: WaitOptions): SessionResult {
     try {
-      const name = { session: session.id, sequence, floor: session.floor };
+      const name = { session: session.id, sequence: call.sequence, floor: session.floor };
       return this.#node.relay.propose(name, call.command, options as WaitOptions);
     } catch (error) {
       return Promise.reject(error);
@@ -103,17 +133,12 @@ export class MemberSession {
    * The leader did not trust its own result, and is handing over. Resolves with that answer if no
    * other leader gives the result in time.
    */
-  async #askAgain(
-    session: ClientSession,
-    sequence: number,
-    call: Call,
-    first: Proposed<unknown>,
-  ): SessionResult {
+  async #askAgain(session: ClientSession, call: Call, first: Proposed<unknown>): SessionResult {
     for (let attempts = 1; ; attempts++) {
       await pause(this.#clock, retryDelayMs(attempts, REPEAT_DELAYS, 1), call.signal);
       if (this.#clock.now() >= call.dueMs) return first;
       try {
-        const proposed = await this.#attempt(session, sequence, call, this.#waitOf(call));
+        const proposed = await this.#attempt(session, call, this.#waitOf(call));
         if (!isWithheld(proposed.result)) return proposed;
       } catch {
         return first;
@@ -121,36 +146,52 @@ export class MemberSession {
     }
   }
 
-  #wait(call: Call, queue: Deque<WaitingCall>): SessionResult {
+  #wait(call: Call, queue: Deque<Call>): SessionResult {
     return new Promise((resolve, reject) => {
-      let isOver = false;
-      const cancels: (() => void)[] = [];
-      const end: WaitingCall = (how) => {
-        if (isOver) return;
-        isOver = true;
+      const cancels: Cancel[] = [];
+      call.resume = (how) => {
+        call.resume = undefined;
         for (const cancel of cancels) cancel();
-        if (how instanceof CoxswainError) reject(how);
-        else resolve(this.#send(how, call, this.#waitOf(call)));
+        if (how instanceof ClientSession) return resolve(this.#send(how, call, this.#waitOf(call)));
+        call.session?.settle(call.sequence);
+        reject(overAllAttempts(call, how));
       };
       const leftMs = Math.max(0, call.dueMs - this.#clock.now());
       const aborted = () =>
         refusal('ERR_ABORTED', 'the caller stopped waiting', call.signal?.reason);
-      cancels.push(this.#clock.after(leftMs, () => end(this.#lateError())));
-      cancels.push(whenAborted(call.signal, () => end(aborted())));
-      if (isOver) return;
-      queue.push(end);
+      cancels.push(this.#clock.after(leftMs, () => call.resume?.(this.#lateError())));
+      cancels.push(whenAborted(call.signal, () => call.resume?.(aborted())));
+      queue.push(call);
       this.#drain();
     });
   }
 
   #drain(): void {
-    const session = this.#session;
-    if (session === undefined) return void this.#open();
-    while (session.hasRoom && this.#session === session) {
-      const next = this.#repeats.shift() ?? this.#waiting.shift();
-      if (next === undefined) return;
-      next(session);
+    if (this.#rewind !== 'no') return this.#rewindWhenIdle();
+    for (;;) {
+      const queue = this.#repeats.length > 0 ? this.#repeats : this.#waiting;
+      const call = queue.at(0);
+      const session = this.#session;
+      if (call === undefined) return;
+      if (call.resume !== undefined) {
+        if (call.mayBeApplied && call.session !== session) call.resume(sessionEnded());
+        else if (session === undefined) return void this.#open();
+        else if (call.session === session || session.hasRoom) call.resume(session);
+        else return;
+      }
+      queue.shift();
     }
+  }
+
+  #rewindWhenIdle(): void {
+    if (this.#inFlight > 0 || this.#rewind === 'scheduled') return;
+    this.#rewind = 'scheduled';
+    this.#clock.after(REWIND_MS, () => {
+      this.#rewind = 'no';
+      const repeats = this.#repeats.clear().filter(({ resume }) => resume !== undefined);
+      for (const call of rewind(repeats)) this.#repeats.push(call);
+      this.#drain();
+    });
   }
 
   async #open(): Promise<void> {
@@ -158,16 +199,18 @@ export class MemberSession {
     this.#isOpening = true;
     try {
       this.#session = new ClientSession([await this.#node.relay.open({}), '']);
+      this.#session.keepOrder();
     } catch (thrown) {
       const { code, message, retryable } = thrown as CoxswainError;
       // Each call has its own timeout.
       if (code !== 'ERR_TIMEOUT' && code !== 'ERR_NO_LEADER') {
         const error = new CoxswainError(code, message, { outcome: 'not-applied', retryable });
-        for (const end of [...this.#repeats.clear(), ...this.#waiting.clear()]) end(error);
+        for (const call of [...this.#repeats.clear(), ...this.#waiting.clear()])
+          call.resume?.(error);
       }
     }
     this.#isOpening = false;
-    if (this.#waiting.length + this.#repeats.length > 0) this.#drain();
+    this.#drain();
   }
 
   #waitOf({ dueMs, signal }: Call): WaitOptions {
@@ -179,6 +222,18 @@ export class MemberSession {
       ? refusal('ERR_NO_LEADER', 'no leader was known in time')
       : refusal('ERR_TIMEOUT', 'the call could not be sent in time');
   }
+}
+
+/** The error of the last attempt, with an outcome that covers the earlier ones. */
+function overAllAttempts({ mayBeApplied }: Call, error: CoxswainError): CoxswainError {
+  if (!mayBeApplied || error.outcome === 'unknown') return error;
+  const { cause, code, message, retryable } = error;
+  return new CoxswainError(code, message, { outcome: 'unknown', retryable, cause });
+}
+
+function sessionEnded(): CoxswainError {
+  const message = 'the session ended before the result arrived; read the state to find it';
+  return new CoxswainError('ERR_SESSION_EXPIRED', message, { outcome: 'unknown' });
 }
 
 function refusal(code: ErrorCode, message: string, cause?: unknown): CoxswainError {

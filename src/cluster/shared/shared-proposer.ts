@@ -39,7 +39,7 @@ export class SharedProposer implements ClusterProposer {
 
   /** `Locks` reads from it whether the version of the keys is about to rise. */
   status(): NodeStatus | undefined {
-    return this.#succession.held?.member?.node?.status();
+    return this.#succession.held?.member?.status;
   }
 
   readonly #explain = (error: CoxswainError): never => {

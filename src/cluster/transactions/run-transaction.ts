@@ -28,9 +28,8 @@ import { type AttemptKeys, Queues, Turn } from './turns.ts';
 
 /** What all transactions of one cluster share. */
 export interface TransactionContext {
-  readonly proposer: KvProposer;
   /** Repeats a command while the leader changes, and applies it once. */
-  readonly committer: Pick<KvProposer, 'propose'>;
+  readonly proposer: KvProposer;
   readonly clock: Clock;
   readonly queues: Queues;
   /** The longest command that the cluster may take. */
@@ -61,11 +60,11 @@ const { ifRevision: _ifRevision, lease: _lease, ttlMs: _ttlMs, ...SHARED_RULES }
 const RULES = { by: TEXT, ...SHARED_RULES };
 
 export function transactionContext(backend: Backend, ended: AbortSignal): TransactionContext {
-  const { clock, feed: grants, logger, proposer, committer = proposer } = backend;
+  const { clock, feed: grants, logger, proposer } = backend;
   const locks = new Locks({ proposer, grants, clock, logger, ttlMs: LOCK_TTL_MS });
   const queues = new Queues({ locks, clock, logger });
   const maxBytes = backend.maxCommandBytes ?? MAX_REMOTE_BYTES;
-  return { proposer, committer, clock, ended, queues, maxBytes };
+  return { proposer, clock, ended, queues, maxBytes };
 }
 
 export async function runTransaction<T>(
@@ -183,7 +182,7 @@ class TransactionRun<T> {
       signal: this.#options.signal,
       timeoutMs: Math.max(MIN_COMMIT_MS, this.#leftMs()),
     };
-    const { result } = await this.#context.committer.propose(command, wait);
+    const { result } = await this.#context.proposer.propose(command, wait);
     if (result.ok) return true;
     if (result.reason !== 'condition') throw refusalError(result);
     this.#obstacle = `${nameOf(result)} was changed while the function ran`;

@@ -143,6 +143,7 @@ export class CallServer {
       urls: request.calls.length === 0 ? urls : undefined,
       maxBatchBytes: relay.maxBatchBytes(),
       ...(this.maxRequestBytes > MAX_REQUEST_BYTES && { maxRequestBytes: this.maxRequestBytes }),
+      keepsOrder: true,
       replies,
       ...(ancestors !== undefined && request.cluster !== cluster && { ancestors }),
     };

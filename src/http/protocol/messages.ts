@@ -71,6 +71,8 @@ export interface CallsResponse {
   readonly ancestors?: readonly string[];
   /** The client may upgrade a connection to this URL: see `upgrade.ts`. */
   readonly canUpgrade?: true;
+  /** The member knows ordered sessions: see `ORDERED_FLOOR`. */
+  readonly keepsOrder?: true;
   /** The limit for a command of the type `batch`. Undefined or 0 if the member takes none. */
   readonly maxBatchBytes?: number;
   /** The limit for a request, if it is above `MAX_REQUEST_BYTES`. */

@@ -3,9 +3,9 @@
 // A member stops at a command that its code lacks, since others may have run it. If no member has
 // the command, as when a caller has newer code or the wrong machine, all of them would stop, and
 // again at each restart. So a caller first asks its member which commands it has.
-import type { Proposer, ReadOptions, WaitOptions } from '../../contracts/index.ts';
+import type { Clock, Proposer, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { pause, systemClock, type WaitingVersion } from '../../host/index.ts';
+import { pause, SendOrder, systemClock, type WaitingVersion } from '../../host/index.ts';
 import { checkArgument, checkOptions, WAIT, withMethods } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { CheckedDefinition } from './check-definition.ts';
@@ -18,13 +18,15 @@ import {
   QUERY,
   REFUSED,
 } from './envelopes.ts';
-import { type CallMethod, InputChecks, remaining } from './input-checks.ts';
+import { type CallMethod, InputChecks, inTime, remaining } from './input-checks.ts';
 import { openReply } from './open-reply.ts';
 import { MachineWatches } from './watches.ts';
 
 type CallTarget = Proposer<MachineCall, MachineReply, MachineCall, MachineReply> & {
   /** The name of the machine in `openCluster`. */
   readonly machineName?: string;
+  /** Default: the clock of the system. */
+  readonly clock?: Clock;
   status?(): { readonly machineUpgrade?: string };
   metrics?(): { readonly health: { readonly waitingVersions?: readonly WaitingVersion[] } };
 };
@@ -42,8 +44,9 @@ export function createBinder({ commands, queries }: CheckedDefinition): (to: unk
     const known = callers.get(target as object);
     if (known !== undefined) return known;
     const caller = new MachineCaller(target as CallTarget);
+    const { clock = systemClock, machineName } = target as CallTarget;
     const methods: [string, CallMethod][] = [];
-    const checks = new InputChecks((target as CallTarget).machineName);
+    const checks = new InputChecks(machineName, clock);
     for (const [name, handler] of commands) {
       methods.push([name, checks.command(name, handler, caller.command)]);
     }
@@ -64,36 +67,60 @@ class MachineCaller {
   readonly #target: CallTarget;
   /** A session cannot read. */
   readonly #canRead: boolean;
+  readonly #clock: Clock;
+  readonly #order = new SendOrder();
+  readonly #blocked = new SendOrder();
+  /** The commands and the version in force, as the member last described them. */
   #commands: ReadonlySet<string> = new Set();
+  #version = 1;
+  #hasWaitedInVain = false;
 
   constructor(target: CallTarget) {
     this.#target = target;
     this.#canRead = typeof target.read === 'function';
+    this.#clock = target.clock ?? systemClock;
   }
 
   /** The usual call is no async function, which would add a tenth to its cost. */
   readonly command = (call: MachineCall, options?: WaitOptions): Promise<unknown> => {
     const [name, since] = call;
-    if (since > 1 || (this.#canRead && !this.#commands.has(name))) {
-      return this.#carefulCommand(call, options);
-    }
-    const proposed = this.#target.propose(call, options);
-    return proposed.then(({ index, result }) => openReply(name, result, index));
+    const isKnown = !this.#canRead || (since <= this.#version && this.#commands.has(name));
+    const mustWait = this.#order.isBusy || (since > 1 && this.#blocked.isBusy);
+    return isKnown && !mustWait ? this.#send(call, options) : this.#sendInTurn(call, options);
   };
 
-  async #carefulCommand(call: MachineCall, given: WaitOptions | undefined): Promise<unknown> {
+  #send(call: MachineCall, options: WaitOptions | undefined): Promise<unknown> {
+    const proposed = this.#target.propose(call, options);
+    return proposed.then(({ index, result }) =>
+      openReply(call[0], this.#withLacking(result), index),
+    );
+  }
+
+  /**
+   * Later commands wait while this one is looked up, and while it waits for its version. Once such
+   * a wait has been in vain, a release is under way. From then on only the commands that have a
+   * `since` wait for each other, so that the old ones go on.
+   */
+  async #sendInTurn(call: MachineCall, given: WaitOptions | undefined): Promise<unknown> {
     const [name, since] = call;
-    const startMs = given === undefined ? 0 : systemClock.now();
-    let options = given;
-    if (this.#canRead && !this.#commands.has(name)) {
-      await this.#checkCommand(name, given);
-      options = remaining(given, startMs);
-    }
-    let { index, result } = await this.#target.propose(call, options);
-    if (isEarly(result) && (await this.#awaitVersion(name, since, remaining(given, startMs)))) {
-      ({ index, result } = await this.#target.propose(call, remaining(given, startMs)));
-    }
-    return openReply(name, this.#withLacking(result), index);
+    if (given !== undefined) checkOptions(name, given, WAIT);
+    const clock = this.#clock;
+    const startMs = clock.now();
+    const left = () => remaining(given, startMs, clock);
+    const awaitVersion = async (earlier: Promise<unknown>) => {
+      if (!(await this.#awaitVersion(name, since, left()))) this.#hasWaitedInVain = true;
+      await inTime(name, earlier, left(), clock);
+    };
+    const isBlocked = since > 1 && this.#hasWaitedInVain;
+    const prepare = async (earlier: Promise<unknown>) => {
+      if (!this.#commands.has(name)) await this.#checkCommand(name, given);
+      await (isBlocked ? inTime(name, earlier, left(), clock) : awaitVersion(earlier));
+    };
+    const send = () => this.#send(call, left());
+    const isLate = () => isBlocked || (since > 1 && this.#blocked.isBusy);
+    return this.#order.send(prepare, () =>
+      isLate() ? this.#blocked.send(awaitVersion, send) : send(),
+    );
   }
 
   async query(name: string, since: number, input: unknown, given?: ReadOptions) {
@@ -102,10 +129,11 @@ class MachineCaller {
       throw invalidArgument(message);
     }
     const call = callOf(name, QUERY, input, this.#target.machineName);
-    const startMs = given === undefined ? 0 : systemClock.now();
+    const startMs = given === undefined ? 0 : this.#clock.now();
+    const left = () => remaining(given, startMs, this.#clock);
     let reply = await this.#target.read(call, given);
-    if (isEarly(reply) && (await this.#awaitVersion(name, since, remaining(given, startMs)))) {
-      reply = await this.#target.read(call, remaining(given, startMs));
+    if (isEarly(reply) && (await this.#awaitVersion(name, since, left()))) {
+      reply = await this.#target.read(call, left());
     }
     return openReply(name, this.#withLacking(reply));
   }
@@ -119,9 +147,7 @@ class MachineCaller {
   }
 
   async #checkCommand(name: string, options: WaitOptions | undefined): Promise<void> {
-    if (options !== undefined) checkOptions(name, options, WAIT);
-    const { commands } = await this.#describe(name, options);
-    this.#commands = new Set(commands);
+    await this.#describe(name, options);
     if (this.#commands.has(name)) return;
     const message =
       `${name}: the state machine of this member has no such command; it runs other code than ` +
@@ -132,21 +158,28 @@ class MachineCaller {
 
   /** Resolves to false if some member runs older code, or if the version has not risen in time. */
   async #awaitVersion(name: string, since: number, options?: WaitOptions): Promise<boolean> {
-    const startMs = systemClock.now();
-    const endMs = startMs + Math.min(UPGRADE_WAIT_MS, options?.timeoutMs ?? Infinity) - POLL_MS;
-    const canRise = () => this.#canRead && this.#target.status?.().machineUpgrade !== 'blocked';
-    while (canRise() && systemClock.now() < endMs) {
-      await pause(systemClock, POLL_MS, options?.signal);
-      if ((await this.#describe(name, remaining(options, startMs))).version >= since) return true;
+    const clock = this.#clock;
+    const startMs = clock.now();
+    // The call itself needs some of its time.
+    const endMs = startMs + Math.min(UPGRADE_WAIT_MS, options?.timeoutMs ?? Infinity) - 2 * POLL_MS;
+    const canRise = () => this.#target.status?.().machineUpgrade !== 'blocked';
+    while (since > this.#version) {
+      await this.#describe(name, remaining(options, startMs, clock));
+      if (since <= this.#version) break;
+      if (!canRise() || clock.now() >= endMs) return false;
+      await pause(clock, POLL_MS, options?.signal);
     }
-    return false;
+    return true;
   }
 
-  async #describe(name: string, options: WaitOptions = {}): Promise<MachineDescription> {
+  async #describe(name: string, options: WaitOptions = {}): Promise<void> {
     const { signal, timeoutMs } = options;
     try {
       const reply = await this.#target.read(DESCRIBE, { signal, timeoutMs, consistency: 'local' });
-      return openReply(name, reply) as MachineDescription;
+      const { commands, version } = openReply(name, reply) as MachineDescription;
+      this.#commands = new Set(commands);
+      if (version > this.#version) this.#hasWaitedInVain = false;
+      this.#version = version;
     } catch (cause) {
       if (!(cause instanceof CoxswainError)) {
         const message = `${name}: the state machine behind this proposer is not from defineMachine`;

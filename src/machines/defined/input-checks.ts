@@ -3,14 +3,13 @@
 //
 // A schema may be asynchronous. Commands must be sent in the order in which they were called, so
 // while one is being checked, later ones wait behind it, with or without a schema of their own.
-import type { ReadOptions, WaitOptions } from '../../contracts/index.ts';
+import type { Clock, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import {
   andThen,
   checkBySchema,
   isThenable,
   SendOrder,
   type StandardSchema,
-  systemClock,
   withWaitOptions,
 } from '../../host/index.ts';
 import { ANYTHING, WAIT, wrongArgument } from '../../lib/check-arguments.ts';
@@ -27,9 +26,11 @@ const READ = { ...WAIT, consistency: ANYTHING };
 
 export class InputChecks {
   readonly #machine: string | undefined;
+  readonly #clock: Clock;
   readonly #order = new SendOrder();
 
-  constructor(machine: string | undefined) {
+  constructor(machine: string | undefined, clock: Clock) {
+    this.#clock = clock;
     this.#machine = machine;
   }
 
@@ -45,10 +46,10 @@ export class InputChecks {
             ? toCall(input)
             : andThen(checkBySchema(schema, input, subject, 'input'), toCall);
         if (!isThenable(call) && !this.#order.isBusy) return send(call, options);
-        const startMs = systemClock.now();
+        const startMs = this.#clock.now();
         return this.#order.send(
-          (earlier) => inTime(subject, Promise.all([call, earlier]), options),
-          ([checked]) => send(checked, remaining(options, startMs)),
+          (earlier) => inTime(subject, Promise.all([call, earlier]), options, this.#clock),
+          ([checked]) => send(checked, remaining(options, startMs, this.#clock)),
         );
       } catch (error) {
         return Promise.reject(error);
@@ -64,8 +65,11 @@ export class InputChecks {
         : async (input, options) => {
             const checked = checkBySchema(schema, input, subject, 'input');
             if (!isThenable(checked)) return send(checked, options);
-            const startMs = systemClock.now();
-            return send(await inTime(subject, checked, options), remaining(options, startMs));
+            const startMs = this.#clock.now();
+            return send(
+              await inTime(subject, checked, options, this.#clock),
+              remaining(options, startMs, this.#clock),
+            );
           };
     return (input, options) =>
       isSecondInput(options)
@@ -97,12 +101,17 @@ export function checkAtOnce(
   throw invalidArgument(message);
 }
 
-function inTime<T>(subject: string, checking: PromiseLike<T>, given: ReadOptions = {}): Promise<T> {
+export function inTime<T>(
+  subject: string,
+  checking: PromiseLike<T>,
+  given: ReadOptions | undefined,
+  clock: Clock,
+): Promise<T> {
   // If the signal is aborted already, nothing else handles a rejection of this promise.
   checking.then(undefined, () => undefined);
   const options = { ...given, timeoutMs: given?.timeoutMs ?? CHECK_MS };
   const cause = () => new Error('the input of this call or of an earlier one is being checked');
-  const limits = { cause, clock: systemClock, outcome: 'not-applied', rules: READ } as const;
+  const limits = { cause, clock, outcome: 'not-applied', rules: READ } as const;
   return withWaitOptions(subject, options, limits, () => checking);
 }
 
@@ -110,8 +119,9 @@ function inTime<T>(subject: string, checking: PromiseLike<T>, given: ReadOptions
 export function remaining<O extends WaitOptions>(
   options: O | undefined,
   startMs: number,
+  clock: Clock,
 ): O | undefined {
   if (options?.timeoutMs === undefined) return options;
-  const timeoutMs = Math.max(1, Math.ceil(options.timeoutMs - (systemClock.now() - startMs)));
+  const timeoutMs = Math.max(1, Math.ceil(options.timeoutMs - (clock.now() - startMs)));
   return Object.assign({}, options, { timeoutMs });
 }

@@ -7,6 +7,7 @@ import type { MachineUpkeep } from '../upkeep/machine-upkeep.ts';
 import type { Admission } from './admission.ts';
 import type { Proposals } from './proposals.ts';
 import type { RepeatedCommands } from './repeated-commands.ts';
+import type { SessionOrder } from './session-order.ts';
 import type { TicketKind } from './ticket.ts';
 
 export interface NextProposalsParts {
@@ -18,6 +19,7 @@ export interface NextProposalsParts {
   readonly proposals: Proposals;
   readonly admission: Pick<Admission<unknown>, 'admit'>;
   readonly repeats: RepeatedCommands;
+  readonly order: SessionOrder;
   readonly upkeep: Pick<MachineUpkeep, 'proposing'>;
 }
 
@@ -39,7 +41,7 @@ export class NextProposals {
 
   /** Undefined when nothing waits, or this member may not append. */
   take(): Propose | undefined {
-    const { admission, options, proposals, repeats, state, upkeep } = this.#parts;
+    const { admission, options, order, proposals, repeats, state, upkeep } = this.#parts;
     const { leading, snapshots } = state;
     if (leading === undefined || leading.handover !== undefined) return undefined;
     // A state machine that differs from the others would give results that are of no use.
@@ -52,8 +54,11 @@ export class NextProposals {
     if (proposals.waiting === 0) return undefined;
     const count = Math.min(admission.admit(), MAX_STEP_PROPOSALS);
     const queued = proposals.queued();
-    const some = queued.length > count ? queued.slice(0, count) : queued;
-    if (some.length === 0) return undefined;
+    const admitted = queued.length > count ? queued.slice(0, count) : queued;
+    const some = order.admit(admitted);
+    // The core's entries are matched with the head of the queue, so the refused must leave it.
+    if (some !== admitted) proposals.queued();
+    if (some.length === 0) return some === admitted ? undefined : this.take();
     repeats.proposed(some);
     const bodies = some.map((ticket) => ticket.body);
     return { type: 'propose', bodies, wallMs: Math.max(0, Math.floor(options.clock.wallMs())) };

@@ -4,6 +4,7 @@ import type { Proposed } from '../../contracts/index.ts';
 import { CoxswainError, type ErrorCode, type Outcome } from '../../errors.ts';
 import type { Body, ForwardedKind } from '../../formats/index.ts';
 import { MAX_TIMER_MS } from '../../lib/check-arguments.ts';
+import { isOutOfOrder } from '../../lib/error-helpers.ts';
 import type { RaftOptions } from '../../raft/index.ts';
 import { endingOf } from '../observe/endings.ts';
 import { type CallInit, type GivenUp, PendingCall } from './call.ts';
@@ -142,7 +143,8 @@ export class SessionCall<T> extends PendingCall<T> {
     const isTableFull = code === 'ERR_QUEUE_FULL' && index !== undefined;
     if (isTableFull) this.#fullTable = `; ${message}`;
     const isKnown = code === 'ERR_DISK_FULL' || (isTableFull && this.#question.isRelayed !== true);
-    const isFinal = !retryable || isKnown;
+    // Only the client knows what has become of the earlier command.
+    const isFinal = !retryable || isKnown || isOutOfOrder(known);
     if (isFinal) return this.fail(this.#error(code, message, { cause, index, retryable }));
     if (code === 'ERR_TIMEOUT' || code === 'ERR_NO_LEADER') {
       this.#attemptMs = Math.min(2 * this.#attemptMs, MAX_TIMER_MS);

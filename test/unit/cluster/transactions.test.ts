@@ -310,7 +310,7 @@ test('a commit whose leader is cut off goes to the next leader, and is applied o
   const gate = new MemberProposer(clock, () => '');
   gate.opened(members.node(follower) as never);
   gate.prepared();
-  const cluster = clusterOn(follower, { committer: gate.inSession() as never });
+  const cluster = clusterOn(follower, { proposer: gate as never });
   await settled(cluster.transaction((tx) => tx.set('n', 'a', 0)));
   members.network.delayMs = [5, 5];
   const { last } = members.node(leader).status();

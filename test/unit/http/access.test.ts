@@ -146,11 +146,9 @@ test('rights are checked on each key, condition, lock and lease in a call', asyn
     ['read', { type: 'changes', namespace: '.cluster', prefix: '' }, ''],
     ['read', { type: 'retention', writes: 1, supersededBytes: 1 }, `other ${READ}`],
     ['propose', { type: 'machine', machine: 'app', call: ['x', 1, 0] }, WRITE],
-    ...['epoch', 'restamp', 'forget', 'chunk', 'compose', 'skip', 'raise-machines'].map((type) => [
-      'propose',
-      { type },
-      '',
-    ]),
+    ...['epoch', 'restamp', 'forget', 'chunk', 'compose', 'skip', 'birth', 'raise-machines'].map(
+      (type) => ['propose', { type }, ''],
+    ),
     ['read', { type: 'get', ...name }, READ],
     ['read', { type: 'get', namespace: '.cluster', key: 'session-secret' }, ''],
     ['read', { type: 'history', ...name, limit: 1 }, READ],

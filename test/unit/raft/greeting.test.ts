@@ -1,7 +1,7 @@
 // First members of a new cluster that show themselves to each other.
 import { describe, expect, it } from 'vitest';
 import { createConfiguration } from '../../../src/raft/configuration.ts';
-import { appendOf, TestMember } from '../../support/raft/member.ts';
+import { appendOf, incarnationOf, TestMember } from '../../support/raft/member.ts';
 
 function newcomer(): TestMember {
   const config = createConfiguration({ voters: ['a', 'b', 'c'] });
@@ -91,12 +91,38 @@ describe('an id that is removed and added again', () => {
       terms: [1],
       commit: 1,
       configs: [{ index: 1, config: first }],
-      known: { admitted: true, pins: new Map([...'abc'].map((id) => [id, 99])) },
+      known: { admitted: true, pins: new Map([...'abc'].map((id) => [id, incarnationOf(id)])) },
     });
     const [append, heads] = appendOf({ term: 1, prev: [1, 1], commit: 3 }, [1, 1]);
     const entries = heads.map((head, at) => ({ ...head, config: [without, again][at] }));
     member.receive('b', append, entries);
     expect([...member.state.recognition.pins.keys()]).toEqual(['a', 'b']);
     expect(member.waiting.at(-1)?.known?.pins.has('c')).toBe(false);
+  });
+});
+
+describe('a first store of a cluster that was created again under the same id', () => {
+  const config = createConfiguration({ voters: ['a', 'b', 'c'] });
+  const pins = new Map([...'abc'].map((id) => [id, incarnationOf(id)]));
+  const known = { admitted: true, pins };
+  const vote = { type: 'vote-request', term: 5, lastIndex: 9, lastTerm: 5 } as const;
+  const [append, entries] = appendOf({ term: 5, prev: [1, 1], commit: 2 }, [5]);
+
+  it.each([
+    ['appends', append, entries],
+    ['requests for votes', vote, []],
+  ])('changes nothing with its %s', (_, message, entries) => {
+    const member = new TestMember({
+      terms: [1],
+      commit: 1,
+      configs: [{ index: 1, config }],
+      known,
+    });
+    const receive = (incarnation: number) =>
+      member.step({ type: 'receive', from: 'b', incarnation, message, entries });
+    receive(incarnationOf('b') + 100);
+    expect([member.state.term, member.state.log.last, member.sentTo('b')]).toEqual([1, 1, []]);
+    receive(incarnationOf('b'));
+    expect(member.state.term).toBe(5);
   });
 });

@@ -111,7 +111,7 @@ export class MemberProcess {
     this.#stopping.abort();
     if (node === undefined || machine === undefined) return;
     await closeNode(node, machine, this.clock, {
-      beforeHandover: () => this.proposer.closeSession(),
+      beforeHandover: () => this.proposer.closeSessions(),
       afterHandover: () => this.#supervisor?.close(),
     });
   }

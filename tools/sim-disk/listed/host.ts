@@ -1,5 +1,6 @@
 // A machine of a run: a disk, and processes that come and go on it. Each process starts as
 // `openCluster` starts one, from its disk and a list of members.
+import { ClusterMachine } from '../../../src/cluster/machines/cluster-machine.ts';
 import { Birth, type BirthRecord } from '../../../src/cluster/member/birth.ts';
 import { prepare } from '../../../src/cluster/member/prepare.ts';
 import { startMember } from '../../../src/cluster/membership/start-member.ts';
@@ -151,7 +152,7 @@ export class Host {
       openNode: async (options) => {
         const node = await RaftNode.open({
           ...options,
-          stateMachine: machine,
+          stateMachine: new ClusterMachine(machine, new Map(), { clock }) as unknown as KvMachine,
           clock,
           checkInvariants: true,
           heartbeatMs: HEARTBEAT_MS,
