@@ -24,8 +24,8 @@ import {
 } from '../../machines/defined/index.ts';
 import { type HostMachine, hostMachine } from '../../node/index.ts';
 import type { MachinePart } from '../machines/cluster-snapshot.ts';
-import { CallWatch } from './call-watch.ts';
 import { MachineContext } from '../machines/machine-context.ts';
+import { CallWatch } from './call-watch.ts';
 import { Envelopes, PROPOSE, READ } from './envelopes.ts';
 
 type Untyped = StateMachine<unknown, unknown, unknown, unknown>;
