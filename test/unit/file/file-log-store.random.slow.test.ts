@@ -69,6 +69,20 @@ describe('segments', () => {
     expect((await (await open(disk)).log.load()).meta).toEqual(Uint8Array.of(7));
   });
 
+  test('are freed by the write that compacts all entries, without a later one', async () => {
+    const disk = diskOf(1);
+    disk.freeBytes = 1e9;
+    const { log } = await open(disk);
+    await log.load();
+    for (let index = 1; index <= 6; index++)
+      await log.write({ entries: [entry(index, 1_200_000)] });
+    const before = segmentsOf(disk);
+    await log.write({ compactTo: 6 });
+    await log.close();
+    expect(segmentsOf(disk).filter((name) => before.includes(name))).toEqual([]);
+    expect((await (await open(disk)).log.load()).base.index).toBe(6);
+  });
+
   test('that could not be removed are removed before later ones', async () => {
     let failures = 1;
     const disk = diskOf(1, ({ name, path }) => {

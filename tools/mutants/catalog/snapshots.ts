@@ -79,8 +79,8 @@ export const SNAPSHOTS: readonly Mutant[] = [
     edits: [
       {
         file: KEEPING,
-        find: 'let to = Math.min(latest.index - keepEntries, ',
-        replace: 'let to = Math.min(state.applied, ',
+        find: 'let base = index - keepEntries;',
+        replace: 'let base = state.applied;',
       },
     ],
   },
@@ -91,8 +91,8 @@ export const SNAPSHOTS: readonly Mutant[] = [
     edits: [
       {
         file: KEEPING,
-        find: 'keepEntries, snapshots.machineDurable, log',
-        replace: 'keepEntries, log',
+        find: 'index, snapshots.machineDurable, log',
+        replace: 'index, log',
       },
     ],
   },
