@@ -139,6 +139,11 @@ export class ClusterLink {
     });
   }
 
+  /** Undefined until a member has answered. */
+  get maxRequestBytes(): number | undefined {
+    return this.#maxRequestBytes;
+  }
+
   /**
    * The error for a call that is too long. A command gets none before a member has told its limit,
    * which happens when its session is opened.

@@ -98,6 +98,7 @@ export function createClient(
   socket?: MemberSocket,
 ): ClusterClient & {
   readonly feed: Pick<PollingFeed, 'beginClosing' | 'birth'>;
+  readonly maxRequestBytes: number | undefined;
   ready(options: WaitOptions): Promise<void>;
 } {
   return new HttpClusterClient({ ...checkConnectOptions(options), socket });
@@ -144,6 +145,10 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
     this.#reads = new CallBatcher(this.#link);
     // A member of an earlier release takes requests in any order.
     this.#isSerial = settings.socket !== undefined;
+  }
+
+  get maxRequestBytes(): number | undefined {
+    return this.#link.maxRequestBytes;
   }
 
   get leasesValid(): AbortSignal {

@@ -11,8 +11,8 @@ export type ChangeFeed = WatchedMachine & GrantFeed;
 export interface Backend {
   /** Applies each command of keys and of custom machines exactly once. */
   readonly proposer: KvProposer & ClusterProposer;
-  /** `limits.maxCommandBytes`, if this process knows it. */
-  readonly maxCommandBytes?: number;
+  /** No longer command is accepted. A client knows that once a member has answered. */
+  readonly maxCommandBytes?: number | undefined;
   /** `birth` is the birth id of the cluster, as far as this process knows it. */
   readonly feed: ChangeFeed & { readonly birth: string | undefined };
   readonly clock: Clock;

@@ -58,7 +58,10 @@ export function* findStableInput(
   }
   if (all.some(({ value }) => holdsPresentTime(value, 0))) passMillisecond();
   const second = yield input;
-  const varying = all.filter((each) => each.kind !== 'stripped' && !isMet(each, second));
+  if (second === undefined) return {};
+  const present = all.filter(({ kind }) => kind !== 'stripped');
+  const steady = present.filter((each) => isMet(each, second));
+  const varying = present.filter((each) => !isMet(each, second));
   let value = input;
   let left = varying;
   for (const name of [...new Set(varying.map(nameOf))].slice(0, MAX_FIELDS)) {
@@ -66,13 +69,13 @@ export function* findStableInput(
     for (const form of DATE_FORMS) {
       const candidate = edited(value, group, form);
       const reading = yield candidate;
-      if (!group.every((each) => isMet(each, reading))) continue;
+      if (![...group, ...steady].every((each) => isMet(each, reading))) continue;
       value = candidate;
       left = left.filter((each) => nameOf(each) !== name);
       break;
     }
   }
-  const unstable = second && left.find(({ kind }) => kind === 'filled');
+  const unstable = left.find(({ kind }) => kind === 'filled');
   if (unstable !== undefined) return { unstable: unstable.path.map(pathStep).join('') };
   if (stripped.length > 0) {
     const lean = edited(value, stripped, AS_TEXT);

@@ -113,6 +113,10 @@ export class SharedBackend implements Backend {
     return this.#succession.held?.member?.sites?.engine;
   }
 
+  get maxCommandBytes(): number | undefined {
+    return this.#client.maxRequestBytes;
+  }
+
   async ready(options: WaitOptions): Promise<void> {
     checkOptions('ready', options, WAIT);
     const { signal, timeoutMs = Number.POSITIVE_INFINITY } = options;

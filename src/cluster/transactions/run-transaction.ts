@@ -33,7 +33,7 @@ export interface TransactionContext {
   readonly clock: Clock;
   readonly queues: Queues;
   /** The longest command that the cluster may take. */
-  readonly maxBytes: number;
+  readonly maxBytes: () => number;
   /** Aborts when the cluster takes no more calls. */
   readonly ended: AbortSignal;
 }
@@ -52,8 +52,6 @@ const MIN_COMMIT_MS = 1000;
 /** A single conflict is bad luck, and not worth the two log entries of a lock. */
 const STARVING_CONFLICTS = 2;
 const MAX_CONFLICTS = 32;
-/** A client does not know the limit of its members, but no request to them is longer. */
-const MAX_REMOTE_BYTES = 64 * 1024 * 1024;
 const DELAYS = { firstMs: 2, maxMs: 100 };
 const NOT_APPLIED = { outcome: 'not-applied', retryable: true } as const;
 const { ifRevision: _ifRevision, lease: _lease, ttlMs: _ttlMs, ...SHARED_RULES } = WRITE_OPTIONS;
@@ -63,7 +61,7 @@ export function transactionContext(backend: Backend, ended: AbortSignal): Transa
   const { clock, feed: grants, logger, proposer } = backend;
   const locks = new Locks({ proposer, grants, clock, logger, ttlMs: LOCK_TTL_MS });
   const queues = new Queues({ locks, clock, logger });
-  const maxBytes = backend.maxCommandBytes ?? MAX_REMOTE_BYTES;
+  const maxBytes = () => backend.maxCommandBytes ?? Number.POSITIVE_INFINITY;
   return { proposer, clock, ended, queues, maxBytes };
 }
 
@@ -131,7 +129,7 @@ class TransactionRun<T> {
       const ownToken = queues.tokenOf(namespace);
       claims.set(namespace, readContested(proposer, namespace, ownToken, this.#readWait()));
     };
-    const attempt = new TransactionAttempt({ proposer, reads, reading, maxBytes });
+    const attempt = new TransactionAttempt({ proposer, reads, reading, maxBytes: maxBytes() });
     const cancelLimit = this.#turn.limit();
     this.#reads = reads;
     try {

@@ -43,6 +43,10 @@ export class WorkerBackend implements Backend {
     this.#client.ready({ timeoutMs: 10_000 }).catch(() => undefined);
   }
 
+  get maxCommandBytes(): number | undefined {
+    return this.#client.maxRequestBytes;
+  }
+
   ready(options: WaitOptions): Promise<void> {
     return this.#client.ready(options);
   }

@@ -35,8 +35,8 @@ export const LIVE_QUERIES: readonly Mutant[] = [
     edits: [
       {
         file: 'src/cluster/data/value-schema.ts',
-        find: 'isDeepStrictEqual(own, output)',
-        replace: 'own !== undefined',
+        find: 'isDeepStrictEqual(again.output, output)',
+        replace: 'again.output !== undefined',
       },
     ],
   },
