@@ -85,8 +85,8 @@ export {
   type SchemaResult,
   type StandardSchema,
   systemClock,
-  type WaitingVersion,
 } from './host/index.ts';
+export type { WaitingVersion } from './machines/abilities/index.ts';
 export {
   type AnswerOf,
   type AnyMachine,

@@ -5,7 +5,7 @@
 // have ended, and then the earliest command goes first.
 import type { Cancel } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { systemClock } from '../host/index.ts';
+import { randomOf } from '../host/index.ts';
 import {
   COMMAND,
   DEFERRED,
@@ -24,7 +24,7 @@ import { retryDelayMs } from '../lib/retry-delay.ts';
 import { ClientSession, rewind } from './client-session.ts';
 import { type ClusterLink, isMemberFault } from './cluster-link.ts';
 import { CongestionControl, FIRST_WAIT_MS } from './congestion-control.ts';
-import type { MemberEndpoint } from './endpoint.ts';
+import type { CallsEndpoint } from './options.ts';
 import type { RemoteCall } from './remote-call.ts';
 
 const MAX_REQUESTS = 4;
@@ -92,7 +92,7 @@ export class CallBatcher {
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    systemClock.soon(this.#flush);
+    this.#link.clock.soon(this.#flush);
   }
 
   readonly #flush = (): void => {
@@ -128,7 +128,7 @@ export class CallBatcher {
     const { session } = this;
     if (this.#link.keepsOrder) session?.keepOrder();
     const batch: RemoteCall[] = [];
-    const nowMs = systemClock.now();
+    const nowMs = this.#link.clock.now();
     let bytes = 0;
     for (let queue = this.#peek(); queue && batch.length < MAX_CALLS; queue = this.#peek()) {
       const call = queue.at(0) as RemoteCall;
@@ -171,7 +171,7 @@ export class CallBatcher {
       call.isSent = true;
       return [call.kind, call.sequence, call.body];
     });
-    const sentMs = systemClock.now();
+    const sentMs = this.#link.clock.now();
     const leftMs = dueMs - sentMs;
     const longestMs = FIRST_WAIT_MS * 2 ** Math.min(attempts, 3);
     const waitMs = Math.ceil(
@@ -183,7 +183,7 @@ export class CallBatcher {
     if (this.#cautiousRequests > 0) this.#cautiousRequests--;
     const ended = (hasFailed: boolean) => {
       // Reads leave no work behind, and those that need no leader must not wait for the others.
-      if (session !== 0) this.#congestion.ended(bytes, systemClock.now() - sentMs, hasFailed);
+      if (session !== 0) this.#congestion.ended(bytes, this.#link.clock.now() - sentMs, hasFailed);
       this.#ended(batch, endpoint, hasFailed);
     };
     replies.then(
@@ -235,13 +235,13 @@ export class CallBatcher {
 
   /** An attempt in the last moment could only turn a known outcome into an unknown one. */
   #repeat(call: RemoteCall): void {
-    const isLate = call.dueMs - systemClock.now() < MARGIN_MS;
+    const isLate = call.dueMs - this.#link.clock.now() < MARGIN_MS;
     if (isLate) return call.giveUp();
     this.#repeats.push(call);
     this.#mustRewind = this.#openSession !== undefined;
   }
 
-  #ended(batch: readonly RemoteCall[], endpoint: MemberEndpoint, hasFailed: boolean): void {
+  #ended(batch: readonly RemoteCall[], endpoint: CallsEndpoint, hasFailed: boolean): void {
     this.#batches.delete(batch);
     if (hasFailed) this.#link.avoid(endpoint);
     this.#failures = hasFailed ? this.#failures + 1 : 0;
@@ -251,8 +251,8 @@ export class CallBatcher {
   }
 
   #pause(): void {
-    this.#cancelPause ??= systemClock.after(
-      retryDelayMs(this.#failures, this.#link.retryDelays, Math.random()),
+    this.#cancelPause ??= this.#link.clock.after(
+      retryDelayMs(this.#failures, this.#link.retryDelays, randomOf(this.#link.clock)),
       () => {
         this.#cancelPause = undefined;
         this.#flush();
@@ -264,7 +264,7 @@ export class CallBatcher {
     if (this.#isOpening) return;
     this.#isOpening = true;
     try {
-      const leftMs = first.dueMs - systemClock.now() - MARGIN_MS / 2;
+      const leftMs = first.dueMs - this.#link.clock.now() - MARGIN_MS / 2;
       this.session = new ClientSession(await open(Math.max(MARGIN_MS, Math.ceil(leftMs))));
     } catch (thrown) {
       const error = thrown as CoxswainError;

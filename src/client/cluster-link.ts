@@ -3,9 +3,10 @@
 // The client stays with a member until that one fails. While its member is not the leader, it asks
 // the others in the background, and moves only to one that has answered as the leader. So a leader
 // that this client cannot reach delays no call.
+import type { Clock } from '../contracts/index.ts';
 import { CoxswainError, type ErrorCode } from '../errors.ts';
 import { isSameName } from '../formats/index.ts';
-import { systemClock } from '../host/index.ts';
+import { backgroundClock, systemClock } from '../host/index.ts';
 import { tooLarge } from '../http/common/index.ts';
 import {
   type CallsRequest,
@@ -17,7 +18,7 @@ import {
 } from '../http/protocol/index.ts';
 import type { RetryDelays } from '../lib/retry-delay.ts';
 import { MemberEndpoint } from './endpoint.ts';
-import { type ClientSettings, callsUrlOf } from './options.ts';
+import { type CallsEndpoint, type ClientSettings, callsUrlOf } from './options.ts';
 
 /** A member that is silent for this much longer than it was asked to wait counts as failed. */
 const GRACE_MS = 1000;
@@ -39,7 +40,7 @@ const MEMBER_FAULTS: readonly ErrorCode[] = [
 export type LinkRequest = Omit<CallsRequest, 'birth' | 'cluster' | 'index'>;
 
 export interface LinkExchange {
-  readonly endpoint: MemberEndpoint;
+  readonly endpoint: CallsEndpoint;
   /** Rejects with a `CoxswainError`. */
   readonly replies: Promise<readonly Uint8Array[]>;
   readonly abort: () => void;
@@ -66,6 +67,9 @@ export function retryDelaysFor(members: number): RetryDelays {
 }
 
 export class ClusterLink {
+  readonly clock: Clock;
+  /** Its timers do not keep the process alive. */
+  readonly backgroundClock: Clock;
   /** The highest revision that a member has reported. */
   revision = 0;
   /** The birth id of the cluster, once a member has named one. */
@@ -80,11 +84,11 @@ export class ClusterLink {
   contactMs: number = Number.NEGATIVE_INFINITY;
   readonly #settings: ClientSettings;
   readonly #listener: LinkListener;
-  readonly #given: readonly MemberEndpoint[];
+  readonly #given: readonly CallsEndpoint[];
   /** The ids of clusters that were replaced. A member that still runs one must not be used. */
   readonly #former = new Set<string>();
-  #endpoints: readonly MemberEndpoint[];
-  #current: MemberEndpoint;
+  #endpoints: readonly CallsEndpoint[];
+  #current: CallsEndpoint;
   #cluster = '';
   #index = 0;
   #resets = 0;
@@ -92,11 +96,13 @@ export class ClusterLink {
   #isClosed = false;
 
   constructor(settings: ClientSettings, listener: LinkListener) {
+    this.clock = settings.clock ?? systemClock;
+    this.backgroundClock = settings.clock ?? backgroundClock;
     this.#settings = settings;
     this.#listener = listener;
-    this.#given = settings.urls.map((url) => new MemberEndpoint(url, settings));
+    this.#given = settings.urls.map((url) => this.#endpointOf(url));
     this.#endpoints = this.#given;
-    this.#current = this.#given[0] as MemberEndpoint;
+    this.#current = this.#given[0] as CallsEndpoint;
   }
 
   /** The number of members that the client knows. */
@@ -110,7 +116,7 @@ export class ClusterLink {
 
   send(
     { calls, floor, proof, session, waitMs }: LinkRequest,
-    endpoint: MemberEndpoint = this.#current,
+    endpoint: CallsEndpoint = this.#current,
   ): LinkExchange {
     const resets = this.#resets;
     const request: CallsRequest = {
@@ -165,12 +171,12 @@ export class ClusterLink {
   }
 
   /** Turns to the next member, unless the client has left this one already. */
-  avoid(endpoint: MemberEndpoint): void {
+  avoid(endpoint: CallsEndpoint): void {
     if (endpoint !== this.#current) return;
     // Behind a load balancer, a new connection may lead to another member.
     endpoint.closeIdle();
     const next = (this.#endpoints.indexOf(endpoint) + 1) % this.#endpoints.length;
-    this.#moveTo(this.#endpoints[next] as MemberEndpoint);
+    this.#moveTo(this.#endpoints[next] as CallsEndpoint);
   }
 
   close(): void {
@@ -181,7 +187,7 @@ export class ClusterLink {
   #take(
     response: CallsResponse,
     request: CallsRequest,
-    endpoint: MemberEndpoint,
+    endpoint: CallsEndpoint,
     resets: number,
   ): readonly Uint8Array[] {
     const { ancestors = [], birth, cluster, index, isLeader, replies, revision, urls } = response;
@@ -203,11 +209,11 @@ export class ClusterLink {
     this.birth ??= birth;
     this.saw(index);
     this.revision = Math.max(this.revision, revision);
-    this.contactMs = systemClock.now();
+    this.contactMs = this.clock.now();
     this.maxBatchBytes = Number(response.maxBatchBytes) || 0;
     this.#maxRequestBytes = Number(response.maxRequestBytes) || MAX_REQUEST_BYTES;
     this.keepsOrder = response.keepsOrder === true;
-    if (response.canUpgrade === true) endpoint.upgraded.offered();
+    if (response.canUpgrade === true) endpoint.upgradeOffered();
     if (urls !== undefined && urls.length > 0) this.#learn(urls);
     if (isLeader && urls !== undefined) this.#moveTo(endpoint);
     else if (!isLeader && endpoint === this.#current) this.#findLeader();
@@ -234,6 +240,10 @@ export class ClusterLink {
     this.#listener.reset();
   }
 
+  #endpointOf(url: URL): CallsEndpoint {
+    return this.#settings.endpointOf?.(url) ?? new MemberEndpoint(url, this.#settings);
+  }
+
   #findLeader(): void {
     if (this.#isClosed || this.contactMs - this.#probedMs < PROBE_EVERY_MS) return;
     this.#probedMs = this.contactMs;
@@ -242,7 +252,7 @@ export class ClusterLink {
     }
   }
 
-  #moveTo(endpoint: MemberEndpoint): void {
+  #moveTo(endpoint: CallsEndpoint): void {
     if (endpoint === this.#current || !this.#endpoints.includes(endpoint)) return;
     this.#current = endpoint;
     this.#listener.moved();
@@ -256,7 +266,7 @@ export class ClusterLink {
       try {
         const url = callsUrlOf(base, insecure);
         const known = [...this.#endpoints, ...kept].find((each) => each.url.href === url.href);
-        kept.add(known ?? new MemberEndpoint(url, this.#settings));
+        kept.add(known ?? this.#endpointOf(url));
       } catch {
         // The members allow plain text, but this client does not, so it must not send its token.
       }

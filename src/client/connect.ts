@@ -1,7 +1,7 @@
 // The public client. It checks the arguments of each call, and passes the call on.
 import type { Proposed, Proposer, ReadOptions, WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { pause, systemClock, withDeadline, withWaitOptions } from '../host/index.ts';
+import { pause, randomOf, withDeadline, withWaitOptions } from '../host/index.ts';
 import {
   CLOSE,
   COMMAND,
@@ -15,16 +15,16 @@ import { WriteBatcher } from '../kv/index.ts';
 import { ANYTHING, checkOptions, type Rules, WAIT } from '../lib/check-arguments.ts';
 import { wasClosed } from '../lib/error-helpers.ts';
 import { retryDelayMs } from '../lib/retry-delay.ts';
-import { offerQueryFeed } from '../machines/live-queries/index.ts';
+import type { QueryFeed, WatchableProposer } from '../machines/live-queries/index.ts';
 import type { GrantFeed } from '../services/index.ts';
 import { CallBatcher } from './call-batcher.ts';
 import { laneOf } from './client-session.ts';
 import { ClusterLink, isMemberFault } from './cluster-link.ts';
 import {
   type ClientSettings,
+  type ClientWiring,
   type ConnectOptions,
   checkConnectOptions,
-  type MemberSocket,
 } from './options.ts';
 import { PollingFeed } from './polling-feed.ts';
 import { RemoteCall } from './remote-call.ts';
@@ -95,16 +95,17 @@ export async function connect<C = KvCommand, R = KvResult, Q = KvQuery, A = KvAn
  */
 export function createClient(
   options: ConnectOptions,
-  socket?: MemberSocket,
+  wiring?: ClientWiring,
 ): ClusterClient & {
   readonly feed: Pick<PollingFeed, 'beginClosing' | 'birth'>;
   readonly maxRequestBytes: number | undefined;
   ready(options: WaitOptions): Promise<void>;
 } {
-  return new HttpClusterClient({ ...checkConnectOptions(options), socket });
+  return new HttpClusterClient({ ...checkConnectOptions(options), ...wiring });
 }
 
-class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
+class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A>, WatchableProposer {
+  readonly queryFeed: QueryFeed;
   readonly feed: PollingFeed;
   readonly #timeoutMs: number;
   readonly #link: ClusterLink;
@@ -141,7 +142,7 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
     this.feed = new PollingFeed(this.#link);
     const read = (query: unknown) => this.read(query as Q);
     const queries = new RemoteQueries(this.#link, read, this.#ended.signal);
-    offerQueryFeed(this, queries);
+    this.queryFeed = queries;
     this.#reads = new CallBatcher(this.#link);
     // A member of an earlier release takes requests in any order.
     this.#isSerial = settings.socket !== undefined;
@@ -172,7 +173,9 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
     const known = this.#writes.get(lane);
     if (known !== undefined) return known;
     const open = (timeoutMs: number) =>
-      this.#reads.add(new RemoteCall(OPEN, NO_BODY, timeoutMs)) as Promise<OpenedSession>;
+      this.#reads.add(
+        new RemoteCall(this.#link.clock, OPEN, NO_BODY, timeoutMs),
+      ) as Promise<OpenedSession>;
     const writes = new CallBatcher(this.#link, open, this.#isSerial);
     this.#writes.set(lane, writes);
     return writes;
@@ -192,7 +195,7 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
   /** Resolves when a member has answered. Without `timeoutMs` it waits as long as that takes. */
   ready(options: WaitOptions): Promise<void> {
     let failure: CoxswainError | undefined;
-    const limits = { clock: systemClock, closing: this.#ended.signal, cause: () => failure };
+    const limits = { clock: this.#link.clock, closing: this.#ended.signal, cause: () => failure };
     return withWaitOptions('connect', options, limits, async (signal) => {
       for (let failures = 1, refusals = 0; !signal.aborted; failures++) {
         try {
@@ -203,7 +206,11 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
           if (!isTransient && ++refusals >= this.#link.size) throw failure;
         }
         const delays = this.#link.retryDelays;
-        await pause(systemClock, retryDelayMs(failures, delays, Math.random()), signal);
+        await pause(
+          this.#link.clock,
+          retryDelayMs(failures, delays, randomOf(this.#link.clock)),
+          signal,
+        );
       }
     });
   }
@@ -222,7 +229,7 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
     const error = wasClosed('the client');
     const briefly = (work: () => unknown) =>
       withDeadline(
-        { clock: systemClock, ms: CLOSING_MS, late: () => wasClosed('the client') },
+        { clock: this.#link.clock, ms: CLOSING_MS, late: () => wasClosed('the client') },
         work,
       ).catch(() => undefined);
     await briefly(() => this.feed.beginClosing());
@@ -260,7 +267,7 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
     }
     const refusal = this.#link.refusalOf(kind, body.length);
     if (refusal !== undefined) throw refusal;
-    return new RemoteCall(kind, body, timeoutMs, signal);
+    return new RemoteCall(this.#link.clock, kind, body, timeoutMs, signal);
   }
 }
 

@@ -7,8 +7,8 @@ import { CoxswainError } from '../errors.ts';
 import { systemClock } from '../host/index.ts';
 import { noAnswerFrom, nodeHttp, readRetryAfter, readStream } from '../http/common/index.ts';
 import { CALLS_TYPE, DIRECT_CONNECTION, decodeError } from '../http/protocol/index.ts';
-import type { ClientSettings } from './options.ts';
-import { MAX_RESPONSE_BYTES, type Posted } from './upgraded-connection.ts';
+import type { CallsEndpoint, ClientSettings, Posted } from './options.ts';
+import { MAX_RESPONSE_BYTES } from './upgraded-connection.ts';
 import { UpgradedPool } from './upgraded-pool.ts';
 
 const RESPONSE_LIMITS = { maxBytes: MAX_RESPONSE_BYTES };
@@ -34,7 +34,7 @@ export interface PathRequest {
  *
  * @internal
  */
-export class MemberEndpoint {
+export class MemberEndpoint implements CallsEndpoint {
   readonly url: URL;
   readonly upgraded: UpgradedPool;
   readonly #agent: HttpAgent;
@@ -121,6 +121,10 @@ export class MemberEndpoint {
       });
       request.end(body?.bytes);
     });
+  }
+
+  upgradeOffered(): void {
+    this.upgraded.offered();
   }
 
   /** The next request opens a new connection, unless one that is in use becomes idle first. */

@@ -21,4 +21,4 @@ export { type ClusterClient, connect, createClient, type RemoteFeed } from './co
 export { MemberEndpoint, type PathRequest } from './endpoint.ts';
 export type { ConnectOptions } from './options.ts';
 /** @internal */
-export { callsUrlOf } from './options.ts';
+export { type CallsEndpoint, type ClientWiring, callsUrlOf, type Posted } from './options.ts';

@@ -1,4 +1,5 @@
 // The options of `connect`, and their validation.
+import type { Clock } from '../contracts/index.ts';
 import { invalidOption } from '../host/index.ts';
 import { checkAuthorities, checkToken, parseHttpUrl } from '../http/common/index.ts';
 import {
@@ -37,8 +38,46 @@ export interface MemberSocket {
   readonly explain: (cause: Error) => string;
 }
 
-export interface ClientSettings {
+/**
+ * A request that was sent to a member.
+ *
+ * @internal
+ */
+export interface Posted {
+  readonly body: Promise<Uint8Array>;
+  readonly abort: () => void;
+}
+
+/**
+ * The way to one member.
+ *
+ * @internal
+ */
+export interface CallsEndpoint {
+  readonly url: URL;
+  /** The body rejects with a `CoxswainError`, also after `silentMs` without an answer. */
+  post(bytes: Uint8Array, silentMs: number): Posted;
+  /** The member has said that it takes upgraded connections. */
+  upgradeOffered(): void;
+  closeIdle(): void;
+  close(): void;
+}
+
+/**
+ * Replaces what a client takes from its process.
+ *
+ * @internal
+ */
+export interface ClientWiring {
   readonly socket?: MemberSocket | undefined;
+  /** Default: the clock of the system. */
+  readonly clock?: Clock;
+  /** Default: HTTP. */
+  readonly endpointOf?: (url: URL) => CallsEndpoint;
+}
+
+/** @internal */
+export interface ClientSettings extends ClientWiring {
   readonly urls: readonly URL[];
   readonly token: string | undefined;
   readonly ca: ConnectOptions['ca'];

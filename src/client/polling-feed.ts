@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Cancel } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { backgroundClock, systemClock } from '../host/index.ts';
+import { randomOf } from '../host/index.ts';
 import {
   encodeValue,
   MAX_POLL_ITEMS,
@@ -63,7 +63,7 @@ export class PollingFeed {
 
   constructor(link: ClusterLink) {
     this.#link = link;
-    this.#cancelHeartbeat = backgroundClock.after(HEARTBEAT_MS, () => this.#heartbeat());
+    this.#cancelHeartbeat = this.#link.backgroundClock.after(HEARTBEAT_MS, () => this.#heartbeat());
   }
 
   get revision(): number {
@@ -97,8 +97,8 @@ export class PollingFeed {
   confirm(position: number, watched: WatchedNames): number {
     const confirmed = this.#windows.find(watched, position)?.to ?? position;
     // A new poll makes the member answer the waiting one, with its present revision.
-    if (confirmed < this.revision && systemClock.now() >= this.#confirmDueMs) {
-      this.#confirmDueMs = systemClock.now() + CONFIRM_EVERY_MS;
+    if (confirmed < this.revision && this.#link.clock.now() >= this.#confirmDueMs) {
+      this.#confirmDueMs = this.#link.clock.now() + CONFIRM_EVERY_MS;
       this.#schedule();
     }
     return confirmed;
@@ -143,7 +143,7 @@ export class PollingFeed {
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    systemClock.soon(() => {
+    this.#link.clock.soon(() => {
       this.#isScheduled = false;
       if (this.#cancelPause === undefined) this.#poll();
     });
@@ -218,8 +218,12 @@ export class PollingFeed {
   }
 
   #pause(): void {
-    const delayMs = retryDelayMs(++this.#failures, this.#link.retryDelays, Math.random());
-    this.#cancelPause ??= systemClock.after(delayMs, () => {
+    const delayMs = retryDelayMs(
+      ++this.#failures,
+      this.#link.retryDelays,
+      randomOf(this.#link.clock),
+    );
+    this.#cancelPause ??= this.#link.clock.after(delayMs, () => {
       this.#cancelPause = undefined;
       this.#poll();
     });
@@ -231,9 +235,9 @@ export class PollingFeed {
   }
 
   #heartbeat(): void {
-    this.#cancelHeartbeat = backgroundClock.after(HEARTBEAT_MS, () => this.#heartbeat());
+    this.#cancelHeartbeat = this.#link.backgroundClock.after(HEARTBEAT_MS, () => this.#heartbeat());
     this.#windows.sweep();
-    const isIdle = systemClock.now() - this.#link.contactMs > HEARTBEAT_MS / 2;
+    const isIdle = this.#link.clock.now() - this.#link.contactMs > HEARTBEAT_MS / 2;
     if (isIdle && this.#latest === undefined) this.#link.greet().catch(() => undefined);
   }
 }

@@ -1,8 +1,8 @@
 // One call, from the moment when it is made until it settles. It may be sent many times, and keeps
 // track of whether any of those attempts may have been applied.
-import type { Cancel } from '../contracts/index.ts';
+import type { Cancel, Clock } from '../contracts/index.ts';
 import { CoxswainError, type ErrorCode } from '../errors.ts';
-import { systemClock, whenAborted } from '../host/index.ts';
+import { whenAborted } from '../host/index.ts';
 import { COMMAND } from '../http/protocol/index.ts';
 import type { ClientSession } from './client-session.ts';
 
@@ -33,16 +33,22 @@ export class RemoteCall {
   readonly #leave: Cancel;
 
   /** `signal` must not be aborted yet. */
-  constructor(kind: number, body: Uint8Array, timeoutMs: number, signal?: AbortSignal) {
+  constructor(
+    clock: Clock,
+    kind: number,
+    body: Uint8Array,
+    timeoutMs: number,
+    signal?: AbortSignal,
+  ) {
     this.kind = kind;
     this.body = body;
     this.timeoutMs = timeoutMs;
-    this.dueMs = systemClock.now() + timeoutMs;
+    this.dueMs = clock.now() + timeoutMs;
     this.promise = new Promise((resolve, reject) => {
       this.#resolve = resolve;
       this.#reject = reject;
     });
-    this.#cancelTimer = systemClock.after(timeoutMs, () => this.giveUp());
+    this.#cancelTimer = clock.after(timeoutMs, () => this.giveUp());
     this.#leave = whenAborted(signal, () => {
       this.fail('ERR_ABORTED', 'the caller stopped waiting', true, signal?.reason);
     });

@@ -6,7 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Cancel, Clock } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { systemClock } from '../host/index.ts';
+import { randomOf } from '../host/index.ts';
 import {
   DEFERRED,
   encodeValue,
@@ -57,12 +57,12 @@ interface SentPoll {
 }
 
 export class RemoteQueries implements QueryFeed {
-  readonly clock: Clock = systemClock;
+  readonly clock: Clock;
   readonly closing: AbortSignal;
   readonly #link: ClusterLink;
   readonly #read: (query: unknown) => Promise<unknown>;
   readonly #id = randomUUID();
-  readonly #pacer = new Pacer(systemClock, () => this.#poll());
+  readonly #pacer: Pacer;
   /** The oldest first, so that no answer waits for ever for room in a response. */
   readonly #waits = new Set<RemoteWait>();
   readonly #polls = new Set<SentPoll>();
@@ -73,6 +73,8 @@ export class RemoteQueries implements QueryFeed {
 
   /** `read` makes a linearizable read. `closing` aborts when the client closes. */
   constructor(link: ClusterLink, read: (query: unknown) => Promise<unknown>, closing: AbortSignal) {
+    this.clock = link.clock;
+    this.#pacer = new Pacer(link.clock, () => this.#poll());
     this.#link = link;
     this.#read = read;
     this.closing = closing;
@@ -174,7 +176,7 @@ export class RemoteQueries implements QueryFeed {
 
   #moveOn({ exchange }: SentPoll, obstacle: CoxswainError): void {
     const delays = this.#link.retryDelays;
-    this.#retryAfter(retryDelayMs(++this.#failures, delays, Math.random()));
+    this.#retryAfter(retryDelayMs(++this.#failures, delays, randomOf(this.clock)));
     this.#link.avoid(exchange.endpoint);
     for (const { waiter } of [...this.#waits]) waiter.delayed(obstacle);
   }

@@ -10,16 +10,12 @@ import {
   sendMessage,
 } from '../http/protocol/index.ts';
 import { frameError, plainView } from '../lib/bytes.ts';
+import type { Posted } from './options.ts';
 
 /** A transaction is never split, and may be this long. */
 export const MAX_RESPONSE_BYTES: number = 1024 * 1024 * 1024;
 /** An idle client asks for the revision every few seconds, which keeps one connection open. */
 const IDLE_MS = 10_000;
-
-export interface Posted {
-  readonly body: Promise<Uint8Array>;
-  readonly abort: () => void;
-}
 
 export interface ConnectionOwner {
   /** The connection can take the next request. */

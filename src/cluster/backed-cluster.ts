@@ -6,7 +6,7 @@ import { type JobStatus, listJobs } from '../job-status/index.ts';
 import { type KvClient, listNamespaces } from '../kv/index.ts';
 import { ANYTHING, checkArgument, checkOptions, FUNCTION, WAIT } from '../lib/check-arguments.ts';
 import type { AnyDefinedMachine } from '../machines/defined/index.ts';
-import { offerQueryFeed, queryFeedOf } from '../machines/live-queries/index.ts';
+import { queryFeedOf } from '../machines/live-queries/index.ts';
 import { Locks, ServiceRegistry } from '../services/index.ts';
 import type { Backend, ChangeFeed } from './backend.ts';
 import type { Cluster, KeysSchemaOptions } from './cluster.ts';
@@ -211,10 +211,10 @@ function watchableProposer(
   { clock, logger, proposer }: Backend,
   closing: AbortSignal,
 ): CustomProposer {
-  const own = new CustomProposer(machine, proposer, clock);
+  const watchable = new CustomProposer(machine, proposer, clock);
   const feed = queryFeedOf(proposer);
-  if (feed === undefined) return own;
+  if (feed === undefined) return watchable;
   const open = (call: unknown) => feed.open({ type: 'machine', machine, call });
-  offerQueryFeed(own, { clock, logger, closing, open });
-  return own;
+  watchable.queryFeed = { clock, logger, closing, open };
+  return watchable;
 }

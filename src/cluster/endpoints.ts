@@ -92,6 +92,11 @@ export class Endpoints {
     else this.#api.upgrade(request, head);
   }
 
+  /** Undefined until the member is prepared for writes. */
+  get api(): ApiHandler | undefined {
+    return this.#api;
+  }
+
   serveClients(api: ApiHandler): void {
     this.#api = api;
     if (this.#isClosing) api.close();

@@ -16,6 +16,8 @@
  */
 
 export type { JobRun, JobStatus } from '../job-status/index.ts';
+/** @internal */
+export { memberCluster, workerCluster } from './assemble.ts';
 export type { Cluster, KeysOptions, KeysSchemaOptions } from './cluster.ts';
 export type { LiveKeys, LiveOptions, LiveSchemaOptions, LiveState } from './data/live-keys.ts';
 export type {
@@ -25,7 +27,13 @@ export type {
 } from './hand-written/machine-factory.ts';
 export type { JobWork } from './jobs/job.ts';
 export type { EveryOptions, JobHandle } from './jobs/jobs.ts';
+/** @internal */
+export { MemberBackend } from './member/member-backend.ts';
+/** @internal */
+export type { MemberHost } from './member/member-host.ts';
 export { openCluster } from './open-cluster.ts';
+/** @internal */
+export { checkClusterOptions, checkWorkerOptions } from './options/check-options.ts';
 export type {
   ClusterBackups,
   ClusterNodeOptions,
@@ -34,9 +42,15 @@ export type {
   OwnMachines,
   ServerCertificate,
 } from './options/options.ts';
+/** @internal */
+export { stderrLogger } from './options/stderr-logger.ts';
 export { readVariables } from './options/variables.ts';
+/** @internal */
+export type { SideFiles } from './side-files.ts';
 export type {
   KeyTransaction,
   TransactionOptions,
   TransactionWork,
 } from './transactions/transaction.ts';
+/** @internal */
+export { WorkerBackend } from './worker/worker-backend.ts';

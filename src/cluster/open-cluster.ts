@@ -1,8 +1,10 @@
 // One call that opens a member with everything that a service needs.
+
+import { memberCluster, workerCluster } from './assemble.ts';
 import { BackedCluster } from './backed-cluster.ts';
 import type { Cluster } from './cluster.ts';
-import { handWrittenCalls } from './hand-written/calls.ts';
 import { MemberBackend } from './member/member-backend.ts';
+import { systemHost } from './member/system-host.ts';
 import { checkClusterOptions, checkWorkerOptions } from './options/check-options.ts';
 import type { ClusterOptions, OwnMachines } from './options/options.ts';
 import { SharedBackend } from './shared/shared-backend.ts';
@@ -33,26 +35,11 @@ export async function openCluster<M extends OwnMachines = Record<never, never>>(
   options: ClusterOptions<M> = {},
 ): Promise<Cluster<M>> {
   const ofWorker = checkWorkerOptions(options, process.env);
-  if (ofWorker !== undefined) {
-    const worker = new WorkerBackend(ofWorker);
-    const extras = { handler: worker.endpoints.handler, node: undefined, sync: undefined };
-    const calls = [...ofWorker.factories.keys()].map(
-      (name) => [name, handWrittenCalls(name, worker)] as const,
-    );
-    return new BackedCluster<M>(worker, ofWorker.machines, extras, calls);
-  }
+  if (ofWorker !== undefined) return workerCluster(new WorkerBackend(ofWorker), ofWorker);
   const settings = checkClusterOptions(options, process.env);
   if (settings.isShared) {
     const shared = await SharedBackend.open(settings);
     return new BackedCluster<M>(shared, settings.machines, shared, shared.handWritten);
   }
-  const member = await MemberBackend.open(settings);
-  const extras = {
-    handler: member.endpoints.handler,
-    sync: member.sites?.engine,
-    get node() {
-      return member.node as Cluster['node'];
-    },
-  };
-  return new BackedCluster<M>(member, settings.machines, extras, member.handWritten);
+  return memberCluster(await MemberBackend.open(settings, systemHost(settings)), settings);
 }

@@ -44,10 +44,12 @@ export const BACKUP = 0;
 
 /**
  * Even for a first member of a cluster, odd for one that joins. So a first member whose store was
- * emptied, and which then joins under its old id, is not mistaken for the old store.
+ * emptied, and which then joins under its old id, is not mistaken for the old store. A test may
+ * give `random`.
  */
-export function newIncarnation(isFirst: boolean): number {
+export function newIncarnation(isFirst: boolean, random?: () => number): number {
   const bytes = randomBytes(8);
+  for (let at = 0; random !== undefined && at < bytes.length; at++) bytes[at] = 256 * random();
   const low = (bytes.readUInt32BE(4) & 0xfffffffe) + (isFirst ? 0 : 1);
   return (bytes.readUInt32BE(0) & 0x1fffff) * 2 ** 32 + (low || 2);
 }

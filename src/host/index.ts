@@ -8,14 +8,6 @@ export { guardLogger, HostMistakes } from './host-mistakes.ts';
 export { Interrupt, Interruptible } from './interruptible.ts';
 export { isTimeout } from './is-timeout.ts';
 export {
-  type GuardReason,
-  guardOf,
-  type MachineGuard,
-  offerGuard,
-  SnapshotDeferred,
-  type WaitingVersion,
-} from './machine-guard.ts';
-export {
   checkBoolean,
   checkFunctions,
   checkInteger,
@@ -25,16 +17,14 @@ export {
   invalidOption,
 } from './option-checks.ts';
 export { pathStep } from './path-step.ts';
-export { claimMachine, markExclusive, markParts } from './running-machines.ts';
+export { randomOf, type SeededClock } from './seeded-clock.ts';
 export { SendOrder } from './send-order.ts';
-export { offerShortCommands, type Shorten, shortenerOf } from './short-commands.ts';
 export { silentLogger } from './silent-logger.ts';
 export { type Address, isLoopback, parseAddress } from './socket-address.ts';
 export { checkBySchema, SCHEMA } from './standard-schema.ts';
-export { offerStateChanges, type StateChanges, stateChangesOf } from './state-changes.ts';
 export { isOfStore, storeCall, storeError } from './store-call.ts';
 export { backgroundClock, systemClock } from './system-clock.ts';
-export { andThen, isThenable } from './thenable.ts';
+export { andThen, type Eventually, inOrder, isThenable } from './thenable.ts';
 export { TimeWindow } from './time-window.ts';
 export { Waits } from './waits.ts';
 export { Wakeup } from './wakeup.ts';

@@ -39,7 +39,7 @@ export class CheckedCommands {
   }
 
   /** Sends a command that needs no schema after `checking`, and after those before it. */
-  inTurn(session: number, send: () => Sent, checking?: Promise<void>): Sent {
+  inOrder(session: number, send: () => Sent, checking?: Promise<void>): Sent {
     if (checking === undefined && !this.#orders.has(session)) return send();
     return this.#enqueue(session, checking ?? Promise.resolve(), send);
   }
@@ -58,7 +58,7 @@ export class CheckedCommands {
     try {
       const call = check();
       isChecked = !isThenable(call);
-      if (!isThenable(call)) return await this.inTurn(name.session, () => send(call));
+      if (!isThenable(call)) return await this.inOrder(name.session, () => send(call));
       const deadline = { clock, ms: MAX_CHECK_MS, late: () => lateCheck(machine) };
       const checked = withDeadline(deadline, () => call);
       return await this.#enqueue(name.session, checked, (output) => {

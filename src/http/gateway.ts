@@ -17,6 +17,8 @@ import {
   isWithheld,
   type MachineCall,
   type MachineDescription,
+  nameOfCall,
+  refusalIn,
   replyToError,
 } from '../machines/defined/index.ts';
 import { type QueryWait, queryFeedOf } from '../machines/live-queries/index.ts';
@@ -111,7 +113,7 @@ export class Gateway {
         .propose(name, ownedGrant(principal, given, name) as never, wait)
         .then((proposed) => ({ ...proposed, result: grantResult(proposed.result as KvResult) }));
     };
-    return this.#checked.inTurn(name.session, send, checking);
+    return this.#checked.inOrder(name.session, send, checking);
   }
 
   /** Returns undefined for a query of keys. It may also throw. */
@@ -207,7 +209,8 @@ export class Gateway {
     const lowest = since.map((needed) => (needed > version ? needed : 0));
     this.#commands.set(machine, new Map(commands.map((name, at) => [name, lowest[at] ?? 0])));
     if (this.#isSafe({ call, machine })) return;
-    const message = `${call[0]}: the state machine of this member has no such command in force`;
+    const name = nameOfCall(call);
+    const message = `${name}: the state machine of this member has no such command in force`;
     const details = { outcome: 'not-applied', retryable: true } as const;
     throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message, details);
   }
@@ -238,5 +241,6 @@ function asReply(error: unknown): unknown {
 function unlessWithheld(proposed: Proposed<unknown>): Proposed<unknown> {
   const { result } = proposed;
   if (!isWithheld(result)) return proposed;
-  throw new CoxswainError('ERR_DIVERGED', result[2], { outcome: 'unknown', retryable: true });
+  const message = refusalIn(result)?.message ?? '';
+  throw new CoxswainError('ERR_DIVERGED', message, { outcome: 'unknown', retryable: true });
 }

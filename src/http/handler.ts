@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { CoxswainError } from '../errors.ts';
 import { backgroundClock, guardLogger, HostMistakes, silentLogger } from '../host/index.ts';
-import { Authenticator } from './access/authenticator.ts';
+import { Authenticator, LOCAL } from './access/authenticator.ts';
 import { CallServer } from './calls/call-server.ts';
 import { ServedConnection, type UpgradeParts } from './calls/served-connection.ts';
 import {
@@ -62,6 +62,13 @@ export interface ApiHandler extends NodeHandler {
    * @internal
    */
   warnIfUnguarded(request: IncomingMessage): void;
+  /**
+   * Answers the body of a `POST /v1/calls` from this process, which has the rights of a local
+   * request without tokens. `ended` resolves when the caller has the response, or has given up.
+   *
+   * @internal
+   */
+  respond(body: Uint8Array, ended: Promise<void>): Promise<Uint8Array>;
 }
 
 /** Resolves with undefined if it has written the response itself. */
@@ -121,7 +128,8 @@ export function createHandler(options: ApiHandlerOptions): ApiHandler {
   const upgrade: ApiHandler['upgrade'] = (request, head) => router.upgrade(request, head);
   const warnIfUnguarded = (request: IncomingMessage) =>
     parts.authenticator.warnIfUnguarded(request);
-  return Object.assign(handler, { close, upgrade, warnIfUnguarded });
+  const respond: ApiHandler['respond'] = (body, ended) => router.respond(body, ended);
+  return Object.assign(handler, { respond, close, upgrade, warnIfUnguarded });
 }
 
 /**
@@ -223,6 +231,17 @@ class ApiRouter {
       return refuseUpgrade(request, error);
     }
     new ServedConnection(this.#parts, request, head);
+  }
+
+  async respond(body: Uint8Array, ended: Promise<void>): Promise<Uint8Array> {
+    const { budget, calls, closing, gateway } = this.#parts;
+    if (closing.aborted) throw unavailable('this member is closing; use another one');
+    const reservation = budget.open('this machine');
+    void ended.then(reservation.release);
+    const reader = new KeyReader(gateway, LOCAL, reservation);
+    // Only a token is looked up in the request again.
+    const request = undefined as never;
+    return calls.respond({ request, principal: LOCAL, reservation, reader, ended }, body, false);
   }
 
   async #answer(

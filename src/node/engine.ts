@@ -47,7 +47,6 @@ import { Proposals } from './requests/proposals.ts';
 import { Reads } from './requests/reads.ts';
 import { RepeatedCommands } from './requests/repeated-commands.ts';
 import { Requests, type Wait } from './requests/requests.ts';
-import { SessionOrder } from './requests/session-order.ts';
 import { SessionRequests } from './requests/session-requests.ts';
 import { type Ticket, ticketError } from './requests/ticket.ts';
 import { BootstrapGate } from './startup/bootstrap-gate.ts';
@@ -138,8 +137,7 @@ export class Engine<C, R, Q, A> {
       announcer,
     ]);
     const repeats = new RepeatedCommands({ ...basics, sessions });
-    const order = new SessionOrder({ ...basics, sessions });
-    const proposals = new NextProposals({ ...basics, admission, order, repeats, upkeep });
+    const proposals = new NextProposals({ ...basics, admission, repeats, sessions, upkeep });
     this.#loop = new EventLoop({ ...acting, proposals, runner, turns: this.#turns });
     this.#basics = basics;
     this.#state = state;

@@ -1,5 +1,6 @@
 // The public class: one member of a cluster, in this process. It checks the arguments of each call
 // and passes the call on to the part of the engine that answers it.
+
 import { EventEmitter } from 'eventemitter3';
 import type {
   LogPosition,
@@ -20,12 +21,11 @@ import {
   checkInteger,
   checkObject,
   checkText,
-  claimMachine,
   HostMistakes,
   invalidOption,
-  offerStateChanges,
 } from '../host/index.ts';
 import { checkKnown, MAX_TIMER_MS } from '../lib/check-arguments.ts';
+import { claimMachine, type StateChanges } from '../machines/abilities/index.ts';
 import { Engine } from './engine.ts';
 import { type BackupTarget, runBackup, watchTarget } from './machine/backing-up.ts';
 import { closingGrace } from './machine/closing-grace.ts';
@@ -117,6 +117,8 @@ export class RaftNode<C, R, Q = never, A = never>
 {
   /** This member's id. */
   readonly id: MemberId;
+  /** @internal */
+  readonly stateChanges: StateChanges;
   readonly #engine: Engine<C, R, Q, A>;
   readonly #options: CheckedOptions<C, R, Q, A>;
   readonly #mistakes: HostMistakes;
@@ -133,7 +135,7 @@ export class RaftNode<C, R, Q = never, A = never>
       calls.outside(() => this.emit(event, ...args));
     });
     this.#defaultWait = { signal: undefined, timeoutMs: options.requestTimeoutMs };
-    offerStateChanges(this, nodeChanges(this, options.clock));
+    this.stateChanges = nodeChanges(this, options.clock);
   }
 
   /**

@@ -35,6 +35,13 @@ export {
   type Value,
 } from './checkers/index.ts';
 export {
+  createTestCluster,
+  type TestCluster,
+  type TestClusterOptions,
+  type TestProcessName,
+  type TestStartOptions,
+} from './cluster/test-cluster.ts';
+export {
   type Content,
   type DiskCall,
   type DiskHook,

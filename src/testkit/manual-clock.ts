@@ -16,6 +16,7 @@ export class ManualClock implements Clock {
   /** Sorted so that the next timer is the last one. */
   readonly #timers: Timer[] = [];
   readonly #epochMs: number;
+  #hold: Promise<unknown> | undefined;
 
   /** `epochMs` is what the wall clock shows at the start, in ms. Default: 2020-01-01. */
   constructor(epochMs: number = Date.UTC(2020, 0, 1)) {
@@ -51,6 +52,7 @@ export class ManualClock implements Clock {
 
   /** Runs everything that needs no time: callbacks, and the promises between them. */
   async settle(): Promise<void> {
+    await this.#hold;
     await nextMacrotask();
     await this.#settle();
   }
@@ -70,7 +72,8 @@ export class ManualClock implements Clock {
       timer.callback();
       await this.#settle();
     }
-    this.#nowMs = target;
+    // Two callers may move the clock at once.
+    this.#nowMs = Math.max(this.#nowMs, target);
   }
 
   /**
@@ -94,6 +97,15 @@ export class ManualClock implements Clock {
     promise.then(end, end);
     await this.until(() => isSettled, limitMs);
     return promise;
+  }
+
+  /**
+   * Keeps the time still until work outside of this clock has ended.
+   *
+   * @internal
+   */
+  holdUntil(work: PromiseLike<unknown>): void {
+    this.#hold = Promise.allSettled([this.#hold, work]);
   }
 
   async #settle(): Promise<void> {

@@ -4,7 +4,6 @@ import { KvMachine } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
 import { afterEach, expect, test } from 'vitest';
 import { ClusterMachine } from '../../src/cluster/machines/cluster-machine.ts';
-import { guardMachine } from '../../src/cluster/supervision/supervisor.ts';
 import { Checked, Diverging } from '../support/cluster/diverging.ts';
 import { recordingLogger } from '../support/front-door/members.ts';
 
@@ -74,8 +73,8 @@ test('a member that stays down is named in the health, and after a minute in the
 test('the machine of openCluster waits under the name of the keys', async () => {
   const { lines, logger } = recordingLogger();
   world = new Diverging('ab');
-  const stateMachine = new ClusterMachine(await KvMachine.create(), new Map());
-  guardMachine(stateMachine);
+  const Idle = defineMachine({ state: () => ({}), commands: {} });
+  const stateMachine = new ClusterMachine(await KvMachine.create(), new Map([['idle', Idle]]));
   await world.open('a', { logger, stateMachine: stateMachine as never });
   await world.open('b');
   await world.elect('a');

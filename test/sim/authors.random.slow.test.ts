@@ -53,7 +53,7 @@ test('a result that is merely random gives one warning on each member, and no re
     gapMs: 0,
   });
   expect(log).toMatch(/a warns: the command 'order' .* had another outcome/);
-  expect(log).not.toMatch(/logs an error|keeps a lost state/);
+  expect(log).not.toMatch(/logs an error|has taken the state/);
 });
 
 test('a leader whose machine fails hands over, and no call of that machine fails', async () => {

@@ -12,6 +12,7 @@ const EXCEPTIONS = [
   [/^encoding\/msgpackr\//, 'msgpackr'],
   [/^host\/host-emitter/, 'host-emitter'],
   [/^errors\.js$/, 'lib'],
+  [/^machines\/abilities\//, 'host'],
   // A client needs these, but not the server.
   [/^machines\/live-queries\//, 'live-queries'],
   [/^http\/(common|protocol)\//, 'http-common'],

@@ -26,6 +26,7 @@ const LEAVES = ['lib', 'errors.ts'] as const;
 export const IMPORT_TABLE: ImportTable = {
   'index.ts': {
     imports: [
+      'machines/abilities',
       'machines/combined',
       'machines/defined',
       'encoding/msgpackr',
@@ -59,7 +60,12 @@ export const IMPORT_TABLE: ImportTable = {
   },
   reconcile: { pure: true, imports: LEAVES, packages: [] },
   contracts: { imports: [], types: ['raft', 'versions', 'conflicts'], packages: [] },
-  'machines/combined': { imports: ['contracts', 'host', ...LEAVES], packages: [] },
+  'machines/abilities': { imports: LEAVES, types: ['contracts'], packages: [] },
+  'machines/combined': {
+    types: ['machines/abilities'],
+    imports: ['contracts', 'host', ...LEAVES],
+    packages: [],
+  },
   'encoding/msgpackr': {
     imports: LEAVES,
     types: ['contracts'],
@@ -67,7 +73,7 @@ export const IMPORT_TABLE: ImportTable = {
   },
   'machines/live-queries': {
     imports: ['encoding/msgpack', 'host', ...LEAVES],
-    types: ['contracts'],
+    types: ['machines/abilities', 'contracts'],
     packages: ['node:crypto'],
   },
   'machines/defined': {
@@ -79,15 +85,17 @@ export const IMPORT_TABLE: ImportTable = {
       'host',
       ...LEAVES,
     ],
+    types: ['machines/abilities'],
     packages: ['node:crypto', 'node:util'],
   },
   host: { imports: LEAVES, types: ['contracts'], packages: ['eventemitter3', 'node:*'] },
   formats: {
     imports: ['raft', 'contracts', 'host', 'encoding/msgpack', ...LEAVES],
+    types: ['machines/abilities'],
     packages: ['node:*'],
   },
   node: {
-    imports: ['formats', 'raft', 'contracts', 'host', ...LEAVES],
+    imports: ['machines/abilities', 'formats', 'raft', 'contracts', 'host', ...LEAVES],
     packages: ['eventemitter3', 'node:*'],
   },
   memory: { imports: ['formats', 'contracts', 'host', 'node', ...LEAVES], packages: [] },
@@ -140,6 +148,7 @@ export const IMPORT_TABLE: ImportTable = {
       'encoding/msgpack',
       ...LEAVES,
     ],
+    types: ['machines/abilities'],
     packages: ['eventemitter3', 'node:crypto'],
   },
   sync: {
@@ -246,6 +255,7 @@ export const IMPORT_TABLE: ImportTable = {
       'cluster/rules',
       'backups',
       'carriers',
+      'machines/abilities',
       'machines/combined',
       'conflicts',
       'contracts',

@@ -4,16 +4,18 @@ import { CoxswainError } from '../../errors.ts';
 import { isThenable, SendOrder, withDeadline } from '../../host/index.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import {
+  kindOfReply,
   type MachineCall,
   type MachineReply,
   openReply,
   RETURNED,
+  valueOfReply,
 } from '../../machines/defined/index.ts';
 import { AnswerCopier } from '../../node/index.ts';
 import type { ClusterProposer } from '../machines/commands.ts';
 import { CustomProposer } from '../machines/custom-proposer.ts';
 import { Envelopes, PROPOSE, READ } from './envelopes.ts';
-import type { HandWrittenMachine } from './hand-written-machine.ts';
+import type { HandWrittenPart } from './hand-written-part.ts';
 
 export interface CallerParts {
   readonly proposer: ClusterProposer;
@@ -33,7 +35,7 @@ const DEFAULT_MS = 10_000;
 export function handWrittenCalls(
   name: string,
   parts: CallerParts,
-  local?: Pick<HandWrittenMachine, 'check'>,
+  local?: Pick<HandWrittenPart, 'check'>,
 ): UntypedCalls {
   const { propose, read } = new HandWrittenCaller(name, parts, local);
   return { propose, read };
@@ -43,12 +45,12 @@ class HandWrittenCaller {
   readonly #name: string;
   readonly #parts: CallerParts;
   readonly #target: CustomProposer;
-  readonly #local: Pick<HandWrittenMachine, 'check'> | undefined;
+  readonly #local: Pick<HandWrittenPart, 'check'> | undefined;
   readonly #envelopes: Envelopes;
   readonly #order = new SendOrder();
   readonly #copier = new AnswerCopier();
 
-  constructor(name: string, parts: CallerParts, local?: Pick<HandWrittenMachine, 'check'>) {
+  constructor(name: string, parts: CallerParts, local?: Pick<HandWrittenPart, 'check'>) {
     this.#name = name;
     this.#parts = parts;
     this.#target = new CustomProposer(name, parts.proposer, parts.clock, true);
@@ -62,7 +64,7 @@ class HandWrittenCaller {
     const given = this.#envelopes.command(command);
     const call = this.#local?.check(given) ?? given;
     const { index, result, term } = await (isThenable(call) || this.#mustWait
-      ? this.#sendInTurn(subject, call, wait)
+      ? this.#sendInOrder(subject, call, wait)
       : this.#target.propose(call, wait));
     return { result: this.#envelopes.result(open(subject, result, index)), index, term };
   };
@@ -78,7 +80,7 @@ class HandWrittenCaller {
   }
 
   /** Waits for the schema, for the machine to come into force, and for all earlier commands. */
-  #sendInTurn(
+  #sendInOrder(
     subject: string,
     checking: MachineCall | PromiseLike<MachineCall>,
     { signal, timeoutMs = this.#parts.defaultMs ?? DEFAULT_MS }: WaitOptions = {},
@@ -109,5 +111,5 @@ class HandWrittenCaller {
 
 /** Returns the value of a reply, or throws its error. */
 function open(subject: string, reply: MachineReply, index?: number): unknown {
-  return reply?.[0] === RETURNED ? reply[1] : openReply(subject, reply, index);
+  return kindOfReply(reply) === RETURNED ? valueOfReply(reply) : openReply(subject, reply, index);
 }

@@ -1,17 +1,24 @@
 // Refuses a call that a machine makes to its own member and then waits for, as a `RaftNode` does.
 // The member would wait for the machine, and keys and locks would stall until the call timed out.
 import type { Proposed, ReadOptions, WaitOptions } from '../../contracts/index.ts';
+import {
+  type QueryFeed,
+  queryFeedOf,
+  type WatchableProposer,
+} from '../../machines/live-queries/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { ClusterCommand, ClusterProposer, ClusterQuery } from '../machines/commands.ts';
-import type { HandWrittenMachine } from './hand-written-machine.ts';
+import type { HandWrittenPart } from './hand-written-part.ts';
 
 type GuardedProposer = ClusterProposer & { status(): NodeStatus | undefined };
 
-export class SelfCallGuard implements GuardedProposer {
+export class SelfCallGuard implements GuardedProposer, WatchableProposer {
+  readonly queryFeed: QueryFeed | undefined;
   readonly #proposer: GuardedProposer;
-  readonly #machines: () => readonly HandWrittenMachine[];
+  readonly #machines: () => readonly HandWrittenPart[];
 
-  constructor(proposer: GuardedProposer, machines: () => readonly HandWrittenMachine[]) {
+  constructor(proposer: GuardedProposer, machines: () => readonly HandWrittenPart[]) {
+    this.queryFeed = queryFeedOf(proposer);
     this.#proposer = proposer;
     this.#machines = machines;
   }
@@ -19,27 +26,27 @@ export class SelfCallGuard implements GuardedProposer {
   propose(command: ClusterCommand, options?: WaitOptions): Promise<Proposed<unknown>> {
     const caller = this.#caller();
     if (caller === undefined) return this.#proposer.propose(command, options);
-    return begin(caller, 'propose', options, (own) => this.#proposer.propose(command, own));
+    return begin(caller, 'propose', options, (limited) => this.#proposer.propose(command, limited));
   }
 
   read(query: ClusterQuery, options?: ReadOptions): Promise<unknown> {
     const caller = this.#caller();
     const isFree = caller?.calls.within === 'query' && options?.consistency === 'local';
     if (caller === undefined || isFree) return this.#proposer.read(query, options);
-    return begin(caller, 'read', options, (own) => this.#proposer.read(query, own));
+    return begin(caller, 'read', options, (limited) => this.#proposer.read(query, limited));
   }
 
   status(): NodeStatus | undefined {
     return this.#proposer.status();
   }
 
-  #caller(): HandWrittenMachine | undefined {
+  #caller(): HandWrittenPart | undefined {
     return this.#machines().find(({ calls }) => calls.within !== undefined);
   }
 }
 
 async function begin<T>(
-  { calls, name }: HandWrittenMachine,
+  { calls, name }: HandWrittenPart,
   what: string,
   options: ReadOptions | undefined,
   call: (options: ReadOptions) => Promise<T>,

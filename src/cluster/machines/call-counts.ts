@@ -1,6 +1,6 @@
 // Counts the calls of one of the host's machines on this member, for the inspector and metrics.
 import type { Clock } from '../../contracts/index.ts';
-import { type MachineReply, REFUSED, THREW } from '../../machines/defined/index.ts';
+import { errorIn, type MachineReply, refusalIn } from '../../machines/defined/index.ts';
 import type { CallStats } from '../../monitor/index.ts';
 
 type CountedKind = CallStats['kind'];
@@ -25,17 +25,18 @@ export class CallCounts {
 
   /** Counts only functions that have run, so a client cannot add names. */
   add(kind: CountedKind, name: string, reply: MachineReply): void {
-    if (name === '' || (reply[0] === REFUSED && reply[1] !== 'result')) return;
+    const refusal = refusalIn(reply);
+    if (name === '' || (refusal !== undefined && refusal.reason !== 'result')) return;
     let count = this.#counts[kind].get(name);
     if (count === undefined) {
       count = { calls: 0, errors: 0, lastError: undefined };
       this.#counts[kind].set(name, count);
     }
     count.calls++;
-    if (reply[0] !== THREW && reply[0] !== REFUSED) return;
+    const error = errorIn(reply) ?? (refusal && { ...refusal, name: 'ERR_COMMAND_ENCODING' });
+    if (error === undefined) return;
     count.errors++;
-    const error = reply[0] === THREW ? reply[1] : 'ERR_COMMAND_ENCODING';
-    count.lastError = { name: error, message: reply[2], atMs: this.#clock.now() };
+    count.lastError = { name: error.name, message: error.message, atMs: this.#clock.now() };
   }
 
   read(): readonly CallStats[] {

@@ -56,7 +56,7 @@ export function captureState(
   return advance() ?? finish();
 }
 
-/** Takes the machine's own snapshot, which earlier releases read. It blocks the event loop. */
+/** Calls `snapshot` of the machine, which earlier releases read. It blocks the event loop. */
 export function captureWhole(machine: Instance): CapturedState {
   try {
     const source = machine.snapshot() as Uint8Array | Iterable<Uint8Array>;

@@ -7,6 +7,7 @@
 
 import type { SnapshotSource } from '../../contracts/index.ts';
 import { PartsReader, packParts } from '../../machines/combined/index.ts';
+import type { CapturedPart } from './cluster-part.ts';
 import type { MachineVersions } from './commands.ts';
 
 /** The length 9, and `{ format: 100 }` in MessagePack. */
@@ -24,19 +25,21 @@ export interface SnapshotReaders {
   ) => unknown;
 }
 
-export type MachinePart = readonly [name: string, source: SnapshotSource, isChanges?: boolean];
+export interface SnapshotPart extends CapturedPart {
+  readonly name: string;
+}
 
 export async function* writeSnapshot(
   versions: MachineVersions,
   keys: SnapshotSource,
-  machines: readonly MachinePart[],
+  machines: readonly SnapshotPart[],
 ): AsyncGenerator<Uint8Array, void, undefined> {
   yield Uint8Array.from(PREFIX);
   yield* packParts(1, [
     ['versions', Buffer.from(JSON.stringify(versions))],
     ['keys', keys],
     ...machines.map(
-      ([name, source, isChanges]) => [(isChanges ? CHANGES : MACHINE) + name, source] as const,
+      ({ isChanges, name, source }) => [(isChanges ? CHANGES : MACHINE) + name, source] as const,
     ),
   ]);
 }
@@ -56,18 +59,18 @@ export async function readSnapshot(
   const parts = new PartsReader(joined(head.subarray(PREFIX.length), rest));
   await parts.machineVersion();
   for (let name = await parts.next(); name !== undefined; name = await parts.next()) {
-    const own = parts.chunks();
+    const bytes = parts.chunks();
     if (name === 'versions') {
-      readers.versions(JSON.parse((await readAtLeast(own, Number.POSITIVE_INFINITY)).toString()));
-    } else if (name === 'keys') await readers.keys(joined(undefined, own));
+      readers.versions(JSON.parse((await readAtLeast(bytes, Number.POSITIVE_INFINITY)).toString()));
+    } else if (name === 'keys') await readers.keys(joined(undefined, bytes));
     else
       await readers.machine(
         name.slice(MACHINE.length),
-        joined(undefined, own),
+        joined(undefined, bytes),
         name.startsWith(CHANGES),
       );
     // A machine need not read to the end.
-    for await (const _ of own);
+    for await (const _ of bytes);
   }
 }
 

@@ -1,10 +1,12 @@
 // The proposer behind the calls of one custom machine. A machine comes into force a moment after
 // its cluster has begun, or after the last member was upgraded, so the first calls wait for that.
 // The calls themselves wait for later versions.
+
 import type { Clock, Proposed, Proposer, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import { DESCRIBE, type MachineCall, type MachineReply } from '../../machines/defined/index.ts';
+import type { QueryFeed, WatchableProposer } from '../../machines/live-queries/index.ts';
 import type { ClusterProposer, MachineVersions } from './commands.ts';
 import { otherKind } from './require-machine.ts';
 
@@ -14,8 +16,9 @@ const FIRST_PAUSE_MS = 5;
 const REPAIR_MS = 50;
 
 export class CustomProposer
-  implements Proposer<MachineCall, MachineReply, MachineCall, MachineReply>
+  implements Proposer<MachineCall, MachineReply, MachineCall, MachineReply>, WatchableProposer
 {
+  queryFeed: QueryFeed | undefined;
   readonly #machine: string;
   readonly #proposer: ClusterProposer;
   readonly #clock: Clock;
@@ -95,7 +98,7 @@ export class CustomProposer
     return true;
   }
 
-  /** A member's own refusal names the members that lack the machine. */
+  /** The refusal by a member names the members that lack the machine. */
   async #notInForce(options: ReadOptions | undefined): Promise<CoxswainError> {
     const query = { type: 'machine', machine: this.#machine, call: DESCRIBE } as const;
     const refusal = await this.#proposer.read(query, { ...options, consistency: 'local' }).then(

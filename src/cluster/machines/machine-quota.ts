@@ -13,7 +13,7 @@
 // A walk cannot see everything: a short piece of a long text may keep all of it in memory. So while
 // the heap of the process is nearly full, for whatever reason, no machine may grow.
 import type { Clock, Quota } from '../../contracts/index.ts';
-import type { CustomMachine, Measurement } from './custom-machine.ts';
+import type { Measurement, SupervisedMachine } from './supervised-machine.ts';
 
 export interface MemorySize {
   readonly heapBytes: number;
@@ -71,7 +71,7 @@ type QuotaAdvice = Readonly<Record<'heap' | 'fullHeap' | 'memory' | 'log', strin
 export class MachineQuota {
   readonly #gauge: MemoryGauge;
   readonly #clock: Pick<Clock, 'now'>;
-  readonly #growths = new WeakMap<CustomMachine, StateGrowth>();
+  readonly #growths = new WeakMap<SupervisedMachine, StateGrowth>();
   readonly #advice = new Map<string, QuotaAdvice>();
   #limits: MemorySize | undefined;
   /** While the heap is nearly full: how much of it each machine may take, by its name. */
@@ -84,54 +84,55 @@ export class MachineQuota {
   }
 
   /** Also begins a measurement if one is due. */
-  quotasOf(own: CustomMachine, all: readonly CustomMachine[]): readonly Quota[] {
+  quotasOf(supervised: SupervisedMachine, all: readonly SupervisedMachine[]): readonly Quota[] {
     if (this.#ceilings && this.#clock.now() >= this.#lookedMs + LOOK_AGAIN_MS) this.#look(all);
-    if (this.#isDue(own, all)) void own.capture('digest');
-    const advice = this.#adviceOn(own);
-    const { heapBytes, totalBytes } = sizeOf(own.measured);
+    if (this.#isDue(supervised, all)) void supervised.capture('digest');
+    const advice = this.#adviceOn(supervised);
+    const { heapBytes, totalBytes } = sizeOf(supervised.measured);
     const heapAdvice = this.#ceilings ? advice.fullHeap : advice.heap;
     const quotas = [
-      quotaOf('heap', heapBytes, this.#limitOf(own, all, 'heapBytes'), heapAdvice),
-      quotaOf('memory', totalBytes, this.#limitOf(own, all, 'totalBytes'), advice.memory),
+      quotaOf('heap', heapBytes, this.#limitOf(supervised, all, 'heapBytes'), heapAdvice),
+      quotaOf('memory', totalBytes, this.#limitOf(supervised, all, 'totalBytes'), advice.memory),
     ];
-    if (own.measured?.fault === undefined) return quotas;
-    const logBytes = (own.commands - this.#growthOf(own, all).savedAt) * ENTRY_BYTES;
+    if (supervised.measured?.fault === undefined) return quotas;
+    const logBytes = (supervised.commands - this.#growthOf(supervised, all).savedAt) * ENTRY_BYTES;
     return [...quotas, quotaOf('log', logBytes, MAX_LOG_BYTES, advice.log)];
   }
 
   /** How many commands may be logged before the state has to be looked at again. */
-  maxUnapplied(own: CustomMachine, all: readonly CustomMachine[]): number {
-    const growth = this.#growthOf(own, all);
+  maxUnapplied(supervised: SupervisedMachine, all: readonly SupervisedMachine[]): number {
+    const growth = this.#growthOf(supervised, all);
     const { perCommand } = growth;
-    if (growth.unapplied?.commands === own.commands) return growth.unapplied.most;
-    const since = own.commands - (own.measured?.commands ?? 0);
-    let most = Math.max(FIRST_UNAPPLIED, 2 * own.commands);
+    if (growth.unapplied?.commands === supervised.commands) return growth.unapplied.most;
+    const since = supervised.commands - (supervised.measured?.commands ?? 0);
+    let most = Math.max(FIRST_UNAPPLIED, 2 * supervised.commands);
     for (const kind of KINDS) {
-      const room = this.#limitOf(own, all, kind) - sizeOf(own.measured)[kind];
+      const room = this.#limitOf(supervised, all, kind) - sizeOf(supervised.measured)[kind];
       // A full machine takes only commands that make room.
       if (room > 0 && perCommand[kind] > 0) most = Math.min(most, room / perCommand[kind] - since);
     }
-    growth.unapplied = { commands: own.commands, most: Math.max(1, most) };
+    growth.unapplied = { commands: supervised.commands, most: Math.max(1, most) };
     return growth.unapplied.most;
   }
 
-  #adviceOn(own: CustomMachine): QuotaAdvice {
-    const known = this.#advice.get(own.name);
+  #adviceOn(supervised: SupervisedMachine): QuotaAdvice {
+    const known = this.#advice.get(supervised.name);
     if (known !== undefined) return known;
-    const advice = adviceOn(own);
-    this.#advice.set(own.name, advice);
+    const advice = adviceOn(supervised);
+    this.#advice.set(supervised.name, advice);
     return advice;
   }
 
-  #isDue(own: CustomMachine, all: readonly CustomMachine[]): boolean {
-    const { commands, measured } = own;
-    if (own.isBusy || own.suspension !== undefined || commands === measured?.commands) return false;
+  #isDue(supervised: SupervisedMachine, all: readonly SupervisedMachine[]): boolean {
+    const { commands, measured } = supervised;
+    if (supervised.isBusy || supervised.suspension !== undefined || commands === measured?.commands)
+      return false;
     if (measured === undefined) return true;
     if (commands >= 2 * measured.commands && measured.items <= CHEAP_ITEMS) return true;
-    const growth = this.#growthOf(own, all);
+    const growth = this.#growthOf(supervised, all);
     const grown = this.#grownSince(growth, commands, all);
     return KINDS.some((kind) => {
-      const limit = this.#limitOf(own, all, kind);
+      const limit = this.#limitOf(supervised, all, kind);
       const room = limit - sizeOf(measured)[kind];
       const pauseMs = Math.min(2 ** growth.fullWalks, LONGEST_PAUSE) * measured.tookMs;
       if (room <= 0) return this.#clock.now() >= measured.endedMs + pauseMs;
@@ -143,7 +144,11 @@ export class MachineQuota {
   }
 
   /** By how much the process has grown since the measurement. Nothing without new commands. */
-  #grownSince(growth: StateGrowth, commands: number, all: readonly CustomMachine[]): MemorySize {
+  #grownSince(
+    growth: StateGrowth,
+    commands: number,
+    all: readonly SupervisedMachine[],
+  ): MemorySize {
     if (growth.lookedAt === commands) return NOTHING;
     const used = this.#look(all);
     const lowest = combine(growth.lowest ?? used, used, Math.min);
@@ -152,14 +157,14 @@ export class MachineQuota {
     return combine(used, lowest, (now, then) => now - then);
   }
 
-  #look(all: readonly CustomMachine[]): MemorySize {
+  #look(all: readonly SupervisedMachine[]): MemorySize {
     const used = this.#gauge.used();
     const share = used.heapBytes / this.#limitsOfProcess().heapBytes;
-    const ceilingOf = ({ measured }: CustomMachine) =>
+    const ceilingOf = ({ measured }: SupervisedMachine) =>
       SLACK * sizeOf(measured).heapBytes + SLACK_BYTES;
     if (share < RELIEVED) this.#ceilings = undefined;
     else if (share >= NEARLY_FULL) {
-      this.#ceilings ??= new Map(all.map((own) => [own.name, ceilingOf(own)]));
+      this.#ceilings ??= new Map(all.map((supervised) => [supervised.name, ceilingOf(supervised)]));
     }
     this.#lookedMs = this.#clock.now();
     return used;
@@ -170,9 +175,9 @@ export class MachineQuota {
     return this.#limits;
   }
 
-  #growthOf(own: CustomMachine, all: readonly CustomMachine[]): StateGrowth {
-    const { measured } = own;
-    const known = this.#growths.get(own);
+  #growthOf(supervised: SupervisedMachine, all: readonly SupervisedMachine[]): StateGrowth {
+    const { measured } = supervised;
+    const known = this.#growths.get(supervised);
     if (known !== undefined && known.measured === measured) return known;
     const count = (measured?.commands ?? 0) - (known?.measured?.commands ?? 0);
     const added = combine(sizeOf(measured), sizeOf(known?.measured), (now, then) => now - then);
@@ -180,25 +185,34 @@ export class MachineQuota {
     const blend = (bytes: number, before: number) => Math.max(bytes / count, before / 2);
     const before = known?.perCommand ?? NOTHING;
     const isComparable = known?.measured !== undefined && count > 0;
-    const isFull = KINDS.some((kind) => sizeOf(measured)[kind] >= this.#limitOf(own, all, kind));
+    const isFull = KINDS.some(
+      (kind) => sizeOf(measured)[kind] >= this.#limitOf(supervised, all, kind),
+    );
     const growth = {
       fullWalks: isFull ? (known?.fullWalks ?? 0) + 1 : 0,
       measured,
       perCommand: isComparable ? combine(added, before, blend) : before,
       lowest: this.#gauge.used(),
-      lookedAt: own.commands,
-      savedAt: measured?.fault === undefined ? own.commands : (known?.savedAt ?? own.commands),
+      lookedAt: supervised.commands,
+      savedAt:
+        measured?.fault === undefined
+          ? supervised.commands
+          : (known?.savedAt ?? supervised.commands),
     };
-    this.#growths.set(own, growth);
+    this.#growths.set(supervised, growth);
     return growth;
   }
 
-  #limitOf(own: CustomMachine, all: readonly CustomMachine[], kind: MemoryKind): number {
+  #limitOf(
+    supervised: SupervisedMachine,
+    all: readonly SupervisedMachine[],
+    kind: MemoryKind,
+  ): number {
     const bytes = this.#limitsOfProcess()[kind];
     const shared = Math.max((bytes - BASE[kind]) / 4, bytes / 16);
-    const ceiling = (kind === 'heapBytes' && this.#ceilings?.get(own.name)) || shared;
+    const ceiling = (kind === 'heapBytes' && this.#ceilings?.get(supervised.name)) || shared;
     let left = shared;
-    for (const other of all) if (other !== own) left -= sizeOf(other.measured)[kind];
+    for (const other of all) if (other !== supervised) left -= sizeOf(other.measured)[kind];
     return Math.floor(Math.min(ceiling, Math.max(left, shared / (2 * all.length))));
   }
 }
@@ -224,7 +238,7 @@ function quotaOf(name: string, usedBytes: number, limitBytes: number, advice: st
   return { name, usedBytes, limitBytes, advice };
 }
 
-function adviceOn({ machine, name }: CustomMachine): QuotaAdvice {
+function adviceOn({ machine, name }: SupervisedMachine): QuotaAdvice {
   const allowed = machine.whenFull ?? [];
   const room =
     allowed.length === 0

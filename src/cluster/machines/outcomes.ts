@@ -1,11 +1,25 @@
 // Folds the outcome of each command of one machine into a hash, which members compare. It costs the
 // same for any state. The messages of errors are left out: versions of Node.js word them
 // differently.
-import { foldValue, type MachineReply, mix, REFUSED, THREW } from '../../machines/defined/index.ts';
+import {
+  errorIn,
+  foldValue,
+  kindOfReply,
+  type MachineReply,
+  mix,
+  REFUSED,
+  THREW,
+  valueOfReply,
+} from '../../machines/defined/index.ts';
 import { MAX_LISTED, type MachineReport } from '../rules/index.ts';
 
 export type CallKind = 'command' | 'timer';
-type ListedCall = readonly [name: string, index: number, kind: CallKind];
+
+export interface ListedCall {
+  readonly name: string;
+  readonly index: number;
+  readonly kind: CallKind;
+}
 
 /** The outcomes between two checks. */
 export interface OutcomeWindow extends Pick<MachineReport, 'each' | 'from' | 'outcomes'> {
@@ -25,14 +39,12 @@ export class Outcomes {
   }
 
   add(name: string, index: number, reply: MachineReply, kind: CallKind = 'command'): void {
-    let hash: number;
-    if (reply[0] === THREW) hash = foldValue(foldValue(THREW, reply[1]), reply[3]);
-    else hash = foldValue(reply[0], reply[0] === REFUSED ? undefined : reply[1]);
+    const hash = hashOf(reply);
     this.#hash = mix(this.#hash, hash);
     const { length } = this.#commands;
     if (length === MAX_LISTED) return;
     this.#each.writeUInt16BE((hash ^ (hash >>> 16)) & 0xffff, 2 * length);
-    this.#commands.push([name, index, kind]);
+    this.#commands.push({ name, index, kind });
   }
 
   /** Forgets the outcomes so far, which came from a state that is replaced. */
@@ -50,4 +62,11 @@ export class Outcomes {
     this.#commands = [];
     return window;
   }
+}
+
+function hashOf(reply: MachineReply): number {
+  const thrown = errorIn(reply);
+  if (thrown !== undefined) return foldValue(foldValue(THREW, thrown.name), thrown.code);
+  const kind = kindOfReply(reply) as number;
+  return foldValue(kind, kind === REFUSED ? undefined : valueOfReply(reply));
 }

@@ -22,10 +22,10 @@ export class ReceivedState {
     if (this.#queued.push(chunk) === 1) this.#clock.soon(() => this.#decodeNext());
   }
 
-  /** Replaces the machine's state. `turn` is awaited between chunks. */
-  async restore(context: ApplyContext, turn: () => Promise<void>): Promise<void> {
+  /** Replaces the machine's state. `nextTurn` is awaited between chunks. */
+  async restore(context: ApplyContext, nextTurn: () => Promise<void>): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure.cause;
-    const chunks = paced(this.#queued, turn);
+    const chunks = paced(this.#queued, nextTurn);
     this.#queued = [];
     if (this.#loader === undefined) await this.#machine.restore(chunks, context);
     else await this.#machine.load?.(this.#loader, chunks);
@@ -46,10 +46,10 @@ export class ReceivedState {
 
 async function* paced(
   chunks: readonly Uint8Array[],
-  turn: () => Promise<void>,
+  nextTurn: () => Promise<void>,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   for (const [at, chunk] of chunks.entries()) {
-    if (at > 0) await turn();
+    if (at > 0) await nextTurn();
     yield chunk;
   }
 }

@@ -5,20 +5,16 @@ import type { MachineVersions } from './commands.ts';
 /** Throws ERR_VERSION_UNSUPPORTED if the code lacks a machine, its version, or its kind. */
 export function requireMachines(supported: MachineVersions, wanted: MachineVersions): void {
   for (const [name, version, handWritten] of wanted) {
-    const own = supported.find(([each]) => each === name);
-    if (own !== undefined && (own[2] === undefined) !== (handWritten === undefined)) {
+    const ours = supported.find(([each]) => each === name);
+    if (ours !== undefined && (ours[2] === undefined) !== (handWritten === undefined)) {
       throw otherKind(name, handWritten !== undefined);
     }
-    if ((own?.[1] ?? 0) < version) throw lacksVersion(name, version, own?.[1]);
+    if ((ours?.[1] ?? 0) < version) throw lacksVersion(name, version, ours?.[1]);
   }
 }
 
-export function lacksVersion(
-  name: string,
-  version: number,
-  own: number | undefined,
-): CoxswainError {
-  const has = own === undefined ? 'lacks it' : `has version ${own}`;
+function lacksVersion(name: string, version: number, supported: number | undefined): CoxswainError {
+  const has = supported === undefined ? 'lacks it' : `has version ${supported}`;
   const message =
     `the cluster uses version ${version} of the machine '${name}', but the option machines ` +
     `${has}. Start this member with the code that the others run`;

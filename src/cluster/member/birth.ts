@@ -9,18 +9,17 @@ import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import { KV_SINCE, type KvMachine, type KvProposer } from '../../kv/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
+import type { SideFiles } from '../side-files.ts';
 
 /** `store` shows whether the record was left behind by a store that is gone. */
-export interface BirthRecord {
+interface BirthRecord {
   readonly store: string;
   readonly birth: string;
 }
 
 export interface BirthParts {
   readonly keys: Pick<KvMachine, 'birth'>;
-  /** The record from an earlier start. */
-  readonly recorded: BirthRecord | undefined;
-  readonly record: (record: BirthRecord) => Promise<void>;
+  readonly files: SideFiles | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly signal: AbortSignal;
@@ -28,16 +27,30 @@ export interface BirthParts {
 
 type BornNode = Pick<KvProposer, 'propose' | 'read'> & { status(): NodeStatus };
 
+const FILE = 'birth.json';
+const FORMAT = 1;
 const LOOK_MS = 1000;
 
 export class Birth {
   readonly #parts: BirthParts;
   #known: BirthRecord | undefined;
   #isWaiting = false;
+  #writing: Promise<void> | undefined;
 
   constructor(parts: BirthParts) {
     this.#parts = parts;
-    this.#known = parts.recorded;
+  }
+
+  /** Reads the file from an earlier start. Rejects with ERR_STORE_CORRUPT. */
+  async load(): Promise<void> {
+    const isRecord = ({ birth, store }: Partial<BirthRecord>) =>
+      typeof birth === 'string' && typeof store === 'string';
+    this.#known = await this.#parts.files?.readJson(FILE, FORMAT, isRecord);
+  }
+
+  /** Resolves when nothing is being written. */
+  async settled(): Promise<void> {
+    await this.#writing;
   }
 
   readonly of = (store: string): string | undefined =>
@@ -55,7 +68,7 @@ export class Birth {
 
   /** Resolves with false if the keys cannot store an id yet. */
   async #learn(node: BornNode, store: string): Promise<boolean> {
-    const { keys, logger, record, signal } = this.#parts;
+    const { files, keys, logger, signal } = this.#parts;
     if (keys.birth === undefined) {
       if (node.status().machineVersion < KV_SINCE.birth) return false;
       await node.propose({ type: 'birth', id: store }, { signal });
@@ -63,10 +76,13 @@ export class Birth {
     }
     const { birth } = keys;
     if (birth === undefined || birth === this.of(store)) return birth !== undefined;
+    signal.throwIfAborted();
     this.#known = { store, birth };
-    await record(this.#known).catch((err: unknown) => {
+    const text = `${JSON.stringify({ format: FORMAT, store, birth })}\n`;
+    this.#writing = files?.write(FILE, text).catch((err: unknown) => {
       logger.warn({ err }, 'the birth id of the cluster could not be written into the folder');
     });
+    await this.#writing;
     return true;
   }
 

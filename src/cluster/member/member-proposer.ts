@@ -7,6 +7,7 @@ import { CoxswainError } from '../../errors.ts';
 import { SendOrder, Waits } from '../../host/index.ts';
 import { type KvProposer, untilKeysExpire, WriteBatcher } from '../../kv/index.ts';
 import { ANYTHING, checkOptions, WAIT } from '../../lib/check-arguments.ts';
+import type { QueryFeed, WatchableProposer } from '../../machines/live-queries/index.ts';
 import type { NodeStatus, RaftNode } from '../../node/index.ts';
 import type { ClusterCommand, ClusterProposer, ClusterQuery } from '../machines/commands.ts';
 import { MemberSession } from './member-session.ts';
@@ -17,7 +18,8 @@ export type MemberNode = RaftNode<ClusterCommand, unknown, ClusterQuery, unknown
 const DEFAULT_MS = 10_000;
 const READ = { ...WAIT, consistency: ANYTHING };
 
-export class MemberProposer implements ClusterProposer {
+export class MemberProposer implements ClusterProposer, WatchableProposer {
+  queryFeed: QueryFeed | undefined;
   readonly #clock: Clock;
   readonly #waits: Waits;
   readonly #defaultMs: number;

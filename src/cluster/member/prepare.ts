@@ -11,7 +11,7 @@ import { type LineageParts, settleLineage } from './lineage.ts';
 export interface PrepareParts extends LineageParts {
   readonly engine: SyncEngine | undefined;
   /** Stores or learns the birth id. */
-  readonly settleBirth?: () => Promise<void>;
+  readonly settleBirth: () => Promise<void>;
   /** Is called when only the site is not ready yet, which the repair of members need not await. */
   readonly caughtUp: (lineage: Lineage | undefined) => void;
   /** Is called with the error of each attempt that has failed. */
@@ -33,7 +33,7 @@ export async function prepare(parts: PrepareParts): Promise<boolean> {
       await node.read({ type: 'machine-versions' }, { signal, timeoutMs: ATTEMPT_MS });
       await awaitSettings(parts);
       const lineage = await settleLineage(parts);
-      await parts.settleBirth?.();
+      await parts.settleBirth();
       parts.caughtUp(lineage);
       await engine?.start();
       return !isOver();

@@ -5,17 +5,18 @@ import {
   type AnyDefinedMachine,
   DESCRIBE,
   type MachineDescription,
+  valueOfReply,
 } from '../../machines/defined/index.ts';
 import { type CallerParts, handWrittenCalls } from '../hand-written/calls.ts';
 import { PROPOSE, READ } from '../hand-written/envelopes.ts';
-import type { HandWrittenMachine } from '../hand-written/hand-written-machine.ts';
+import type { HandWrittenPart } from '../hand-written/hand-written-part.ts';
 import { CustomProposer } from '../machines/custom-proposer.ts';
 
 type ServedCall = (input: unknown, options: ReadOptions) => Promise<unknown>;
 
 export function serveMachines(
   defined: ReadonlyMap<string, AnyDefinedMachine>,
-  handWritten: readonly HandWrittenMachine[],
+  handWritten: readonly HandWrittenPart[],
   parts: CallerParts,
 ): ServedMachines {
   return new Map([
@@ -31,7 +32,7 @@ function serveDefined(
   { clock, proposer }: CallerParts,
 ): ServedMachine {
   const calls = machine.on(new CustomProposer(name, proposer, clock)) as Record<string, ServedCall>;
-  const { commands } = machine.create().query(DESCRIBE)[1] as MachineDescription;
+  const { commands } = valueOfReply(machine.create().query(DESCRIBE)) as MachineDescription;
   const names = Object.keys(calls);
   return {
     commands: names.filter((each) => commands.includes(each)),
@@ -40,7 +41,7 @@ function serveDefined(
   };
 }
 
-function serveHandWritten(local: HandWrittenMachine, parts: CallerParts): ServedMachine {
+function serveHandWritten(local: HandWrittenPart, parts: CallerParts): ServedMachine {
   const { propose, read } = handWrittenCalls(local.name, parts, local);
   return {
     commands: [PROPOSE],

@@ -117,7 +117,7 @@ export class Reconciler {
     for (const id of others) transport.ask(id);
     if (versions.length === 0) return true;
     await (node as ClusterProposer).propose({ type: 'raise-machines', versions }, { signal });
-    list.logger.info({ versions }, 'new versions of own machines are in force');
+    list.logger.info({ versions }, 'new versions of custom machines are in force');
     return true;
   }
 

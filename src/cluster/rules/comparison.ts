@@ -61,13 +61,20 @@ export function compareStates({ leader, reports, voters }: ReportRound): StateVe
   const votesOf = (ids: readonly string[]) => ids.filter((id) => voters.includes(id)).length;
   const isSaved = (id: string) => reports.get(id)?.isUnsaved !== true;
   const majority = all.find((ids) => 2 * votesOf(ids) > voters.length);
-  const rankOf = (ids: readonly string[]) =>
-    4 * Number(ids.every(isSaved)) +
-    2 * Number(ids.some((id) => reports.get(id)?.isOutvoted !== true)) +
-    Number(ids.includes(leader)) +
-    votesOf(ids) / (voters.length + 1);
+  // Without a majority, the first of these that tells two states apart decides.
+  const merits: readonly ((ids: readonly string[]) => number | boolean)[] = [
+    // Only a state that can be saved can be sent to the others.
+    (ids) => ids.every(isSaved),
+    // An outvoted state has given no results since then.
+    (ids) => ids.some((id) => reports.get(id)?.isOutvoted !== true),
+    // The leader's results are those that callers have got.
+    (ids) => ids.includes(leader),
+    votesOf,
+  ];
+  const byMerit = (one: readonly string[], other: readonly string[]) =>
+    merits.map((merit) => Number(merit(other)) - Number(merit(one))).find((by) => by !== 0) ?? 0;
   const isWhole = voters.every((id) => reported.includes(id));
-  const [best = []] = isWhole ? [...all].sort((one, other) => rankOf(other) - rankOf(one)) : [];
+  const [best = []] = isWhole ? [...all].sort(byMerit) : [];
   const winners = majority ?? best;
   // The choice must not change when a later report joins the winners.
   const source = winners.find(isSaved);

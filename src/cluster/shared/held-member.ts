@@ -5,6 +5,7 @@ import type { ApiHandler } from '../../http/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { MemberBackend } from '../member/member-backend.ts';
 import { takenPort } from '../member/ports.ts';
+import { systemHost } from '../member/system-host.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
 import type { OptionPrints } from './option-prints.ts';
 import { HEARTBEAT_MS, type HolderPhase, type Holding } from './process-state.ts';
@@ -48,7 +49,7 @@ export class HeldMember {
       phase,
       obstacle: member === undefined || phase === 'leaving' ? this.#explain() : member.obstacle,
       hasStoredState: member?.hasStoredState === true,
-      versions: member?.machine.versions ?? [],
+      versions: member?.member.machine.versions ?? [],
       options: this.#parts.options,
     };
   }
@@ -87,7 +88,7 @@ export class HeldMember {
     const { settings } = this.#parts;
     for (let failures = 1; !signal.aborted; failures++) {
       try {
-        return await MemberBackend.open(settings);
+        return await MemberBackend.open(settings, systemHost(settings));
       } catch (error) {
         if (!isInUse(error as CoxswainError) || failures === PORT_ATTEMPTS) throw error;
       }

@@ -8,7 +8,6 @@ import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import { systemClock, withDeadline } from '../../host/index.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import { wasClosed } from '../../lib/error-helpers.ts';
-import { offerQueryFeed, queryFeedOf } from '../../machines/live-queries/index.ts';
 import type { Backend } from '../backend.ts';
 import type { Cluster } from '../cluster.ts';
 import { handWrittenCalls, type UntypedCalls } from '../hand-written/calls.ts';
@@ -73,7 +72,7 @@ export class SharedBackend implements Backend {
     this.#sockets = sockets;
     this.#succession = succession;
     this.#server = createProcessServer(succession);
-    this.#client = createClient(url, { path: holderPath, explain });
+    this.#client = createClient(url, { socket: { path: holderPath, explain } });
     this.#handler = new SharedHandler({
       settings,
       succession,
@@ -81,8 +80,6 @@ export class SharedBackend implements Backend {
       isLive: () => this.#isLive,
     });
     const proposer = new SharedProposer(this.#client, succession);
-    const queries = queryFeedOf(this.#client);
-    if (queries !== undefined) offerQueryFeed(proposer, queries);
     const callers = { proposer, clock, defaultMs: requestTimeoutMs };
     this.handWritten = [...settings.factories.keys()].map((name) => [
       name,

@@ -1,14 +1,21 @@
 // The proposer of a process that shares its folder: the client, with what a member has besides. A
 // call that times out says what it has waited for.
+
 import type { ClusterClient } from '../../client/index.ts';
 import type { Proposed, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import {
+  type QueryFeed,
+  queryFeedOf,
+  type WatchableProposer,
+} from '../../machines/live-queries/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import { SelfCallGuard } from '../hand-written/self-calls.ts';
 import type { ClusterCommand, ClusterProposer, ClusterQuery } from '../machines/commands.ts';
 import type { Succession } from './succession.ts';
 
-export class SharedProposer implements ClusterProposer {
+export class SharedProposer implements ClusterProposer, WatchableProposer {
+  readonly queryFeed: QueryFeed | undefined;
   readonly #succession: Succession;
   readonly #guarded: SelfCallGuard;
 
@@ -22,10 +29,11 @@ export class SharedProposer implements ClusterProposer {
         target.read(query, options).catch(this.#explain),
       status: () => this.status(),
     };
+    this.queryFeed = queryFeedOf(client);
     this.#succession = succession;
     this.#guarded = new SelfCallGuard(
       explained,
-      () => succession.held?.member?.machine.handWritten.all ?? [],
+      () => succession.held?.member?.member.handWritten ?? [],
     );
   }
 
@@ -39,7 +47,7 @@ export class SharedProposer implements ClusterProposer {
 
   /** `Locks` reads from it whether the version of the keys is about to rise. */
   status(): NodeStatus | undefined {
-    return this.#succession.held?.member?.status;
+    return this.#succession.held?.member?.member.proposer.status();
   }
 
   readonly #explain = (error: CoxswainError): never => {

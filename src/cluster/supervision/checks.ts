@@ -10,14 +10,14 @@ import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { CheckMachines } from '../machines/commands.ts';
-import type { CustomMachine, Measurement } from '../machines/custom-machine.ts';
 import { sizeOf } from '../machines/machine-quota.ts';
 import type { OutcomeWindow } from '../machines/outcomes.ts';
+import type { Measurement, SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { MachineReport } from '../rules/index.ts';
 import { NEVER, PAUSE_FACTOR, type SupervisionParts } from './parts.ts';
 
 /** This member's report about one machine, with what it knows besides. */
-export interface OwnReport extends Pick<OutcomeWindow, 'commands' | 'from'> {
+export interface LocalReport extends Pick<OutcomeWindow, 'commands' | 'from'> {
   readonly name: string;
   /** It may have to wait for the digest. */
   readonly report: Promise<MachineReport>;
@@ -72,12 +72,16 @@ export class MachineChecks {
     const { clock, machine } = this.#parts;
     if (troubled.length === 0) this.#recheckMs = FIRST_RECHECK_MS;
     const nowMs = clock.now();
-    const dueOf = (own: CustomMachine) => {
-      if (this.#urgent.has(own.name)) return nowMs;
-      const isChanged = status.role === 'leader' && this.#undigested.has(own.name);
-      const pauseMs = isChanged ? CHECK_MS : troubled.includes(own.name) ? this.#recheckMs : NEVER;
-      const comparedMs = this.#comparedMs.get(own.name) ?? Number.NEGATIVE_INFINITY;
-      const shareMs = (PAUSE_FACTOR + 1) * (own.measured?.tookMs ?? 0);
+    const dueOf = (supervised: SupervisedMachine) => {
+      if (this.#urgent.has(supervised.name)) return nowMs;
+      const isChanged = status.role === 'leader' && this.#undigested.has(supervised.name);
+      const pauseMs = isChanged
+        ? CHECK_MS
+        : troubled.includes(supervised.name)
+          ? this.#recheckMs
+          : NEVER;
+      const comparedMs = this.#comparedMs.get(supervised.name) ?? Number.NEGATIVE_INFINITY;
+      const shareMs = (PAUSE_FACTOR + 1) * (supervised.measured?.tookMs ?? 0);
       return Math.max(this.#checkedMs + pauseMs, comparedMs + shareMs);
     };
     const hasOutcomes = status.role === 'leader' && this.#hasCommands;
@@ -86,7 +90,9 @@ export class MachineChecks {
     if (dueMs > nowMs) return dueMs;
     const { leader, voters } = status;
     if (this.#isProposing || leader === undefined) return nowMs + RESEND_MS;
-    const digests = machine.inForce.filter((own) => dueOf(own) <= nowMs).map(({ name }) => name);
+    const digests = machine.inForce
+      .filter((supervised) => dueOf(supervised) <= nowMs)
+      .map(({ name }) => name);
     if (digests.some((name) => troubled.includes(name) && !this.#urgent.has(name))) {
       this.#recheckMs = Math.min(2 * this.#recheckMs, LAST_RECHECK_MS);
     }
@@ -95,24 +101,24 @@ export class MachineChecks {
   }
 
   /** The check at this entry is applied. Returns this member's reports. */
-  apply({ digests }: CheckMachines, index: number): readonly OwnReport[] {
+  apply({ digests }: CheckMachines, index: number): readonly LocalReport[] {
     const { clock, machine } = this.#parts;
     const isHistory = this.#parts.isHistory(index);
     this.#latest = index;
     this.#hasCommands = false;
     if (!isHistory) this.#checkedMs = clock.now();
-    const reports = machine.inForce.map((own) => {
-      const isAsked = digests.includes(own.name);
-      if (isAsked) this.#undigested.delete(own.name);
+    const reports = machine.inForce.map((supervised) => {
+      const isAsked = digests.includes(supervised.name);
+      if (isAsked) this.#undigested.delete(supervised.name);
       if (isAsked && !isHistory) {
-        this.#urgent.delete(own.name);
-        this.#comparedMs.set(own.name, clock.now());
+        this.#urgent.delete(supervised.name);
+        this.#comparedMs.set(supervised.name, clock.now());
       }
       // A replay of many checks would repeat the digests of hours.
-      const isCheap = isSmall(own.measured);
-      const { commands, ...window } = own.outcomes.take(index);
-      const report = reportOn(own, window, isAsked && (!isHistory || isCheap));
-      return { name: own.name, from: window.from, commands, report };
+      const isCheap = isSmall(supervised.measured);
+      const { commands, ...window } = supervised.outcomes.take(index);
+      const report = reportOn(supervised, window, isAsked && (!isHistory || isCheap));
+      return { name: supervised.name, from: window.from, commands, report };
     });
     if (!isHistory) void this.#send(index, reports);
     return reports;
@@ -127,7 +133,7 @@ export class MachineChecks {
   }
 
   /** Ends when a later check has made the report useless. */
-  async #send(check: number, reports: readonly OwnReport[]): Promise<void> {
+  async #send(check: number, reports: readonly LocalReport[]): Promise<void> {
     const { clock, node, self: member, signal } = this.#parts;
     const machines = await Promise.all(reports.map(({ report }) => report));
     while (!signal.aborted) {
@@ -152,7 +158,12 @@ export class MachineChecks {
 }
 
 /** True if a query may have changed this state, and it is cheap to find that out. */
-export function isWorthALook({ commands, isTrusted, measured, queries }: CustomMachine): boolean {
+export function isWorthALook({
+  commands,
+  isTrusted,
+  measured,
+  queries,
+}: SupervisedMachine): boolean {
   const isQueried = measured?.commands === commands && measured.queries < queries;
   return isQueried && isSmall(measured) && isTrusted;
 }
@@ -163,20 +174,20 @@ function isSmall(measured: Measurement | undefined): boolean {
 }
 
 /** When the next digest of this machine keeps all of them within their share of the time. */
-export function nextWalkMs({ measured }: CustomMachine): number {
+export function nextWalkMs({ measured }: SupervisedMachine): number {
   return measured === undefined ? 0 : measured.endedMs + PAUSE_FACTOR * measured.tookMs;
 }
 
 /** Everything up to the first `await` happens at the entry of the check. */
 async function reportOn(
-  own: CustomMachine,
+  supervised: SupervisedMachine,
   window: Omit<OutcomeWindow, 'commands'>,
   hasDigest: boolean,
 ): Promise<MachineReport> {
-  const report = { name: own.name, ...window, isOutvoted: own.isOutvoted };
+  const report = { name: supervised.name, ...window, isOutvoted: supervised.isOutvoted };
   const suspended = { ...report, from: 0, isSuspended: true };
-  if (!hasDigest) return own.suspension === undefined ? report : suspended;
-  const captured = await own.capture('digest');
+  if (!hasDigest) return supervised.suspension === undefined ? report : suspended;
+  const captured = await supervised.capture('digest');
   if (captured === undefined) return suspended;
   return { ...report, digest: captured.digest, isUnsaved: captured.fault !== undefined };
 }

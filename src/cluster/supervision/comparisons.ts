@@ -2,7 +2,8 @@
 // member does that by itself, with the same entries.
 import type { ComparisonStats } from '../../monitor/index.ts';
 import type { CheckMachines, ReportMachines } from '../machines/commands.ts';
-import type { CustomMachine } from '../machines/custom-machine.ts';
+import type { ListedCall } from '../machines/outcomes.ts';
+import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import {
   callLabel,
   compareStates,
@@ -11,7 +12,7 @@ import {
   type MachineReport,
   type StateVerdict,
 } from '../rules/index.ts';
-import type { OwnReport } from './checks.ts';
+import type { LocalReport } from './checks.ts';
 import { NEVER, type SupervisionParts } from './parts.ts';
 
 export interface ComparisonEvents {
@@ -25,7 +26,8 @@ export interface ComparisonEvents {
 
 interface OpenRound {
   readonly check: CheckMachines;
-  readonly own: readonly OwnReport[];
+  /** The reports of this member. */
+  readonly local: readonly LocalReport[];
   /** By machine, and then by member. */
   readonly reports: Map<string, Map<string, MachineReport>>;
 }
@@ -100,8 +102,8 @@ export class Comparisons {
     if (finding !== undefined) this.#findings.set(machine, { ...finding, sound: [] });
   }
 
-  checked(check: CheckMachines, index: number, own: OpenRound['own']): void {
-    this.#rounds.set(index, { check, own, reports: new Map() });
+  checked(check: CheckMachines, index: number, local: OpenRound['local']): void {
+    this.#rounds.set(index, { check, local, reports: new Map() });
     for (const oldest of this.#rounds.keys()) {
       if (this.#rounds.size > MAX_ROUNDS) this.#rounds.delete(oldest);
     }
@@ -113,12 +115,12 @@ export class Comparisons {
     if (round === undefined) return;
     if (member === self && isHistory(check)) void this.#compareWithPast(round, machines);
     for (const report of machines) {
-      const own = machine.find(report.name);
-      if (own === undefined || check <= (this.#outdated.get(own.name) ?? 0)) continue;
-      const reports = round.reports.get(own.name) ?? new Map<string, MachineReport>();
-      round.reports.set(own.name, reports.set(member, report));
+      const supervised = machine.find(report.name);
+      if (supervised === undefined || check <= (this.#outdated.get(supervised.name) ?? 0)) continue;
+      const reports = round.reports.get(supervised.name) ?? new Map<string, MachineReport>();
+      round.reports.set(supervised.name, reports.set(member, report));
       if (!isHistory(check)) this.#compareOutcomes(round, check, member, report);
-      this.#compareStates(own, check, round);
+      this.#compareStates(supervised, check, round);
     }
   }
 
@@ -142,11 +144,13 @@ export class Comparisons {
     for (const [other, its] of round.reports.get(machine) ?? []) {
       const at = findFirstDifference(its, report);
       if (at === undefined) continue;
-      const own = round.own.find((each) => each.name === machine);
-      const isAligned =
-        at < 0 ? (own?.commands.length ?? 0) < MAX_LISTED : own?.from === report.from;
-      const [name, index, kind = 'command'] = (isAligned && own?.commands.at(at)) || [];
-      const command = name === undefined ? 'a command' : `the ${callLabel(kind, name)}`;
+      const call = differingCall(
+        round.local.find(({ name }) => name === machine),
+        report,
+        at,
+      );
+      const command = call === undefined ? 'a command' : `the ${callLabel(call.kind, call.name)}`;
+      const index = call?.index;
       const where = index === undefined ? `before entry ${check}` : `at entry ${index}`;
       if (!this.#culprits.has(machine)) this.#culprits.set(machine, `${command} ${where}`);
       const message =
@@ -159,9 +163,9 @@ export class Comparisons {
     }
   }
 
-  #compareStates(own: CustomMachine, index: number, round: OpenRound): void {
+  #compareStates(supervised: SupervisedMachine, index: number, round: OpenRound): void {
     const { isHistory, self, wake } = this.#parts;
-    const { name } = own;
+    const { name } = supervised;
     const reports = round.reports.get(name) ?? new Map<string, MachineReport>();
     const hasDigests = round.check.digests.includes(name);
     if (!hasDigests || index < (this.#findings.get(name)?.index ?? 0)) return;
@@ -172,8 +176,9 @@ export class Comparisons {
       isSuspended !== true && !losers.includes(id);
     const sound = [...reports].filter(isSound).map(([id]) => id);
     this.#findings.set(name, { index, atMs: this.#parts.clock.now(), verdict, sound });
-    if (winners.includes(self)) own.isOutvoted = false;
-    else if (isMajority && source !== undefined && losers.includes(self)) own.isOutvoted = true;
+    if (winners.includes(self)) supervised.isOutvoted = false;
+    else if (isMajority && source !== undefined && losers.includes(self))
+      supervised.isOutvoted = true;
     if (isHistory(index)) return;
     if (isUnequal) {
       this.#announce(name, index, verdict, reports);
@@ -218,21 +223,32 @@ export class Comparisons {
     notices.tell('error', subject, fields, `${start} ${how}. ${next}.${first} ${ADVICE}`);
   }
 
-  async #compareWithPast({ own }: OpenRound, past: readonly MachineReport[]): Promise<void> {
-    for (const { commands, report: reporting } of own) {
+  async #compareWithPast({ local }: OpenRound, past: readonly MachineReport[]): Promise<void> {
+    for (const { commands, report: reporting } of local) {
       const report = await reporting;
       const then = past.find(({ name }) => name === report.name);
       // Such a state was not the cluster's, so nothing is lost if it does not come back.
       if (then === undefined || then.isOutvoted || then.isUnsaved || report.isSuspended) continue;
       const at = findFirstDifference(then, report);
-      const [name, index, kind = 'command'] = (at !== undefined && commands.at(at)) || [];
+      const call = at === undefined ? undefined : commands.at(at);
       const hasDigests = then.digest !== undefined && report.digest !== undefined;
       // Without digests, a result that is merely random cannot be told from a changed state.
       if (hasDigests ? then.digest === report.digest : at === undefined) continue;
       const first =
-        name === undefined ? '' : `, first for the ${callLabel(kind, name)} at entry ${index}`;
+        call && `, first for the ${callLabel(call.kind, call.name)} at entry ${call.index}`;
       const what = hasDigests ? 'another state' : 'other results';
-      this.#events.replayed(report.name, `has given ${what} than before the start${first}`);
+      this.#events.replayed(report.name, `has given ${what} than before the start${first ?? ''}`);
     }
   }
+}
+
+/** The call at a position from `findFirstDifference`, if this member has listed the same calls. */
+function differingCall(
+  local: LocalReport | undefined,
+  report: MachineReport,
+  at: number,
+): ListedCall | undefined {
+  if (local === undefined) return undefined;
+  const isAligned = at < 0 ? local.commands.length < MAX_LISTED : local.from === report.from;
+  return isAligned ? local.commands.at(at) : undefined;
 }

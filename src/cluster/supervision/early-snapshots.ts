@@ -8,7 +8,6 @@
 // same, the member keeps a copy of its store before a snapshot replaces the log.
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
-import { sizeOf } from '../machines/machine-quota.ts';
 import { NEVER, PAUSE_FACTOR, type SupervisionParts } from './parts.ts';
 
 const MIB = 1024 * 1024;
@@ -26,7 +25,6 @@ export class EarlySnapshots {
   /** Is set while the store has to be kept as it is. */
   hold: CoxswainError | undefined;
   readonly #parts: SupervisionParts;
-  readonly #keyBytes: () => number;
   /** The entry of the last command. */
   #commanded = 0;
   #dueMs = NEVER;
@@ -34,10 +32,8 @@ export class EarlySnapshots {
   #isBusy = false;
   #isKept = false;
 
-  /** `keyBytes` returns the size of the keys, which each snapshot has too. */
-  constructor(parts: SupervisionParts, keyBytes: () => number) {
+  constructor(parts: SupervisionParts) {
     this.#parts = parts;
-    this.#keyBytes = keyBytes;
   }
 
   commanded(index: number): void {
@@ -66,8 +62,7 @@ export class EarlySnapshots {
     if (this.#isBusy || archive === undefined) return NEVER;
     if (this.hold !== undefined) return this.#run(() => this.#keepStore());
     if (clock.now() < this.#dueMs) return this.#dueMs;
-    const sizes = machine.inForce.map(({ measured }) => sizeOf(measured).totalBytes);
-    const bytes = sizes.reduce((sum, each) => sum + each, this.#keyBytes());
+    const { bytes } = machine;
     this.#dueMs = NEVER;
     // A repair or the next command asks again.
     if (bytes > MAX_EARLY_BYTES || machine.snapshotObstacle() !== undefined) return NEVER;
@@ -105,8 +100,7 @@ export class EarlySnapshots {
 
   /** A snapshot waits for every call of a machine that is written by hand, even a stuck one. */
   async #abortIfStuck(closing: AbortController): Promise<void> {
-    const { clock, machine } = this.#parts;
-    const { all } = machine.handWritten;
+    const { clock, handWritten: all } = this.#parts;
     let last = { ended: -1, atMs: 0 };
     while (all.length > 0 && !closing.signal.aborted) {
       const ended = all.reduce((sum, { watch }) => sum + watch.ended, 0);

@@ -2,18 +2,15 @@
 //
 //   machines.json                  the code that ran last, and the versions in force
 //   lost/NAME.first, NAME.last     states that a repair has replaced
-//   before-replay/first, last      copies of the store, each a member's folder of its own
+//   before-replay/first, last      copies of the store, each a whole folder of a member
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { cp, mkdir, rename, rm } from 'node:fs/promises';
-import { join } from 'node:path';
 import type { Logger } from '../../contracts/index.ts';
-import { readJsonFile, replaceFile } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { ClusterMachine } from '../machines/cluster-machine.ts';
+import { Mutex } from '../machines/mutex.ts';
 import { requireMachines } from '../machines/require-machine.ts';
-import { Turnstile } from '../machines/turnstile.ts';
 import { areCodePrints, type CodePrints, findCodeChanges, isOtherMachine } from '../rules/index.ts';
+import type { SideFiles } from '../side-files.ts';
 import type { MachineArchive } from './parts.ts';
 
 interface MachineRecord {
@@ -29,20 +26,17 @@ interface RecordFile {
 
 const RECORDS = 'machines.json';
 const FORMAT = 1;
-/** The vote comes first: the entries that it calls committed must be in the copy. */
-const STORE = ['vote', 'snapshots', 'segments'];
 const MAX_NAME_LENGTH = 100;
-const OWNER_ONLY = { recursive: true, mode: 0o700 } as const;
 
 export class MachineFiles implements MachineArchive {
-  readonly #folder: string;
+  readonly #files: SideFiles;
   readonly #machine: ClusterMachine;
   readonly #logger: Logger;
-  readonly #writes = new Turnstile();
+  readonly #writes = new Mutex();
   #records: readonly MachineRecord[] = [];
 
-  constructor(folder: string, machine: ClusterMachine, logger: Logger) {
-    this.#folder = folder;
+  constructor(files: SideFiles, machine: ClusterMachine, logger: Logger) {
+    this.#files = files;
     this.#machine = machine;
     this.#logger = logger;
   }
@@ -52,10 +46,10 @@ export class MachineFiles implements MachineArchive {
    * machine. It writes nothing. Rejects with ERR_VERSION_UNSUPPORTED or ERR_STORE_CORRUPT.
    */
   async checkCode(): Promise<ReadonlyMap<string, readonly string[]>> {
-    const path = join(this.#folder, RECORDS);
-    // An operator who empties a folder may leave this file.
-    const hasStore = existsSync(join(this.#folder, 'vote'));
-    this.#records = (hasStore && (await readJsonFile(path, FORMAT, isRecordFile))?.machines) || [];
+    const files = this.#files;
+    const path = files.pathOf(RECORDS);
+    const stored = files.hasStore ? await files.readJson(RECORDS, FORMAT, isRecordFile) : undefined;
+    this.#records = stored?.machines ?? [];
     const edited = new Map<string, readonly string[]>();
     for (const { code: earlier, inForce, isHandWritten, name } of this.#records) {
       requireMachines(this.#machine.supported, [
@@ -88,41 +82,26 @@ export class MachineFiles implements MachineArchive {
         this.#machine.versions.find(([n]) => n === name)?.[1] ?? 0,
       );
       const isHandWritten =
-        this.#machine.handWritten.all.some((each) => each.name === name) || undefined;
+        this.#machine.supported.some(([each, , kind]) => each === name && kind !== undefined) ||
+        undefined;
       return { name, inForce, isHandWritten, code: this.#codeOf(name) };
     });
     if (JSON.stringify(records) === JSON.stringify(this.#records)) return;
     this.#records = records;
     const text = `${JSON.stringify({ format: FORMAT, machines: records })}\n`;
     void this.#writes.run(() =>
-      replaceFile(join(this.#folder, RECORDS), text).catch((err: unknown) => {
+      this.#files.write(RECORDS, text).catch((err: unknown) => {
         this.#logger.warn({ err }, `${RECORDS} could not be written, so a change of code may pass`);
       }),
     );
   }
 
-  async keepLostState(machine: string, chunks: Iterable<Uint8Array>): Promise<string> {
-    return this.#writes.run(async () => {
-      const path = await this.#firstOrLast('lost', `${fileNameOf(machine)}.`);
-      await replaceFile(path, chunks);
-      return path;
-    });
+  keepLostState(machine: string, chunks: Iterable<Uint8Array>): Promise<string> {
+    return this.#keep(`lost/${fileNameOf(machine)}.`, (name) => this.#files.write(name, chunks));
   }
 
-  async keepStore(): Promise<string> {
-    return this.#writes.run(async () => {
-      const path = await this.#firstOrLast('before-replay', '');
-      const partial = `${path}.partial`;
-      await rm(partial, { recursive: true, force: true });
-      await mkdir(partial, OWNER_ONLY);
-      const filter = (from: string) => !from.endsWith('spare');
-      for (const name of STORE) {
-        await cp(join(this.#folder, name), join(partial, name), { recursive: true, filter });
-      }
-      await rm(path, { recursive: true, force: true });
-      await rename(partial, path);
-      return path;
-    });
+  keepStore(): Promise<string> {
+    return this.#keep('before-replay/', (name) => this.#files.copyStore(name));
   }
 
   /** Resolves when nothing is being written. */
@@ -130,15 +109,17 @@ export class MachineFiles implements MachineArchive {
     await this.#writes.run(() => undefined);
   }
 
-  async #firstOrLast(subfolder: string, prefix: string): Promise<string> {
-    const folder = join(this.#folder, subfolder);
-    await mkdir(folder, OWNER_ONLY);
-    const first = join(folder, `${prefix}first`);
-    return existsSync(first) ? join(folder, `${prefix}last`) : first;
+  /** The first copy stays, and each later one replaces the last. */
+  async #keep(prefix: string, write: (name: string) => Promise<void>): Promise<string> {
+    return this.#writes.run(async () => {
+      const name = prefix + (this.#files.has(`${prefix}first`) ? 'last' : 'first');
+      await write(name);
+      return this.#files.pathOf(name);
+    });
   }
 
   #codeOf(name: string): CodePrints | undefined {
-    return this.#machine.code.find(([own]) => own === name)?.[1];
+    return this.#machine.code.find(([each]) => each === name)?.[1];
   }
 }
 
@@ -149,7 +130,7 @@ function isRecordFile({ machines }: Partial<RecordFile>): boolean {
 }
 
 function otherMachine(name: string, { commands }: CodePrints, path: string): CoxswainError {
-  const names = commands.map(([own]) => own).join(', ');
+  const names = commands.map(([each]) => each).join(', ');
   const message =
     `the machine '${name}' in this folder has the commands ${names}, ` +
     'and this code has none of them. Is it the folder of another program? If you have renamed ' +

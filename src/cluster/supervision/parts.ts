@@ -1,6 +1,7 @@
 // What all parts of the supervision share.
 import type { Clock, Logger } from '../../contracts/index.ts';
 import type { RaftNode } from '../../node/index.ts';
+import type { HandWrittenPart } from '../hand-written/hand-written-part.ts';
 import type { ClusterMachine } from '../machines/cluster-machine.ts';
 import type { ClusterCommand } from '../machines/commands.ts';
 import type { Notices } from './notices.ts';
@@ -23,6 +24,7 @@ export interface SupervisionParts {
   readonly self: string;
   readonly node: SupervisedNode;
   readonly machine: ClusterMachine;
+  readonly handWritten: readonly HandWrittenPart[];
   /** Undefined for a member without a folder. */
   readonly archive: MachineArchive | undefined;
   /** True for an entry that an earlier process on this store may have applied. */

@@ -1,7 +1,7 @@
 // Knows which code the other members run, from their announcements: who lacks a version or a
 // command, and whose code differs under the same version.
 import { CoxswainError } from '../../errors.ts';
-import type { WaitingVersion } from '../../host/index.ts';
+import type { WaitingVersion } from '../../machines/abilities/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { CustomCall } from '../machines/commands.ts';
 import type { AnnouncingTransport } from '../membership/announcing-transport.ts';
@@ -32,9 +32,9 @@ export class PeerCode {
   /** The versions of this member's code that are not in force, with the members that lack them. */
   waiting(): readonly WaitingVersion[] {
     const { machine } = this.#parts;
-    return machine.supported.flatMap((own) => {
-      const [name, version] = own;
-      if (version <= versionIn(machine.versions, own)) return [];
+    return machine.supported.flatMap((supported) => {
+      const [name, version] = supported;
+      if (version <= versionIn(machine.versions, supported)) return [];
       return [{ machine: name, version, lacking: this.#lacking(name, version) }];
     });
   }
@@ -56,7 +56,7 @@ export class PeerCode {
       id === this.#parts.self ||
       followers.some((each) => each.id === id && each.silentMs < electionTimeoutMs[0]);
     const lacks = (id: string) =>
-      !this.#codeOf(id, machine)?.commands.some(([own]) => own === name);
+      !this.#codeOf(id, machine)?.commands.some(([each]) => each === name);
     const lacking = known.filter((id) => lacks(id) && isRunning(id));
     if (lacking.length === 0) return undefined;
     const message =
@@ -100,9 +100,9 @@ export class PeerCode {
 
   /** The members that have not announced the version, or that the leader does not hear. */
   #lacking(machine: string, version: number): readonly string[] {
-    const { machine: own, node, self } = this.#parts;
+    const { machine: cluster, node, self } = this.#parts;
     const status = node.status();
-    const wanted = own.supported.find(([name]) => name === machine) ?? [machine, version];
+    const wanted = cluster.supported.find(([name]) => name === machine) ?? [machine, version];
     const has = (versions: Announcement['machines'] = []) => versionIn(versions, wanted) >= version;
     const isDown = (id: string) =>
       status.followers.some(
@@ -111,7 +111,7 @@ export class PeerCode {
     const others = this.#othersIn(status).filter(
       (id) => !has(this.#heard.get(id)?.machines) || isDown(id),
     );
-    return has(own.supported) ? others : [self, ...others];
+    return has(cluster.supported) ? others : [self, ...others];
   }
 
   #othersIn({ learners, voters }: NodeStatus): readonly string[] {
@@ -127,9 +127,9 @@ export class PeerCode {
     if (JSON.stringify(before?.code) === JSON.stringify(announcement.code)) return;
     this.#index();
     wake();
-    for (const [name, own] of machine.code) {
+    for (const [name, ours] of machine.code) {
       const theirs = this.#codeOf(from, name);
-      const { phrases = [] } = theirs === undefined ? {} : findCodeChanges(own, theirs);
+      const { phrases = [] } = theirs === undefined ? {} : findCodeChanges(ours, theirs);
       if (phrases.length === 0) continue;
       const message =
         `${from} runs other code for the machine '${name}' than this member: ` +

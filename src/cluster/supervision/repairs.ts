@@ -8,8 +8,8 @@ import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import type { CapturedState } from '../machines/capture-state.ts';
 import type { MachineChunk, RepairMachine } from '../machines/commands.ts';
-import type { CustomMachine } from '../machines/custom-machine.ts';
 import { ReceivedState } from '../machines/received-state.ts';
+import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import { NEVER, PAUSE_FACTOR, type SupervisionParts } from './parts.ts';
 
 export interface RepairParts extends SupervisionParts {
@@ -90,19 +90,21 @@ export class Repairs {
    */
   isUnderWay(machine: string): boolean {
     const transfer = this.#transfers.get(machine);
-    const own = this.#parts.machine.find(machine);
+    const supervised = this.#parts.machine.find(machine);
     if (transfer === undefined || this.#parts.isHistory(transfer.index)) return false;
-    const firstMs = 2 * (REPAIR_MS + (own?.measured?.tookMs ?? 0));
+    const firstMs = 2 * (REPAIR_MS + (supervised?.measured?.tookMs ?? 0));
     return this.#parts.clock.now() < transfer.heardMs + firstMs * 2 ** transfer.restarts;
   }
 
   begin({ machine: name, source, targets }: RepairMachine, { index }: ApplyContext): void {
     const { clock, isHistory, machine, self, wake } = this.#parts;
-    const own = machine.find(name);
-    if (own === undefined) return;
+    const supervised = machine.find(name);
+    if (supervised === undefined) return;
     const restarts = (this.#transfers.get(name)?.restarts ?? -1) + 1;
     this.#abandon(name);
-    const received = targets.includes(self) ? new ReceivedState(own.machine, clock) : undefined;
+    const received = targets.includes(self)
+      ? new ReceivedState(supervised.machine, clock)
+      : undefined;
     const nowMs = clock.now();
     this.#transfers.set(name, {
       index,
@@ -113,16 +115,17 @@ export class Repairs {
       begunMs: nowMs,
       heardMs: nowMs,
     });
-    if (received !== undefined) own.expectState();
-    if (source === self && !isHistory(index)) void this.#send(name, index, own.capture('copy'));
+    if (received !== undefined) supervised.expectState();
+    if (source === self && !isHistory(index))
+      void this.#send(name, index, supervised.capture('copy'));
     wake();
   }
 
   chunk({ bytes, isLast, machine: name, part, repair }: MachineChunk, context: ApplyContext): void {
     const { clock, ended, isHistory, machine, self } = this.#parts;
     const transfer = this.#transfers.get(name);
-    const own = machine.find(name);
-    if (own === undefined || transfer?.index !== repair || transfer.parts !== part) return;
+    const supervised = machine.find(name);
+    if (supervised === undefined || transfer?.index !== repair || transfer.parts !== part) return;
     transfer.parts++;
     transfer.heardMs = clock.now();
     transfer.received?.add(bytes);
@@ -131,7 +134,8 @@ export class Repairs {
     this.#wanted.delete(name);
     const pauseMs = Math.max(REPAIR_MS, PAUSE_FACTOR * (transfer.heardMs - transfer.begunMs));
     if (!isHistory(repair)) this.#notBeforeMs.set(name, transfer.heardMs + pauseMs);
-    if (transfer.received) void this.#replace(own, transfer.received, transfer.source, context);
+    if (transfer.received)
+      void this.#replace(supervised, transfer.received, transfer.source, context);
     ended(name, context.index, transfer.source === self);
   }
 
@@ -143,7 +147,7 @@ export class Repairs {
   async #send(
     machine: string,
     repair: number,
-    capture: ReturnType<CustomMachine['capture']>,
+    capture: ReturnType<SupervisedMachine['capture']>,
   ): Promise<void> {
     const { chunkBytes, clock, node, notices, signal } = this.#parts;
     this.#sending.add(machine);
@@ -174,20 +178,20 @@ export class Repairs {
   }
 
   async #replace(
-    own: CustomMachine,
+    supervised: SupervisedMachine,
     received: ReceivedState,
     source: string,
     context: ApplyContext,
   ): Promise<void> {
     const { archive, notices, wake } = this.#parts;
-    const { name: machine } = own;
+    const { name: machine } = supervised;
     const isHistory = this.#parts.isHistory(context.index);
     let kept: Promise<string> | undefined;
     const keep = ({ chunks }: CapturedState) => {
       if (!isHistory) kept = archive?.keepLostState(machine, chunks);
       kept?.catch(() => undefined);
     };
-    await own.replace(received, context, keep);
+    await supervised.replace(received, context, keep);
     wake();
     if (isHistory) return;
     const where = await kept?.then(

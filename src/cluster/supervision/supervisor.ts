@@ -3,27 +3,18 @@
 // happens, and takes its steps outside of `apply`, whenever one of its parts is due.
 import type { ApplyContext, Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import {
-  type GuardReason,
-  type MachineGuard,
-  offerGuard,
-  type WaitingVersion,
-  Wakeup,
-} from '../../host/index.ts';
-import { KV_SINCE, type KvMachine } from '../../kv/index.ts';
+import { Wakeup } from '../../host/index.ts';
+import { KV_SINCE } from '../../kv/index.ts';
 import { isLikelyBug } from '../../lib/error-helpers.ts';
-import { replyToError } from '../../machines/defined/index.ts';
-import type { ComparisonStats } from '../../monitor/index.ts';
+import type { GuardReason, WaitingVersion } from '../../machines/abilities/index.ts';
+import { errorIn, replyToError } from '../../machines/defined/index.ts';
+import type { MachineStats } from '../../monitor/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
+import type { HandWrittenPart } from '../hand-written/hand-written-part.ts';
 import type { ClusterMachine, ClusterObserver } from '../machines/cluster-machine.ts';
-import {
-  beginsCustomCall,
-  headBytesOfCall,
-  isCustomCall,
-  type SupervisionCommand,
-} from '../machines/commands.ts';
-import type { CustomMachine } from '../machines/custom-machine.ts';
+import { isCustomCall, type SupervisionCommand } from '../machines/commands.ts';
 import type { CallKind } from '../machines/outcomes.ts';
+import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { AnnouncingTransport } from '../membership/announcing-transport.ts';
 import { callLabel } from '../rules/index.ts';
 import { isWorthALook, MachineChecks, nextWalkMs } from './checks.ts';
@@ -37,7 +28,7 @@ import { Repairs } from './repairs.ts';
 export interface SupervisorOptions {
   readonly self: string;
   readonly node: SupervisedNode;
-  readonly keys: KvMachine;
+  readonly handWritten: readonly HandWrittenPart[];
   readonly machine: ClusterMachine;
   readonly transport: Pick<AnnouncingTransport, 'ask' | 'onHeard'>;
   readonly archive: MachineArchive | undefined;
@@ -58,29 +49,6 @@ const HANDOVER_MS = 1000;
 const PATIENCE_MS = 1000;
 const MAX_CHUNK_BYTES = 256 * 1024;
 
-/** Call it before the node is opened. Until a supervisor exists, the guard lets everything pass. */
-export function guardMachine(machine: ClusterMachine): void {
-  const supervisor = () => (machine.observer instanceof Supervisor ? machine.observer : undefined);
-  const guard: MachineGuard = {
-    get progressMs() {
-      return machine.progressMs;
-    },
-    reasons: () => supervisor()?.reasons() ?? [],
-    isComparable: () => machine.handWritten.isComparable,
-    waitingVersions: () => supervisor()?.waiting() ?? [],
-    snapshotObstacle: () => machine.snapshotObstacle(),
-    isGuarded: beginsCustomCall,
-    headBytes: headBytesOfCall,
-    quotaOf: (command) => machine.reachedQuota(isCustomCall(command) ? command.machine : undefined),
-    refusalOf: (command) => supervisor()?.refusalOf(command),
-    maxUnapplied: (command) => {
-      const own = isCustomCall(command) ? machine.find(command.machine) : undefined;
-      return own === undefined ? Number.POSITIVE_INFINITY : machine.maxUnapplied(own);
-    },
-  };
-  offerGuard(machine, guard);
-}
-
 export class Supervisor implements ClusterObserver {
   readonly #options: SupervisorOptions;
   readonly #parts: SupervisionParts;
@@ -94,14 +62,14 @@ export class Supervisor implements ClusterObserver {
   /** By machine: how many results it had withheld when this member last did not lead. */
   readonly #withheld = new Map<string, number>();
   /** By machine: its latest measurement. */
-  readonly #measured = new WeakMap<CustomMachine, CustomMachine['measured']>();
+  readonly #measured = new WeakMap<SupervisedMachine, SupervisedMachine['measured']>();
   #historyUpTo: number;
   #lookMs = NEVER;
   #handoverMs = 0;
 
   /** Call it as soon as the node is open, before that applies its first entry. */
   constructor(options: SupervisorOptions) {
-    const { clock, keys, logger, machine, node, transport } = options;
+    const { clock, handWritten, logger, machine, node, transport } = options;
     this.#options = options;
     this.#wakeup = new Wakeup(clock);
     const notices = new Notices(logger, clock);
@@ -111,8 +79,8 @@ export class Supervisor implements ClusterObserver {
     this.#parts = parts;
     this.#checks = new MachineChecks(parts);
     this.#peers = new PeerCode(parts, transport);
-    this.#snapshots = new EarlySnapshots(parts, () => keyBytesOf(keys) + machine.handWritten.bytes);
-    machine.handWritten.onChange = (index) => this.#snapshots.commanded(index);
+    this.#snapshots = new EarlySnapshots(parts);
+    for (const part of handWritten) part.onChange = (index) => this.#snapshots.commanded(index);
     this.#repairs = new Repairs({
       ...parts,
       chunkBytes: Math.min(MAX_CHUNK_BYTES, Math.ceil(options.maxCommandBytes / 2)),
@@ -135,8 +103,10 @@ export class Supervisor implements ClusterObserver {
     return this.#snapshots.hold;
   }
 
-  lastComparison(machine: string): ComparisonStats | undefined {
-    return this.#comparisons.latest(machine);
+  /** Adds the latest comparison of a defined machine. */
+  withComparison(stats: MachineStats): MachineStats {
+    if (stats.isHandWritten) return stats;
+    return { ...stats, comparison: this.#comparisons.latest(stats.name) };
   }
 
   /** The versions that are not in force yet, with the members for which they wait. */
@@ -173,10 +143,11 @@ export class Supervisor implements ClusterObserver {
   }
 
   reasons(): readonly GuardReason[] {
-    return this.#parts.machine.inForce.flatMap((own): GuardReason[] => {
-      if (own.suspension !== undefined) return ['machine-suspended'];
-      const differs = own.isOutvoted || this.#comparisons.hasDiffered(own.name);
-      const unsaved: GuardReason[] = own.measured?.fault === undefined ? [] : ['machine-unsaved'];
+    return this.#parts.machine.inForce.flatMap((supervised): GuardReason[] => {
+      if (supervised.suspension !== undefined) return ['machine-suspended'];
+      const differs = supervised.isOutvoted || this.#comparisons.hasDiffered(supervised.name);
+      const unsaved: GuardReason[] =
+        supervised.measured?.fault === undefined ? [] : ['machine-unsaved'];
       return differs ? ['machine-differs', ...unsaved] : unsaved;
     });
   }
@@ -184,12 +155,14 @@ export class Supervisor implements ClusterObserver {
   /** Why this leader does not log the command. */
   refusalOf(command: unknown): CoxswainError | undefined {
     if (!isCustomCall(command)) return undefined;
-    const own = this.#parts.machine.find(command.machine);
-    if (own === undefined) return undefined;
-    return own.isTrusted ? this.#peers.refusalOf(command) : (this.failureOf(own) ?? own.distrust());
+    const supervised = this.#parts.machine.find(command.machine);
+    if (supervised === undefined) return undefined;
+    return supervised.isTrusted
+      ? this.#peers.refusalOf(command)
+      : (this.failureOf(supervised) ?? supervised.distrust());
   }
 
-  failureOf({ name, suspension }: CustomMachine): CoxswainError | undefined {
+  failureOf({ name, suspension }: SupervisedMachine): CoxswainError | undefined {
     const isRecent = this.#parts.clock.now() < (this.#suspendedMs.get(name) ?? 0) + PATIENCE_MS;
     const hasSoundPeers = this.#comparisons.soundPeers(name).length > 0;
     if (suspension === undefined || isRecent || hasSoundPeers) return undefined;
@@ -197,30 +170,40 @@ export class Supervisor implements ClusterObserver {
     return new CoxswainError('ERR_STATE_MACHINE', message, { outcome: 'not-applied' });
   }
 
-  called(own: CustomMachine, kind: CallKind | 'query', name: string, index: number): void {
+  called(
+    supervised: SupervisedMachine,
+    kind: CallKind | 'query',
+    name: string,
+    index: number,
+  ): void {
     if (kind === 'query') {
       if (this.#lookMs !== NEVER) return;
       this.#lookMs = this.#parts.clock.now() + LOOK_MS;
       return this.#wakeup.wake();
     }
-    this.#checks.commanded(own.name);
+    this.#checks.commanded(supervised.name);
     this.#snapshots.commanded(index);
     if (index > this.#historyUpTo) return;
     const label = callLabel(kind, name);
-    if (this.#options.edited.get(own.name)?.includes(label) !== true) return;
-    this.#snapshots.replayed(own.name, `has run the edited ${label} at entry ${index}`);
+    if (this.#options.edited.get(supervised.name)?.includes(label) !== true) return;
+    this.#snapshots.replayed(supervised.name, `has run the edited ${label} at entry ${index}`);
   }
 
-  timerFailed({ name: machine }: CustomMachine, timer: string, index: number, err: unknown): void {
+  timerFailed(
+    { name: machine }: SupervisedMachine,
+    timer: string,
+    index: number,
+    err: unknown,
+  ): void {
     const message =
       `the timer '${timer}' of the machine '${machine}' threw at entry ${index}, and is not ` +
-      `repeated: ${replyToError(err, false)[2]}`;
+      `repeated: ${errorIn(replyToError(err, false))?.message}`;
     const fields = { err, machine, timer, index };
     this.#parts.notices.tell('error', `timer ${machine} ${timer}`, fields, message);
   }
 
   /** The caller gets no stack, because it may be on another member. So the log has to show it. */
-  threw({ name: machine }: CustomMachine, kind: string, name: string, err: unknown): void {
+  threw({ name: machine }: SupervisedMachine, kind: string, name: string, err: unknown): void {
     if (!isLikelyBug(err)) return;
     const message =
       `the ${kind} '${name}' of the machine '${machine}' threw an error that looks like a bug. ` +
@@ -228,7 +211,7 @@ export class Supervisor implements ClusterObserver {
     this.#parts.notices.once('warn', { err, machine }, message);
   }
 
-  suspended({ name }: CustomMachine, err: CoxswainError): void {
+  suspended({ name }: SupervisedMachine, err: CoxswainError): void {
     const { clock, notices } = this.#parts;
     const message =
       `${err.message}. Keys and other machines go on. It is repaired if another member has its ` +
@@ -239,11 +222,11 @@ export class Supervisor implements ClusterObserver {
     this.#checks.hurry(name);
   }
 
-  measured(own: CustomMachine): void {
-    const { measured, name: machine } = own;
-    const before = this.#measured.get(own);
+  measured(supervised: SupervisedMachine): void {
+    const { measured, name: machine } = supervised;
+    const before = this.#measured.get(supervised);
     const { notices } = this.#parts;
-    this.#measured.set(own, measured);
+    this.#measured.set(supervised, measured);
     if (measured?.fault !== undefined) {
       const message =
         `the state of the machine '${machine}' cannot be saved: ${measured.fault}. Commands go ` +
@@ -298,7 +281,7 @@ export class Supervisor implements ClusterObserver {
     const { clock, machine } = this.#parts;
     const always = Math.min(this.#snapshots.step(), this.#lookForChanges());
     if (status.machineVersion < KV_SINCE.supervision) return Math.min(always, clock.now() + 1000);
-    const isTroubled = ({ isTrusted, name }: CustomMachine) =>
+    const isTroubled = ({ isTrusted, name }: SupervisedMachine) =>
       !isTrusted || this.#comparisons.isUnequal(name);
     const troubled = machine.inForce.filter(isTroubled).map(({ name }) => name);
     const waiting = troubled.filter((name) => !this.#repairs.isUnderWay(name));
@@ -317,9 +300,9 @@ export class Supervisor implements ClusterObserver {
     const { clock, machine } = this.#parts;
     if (clock.now() < this.#lookMs) return this.#lookMs;
     this.#lookMs = NEVER;
-    for (const own of machine.inForce.filter(isWorthALook)) {
-      if (clock.now() >= nextWalkMs(own)) void own.capture('digest');
-      else this.#lookMs = Math.min(this.#lookMs, nextWalkMs(own));
+    for (const supervised of machine.inForce.filter(isWorthALook)) {
+      if (clock.now() >= nextWalkMs(supervised)) void supervised.capture('digest');
+      else this.#lookMs = Math.min(this.#lookMs, nextWalkMs(supervised));
     }
     return this.#lookMs;
   }
@@ -331,16 +314,21 @@ export class Supervisor implements ClusterObserver {
   #handOver({ followers, role, voters, electionTimeoutMs }: NodeStatus): number {
     const { clock, machine, node } = this.#parts;
     const { inForce } = machine;
-    const owes = (own: CustomMachine) => own.withheld > (this.#withheld.get(own.name) ?? 0);
-    if (role !== 'leader') for (const own of inForce) this.#withheld.set(own.name, own.withheld);
-    const unfit = role === 'leader' ? inForce.filter((own) => !own.isTrusted || owes(own)) : [];
+    const owes = (supervised: SupervisedMachine) =>
+      supervised.withheld > (this.#withheld.get(supervised.name) ?? 0);
+    if (role !== 'leader')
+      for (const supervised of inForce) this.#withheld.set(supervised.name, supervised.withheld);
+    const unfit =
+      role === 'leader'
+        ? inForce.filter((supervised) => !supervised.isTrusted || owes(supervised))
+        : [];
     if (unfit.length === 0) return NEVER;
     if (clock.now() < this.#handoverMs) return this.#handoverMs;
     const target = followers.find(({ id, silentMs }) => {
       const isLive = voters.includes(id) && silentMs < electionTimeoutMs[0];
-      const isSound = (own: CustomMachine) =>
-        this.#comparisons.soundPeers(own.name).includes(id) ||
-        (!unfit.includes(own) && !this.#comparisons.isUnequal(own.name));
+      const isSound = (supervised: SupervisedMachine) =>
+        this.#comparisons.soundPeers(supervised.name).includes(id) ||
+        (!unfit.includes(supervised) && !this.#comparisons.isUnequal(supervised.name));
       return isLive && inForce.every(isSound);
     });
     if (target === undefined) return clock.now() + LOOK_MS;
@@ -349,8 +337,4 @@ export class Supervisor implements ClusterObserver {
     node.transferLeadership(target.id, { timeoutMs: HANDOVER_MS }).catch(() => undefined);
     return this.#handoverMs;
   }
-}
-
-function keyBytesOf(keys: KvMachine): number {
-  return keys.quotas().find(({ name }) => name === 'rows')?.usedBytes ?? 0;
 }

@@ -6,7 +6,7 @@
 // other way may have been applied, so its error goes to the caller.
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { pause, untilClosing, whenAborted } from '../../host/index.ts';
+import { pause, randomOf, untilClosing, whenAborted } from '../../host/index.ts';
 import {
   checkCommand,
   type KeyName,
@@ -217,7 +217,7 @@ class TransactionRun<T> {
   }
 
   #backOff(failures: number): Promise<void> {
-    const delayMs = retryDelayMs(failures, DELAYS, (1 + Math.random()) / 2);
+    const delayMs = retryDelayMs(failures, DELAYS, (1 + randomOf(this.#context.clock)) / 2);
     return pause(this.#context.clock, delayMs, this.#stop.signal);
   }
 

@@ -1,6 +1,6 @@
 // The backend of a process that is not a member. It has no disk and no vote, and reaches members
 // over HTTP.
-import { createClient } from '../../client/index.ts';
+import { type ClientWiring, createClient } from '../../client/index.ts';
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import type { Backend } from '../backend.ts';
 import { Endpoints } from '../endpoints.ts';
@@ -21,8 +21,8 @@ export class WorkerBackend implements Backend {
   #isClosing = false;
 
   /** Waits for no member. Throws ERR_INVALID_OPTION. */
-  constructor({ clock, connect, logger, peers, site }: WorkerSettings) {
-    this.#client = createClient(connect);
+  constructor({ clock, connect, logger, peers, site }: WorkerSettings, wiring?: ClientWiring) {
+    this.#client = createClient(connect, wiring);
     // Members take the calls of custom machines as well, which the client's types cannot say.
     this.proposer = this.#client as unknown as Backend['proposer'];
     this.feed = this.#client.feed;

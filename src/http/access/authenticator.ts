@@ -22,7 +22,7 @@ import {
 } from './tokens.ts';
 
 const RELOAD_MS = 1000;
-const LOCAL: Principal = { name: undefined, may: 'admin', namespaces: undefined };
+export const LOCAL: Principal = { name: undefined, may: 'admin', namespaces: undefined };
 const SHARING: Principal = { ...LOCAL, sharesFolder: true };
 const ELSEWHERE =
   'this member has no tokens, so it refuses other machines, web pages and requests that a ' +

@@ -6,7 +6,7 @@
 // the follower can ask the cluster for its revision at intervals: the heartbeat.
 import type { Cancel, Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { isThenable, pause, whenAborted } from '../../host/index.ts';
+import { isThenable, pause, randomOf, whenAborted } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import type { Ended, WatchedNames } from '../machine/watchers.ts';
 import { isRefusal } from './failure-log.ts';
@@ -246,7 +246,7 @@ export class KeyFollower<V> {
   #backOff(error: unknown, sinceMs: number, signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
     const delays = isRefusal(error) ? AFTER_REFUSAL : AFTER_OUTAGE;
-    const delayMs = retryDelayMs(++this.#failures, delays, (1 + Math.random()) / 2);
+    const delayMs = retryDelayMs(++this.#failures, delays, (1 + randomOf(this.#options.clock)) / 2);
     return pause(clock, Math.max(1, Math.ceil(sinceMs + delayMs - clock.now())), signal);
   }
 }

@@ -7,7 +7,7 @@
 // of the log. So may the writes of a batch, whose short form from version 10 on is:
 //
 //   [writes, namespace, content type, author]
-import type { Shorten } from '../../host/index.ts';
+import type { Shorten } from '../../machines/abilities/index.ts';
 import { isValidWrite, SYNC_NAMESPACE } from './check-command.ts';
 import type { Write, WriteCommand } from './commands.ts';
 import { KV_SINCE } from './machine-versions.ts';

@@ -1,4 +1,5 @@
 // A state machine for configuration and coordination data: keys with history, transactions, leases.
+
 import type {
   ApplyContext,
   OwnCommandContext,
@@ -7,10 +8,10 @@ import type {
   SnapshotSource,
   StateMachine,
 } from '../../contracts/index.ts';
-import { markExclusive, offerShortCommands } from '../../host/index.ts';
 import { assert } from '../../lib/assert.ts';
 import { checkArgument, FUNCTION } from '../../lib/check-arguments.ts';
 import { type Checksum, loadChecksum } from '../../lib/checksum.ts';
+import type { ShortCommands } from '../../machines/abilities/index.ts';
 import type { SiteLog } from '../../versions/index.ts';
 import type { CheckedWrites } from '../commands/checked-writes.ts';
 import type {
@@ -85,6 +86,10 @@ interface EntryTimes {
  */
 export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvAnswer> {
   readonly version: number = NEWEST_KV_VERSION;
+  /** @internal */
+  readonly exclusiveName = 'KvMachine';
+  /** @internal */
+  readonly shortCommands: ShortCommands = { machine: this, shorten: shortCommandsOf(this) };
   /** The settings that this member was started with. */
   readonly #given: Partial<KvSettings>;
   readonly #checksum: Checksum;
@@ -117,8 +122,6 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     this.#memory = new MemoryQuota(options);
     this.#checksum = checksum;
     this.#state = new KvState(initialSettings(given), checksum);
-    markExclusive(this, 'KvMachine');
-    offerShortCommands(this, shortCommandsOf(this));
   }
 
   /** The settings in force. They are the same on every member. */

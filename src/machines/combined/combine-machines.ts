@@ -1,8 +1,9 @@
 // Creates a combined machine, and makes each of its parts look like a machine of its own.
+
 import type { Proposer } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { offerStateChanges, stateChangesOf } from '../../host/index.ts';
 import { checkArgument, TEXT, withMethods } from '../../lib/check-arguments.ts';
+import type { ReportingProposer } from '../abilities/index.ts';
 import { CombinedMachine } from './combined-machine.ts';
 import type { Parts, PartVersions } from './parts.ts';
 
@@ -136,6 +137,6 @@ export function partOf(node: object, part: string): object {
     const method: unknown = Reflect.get(node, name);
     if (typeof method === 'function') Reflect.set(own, name, method.bind(node));
   }
-  offerStateChanges(own, stateChangesOf(node));
-  return own;
+  const { stateChanges }: Partial<ReportingProposer> = node;
+  return stateChanges === undefined ? own : Object.assign(own, { stateChanges });
 }

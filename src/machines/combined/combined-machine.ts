@@ -10,7 +10,7 @@ import type {
   StateMachine,
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { isThenable, markParts } from '../../host/index.ts';
+import { isThenable } from '../../host/index.ts';
 import { type PartSnapshot, PartsReader, packParts } from './combined-snapshot.ts';
 import { checkVersions } from './part-versions.ts';
 import type {
@@ -50,6 +50,8 @@ export class CombinedMachine<P extends Parts>
   readonly nextDeadlineMs?: () => number | undefined;
   readonly ownCommand?: (context: OwnCommandContext) => unknown;
   readonly quotas?: () => readonly Quota[];
+  /** @internal */
+  readonly innerMachines: readonly object[];
   readonly #versions: readonly PartVersions<P>[];
   /** In the order of their names, so that every member calls them in the same order. */
   readonly #parts: ReadonlyMap<string, UntypedPart>;
@@ -62,7 +64,7 @@ export class CombinedMachine<P extends Parts>
     const names = Object.keys(parts).sort();
     const all = names.map((name) => parts[name] as AnyMachine as UntypedPart);
     this.#parts = new Map(names.map((name, at) => [name, all[at] as UntypedPart]));
-    markParts(this, all);
+    this.innerMachines = all;
     this.#versions = versions.map((row) => ({ ...row }));
     this.version = versions.length;
     this.returnsCopies = all.every(({ returnsCopies }) => returnsCopies === true);
@@ -226,7 +228,7 @@ function isIncremental({ changesSince, restoreChanges }: UntypedPart): boolean {
 }
 
 /** The same entry, for a part whose version has another number. */
-export function contextOf(context: ApplyContext, machineVersion: number): ApplyContext {
+function contextOf(context: ApplyContext, machineVersion: number): ApplyContext {
   if (context.machineVersion === machineVersion) return context;
   const { index, session, term, timeMs, wallMs = timeMs } = context;
   return { index, term, timeMs, wallMs, session, machineVersion, random: () => context.random() };

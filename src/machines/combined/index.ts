@@ -5,7 +5,7 @@ export {
   type PartSession,
   partOf,
 } from './combine-machines.ts';
-export { CombinedMachine, contextOf } from './combined-machine.ts';
+export { CombinedMachine } from './combined-machine.ts';
 export { PartsReader, packParts } from './combined-snapshot.ts';
 export type {
   AnswerOf,

@@ -5,9 +5,10 @@
 // again at each restart. So a caller first asks its member which commands it has.
 import type { Clock, Proposer, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { pause, SendOrder, systemClock, type WaitingVersion } from '../../host/index.ts';
+import { pause, SendOrder, systemClock } from '../../host/index.ts';
 import { checkArgument, checkOptions, WAIT, withMethods } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
+import type { WaitingVersion } from '../abilities/index.ts';
 import type { CheckedDefinition } from './check-definition.ts';
 import {
   callOf,
@@ -15,8 +16,10 @@ import {
   type MachineCall,
   type MachineDescription,
   type MachineReply,
+  nameOfCall,
   QUERY,
   REFUSED,
+  refusalIn,
 } from './envelopes.ts';
 import { type CallMethod, InputChecks, inTime, remaining } from './input-checks.ts';
 import { openReply } from './open-reply.ts';
@@ -86,13 +89,13 @@ class MachineCaller {
     const [name, since] = call;
     const isKnown = !this.#canRead || (since <= this.#version && this.#commands.has(name));
     const mustWait = this.#order.isBusy || (since > 1 && this.#blocked.isBusy);
-    return isKnown && !mustWait ? this.#send(call, options) : this.#sendInTurn(call, options);
+    return isKnown && !mustWait ? this.#send(call, options) : this.#sendInOrder(call, options);
   };
 
   #send(call: MachineCall, options: WaitOptions | undefined): Promise<unknown> {
     const proposed = this.#target.propose(call, options);
     return proposed.then(({ index, result }) =>
-      openReply(call[0], this.#withLacking(result), index),
+      openReply(nameOfCall(call), this.#withLacking(result), index),
     );
   }
 
@@ -101,7 +104,7 @@ class MachineCaller {
    * a wait has been in vain, a release is under way. From then on only the commands that have a
    * `since` wait for each other, so that the old ones go on.
    */
-  async #sendInTurn(call: MachineCall, given: WaitOptions | undefined): Promise<unknown> {
+  async #sendInOrder(call: MachineCall, given: WaitOptions | undefined): Promise<unknown> {
     const [name, since] = call;
     if (given !== undefined) checkOptions(name, given, WAIT);
     const clock = this.#clock;
@@ -143,7 +146,11 @@ class MachineCaller {
     if (!isEarly(reply)) return reply;
     const [waiting] = this.#target.metrics?.().health.waitingVersions ?? [];
     if (waiting === undefined) return reply;
-    return [REFUSED, 'version', `${reply[2]}. It waits for ${waiting.lacking.join(', ')}`];
+    return [
+      REFUSED,
+      'version',
+      `${refusalIn(reply)?.message}. It waits for ${waiting.lacking.join(', ')}`,
+    ];
   }
 
   async #checkCommand(name: string, options: WaitOptions | undefined): Promise<void> {
@@ -193,6 +200,6 @@ class MachineCaller {
 }
 
 /** True if the call was refused because its version is not in force. */
-function isEarly(reply: MachineReply | undefined): boolean {
-  return reply?.[0] === REFUSED && reply[1] === 'version';
+function isEarly(reply: MachineReply): boolean {
+  return refusalIn(reply)?.reason === 'version';
 }

@@ -47,6 +47,18 @@ export const MIGRATE: MachineCall = ['', 1, undefined];
 /** The query whose answer is a `MachineDescription`. */
 export const DESCRIBE: MachineCall = ['', QUERY, undefined];
 
+export interface ThrownError {
+  readonly name: string;
+  readonly message: string;
+  readonly code: string | number | undefined;
+}
+
+export interface CallRefusal {
+  readonly reason: Extract<MachineReply, { 0: typeof REFUSED }>[1];
+  readonly message: string;
+  readonly isWithheld: boolean;
+}
+
 export interface MachineDescription {
   /** The version to which the member's state has been migrated. */
   readonly version: number;
@@ -82,8 +94,41 @@ export function withheld(message: string): MachineReply {
   return [REFUSED, 'result', message, true];
 }
 
-export function isWithheld(reply: unknown): reply is Extract<MachineReply, { 3: true }> {
-  return Array.isArray(reply) && reply[0] === REFUSED && reply[3] === true;
+export function isWithheld(reply: unknown): reply is MachineReply {
+  return Array.isArray(reply) && refusalIn(reply as never)?.isWithheld === true;
+}
+
+// The lists are read by position only here. A call may come from any proposer, and be anything.
+
+export function nameOfCall(call: MachineCall): string {
+  return call?.[0];
+}
+
+export function inputOfCall(call: MachineCall): unknown {
+  return call[2];
+}
+
+/** True for `DESCRIBE` and `MIGRATE`, which name no function. */
+export function isBuiltIn(call: MachineCall): boolean {
+  return nameOfCall(call) === '';
+}
+
+export function kindOfReply(reply: MachineReply): MachineReply[0] | undefined {
+  return Array.isArray(reply as unknown) ? reply[0] : undefined;
+}
+
+/** The wrapped value, or the digits of a bigint. Only for a function that has returned. */
+export function valueOfReply(reply: MachineReply): unknown {
+  return reply[1];
+}
+
+export function errorIn(reply: MachineReply): ThrownError | undefined {
+  return reply?.[0] === THREW ? { name: reply[1], message: reply[2], code: reply[3] } : undefined;
+}
+
+export function refusalIn(reply: MachineReply): CallRefusal | undefined {
+  if (reply?.[0] !== REFUSED) return undefined;
+  return { reason: reply[1], message: reply[2], isWithheld: reply[3] === true };
 }
 
 export function isCall(value: unknown): value is MachineCall {

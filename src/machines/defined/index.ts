@@ -19,15 +19,22 @@ export type {
 } from './definition.ts';
 export {
   DESCRIBE,
+  errorIn,
+  inputOfCall,
+  isBuiltIn,
   isCall,
   isWithheld,
+  kindOfReply,
   type MachineCall,
   type MachineDescription,
   type MachineReply,
   MIGRATE,
+  nameOfCall,
   REFUSED,
   RETURNED,
+  refusalIn,
   THREW,
+  valueOfReply,
   withheld,
 } from './envelopes.ts';
 export { foldValue, mix } from './fold-value.ts';

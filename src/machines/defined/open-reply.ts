@@ -3,40 +3,46 @@
 import { decodeValue } from '../../encoding/msgpackr/index.ts';
 import { CoxswainError, type ErrorCode } from '../../errors.ts';
 import {
-  isWithheld,
+  type CallRefusal,
+  errorIn,
+  kindOfReply,
   type MachineReply,
-  REFUSED,
   RETURNED,
   RETURNED_BIGINT,
-  THREW,
+  refusalIn,
+  valueOfReply,
 } from './envelopes.ts';
 import { MachineError } from './machine-error.ts';
 
-type RefusalReason = Extract<MachineReply, { 0: typeof REFUSED }>[1];
-
-const CODES: Readonly<Record<RefusalReason, ErrorCode>> = {
+const CODES: Readonly<Record<CallRefusal['reason'], ErrorCode>> = {
   version: 'ERR_VERSION_UNSUPPORTED',
   unknown: 'ERR_VERSION_UNSUPPORTED',
   malformed: 'ERR_INVALID_OPTION',
   result: 'ERR_COMMAND_ENCODING',
 };
 
+const FOREIGN = {
+  reason: undefined,
+  message: 'the state machine behind this proposer is not from defineMachine',
+};
+
 /** `index` is that of a command's entry. A query has none. */
 export function openReply(name: string, reply: MachineReply, index?: number): unknown {
-  const isReply = Array.isArray(reply as unknown);
-  if (isReply && reply[0] === RETURNED) {
-    return reply[1] instanceof Uint8Array ? decodeValue(reply[1]) : reply[1];
+  const kind = kindOfReply(reply);
+  if (kind === RETURNED) {
+    const value = valueOfReply(reply);
+    return value instanceof Uint8Array ? decodeValue(value) : value;
   }
-  if (isReply && reply[0] === RETURNED_BIGINT) return BigInt(reply[1]);
-  if (isReply && reply[0] === THREW) throw new MachineError(reply[1], reply[2], reply[3]);
-  if (isWithheld(reply)) {
+  if (kind === RETURNED_BIGINT) return BigInt(valueOfReply(reply) as string);
+  const thrown = kind === undefined ? undefined : errorIn(reply);
+  if (thrown !== undefined) throw new MachineError(thrown.name, thrown.message, thrown.code);
+  const refusal = kind === undefined ? undefined : refusalIn(reply);
+  if (refusal?.isWithheld === true) {
     const details = { outcome: 'unknown', ...(index === undefined ? {} : { index }) } as const;
-    throw new CoxswainError('ERR_DIVERGED', `${name}: ${reply[2]}`, details);
+    throw new CoxswainError('ERR_DIVERGED', `${name}: ${refusal.message}`, details);
   }
-  const [reason, what] =
-    isReply && reply[0] === REFUSED && Object.hasOwn(CODES, reply[1])
-      ? [reply[1], reply[2]]
-      : [undefined, 'the state machine behind this proposer is not from defineMachine'];
+  const { message: what, reason } =
+    refusal !== undefined && Object.hasOwn(CODES, refusal.reason) ? refusal : FOREIGN;
   const code = reason === undefined ? 'ERR_INVALID_OPTION' : CODES[reason];
   const hasRun = index !== undefined && (reason === undefined || reason === 'result');
   throw new CoxswainError(code, `${name}: ${what}`, {

@@ -4,8 +4,8 @@
 // somebody waits for them. A waiter takes no answer from a generation before its own, so it never
 // goes back. Without queries there is no subscription, and a command costs nothing more.
 import type { Cancel, Clock, Proposer, ReadOptions } from '../../contracts/index.ts';
-import type { StateChanges } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
+import type { StateChanges } from '../abilities/index.ts';
 import { answerOf, type EncodedQuery, encodeQuery, type HashedAnswer } from './answer.ts';
 import { Pacer } from './pacer.ts';
 import { isTransient, type QueryFeed, type QueryWait, type QueryWaiter } from './query-feed.ts';

@@ -26,8 +26,9 @@
 //   have each had a turn.
 import type { Clock, LogEntry, LogStore, StateMachine } from '../../contracts/index.ts';
 import { CoxswainError, type ErrorCode } from '../../errors.ts';
-import { isOfStore, type MachineGuard, storeCall } from '../../host/index.ts';
+import { isOfStore, storeCall } from '../../host/index.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
+import type { MachineGuard } from '../../machines/abilities/index.ts';
 import type { RaftState } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { Meter } from '../metrics/meter.ts';

@@ -15,9 +15,10 @@ import {
   readPart,
   withPrevious,
 } from '../../formats/index.ts';
-import { type MachineGuard, pause, SnapshotDeferred, storeError } from '../../host/index.ts';
+import { pause, storeError } from '../../host/index.ts';
 import { assert } from '../../lib/assert.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
+import { type MachineGuard, SnapshotDeferred } from '../../machines/abilities/index.ts';
 import type { SnapshotHead, SnapshotTaken } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { Meter } from '../metrics/meter.ts';

@@ -1,7 +1,7 @@
 // The health of a node, and of its cluster as far as the node can tell.
 import type { Quota } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
-import type { MachineGuard, WaitingVersion } from '../../host/index.ts';
+import type { MachineGuard, WaitingVersion } from '../../machines/abilities/index.ts';
 import {
   bytesOf,
   isEstablished,

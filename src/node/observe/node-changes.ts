@@ -2,7 +2,7 @@
 // all raise the commit index, and a repair is a `divergence` event.
 import type { EventEmitter } from 'eventemitter3';
 import type { Clock } from '../../contracts/index.ts';
-import type { StateChanges } from '../../host/index.ts';
+import type { StateChanges } from '../../machines/abilities/index.ts';
 import type { NodeEvents } from './events.ts';
 
 type ObservedNode = EventEmitter<NodeEvents> & { status(): { readonly commit: number } };

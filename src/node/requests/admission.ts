@@ -15,7 +15,7 @@
 import type { Codec, Logger, MemberId, Quota, StateMachine } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { decodePlaced, SESSION_COMMAND_BYTES } from '../../formats/index.ts';
-import type { MachineGuard } from '../../host/index.ts';
+import type { MachineGuard } from '../../machines/abilities/index.ts';
 import { bytesOf, type RaftState } from '../../raft/index.ts';
 import type { AppliedPoint } from '../machine/applied-point.ts';
 import { OwnTicket } from './own-ticket.ts';

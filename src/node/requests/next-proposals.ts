@@ -7,7 +7,7 @@ import type { MachineUpkeep } from '../upkeep/machine-upkeep.ts';
 import type { Admission } from './admission.ts';
 import type { Proposals } from './proposals.ts';
 import type { RepeatedCommands } from './repeated-commands.ts';
-import type { SessionOrder } from './session-order.ts';
+import { SessionOrder, type SessionOrderParts } from './session-order.ts';
 import type { TicketKind } from './ticket.ts';
 
 export interface NextProposalsParts {
@@ -19,7 +19,7 @@ export interface NextProposalsParts {
   readonly proposals: Proposals;
   readonly admission: Pick<Admission<unknown>, 'admit'>;
   readonly repeats: RepeatedCommands;
-  readonly order: SessionOrder;
+  readonly sessions: SessionOrderParts['sessions'];
   readonly upkeep: Pick<MachineUpkeep, 'proposing'>;
 }
 
@@ -34,14 +34,16 @@ const growing: readonly TicketKind[] = ['command', 'session-command', 'session-o
 
 export class NextProposals {
   readonly #parts: NextProposalsParts;
+  readonly #order: SessionOrder;
 
   constructor(parts: NextProposalsParts) {
     this.#parts = parts;
+    this.#order = new SessionOrder(parts);
   }
 
   /** Undefined when nothing waits, or this member may not append. */
   take(): Propose | undefined {
-    const { admission, options, order, proposals, repeats, state, upkeep } = this.#parts;
+    const { admission, options, proposals, repeats, state, upkeep } = this.#parts;
     const { leading, snapshots } = state;
     if (leading === undefined || leading.handover !== undefined) return undefined;
     // A state machine that differs from the others would give results that are of no use.
@@ -55,7 +57,7 @@ export class NextProposals {
     const count = Math.min(admission.admit(), MAX_STEP_PROPOSALS);
     const queued = proposals.queued();
     const admitted = queued.length > count ? queued.slice(0, count) : queued;
-    const some = order.admit(admitted);
+    const some = this.#order.admit(admitted);
     // The core's entries are matched with the head of the queue, so the refused must leave it.
     if (some !== admitted) proposals.queued();
     if (some.length === 0) return some === admitted ? undefined : this.take();

@@ -20,7 +20,7 @@ import {
   type StoredState,
   type StoreIdentity,
 } from '../../formats/index.ts';
-import { invalidOption, storeCall } from '../../host/index.ts';
+import { invalidOption, type SeededClock, storeCall } from '../../host/index.ts';
 import { loadChecksum } from '../../lib/checksum.ts';
 import {
   liveConfigurations,
@@ -249,10 +249,11 @@ async function prepareToJoin(stored: StoredState, options: Options): Promise<Ope
 
 function newIdentity(
   clusterId: string,
-  { electionMinMs: patienceMs, id }: Options,
+  { clock, electionMinMs: patienceMs, id }: Options,
   admitted: boolean,
 ): StoreIdentity {
-  const incarnation = newIncarnation(!isJoinerClusterId(clusterId));
+  const { random } = clock as Partial<SeededClock>;
+  const incarnation = newIncarnation(!isJoinerClusterId(clusterId), random?.bind(clock));
   const begun = { boot: 1, repairFrom: 0, admitted, pins: new Map() };
   return { clusterId, id, incarnation, patienceMs, ...begun };
 }

@@ -15,7 +15,8 @@
 import type { Clock, Logger, StateMachine } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { type DigestAt, type DigestComparison, MAX_DIGESTS } from '../../formats/index.ts';
-import { isThenable, type MachineGuard } from '../../host/index.ts';
+import { isThenable } from '../../host/index.ts';
+import type { MachineGuard } from '../../machines/abilities/index.ts';
 import { membersOf, type RaftState } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { AppliedAt } from '../machine/applied-point.ts';

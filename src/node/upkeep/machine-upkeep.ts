@@ -10,7 +10,7 @@ import {
   type Report,
   readStored,
 } from '../../formats/index.ts';
-import type { WaitingVersion } from '../../host/index.ts';
+import type { WaitingVersion } from '../../machines/abilities/index.ts';
 import type { RaftState } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { AppliedAt, AppliedPoint } from '../machine/applied-point.ts';

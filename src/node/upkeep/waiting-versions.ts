@@ -1,7 +1,7 @@
 // Names the members for which a new version of the state machine waits, in the health of a member
 // and in the leader's log.
 import type { Logger } from '../../contracts/index.ts';
-import type { WaitingVersion } from '../../host/index.ts';
+import type { WaitingVersion } from '../../machines/abilities/index.ts';
 import type { RaftState } from '../../raft/index.ts';
 import type { Upgrades } from './upgrades.ts';
 

@@ -4,7 +4,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { HostEmitter, pause, whenAborted, withWaitOptions } from '../../host/index.ts';
+import { HostEmitter, pause, randomOf, whenAborted, withWaitOptions } from '../../host/index.ts';
 import type { KvProposer } from '../../kv/index.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
@@ -199,7 +199,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
   }
 
   #delayMs(failures: number): number {
-    return retryDelayMs(failures, RETRIES, Math.random());
+    return retryDelayMs(failures, RETRIES, randomOf(this.#parts.clock));
   }
 
   /** Resolves when there is something to write. */

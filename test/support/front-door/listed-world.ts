@@ -1,9 +1,10 @@
 // Processes that are started from a list of members, on a memory network and a manual clock.
-import { MemoryNetwork, MemoryStorage, RaftNode } from 'coxswain';
-import { KvClient, KvMachine } from 'coxswain/kv';
+import { MemoryNetwork, MemoryStorage, type RaftNode } from 'coxswain';
+import { KvClient } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
 import { onTestFinished } from 'vitest';
-import { startMember } from '../../../src/cluster/membership/start-member.ts';
+import { processGauge } from '../../../src/cluster/machines/process-gauge.ts';
+import { ClusterMember } from '../../../src/cluster/member/cluster-member.ts';
 import type { KvAnswer, KvCommand, KvQuery, KvResult } from '../../../src/kv/index.ts';
 
 type Node = RaftNode<KvCommand, KvResult, KvQuery, KvAnswer>;
@@ -72,32 +73,30 @@ export class ListedWorld {
     const at = (id: string) => ({ id, address: addresses[id] ?? id });
     const storage = this.stores.get(id) ?? new MemoryStorage();
     this.stores.set(id, storage);
-    const stopping = new AbortController();
     const warn = (_: object, message: string) => void this.warnings.push(`${id}: ${message}`);
-    const stateMachine = await KvMachine.create();
-    const starting = startMember({
+    const settings = {
       name: 'centre',
       self: at(id),
       listed: [...list].map(at),
+      machines: new Map(),
       clock,
       logger: { debug() {}, info() {}, warn, error: warn },
       pollMs: 50,
       replaceAfterMs: REPLACE_AFTER_MS,
-      storage,
+      node: { heartbeatMs: 50, electionTimeoutMs: [200, 400] as const, seed: id.charCodeAt(0) },
+    };
+    const member = await ClusterMember.create(settings, {
+      gauge: processGauge(undefined),
+      files: undefined,
+      openStorage: async () => storage,
       createTransport: () => network.transport(id),
-      signal: stopping.signal,
-      openNode: async (options) => {
-        const timing = { heartbeatMs: 50, electionTimeoutMs: [200, 400] } as const;
-        const seed = id.charCodeAt(0);
-        const node = await RaftNode.open({ ...options, ...timing, clock, seed, stateMachine });
-        this.nodes.set(id, node);
-        return node;
-      },
     });
-    const started = await this.settled(starting);
+    const opened = (node: unknown) => void this.nodes.set(id, node as Node);
+    await this.settled(member.start({ opened, failed() {} }));
     this.#stops.set(id, async () => {
-      stopping.abort();
-      await (await started.node)?.close();
+      member.stop();
+      await member.node?.close();
+      await member.close();
     });
   }
 }

@@ -1,7 +1,7 @@
 // Bugs in how `openCluster` supervises the custom machines.
 import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
-const OWN = 'src/cluster/machines/custom-machine.ts';
+const OWN = 'src/cluster/machines/supervised-machine.ts';
 const SUPERVISOR = 'src/cluster/supervision/supervisor.ts';
 const SNAPSHOTS = 'src/cluster/supervision/early-snapshots.ts';
 const QUOTA = 'src/cluster/machines/machine-quota.ts';

@@ -35,8 +35,8 @@ export class Callers {
   start(): void {
     const { clock, draw, plan, running } = this.#site;
     if (!this.#isCalling) return;
-    const ready = running.filter(({ machine, proposer }) => {
-      return proposer.isPrepared && machine?.find('shop') !== undefined;
+    const ready = running.filter(({ isPrepared, machine }) => {
+      return isPrepared && machine?.find('shop') !== undefined;
     });
     if (ready.length > 0) {
       this.#order(draw.pick(ready));

@@ -1,5 +1,6 @@
 // The members of a run, with their disks and their network.
 import { MemoryNetwork } from '../../../src/memory/index.ts';
+import { MemoryDisk } from '../../../src/testkit/cluster/memory-disk.ts';
 import { SimulatedDisk } from '../../../src/testkit/disk/index.ts';
 import { ManualClock } from '../../../src/testkit/manual-clock.ts';
 import { Random } from '../../../src/testkit/simulator/index.ts';
@@ -19,6 +20,7 @@ export class AuthorsSite implements ProcessSite {
   /** When a member was last down, closing, starting or cut off. */
   disturbedMs = 0;
   readonly #disks = new Map<string, SimulatedDisk>();
+  readonly #sideFiles = new Map<string, MemoryDisk>();
   readonly #said: (line: NodesLine) => void;
   readonly #away = new Set<string>();
   #starts = 0;
@@ -33,6 +35,7 @@ export class AuthorsSite implements ProcessSite {
     this.network = new MemoryNetwork({ clock, seed });
     this.network.delayMs = [0, plan.delayMs];
     for (const id of this.ids) this.#disks.set(id, new SimulatedDisk({ clock, seed }));
+    for (const id of this.ids) this.#sideFiles.set(id, new MemoryDisk());
   }
 
   get running(): readonly MemberProcess[] {
@@ -41,7 +44,7 @@ export class AuthorsSite implements ProcessSite {
 
   /** True if all members run, are ready, and can reach each other. */
   get isWhole(): boolean {
-    const ready = this.running.filter(({ proposer }) => proposer.isPrepared);
+    const ready = this.running.filter(({ isPrepared }) => isPrepared);
     return this.#away.size === 0 && ready.length === this.ids.length;
   }
 
@@ -59,7 +62,8 @@ export class AuthorsSite implements ProcessSite {
     this.processes.set(id, process);
     this.#away.delete(id);
     this.say('starts', id, release);
-    process.start(this.#disks.get(id) as SimulatedDisk).catch((error: Error) => {
+    const sideFiles = this.#sideFiles.get(id) as MemoryDisk;
+    process.start(this.#disks.get(id) as SimulatedDisk, sideFiles).catch((error: Error) => {
       if (!process.isOver) this.fail(`${id} does not start: ${error.message}`);
     });
   }

@@ -1,17 +1,20 @@
 // A machine of a run: a disk, and processes that come and go on it. Each process starts as
 // `openCluster` starts one, from its disk and a list of members.
-import { ClusterMachine } from '../../../src/cluster/machines/cluster-machine.ts';
-import { Birth, type BirthRecord } from '../../../src/cluster/member/birth.ts';
-import { prepare } from '../../../src/cluster/member/prepare.ts';
-import { startMember } from '../../../src/cluster/membership/start-member.ts';
+import { ClusterMember } from '../../../src/cluster/member/cluster-member.ts';
 import type { LogWrite, MemberId, Storage } from '../../../src/contracts/index.ts';
 import type { CoxswainError } from '../../../src/errors.ts';
-import { KvMachine } from '../../../src/kv/index.ts';
+import type { KvMachine } from '../../../src/kv/index.ts';
 import type { MemoryNetwork } from '../../../src/memory/index.ts';
-import { RaftNode } from '../../../src/node/index.ts';
+import { MemoryDisk } from '../../../src/testkit/cluster/memory-disk.ts';
 import { SimulatedDisk } from '../../../src/testkit/disk/index.ts';
 import type { ManualClock } from '../../../src/testkit/manual-clock.ts';
-import { type Node, OwnClock, openStorage } from '../nodes/index.ts';
+import {
+  type Node,
+  OwnClock,
+  openStorage,
+  type SimulatedHost,
+  simulatedHost,
+} from '../nodes/index.ts';
 import { ELECTION_MS, HEARTBEAT_MS, type ListedPlan, REPLACE_AFTER_MS } from './plan.ts';
 import { RoutedTransport } from './routed-transport.ts';
 
@@ -35,6 +38,7 @@ export interface HostSite {
 interface HostProcess {
   readonly clock: OwnClock;
   readonly list: readonly MemberId[];
+  host?: SimulatedHost;
   transport?: RoutedTransport;
   node?: Node;
   machine?: KvMachine;
@@ -55,9 +59,9 @@ export class Host {
   process: HostProcess | undefined;
   readonly #site: HostSite;
   #disk: SimulatedDisk;
-  #birth: BirthRecord | undefined;
+  #files = new MemoryDisk();
   /** Its own disk, while it runs on another one. */
-  #unmounted: { readonly disk: SimulatedDisk; readonly birth: BirthRecord | undefined } | undefined;
+  #unmounted: { readonly disk: SimulatedDisk; readonly files: MemoryDisk } | undefined;
   #starts = 0;
 
   constructor(site: HostSite, endpoint: string, address: string) {
@@ -78,7 +82,7 @@ export class Host {
   }
 
   get hasBirth(): boolean {
-    return this.#birth !== undefined && Number.parseInt(this.#birth.store, 16) === this.store;
+    return this.#files.files.has('birth.json');
   }
 
   start(): void {
@@ -93,6 +97,7 @@ export class Host {
   /** Ends the process at once. In a power cut, data that was not synced can be lost. */
   end(cutsPower: boolean): void {
     this.process?.clock.end();
+    this.process?.host?.end();
     void this.process?.transport?.close();
     this.process = undefined;
     if (cutsPower) this.#disk.cutPower();
@@ -102,83 +107,74 @@ export class Host {
   loseDisk(): void {
     this.end(true);
     this.#disk = this.#newDisk();
+    this.#files = new MemoryDisk();
     this.store = undefined;
   }
 
   /** Ends the process. The next one finds an empty disk. */
   unmount(): void {
-    this.#unmounted = { disk: this.#disk, birth: this.#birth };
+    this.#unmounted = { disk: this.#disk, files: this.#files };
     this.loseDisk();
   }
 
   mount(): void {
     this.end(false);
     this.#disk = this.#unmounted?.disk ?? this.#disk;
-    this.#birth = this.#unmounted?.birth;
+    this.#files = this.#unmounted?.files ?? this.#files;
     this.#unmounted = undefined;
   }
 
   async #run(process: HostProcess): Promise<void> {
     const { plan } = this.#site;
-    const { clock } = process;
     const self = { id: this.id, address: this.address };
-    const storage = this.#watched(await openStorage(plan.storage, this.#disk));
+    const disk = this.#disk;
     const warn = (_: object, message: string) => {
       this.warnings.push(message);
       this.#site.say('warns', this.endpoint, message);
       this.#site.decides(this);
     };
-    const machine = await this.#newMachine();
-    process.machine = machine;
-    const logger = { debug() {}, info: () => this.#site.decides(this), warn, error: warn };
-    const { signal } = new AbortController();
-    const common = { keys: machine, clock, logger, signal };
-    const record = async (birth: BirthRecord) => {
-      if (this.process === process) this.#birth = birth;
-    };
-    const birth = new Birth({ ...common, recorded: this.#birth, record });
-    const started = await startMember({
+    process.host = simulatedHost(this.id, this.#files, {
+      openStorage: async () => this.#watched(await openStorage(plan.storage, disk)),
+      createTransport: () => this.#newTransport(process),
+    });
+    const settings = {
       name: 'keys',
       self,
       listed: process.list.map((id) => (id === this.id ? self : { id, address: id })),
-      clock,
-      logger,
-      birthOf: birth.of,
+      machines: new Map(),
+      clock: process.clock,
+      logger: { debug() {}, info: () => this.#site.decides(this), warn, error: warn },
       pollMs: HEARTBEAT_MS,
       replaceAfterMs: REPLACE_AFTER_MS,
-      storage,
-      createTransport: () => this.#newTransport(process),
-      signal,
-      openNode: async (options) => {
-        const node = await RaftNode.open({
-          ...options,
-          stateMachine: new ClusterMachine(machine, new Map(), { clock }) as unknown as KvMachine,
-          clock,
-          checkInvariants: true,
-          heartbeatMs: HEARTBEAT_MS,
-          electionTimeoutMs: [ELECTION_MS, 2 * ELECTION_MS],
-          requestTimeoutMs: 2 * ELECTION_MS,
-          snapshot: { everyEntries: plan.snapshotEvery, expansionFactor: 0, keepEntries: 3 },
-          seed: this.#seed,
-        });
-        process.node = node;
+      node: {
+        checkInvariants: true,
+        heartbeatMs: HEARTBEAT_MS,
+        electionTimeoutMs: [ELECTION_MS, 2 * ELECTION_MS] as const,
+        requestTimeoutMs: 2 * ELECTION_MS,
+        snapshot: { everyEntries: plan.snapshotEvery, expansionFactor: 0, keepEntries: 3 },
+        seed: this.#seed,
+      },
+    };
+    const member = await ClusterMember.create(settings, process.host);
+    process.machine = this.#watchedKeys(member.keys);
+    await member.start({
+      opened: (node) => {
+        process.node = node as unknown as Node;
+      },
+      failed: (error) => {
+        const stopped = () => this.#stopped(process, error as CoxswainError);
         // A first member whose id is taken prepares its store for joining while it closes.
-        node.on('fault', (error) => node.once('closed', () => this.#stopped(process, error)));
-        const settleBirth = () => birth.settle(node, options.transport.incarnation ?? '');
-        const unused = { engine: undefined, restored: undefined, caughtUp() {}, failed() {} };
-        void prepare({ ...common, ...unused, node: node as never, settleBirth });
-        return node;
+        if (member.node === undefined) stopped();
+        else member.node.once('closed', stopped);
       },
     });
-    await started.node;
   }
 
   #stopped(process: HostProcess, error: CoxswainError): void {
     if (this.process === process) this.#site.stopped(this, error);
   }
 
-  async #newMachine(): Promise<KvMachine> {
-    const machine = await KvMachine.create();
+  #watchedKeys(machine: KvMachine): KvMachine {
     const apply = machine.apply.bind(machine);
     machine.apply = (command, context) => {
       this.#site.applied(this, context.index, command);

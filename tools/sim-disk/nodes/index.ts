@@ -4,4 +4,5 @@ export { OwnClock } from './own-clock.ts';
 export { drawNodesPlan } from './plan.ts';
 export type { BrokenRule, NodesLine } from './referee.ts';
 export { type NodesReport, simulateNodes } from './simulate-nodes.ts';
+export { type SimulatedHost, simulatedHost } from './simulated-host.ts';
 export { openStorage, type StorageName, storageOf } from './stored-on.ts';

@@ -1,35 +1,51 @@
-// One machine that is written by hand, on one member. It gets what a `RaftNode` would give it, with
-// its own version in each context. Its faults stop the member, so each of them gets its name here.
+// A machine that is written by hand, as a part of `ClusterMachine`. It is created once, when the
+// member opens, and gets what a `RaftNode` would give it, with its version in each context.
+//
+// Unlike a defined machine it is not supervised by itself. Its digest is a share of the node's, and
+// the node repairs a member that differs from a whole snapshot. Its faults stop the member, so each
+// of them gets its name here.
 
 import type {
   ApplyContext,
   Committed,
+  OwnCommandContext,
   Quota,
-  SnapshotMeta,
   SnapshotSource,
   StartedMemberInfo,
   StateMachine,
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { andThen, checkBySchema, isThenable } from '../../host/index.ts';
+import { andThen, checkBySchema, type Eventually, isThenable } from '../../host/index.ts';
 import { isObject } from '../../lib/check-arguments.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import type { AnyMachine } from '../../machines/combined/index.ts';
 import {
+  inputOfCall,
+  isBuiltIn,
   type MachineCall,
   type MachineDescription,
   type MachineReply,
+  nameOfCall,
   REFUSED,
   RETURNED,
 } from '../../machines/defined/index.ts';
+import type { MachineStats } from '../../monitor/index.ts';
 import { type HostMachine, hostMachine } from '../../node/index.ts';
-import type { MachinePart } from '../machines/cluster-snapshot.ts';
+import type {
+  BatchingPart,
+  CapturedPart,
+  CaptureRequest,
+  MachinePart,
+  RestoredPart,
+} from '../machines/cluster-part.ts';
+import type { CustomCall } from '../machines/commands.ts';
 import { MachineContext } from '../machines/machine-context.ts';
+import type { MachineVersion } from '../rules/index.ts';
 import { CallWatch } from './call-watch.ts';
+import { endUnused } from './create-machines.ts';
 import { Envelopes, PROPOSE, READ } from './envelopes.ts';
 
 type Untyped = StateMachine<unknown, unknown, unknown, unknown>;
-export type Eventually<T> = T | PromiseLike<T>;
 
 const MISMATCH: MachineReply = [
   REFUSED,
@@ -37,11 +53,13 @@ const MISMATCH: MachineReply = [
   'this machine is written by hand, so its only calls are propose and read',
 ];
 
-export class HandWrittenMachine {
+export class HandWrittenPart implements MachinePart {
   readonly name: string;
   readonly machine: AnyMachine;
-  /** The newest version that its code supports. */
-  readonly supported: number;
+  readonly supported: MachineVersion;
+  readonly batching: BatchingPart | undefined;
+  /** Is called with the entry of each command or tick. */
+  onChange: (index: number) => void = () => undefined;
   /** The version in force, or 0 if the machine is not in force. */
   version = 0;
   /** True while the code of every member has `digest`. This is replicated, like `version`. */
@@ -57,13 +75,43 @@ export class HandWrittenMachine {
   readonly #envelopes: Envelopes;
   /** The version at its last snapshot. Changes may only follow a snapshot of the same version. */
   #savedVersion = 0;
+  #hasStarted = false;
 
   constructor(name: string, machine: AnyMachine) {
     this.name = name;
     this.machine = machine;
-    this.supported = machine.version ?? 1;
+    this.supported = [name, machine.version ?? 1, { hasDigest: machine.digest !== undefined }];
+    this.batching = machine.applyBatch && {
+      takes: ({ call }) => isProposal(call),
+      apply: (entries) => this.#applyBatch(entries),
+    };
     this.#host = hostMachine(machine as Untyped);
     this.#envelopes = new Envelopes(name);
+  }
+
+  get inner(): object {
+    return this.machine;
+  }
+
+  get inForce(): MachineVersion | undefined {
+    if (this.version === 0) return undefined;
+    return [this.name, this.version, { hasDigest: this.isCompared }];
+  }
+
+  /** Newer code may represent the same state in another way, and code without `digest` cannot. */
+  get isComparable(): boolean {
+    const { digest, version = 1 } = this.machine;
+    return !this.isCompared || (version === this.version && digest !== undefined);
+  }
+
+  raise([, version, handWritten]: MachineVersion): void {
+    this.version = Math.max(this.version, version);
+    this.isCompared = handWritten?.hasDigest === true;
+  }
+
+  beginRestore(restored: MachineVersion | undefined): void {
+    this.version = 0;
+    if (restored !== undefined) this.raise(restored);
   }
 
   /** Knows whether the running code was called by a method of this machine. */
@@ -75,22 +123,23 @@ export class HandWrittenMachine {
   check(call: MachineCall): Eventually<MachineCall> {
     const { input } = this.machine;
     if (input === undefined) return call;
-    const output = checkBySchema(input, call[2], `${this.name}.${PROPOSE}`, 'command');
+    const output = checkBySchema(input, inputOfCall(call), `${this.name}.${PROPOSE}`, 'command');
     return andThen(output, (command) => this.#envelopes.command(command, "the schema's output"));
   }
 
-  apply(call: MachineCall, context: ApplyContext): Eventually<MachineReply> {
+  apply({ call }: CustomCall, context: ApplyContext): Eventually<MachineReply> {
+    this.onChange(context.index);
     if (!isProposal(call)) return MISMATCH;
     this.commands++;
-    const apply = () => this.#host.apply(call[2], new MachineContext(context, this));
+    const apply = () => this.#host.apply(inputOfCall(call), new MachineContext(context, this));
     return andThen(this.#run('apply', apply), (result) => this.#envelopes.reply(result));
   }
 
-  /** Only for a machine that has `applyBatch`, and for calls that pass `isProposal`. */
-  applyBatch(calls: readonly Committed<MachineCall>[]): Eventually<readonly MachineReply[]> {
+  #applyBatch(calls: readonly Committed<CustomCall>[]): Eventually<readonly MachineReply[]> {
     this.commands += calls.length;
     const entries = calls.map(({ command, context }) => {
-      return { command: command[2], context: new MachineContext(context, this) };
+      this.onChange(context.index);
+      return { command: inputOfCall(command.call), context: new MachineContext(context, this) };
     });
     const replies = (results: unknown) => {
       if (Array.isArray(results) && results.length === calls.length) {
@@ -103,16 +152,16 @@ export class HandWrittenMachine {
   }
 
   /** Throws what the machine throws, which fails only this query. */
-  query(call: MachineCall): Eventually<MachineReply> {
-    if (call?.[0] === '') {
+  query({ call }: CustomCall): Eventually<MachineReply> {
+    if (isBuiltIn(call)) {
       const description: MachineDescription = { version: this.version, commands: [], since: [] };
       return [RETURNED, description];
     }
-    if (call?.[0] !== READ) return MISMATCH;
+    if (nameOfCall(call) !== READ) return MISMATCH;
     if (this.machine.query === undefined)
       return [REFUSED, 'malformed', 'the machine has no query()'];
     this.queries++;
-    const asked = this.watch.track('query', this.#host.query?.(call[2]));
+    const asked = this.watch.track('query', this.#host.query?.(inputOfCall(call)));
     return andThen(asked, (answer) => [RETURNED, answer] as const);
   }
 
@@ -126,14 +175,17 @@ export class HandWrittenMachine {
   }
 
   tick(context: ApplyContext): Eventually<void> {
+    if (this.machine.tick === undefined) return undefined;
+    this.onChange(context.index);
     return this.#run('tick', () => this.#host.tick?.(new MachineContext(context, this)));
   }
 
-  ownCommand(members: number): MachineCall | undefined {
+  ownCommand({ members }: OwnCommandContext): CustomCall | undefined {
     if (this.#host.ownCommand === undefined) return undefined;
     return this.#runSync('ownCommand', () => {
       const command = this.#host.ownCommand?.({ machineVersion: this.version, members });
-      return command === undefined ? undefined : this.#envelopes.command(command);
+      if (command === undefined) return undefined;
+      return { type: 'machine', machine: this.name, call: this.#envelopes.command(command) };
     });
   }
 
@@ -146,11 +198,12 @@ export class HandWrittenMachine {
     });
   }
 
-  isAllowedOverQuota(call: MachineCall): boolean {
-    return isProposal(call) && this.#host.isAllowedOverQuota?.(call[2]) === true;
+  isAllowedOverQuota({ call }: CustomCall): boolean {
+    return isProposal(call) && this.#host.isAllowedOverQuota?.(inputOfCall(call)) === true;
   }
 
-  digest(): Eventually<string> {
+  digest(): Eventually<string | undefined> {
+    if (!this.isCompared) return undefined;
     const checked = (digest: unknown) => {
       if (typeof digest === 'string') return digest;
       throw new TypeError(`it gave ${typeof digest}, not a string`);
@@ -158,21 +211,24 @@ export class HandWrittenMachine {
     return this.#run('digest', () => andThen(this.#host.digest?.(), checked));
   }
 
-  /** Captures only the changes since the snapshot at the entry `since`, if the machine can. */
-  async capture(since: number | undefined): Promise<MachinePart> {
+  snapshotObstacle(): undefined {
+    return undefined;
+  }
+
+  async capture({ since }: CaptureRequest): Promise<CapturedPart> {
     const host = this.#host;
     if (since !== undefined && this.#savedVersion === this.version) {
       const changes = await this.#run('changesSince', () => host.changesSince?.(since));
-      if (changes !== undefined) return [this.name, this.#read(changes, true), true];
+      if (changes !== undefined) return { source: this.#read(changes, true), isChanges: true };
     }
     this.#savedVersion = this.version;
     const source = await this.#run('snapshot', () => host.snapshot());
-    return [this.name, this.#read(source, false)];
+    return { source: this.#read(source, false) };
   }
 
-  restore(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta, isChanges: boolean): unknown {
+  restore({ chunks, isChanges, meta }: RestoredPart): unknown {
     const host = this.#host;
-    const own = { ...meta, machineVersion: this.version };
+    const versioned = { ...meta, machineVersion: this.version };
     this.#savedVersion = 0;
     if (isChanges && host.restoreChanges === undefined) {
       const message =
@@ -180,13 +236,32 @@ export class HandWrittenMachine {
         'Start this member once with the code that has it, and snapshotParts 1';
       throw new CoxswainError('ERR_STORE_FORMAT', message);
     }
-    if (isChanges) return this.#run('restoreChanges', () => host.restoreChanges?.(chunks, own));
+    if (isChanges)
+      return this.#run('restoreChanges', () => host.restoreChanges?.(chunks, versioned));
     // Every later part has its whole state again.
     if (meta.hasMore === true && host.restoreChanges === undefined) return undefined;
-    return this.#run('restore', () => host.restore(this.#read(chunks, false), own));
+    return this.#run('restore', () => host.restore(this.#read(chunks, false), versioned));
+  }
+
+  stats(): MachineStats {
+    const { bytes, commands, isCompared, machine, name, queries, version } = this;
+    return {
+      name,
+      isHandWritten: true,
+      isInDigest: isCompared,
+      state: version === 0 ? 'waiting' : 'ok',
+      version,
+      codeVersion: machine.version ?? 1,
+      bytes: bytes === 0 ? undefined : bytes,
+      calls: [
+        { kind: 'command', name: PROPOSE, calls: commands },
+        { kind: 'query', name: READ, calls: queries },
+      ],
+    };
   }
 
   started(member: StartedMemberInfo | undefined): void {
+    this.#hasStarted = true;
     this.#runSync('memberStarted', () => this.machine.memberStarted?.(member));
   }
 
@@ -195,6 +270,7 @@ export class HandWrittenMachine {
   }
 
   ended(fault: Error | undefined): void {
+    if (!this.#hasStarted) return endUnused(this.machine);
     this.#runSync('memberEnded', () => this.machine.memberEnded?.(fault));
   }
 
@@ -246,6 +322,6 @@ export class HandWrittenMachine {
   }
 }
 
-export function isProposal(call: MachineCall): boolean {
-  return call?.[0] === PROPOSE;
+function isProposal(call: MachineCall): boolean {
+  return nameOfCall(call) === PROPOSE;
 }

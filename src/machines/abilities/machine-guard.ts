@@ -1,7 +1,7 @@
 // What a node learns from a state machine whose parts can fail one by one, as those of
 // `openCluster` do. Any other machine is either sound or stops its member.
-import type { Quota } from '../contracts/index.ts';
-import type { CoxswainError } from '../errors.ts';
+import type { Quota } from '../../contracts/index.ts';
+import type { CoxswainError } from '../../errors.ts';
 
 export type GuardReason = 'machine-differs' | 'machine-suspended' | 'machine-unsaved';
 
@@ -43,12 +43,7 @@ export interface MachineGuard {
 /** A guarded machine throws this for a snapshot. The node tries again after the obstacle. */
 export class SnapshotDeferred extends Error {}
 
-const GUARDS = new WeakMap<object, MachineGuard>();
-
-export function offerGuard(machine: object, guard: MachineGuard): void {
-  GUARDS.set(machine, guard);
-}
-
-export function guardOf(machine: object): MachineGuard | undefined {
-  return GUARDS.get(machine);
+/** A state machine with a guard. */
+export interface GuardedMachine {
+  readonly machineGuard: MachineGuard | undefined;
 }

@@ -14,14 +14,19 @@ export interface Shorten {
   readonly takesBatches?: () => boolean;
 }
 
-/** A fact about machine objects, not state of the module: each goes with its machine. */
-const SHORTENERS = new WeakMap<object, Shorten>();
+export interface ShortCommands {
+  /** The machine whose `apply` knows the short form. A `Proxy` around it may not. */
+  readonly machine: object;
+  readonly shorten: Shorten;
+}
 
-export function offerShortCommands(machine: object, shorten: Shorten | undefined): void {
-  if (shorten !== undefined) SHORTENERS.set(machine, shorten);
+/** A state machine with short commands. */
+export interface ShorteningMachine {
+  readonly shortCommands: ShortCommands;
 }
 
 /** Undefined if the machine has no short commands. */
 export function shortenerOf(machine: object): Shorten | undefined {
-  return SHORTENERS.get(machine);
+  const { shortCommands }: Partial<ShorteningMachine> = machine;
+  return shortCommands?.machine === machine ? shortCommands.shorten : undefined;
 }

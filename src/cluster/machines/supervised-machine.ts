@@ -1,4 +1,4 @@
-// A custom machine on one member. Whatever goes wrong in it stays here.
+// One instance of a defined machine on one member. Whatever goes wrong in it stays here.
 //
 //   sound ── a comparison goes against it ──▶ outvoted: applies commands, but gives no result
 //     │ ▲                                        │
@@ -6,52 +6,67 @@
 //     └── a command or a migration fails ───▶ suspended: applies nothing
 //
 // A large state is encoded in slices, and must not change meanwhile. So commands, queries and the
-// rest take turns. Only those for this machine wait, until the log brings one of them.
+// rest hold a mutex. Only those for this machine wait, until the log brings one of them.
 import type { ApplyContext, Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { isThenable } from '../../host/index.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import {
   type CapturePurpose,
+  isBuiltIn,
+  kindOfReply,
   type MachineCall,
   type MachineDescription,
   type MachineReply,
+  nameOfCall,
   REFUSED,
   RETURNED,
+  refusalIn,
   replyToError,
   type TimerFailure,
+  valueOfReply,
   withheld,
 } from '../../machines/defined/index.ts';
 import type { CallCounts } from './call-counts.ts';
 import { type CapturedState, captureState, captureWhole, type Instance } from './capture-state.ts';
 import type { MachineContext } from './machine-context.ts';
+import { Mutex } from './mutex.ts';
 import { type CallKind, Outcomes } from './outcomes.ts';
 import type { ReceivedState } from './received-state.ts';
-import { Turnstile } from './turnstile.ts';
 
 /** The methods are called while the node applies an entry, so they must not call the node. */
 export interface MachineObserver {
   /** A command or a query is about to run, or a timer has fired. */
-  called(own: CustomMachine, kind: CallKind | 'query', name: string, index: number): void;
-  timerFailed(own: CustomMachine, timer: string, index: number, error: unknown): void;
-  threw(own: CustomMachine, kind: 'command' | 'query', name: string, error: unknown): void;
-  suspended(own: CustomMachine, error: CoxswainError): void;
+  called(
+    supervised: SupervisedMachine,
+    kind: CallKind | 'query',
+    name: string,
+    index: number,
+  ): void;
+  timerFailed(supervised: SupervisedMachine, timer: string, index: number, error: unknown): void;
+  threw(
+    supervised: SupervisedMachine,
+    kind: 'command' | 'query',
+    name: string,
+    error: unknown,
+  ): void;
+  suspended(supervised: SupervisedMachine, error: CoxswainError): void;
   /** The error for the calls of a suspended machine, if no other member can repair it. */
-  failureOf(own: CustomMachine): CoxswainError | undefined;
-  /** Its state was encoded, and `own.measured` is new. */
-  measured(own: CustomMachine): void;
+  failureOf(supervised: SupervisedMachine): CoxswainError | undefined;
+  /** Its state was encoded, and `measured` is new. */
+  measured(supervised: SupervisedMachine): void;
   /** The end of a message that says which members lack a version; or the empty string. */
   whoLacks(machine: string, version: number): string;
 }
 
-export interface CustomMachineParts {
+export interface SupervisedMachineParts {
   readonly clock: Pick<Clock, 'now' | 'soon'>;
   readonly observer: () => MachineObserver | undefined;
   readonly progressed: () => void;
   /** Is called when a query of this machine may give another result, or none. */
   readonly changed: (machine: string) => void;
-  /** The counts of a machine outlast its `CustomMachine`, which a snapshot replaces. */
-  readonly countsOf: (machine: string) => CallCounts;
+  /** The counts of a machine outlast its `SupervisedMachine`, which a snapshot replaces. */
+  readonly counts: CallCounts;
   /** True: a small state is encoded after every command, to find what cannot be saved. */
   readonly checksEachCommand: boolean;
 }
@@ -73,7 +88,7 @@ const MAX_ITEMS_CHECKED_EACH = 2000;
 const STEPS_PER_TURN = 1000;
 const FIRED: MachineReply = [RETURNED, undefined];
 
-export class CustomMachine {
+export class SupervisedMachine {
   readonly name: string;
   readonly machine: Instance;
   readonly outcomes: Outcomes;
@@ -87,8 +102,8 @@ export class CustomMachine {
   commands = 0;
   queries = 0;
   measured: Measurement | undefined;
-  readonly #parts: CustomMachineParts;
-  readonly #turns = new Turnstile();
+  readonly #parts: SupervisedMachineParts;
+  readonly #mutex = new Mutex();
   #isOutvoted = false;
   /** The steps since the entry whose state this member is receiving. */
   #missed: LoggedStep[] | undefined;
@@ -96,12 +111,12 @@ export class CustomMachine {
   #isRepeating = false;
 
   /** `from` is the entry that brings it into force, or 0 if it will be restored. */
-  constructor(name: string, machine: Instance, from: number, parts: CustomMachineParts) {
+  constructor(name: string, machine: Instance, from: number, parts: SupervisedMachineParts) {
     this.name = name;
     this.machine = machine;
     this.version = 0;
     this.outcomes = new Outcomes(from);
-    this.counts = parts.countsOf(name);
+    this.counts = parts.counts;
     this.#parts = parts;
     if (!('runner' in machine)) return;
     machine.runner = {
@@ -112,7 +127,7 @@ export class CustomMachine {
   }
 
   get isBusy(): boolean {
-    return this.#turns.isBusy;
+    return this.#mutex.isBusy;
   }
 
   get isOutvoted(): boolean {
@@ -130,40 +145,40 @@ export class CustomMachine {
 
   apply(call: MachineCall, context: MachineContext): MachineReply | Promise<MachineReply> {
     this.#parts.changed(this.name);
-    if (!this.#turns.isBusy) return this.#apply(call, context);
-    return this.#turns.run(() => this.#apply(call, context));
+    if (!this.#mutex.isBusy) return this.#apply(call, context);
+    return this.#mutex.run(() => this.#apply(call, context));
   }
 
   /** Takes a step without a result, such as a migration. */
   change(step: (context: ApplyContext) => unknown, context: MachineContext): void {
     this.#parts.changed(this.name);
-    void this.#turns.run(() => this.#take((own) => void step(own), context));
+    void this.#mutex.run(() => this.#take((entry) => void step(entry), context));
   }
 
   /** A tick for a lease or another machine is no change, unless the state is being replaced. */
   tick(context: MachineContext): void {
     if (this.machine.tick === undefined) return;
-    // The entry counts as applied before its turn comes, so no earlier result may be used again.
-    if (this.#turns.isBusy) this.#parts.changed(this.name);
-    void this.#turns.run(() => {
+    // The entry counts as applied before it gets the mutex, so no earlier result may be used again.
+    if (this.#mutex.isBusy) this.#parts.changed(this.name);
+    void this.#mutex.run(() => {
       const dueMs = this.machine.nextDeadlineMs?.() ?? Number.POSITIVE_INFINITY;
       const isIdle = dueMs > context.timeMs && this.machine.pendingTimers !== undefined;
       if (isIdle && this.#missed === undefined) return;
       this.#parts.changed(this.name);
-      this.#take((own) => void this.machine.tick?.(own), context);
+      this.#take((entry) => void this.machine.tick?.(entry), context);
       this.#checkIfSmall();
     });
   }
 
   /** Throws ERR_DIVERGED or ERR_STATE_MACHINE unless the machine is trusted. */
   query(call: MachineCall): MachineReply | Promise<MachineReply> {
-    if (call?.[0] === '') return this.#describe(call);
-    return this.#turns.run(() => {
+    if (isBuiltIn(call)) return this.#describe(call);
+    return this.#mutex.run(() => {
       if (!this.isTrusted) throw this.#parts.observer()?.failureOf(this) ?? this.distrust();
       this.queries++;
-      this.#parts.observer()?.called(this, 'query', call?.[0], 0);
+      this.#parts.observer()?.called(this, 'query', nameOfCall(call), 0);
       const reply = this.machine.query(call);
-      this.counts.add('query', call?.[0], reply);
+      this.counts.add('query', nameOfCall(call), reply);
       return this.#explained(reply);
     });
   }
@@ -183,7 +198,7 @@ export class CustomMachine {
   capture(
     what: CapturePurpose | 'whole',
   ): CapturedState | undefined | Promise<CapturedState | undefined> {
-    return this.#turns.run(() => {
+    return this.#mutex.run(() => {
       if (this.suspension !== undefined) return undefined;
       const { commands, measured, queries } = this;
       const isCurrent = measured?.commands === commands && measured.queries === queries;
@@ -202,13 +217,13 @@ export class CustomMachine {
 
   /** From now on, the steps are kept for `replace`. */
   expectState(): void {
-    void this.#turns.run(() => {
+    void this.#mutex.run(() => {
       this.#missed = [];
     });
   }
 
   stopExpecting(): void {
-    void this.#turns.run(() => {
+    void this.#mutex.run(() => {
       this.#missed = undefined;
     });
   }
@@ -229,7 +244,7 @@ export class CustomMachine {
       this.suspension = undefined;
       this.commands++;
       try {
-        await received.restore(context, () => this.#turn());
+        await received.restore(context, () => this.#nextTurn());
       } catch (cause) {
         this.#suspend(cause, context.index);
       }
@@ -237,19 +252,19 @@ export class CustomMachine {
         this.#isRepeating = true;
         this.#take(step, logged.rewound());
         this.#isRepeating = false;
-        if (at % STEPS_PER_TURN === STEPS_PER_TURN - 1) await this.#turn();
+        if (at % STEPS_PER_TURN === STEPS_PER_TURN - 1) await this.#nextTurn();
       }
       this.isOutvoted = false;
     };
     this.outcomes.spoil();
     this.#parts.changed(this.name);
-    return this.#turns.run(task) as Promise<void>;
+    return this.#mutex.run(task) as Promise<void>;
   }
 
   #apply(call: MachineCall, context: MachineContext): MachineReply {
-    const name = call?.[0];
+    const name = nameOfCall(call);
     this.#parts.observer()?.called(this, 'command', name, context.index);
-    const reply = this.#take((own) => this.machine.apply(call, own, true), context);
+    const reply = this.#take((entry) => this.machine.apply(call, entry, true), context);
     if (reply !== undefined) {
       this.outcomes.add(name, context.index, reply);
       this.counts.add('command', name, reply);
@@ -312,17 +327,18 @@ export class CustomMachine {
   /** It depends on the code alone, so it is also answered while the state cannot be used. */
   #describe(call: MachineCall): MachineReply {
     const reply = this.machine.query(call);
-    if (reply[0] !== RETURNED) return reply;
-    return [RETURNED, { ...(reply[1] as MachineDescription), version: this.version }];
+    if (kindOfReply(reply) !== RETURNED) return reply;
+    return [RETURNED, { ...(valueOfReply(reply) as MachineDescription), version: this.version }];
   }
 
   #explained(reply: MachineReply): MachineReply {
-    if (reply[0] !== REFUSED || reply[1] !== 'version') return reply;
+    const refusal = refusalIn(reply);
+    if (refusal?.reason !== 'version') return reply;
     const who = this.#parts.observer()?.whoLacks(this.name, this.version + 1) ?? '';
-    return [REFUSED, 'version', reply[2] + who];
+    return [REFUSED, 'version', refusal.message + who];
   }
 
-  #turn(): Promise<void> {
+  #nextTurn(): Promise<void> {
     this.#parts.progressed();
     return new Promise((resolve) => this.#parts.clock.soon(resolve));
   }

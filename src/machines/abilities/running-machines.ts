@@ -1,21 +1,21 @@
 // Notices a state machine that is given to two running members. Each member would apply every
 // command to it, so each command would count twice.
-import type { Cancel } from '../contracts/index.ts';
-import { invalidArgument } from '../lib/error-helpers.ts';
-
-const MEMBERS = new WeakMap<object, Set<{ readonly id: string }>>();
-const EXCLUSIVE = new WeakMap<object, string>();
-const PARTS = new WeakMap<object, readonly object[]>();
+import type { Cancel } from '../../contracts/index.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 
 /** A second member is refused for this machine. Other machines may have no state to share. */
-export function markExclusive(machine: object, name: string): void {
-  EXCLUSIVE.set(machine, name);
+export interface ExclusiveMachine {
+  /** What the refusal calls it. */
+  readonly exclusiveName: string;
 }
 
-/** A member that runs `machine` runs these parts as well. */
-export function markParts(machine: object, parts: readonly object[]): void {
-  PARTS.set(machine, parts);
+/** A member that runs this machine runs its inner machines as well. */
+export interface CompositeMachine {
+  readonly innerMachines: readonly object[];
 }
+
+/** The members in this process that run each machine. */
+const MEMBERS = new WeakMap<object, Set<{ readonly id: string }>>();
 
 /**
  * Records that the member `id` runs `machine`, until the result is called. If another member runs
@@ -27,7 +27,7 @@ export function claimMachine(machine: object, id: string, warn: (message: string
   for (const each of all) {
     const [other] = MEMBERS.get(each) ?? [];
     if (other === undefined) continue;
-    const name = EXCLUSIVE.get(each);
+    const { exclusiveName: name }: Partial<ExclusiveMachine> = each;
     shared =
       `the members '${other.id}' and '${id}' were given the same ${name ?? 'state machine'}, so ` +
       'each command would be applied to it twice. Create one for each member';
@@ -44,5 +44,6 @@ export function claimMachine(machine: object, id: string, warn: (message: string
 }
 
 function withParts(machine: object): readonly object[] {
-  return [machine, ...(PARTS.get(machine) ?? []).flatMap(withParts)];
+  const { innerMachines = [] }: Partial<CompositeMachine> = machine;
+  return [machine, ...innerMachines.flatMap(withParts)];
 }

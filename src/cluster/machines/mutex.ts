@@ -2,7 +2,7 @@
 // needs no promise.
 import { isThenable } from '../../host/index.ts';
 
-export class Turnstile {
+export class Mutex {
   #pending = 0;
   #last: Promise<unknown> = Promise.resolve();
 

@@ -1,5 +1,5 @@
 // Tells live queries when the state behind a proposer may have changed.
-import type { Cancel, Clock, Consistency } from '../contracts/index.ts';
+import type { Cancel, Clock, Consistency } from '../../contracts/index.ts';
 
 export interface StateChanges {
   readonly clock: Clock;
@@ -12,13 +12,7 @@ export interface StateChanges {
   consistency(): Consistency;
 }
 
-/** A fact about proposers, not state of the module: each goes with its proposer. */
-const CHANGES = new WeakMap<object, StateChanges>();
-
-export function offerStateChanges(proposer: object, changes: StateChanges | undefined): void {
-  if (changes !== undefined) CHANGES.set(proposer, changes);
-}
-
-export function stateChangesOf(proposer: object): StateChanges | undefined {
-  return CHANGES.get(proposer);
+/** A proposer that reports the changes of its state. */
+export interface ReportingProposer {
+  readonly stateChanges: StateChanges | undefined;
 }

@@ -1,0 +1,33 @@
+// Puts a `Cluster` on top of the backend of a member or of a worker.
+import { BackedCluster } from './backed-cluster.ts';
+import type { Cluster } from './cluster.ts';
+import { handWrittenCalls } from './hand-written/calls.ts';
+import type { MemberBackend } from './member/member-backend.ts';
+import type { MachineSettings } from './options/check-machines.ts';
+import type { OwnMachines } from './options/options.ts';
+import type { WorkerBackend } from './worker/worker-backend.ts';
+
+export function memberCluster<M extends OwnMachines>(
+  backend: MemberBackend,
+  { machines }: MachineSettings,
+): Cluster<M> {
+  const extras = {
+    handler: backend.endpoints.handler,
+    sync: backend.sites?.engine,
+    get node() {
+      return backend.node as Cluster['node'];
+    },
+  };
+  return new BackedCluster<M>(backend, machines, extras, backend.handWritten);
+}
+
+export function workerCluster<M extends OwnMachines>(
+  backend: WorkerBackend,
+  { factories, machines }: MachineSettings,
+): Cluster<M> {
+  const extras = { handler: backend.endpoints.handler, node: undefined, sync: undefined };
+  const calls = [...factories.keys()].map(
+    (name) => [name, handWrittenCalls(name, backend)] as const,
+  );
+  return new BackedCluster<M>(backend, machines, extras, calls);
+}

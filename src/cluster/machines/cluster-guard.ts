@@ -1,0 +1,34 @@
+// Tells the node what it has to know about custom machines, which can fail one by one. Until the
+// member has an observer, the guard lets everything pass.
+import type { Quota } from '../../contracts/index.ts';
+import type { MachineGuard } from '../../machines/abilities/index.ts';
+import { beginsCustomCall, headBytesOfCall, isCustomCall } from './commands.ts';
+
+type Answers = 'reasons' | 'refusalOf';
+
+export interface GuardedParts extends Pick<MachineGuard, 'progressMs' | 'snapshotObstacle'> {
+  readonly isComparable: boolean;
+  readonly observer:
+    | (Pick<MachineGuard, Answers> & { waiting: MachineGuard['waitingVersions'] })
+    | undefined;
+  reachedQuota(name: string | undefined): Quota | undefined;
+  maxUnapplied(name: string | undefined): number;
+}
+
+export function guardOf(machine: GuardedParts): MachineGuard {
+  const nameIn = (command: unknown) => (isCustomCall(command) ? command.machine : undefined);
+  return {
+    get progressMs() {
+      return machine.progressMs;
+    },
+    reasons: () => machine.observer?.reasons() ?? [],
+    isComparable: () => machine.isComparable,
+    waitingVersions: () => machine.observer?.waiting() ?? [],
+    snapshotObstacle: () => machine.snapshotObstacle(),
+    isGuarded: beginsCustomCall,
+    headBytes: headBytesOfCall,
+    quotaOf: (command) => machine.reachedQuota(nameIn(command)),
+    refusalOf: (command) => machine.observer?.refusalOf(command),
+    maxUnapplied: (command) => machine.maxUnapplied(nameIn(command)),
+  };
+}

@@ -1,0 +1,205 @@
+// A defined machine, as a part of `ClusterMachine`. It creates a `SupervisedMachine` when it comes
+// into force, and another one for each snapshot that replaces the state.
+import type { ApplyContext, OwnCommandContext, Quota } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { andThen, type Eventually } from '../../host/index.ts';
+import { KV_SINCE } from '../../kv/index.ts';
+import { SnapshotDeferred } from '../../machines/abilities/index.ts';
+import {
+  type AnyDefinedMachine,
+  type MachineCall,
+  nameOfCall,
+} from '../../machines/defined/index.ts';
+import type { MachineStats } from '../../monitor/index.ts';
+import type { CodePrints, MachineVersion } from '../rules/index.ts';
+import { CallCounts } from './call-counts.ts';
+import type { Instance } from './capture-state.ts';
+import type { CapturedPart, CaptureRequest, MachinePart, RestoredPart } from './cluster-part.ts';
+import type { CustomCall } from './commands.ts';
+import { MachineContext } from './machine-context.ts';
+import { sizeOf } from './machine-quota.ts';
+import { SupervisedMachine, type SupervisedMachineParts } from './supervised-machine.ts';
+
+export interface DefinedPartParts extends Omit<SupervisedMachineParts, 'counts'> {
+  readonly quotasOf: (supervised: SupervisedMachine) => readonly Quota[];
+}
+
+export class DefinedPart implements MachinePart {
+  readonly name: string;
+  readonly supported: MachineVersion;
+  readonly code: CodePrints | undefined;
+  readonly returnsCopies: boolean;
+  readonly inner = undefined;
+  /** The node does not compare it: `../supervision` does. */
+  readonly isComparable = true;
+  /** Undefined until it is in force. */
+  supervised: SupervisedMachine | undefined;
+  readonly #definition: AnyDefinedMachine;
+  readonly #parts: DefinedPartParts & SupervisedMachineParts;
+
+  /** Throws ERR_INVALID_OPTION for a machine whose first state is not accepted. */
+  constructor(name: string, definition: AnyDefinedMachine, parts: DefinedPartParts) {
+    const sample = definition.create() as Instance;
+    this.name = name;
+    this.supported = [name, definition.version];
+    this.code = sample.code;
+    this.returnsCopies = sample.returnsCopies === true;
+    this.#definition = definition;
+    this.#parts = { ...parts, counts: new CallCounts(parts.clock) };
+  }
+
+  get inForce(): MachineVersion | undefined {
+    return this.supervised && [this.name, this.supervised.version];
+  }
+
+  get bytes(): number {
+    return sizeOf(this.supervised?.measured).totalBytes;
+  }
+
+  apply({ call }: CustomCall, context: ApplyContext): unknown {
+    const running = this.#running;
+    return running.apply(call, new MachineContext(context, running));
+  }
+
+  query({ call }: CustomCall): unknown {
+    return this.#running.query(call);
+  }
+
+  nextDeadlineMs(): number | undefined {
+    const { machine, suspension } = this.#running;
+    return suspension === undefined ? machine.nextDeadlineMs?.() : undefined;
+  }
+
+  tick(context: ApplyContext): void {
+    this.#running.tick(new MachineContext(context, this.#running));
+  }
+
+  ownCommand({ members }: OwnCommandContext): CustomCall | undefined {
+    const { isBusy, isTrusted, machine, version } = this.#running;
+    if (isBusy || !isTrusted) return undefined;
+    const call = machine.ownCommand?.({ machineVersion: version, members }) as MachineCall;
+    return call === undefined ? undefined : { type: 'machine', machine: this.name, call };
+  }
+
+  quotas(): readonly Quota[] {
+    const { machine } = this.#running;
+    const quotas = this.#parts.quotasOf(this.#running);
+    return machine.quotas === undefined ? quotas : [...quotas, ...machine.quotas()];
+  }
+
+  isAllowedOverQuota({ call }: CustomCall): boolean {
+    const { machine } = this.#running;
+    if (machine.whenFull?.includes(nameOfCall(call)) === true) return true;
+    return machine.isAllowedOverQuota?.(call) === true;
+  }
+
+  /** A node stops if its digest differs too often, which no mistake in this machine may cause. */
+  digest(): undefined {
+    return undefined;
+  }
+
+  snapshotObstacle(): CoxswainError | undefined {
+    const { isOutvoted, measured, name, suspension } = this.#running;
+    const unsaved = measured?.fault && `the machine '${name}' cannot be saved: ${measured.fault}`;
+    const why = suspension?.message ?? unsaved;
+    if (!why && !isOutvoted) return undefined;
+    const message = `no snapshot can be taken, because ${why || `the machine '${name}' differs`}`;
+    const details = { outcome: 'not-applied', retryable: !why } as const;
+    return new CoxswainError('ERR_STATE_MACHINE', message, details);
+  }
+
+  capture({ keysVersion, since }: CaptureRequest): CapturedPart {
+    const purpose = since === undefined ? 'snapshot' : 'changes';
+    const format = keysVersion >= KV_SINCE.supervision ? purpose : 'whole';
+    return { source: chunksOf(this.#running.capture(format)) };
+  }
+
+  beginRestore(restored: MachineVersion | undefined, isIncremental: boolean): void {
+    const [, version = 0] = restored ?? [];
+    const canAdd = isIncremental && this.supervised?.machine.capture !== undefined;
+    // The old state is dropped first, so that it need not fit beside the new one.
+    if (version === 0) this.supervised = undefined;
+    else if (!canAdd) this.supervised = this.#create(0);
+    if (this.supervised !== undefined) this.supervised.version = version;
+  }
+
+  restore({ chunks, isIncremental, meta }: RestoredPart): unknown {
+    const running = this.#running;
+    const { machine, version: machineVersion } = running;
+    const hasSlices = machine.capture !== undefined;
+    // Each part of a snapshot has the whole state of a machine without slices.
+    if (!hasSlices && meta.hasMore === true) return undefined;
+    const method = isIncremental && hasSlices ? 'restoreChanges' : 'restore';
+    const restoring = machine[method]?.(chunks, { ...meta, machineVersion });
+    return andThen(restoring, () => running.restored());
+  }
+
+  raise([, version]: MachineVersion, context: ApplyContext): void {
+    if (version <= (this.supervised?.version ?? 0)) return;
+    this.supervised ??= this.#create(context.index);
+    const running = this.supervised;
+    running.version = version;
+    // It migrates by its own command. Applied here, no query can precede that.
+    const migrate = (entry: ApplyContext) => {
+      const migration = running.machine.ownCommand?.({ machineVersion: version, members: 1 });
+      if (migration) running.machine.apply(migration as MachineCall, entry);
+    };
+    running.change(migrate, new MachineContext(context, running));
+  }
+
+  stats(): MachineStats {
+    const { name, supervised } = this;
+    const { machine, measured, suspension, version = 0 } = supervised ?? {};
+    const isMeasured = measured !== undefined && measured.digest !== 'failed';
+    return {
+      name,
+      isHandWritten: false,
+      state: stateOf(supervised),
+      fault: suspension?.message ?? measured?.fault,
+      version,
+      codeVersion: this.#definition.version,
+      bytes: isMeasured ? this.bytes : undefined,
+      pendingTimers: machine?.pendingTimers,
+      calls: this.#parts.counts.read(),
+    };
+  }
+
+  started(): void {
+    this.supervised = undefined;
+  }
+
+  closing(): Eventually<void> {
+    return this.supervised?.machine.memberClosing?.();
+  }
+
+  ended(fault: Error | undefined): void {
+    this.supervised?.machine.memberEnded?.(fault);
+    this.#parts.changed(this.name);
+  }
+
+  get #running(): SupervisedMachine {
+    return this.supervised as SupervisedMachine;
+  }
+
+  /** `from` is the entry that brings it into force, or 0 if it will be restored. */
+  #create(from: number): SupervisedMachine {
+    const machine = this.#definition.create() as Instance;
+    machine.memberStarted?.();
+    return new SupervisedMachine(this.name, machine, from, this.#parts);
+  }
+}
+
+async function* chunksOf(
+  capture: ReturnType<SupervisedMachine['capture']>,
+): AsyncIterable<Uint8Array> {
+  const captured = await capture;
+  if (captured === undefined || captured.fault !== undefined) throw new SnapshotDeferred();
+  yield* captured.chunks;
+}
+
+function stateOf(supervised: SupervisedMachine | undefined): MachineStats['state'] {
+  if (supervised === undefined) return 'waiting';
+  if (supervised.suspension !== undefined) return 'suspended';
+  if (supervised.isOutvoted) return 'outvoted';
+  return supervised.measured?.fault === undefined ? 'ok' : 'unsaved';
+}

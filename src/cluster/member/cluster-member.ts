@@ -1,0 +1,291 @@
+// One member: its state machine, its node, and the work around them. It takes everything outside of
+// the process from its host, so `openCluster`, the testkit and the simulators run the same member.
+//
+//   create ── start: discovery, node ── prepare: caught up, birth id ── takes writes ── close
+import type { FolderLabel } from '../../disk/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import type { Lineage } from '../../http/index.ts';
+import { KvMachine } from '../../kv/index.ts';
+import type { QueryFeed, WatchableProposer } from '../../machines/live-queries/index.ts';
+import type { MachineStats } from '../../monitor/index.ts';
+import { defaultLimits, RaftNode } from '../../node/index.ts';
+import type { SyncEngine } from '../../sync/index.ts';
+import { createMachines } from '../hand-written/create-machines.ts';
+import { HandWrittenPart } from '../hand-written/hand-written-part.ts';
+import { ClusterMachine } from '../machines/cluster-machine.ts';
+import type { ListedNode } from '../membership/reconciler.ts';
+import { type ListedOptions, type StartedMember, startMember } from '../membership/start-member.ts';
+import type { ClusterSettings } from '../options/check-options.ts';
+import { MachineFiles } from '../supervision/machine-files.ts';
+import { Supervisor } from '../supervision/supervisor.ts';
+import { Birth } from './birth.ts';
+import { closeNode } from './close-node.ts';
+import type { MemberHost } from './member-host.ts';
+import { type MemberNode, MemberProposer } from './member-proposer.ts';
+import { NOT_ADDED, nodeLogger } from './node-logger.ts';
+import { prepare } from './prepare.ts';
+
+type Given =
+  | 'clock'
+  | 'listed'
+  | 'logger'
+  | 'machines'
+  | 'name'
+  | 'node'
+  | 'replaceAfterMs'
+  | 'self';
+
+export interface MemberSettings
+  extends Pick<ClusterSettings, Given>,
+    Partial<Pick<ClusterSettings, 'factories' | 'kv' | 'memoryBytes' | 'sites'>> {
+  /** How often questions to other members are repeated. */
+  readonly pollMs?: number;
+}
+
+export interface MemberEvents {
+  /** Replicates with other sites. Writes wait until it has started. */
+  readonly engine?: SyncEngine | undefined;
+  opened?(node: MemberNode): void;
+  /** Is called just before the member takes its first write. */
+  prepared?(node: MemberNode, lineage: Lineage | undefined): void;
+  /** The member could not start, or has stopped. */
+  failed(error: Error): void;
+}
+
+const POLL_MS = 100;
+
+export class ClusterMember {
+  readonly keys: KvMachine;
+  readonly machine: ClusterMachine;
+  readonly handWritten: readonly HandWrittenPart[];
+  readonly proposer: MemberProposer;
+  readonly maxCommandBytes: number;
+  node: MemberNode | undefined;
+  supervisor: Supervisor | undefined;
+  readonly #settings: MemberSettings;
+  readonly #host: MemberHost;
+  readonly #files: MachineFiles | undefined;
+  readonly #birth: Birth;
+  readonly #stopping = new AbortController();
+  #started: StartedMember<unknown> | undefined;
+  #transport: ListedOptions['transport'] | undefined;
+  #lastFailure: Error | undefined;
+  /** By machine: the commands that were edited since the last start. */
+  #edited: ReadonlyMap<string, readonly string[]> = new Map();
+  #label: FolderLabel | undefined;
+
+  /** It opens nothing. Rejects with ERR_INVALID_OPTION. */
+  static async create(settings: MemberSettings, host: MemberHost): Promise<ClusterMember> {
+    const { factories = new Map(), kv, memoryBytes, sites } = settings;
+    const site = sites?.isNamed === true && { site: `${sites.site}@1` };
+    const keys = await KvMachine.create({ ...kv, ...site }, { memoryBytes });
+    const created = [...(await createMachines(factories))];
+    const handWritten = created.map(([name, machine]) => new HandWrittenPart(name, machine));
+    return new ClusterMember(settings, host, keys, handWritten);
+  }
+
+  private constructor(
+    settings: MemberSettings,
+    host: MemberHost,
+    keys: KvMachine,
+    handWritten: readonly HandWrittenPart[],
+  ) {
+    const { clock, logger, machines, node } = settings;
+    const { files, gauge } = host;
+    this.#settings = settings;
+    this.#host = host;
+    this.keys = keys;
+    this.handWritten = handWritten;
+    this.maxCommandBytes = node.limits?.maxCommandBytes ?? defaultLimits.maxCommandBytes;
+    const options = { clock, gauge, parts: handWritten, checksEachCommand: files === undefined };
+    this.machine = new ClusterMachine(keys, machines, options);
+    this.#files = files && new MachineFiles(files, this.machine, logger);
+    this.#birth = new Birth({ keys, files, clock, logger, signal: this.signal });
+    this.proposer = new MemberProposer(clock, () => this.#explain(), node.requestTimeoutMs);
+    this.proposer.queryFeed = this.machine.changes.feed(machines.keys(), this.proposer, clock);
+  }
+
+  /** Aborts when the member stops its background work. */
+  get signal(): AbortSignal {
+    return this.#stopping.signal;
+  }
+
+  /** True if an earlier process has left entries in the store. */
+  get hasStoredState(): boolean {
+    return this.#started?.hadData === true;
+  }
+
+  /** The incarnation of its store. Undefined until there is a node. */
+  get store(): string | undefined {
+    return this.#transport?.incarnation;
+  }
+
+  /** Why it cannot serve. Undefined while it is ready. */
+  get obstacle(): string | undefined {
+    if (!this.proposer.isPrepared) return this.#explain();
+    const [other] = this.#transport?.inOtherClusters() ?? [];
+    // Of two clusters with one list, at most one has a majority of it, and only that one may serve.
+    const voters = other === undefined ? undefined : this.node?.status().voters;
+    if (voters !== undefined && voters.length * 2 <= this.#settings.listed.length) {
+      return `${other} is listed, but belongs to another cluster of this name`;
+    }
+    const canCommit = this.node?.metrics().health.cluster.canCommit === true;
+    return this.#twins() ?? (canCommit ? undefined : 'no leader with a majority is known');
+  }
+
+  /** Describes the custom machines, by name. */
+  stats(): readonly MachineStats[] {
+    const all = this.machine.machines.map((part) => part.stats());
+    const compared = all.map((stats) => this.supervisor?.withComparison(stats) ?? stats);
+    return compared.sort((one, other) => (one.name < other.name ? -1 : 1));
+  }
+
+  /** Resolves when the store and a transport are open. It waits for no other member. */
+  async start(events: MemberEvents): Promise<void> {
+    const host = this.#host;
+    this.#label = await host.readLabel?.();
+    this.#edited = (await this.#files?.checkCode()) ?? this.#edited;
+    await this.#birth.load();
+    let caughtUp: () => void = () => undefined;
+    const writable = new Promise<void>((resolve) => {
+      caughtUp = resolve;
+    });
+    this.#started = await startMember({
+      pollMs: POLL_MS,
+      ...this.#settings,
+      storage: await host.openStorage(),
+      createTransport: () => host.createTransport(),
+      openNode: async (options) => {
+        const node = await this.#openNode(options, events);
+        this.#supervise(node, options, writable);
+        void this.#prepare(node, events, caughtUp);
+        return node as MemberNode & ListedNode;
+      },
+      birthOf: this.#birth.of,
+      writable,
+      machineVersions: this.machine,
+      signal: this.signal,
+    });
+    this.#started.node.catch((error: Error) => {
+      this.#settings.logger.error({ err: error }, 'the member could not start');
+      events.failed(error);
+    });
+  }
+
+  /** Ends the background work, and rejects the calls that wait for the member to be ready. */
+  stop(): void {
+    this.#stopping.abort();
+    const details = { outcome: 'not-applied' } as const;
+    this.proposer.close(new CoxswainError('ERR_CLOSED', 'the cluster was closed', details));
+  }
+
+  /** `beforeNode` closes what else uses the node. It never rejects. */
+  async close(beforeNode?: () => Promise<void>): Promise<void> {
+    const { clock, logger } = this.#settings;
+    const logged = (err: unknown) => logger.error({ err }, 'a part did not close');
+    this.stop();
+    await this.#started?.node.catch(() => undefined);
+    await beforeNode?.().catch(logged);
+    const closeLast = async () => {
+      if (this.node === undefined) return this.machine.memberEnded();
+      await closeNode(this.node, this.machine, clock, {
+        beforeHandover: () => this.proposer.closeSessions(),
+        afterHandover: () => this.supervisor?.close(),
+      });
+    };
+    await closeLast().catch(logged);
+    await this.#files?.settled();
+    await this.#birth.settled();
+  }
+
+  async #openNode(options: ListedOptions, events: MemberEvents): Promise<MemberNode> {
+    const { clock, listed, logger, node: given } = this.#settings;
+    const parts = { stateMachine: this.machine, clock, logger: nodeLogger(logger, listed.length) };
+    const node = await RaftNode.open({ ...options, ...given, ...parts }).catch((error: unknown) => {
+      throw withNameAdvice(error, this.#label, options.cluster);
+    });
+    // Clients that watch through this node hear only of the machine that they ask.
+    const watchable: WatchableProposer = { queryFeed: this.proposer.queryFeed as QueryFeed };
+    this.node = Object.assign(node, watchable);
+    this.#transport = options.transport;
+    node.on('fault', (error) => events.failed(error));
+    return node;
+  }
+
+  #supervise(node: MemberNode, { id, transport }: ListedOptions, caughtUp: Promise<void>): void {
+    const { handWritten, machine, maxCommandBytes, signal } = this;
+    const { clock, logger } = this.#settings;
+    if (machine.machines.length === 0) return;
+    this.supervisor = new Supervisor({
+      self: id,
+      node,
+      machine,
+      handWritten,
+      transport,
+      maxCommandBytes,
+      clock,
+      logger,
+      signal,
+      archive: this.#files,
+      edited: this.#edited,
+      versionsChanged: () => this.#files?.record(),
+    });
+    void this.supervisor.run(caughtUp);
+  }
+
+  async #prepare(node: MemberNode, events: MemberEvents, caughtUp: () => void): Promise<void> {
+    const { keys, signal, store = '' } = this;
+    const { clock, logger } = this.#settings;
+    const from = this.#label?.restoredFrom;
+    let lineage: Lineage | undefined;
+    events.opened?.(node);
+    this.proposer.opened(node);
+    const isDone = await prepare({
+      node,
+      keys,
+      clock,
+      logger,
+      signal,
+      engine: events.engine,
+      restored: from === undefined ? undefined : { from, store },
+      settleBirth: () => this.#birth.settle(node as MemberNode & ListedNode, store),
+      caughtUp: (settled) => {
+        lineage = settled;
+        caughtUp();
+      },
+      failed: (error) => {
+        this.#lastFailure = error;
+      },
+    });
+    if (!isDone) return;
+    events.prepared?.(node, lineage);
+    this.proposer.prepared();
+  }
+
+  #twins(): string | undefined {
+    const [twin] = this.#transport?.inTwinClusters() ?? [];
+    return twin && `there are two clusters of one name: ${twin} has a folder from the other one`;
+  }
+
+  #explain(): string {
+    const { node } = this;
+    if (node === undefined) return this.#started?.discovery?.explain() ?? 'it is starting';
+    const twins = this.#twins();
+    if (twins !== undefined) return twins;
+    if (this.#lastFailure === undefined) return 'it waits for a leader';
+    return node.status().waitsToBeAdded ? NOT_ADDED : this.#lastFailure.message;
+  }
+}
+
+/** The node knows only a hash of the name, and would advise a second recovery. */
+function withNameAdvice(error: unknown, label: FolderLabel | undefined, name: string): unknown {
+  const isWrongCluster = error instanceof CoxswainError && error.code === 'ERR_WRONG_CLUSTER';
+  if (!isWrongCluster || label?.name === name) return error;
+  const how = 'with the option name, --name or COXSWAIN_NAME';
+  const message =
+    label === undefined
+      ? `${error.message}. If only the name is wrong, give the right one ${how}`
+      : `the folder was restored as the cluster ${JSON.stringify(label.name)}, but was opened as ` +
+        `${JSON.stringify(name)}. Give its name ${how}`;
+  return new CoxswainError('ERR_WRONG_CLUSTER', message, { cause: error });
+}

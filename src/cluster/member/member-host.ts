@@ -1,0 +1,24 @@
+// What a member is given by its process. `openCluster` gives it a folder and ports, and the testkit
+// gives it memory. Everything above this interface is the same in both.
+import type { Clock, Storage, Transport } from '../../contracts/index.ts';
+import type { FolderLabel } from '../../disk/index.ts';
+import type { Endpoints } from '../endpoints.ts';
+import type { MemoryGauge } from '../machines/machine-quota.ts';
+import type { SideFiles } from '../side-files.ts';
+
+export interface MemberHost {
+  readonly gauge: MemoryGauge;
+  /** Undefined if nothing outlives the process. */
+  readonly files: SideFiles | undefined;
+  /** The clock for the calls of clients. Default: that of the system, since they use it too. */
+  readonly apiClock?: Clock;
+  openStorage(): Promise<Storage>;
+  /** Is called again after the earlier transport was closed. */
+  createTransport(): Transport;
+  /** Resolves with the label of a folder that `recover` has made. */
+  readLabel?(): Promise<FolderLabel | undefined>;
+  /** Takes the folder and the ports, serves the endpoints, and then calls `start`. */
+  occupy?(endpoints: Endpoints, start: () => Promise<void>): Promise<void>;
+  /** Gives them up. It never rejects. */
+  release?(): Promise<void>;
+}

@@ -1,0 +1,49 @@
+// The host of a member from `openCluster`: a folder and ports, or memory for `':memory:'`.
+import type { Server } from 'node:http';
+import { readFolderLabel } from '../../disk/index.ts';
+import { FileStorage } from '../../file/index.ts';
+import { MemoryNetwork, MemoryStorage } from '../../memory/index.ts';
+import { compressed, TcpTransport } from '../../tcp/index.ts';
+import { processGauge } from '../machines/process-gauge.ts';
+import type { ClusterSettings } from '../options/check-options.ts';
+import { FolderFiles } from './folder-files.ts';
+import type { MemberHost } from './member-host.ts';
+import { checkMemberPort, closeServer, listenForHttp } from './ports.ts';
+import { ProcessClaim } from './process-claim.ts';
+
+export function systemHost(settings: ClusterSettings): MemberHost {
+  const { clock, compression, folder, memoryBytes, self, tcp } = settings;
+  const gauge = processGauge(memoryBytes);
+  if (folder === undefined) {
+    const network = new MemoryNetwork({ clock, maxFrameBytes: tcp.maxFrameBytes });
+    const openStorage = async () => new MemoryStorage();
+    return {
+      gauge,
+      files: undefined,
+      openStorage,
+      createTransport: () => network.transport(self.id),
+    };
+  }
+  const claim = new ProcessClaim(settings);
+  let server: Server | undefined;
+  return {
+    gauge,
+    files: new FolderFiles(folder),
+    openStorage: () => FileStorage.open(folder),
+    createTransport: () => {
+      const transport = new TcpTransport(tcp);
+      return compression ? compressed(transport, { clock }) : transport;
+    },
+    readLabel: () => readFolderLabel(folder),
+    occupy: (endpoints, start) =>
+      claim.take(async () => {
+        await checkMemberPort(settings, folder);
+        server = await listenForHttp(settings, endpoints);
+        await start();
+      }),
+    release: async () => {
+      await closeServer(server);
+      claim.release();
+    },
+  };
+}

@@ -1,0 +1,17 @@
+// What the library's own machines and proposers can do beyond their public contracts. Each ability
+// is an optional interface, which a node looks for on the object that it is given.
+export {
+  type GuardedMachine,
+  type GuardReason,
+  type MachineGuard,
+  SnapshotDeferred,
+  type WaitingVersion,
+} from './machine-guard.ts';
+export { type CompositeMachine, claimMachine, type ExclusiveMachine } from './running-machines.ts';
+export {
+  type ShortCommands,
+  type Shorten,
+  type ShorteningMachine,
+  shortenerOf,
+} from './short-commands.ts';
+export type { ReportingProposer, StateChanges } from './state-changes.ts';
