@@ -1,4 +1,4 @@
-// The backend of a process that is a member: a `ClusterMember`, and around it sites, backups and HTTP.
+// The backend of a member's process: a `ClusterMember`, and around it sites, backups and HTTP.
 import { type BackedUpNode, type BackupSchedule, scheduleBackups } from '../../backups/index.ts';
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
@@ -17,8 +17,8 @@ import { type CallerParts, handWrittenCalls, type UntypedCalls } from '../hand-w
 import { SelfCallGuard } from '../hand-written/self-calls.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
 import { stderrLogger } from '../options/stderr-logger.ts';
-import { loadSites } from './load-sites.ts';
 import { ClusterMember } from './cluster-member.ts';
+import { loadSites } from './load-sites.ts';
 import type { MemberHost } from './member-host.ts';
 import type { MemberNode } from './member-proposer.ts';
 import { serveMachines } from './serve-machines.ts';

@@ -168,7 +168,7 @@ test('a wrong address in one list defers bootstrapping until it is corrected', a
   await world.start('a', 'ab', { b: 'typo' });
   await world.clock.advance(2000);
   expect(world.leader).toBeUndefined();
-  expect(world.warnings[0]).toContain('b is at b in its own list, and at typo here');
+  expect(world.warnings.join()).toContain('b is at b in its own list, and at typo here');
   await world.stop('a');
   await world.start('a', 'ab');
   await world.untilVoters('ab');

@@ -87,7 +87,7 @@ test('a worker starts from its cache file in an outage, and then catches up', as
   const first = await worker();
   await first.live('flags', { cache });
   await member.keys('flags').set('beta', 'cached');
-  await until(async () => expect((await stat(cache)).size).toBeGreaterThan(100));
+  await until(async () => expect(await readFile(cache, 'utf8')).toContain('beta'));
   expect((await stat(cache)).mode & 0o077).toBe(0);
   await first.close();
   door.member = undefined;
