@@ -1,24 +1,19 @@
 /**
- * The Raft node, the interfaces that it is built on, and an in-memory cluster for tests. Start with
- * {@link createMemoryCluster} and {@link StateMachine}; in production, each process opens a {@link
- * RaftNode}.
+ * State machines, errors, the Raft node, and the interfaces that it is built on. Start with
+ * {@link defineMachine}, and run the machine with `openCluster` from `coxswain/cluster`. A bare
+ * {@link RaftNode} is for your own transport or storage.
  *
  * ```ts
- * import { text } from 'node:stream/consumers';
- * import { createMemoryCluster, type StateMachine } from 'coxswain';
+ * import { defineMachine } from 'coxswain';
+ * import { openCluster } from 'coxswain/cluster';
  *
- * class Tickets implements StateMachine<'next', number> {
- *   #last = 0;
- *   apply = () => ++this.#last;
- *   snapshot = () => Buffer.from(String(this.#last));
- *   restore = async (chunks: AsyncIterable<Uint8Array>) => {
- *     this.#last = Number(await text(chunks));
- *   };
- * }
+ * const Tickets = defineMachine({
+ *   state: () => ({ last: 0 }),
+ *   commands: { next: (tickets) => ++tickets.last },
+ * });
  *
- * const cluster = await createMemoryCluster({ stateMachine: () => new Tickets() });
- * const leader = await cluster.leader();
- * console.log((await leader.propose('next')).result); // 1
+ * const cluster = await openCluster({ data: ':memory:', machines: { tickets: Tickets } });
+ * console.log(await cluster.machines.tickets.next()); // 1
  * await cluster.close();
  * ```
  *

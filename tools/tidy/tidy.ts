@@ -1,4 +1,5 @@
 // All checks of the structure as one function: it takes a tree, and returns all findings in order.
+import { checkConflictMarkers } from './conflict-markers.ts';
 import { checkCounts, type Minimums } from './counts.ts';
 import { checkCycles } from './cycles.ts';
 import { checkDocs } from './docs.ts';
@@ -24,5 +25,6 @@ export function checkTree(tree: Tree, minimums?: Minimums): readonly Finding[] {
     ...checkTypeNames(tree),
     ...checkWords(tree),
     ...checkDocs(tree),
+    ...checkConflictMarkers(tree),
   ]);
 }

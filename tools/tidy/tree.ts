@@ -1,6 +1,6 @@
-// Reads a repository once: every path, every TypeScript file as a syntax tree, and every page of
-// documentation. It checks nothing, so each check is a function from this tree to findings.
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+// Reads a repository once: every path, every text, every TypeScript file as a syntax tree, and
+// every page. It checks nothing, so each check is a function from this tree to findings.
+import { existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
 
@@ -19,6 +19,8 @@ export interface Page {
 export interface Tree {
   /** Every file and folder, relative to the root, with `/` between the names. */
   readonly paths: ReadonlySet<string>;
+  /** Every file that is neither binary nor generated, by its path. */
+  readonly texts: ReadonlyMap<string, string>;
   readonly sources: readonly Source[];
   readonly pages: readonly Page[];
   /** The names of package.json's scripts. */
@@ -33,10 +35,16 @@ const ROOT_PAGES = new Set(['README.md', 'ARCHITECTURE.md', 'CHANGELOG.md', 'CON
 
 export function readTree(root: string): Tree {
   const paths = listPaths(root, '');
+  const texts = paths
+    .filter((path) => !path.startsWith('docs/api/') && lstatSync(join(root, path)).isFile())
+    .map((path) => [path, readText(root, path)] as const);
   return {
     paths: new Set(paths),
-    sources: paths.filter(isSource).map((path) => parseSource(path, readText(root, path))),
-    pages: paths.filter(isPage).map((path) => ({ path, lines: splitLines(readText(root, path)) })),
+    texts: new Map(texts.filter(([, text]) => !text.includes('\0'))),
+    sources: texts.filter(([path]) => isSource(path)).map((file) => parseSource(...file)),
+    pages: texts
+      .filter(([path]) => isPage(path))
+      .map(([path, text]) => ({ path, lines: splitLines(text) })),
     scripts: readScripts(root),
   };
 }
@@ -65,8 +73,7 @@ function isSource(path: string): boolean {
 }
 
 function isPage(path: string): boolean {
-  const isWritten = path.startsWith('docs/') && !path.startsWith('docs/api/');
-  return ROOT_PAGES.has(path) || (isWritten && path.endsWith('.md'));
+  return ROOT_PAGES.has(path) || (path.startsWith('docs/') && path.endsWith('.md'));
 }
 
 function listPaths(root: string, folder: string): string[] {

@@ -27,7 +27,8 @@ import { findUnrepeatable } from './machine-code.ts';
  * Throws ERR_INVALID_OPTION for a definition that is not accepted, such as an async command.
  *
  * ```ts
- * import { createMemoryCluster, defineMachine } from 'coxswain';
+ * import { defineMachine } from 'coxswain';
+ * import { openCluster } from 'coxswain/cluster';
  *
  * const Bank = defineMachine({
  *   state: () => new Map<string, bigint>(),
@@ -42,12 +43,14 @@ import { findUnrepeatable } from './machine-code.ts';
  *   queries: { balance: (accounts, of: string) => accounts.get(of) ?? 0n },
  * });
  *
- * const cluster = await createMemoryCluster({ stateMachine: Bank.create });
- * const bank = Bank.on(await cluster.leader());
+ * const cluster = await openCluster({ data: ':memory:', machines: { bank: Bank } });
+ * const { bank } = cluster.machines;
  * await bank.pay({ to: 'shop', cents: 500n });
  * console.log(await bank.balance('shop')); // 500n
  * await cluster.close();
  * ```
+ *
+ * TypeScript infers all type parameters from the definition, so a caller writes none.
  *
  * @category Getting started
  */
