@@ -18,7 +18,7 @@ import {
   SYSTEM,
 } from '../../src/monitor/monitors/monitor-table.ts';
 import { World } from '../support/cluster/nodes.ts';
-import { readPage } from '../support/docs/proofs.ts';
+import { readPage } from '../support/docs/pages.ts';
 
 const alerts = await readPage('docs/guide/alerts.md');
 const metrics = await readPage('docs/reference/metrics.md');

@@ -8,7 +8,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { findAddresses } from '../../bench/processes/addresses.ts';
 import { bundle } from '../support/bundle.ts';
 import { start } from '../support/cli.ts';
-import { readPage } from '../support/docs/proofs.ts';
+import { readPage } from '../support/docs/pages.ts';
 
 const free = await findAddresses(6);
 const PORTS = ['7400', '7401', '7402', '7480', '7481', '7482'];

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { readPage } from '../support/docs/proofs.ts';
+import { readPage } from '../support/docs/pages.ts';
 
 test('docs/playground.html is up to date (npm run playground writes it anew)', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'coxswain-playground-'));

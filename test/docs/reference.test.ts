@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { writeReference } from '../../tools/reference/write.ts';
-import { readPage } from '../support/docs/proofs.ts';
+import { readPage } from '../support/docs/pages.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 

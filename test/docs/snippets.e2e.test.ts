@@ -19,6 +19,22 @@ async function blocksOf(page: string): Promise<{ language: string; text: string 
   }));
 }
 
+/** A comment has the whole printed line, and may explain it after a colon: `// 5: the sum`. */
+function promisedBy(comment: string, printed = ''): string {
+  const isExplained =
+    comment.startsWith(`${printed}: `) && /^[\w ,]+$/.test(comment.slice(printed.length + 2));
+  return isExplained ? printed : comment;
+}
+
+test.each([
+  ['500n', '5'],
+  ['500n', ''],
+  ['true: it was found', 'tr'],
+  ['{ max: 5 }', '{ max'],
+])('the comment %j does not accept the line %j', (comment, printed) => {
+  expect(promisedBy(comment, printed)).not.toBe(printed);
+});
+
 test('the README starts with the two commands', async () => {
   const [example, tests] = await blocksOf('README.md');
   expect(example?.text).toMatch(/^npm ci && npm run example #/);
@@ -60,12 +76,9 @@ describe.each(pages)('$page', ({ texts }) => {
   test.concurrent.each(texts)('snippet $at runs', { retry: 2 }, async ({ name, text }) => {
     const cwd = await mkdtemp(join(programs, 'cwd-'));
     const { stdout } = await run('node', [join(programs, `${name}.mjs`)], { cwd });
-    const lines = stdout.trim().split('\n');
     const comments = [...text.matchAll(/console\.log\(.*;\s*\/\/ (.*)$/gm)].map(([, said]) => said);
-    expect(comments.length).toBeGreaterThan(0);
-    for (const [line, said] of comments.entries()) {
-      expect(said?.split(':')[0]).toBeDefined();
-      expect(said?.startsWith(lines[line] ?? 'nothing')).toBe(true);
-    }
+    const lines = stdout.trimEnd().split('\n');
+    expect(comments).not.toEqual([]);
+    expect(lines).toEqual(comments.map((said, at) => promisedBy(said, lines[at])));
   });
 });
