@@ -5,7 +5,8 @@ import { RESOLVERS } from './resolvers.ts';
 
 const NAMES: readonly string[] = ['ap', 'eu', 'sa', 'us', 'za'];
 
-export function drawPlan(seed: number): Plan {
+/** One run in four edits objects. With `isObjects`, this one does. */
+export function drawPlan(seed: number, isObjects: boolean = [2, 5].includes(seed % 8)): Plan {
   const prng = createPrng(seed);
   const random = () => nextFloat(prng);
   const below = (max: number) => Math.floor(random() * max);
@@ -23,7 +24,7 @@ export function drawPlan(seed: number): Plan {
       if (!isThere && random() < 0.3) links.push([a, b]);
     }
   }
-  const plan: Plan = {
+  let plan: Plan = {
     seed,
     names,
     links,
@@ -36,8 +37,30 @@ export function drawPlan(seed: number): Plan {
     restore: random() < 0.7 ? 'none' : random() < 0.5 ? 'announced' : 'unannounced',
     hasWrongClock: random() < 0.2,
   };
-  if (seed % 8 === 3) return { ...plan, restore: 'skipping' };
+  if (seed % 8 === 3) plan = { ...plan, restore: 'skipping' };
+  if (isObjects) return withObjects(plan, below);
   return seed % 8 === 6 ? withExtremes(plan, below) : plan;
+}
+
+/** One run in 32 has hundreds of writes, and one in 256 also has objects of 1,000 fields. */
+function withObjects(plan: Plan, below: (max: number) => number): Plan {
+  const size = below(256);
+  const history = below(4) === 0 ? 'short' : 'whole';
+  const objects = {
+    fields: size === 0 ? 1000 : below(12),
+    burst: size < 8 ? 40 : 1 + below(3),
+    isContended: size >= 192,
+    history,
+    maxConflicts: below(16) === 0 ? 8 : undefined,
+  } as const;
+  return {
+    ...plan,
+    objects,
+    steps: Math.min(plan.steps, size < 8 ? 40 : 70),
+    keepRevisions: history === 'short' ? plan.keepRevisions : 100_000,
+    batchSize: below(2) === 0 ? plan.batchSize : 1000,
+    resolver: ['old', 'mixed'][below(10)] ?? 'default',
+  };
 }
 
 /** One run in 8 tests the limits, and one in 256 tests them at their real size. */

@@ -1,5 +1,5 @@
 // Records every user write, and checks at the end of a run that none was lost: it must be the value
-// of its key, have been seen by a later writer, or appear in a conflict record.
+// of its key, have been seen by a later writer, or be in a conflict record that is still there.
 
 import { MsgpackReader } from '../../src/encoding/msgpack/index.ts';
 import type { KvCommand } from '../../src/kv/index.ts';
@@ -12,6 +12,7 @@ import {
   type Vector,
   type Version,
 } from '../../src/versions/index.ts';
+import { type FinalState, sidesIn } from './final-state.ts';
 import { NAMESPACE } from './plan.ts';
 
 /** The view of a site that the ledger needs. */
@@ -20,6 +21,12 @@ export interface JudgedSite {
   latest(key: string): Version | undefined;
   /** The site's version vector. */
   knownWrites(): Vector;
+}
+
+export interface Rules {
+  readonly isRestored: boolean;
+  /** The resolver is `keepBoth`, so a record is not enough: each loser needs a key. */
+  readonly keepsBoth: boolean;
 }
 
 interface UserWrite {
@@ -34,17 +41,14 @@ export class Ledger {
   readonly #writes: UserWrite[] = [];
   /** Writes that a later writer, or a merge, has seen. */
   readonly #seen = new Set<string>();
-  readonly #inConflicts = new Set<string>();
+  /** The sides in the records that each command wrote. */
+  readonly #recordedBy = new WeakMap<KvCommand, readonly string[]>();
   /** Writes that only existed in a state that a restore discarded. */
   readonly #discarded = new Set<string>();
   /** Writes that have reached another site. */
   readonly #replicated = new Set<string>();
   readonly faults: string[] = [];
   #texts = 0;
-
-  get conflicts(): number {
-    return this.#inConflicts.size;
-  }
 
   get writes(): number {
     return this.#writes.length;
@@ -68,9 +72,11 @@ export class Ledger {
     }
   }
 
-  /** Both sides of a conflict stay in its record. */
+  /** Notes what a restore would take with it: records, and writes that no other site has. */
   applied(command: KvCommand, log: SiteLog): void {
     if (command.type !== 'write') return;
+    const recorded: string[] = [];
+    this.#recordedBy.set(command, recorded);
     for (const { key, namespace } of command.writes) {
       if (namespace !== `${NAMESPACE}.conflicts`) continue;
       const content = log.latest(namespace, key)?.content;
@@ -78,9 +84,7 @@ export class Ledger {
       const { conflict } = new MsgpackReader().read(content) as {
         readonly conflict: Record<'source' | 'target', Version>;
       };
-      for (const side of [conflict.source, conflict.target]) {
-        for (const id of idsOf(side)) this.#inConflicts.add(id);
-      }
+      recorded.push(...idsOf(conflict.source), ...idsOf(conflict.target));
     }
     for (const { received } of command.writes) {
       for (const id of idsOf(received?.version)) this.#replicated.add(id);
@@ -103,6 +107,7 @@ export class Ledger {
   /** Records the writes that a restore removed from a log. */
   restored(lost: readonly KvCommand[]): void {
     for (const command of lost) {
+      for (const id of this.#recordedBy.get(command) ?? []) this.#discarded.add(id);
       if (command.type !== 'write') continue;
       for (const { content, namespace } of command.writes) {
         if (namespace !== NAMESPACE || content === undefined) continue;
@@ -113,23 +118,25 @@ export class Ledger {
   }
 
   /** Returns the first violation, if there is one. */
-  judge(sites: readonly JudgedSite[], isRestored: boolean): string | undefined {
+  judge(states: readonly FinalState[], { isRestored, keepsBoth }: Rules): string | undefined {
     const [fault] = this.faults;
     if (fault !== undefined) return fault;
-    const keys = [...new Set(this.#writes.map(({ key }) => key))].sort();
-    const ends = sites.map((site) => keys.map((key) => endOf(site, key)).join(' | '));
+    const keys = [...new Set(states.flatMap((state) => [...state.keys.keys()]))].sort();
+    const ends = states.map((state) => keys.map((key) => endOf(state, key)).join(' | '));
     if (new Set(ends).size > 1) return `the sites differ:\n${ends.join('\n')}`;
-    for (const write of this.#writes) {
-      const { id, isDeletion, key } = write;
+    const [state] = states;
+    // An eviction is announced, so nothing is lost in silence.
+    if (state === undefined || states.some(({ evicted }) => evicted > 0)) return undefined;
+    const recorded = new Set(states.flatMap(sidesIn).flatMap(idsOf));
+    const inKeys = new Set([...state.keys.values()].flatMap(idsOf));
+    for (const { id, isDeletion, key, site } of this.#writes) {
       // A deletion that a restore discarded has no value by which it could be traced.
-      if (isDeletion && isRestored) continue;
-      const finals = sites.map((site) => site.latest(key));
-      if (this.#seen.has(id) || this.#inConflicts.has(id)) continue;
-      if (finals.some((version) => idsOf(version).includes(id))) continue;
-      if (this.#discarded.has(id)) continue;
-      if (isDeletion && finals.every((version) => version === undefined || version.deleted))
-        continue;
-      return `lost: ${write.site} wrote ${id} to ${key}, which is ${endOf(sites[0], key)}`;
+      if (isDeletion && (isRestored || !state.keys.has(key))) continue;
+      if (this.#seen.has(id) || this.#discarded.has(id) || inKeys.has(id)) continue;
+      const needsCopy = keepsBoth && !isDeletion;
+      if (recorded.has(id) && !needsCopy) continue;
+      const what = needsCopy ? 'no copy' : 'lost';
+      return `${what}: ${site} wrote ${id} to ${key}, which is ${endOf(state, key)}`;
     }
     return undefined;
   }
@@ -144,10 +151,10 @@ export class Ledger {
   }
 }
 
-function endOf(site: JudgedSite | undefined, key: string): string {
-  const version = site?.latest(key);
-  if (version === undefined || version.deleted) return `${key}: -`;
-  return `${key}: ${idsOf(version).join()} ${dotText(version.stamp.dot)}`;
+function endOf({ keys }: FinalState, key: string): string {
+  const version = keys.get(key);
+  if (version === undefined) return `${key}: -`;
+  return `${key}: ${idsOf(version).join()} ${version.checksum} ${dotText(version.stamp.dot)}`;
 }
 
 /** The ids of the writes in a version. A merge has several. */

@@ -26,6 +26,22 @@ export interface Plan {
   readonly hasWrongClock: boolean;
   /** Undefined in most runs: users write short values to short keys, and commands have no limit. */
   readonly extremes?: Extremes;
+  /** Set if users edit the fields of objects. Otherwise they write strings. */
+  readonly objects?: Objects;
+}
+
+/** A run in which users add, change and remove fields. */
+export interface Objects {
+  /** The number of fields that an object has before the sites begin to edit it. */
+  readonly fields: number;
+  /** The most writes that a user makes in a row. */
+  readonly burst: number;
+  /** Users change and remove the same three fields, again and again. */
+  readonly isContended: boolean;
+  /** `short`: a site keeps three versions of a key, and those of its last few revisions. */
+  readonly history: 'whole' | 'short';
+  /** Undefined for the default of the library. */
+  readonly maxConflicts: number | undefined;
 }
 
 /** A run in which users go to every limit. */

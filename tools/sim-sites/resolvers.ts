@@ -5,13 +5,22 @@ import {
   type Resolution,
   resolvers,
 } from '../../src/conflicts/index.ts';
+import type { Plan } from './plan.ts';
 
 export const RESOLVERS: readonly string[] = ['default', 'later', 'both', 'sites', 'mixed', 'merge'];
 
 /** Undefined for the default of the library. */
-export function resolverOf(name: string, site: string): ConflictResolver<unknown> | undefined {
+export function resolverOf(
+  { objects, resolver }: Plan,
+  site: string,
+): ConflictResolver<unknown> | undefined {
   const later = resolvers.lastWriterWins<unknown>();
-  switch (name) {
+  switch (resolver) {
+    case 'old':
+      // The default of earlier releases, which needs an ancestor and sends no field marks.
+      return site === 'eu' || site === 'za'
+        ? resolvers.chain<unknown>(resolvers.threeWayJson({ onOverlap: later }), later)
+        : undefined;
     case 'later':
       return later;
     case 'both':
@@ -19,7 +28,8 @@ export function resolverOf(name: string, site: string): ConflictResolver<unknown
     case 'sites':
       return resolvers.chain<unknown>(resolvers.siteWins<unknown>(['us', 'ap']), later);
     case 'mixed':
-      return site === 'eu' ? resolvers.acceptTarget<unknown>() : later;
+      if (site === 'eu') return resolvers.acceptTarget<unknown>();
+      return objects === undefined ? later : undefined;
     case 'merge':
       return resolvers.custom<unknown>('join', joined, { deterministic: true });
     default:

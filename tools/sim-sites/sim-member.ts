@@ -61,11 +61,16 @@ export class SimMember implements SyncProposer {
     this.machine = machine;
     this.carrier = new SimCarrier(world, site.name);
     const { clock } = site;
-    const resolver = resolverOf(world.plan.resolver, site.name);
-    const options = { proposer: this, machine, namespace: NAMESPACE, clock };
-    const receiver = new VersionReceiver<unknown>(
-      resolver === undefined ? options : { ...options, resolver },
-    );
+    const resolver = resolverOf(world.plan, site.name);
+    const maxConflicts = world.plan.objects?.maxConflicts;
+    const receiver = new VersionReceiver<unknown>({
+      proposer: this,
+      machine,
+      namespace: NAMESPACE,
+      clock,
+      ...(resolver && { resolver }),
+      ...(maxConflicts && { maxConflicts }),
+    });
     const { batchSize } = world.plan;
     const peers = site.peers.map((peer) => ({
       site: peer,

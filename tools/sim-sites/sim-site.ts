@@ -11,6 +11,7 @@ import { skipLostRevisions } from '../../src/sync/index.ts';
 import { SyncMetadata } from '../../src/sync/stream/index.ts';
 import type { Vector, Version } from '../../src/versions/index.ts';
 import { eventsIn } from './events-in.ts';
+import type { FieldChange, FieldLedger } from './field-ledger.ts';
 import type { JudgedSite, Ledger } from './ledger.ts';
 import { CommandOpener } from './opened-commands.ts';
 import { KEYS, NAMESPACE, type Plan } from './plan.ts';
@@ -35,12 +36,18 @@ interface Unusual {
   readonly labels?: Readonly<Record<string, string>>;
 }
 
+export interface Ledgers {
+  readonly ledger: Ledger;
+  readonly fields: FieldLedger;
+}
+
 export class SimSite implements SharedLog, JudgedSite {
   readonly name: string;
   readonly peers: readonly string[];
   readonly clock: Clock;
   readonly #world: World;
   readonly #ledger: Ledger;
+  readonly #fields: FieldLedger;
   entries: Entry[] = [];
   members: readonly SimMember[] = [];
   leader: SimMember | undefined;
@@ -52,7 +59,8 @@ export class SimSite implements SharedLog, JudgedSite {
   readonly leases: number[] = [];
   readonly #opener = new CommandOpener();
 
-  constructor(world: World, ledger: Ledger, name: string, peers: readonly string[]) {
+  constructor(world: World, { fields, ledger }: Ledgers, name: string, peers: readonly string[]) {
+    this.#fields = fields;
     this.#world = world;
     this.#ledger = ledger;
     this.name = name;
@@ -77,6 +85,7 @@ export class SimSite implements SharedLog, JudgedSite {
     this.members = await Promise.all(opened);
     this.leader = this.members[0];
     for (const member of this.members) member.catchUp();
+    this.#fields.restored(this.name, this.leader?.machine.revision ?? 0);
     if (this.entries.length === 0 && this.#world.plan.extremes?.isNamedLater === true) {
       this.append({ type: 'configure', settings: { site: DEFAULT_SITE }, adopts: 0 });
       for (let count = 0; count < 3; count++) this.write([this.#world.pick(KEYS)], false);
@@ -168,7 +177,11 @@ export class SimSite implements SharedLog, JudgedSite {
     if (isFirst) {
       this.#ledger.applying(command, (key) => siteLog.latest(NAMESPACE, key));
     }
+    const epoch = siteLog.site;
     const result = member.machine.apply(closed, context);
+    if (command.type === 'epoch' && siteLog.site !== epoch && index === this.entries.length) {
+      this.#fields.renamed(epoch, siteLog.site, command.since);
+    }
     if (result.ok && isFirst) {
       this.#ledger.applied(command, siteLog);
       if (closed.type === 'chunk' && command !== closed) this.#world.count('transaction in chunks');
@@ -185,6 +198,15 @@ export class SimSite implements SharedLog, JudgedSite {
   knownWrites(): Vector {
     const log = this.leader?.machine.siteLog;
     return log === undefined ? {} : new SyncMetadata(log, [NAMESPACE]).versionVector();
+  }
+
+  edit(key: string, value: object, changes: readonly FieldChange[]): void {
+    const content = encodeUtf8(JSON.stringify(value));
+    const writes = [{ namespace: NAMESPACE, key, content, contentType: 'application/json' }];
+    const { result } = this.append({ type: 'write', by: this.name, writes });
+    const written = this.latest(key);
+    if (!result.ok || written === undefined) throw new Error(`refused: ${JSON.stringify(result)}`);
+    this.#fields.edited(this.name, written, changes);
   }
 
   /** A user writes a unique string to some keys in one transaction, or deletes them. */

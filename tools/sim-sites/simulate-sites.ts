@@ -1,7 +1,10 @@
 // Simulates replicating sites in virtual time: users write, messages are lost, processes crash, and
 // disks are restored. Afterwards all sites must have converged, and no write may be missing.
 import { findLeftovers, writeExtreme } from './extreme-writes.ts';
+import { FieldLedger } from './field-ledger.ts';
+import { readFinalState } from './final-state.ts';
 import { Ledger } from './ledger.ts';
+import { editObject } from './object-edits.ts';
 import { KEYS, type Plan } from './plan.ts';
 import { SimSite } from './sim-site.ts';
 import { World } from './world.ts';
@@ -23,11 +26,12 @@ export async function simulateSites(
   trace?: (line: string) => void,
 ): Promise<SitesReport> {
   const [world, ledger] = [new World(plan), new Ledger()];
+  const fields = new FieldLedger(world);
   world.trace = trace;
   const sites: SimSite[] = [];
   for (const name of plan.names) {
     const peers = plan.links.flatMap(([a, b]) => (a === name ? [b] : b === name ? [a] : []));
-    const site = new SimSite(world, ledger, name, peers);
+    const site = new SimSite(world, { fields, ledger }, name, peers);
     site.skewMs = world.below(3) * 5000;
     if (plan.hasWrongClock && world.below(2) === 0) site.skewMs += WRONG_CLOCK_MS;
     world.sites.set(name, site);
@@ -50,8 +54,12 @@ export async function simulateSites(
   }
   for (const site of sites) for (const member of site.members) member.crash();
   world.events['user writes'] = ledger.writes;
-  world.events['writes in conflict records'] = ledger.conflicts;
-  broken ??= ledger.judge(sites, plan.restore !== 'none');
+  const states = await Promise.all(
+    sites.flatMap(({ leader, name }) => (leader ? readFinalState(name, leader.machine) : [])),
+  );
+  world.events['conflict records'] = states.flatMap(({ records }) => records).length;
+  const rules = { isRestored: plan.restore !== 'none', keepsBoth: plan.resolver === 'both' };
+  broken ??= ledger.judge(states, rules) ?? fields.judge(states);
   if (broken !== undefined && isUnnoticed(world)) {
     world.count('writes lost after an undetected restore');
     world.note('', broken);
@@ -79,6 +87,7 @@ async function act(world: World, sites: readonly SimSite[]): Promise<void> {
   const site = world.pick(sites);
   const luck = world.random();
   if (plan.extremes !== undefined && luck < 0.4) writeExtreme(world, site, plan.extremes);
+  else if (plan.objects !== undefined && luck < 0.55) editObject(world, site, plan.objects);
   else if (luck < 0.6) site.write(pickKeys(world), world.random() < 0.3);
   else if (luck < 0.65 && plan.hasCrashes) {
     world.count('crash');

@@ -4,6 +4,7 @@ import type { SyncAnswer } from '../../src/contracts/index.ts';
 import { createPrng, nextFloat, type Prng } from '../../src/lib/prng.ts';
 import { ManualClock } from '../../src/testkit/index.ts';
 import type { Plan } from './plan.ts';
+import { resolverOf } from './resolvers.ts';
 
 /** A site, as the network sees it. */
 export interface Reachable {
@@ -18,6 +19,7 @@ export class World {
   /** The number of times that each event occurred. */
   readonly events: Record<string, number> = {};
   readonly #prng: Prng;
+  #ticks = 0;
   /** While it is false, no message is lost and no process crashes. */
   isStormy = true;
   trace: ((line: string) => void) | undefined;
@@ -29,6 +31,11 @@ export class World {
 
   random = (): number => nextFloat(this.#prng);
 
+  /** A time of day for runs that do not move the clock. */
+  nextMs(): number {
+    return this.clock.wallMs() + ++this.#ticks;
+  }
+
   below(max: number): number {
     return Math.floor(this.random() * max);
   }
@@ -39,6 +46,11 @@ export class World {
 
   pick<T>(items: readonly T[]): T {
     return items[this.below(items.length)] as T;
+  }
+
+  /** True if this site has the default resolver. */
+  mergesFields(site: string): boolean {
+    return resolverOf(this.plan, site) === undefined;
   }
 
   count(event: string): void {

@@ -2,6 +2,7 @@
 import { TransportCarrier } from 'coxswain/carriers';
 import { SyncObserver } from 'coxswain/sync';
 import { ManualClock, Random } from 'coxswain/testkit';
+import { readFinalState } from '../../../tools/sim-sites/final-state.ts';
 import { Ledger } from '../../../tools/sim-sites/ledger.ts';
 import { NAMESPACE } from '../../../tools/sim-sites/plan.ts';
 import {
@@ -219,7 +220,8 @@ export class Storm implements StormWorld {
     if (missing !== undefined) return `${missing} was acknowledged, and never applied`;
     const wrong = this.#refused.find((text) => known.has(text));
     if (wrong !== undefined) return `${wrong} was refused as not applied, and was applied`;
-    return this.ledger.judge(this.#sites, true);
+    const states = this.#sites.map(({ leader, name }) => readFinalState(name, leader?.machine));
+    return this.ledger.judge(await Promise.all(states), { isRestored: true, keepsBoth: false });
   }
 
   #texts(): readonly string[] {
