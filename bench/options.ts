@@ -17,7 +17,7 @@ export interface BenchOptions {
   readonly keys: readonly number[] | undefined;
   /** The rows of the bench clients. Undefined means all. */
   readonly rows: readonly RowName[] | undefined;
-  /** Another built checkout of coxswain, which the benches clients and overload measure too. */
+  /** Another built checkout of coxswain, for the benches clients, overload and sync. */
   readonly checkout: string | undefined;
   /** A checkout of github.com/hoytech/negentropy, to compare with. It is not on npm. */
   readonly negentropy: string | undefined;

@@ -1,11 +1,13 @@
 // Measures how one site becomes and stays a copy of another, beside PouchDB doing the same, and
 // beside writing the same keys without a second site. Without `--keys`, more sites follow.
+// With `--checkout`, it is measured beside another build instead.
 import { createRequire } from 'node:module';
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
 import { formatNumber, formatRatio } from './report/numbers.ts';
 import { median, medianRatio } from './report/statistics.ts';
 import type { Cell, Table } from './report/table.ts';
 import type { SyncCost, SyncMedium, SyncResult, SyncSpec, SyncSystem } from './rows/row-types.ts';
+import { syncBuilds, syncEdits } from './sync-builds.ts';
 import { syncLayouts } from './sync-layouts.ts';
 
 type Work = Exclude<keyof SyncResult, 'writesInVain'>;
@@ -37,6 +39,7 @@ export const sync: Bench = {
       ? { changes: 10, rounds: 2, warmKeys: 20 }
       : { changes: 5000, rounds: 100, warmKeys: 20_000 };
     const counts = options.keys ?? (smoke ? [20] : KEYS);
+    if (options.checkout !== undefined) return syncBuilds(context, options.checkout, counts, load);
     const missing = smoke ? 'a smoke run is without PouchDB' : whyNoPouchdb();
     const rows = (Object.keys(media) as SyncMedium[]).flatMap((medium) =>
       counts.map((keys): Row => ({ medium, keys, results: { coxswain: [], pouchdb: [] } })),
@@ -56,7 +59,11 @@ export const sync: Bench = {
     const tables = rows.map((row) => tableOf(row, load.changes, missing, fewerKeys(rows, row)));
     if (options.keys !== undefined) return { tables, records: rows };
     const layouts = await syncLayouts(context, media);
-    return { tables: [...tables, ...layouts.tables], records: [...rows, ...layouts.records] };
+    const edits = await syncEdits(context, [['this build', runner]]);
+    return {
+      tables: [...tables, ...layouts.tables, ...edits.tables],
+      records: [...rows, ...layouts.records, ...edits.records],
+    };
   },
 };
 

@@ -60,7 +60,7 @@ export class LayoutSites {
   }
 
   /** Resolves when every link has finished its first copy. */
-  async connect({ layout, strategies }: LayoutSpec): Promise<void> {
+  async connect({ layout, strategies }: Pick<LayoutSpec, 'layout' | 'strategies'>): Promise<void> {
     await Promise.all(this.#engines.map((engine) => engine.start()));
     for (const [one, engine] of this.#engines.entries()) {
       for (const [other, { address, name }] of this.#sites.entries()) {

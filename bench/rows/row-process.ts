@@ -2,6 +2,7 @@
 // more.
 import { measureBalancing } from './balancing-row.ts';
 import { measureCore } from './core-row.ts';
+import { measureEdits } from './edits-row.ts';
 import { measureIdle } from './idle-row.ts';
 import { measureKeyState } from './key-state-row.ts';
 import { measureLayout } from './layout-row.ts';
@@ -35,6 +36,8 @@ async function measure(spec: RowSpec): Promise<object> {
       return measureLoad(spec);
     case 'core':
       return measureCore(spec);
+    case 'edits':
+      return measureEdits(spec);
     case 'idle':
       return measureIdle(spec);
     case 'key-state':

@@ -3,6 +3,8 @@
 // longer than the rows.
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { LEADER_CHANGED, type RowReply, type RowResults, type RowSpec } from './row-types.ts';
 
 /** The young generation is so large that no garbage collection happens during the core bench. */
@@ -12,9 +14,12 @@ const MAX_TRIES = 3;
 
 export class RowRunner {
   readonly #shared: boolean;
+  readonly #checkout: string | undefined;
   #child: ChildProcess | undefined;
 
-  constructor(shared: boolean) {
+  /** With `checkout`, the rows run on the build in that folder. */
+  constructor(shared: boolean, checkout?: string) {
+    this.#checkout = checkout;
     this.#shared = shared;
   }
 
@@ -34,7 +39,7 @@ export class RowRunner {
   }
 
   async #ask(spec: RowSpec): Promise<RowReply> {
-    const child = this.#child ?? startChild(this.#shared || spec.kind === 'core');
+    const child = this.#child ?? startChild(this.#shared || spec.kind === 'core', this.#checkout);
     this.#child = this.#shared ? child : undefined;
     child.send(spec);
     const reply = await nextReply(child);
@@ -57,9 +62,18 @@ async function nextReply(child: ChildProcess): Promise<RowReply> {
 }
 
 /** Starts a process with the same flags as this one, which include those that load TypeScript. */
-function startChild(largeYoungGeneration: boolean): ChildProcess {
+function startChild(largeYoungGeneration: boolean, checkout?: string): ChildProcess {
   const flags = ['--expose-gc', ...(largeYoungGeneration ? CORE_FLAGS : [])];
+  if (checkout !== undefined) flags.push('--import', hookFor(checkout));
   return fork(new URL('./row-process.ts', import.meta.url), {
     execArgv: [...process.execArgv, ...flags],
   });
+}
+
+/** A module that makes `coxswain` and its entry points resolve to the build in a checkout. */
+function hookFor(checkout: string): string {
+  const hooks = JSON.stringify(new URL('./checkout-hooks.js', import.meta.url).href);
+  const data = JSON.stringify(pathToFileURL(join(checkout, 'package.json')).href);
+  const source = `import { register } from 'node:module'; register(${hooks}, { data: ${data} });`;
+  return `data:text/javascript,${encodeURIComponent(source)}`;
 }

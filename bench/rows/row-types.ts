@@ -223,6 +223,21 @@ export interface LayoutSpec {
   readonly idleMs: number;
 }
 
+export interface EditsSpec {
+  readonly kind: 'edits';
+  readonly objects: number;
+  /** In each round, each of three sites changes a field of its own in every object. */
+  readonly rounds: number;
+}
+
+export interface EditsResult {
+  /** For each edit, all sites together. */
+  readonly cpuUs: number;
+  readonly bytes: number;
+  /** The share of the edits that are in the objects at the end. */
+  readonly kept: number;
+}
+
 export interface LayoutResult {
   /** How often a write travels from one site to another. */
   readonly sent: number;
@@ -377,6 +392,7 @@ export type RowSpec =
   | CoreSpec
   | IdleSpec
   | KeyStateSpec
+  | EditsSpec
   | LayoutSpec
   | MachineSpec
   | MonitorSpec
@@ -395,6 +411,7 @@ export interface RowResults {
   readonly core: CoreResult;
   readonly idle: IdleResult;
   readonly 'key-state': KeyStateResult;
+  readonly edits: EditsResult;
   readonly layout: LayoutResult;
   readonly machine: MachineResult;
   readonly monitor: MonitorResult;

@@ -1,5 +1,5 @@
 // Tells a conflict from a site that is only behind. It reads no store and keeps no state.
-import { checkOptions, FUNCTION } from '../lib/check-arguments.ts';
+import { checkOptions, FUNCTION, oneOf } from '../lib/check-arguments.ts';
 import {
   compareStamps,
   compareVersions,
@@ -9,6 +9,7 @@ import {
   type Version,
 } from '../versions/index.ts';
 import type { Conflict, ConflictType } from './conflict.ts';
+import { sideOfKnown } from './side-of-known.ts';
 
 /** The options of a `ConflictDetector`. */
 export interface ConflictDetectorOptions {
@@ -22,14 +23,24 @@ export interface ConflictDetectorOptions {
     remote: Version<unknown>,
     order: 'ahead' | 'behind',
   ) => boolean;
+  /**
+   * With `conflict`, two concurrent writes are a conflict even if their contents are equal, as when
+   * two sites each sell the last seat. Default `ignore`: the key keeps that content.
+   */
+  readonly equalContents?: 'ignore' | 'conflict';
 }
 
 /** Decides whether two versions of a key conflict, by their version vectors and checksums. */
 export class ConflictDetector {
   readonly #forbids: NonNullable<ConflictDetectorOptions['forbids']>;
+  readonly #ignoresEqual: boolean;
 
   constructor(options: ConflictDetectorOptions = {}) {
-    checkOptions('ConflictDetector', options, { forbids: FUNCTION });
+    checkOptions('ConflictDetector', options, {
+      forbids: FUNCTION,
+      equalContents: oneOf('ignore', 'conflict'),
+    });
+    this.#ignoresEqual = options.equalContents !== 'conflict';
     this.#forbids = options.forbids ?? (() => false);
   }
 
@@ -49,13 +60,17 @@ export class ConflictDetector {
   #typeOf(local: Version<unknown>, remote: Version<unknown>): ConflictType | undefined {
     const diff = compareVersions(remote, local);
     if (diff.type === 'contentMismatch') return 'contentConflict';
+    if (diff.type === 'identical' && !this.#ignoresEqual) {
+      // Two sites that have merged the same writes alike must not count these writes twice.
+      return sideOfKnown(remote, local) === undefined ? 'concurrentModification' : undefined;
+    }
     if (diff.type !== 'versionMismatch' || diff.order === 'identical') return undefined;
     if (diff.order === 'concurrent') return 'concurrentModification';
     return this.#forbids(local, remote, diff.order) ? 'versionConflict' : undefined;
   }
 }
 
-/** Dots are unique, so two of them identify the conflict, in whichever order they were compared. */
+/** Two dots identify a conflict, in whichever order they were compared. @internal */
 export function idOf(local: Version<unknown>, remote: Version<unknown>): string {
   return [dotText(local.stamp.dot), dotText(remote.stamp.dot)].sort().join(' ');
 }

@@ -3,7 +3,10 @@ import type { Version } from '../versions/index.ts';
 
 /** The kind of a conflict. */
 export type ConflictType =
-  /** One version knows the other, but `ConflictDetectorOptions.forbids` does not let it win. */
+  /**
+   * One version knows the other, but `ConflictDetectorOptions.forbids` does not let it win, or it
+   * may have lost fields of the other at a site that does not merge by field marks.
+   */
   | 'versionConflict'
   /** One write has two contents: one of them is damaged, or two copies of a site are running. */
   | 'contentConflict'
@@ -27,6 +30,12 @@ export interface Conflict<V> {
    * is a merge of these.
    */
   readonly base?: Version<V> | undefined;
+  /**
+   * True if both sides were made from `base` itself. Otherwise `base` is missing, is older than
+   * their last common version, or is a merge that no site has stored. Only an exact base gives the
+   * right result in arithmetic such as `source + target - base`.
+   */
+  readonly isBaseExact?: boolean | undefined;
   /** Set when a merge asks about a part of the value: the keys that lead to that part. */
   readonly path?: readonly string[];
 }

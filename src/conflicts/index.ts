@@ -15,8 +15,20 @@
 
 export { checkResolver } from './check-resolver.ts';
 export type { Conflict, ConflictType } from './conflict.ts';
-export { ConflictDetector, type ConflictDetectorOptions } from './conflict-detector.ts';
+export { ConflictDetector, type ConflictDetectorOptions, idOf } from './conflict-detector.ts';
 export { type Decision, decide } from './decide.ts';
+export { isEqual } from './json.ts';
+export { deriveMarks, follows, type MarksHistory, mayHaveFields } from './marks/derive-marks.ts';
+export { droppedFields, mayDropFields } from './marks/dropped-fields.ts';
+export type { MarkedObject } from './marks/field-marks.ts';
+export {
+  isMarked,
+  type Labels,
+  labelsOfMarks,
+  MAX_MARKS_BYTES,
+  withMarks,
+} from './marks/marks-label.ts';
+export { type Ancestor, mergeByMarks } from './marks/merge-by-marks.ts';
 export type {
   ConflictResolver,
   DeterministicResolver,
@@ -39,4 +51,5 @@ export { type ThreeWayJsonOptions, threeWayJson } from './resolvers/three-way-js
 export { sideOfEqual } from './side-of-equal.ts';
 export { sideOfKnown } from './side-of-known.ts';
 export { newerSide, otherSide, type Side } from './sides.ts';
+export { oppositeSignature, signatureOf } from './signature.ts';
 export type { ArrayMerge } from './three-way-merge.ts';

@@ -23,9 +23,9 @@ export function mergeFields(
   return Object.fromEntries(merged.filter(([, value]) => value !== undefined));
 }
 
-/** Ignores the order of keys. A value that is not JSON is only equal to itself. */
+/** Ignores the order of keys. A value that is not JSON is only equal to itself. @internal */
 export function isEqual(a: unknown, b: unknown): boolean {
-  return new Comparer().isEqual(a, b);
+  return a === b || new Comparer().isEqual(a, b);
 }
 
 /**

@@ -20,6 +20,8 @@ export type Resolution<V> =
 /** Makes the same decision at every site, without waiting, so every site can run it on its own. */
 export interface DeterministicResolver<V> {
   readonly name: string;
+  /** The name with the options. Sites compare it, and warn if it differs. Default: `name`. */
+  readonly signature?: string;
   readonly deterministic: true;
   resolve(conflict: Conflict<V>): Resolution<V>;
 }
@@ -30,6 +32,8 @@ export interface DeterministicResolver<V> {
  */
 export interface NondeterministicResolver<V> {
   readonly name: string;
+  /** The name with the options. Sites compare it, and warn if it differs. Default: `name`. */
+  readonly signature?: string;
   readonly deterministic: false;
   resolve(conflict: Conflict<V>): Resolution<V> | PromiseLike<Resolution<V>>;
 }

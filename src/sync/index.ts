@@ -50,6 +50,7 @@ export {
   type PullStrategyOptions,
   PushStrategy,
   type PushStrategyOptions,
+  type ResolverMismatch,
   type StrategyOptions,
   SyncEngine,
   type SyncEngineOptions,

@@ -198,7 +198,7 @@ describe('npm run bench -- --smoke', () => {
   });
 
   it('has three and five sites in each layout, and counts a copy for every other site', () => {
-    const tables = tablesOf('sync').slice(2);
+    const tables = tablesOf('sync').slice(2, 4);
     expect(tables.map(({ title }) => title)).toEqual([
       'sync: several sites in memory',
       'sync: several sites on disk, through HTTP on loopback',

@@ -1,8 +1,8 @@
 import type { DeterministicResolver } from '../resolver.ts';
 
 /**
- * The received version wins. Use it at one of two sites only: if both did, each would take the
- * other's version, and they would never agree.
+ * The received version wins. Whichever site meets a conflict decides it, so give the other site
+ * `acceptTarget`: its version then wins wherever the conflict is met.
  */
 export function acceptSource<V>(): DeterministicResolver<V> {
   return { name: 'acceptSource', deterministic: true, resolve: () => ({ type: 'source' }) };

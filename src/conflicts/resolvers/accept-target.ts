@@ -1,8 +1,8 @@
 import type { DeterministicResolver } from '../resolver.ts';
 
 /**
- * The version at this site wins. Use it at one of two sites only: if both did, each would keep its
- * own version, and they would never agree.
+ * The version at this site wins. Whichever site meets a conflict decides it, so give the other site
+ * `acceptSource`: this site's version then wins wherever the conflict is met.
  */
 export function acceptTarget<V>(): DeterministicResolver<V> {
   return { name: 'acceptTarget', deterministic: true, resolve: () => ({ type: 'target' }) };

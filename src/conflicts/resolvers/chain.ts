@@ -2,6 +2,7 @@ import { checkResolver } from '../check-resolver.ts';
 import type { Conflict } from '../conflict.ts';
 import { decide, isPromiseLike } from '../decide.ts';
 import type { ConflictResolver, DeterministicResolver, Resolution } from '../resolver.ts';
+import { signatureOf } from '../signature.ts';
 
 /** Asks the resolvers in order until one of them decides, that is, does not answer `passed`. */
 export function chain<V>(...links: readonly DeterministicResolver<V>[]): DeterministicResolver<V>;
@@ -22,6 +23,7 @@ export function chain<V>(...links: readonly ConflictResolver<V>[]): ConflictReso
   };
   return {
     name: `chain(${links.map(({ name }) => name).join(', ')})`,
+    signature: `chain(${links.map(signatureOf).join(', ')})`,
     deterministic: links.every(({ deterministic }) => deterministic),
     resolve: (conflict) => askFrom(0, conflict, { type: 'passed', reason: 'no-resolver' }),
   } as ConflictResolver<V>;

@@ -24,6 +24,7 @@ export function lastWriterWins<V>(
   const { by = () => 0 } = options;
   return {
     name: 'lastWriterWins',
+    signature: options.by === undefined ? 'lastWriterWins' : 'lastWriterWins(by)',
     deterministic: true,
     resolve: (conflict) => ({ type: winner(conflict, by) }),
   };

@@ -21,6 +21,7 @@ export function mergeNonNull<V>(options: MergeNonNullOptions = {}): Deterministi
   const { prefer = 'newer' } = options;
   return {
     name: 'mergeNonNull',
+    signature: `mergeNonNull(prefer: ${prefer})`,
     deterministic: true,
     resolve: (conflict) => {
       const side = prefer === 'newer' ? newerSide(conflict) : prefer;

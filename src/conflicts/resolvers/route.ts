@@ -3,6 +3,7 @@ import { checkResolver, RESOLVER } from '../check-resolver.ts';
 import type { Conflict } from '../conflict.ts';
 import { decide } from '../decide.ts';
 import type { ConflictResolver, DeterministicResolver } from '../resolver.ts';
+import { signatureOf } from '../signature.ts';
 
 /** A rule of `route`: the conflicts that match, and the resolver for them. */
 export interface Route<V, R extends ConflictResolver<V> = ConflictResolver<V>> {
@@ -35,6 +36,7 @@ export function route<V>(
   const all = [...routes.map(({ use }) => use), otherwise];
   return {
     name: `route(${all.map(({ name }) => name).join(', ')})`,
+    signature: `route(${all.map(signatureOf).join(', ')})`,
     deterministic: all.every(({ deterministic }) => deterministic),
     resolve: (conflict: Conflict<V>) =>
       decide(routes.find(({ match }) => match(conflict))?.use ?? otherwise, conflict),

@@ -20,6 +20,7 @@ export function siteWins<V>(names: readonly string[]): DeterministicResolver<V> 
   };
   return {
     name: 'siteWins',
+    signature: `siteWins(${names.join(', ')})`,
     deterministic: true,
     resolve: ({ source, target }) => {
       const order = rankOf(source.stamp.dot.site) - rankOf(target.stamp.dot.site);

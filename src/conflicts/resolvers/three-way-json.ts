@@ -5,6 +5,7 @@ import type { Conflict } from '../conflict.ts';
 import { decide } from '../decide.ts';
 import type { DeterministicResolver, Resolution } from '../resolver.ts';
 import { newerSide, otherSide, type Side } from '../sides.ts';
+import { signatureOf } from '../signature.ts';
 import { type ArrayMerge, type MergeInputs, mergeParts } from '../three-way-merge.ts';
 
 /** The options of `threeWayJson`. */
@@ -35,8 +36,10 @@ const ARRAYS: Rule = {
 export function threeWayJson<V>(options: ThreeWayJsonOptions = {}): DeterministicResolver<V> {
   checkOptions('threeWayJson', options, { arrays: ARRAYS, onOverlap: RESOLVER });
   const { arrays = 'replace', onOverlap } = options;
+  const overlap = onOverlap === undefined ? '' : `, onOverlap: ${signatureOf(onOverlap)}`;
   return {
     name: 'threeWayJson',
+    signature: `threeWayJson(arrays: ${JSON.stringify(arrays)}${overlap})`,
     deterministic: true,
     resolve: (conflict) => {
       if (conflict.base === undefined) return { type: 'passed', reason: 'no-base' };

@@ -155,6 +155,7 @@ const OPTIONS: Rules = {
   machine: withMethods('changeAfter', 'onChange'),
   // Options of the classes in coxswain/sync, which often share one options object with KvClient.
   maxConflicts: ANYTHING,
+  maxConflictBytes: ANYTHING,
   detector: ANYTHING,
   resolver: ANYTHING,
   resolverTimeoutMs: ANYTHING,

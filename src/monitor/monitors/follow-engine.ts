@@ -28,6 +28,8 @@ export interface FollowedEngine {
   peers(): readonly FollowedPeer[];
   /** Returns the number of open conflicts with each site. */
   openConflicts?(): ReadonlyMap<string, number>;
+  /** Returns the number of evicted losers of conflicts with each site. */
+  evictedConflicts?(): ReadonlyMap<string, number>;
   /** Returns the number of changes that each site has not confirmed. */
   unsentChanges?(): ReadonlyMap<string, number>;
   /** Subscribes to changes of a peer's status. */
@@ -142,7 +144,12 @@ function followConflicts(monitor: SyncMonitor, engine: FollowedEngine): Cancel {
     }
     counted = counts;
   };
-  const cancel = monitor.follow(() => set(engine.openConflicts?.() ?? new Map()));
+  const cancel = monitor.follow(() => {
+    set(engine.openConflicts?.() ?? new Map());
+    for (const [site, count] of engine.evictedConflicts?.() ?? []) {
+      monitor.recordEvictedConflicts(site, count);
+    }
+  });
   return () => {
     cancel();
     set(new Map());

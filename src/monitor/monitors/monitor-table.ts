@@ -66,6 +66,12 @@ export const SYNC: readonly MonitorRow[] = [
     divisor: 1000,
   },
   row('conflict_count', 'sync_conflicts', 'gauge', 'Unresolved conflicts'),
+  row(
+    'conflicts_evicted',
+    'sync_conflicts_evicted_total',
+    'counter',
+    'Conflict records that were evicted with a losing write',
+  ),
   row('retry_count', 'sync_retries_total', 'counter', 'Attempts that were retried'),
   row('records_synced', 'sync_records_total', 'counter', 'Records that were written'),
   row('error_count', 'sync_errors_total', 'counter', 'Records and attempts that failed'),

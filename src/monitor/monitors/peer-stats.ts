@@ -25,6 +25,7 @@ export class PeerStats {
   /** Open conflicts as counted by the host, and by the engine. Both count the same conflicts. */
   conflicts = 0;
   storedConflicts = 0;
+  evictedConflicts = 0;
   readonly #recent: TimeWindow<{ succeeded: number; failed: number }>;
   /** The last run in each direction. One that was cancelled does not count. */
   readonly #runs = new Map<string, SyncRun>();

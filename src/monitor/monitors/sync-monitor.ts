@@ -179,6 +179,13 @@ export class SyncMonitor implements MetricSource, Readings {
     this.#peer(peer).storedConflicts = count;
   }
 
+  /** Sets the number of evicted losers of conflicts with a site. `followEngine` calls this. */
+  recordEvictedConflicts(peer: string, count: number): void {
+    checkArgument('SyncMonitor.recordEvictedConflicts: peer', peer, TEXT);
+    checkArgument('SyncMonitor.recordEvictedConflicts: count', count, wholeNumber(0));
+    this.#peer(peer).evictedConflicts = count;
+  }
+
   /**
    * Feeds `sync_silent_ms`, `sync_paused_ms` and `sync_unsent`. Without `contact`, the peer is no
    * longer followed here, which ends its alerts. `followEngine` calls this.
@@ -321,6 +328,7 @@ export class SyncMonitor implements MetricSource, Readings {
       const values = {
         ...PeerStats.metrics([record], moment),
         error_count: record.failed,
+        conflicts_evicted: record.evictedConflicts,
         sync_stalled: isStalled,
       };
       // A current peer may stay idle for ever, without a success rate that could resolve an alert.

@@ -1,7 +1,7 @@
 // The events and argument types of a SyncEngine, and the parts that it lends to a consistency
 // check.
 import type { CompareRequest, SyncResponse } from '../stream/index.ts';
-import type { SyncPeerStatus } from './client/peer-link.ts';
+import type { SyncPeerStatus } from './client/peer-status.ts';
 import type { Traffic } from './client/sync-client.ts';
 import type { SyncTask } from './client/task-run.ts';
 import type { BatchApplier } from './site/batch-applier.ts';

@@ -1,4 +1,5 @@
-export type { SyncPeerState, SyncPeerStatus, SyncPreview } from './client/peer-link.ts';
+export type { SyncPreview } from './client/peer-link.ts';
+export type { SyncPeerState, SyncPeerStatus } from './client/peer-status.ts';
 export {
   PullStrategy,
   type PullStrategyOptions,
@@ -15,4 +16,5 @@ export type { EpochEvent } from './site/local-site.ts';
 export { MemoryBudget } from './site/memory-budget.ts';
 export { type NamespaceGap, namespaceGap } from './site/namespace-gap.ts';
 export { parseJson } from './site/parse-json.ts';
+export type { ResolverMismatch } from './site/resolver-signatures.ts';
 export { SyncEngine } from './sync-engine.ts';

@@ -18,16 +18,12 @@ import { invalidArgument, wasClosed } from '../../lib/error-helpers.ts';
 import { checkAddresses } from '../connection/index.ts';
 import { checkWait } from '../receiver/check-calls.ts';
 import { ConflictCounter } from '../receiver/conflict-counter.ts';
+import { ConflictLog } from '../receiver/conflict-log.ts';
 import { METADATA_NAMESPACE } from '../stream/index.ts';
 import { DeliveryWaits } from './client/delivery-waits.ts';
-import {
-  noAddress,
-  PeerLink,
-  type PeerLinkParts,
-  type SyncPeerStatus,
-  type SyncPreview,
-} from './client/peer-link.ts';
+import { noAddress, PeerLink, type PeerLinkParts, type SyncPreview } from './client/peer-link.ts';
 import { PeerReports } from './client/peer-reports.ts';
+import type { SyncPeerStatus } from './client/peer-status.ts';
 import { PullStrategy, PushStrategy } from './client/strategies.ts';
 import { SyncTasks } from './client/sync-tasks.ts';
 import type { CheckedLink, SyncEvents, SyncPoint, SyncPreviewOptions } from './engine-types.ts';
@@ -69,7 +65,7 @@ const PREVIEW_BYTES = 4 * 1024 * 1024;
 /**
  * Replicates keys between this site and its peers, with eventual consistency. Every site accepts
  * writes, and no write is lost: it becomes the current version everywhere, is overwritten by a
- * writer that has seen it, or is kept in a conflict record.
+ * writer that has seen it, or is kept in a conflict record until a bound evicts that.
  *
  * @example
  * ```ts
@@ -178,6 +174,11 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
   /** The number of open conflicts on this member, by the site that wrote the other version. */
   openConflicts(): ReadonlyMap<string, number> {
     return this.#conflicts.counts();
+  }
+
+  /** The number of losers that were evicted from the conflict records, counted in the same way. */
+  evictedConflicts(): ReadonlyMap<string, number> {
+    return this.#conflicts.evicted();
   }
 
   /**
@@ -336,6 +337,7 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
       codec,
       random,
       members: () => membersOf(proposer),
+      openConflicts: () => this.openConflicts(),
       defaults: () => [new PushStrategy(), new PullStrategy()],
       onChange: (link) => {
         reports.report(link);
@@ -345,13 +347,12 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     };
     const pause = notifier.pause.bind(notifier);
     const sketches = new Sketches(site.log, this.#clock, random, pause);
-    const compareHandler = new CompareHandler(site, sketches);
     const server = new SyncServer({
       site,
       applier,
       codec,
       notifier,
-      compareHandler,
+      compareHandler: new CompareHandler(site, sketches),
       peerOf: (name) => this.#links.get(name)?.peer,
       onRequest: ({ site }) => {
         const link = this.#links.get(site);
@@ -364,6 +365,7 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
       const message = 'background maintenance of the sync engine failed; it will be retried';
       logger.warn({ error }, message);
     });
+    this.#conflicts.logTo(new ConflictLog(logger, this.#clock));
     const unsubscribe = this.#listen(notifier, sketches);
     this.#running = { site, applier, parts, maintenance, sketches, unsubscribe };
     for (const peer of this.#peers.values()) this.#link(peer, parts);
@@ -399,12 +401,10 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
       if (this.#isLeading) for (const link of this.#links.values()) link.changed();
     });
     // Batches that another member has applied show up as changes to the metadata.
-    const metadataNotifier = new ChangeNotifier(
-      this.#options.machine,
-      [METADATA_NAMESPACE],
-      this.#clock,
-    );
+    const watched = [METADATA_NAMESPACE, ...this.#conflicts.namespacesOfRecords];
+    const metadataNotifier = new ChangeNotifier(this.#options.machine, watched, this.#clock);
     const unsubscribeMetadata = metadataNotifier.listen(() => {
+      this.#conflicts.report();
       for (const link of this.#links.values()) link.receipts.answer();
       this.#waits.look();
     });

@@ -13,10 +13,14 @@ import {
 import { type Checksum, loadChecksum } from '../../lib/checksum.ts';
 import {
   type Base,
+  covers,
+  type Dot,
   findShared,
+  includes,
   isLastIn,
   labelsOfMerge,
   type Version,
+  writesIn,
 } from '../../versions/index.ts';
 import {
   type ConflictRecord,
@@ -27,6 +31,8 @@ import {
 
 /** The number of versions to search, which is one page. Older versions count as pruned. */
 const DEPTH = 1000;
+/** A quick search reads this many first, and ends when it has reached what both sides know. */
+const QUICK_DEPTHS = [8, 64, DEPTH];
 /** The maximum number of merges in one search. */
 const MAX_MERGES = 100;
 
@@ -46,50 +52,84 @@ export class BaseFinder<V> {
    * If both sides merged the same versions independently, the result is a virtual merge of those.
    */
   async find(a: Version<unknown>, b: Version<unknown>): Promise<Base<Version>> {
-    const search = await this.#search(a.key);
-    const { missing } = findShared(a, b, search.versions);
-    // If nothing was written on top of a missing ancestor, both sides still have its value, and an
-    // older base is enough. Otherwise a change back to an older value would look like no change.
-    const isEnough = missing.every((dot) => isLastIn(a, dot) && isLastIn(b, dot));
-    if (!isEnough) return { type: 'pruned' };
-    let version: Version | undefined;
-    try {
-      version = search.newest(a, b);
-    } catch {
-      // One of the versions that were merged cannot be decoded.
-      return { type: 'pruned' };
-    }
-    if (version !== undefined) return { type: 'found', version };
-    return { type: missing.length > 0 ? 'pruned' : 'none' };
+    return (await this.#find(a, b, [DEPTH])).base;
   }
 
   /**
    * Adds the common ancestor to a conflict, if it is still stored. One write with two contents gets
    * none: the write itself would be the ancestor.
    */
-  async addTo(found: Conflict<Uint8Array>): Promise<Conflict<Uint8Array>> {
+  async addTo(
+    found: Conflict<Uint8Array>,
+    { isQuick = false }: { readonly isQuick?: boolean } = {},
+  ): Promise<Conflict<Uint8Array>> {
     if (found.type === 'contentConflict') return found;
-    const base = await this.find(found.source, found.target);
-    return base.type === 'found' ? { ...found, base: base.version } : found;
+    const depths = isQuick ? QUICK_DEPTHS : [DEPTH];
+    const { base, isExact } = await this.#find(found.source, found.target, depths);
+    return base.type === 'found' ? { ...found, base: base.version, isBaseExact: isExact } : found;
   }
 
-  async #search(key: string): Promise<AncestorSearch<V>> {
-    const [checksum, versions] = await Promise.all([loadChecksum(), this.#versionsOf(key)]);
-    return new AncestorSearch(this.#codec, checksum, versions);
+  async #find(
+    a: Version<unknown>,
+    b: Version<unknown>,
+    depths: readonly number[],
+  ): Promise<{ readonly base: Base<Version>; readonly isExact: boolean }> {
+    const isShared = (version: Version) => {
+      return [a, b].every(({ stamp }) => includes(stamp.ctx, writesIn(version)));
+    };
+    let versions: readonly Version[] = [];
+    for (const depth of depths) {
+      const read = await this.#versionsOf(a.key, depth);
+      versions = read.versions;
+      if (read.oldest.every(isShared)) break;
+    }
+    const { latest, missing } = findShared(a, b, versions);
+    const [newest, other] = latest;
+    const isOne = newest !== undefined && other === undefined && missing.length === 0;
+    const isExact = isOne && [a, b].every(({ stamp }) => covers(stamp.ctx, newest.stamp.dot));
+    const search = new AncestorSearch(this.#codec, await loadChecksum(), versions);
+    return { base: baseOf(a, b, search, missing), isExact };
   }
 
-  async #versionsOf(key: string): Promise<readonly Version[]> {
-    const versions = [...(await this.#keys.history(key, { limit: DEPTH }))];
+  /** `oldest` has the last version that was read from each history that goes further back. */
+  async #versionsOf(
+    key: string,
+    limit: number,
+  ): Promise<{ readonly versions: readonly Version[]; readonly oldest: readonly Version[] }> {
+    const versions = [...(await this.#keys.history(key, { limit }))];
+    const oldest = versions.slice(limit - 1);
     for await (const { content, key: id } of recordsNear(this.#records, key)) {
       if (content?.conflict.key !== key) continue;
-      for (const { content } of await this.#records.history(id, { limit: DEPTH })) {
+      for (const [at, { content }] of (await this.#records.history(id, { limit })).entries()) {
         if (content === undefined) continue;
         const { base, source, target } = content.conflict;
         versions.push(source, target, ...(base === undefined ? [] : [base]));
+        if (at === limit - 1) oldest.push(source);
       }
     }
-    return versions;
+    return { versions, oldest };
   }
+}
+
+function baseOf<V>(
+  a: Version<unknown>,
+  b: Version<unknown>,
+  search: AncestorSearch<V>,
+  missing: readonly Dot[],
+): Base<Version> {
+  // If nothing was written on top of a missing ancestor, both sides still have its value, and an
+  // older base is enough. Otherwise a change back to an older value would look like no change.
+  const isEnough = missing.every((dot) => isLastIn(a, dot) && isLastIn(b, dot));
+  if (!isEnough) return { type: 'pruned' };
+  let version: Version | undefined;
+  try {
+    version = search.newest(a, b);
+  } catch {
+    // One of the versions that were merged cannot be decoded.
+    return { type: 'pruned' };
+  }
+  if (version !== undefined) return { type: 'found', version };
+  return { type: missing.length > 0 ? 'pruned' : 'none' };
 }
 
 class AncestorSearch<V> {

@@ -13,7 +13,12 @@ import type {
 } from '../../kv/index.ts';
 import type { Version } from '../../versions/index.ts';
 import { inChunks } from './in-chunks.ts';
-import { type ConflictRecord, conflictRecords, conflictsOf } from './stored-conflict.ts';
+import {
+  type ConflictRecord,
+  conflictIdOf,
+  conflictRecords,
+  conflictsOf,
+} from './stored-conflict.ts';
 
 /** A reference to a shorter value would save too little. */
 const MIN_BYTES = 1025;
@@ -67,12 +72,13 @@ async function shortened(command: TransactionCommand, get: Get): Promise<KvComma
     const { content: record, ...rest } = write;
     if (record === undefined || !isLongRecord(write)) continue;
     const parts: ContentPart[] = [];
+    const last = { namespace: write.namespace, key: currentIdOf(record) ?? write.key };
     let done = 0;
     for (const value of valuesIn(record)) {
       // A record is written right after its key.
       const part = isSame(writes[at - 1]?.received?.version.content, value)
         ? { received: at - 1 }
-        : ((await inHistory(value, get)) ?? (await inLastRecord(write, value, get)));
+        : ((await inHistory(value, get)) ?? (await inLastRecord(last, value, get)));
       if (part === undefined) continue;
       parts.push(record.subarray(done, value.from), part);
       done = value.to;
@@ -127,6 +133,15 @@ function valuesIn(record: Uint8Array): readonly ValueRange[] {
     if (from >= head.length && isSame(bytes.subarray(from, value.to), value)) values.push(value);
   }
   return values;
+}
+
+/** A superseded record is a copy of the one that is still stored under this id. */
+function currentIdOf(record: Uint8Array): string | undefined {
+  try {
+    return conflictIdOf(conflictRecords().decode(record).conflict.source);
+  } catch {
+    return undefined;
+  }
 }
 
 /** Empty if the bytes are not a conflict record: a custom planner may have its own records. */

@@ -23,6 +23,8 @@ const OPTIONS: Rules = {
   by: TEXT,
   machine: ANYTHING,
   maxConflicts: wholeNumber(1),
+  maxConflictBytes: wholeNumber(1),
+  logger: withMethods('info', 'warn'),
   detector: withMethods('detect'),
   // `checkResolver` checks it.
   resolver: ANYTHING,

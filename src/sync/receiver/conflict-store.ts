@@ -16,6 +16,7 @@ import {
   type KeyCondition,
   KvClient,
   type KvClientOptions,
+  type KvMachine,
   type KvVersion,
   proposeWrites,
   type ValueCodec,
@@ -23,9 +24,12 @@ import {
 } from '../../kv/index.ts';
 import { BOOLEAN, checkOptions } from '../../lib/check-arguments.ts';
 import { textStart } from '../../lib/clip.ts';
+import { hasSameContent } from '../../versions/index.ts';
 import { BaseFinder } from './base-finder.ts';
 import { byReference } from './by-reference.ts';
 import { checkClass, checkKey, checkResolve } from './check-calls.ts';
+import { ConflictEvictor } from './conflict-evictor.ts';
+import { CopyKeys } from './copy-keys.ts';
 import { writesOfPerson } from './decided-writes.ts';
 import {
   type ConflictRecord,
@@ -37,15 +41,22 @@ import {
   readConflict,
   recordsNear,
   type StoredConflict,
+  supersededIdOf,
+  supersededRecord,
 } from './stored-conflict.ts';
 
 /** The options of a `ConflictStore`. */
 export interface ConflictStoreOptions<V> extends KvClientOptions<V> {
   /**
-   * The maximum number of conflicts to keep, open and resolved together. At the limit, the oldest
-   * resolved ones are removed. Default 10 000.
+   * The maximum number of conflicts to keep, open and resolved together. At the limit, resolved
+   * ones are evicted: first those that lost nothing, then the oldest. Default 10 000.
    */
   readonly maxConflicts?: number;
+  /**
+   * The maximum size of all superseded records, in bytes. Beyond it, the oldest are evicted.
+   * Default: 64 MiB, or a tenth of the setting `maxBytes` of `machine` if that is less.
+   */
+  readonly maxConflictBytes?: number;
 }
 
 /** The options of `ConflictStore.resolve`. */
@@ -64,6 +75,8 @@ export interface ConflictOrigin {
 /** A conflict record that has not been written yet. */
 export interface RecordedConflict {
   readonly write: Write;
+  /** Moves the record that `write` replaces, if that has a loser. Write it in the same command. */
+  readonly superseded?: Write | undefined;
   /** Requires that the record which it replaces has not changed since it was read. */
   readonly condition: KeyCondition;
   /** The author and reason of the decision, attached to all writes that carry it out. */
@@ -71,8 +84,7 @@ export interface RecordedConflict {
 }
 
 const DEFAULT_MAX_CONFLICTS = 10_000;
-/** The maximum number of conflicts that one command removes. */
-const MAX_REMOVED = 1000;
+const DEFAULT_MAX_BYTES = 64 * 1024 * 1024;
 /** Records that would be longer, in bytes, are stored without the common ancestor. */
 const MAX_WITH_BASE = 512 * 1024;
 
@@ -94,6 +106,8 @@ export class ConflictStore<V> {
   readonly #codec: ValueCodec<V>;
   readonly #namespace: string;
   readonly #records: KvClient<ConflictRecord>;
+  readonly #keys: KvClient<Uint8Array>;
+  readonly #evictor: ConflictEvictor;
 
   /**
    * Throws ERR_INVALID_OPTION for an option that is wrong, missing or misspelt. Methods reject with
@@ -107,6 +121,16 @@ export class ConflictStore<V> {
     this.#namespace = conflictsOf(options.namespace);
     const records = { proposer, namespace: this.#namespace, codec: conflictRecords() };
     this.#records = new KvClient(records);
+    const { by = '', maxConflicts = DEFAULT_MAX_CONFLICTS, namespace } = options;
+    this.#keys = new KvClient({ proposer, namespace, codec: byteValues() });
+    const maxBytes = () => maxBytesOf(options);
+    this.#evictor = new ConflictEvictor({
+      proposer,
+      namespace,
+      by: shortened(by),
+      maxConflicts,
+      maxBytes,
+    });
   }
 
   /** Undefined if there is no conflict with this id. */
@@ -115,7 +139,7 @@ export class ConflictStore<V> {
     return stored?.content && readConflict(stored, stored.content, this.#codec);
   }
 
-  /** Returns the conflicts for one key. There is at most one for each site. */
+  /** Returns the latest conflict about a key with each site. `list` has the superseded ones too. */
   async about(key: string): Promise<readonly StoredConflict<V>[]> {
     checkKey('about', key);
     const found: StoredConflict<V>[] = [];
@@ -140,6 +164,12 @@ export class ConflictStore<V> {
     return new Interruptible(conflicts, () => void records.return());
   }
 
+  /** The number of records with a loser that have been evicted at this site so far. */
+  async evicted(): Promise<number> {
+    const { counts } = await this.#evictor.evicted();
+    return [...counts.values()].reduce((sum, count) => sum + count, 0);
+  }
+
   /**
    * Resolves a conflict. A resolved conflict can be resolved again, with another decision. The
    * decision is a new write, which is newer than both sides at every site. Rejects with
@@ -157,13 +187,20 @@ export class ConflictStore<V> {
     const { by, type: outcome } = decision;
     const record = (await this.#records.get(id, wait))?.content;
     if (record === undefined) throw changed(id);
+    if (record.decidedAt !== undefined) throw superseded(id);
     // If it is resolved, the key was written just before the record.
     const seen = stored.isOpen ? stored.conflict.target.revision : revision - 1;
     const { source } = record.conflict;
     const decided = { conflict: stored.conflict, decision, source, seen };
-    const next = { ...record, by, outcome, reason, openedAt: stored.openedAt };
+    const next = { conflict: record.conflict, by, outcome, reason, openedAt: stored.openedAt };
     const writes = [...writesOfPerson(decided, this.#codec), this.#recordOf(id, next)];
-    const conditions = [{ namespace: this.#namespace, key: id, revision }];
+    const conditions: KeyCondition[] = [{ namespace: this.#namespace, key: id, revision }];
+    const copies = new CopyKeys(this.#keys);
+    const copy = outcome === 'both' ? await copies.copyOfOlder(record.conflict) : undefined;
+    if (copy !== undefined) {
+      writes.unshift(copy.write);
+      conditions.push(copy.condition);
+    }
     try {
       await this.#write(writes, conditions, originOf(next), wait);
     } catch (error) {
@@ -175,7 +212,7 @@ export class ConflictStore<V> {
 
   /**
    * Used by `VersionReceiver`. Builds the conflict record for a received version, and writes
-   * nothing. The record replaces `known`. Write it right after the key.
+   * nothing. The record takes over the id of `known`. Write it right after the key.
    */
   record(
     record: ConflictRecord,
@@ -185,7 +222,11 @@ export class ConflictStore<V> {
     const key = conflictIdOf(record.conflict.source);
     const condition = { namespace: this.#namespace, key, revision: known?.revision ?? 0 };
     const origin = originOf(record, labels);
-    return { write: this.#recordOf(key, record), condition, origin };
+    const write = this.#recordOf(key, record);
+    if (known?.hasLoser !== true) return { write, condition, origin };
+    const id = supersededIdOf(known.conflict.key, known.revision);
+    const superseded = this.#recordOf(id, supersededRecord(known, this.#codec));
+    return { write, superseded, condition, origin };
   }
 
   /**
@@ -197,6 +238,7 @@ export class ConflictStore<V> {
     const { maxConflicts = DEFAULT_MAX_CONFLICTS } = this.#options;
     const same = records.map(({ condition }) => condition);
     const count = countNew(records);
+    for (const { superseded } of records) this.#evictor.adding(superseded?.content?.length ?? 0);
     if (count === 0) return same;
     if (count > maxConflicts) {
       const message = `${count} new conflicts at once; maxConflicts is ${maxConflicts}`;
@@ -213,12 +255,12 @@ export class ConflictStore<V> {
     const stored = await this.#records.get(id);
     const record = stored?.content;
     if (stored === undefined || record === undefined || !isOpenOutcome(record.outcome)) return;
-    const { namespace, proposer } = this.#options;
-    const keys = new KvClient({ proposer, namespace, codec: byteValues() });
     const { source, target: before } = record.conflict;
-    const [target] = await keys.history(source.key, { limit: 1 });
+    const [target] = await this.#keys.history(source.key, { limit: 1 });
     if (target?.revision === before.revision) return;
-    const found = new ConflictDetector().detect(target, source);
+    // Only a detector that takes equal contents for a conflict has opened one between them.
+    const equalContents = hasSameContent(source, before) ? 'conflict' : 'ignore';
+    const found = new ConflictDetector({ equalContents }).detect(target, source);
     const openedAt = record.openedAt ?? stored.createdAt;
     const reason = target === undefined ? 'the key was removed' : 'a later write includes it';
     const settled = { outcome: 'target', reason } as const;
@@ -248,57 +290,37 @@ export class ConflictStore<V> {
     const { contentType = '', encode } = conflictRecords();
     const whole = encode(record);
     // The ancestor may be stored nowhere else, and the command has to fit `limits.maxCommandBytes`.
-    const { base, ...sides } = record.conflict;
+    const { base, isBaseExact: _, ...sides } = record.conflict;
     const isLong = base !== undefined && whole.length > MAX_WITH_BASE;
     const content = isLong ? encode({ ...record, conflict: sides }) : whole;
     return { namespace: this.#namespace, key, content, contentType };
   }
 
   /**
-   * Used by `VersionReceiver`. Makes room for `count` new conflicts: removes the oldest resolved
-   * ones, about a tenth of `maxConflicts`. Returns false if there are none, or if there is room
-   * already: the member may then be at a limit of its own.
+   * Used by `VersionReceiver`. Makes room for `count` new conflicts: evicts resolved ones, about a
+   * tenth of `maxConflicts`. Returns false if there are none, or if there is room already: the
+   * member may then be at a limit of its own.
    */
-  async makeRoom(count: number): Promise<boolean> {
-    const { maxConflicts = DEFAULT_MAX_CONFLICTS } = this.#options;
-    let size = 0;
-    const resolved: KeyCondition[] = [];
-    const namespace = this.#namespace;
-    for await (const { content, error, key, revision } of this.#records.list()) {
-      size++;
-      // A conflict that cannot be decoded may be open.
-      const isOpen = error !== undefined || (content && isOpenOutcome(content.outcome));
-      if (!isOpen) resolved.push({ namespace, key, revision });
-    }
-    const missing = size + count - maxConflicts;
-    if (missing <= 0 || resolved.length === 0) return false;
-    resolved.sort((a, b) => Number(a.revision) - Number(b.revision));
-    const wanted = Math.max(missing, Math.ceil(maxConflicts / 10));
-    const oldest = resolved.slice(0, wanted);
-    for (let at = 0; at < oldest.length; at += MAX_REMOVED) {
-      await this.#remove(oldest.slice(at, at + MAX_REMOVED));
-    }
-    return true;
+  makeRoom(count: number): Promise<boolean> {
+    return this.#evictor.makeRoom(count);
   }
 
-  /** The conditions protect a conflict that was reopened: its source is stored nowhere else. */
-  async #remove(records: readonly KeyCondition[]): Promise<void> {
-    const writes = records.map(({ key, namespace }) => ({ namespace, key, delete: true }));
-    const reason = 'removed to make room for new conflicts';
-    try {
-      await this.#write(writes, records, originOf({ by: this.#options.by ?? '', reason }));
-    } catch (error) {
-      const isLong = error instanceof CoxswainError && error.code === 'ERR_COMMAND_TOO_LARGE';
-      if (!isLong || records.length === 1) throw error;
-      await this.#remove(records.slice(0, records.length >>> 1));
-      await this.#remove(records.slice(records.length >>> 1));
-    }
+  /** Used by `VersionReceiver` after it has written records. Enforces `maxConflictBytes`. */
+  trim(): Promise<void> {
+    return this.#evictor.trim();
   }
 }
 
-/** The number of records that replace no earlier one. */
+/** The number of records that these writes add. */
 export function countNew(records: readonly RecordedConflict[]): number {
-  return records.filter(({ condition }) => condition.revision === 0).length;
+  return records.filter(({ condition, superseded }) => condition.revision === 0 || superseded)
+    .length;
+}
+
+/** Losers must not use up the quota that users need for their keys. */
+function maxBytesOf<V>({ machine, maxConflictBytes }: ConflictStoreOptions<V>): number {
+  const quota = (machine as Partial<KvMachine> | undefined)?.settings?.maxBytes || Infinity;
+  return maxConflictBytes ?? Math.min(DEFAULT_MAX_BYTES, quota / 10);
 }
 
 function originOf(
@@ -345,4 +367,9 @@ function shortened(text: string): string {
 function changed(id: string, cause?: unknown): CoxswainError {
   const message = `the conflict '${id}' or its key has changed: read it again, and decide again`;
   return new CoxswainError('ERR_CONDITION', message, { outcome: 'not-applied', cause });
+}
+
+function superseded(id: string): CoxswainError {
+  const message = `a later conflict has superseded '${id}': to bring back its loser, write the key`;
+  return new CoxswainError('ERR_CONDITION', message, { outcome: 'not-applied' });
 }

@@ -1,7 +1,7 @@
 // Decides the outcome of each version in a batch. Most versions have no conflict and take a fast
 // path, which reads the local machine synchronously. The others are decided concurrently, because
 // their resolvers may be slow.
-import type { Write } from '../../kv/index.ts';
+import type { KeyCondition, Write } from '../../kv/index.ts';
 import { checkVersion, type Vector, type Version } from '../../versions/index.ts';
 import type { RecordedConflict } from './conflict-store.ts';
 import type { LocalKeys } from './local-keys.ts';
@@ -16,6 +16,8 @@ export interface DecidedBatch {
   readonly writes: readonly Write[];
   readonly receptions: readonly Reception[];
   readonly records: readonly RecordedConflict[];
+  /** The keys of copies must still be free. */
+  readonly conditions: readonly KeyCondition[];
   readonly open: readonly string[];
 }
 
@@ -52,9 +54,10 @@ export async function decideBatch<V>(
     } else if (decided === 'source') writes.push(writeOfReceived(version, local, 'source'));
     receptions.push(decided === 'source' ? TAKEN : KNOWN);
   }
-  if (slowPath.length === 0) return { writes, receptions, records: [], open: [] };
+  if (slowPath.length === 0) return { writes, receptions, records: [], conditions: [], open: [] };
+  const scope = decider.scopeOf(versions, known);
   const verdicts = await mapConcurrently(slowPath, async ({ at, version }) => {
-    const verdict = await decider.decide(checkVersion(version), known);
+    const verdict = await decider.decide(checkVersion(version), scope);
     receptions[at] = verdict.reception;
     return verdict;
   });
@@ -64,37 +67,21 @@ export async function decideBatch<V>(
   });
   const rest = writes.slice(slowPath.at(-1)?.writesBefore);
   return {
-    writes: withoutClashes([...all, ...rest]),
+    writes: [...all, ...rest],
     receptions,
     records: verdicts.flatMap(({ recorded }) => recorded ?? []),
+    conditions: verdicts.flatMap(({ condition }) => condition ?? []),
     open: verdicts.flatMap(({ open }) => open),
   };
 }
 
 /** Each decision has its own author, reason and labels, so they are part of its writes. */
 function writesOf(verdict: VersionVerdict | undefined): readonly Write[] {
-  const { recorded, writes = [] } = verdict ?? {};
-  if (recorded === undefined) return writes;
-  return [...writes, recorded.write].map((write) => ({ ...write, ...recorded.origin }));
-}
-
-/**
- * A decision to keep both sides writes a copy to another key, which the batch may also write. A
- * received version then wins over a copy, and a later copy over an earlier one. The write that is
- * dropped remains in its conflict record.
- */
-function withoutClashes(writes: readonly Write[]): readonly Write[] {
-  const nameOf = ({ key, namespace }: Write) => `${namespace}/${key}`;
-  const received = new Set(writes.filter(isReceived).map(nameOf));
-  const last = new Map(writes.map((write) => [nameOf(write), write]));
-  return writes.filter((write) => {
-    const name = nameOf(write);
-    return isReceived(write) || (!received.has(name) && last.get(name) === write);
-  });
-}
-
-function isReceived({ received }: Write): boolean {
-  return received !== undefined;
+  const { origin, recorded, writes = [] } = verdict ?? {};
+  const own = origin === undefined ? writes : writes.map((write) => ({ ...write, ...origin }));
+  if (recorded === undefined) return own;
+  const { superseded, write } = recorded;
+  return [...(superseded ? [superseded] : []), ...own, { ...write, ...recorded.origin }];
 }
 
 /** Like `Promise.all(items.map(run))`, but with limited concurrency. */

@@ -25,6 +25,10 @@ export class LocalKeys {
     this.#conflicts = conflictsOf(namespace);
   }
 
+  get site(): string {
+    return this.#log.site;
+  }
+
   /** The latest version, which may be a deletion. It belongs to the machine: do not change it. */
   latest(key: string): Version | undefined {
     return this.#log.latest(this.#namespace, key);

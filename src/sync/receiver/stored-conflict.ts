@@ -8,8 +8,8 @@ import { stemsOf, withSuffix } from './derived-name.ts';
 /** A conflict in a `ConflictStore`. */
 export interface StoredConflict<V> {
   /**
-   * The key and the site of the source. The next conflict with that site about the key replaces it.
-   * A key that leaves no room for the site is shortened.
+   * The key and the site of the source. A key that leaves no room for the site is shortened. The
+   * next conflict with that site about the key takes over the id: see `isSuperseded`.
    */
   readonly id: string;
   /**
@@ -23,6 +23,18 @@ export interface StoredConflict<V> {
   /** The resolver or person that decided or deferred it. */
   readonly by: string;
   readonly reason: string | undefined;
+  /** False if the conflict is open, or if the result surely has every change of both sides. */
+  readonly hasLoser: boolean;
+  /**
+   * The fields about which the default resolver had to guess, as JSON Pointers such as `/a/b`.
+   * Compare them with both sides. An empty pointer stands for more fields than the record can list.
+   */
+  readonly guesses: readonly string[];
+  /**
+   * A later conflict has taken over the id, and this record has moved to an id of its own, so that
+   * its loser stays readable. It cannot be resolved again.
+   */
+  readonly isSuperseded: boolean;
   /** When it was found and when it was decided, in ms since 1970, by the clock of the log. */
   readonly openedAt: number;
   readonly decidedAt: number;
@@ -38,7 +50,17 @@ export interface ConflictRecord {
   readonly reason?: string | undefined;
   /** Undefined in the first version of a record, whose own time is the time of opening. */
   readonly openedAt?: number | undefined;
+  /** Set only in a superseded record, which was written after its decision. */
+  readonly decidedAt?: number | undefined;
+  /** The result has every change of both sides, so the record may be replaced. */
+  readonly isLossless?: boolean | undefined;
+  /** The conflict is open because the resolver failed, and not because it chose to defer. */
+  readonly isFailed?: boolean | undefined;
+  readonly guesses?: readonly string[] | undefined;
 }
+
+/** The author of a decision between equal contents. */
+export const EQUAL_CONTENTS = 'equal-contents';
 
 /** Returns the namespace that holds the conflict records for `namespace`. */
 export function conflictsOf(namespace: string): string {
@@ -54,7 +76,15 @@ export function conflictIdOf({ key, stamp }: Version<unknown>): string {
   return withSuffix(key, ` ${stamp.dot.site}`);
 }
 
-/** The ids of all conflicts for a key begin with one of these. Ids of other keys may, too. */
+/**
+ * Returns the id to which a record moves when it is superseded. It ends with no site, so it is not
+ * the id of a current record, and it lacks the prefixes below, so no decision has to read it.
+ */
+export function supersededIdOf(key: string, revision: number): string {
+  return withSuffix(key, `# ${revision}`);
+}
+
+/** The ids of a key's current conflicts begin with one of these. Those of other keys may, too. */
 export function conflictPrefixesOf(key: string): readonly string[] {
   return stemsOf(key).map((stem) => `${stem} `);
 }
@@ -83,18 +113,23 @@ export function conflictRecords(): ValueCodec<ConflictRecord> {
 
 export function readConflict<V>(
   { createdAt, key: id, revision }: Version<unknown>,
-  { by, conflict, openedAt = createdAt, outcome, reason }: ConflictRecord,
+  record: ConflictRecord,
   codec: ValueCodec<V>,
 ): StoredConflict<V> {
+  const { by, conflict, decidedAt, guesses = [], openedAt = createdAt, outcome, reason } = record;
+  const isOpen = isOpenOutcome(outcome);
   return {
     id,
     conflict: decodeConflict(conflict, codec),
-    isOpen: isOpenOutcome(outcome),
+    isOpen,
     outcome,
     by,
     reason,
+    hasLoser: !isOpen && record.isLossless !== true,
+    guesses,
+    isSuperseded: decidedAt !== undefined,
     openedAt,
-    decidedAt: createdAt,
+    decidedAt: decidedAt ?? createdAt,
     revision,
   };
 }
@@ -111,4 +146,21 @@ export function decodeConflict<V>(
     target: decodeVersion(target, codec),
     base: base && decodeVersion(base, codec),
   };
+}
+
+/** The record under its superseded id. */
+export function supersededRecord<V>(
+  stored: StoredConflict<V>,
+  codec: ValueCodec<V>,
+): ConflictRecord {
+  const { by, conflict, decidedAt, guesses, openedAt, outcome, reason } = stored;
+  const encoded = (side: Version<V>): Version => {
+    return {
+      ...side,
+      content: side.content === undefined ? undefined : codec.encode(side.content),
+    };
+  };
+  const { base, source, target } = conflict;
+  const sides = { source: encoded(source), target: encoded(target), base: base && encoded(base) };
+  return { conflict: { ...conflict, ...sides }, outcome, by, reason, openedAt, decidedAt, guesses };
 }

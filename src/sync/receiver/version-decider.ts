@@ -4,21 +4,20 @@
 import {
   type Conflict,
   type ConflictDetector,
-  type ConflictResolver,
-  type Decision,
-  newerSide,
+  droppedFields,
+  idOf,
+  isMarked,
+  type Labels,
+  mayDropFields,
   type Side,
-  sideOfEqual,
   sideOfKnown,
 } from '../../conflicts/index.ts';
-import type { Clock } from '../../contracts/index.ts';
 import {
   byteValues,
-  decodeVersion,
+  type KeyCondition,
   KvClient,
   type KvProposer,
   receivedWrite,
-  type ValueCodec,
   type Write,
 } from '../../kv/index.ts';
 import {
@@ -29,29 +28,42 @@ import {
   type Vector,
   type Version,
 } from '../../versions/index.ts';
-import { askResolver } from './ask-resolver.ts';
 import { BaseFinder } from './base-finder.ts';
-import { ConflictStore, type RecordedConflict } from './conflict-store.ts';
-import { writesOfResolver } from './decided-writes.ts';
+import { type ConflictOrigin, ConflictStore, type RecordedConflict } from './conflict-store.ts';
+import { CopyKeys } from './copy-keys.ts';
+import { FieldMerger, type MarkedSides } from './field-merger.ts';
 import {
+  type DecisionWrites,
+  decided,
+  ResolverRunner,
+  type RunnerOptions,
+  undecided,
+} from './resolver-runner.ts';
+import {
+  type ConflictRecord,
   conflictIdOf,
-  decodeConflict,
+  EQUAL_CONTENTS,
   isOpenOutcome,
   type StoredConflict,
 } from './stored-conflict.ts';
 import type { Reception } from './version-planner.ts';
 
-export interface DeciderOptions<V> {
+export interface DeciderOptions<V> extends RunnerOptions<V> {
   /** Used only for reads. */
   readonly proposer: KvProposer;
   readonly namespace: string;
-  readonly codec: ValueCodec<V>;
   readonly detector: ConflictDetector;
-  readonly resolver: ConflictResolver<V>;
-  /** Decides if the codec cannot decode one of the sides. Without it, the conflict stays open. */
-  readonly resolverOfBytes?: ConflictResolver<Uint8Array> | undefined;
-  readonly resolverTimeoutMs: number;
-  readonly clock: Pick<Clock, 'after'>;
+  /** True for the default resolver, which merges JSON objects by their field marks. */
+  readonly mergesFields: boolean;
+  /** The id of this site, if the receiver can read it. */
+  readonly site: () => string | undefined;
+}
+
+/** What the decisions of one transaction share. */
+export interface DecisionScope {
+  /** This site's version vector. */
+  readonly known: Vector;
+  readonly copies: CopyKeys;
 }
 
 /** The outcome for one version, and the writes that carry it out. */
@@ -59,17 +71,30 @@ export interface VersionVerdict {
   readonly reception: Reception;
   /** The write of the key, if there is one. A copy of the older side goes before it. */
   readonly writes: readonly Write[];
+  /** Requires that the key of that copy is still free. */
+  readonly condition?: KeyCondition | undefined;
+  /** The author of a decision, and the labels of the version that it writes. */
+  readonly origin?: ConflictOrigin;
   /** The record of the conflict, if there is one. It is written right after the key. */
   readonly recorded?: RecordedConflict;
+  readonly record?: ConflictRecord;
   /** The key's open conflicts, which must be re-evaluated after these writes. */
   readonly open: readonly string[];
 }
 
 type VersionOutcome = Omit<VersionVerdict, 'open'>;
 
+interface KeyScope extends DecisionScope {
+  /** The key's last conflict with the site of the received version, if there was one. */
+  readonly earlier: StoredConflict<Uint8Array> | undefined;
+}
+
+type MarkedDecision = DecisionWrites & { readonly marks?: Labels | undefined };
+
 const KNOWN: VersionOutcome = { reception: { type: 'known' }, writes: [] };
 /** The author of decisions that need no resolver. */
 const KNOWN_WRITES = 'known-writes';
+const DROPPED = 'a site that does not merge by field marks may have dropped fields';
 
 export class VersionDecider<V> {
   readonly #options: DeciderOptions<V>;
@@ -77,13 +102,22 @@ export class VersionDecider<V> {
   /** Reads the sides as bytes: a value that cannot be decoded must not hide the later ones. */
   readonly #conflicts: ConflictStore<Uint8Array>;
   readonly #bases: BaseFinder<V>;
+  readonly #runner: ResolverRunner<V>;
+  readonly #fields: FieldMerger<V> | undefined;
 
   constructor(options: DeciderOptions<V>) {
-    const { codec, namespace, proposer } = options;
+    const { codec, mergesFields, namespace, proposer, site } = options;
     this.#options = options;
     this.#keys = new KvClient({ proposer, namespace, codec: byteValues() });
     this.#conflicts = new ConflictStore({ proposer, namespace, codec: byteValues() });
     this.#bases = new BaseFinder({ proposer, namespace, codec });
+    this.#runner = new ResolverRunner(options);
+    this.#fields = mergesFields ? new FieldMerger({ keys: this.#keys, codec, site }) : undefined;
+  }
+
+  /** Begins a transaction that applies these versions. */
+  scopeOf(versions: readonly Version[], known: Vector): DecisionScope {
+    return { known, copies: new CopyKeys(this.#keys, versions) };
   }
 
   /**
@@ -91,6 +125,34 @@ export class VersionDecider<V> {
    * becomes the current one. Undefined if there may be a conflict. It ignores earlier conflicts.
    */
   decideFast(
+    local: Version | undefined,
+    remote: Version,
+    known: Vector,
+  ): 'source' | 'known' | undefined {
+    const simple = this.#decideByStamps(local, remote, known);
+    if (simple !== 'source' || local === undefined || this.#fields === undefined) return simple;
+    return mayDropFields(local, remote) ? undefined : simple;
+  }
+
+  async decide(remote: Version, scope: DecisionScope): Promise<VersionVerdict> {
+    const [[local], about] = await Promise.all([
+      this.#keys.history(remote.key, { limit: 1 }),
+      this.#conflicts.about(remote.key),
+    ]);
+    const id = conflictIdOf(remote);
+    const earlier = about.find((stored) => stored.id === id);
+    const outcome = await this.#compare(local, remote, { ...scope, earlier });
+    const isWritten = outcome.writes.length > 0;
+    // The new version may have resolved open conflicts, also those with other sites.
+    const open = about.filter(({ conflict, id: each, isOpen }) => {
+      const isReplaced = outcome.recorded !== undefined && each === id;
+      const isStale = isWritten || conflict.target.revision !== local?.revision;
+      return isOpen && isStale && !isReplaced;
+    });
+    return { ...outcome, open: open.map(({ id }) => id) };
+  }
+
+  #decideByStamps(
     local: Version | undefined,
     remote: Version,
     known: Vector,
@@ -105,127 +167,133 @@ export class VersionDecider<V> {
     return isDeletedSince ? 'known' : 'source';
   }
 
-  async decide(remote: Version, known: Vector): Promise<VersionVerdict> {
-    const [[local], about] = await Promise.all([
-      this.#keys.history(remote.key, { limit: 1 }),
-      this.#conflicts.about(remote.key),
-    ]);
-    const id = conflictIdOf(remote);
-    const earlier = about.find((stored) => stored.id === id);
-    const outcome = await this.#compare(local, remote, known, earlier);
-    const isWritten = outcome.writes.length > 0;
-    // The new version may have resolved open conflicts, also those with other sites.
-    const open = about.filter(({ conflict, id: each, isOpen }) => {
-      const isReplaced = outcome.recorded !== undefined && each === id;
-      const isStale = isWritten || conflict.target.revision !== local?.revision;
-      return isOpen && isStale && !isReplaced;
-    });
-    return { ...outcome, open: open.map(({ id }) => id) };
-  }
-
-  /** `earlier` is the key's last conflict with that site, if there was one. */
   async #compare(
     local: Version | undefined,
     remote: Version,
-    known: Vector,
-    earlier: StoredConflict<Uint8Array> | undefined,
+    scope: KeyScope,
   ): Promise<VersionOutcome> {
+    const { earlier, known } = scope;
     const open = earlier?.isOpen === true ? earlier : undefined;
     const before = open && compareStamps(remote.stamp, open.conflict.source.stamp);
     if (before === 'behind') return KNOWN;
-    const simple = this.decideFast(local, remote, known);
+    const simple = this.#decideByStamps(local, remote, known);
     if (simple === 'known') return KNOWN;
-    if (local === undefined || simple === 'source') return outcomeOf(remote, local, 'source');
+    if (local === undefined) return outcomeOf(remote, local, 'source');
+    if (simple === 'source') return this.#replace(local, remote, scope);
     const found = this.#options.detector.detect(local, remote);
-    if (found !== undefined) {
-      if (open?.conflict.id !== found.id) return this.#settle(found, earlier);
-      return { reception: { type: 'open', id: open.id }, writes: [] };
-    }
-    const side = sideOfKnown(remote, local) ?? this.#sideOfEqual(remote, local);
-    return outcomeOf(remote, local, side);
+    if (found === undefined) return this.#keepEqual(local, remote, scope);
+    if (open?.conflict.id !== found.id) return this.#settle(found, scope);
+    return { reception: { type: 'open', id: open.id }, writes: [] };
   }
 
-  async #settle(
-    found: Conflict<Uint8Array>,
-    earlier: StoredConflict<Uint8Array> | undefined,
-  ): Promise<VersionOutcome> {
+  /** Takes a newer version. If it may have lost fields on its way, the local one is recorded. */
+  async #replace(target: Version, source: Version, scope: KeyScope): Promise<VersionOutcome> {
+    const taken = outcomeOf(source, target, 'source');
+    const guesses = (await this.#fields?.droppedBy({ source, target })) ?? [];
+    if (guesses.length === 0) return taken;
+    const conflict = conflictOf('versionConflict', source, target);
+    const record = { conflict, outcome: 'source', by: KNOWN_WRITES, reason: DROPPED } as const;
+    return { ...taken, ...this.#recorded({ ...record, guesses }, scope) };
+  }
+
+  /** Concurrent versions with equal contents. The key keeps that content. */
+  async #keepEqual(target: Version, source: Version, scope: KeyScope): Promise<VersionOutcome> {
+    const known = sideOfKnown(source, target);
+    if (known !== undefined) return outcomeOf(source, target, known);
+    const found = conflictOf('concurrentModification', source, target);
+    // Each side has marks of its own for the same fields, and a later merge may need either.
+    const sides = isMarked(source) ? await this.#fields?.marksOf(found) : undefined;
+    const merged = sides && this.#mergeFields(found, sides);
+    if (merged?.decision.type === 'merged') {
+      const labels = { ...labelsOfMerge(source, target), ...merged.marks };
+      const origin = { by: EQUAL_CONTENTS, reason: '', labels };
+      return { reception: { type: 'taken' }, writes: merged.writes, origin };
+    }
+    const side = this.#runner.sideOfEqual(source, target);
+    const kept = outcomeOf(source, target, side);
+    const areChanges = source.parents.length > 0 && target.parents.length > 0;
+    const { mergesFields, resolver } = this.#options;
+    if (!areChanges || mergesFields || !resolver.deterministic) return kept;
+    const conflict = await this.#bases.addTo(found);
+    const isShared = Object.keys(source.stamp.ctx).some((site) => site in target.stamp.ctx);
+    if (!isShared || conflict.base?.checksum === source.checksum) return kept;
+    const reason = await this.#runner.objectionToEqual(conflict);
+    if (reason === undefined) return kept;
+    const record = { conflict, outcome: side, by: EQUAL_CONTENTS, reason };
+    const recorded = this.#recorded(record, scope);
+    return {
+      ...kept,
+      ...recorded,
+      reception: { type: 'resolved', id: recorded.recorded.write.key },
+    };
+  }
+
+  async #settle(found: Conflict<Uint8Array>, scope: KeyScope): Promise<VersionOutcome> {
     const { source, target } = found;
-    const side = found.type === 'concurrentModification' ? sideOfKnown(source, target) : undefined;
+    const isConcurrent = found.type === 'concurrentModification';
+    const side = isConcurrent ? sideOfKnown(source, target) : undefined;
     if (side === 'target' && includes(target.stamp.ctx, source.stamp.ctx)) return KNOWN;
-    const raw = await this.#bases.addTo(found);
-    const { decision, writes } =
-      side === undefined
-        ? await this.#resolve(raw)
-        : decided(raw, raw, { type: side, by: KNOWN_WRITES }, byteValues());
+    const sides = isConcurrent ? await this.#fields?.marksOf(found) : undefined;
+    const conflict = await this.#bases.addTo(found, { isQuick: sides !== undefined });
+    let resolved: MarkedDecision;
+    if (side !== undefined) resolved = keepKnown(conflict, side, sides);
+    else if (sides !== undefined) resolved = this.#mergeFields(conflict, sides);
+    else resolved = await this.#runner.resolve(conflict);
+    const { decision, marks, writes, ...notes } = resolved;
     const { by, type: outcome } = decision;
     const reason = 'reason' in decision ? decision.reason : undefined;
     const labels = outcome === 'merged' ? labelsOfMerge(source, target) : undefined;
-    const record = { conflict: raw, outcome, by, reason };
+    const record = { conflict, outcome, by, reason, ...notes };
+    const { origin, recorded } = this.#recorded(record, scope, labels);
+    const copy = outcome === 'both' ? await scope.copies.copyOfOlder(conflict) : undefined;
+    return {
+      reception: { type: isOpenOutcome(outcome) ? 'open' : 'resolved', id: recorded.write.key },
+      writes: copy === undefined ? writes : [copy.write, ...writes],
+      condition: copy?.condition,
+      origin: marks === undefined ? origin : { ...origin, labels: { ...labels, ...marks } },
+      recorded,
+      record,
+    };
+  }
+
+  #mergeFields(conflict: Conflict<Uint8Array>, sides: MarkedSides): MarkedDecision {
+    const by = 'threeWayJson';
+    try {
+      const fields = this.#fields as FieldMerger<V>;
+      const { guesses, hasLoser, marks, value } = fields.merge(conflict, sides);
+      const merged = decided(conflict, { type: 'merged', by, value }, this.#options.codec);
+      return { ...merged, marks, isLossless: !hasLoser, ...(guesses.length > 0 && { guesses }) };
+    } catch (error) {
+      return undecided(by, error);
+    }
+  }
+
+  #recorded(record: ConflictRecord, { earlier }: KeyScope, labels?: Labels) {
     const recorded = this.#conflicts.record(record, earlier, labels);
-    const type = isOpenOutcome(outcome) ? 'open' : 'resolved';
-    return { reception: { type, id: recorded.write.key }, writes, recorded };
-  }
-
-  async #resolve(raw: Conflict<Uint8Array>): Promise<DecisionWrites> {
-    const { codec, resolver, resolverOfBytes } = this.#options;
-    let conflict: Conflict<V>;
-    try {
-      conflict = decodeConflict(raw, codec);
-    } catch (error) {
-      if (resolverOfBytes === undefined) return undecided(resolver.name, error);
-      return this.#runResolver(resolverOfBytes, raw, raw, byteValues());
-    }
-    return this.#runResolver(resolver, raw, conflict, codec);
-  }
-
-  /**
-   * If the resolver fails, or returns a value that cannot be encoded, the conflict stays open, for
-   * a person or a later decision.
-   */
-  async #runResolver<T>(
-    resolver: ConflictResolver<T>,
-    raw: Conflict<Uint8Array>,
-    conflict: Conflict<T>,
-    codec: ValueCodec<T>,
-  ): Promise<DecisionWrites> {
-    const { clock, resolverTimeoutMs } = this.#options;
-    try {
-      const decision = await askResolver(resolver, conflict, resolverTimeoutMs, clock);
-      return decided(raw, conflict, decision, codec);
-    } catch (error) {
-      return undecided(resolver.name, error);
-    }
-  }
-
-  #sideOfEqual(remote: Version, local: Version): Side {
-    const { codec, resolver } = this.#options;
-    try {
-      return sideOfEqual(resolver, decodeVersion(remote, codec), decodeVersion(local, codec));
-    } catch {
-      return newerSide({ source: remote, target: local });
-    }
+    return { recorded, record, origin: recorded.origin };
   }
 }
 
-interface DecisionWrites {
-  readonly decision: Decision<unknown>;
-  readonly writes: readonly Write[];
+/** One side has all writes of the other. A merge that loses to it loses no write of a user. */
+function keepKnown(
+  conflict: Conflict<Uint8Array>,
+  side: Side,
+  sides?: MarkedSides,
+): MarkedDecision {
+  const loser = side === 'source' ? 'target' : 'source';
+  const kept = decided(conflict, { type: side, by: KNOWN_WRITES }, byteValues());
+  const guesses = sides === undefined ? [] : droppedFields(sides[loser], sides[side]);
+  if (guesses.length > 0) return { ...kept, guesses };
+  return { ...kept, isLossless: conflict[loser].kind === 'merge' };
 }
 
-function decided<T>(
-  { source, target }: Conflict<Uint8Array>,
-  conflict: Conflict<T>,
-  decision: Decision<T>,
-  codec: ValueCodec<T>,
-): DecisionWrites {
-  const seen = target.revision;
-  return { decision, writes: writesOfResolver({ conflict, decision, source, seen }, codec) };
-}
-
-function undecided(by: string, error: unknown): DecisionWrites {
-  // A parser's message may end within a character, and no record can hold that.
-  const reason = Buffer.from(String((error as Error)?.message ?? error)).toString();
-  return { decision: { type: 'deferred', by, reason }, writes: [] };
+function conflictOf(
+  type: Conflict<unknown>['type'],
+  source: Version,
+  target: Version,
+): Conflict<Uint8Array> {
+  const { key, namespace } = source;
+  return { id: idOf(target, source), type, namespace, key, source, target };
 }
 
 function outcomeOf(version: Version, local: Version | undefined, take: Side): VersionOutcome {

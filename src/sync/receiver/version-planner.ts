@@ -29,20 +29,28 @@ export interface VersionPlan {
   readonly open: readonly string[];
 }
 
+/** The signature of the default resolver, for which a sync engine adds field marks to versions. */
+export const DEFAULT_RESOLVER = '(default)';
+
 /** Plans the writes for versions from other sites. `VersionReceiver` implements it. */
 export interface VersionPlanner {
   /** The namespace of all keys. */
   readonly namespace: string;
+  /** Describes how it resolves conflicts. Peers warn if theirs differs. Default: unknown. */
+  readonly resolverSignature?: string;
   /**
    * Plans the writes for versions from another site, and writes nothing. Each key may occur once.
    * `known` is this site's version vector. If it covers a version whose key does not exist here,
    * the key was deleted, and the version is ignored.
    */
   plan(versions: readonly Version[], known: Vector): Promise<VersionPlan>;
-  /** Re-evaluates open conflicts against their keys, whose new versions may have resolved them. */
+  /**
+   * Call it after each plan that was written. Re-evaluates open conflicts against their keys, whose
+   * new versions may have resolved them, and evicts records that exceed their bound.
+   */
   renew(ids: readonly string[]): Promise<void>;
   /**
-   * Removes the oldest resolved conflicts. Call it when a plan was refused with ERR_QUEUE_FULL, and
+   * Evicts resolved conflicts. Call it when a plan was refused with ERR_QUEUE_FULL, and
    * plan again. False if nothing could be removed.
    */
   makeRoom(): Promise<boolean>;

@@ -5,27 +5,35 @@ import {
   type ConflictResolver,
   checkResolver,
   resolvers,
+  signatureOf,
 } from '../../conflicts/index.ts';
-import type { Clock } from '../../contracts/index.ts';
+import type { Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { systemClock } from '../../host/index.ts';
+import { guardLogger, systemClock } from '../../host/index.ts';
 import { DEFAULT_SITE, jsonValues, proposeWrites, type WatchedMachine } from '../../kv/index.ts';
 import { checkVersion, type Vector, type Version } from '../../versions/index.ts';
 import { beginEpochAfter } from './begin-epoch.ts';
 import { byReference } from './by-reference.ts';
 import { checkClass, checkPlan } from './check-calls.ts';
+import { ConflictLog } from './conflict-log.ts';
 import { ConflictStore, type ConflictStoreOptions, countNew } from './conflict-store.ts';
 import { decideBatch, mapConcurrently } from './decide-batch.ts';
 import { LocalKeys } from './local-keys.ts';
 import { VersionDecider, type VersionVerdict } from './version-decider.ts';
-import type { Reception, VersionPlan, VersionPlanner } from './version-planner.ts';
+import {
+  DEFAULT_RESOLVER,
+  type Reception,
+  type VersionPlan,
+  type VersionPlanner,
+} from './version-planner.ts';
 
 /** The options of a `VersionReceiver`. */
 export interface VersionReceiverOptions<V> extends ConflictStoreOptions<V> {
   /**
-   * Resolves conflicts. The losing side is kept in the conflict record. Default: `threeWayJson`,
-   * with `lastWriterWins` for parts that both sides have changed, and for values that `codec`
-   * cannot decode. With your own resolver, conflicts between such values stay open.
+   * Resolves conflicts. The losing side is kept in the conflict record. Give every site the same.
+   * By default, JSON objects are merged field by field, with or without a common ancestor, and the
+   * later write wins wherever both sides have changed the same thing. With your own resolver,
+   * conflicts between values that `codec` cannot decode stay open.
    */
   readonly resolver?: ConflictResolver<V>;
   /**
@@ -35,6 +43,11 @@ export interface VersionReceiverOptions<V> extends ConflictStoreOptions<V> {
   readonly resolverTimeoutMs?: number;
   /** Detects conflicts. Default: a `ConflictDetector` without options. */
   readonly detector?: ConflictDetector;
+  /**
+   * Is told of the conflicts that `receive` leaves open, and of its guesses and evictions. A
+   * `SyncEngine` logs these itself. Default: nothing is logged.
+   */
+  readonly logger?: Logger;
   /** The clock for resolver timeouts. Default: the system clock. */
   readonly clock?: Pick<Clock, 'after'>;
   /**
@@ -60,7 +73,9 @@ const MAX_ATTEMPTS = 10;
 export class VersionReceiver<V> implements VersionPlanner {
   readonly namespace: string;
   readonly conflicts: ConflictStore<V>;
+  readonly resolverSignature: string;
   readonly #options: VersionReceiverOptions<V>;
+  readonly #log: ConflictLog | undefined;
   readonly #decider: VersionDecider<V>;
   readonly #localKeys: LocalKeys | undefined;
   /** Reads from `#localKeys`, if that is set. */
@@ -76,7 +91,10 @@ export class VersionReceiver<V> implements VersionPlanner {
     }
     const { lastWriterWins, threeWayJson } = resolvers;
     const { machine, namespace, proposer } = options;
+    const localKeys = LocalKeys.of(machine, namespace);
     const deciding = {
+      mergesFields: options.resolver === undefined,
+      site: () => localKeys?.site,
       proposer,
       namespace,
       codec: options.codec ?? jsonValues<V>(),
@@ -88,8 +106,9 @@ export class VersionReceiver<V> implements VersionPlanner {
       resolverTimeoutMs: options.resolverTimeoutMs ?? 5000,
       clock: options.clock ?? systemClock,
     };
-    const localKeys = LocalKeys.of(machine, namespace);
     this.namespace = namespace;
+    this.resolverSignature = options.resolver ? signatureOf(options.resolver) : DEFAULT_RESOLVER;
+    this.#log = options.logger && new ConflictLog(guardLogger(options.logger), systemClock);
     this.conflicts = new ConflictStore(options);
     this.#options = options;
     this.#decider = new VersionDecider(deciding);
@@ -113,7 +132,7 @@ export class VersionReceiver<V> implements VersionPlanner {
     let mayBeginEpoch = true;
     for (let attempt = 1; ; attempt++) {
       try {
-        const verdict = await this.#decider.decide(version, {});
+        const verdict = await this.#decider.decide(version, this.#decider.scopeOf([], {}));
         if (verdict.writes.length > 0 || verdict.recorded !== undefined) await this.#write(verdict);
         for (const id of verdict.open) await this.conflicts.renew(id);
         return verdict.reception;
@@ -139,13 +158,14 @@ export class VersionReceiver<V> implements VersionPlanner {
     }
     const batch = await decideBatch(versions, known, this.#planner, this.#localKeys);
     const { open, receptions, records, writes } = batch;
-    const conditions = this.conflicts.conditionsFor(records);
+    const conditions = [...this.conflicts.conditionsFor(records), ...batch.conditions];
     this.#maxNew = Math.max(this.#maxNew, countNew(records));
     return { writes, conditions, receptions, open };
   }
 
   async renew(ids: readonly string[]): Promise<void> {
     await mapConcurrently(ids, (id) => this.conflicts.renew(id));
+    await this.conflicts.trim();
   }
 
   makeRoom(): Promise<boolean> {
@@ -153,22 +173,37 @@ export class VersionReceiver<V> implements VersionPlanner {
   }
 
   /** The command has the author and the labels, which works under every machine version. */
-  async #write({ recorded, writes }: VersionVerdict): Promise<void> {
+  async #write({ condition, origin, record, recorded, writes }: VersionVerdict): Promise<void> {
     const proposer = byReference(this.#options.proposer);
     if (recorded === undefined) {
-      await proposeWrites(proposer, { writes });
+      await proposeWrites(proposer, { writes, ...origin });
       return;
     }
-    const { origin, write } = recorded;
-    const conditions = this.conflicts.conditionsFor([recorded]);
-    const command = { writes: [...writes, write], conditions, ...origin };
+    const { superseded, write } = recorded;
+    const command = {
+      writes: [superseded ?? [], writes, write].flat(),
+      conditions: [this.conflicts.conditionsFor([recorded]), condition ?? []].flat(),
+      ...origin,
+    };
     try {
       await proposeWrites(proposer, command);
     } catch (error) {
       const isFull = isRefused(error, 'ERR_QUEUE_FULL');
-      if (!isFull || !(await this.conflicts.makeRoom(1))) throw error;
+      if (!isFull || !(await this.#evict(() => this.conflicts.makeRoom(1)))) throw error;
       await proposeWrites(proposer, command);
     }
+    if (record !== undefined) this.#log?.recorded(record);
+    if (superseded !== undefined) await this.#evict(() => this.conflicts.trim());
+  }
+
+  /** Logs the losers that `evict` removes. */
+  async #evict<T>(evict: () => Promise<T>): Promise<T> {
+    if (this.#log === undefined) return evict();
+    const before = await this.conflicts.evicted();
+    const result = await evict();
+    const total = await this.conflicts.evicted();
+    if (total > before) this.#log.evicted(this.namespace, total - before, total);
+    return result;
   }
 
   #checkOrigin({ namespace, stamp }: Version): void {

@@ -1,4 +1,5 @@
 // Tracks the size of a batch, so that it stays within its limits and fits into one message.
+import { MAX_MARKS_BYTES, mayHaveFields } from '../../conflicts/index.ts';
 import type { Version } from '../../versions/index.ts';
 import type { BatchLimits } from './messages.ts';
 
@@ -6,6 +7,8 @@ import type { BatchLimits } from './messages.ts';
 const WIRE_OVERHEAD_BYTES = 100;
 /** A message may be 8 MiB long. The rest is reserved for the header. */
 const MAX_MESSAGE_BYTES = 7 * 1024 * 1024;
+/** Field marks may use half of that rest. */
+const MAX_MARKED_BYTES = 7.5 * 1024 * 1024;
 /**
  * A receiver writes its checkpoint with the versions, and a transaction has at most 8192 writes.
  */
@@ -44,7 +47,7 @@ export class BatchBudget {
     let messageBytes = this.#messageBytes;
     for (const version of versions) {
       bytes += (version.content?.length ?? 0) + version.key.length + WIRE_OVERHEAD_BYTES;
-      messageBytes += messageBytesOf(version, roughBytesOf);
+      messageBytes += messageBytesOf(version, roughBytesOf) + marksBytesOf(version);
     }
     const isTooLong = messageBytes > MAX_MESSAGE_BYTES && maxBytes !== Number.POSITIVE_INFINITY;
     const isOver = keys > Math.min(maxKeys, MAX_BATCH_VERSIONS) || bytes > maxBytes || isTooLong;
@@ -64,6 +67,25 @@ export function fitOneMessage(versions: readonly Version[]): boolean {
   return (
     versions.length <= MAX_BATCH_VERSIONS && (areShort(roughBytesOf) || areShort(closerBytesOf))
   );
+}
+
+/** A key's first version needs no field marks: its own write has set all of it. */
+export function mayGetMarks(version: Version): boolean {
+  return version.parents.length > 0 && mayHaveFields(version);
+}
+
+/** The bytes that field marks may add to a message with these versions. */
+export function roomBeside(versions: readonly Version[]): number {
+  return versions.reduce(
+    (room, each) => room - messageBytesOf(each, closerBytesOf),
+    MAX_MARKED_BYTES,
+  );
+}
+
+/** An estimate for the marks, which are added after a batch is collected. */
+function marksBytesOf(version: Version): number {
+  if (!mayGetMarks(version)) return 0;
+  return FIELD_BYTES + Math.min(MAX_MARKS_BYTES, 2 * (version.content?.length ?? 0));
 }
 
 /** The maximum size of a version in JSON, where its content may be base64. */

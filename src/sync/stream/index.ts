@@ -29,7 +29,7 @@
 // from us. See `messages.ts` for the messages, `collect.ts` for batches, `detect-restore.ts` for
 // restores, and `wire-names.ts` for the field names on the wire.
 
-export { MAX_BATCH_VERSIONS } from './batch-budget.ts';
+export { MAX_BATCH_VERSIONS, mayGetMarks, roomBeside } from './batch-budget.ts';
 export { type Checkpoint, isSameCheckpoint, type Scan } from './checkpoint.ts';
 export {
   classifyKey,

@@ -20,6 +20,10 @@ export interface SiteHeader extends HashedVector {
   readonly digests?: Digests | undefined;
   /** The namespaces that the sender replicates. */
   readonly namespaces: readonly string[];
+  /** Its namespaces without the default resolver, and their resolvers. Earlier releases omit it. */
+  readonly resolvers?: readonly (readonly [namespace: string, signature: string])[] | undefined;
+  /** The receiver has never read the sender's log, and that log has nothing which it lacks. */
+  readonly isMirror?: true | undefined;
   /** The revision of the sender's log. */
   readonly revision: number;
   /** The sender's wall clock, in ms since 1970. */

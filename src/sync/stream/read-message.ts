@@ -86,6 +86,8 @@ const SITE_HEADER = objectOf<SiteHeader>({
   historyHashes: HISTORY_HASHES,
   digests: optional(DIGESTS),
   namespaces: NAMESPACES,
+  resolvers: optional(listOf(pairOf(NAME, NAME), MAX_NAMESPACES)),
+  isMirror: FLAG,
   revision: COUNT,
   wallMs: WHOLE,
   cursorHistory: optional(listOf(CURSOR, MAX_CURSORS)),

@@ -11,7 +11,8 @@ import type { KvProposer } from '../../../kv/index.ts';
 import { invalidArgument, messageOf } from '../../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../../lib/retry-delay.ts';
 import { METADATA_NAMESPACE } from '../../stream/index.ts';
-import type { PeerLink, SyncPeerStatus } from './peer-link.ts';
+import type { PeerLink } from './peer-link.ts';
+import type { SyncPeerStatus } from './peer-status.ts';
 
 export interface DeliveryParts {
   readonly proposer: KvProposer;

@@ -11,6 +11,7 @@ import {
   hasChanges,
   type Lag,
   revisionAfter,
+  type SiteHeader,
   type StreamEvent,
   type SyncResponse,
   type SyncStrategy,
@@ -20,63 +21,17 @@ import type { SyncPeer } from '../site/engine-options.ts';
 import { whyFull } from '../site/full-site.ts';
 import type { LocalSite } from '../site/local-site.ts';
 import type { MessageCodec } from '../site/message-codec.ts';
-import { describeGap, isCutOff, type NamespaceGap, namespaceGap } from '../site/namespace-gap.ts';
+import { describeGap, isCutOff, namespaceGap } from '../site/namespace-gap.ts';
 import { PeerSession } from '../site/peer-session.ts';
 import { SilenceTimeout } from '../site/silence-timeout.ts';
 import { BandwidthLimiter } from './bandwidth-limiter.ts';
 import { DeliveryReceipts } from './delivery-receipts.ts';
 import { heartbeatsFor, onlyPush } from './heartbeat.ts';
+import { HeldWrites } from './held-writes.ts';
+import type { SyncPeerState, SyncPeerStatus } from './peer-status.ts';
 import { StreamDriver } from './stream-driver.ts';
 import { type ExchangeResult, SyncClient, type Traffic } from './sync-client.ts';
 import { UnsentChanges } from './unsent-changes.ts';
-
-/**
- * The state of replication with a peer.
- *
- * - `syncing`: changes are in flight, or may be because the peer is lost.
- * - `current`: as far as this member knows, neither side lacks anything.
- * - `resting`: the retries are exhausted. The peer is tried again after a minute.
- * - `full`: this site has reached a quota, and receives nothing until it has room. It still sends.
- * - `refused`: one site refuses the other. `reason` says why.
- */
-export type SyncPeerState =
-  | 'syncing'
-  | 'current'
-  | 'resting'
-  | 'full'
-  | 'paused'
-  | 'stopped'
-  | 'refused';
-
-/** The progress and health of replication with one peer. */
-export interface SyncPeerStatus extends NamespaceGap {
-  readonly site: string;
-  readonly state: SyncPeerState;
-  /** The current failure, if there is one. Otherwise, a namespace that one of the sites lacks. */
-  readonly reason?: string | undefined;
-  /** True from the event `lost` until the event `back`. */
-  readonly isLost: boolean;
-  /** The peer has applied this site's log up to this revision. */
-  readonly sent: number;
-  /** This site has applied the peer's log up to this revision. */
-  readonly taken: number;
-  /**
-   * False during the initial copy. Until it completes, keys are missing and transactions may be
-   * partly visible. A site that only pushes waits for no copy.
-   */
-  readonly isComplete: boolean;
-  /** The number of versions from the peer that could not be applied. */
-  readonly deadLetters: number;
-  /**
-   * The number of the peer's revisions that this site lacks, as far as this member knows. It is 0
-   * at a site that only pushes.
-   */
-  readonly lag: { readonly revisions: number };
-  /** How far the peer's clock is ahead, in ms. */
-  readonly clockOffsetMs: number;
-  /** The time of the last contact, in ms since 1970. 0 if there was none in this process. */
-  readonly heardAt: number;
-}
 
 /** The result of a dry run: what this site would do with a peer's next batch. */
 export interface SyncPreview {
@@ -105,6 +60,7 @@ export interface PeerLinkParts {
   readonly random: () => number;
   /** The number of members of this site. */
   readonly members: () => number;
+  readonly openConflicts: () => ReadonlyMap<string, number>;
   readonly defaults: () => readonly SyncStrategy[];
   readonly onChange: (link: PeerLink) => void;
 }
@@ -132,6 +88,7 @@ export class PeerLink {
   readonly #failureDetector: FailureDetector;
   readonly #silenceTimeout: SilenceTimeout | undefined;
   readonly #onChange: () => void;
+  readonly #openConflicts: PeerLinkParts['openConflicts'];
   /** The checkpoint in the peer's log at the start, or after this site's last pull. */
   #ownTaken: number;
   #wasLost = false;
@@ -154,6 +111,9 @@ export class PeerLink {
     const hasDelivered = (revision: number) => this.hasDelivered('push', revision);
     this.receipts = new DeliveryReceipts({ site: parts.site, peer, members, hasDelivered });
     this.unsent = new UnsentChanges(parts.site.metadata, peer);
+    this.#openConflicts = parts.openConflicts;
+    const pushes = strategies.some(({ direction }) => direction === 'push');
+    if (!pushes) peer.isMirrored = this.#mirrorCheck(new HeldWrites(parts.site.metadata));
     this.#ownTaken = this.#applied().revision;
     this.#failureDetector = new FailureDetector(clock, addresses);
     const failureDetector = {
@@ -280,7 +240,26 @@ export class PeerLink {
     const applied = revisionAfter(log, header.checkpoint) ?? 0;
     if (this.#isCopied(header.checkpoint) && applied >= revision) return true;
     // The peer may have received the changes through other sites.
-    return !hasChanges(this.#site.metadata, header);
+    return !this.#hasChangesFor(header);
+  }
+
+  #hasChangesFor(header: SiteHeader): boolean {
+    return hasChanges(this.#site.metadata, header) && !this.peer.isMirrored();
+  }
+
+  /** See `PeerSession.isMirrored`. The first copy must be complete, or it would be read twice. */
+  #mirrorCheck(held: HeldWrites): () => boolean {
+    return () => {
+      const { header } = this.peer;
+      if (header === undefined || header.checkpoint !== undefined) return false;
+      return this.#applied().isWhole && held.areKnownTo(header);
+    };
+  }
+
+  /** True if this site has never read the peer's log, and the peer says that it need not. */
+  #hasMirror(): boolean {
+    const { checkpoint } = this.#site.checkpointIn(this.peer);
+    return this.peer.header?.isMirror === true && checkpoint === undefined;
   }
 
   /** Like `hasAll`, but by any route, and false while a namespace gap withholds keys. */
@@ -400,8 +379,10 @@ export class PeerLink {
       ...namespaceGap(this.#site, this.peer),
       sent: this.peer.acknowledged,
       taken: revision,
-      isComplete: isWhole || this.#isPushOnly(),
+      isComplete: isWhole || this.#isPushOnly() || this.#hasMirror(),
       deadLetters: this.#site.metadata.deadLetters.countFrom(site),
+      openConflicts: this.#openConflicts().get(site) ?? 0,
+      resolverMismatches: this.peer.resolverMismatches,
       lag: { revisions: this.#awaitsNothing() ? 0 : this.lagOf('pull').revisions },
       clockOffsetMs,
       heardAt: hasContact ? Math.round(clock.wallMs() - (clock.now() - lastContactMs)) : 0,
@@ -425,11 +406,12 @@ export class PeerLink {
     if (header === undefined || !(this.#isPushOnly() || this.#hasReceivedAll())) return 'syncing';
     if (isCutOff(this.#site, this.peer, 'push')) return 'syncing';
     // Revisions cannot be compared directly: the peer got many of these changes elsewhere.
-    return hasChanges(this.#site.metadata, header) ? 'syncing' : 'current';
+    return this.#hasChangesFor(header) ? 'syncing' : 'current';
   }
 
   #hasReceivedAll(): boolean {
     const { hasMore, header } = this.peer;
+    if (this.#hasMirror()) return true;
     if (!this.#applied().isWhole || isCutOff(this.#site, this.peer, 'pull')) return false;
     // Another member of this site may have applied the rest.
     return !hasMore || this.hasAll('pull', header?.revision);
@@ -447,7 +429,7 @@ export class PeerLink {
    */
   #awaitsNothing(): boolean {
     const isOnlyPushedTo = !this.hasAddress && this.peer.header?.checkpoint === undefined;
-    return this.#isPushOnly() || (isOnlyPushedTo && this.#hasReceivedAll());
+    return this.#isPushOnly() || this.#hasMirror() || (isOnlyPushedTo && this.#hasReceivedAll());
   }
 
   #applied(): { readonly revision: number; readonly isWhole: boolean } {

@@ -1,6 +1,7 @@
 // Emits events and logs when a peer changes its state, is lost, or is back.
 import type { Logger } from '../../../contracts/index.ts';
-import type { PeerLink, SyncPeerStatus } from './peer-link.ts';
+import type { PeerLink } from './peer-link.ts';
+import type { SyncPeerStatus } from './peer-status.ts';
 
 type EmitPeerEvent = (event: 'peer' | 'lost' | 'back', status: SyncPeerStatus) => void;
 

@@ -152,7 +152,8 @@ export class SyncClient {
       peer.checked = this.#site.log.revision;
       return DONE;
     }
-    const push = () => ({ type: 'push', batch, to: header.runId }) as const;
+    const marked = await this.#site.marker.mark(batch);
+    const push = () => ({ type: 'push', batch: marked, to: header.runId }) as const;
     const response = await this.#sendBatch(this.#pushes, push, limits.maxBytes, 0, signal);
     if (!(await this.#completeHandshake(response))) return this.#repeat();
     if (!isSameCheckpoint(response.header.checkpoint, batch.next)) return this.#repeat();

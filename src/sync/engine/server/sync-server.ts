@@ -129,7 +129,7 @@ export class SyncServer {
     });
     if (waitMs > 0 || batch.isMore) peer.polledMs = clock.now();
     if (!isEmptyBatch(batch)) peer.respondedMs = clock.now();
-    return batch;
+    return site.marker.mark(batch);
   }
 
   async #waitForRevision({ above, waitMs = 0 }: Handshake, signal: AbortSignal): Promise<void> {

@@ -8,7 +8,7 @@ import { KV_SINCE, refusalError } from '../../../kv/index.ts';
 import type { Checksum } from '../../../lib/checksum.ts';
 import { type SiteLog, siteNameOf } from '../../../versions/index.ts';
 import { byReference } from '../../receiver/by-reference.ts';
-import type { VersionPlanner } from '../../receiver/version-planner.ts';
+import { DEFAULT_RESOLVER, type VersionPlanner } from '../../receiver/version-planner.ts';
 import {
   type Checkpoint,
   type Digests,
@@ -25,7 +25,9 @@ import {
 import type { SyncLimits } from './engine-options.ts';
 import { describeGap } from './namespace-gap.ts';
 import type { PeerSession } from './peer-session.ts';
+import { ResolverSignatures } from './resolver-signatures.ts';
 import { endSilence } from './silences.ts';
+import { VersionMarker } from './version-marker.ts';
 
 export interface LocalSiteOptions {
   readonly machine: KvMachine;
@@ -54,6 +56,9 @@ export interface EpochEvent {
 /** A peer that alternates between two copies of this site would cause new epochs without end. */
 const MAX_RESTORES = 5;
 const RESTORES_MS = 3_600_000;
+const UNEQUAL_RESOLVERS =
+  'this site and a peer have different resolvers, and whichever meets a conflict decides it; ' +
+  'give both the same, or acceptSource to one and acceptTarget to the other';
 
 export class LocalSite {
   readonly metadata: SyncMetadata;
@@ -61,10 +66,12 @@ export class LocalSite {
   readonly logger: Logger;
   readonly machine: KvMachine;
   readonly planners: ReadonlyMap<string, VersionPlanner>;
+  readonly marker: VersionMarker;
   /** Set if the site name that this member was started with is not the one in effect. */
   nameWarning: string | undefined;
   readonly #options: LocalSiteOptions;
   readonly #proposer: KvProposer;
+  readonly #resolvers: ResolverSignatures;
   #runId: { readonly site: string; readonly id: number } | undefined;
   #restores: readonly number[] = [];
   #digests: { readonly at: string; readonly digests: Digests } | undefined;
@@ -79,6 +86,11 @@ export class LocalSite {
     });
     this.planners = new Map(options.planners.map((planner) => [planner.namespace, planner]));
     this.metadata = new SyncMetadata(options.machine.siteLog, [...this.planners.keys()]);
+    this.#resolvers = new ResolverSignatures(options.planners);
+    const merged = options.planners.flatMap(({ namespace, resolverSignature }) => {
+      return resolverSignature === DEFAULT_RESOLVER ? [namespace] : [];
+    });
+    this.marker = new VersionMarker(this.log, merged, options.clock);
   }
 
   get log(): SiteLog {
@@ -155,6 +167,8 @@ export class LocalSite {
       namespaces: this.metadata.namespaces,
       revision: log.revision,
       wallMs: Math.floor(this.#options.clock.wallMs()),
+      resolvers: this.#resolvers.forHeader,
+      ...(peer.isMirrored() ? { isMirror: true } : {}),
       ...(scan === undefined ? {} : { digests: this.#digestsAfter(scan) }),
       ...(peer.owesCursorHistory
         ? { cursorHistory: this.metadata.recordOf(peer.site).record?.cursorHistory ?? [] }
@@ -187,6 +201,13 @@ export class LocalSite {
     const gap = describeGap(this, peer);
     if (gap !== undefined && gap !== peer.gapWarning) this.logger.warn({ peer: peer.site }, gap);
     peer.gapWarning = gap;
+    const before = peer.resolverMismatches;
+    peer.resolverMismatches = this.#resolvers.mismatchesWith(header);
+    const warned = new Set(before.map(({ namespace, there }) => `${namespace}/${there}`));
+    for (const mismatch of peer.resolverMismatches) {
+      if (warned.has(`${mismatch.namespace}/${mismatch.there}`)) continue;
+      this.logger.warn({ peer: peer.site, ...mismatch }, UNEQUAL_RESOLVERS);
+    }
   }
 
   /**

@@ -1,6 +1,7 @@
 // This member's in-memory replication state for one peer. It is safe to lose in a crash, because
 // the stored checkpoint is enough to resume.
 import type { Checkpoint, SiteHeader } from '../../stream/index.ts';
+import type { ResolverMismatch } from './resolver-signatures.ts';
 
 /** A checkpoint in the peer's log that is ahead of the stored one. */
 interface UnstoredCheckpoint {
@@ -16,6 +17,9 @@ export class PeerSession {
   readonly unshared: readonly string[];
   /** The last warning about namespaces that only one of the sites replicates. */
   gapWarning: string | undefined;
+  resolverMismatches: readonly ResolverMismatch[] = [];
+  /** True if the peer has never read this site's log, and lacks nothing in it. */
+  isMirrored: () => boolean = () => false;
   unstored: UnstoredCheckpoint | undefined;
   /** The latest header from the peer. */
   header: SiteHeader | undefined;

@@ -1,0 +1,34 @@
+// Finds the fields that a version may have lost at a site which does not merge by marks. Such a
+// version includes the local one, so it replaces it without a conflict, and would do so in silence.
+import type { Version } from '../../versions/index.ts';
+import { Comparer } from '../json.ts';
+import { doubtsAfter, mayHaveFields } from './derive-marks.ts';
+import { type MarkedObject, type MarkedPart, marksIn, NEWS, newsOfMark } from './field-marks.ts';
+import { type FieldPath, Guesses } from './guesses.ts';
+
+/** False if `droppedFields` would find none. It parses nothing. @internal */
+export function mayDropFields(local: Version, remote: Version): boolean {
+  if (!mayHaveFields(local) || !mayHaveFields(remote)) return false;
+  return doubtsAfter(local, remote).some(({ after, site }) => after < (local.stamp.ctx[site] ?? 0));
+}
+
+/**
+ * Returns JSON Pointers to the parts of `loser` that `winner` lacks, or has with another value,
+ * although no writer is known to have seen them.
+ *
+ * @internal
+ */
+export function droppedFields(loser: MarkedObject, winner: MarkedObject): readonly string[] {
+  const guesses = new Guesses();
+  const comparer = new Comparer();
+  const visit = (own: MarkedPart, other: MarkedPart | undefined, parent: FieldPath): void => {
+    if (own.fields !== undefined && other?.fields !== undefined) {
+      for (const [name, part] of own.fields) visit(part, other.fields.get(name), { name, parent });
+      return;
+    }
+    if (!marksIn(own).some((mark) => newsOfMark(mark, winner) === NEWS.doubted)) return;
+    if (!comparer.isEqual(own.value, other?.value)) guesses.add(parent);
+  };
+  visit(loser.root, winner.root, undefined);
+  return guesses.pointers;
+}

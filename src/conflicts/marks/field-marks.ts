@@ -1,0 +1,96 @@
+// Field marks: for each part of a JSON object, the write that last set it.
+//
+// Only the latest version of a key travels, so a site may lack the common ancestor of two versions.
+// Their values alone do not say whether a field on one side was added there or removed on the
+// other. Its mark does, as in an observed-remove set: if the other side's version vector covers the
+// mark, that side has seen the field, and has removed it. Removed fields need no tombstones.
+//
+// That conclusion is wrong if the other side's vector grew without a merge of fields: an earlier
+// release, or another resolver, lets one whole version win. A doubt names the writes of which that
+// may be true. A mark in a doubted range never removes a field in silence.
+import { covers, type Dot, type HybridTime, type Stamp } from '../../versions/index.ts';
+import { isEqual, isFields } from '../json.ts';
+
+export interface FieldMark extends Dot {
+  readonly hlc: HybridTime;
+  /** The part was set by this write, or by an earlier one that it had seen. */
+  readonly isVague: boolean;
+}
+
+/** A part of a value. The mark of an object names the write that made it an object. */
+export interface MarkedPart {
+  readonly value: unknown;
+  readonly mark: FieldMark;
+  /** Undefined unless the value is an object. A list is one part. */
+  readonly fields: ReadonlyMap<string, MarkedPart> | undefined;
+}
+
+/** The writes of `site` after the revision `after`, up to the revision `upTo`. */
+export interface Doubt {
+  readonly site: string;
+  readonly after: number;
+  readonly upTo: number;
+}
+
+/** The content of one version, with its marks. @internal */
+export interface MarkedObject {
+  readonly root: MarkedPart;
+  readonly stamp: Stamp;
+  readonly doubts: readonly Doubt[];
+}
+
+/** What a mark is to the other side of a merge. The greater, the more reason to keep it. */
+export const NEWS = { known: 0, doubted: 1, perhaps: 2, certain: 3 } as const;
+
+/** Marks a value that was written over `before`. The parts that differ from it get `own`. */
+export function markChanges(
+  value: unknown,
+  before: MarkedPart | undefined,
+  own: FieldMark,
+): MarkedPart {
+  if (!isFields(value)) {
+    if (before !== undefined && isEqual(value, before.value)) return before;
+    return { value, mark: own, fields: undefined };
+  }
+  const fields = new Map<string, MarkedPart>();
+  for (const name of Object.keys(value)) {
+    fields.set(name, markChanges(value[name], before?.fields?.get(name), own));
+  }
+  return { value, mark: before?.fields === undefined ? own : before.mark, fields };
+}
+
+export function newsOfMark(mark: FieldMark, { doubts, stamp }: MarkedObject): number {
+  if (!covers(stamp.ctx, mark)) return mark.isVague ? NEWS.perhaps : NEWS.certain;
+  const { revision } = mark;
+  const isDoubted = doubts.some(({ after, site, upTo }) => {
+    return site === mark.site && revision > after && revision <= upTo;
+  });
+  return isDoubted ? NEWS.doubted : NEWS.known;
+}
+
+/** The strongest news in a part and all parts inside it. */
+export function newsOf(part: MarkedPart, other: MarkedObject): number {
+  return marksIn(part).reduce((most, mark) => Math.max(most, newsOfMark(mark, other)), 0);
+}
+
+/** The marks of a part and of all parts inside it, depth first and in the order of their names. */
+export function marksIn(
+  { fields, mark }: MarkedPart,
+  marks: FieldMark[] = [],
+): readonly FieldMark[] {
+  marks.push(mark);
+  if (fields === undefined) return marks;
+  for (const name of [...fields.keys()].sort()) marksIn(fields.get(name) as MarkedPart, marks);
+  return marks;
+}
+
+/** Orders marks in the same way at every site, and each write after all that it had seen. */
+export function compareMarks(a: FieldMark, b: FieldMark): number {
+  if (a.hlc !== b.hlc) return a.hlc < b.hlc ? -1 : 1;
+  if (a.site !== b.site) return a.site < b.site ? -1 : 1;
+  return a.revision - b.revision;
+}
+
+export function markOf({ dot, hlc }: Stamp, isVague: boolean): FieldMark {
+  return { site: dot.site, revision: dot.revision, hlc, isVague };
+}

@@ -1,0 +1,26 @@
+// Collects the paths of the fields about which a decision had to guess, as JSON Pointers.
+
+/** The last step on the way to a part. Undefined for the whole value. */
+export type FieldPath = { readonly name: string; readonly parent: FieldPath } | undefined;
+
+/** In characters, for all pointers together. */
+const MAX_LENGTH = 16 * 1024;
+
+export class Guesses {
+  readonly pointers: string[] = [];
+  #length = 0;
+
+  /** Beyond the limit, one empty pointer stands for all others: it names the whole value. */
+  add(path: FieldPath): void {
+    if (this.#length > MAX_LENGTH) return;
+    let pointer = '';
+    for (let at = path; at !== undefined; at = at.parent) {
+      pointer = `/${at.name.replaceAll('~', '~0').replaceAll('/', '~1')}${pointer}`;
+    }
+    this.#length += pointer.length;
+    // JSON can hold half of a surrogate pair, but a record cannot.
+    this.pointers.push(
+      this.#length > MAX_LENGTH ? '' : pointer.replace(/\p{Surrogate}/gu, '\ufffd'),
+    );
+  }
+}

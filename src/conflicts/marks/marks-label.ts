@@ -1,0 +1,266 @@
+// Field marks as labels, which earlier releases store and pass on like any others. The text is in
+// `field-marks`, and continues in `field-marks-2` and so on. After its format, it is numbers:
+//
+//   owner    a hash of the labelled write, or 0 for a merge, whose dot is not known in advance
+//   sites    for each: a hash of its id, its revision in the version vector, and its doubts
+//   writes   for each site: revision, time and vagueness, each relative to the write before
+//   parts    for each part, in the order of `marksIn`: the number of its write, with run lengths
+//
+// A new epoch renames dots, but leaves labels alone. So a reader finds sites by their hashes in the
+// version's own stamp, and takes a mark that this stamp does not cover for a renamed one.
+import { encodeUtf8 } from '../../lib/encodings.ts';
+import { fingerprint } from '../../lib/fingerprint.ts';
+import {
+  covers,
+  hybridTimeMs,
+  type Stamp,
+  type Vector,
+  type Version,
+} from '../../versions/index.ts';
+import { isFields } from '../json.ts';
+import { withDoubts } from './doubts.ts';
+import {
+  compareMarks,
+  type Doubt,
+  type FieldMark,
+  type MarkedObject,
+  type MarkedPart,
+  markOf,
+  marksIn,
+} from './field-marks.ts';
+import { NumberReader, numbersToText } from './number-text.ts';
+
+/** @internal */
+export type Labels = Readonly<Record<string, string>>;
+
+const FORMAT = 'm1:';
+const LABEL_BYTES = 1024;
+/** A version has at most 64 labels, those of its writer included. */
+const MAX_LABELS = 64;
+const NAMES = ['', '-2', '-3', '-4', '-5', '-6', '-7', '-8'].map((end) => `field-marks${end}`);
+/** The most bytes that marks add to a version. @internal */
+export const MAX_MARKS_BYTES: number = NAMES.length * LABEL_BYTES;
+/** How many of the newest writes keep exact marks. The first number with which they fit is used. */
+const EXACT_WRITES = [1024, 512, 128, 32, 0];
+
+/** What the labels of `labelsOfMarks` are for. A merge has no stamp yet, and no other labels. */
+export interface MarksOwner {
+  readonly ctx: Vector;
+  readonly version?: Version;
+}
+
+/** Undefined if the labels of the version's writer leave no room. @internal */
+export function labelsOfMarks(
+  { doubts, root }: Pick<MarkedObject, 'doubts' | 'root'>,
+  { ctx, version }: MarksOwner,
+): Labels | undefined {
+  const maxBytes = freeLabels(version?.labels ?? {}) * LABEL_BYTES;
+  const sites = Object.entries(ctx);
+  const head = [version === undefined ? 0 : ownerOf(version), sites.length];
+  for (const [site, revision] of sites) {
+    const own = doubts.filter((doubt) => doubt.site === site);
+    head.push(
+      hashOf(site),
+      revision,
+      own.length,
+      ...own.flatMap(({ after, upTo }) => [after, upTo]),
+    );
+  }
+  const marks = marksIn(root);
+  const newest = [...new Set(marks)].filter(({ isVague }) => !isVague).sort(compareMarks);
+  const counts = new Set(EXACT_WRITES.map((count) => Math.min(count, newest.length)));
+  for (const count of [...counts, undefined]) {
+    // As a last resort, all parts get the number 0, which stands for the version itself.
+    const body =
+      count === undefined
+        ? [...sites.map(() => 0), 1, marks.length]
+        : numbersOf(roundedUp(marks, new Set(newest.slice(newest.length - count))), ctx);
+    const text = FORMAT + numbersToText(head) + numbersToText(body);
+    if (text.length <= maxBytes) return inLabels(text);
+  }
+  return undefined;
+}
+
+/** Replaces the marks that a writer has copied from another version with its labels. @internal */
+export function withMarks(version: Version, marks: Labels): Version {
+  const own = Object.entries(version.labels ?? {}).filter(([name]) => !NAMES.includes(name));
+  return { ...version, labels: { ...Object.fromEntries(own), ...marks } };
+}
+
+/** True if the version has marks that were made for it. @internal */
+export function isMarked(version: Version): boolean {
+  return readHead(version) !== undefined;
+}
+
+/** Undefined unless the version has marks. It does not parse the content. */
+export function readDoubts(version: Version): readonly Doubt[] | undefined {
+  return readHead(version)?.doubts;
+}
+
+/** Undefined unless the version has marks that fit `value`, which is its parsed content. */
+export function readMarks(version: Version, value: unknown): MarkedObject | undefined {
+  const head = readHead(version);
+  if (head === undefined) return undefined;
+  const { stamp } = version;
+  try {
+    const root = readParts(head.reader, readWrites(head, stamp), value);
+    return root && { root, stamp, doubts: head.doubts };
+  } catch {
+    return undefined;
+  }
+}
+
+/** A label of this name that holds no marks is the writer's own, and must stay. */
+function freeLabels(labels: Labels): number {
+  const names = Object.keys(labels);
+  const taken = names.filter((name) => NAMES.includes(name));
+  if (taken.length > 0 && !textIn(labels).startsWith(FORMAT)) return 0;
+  return Math.min(NAMES.length, MAX_LABELS - names.length + taken.length);
+}
+
+function inLabels(text: string): Labels {
+  const names = NAMES.slice(0, Math.ceil(text.length / LABEL_BYTES));
+  const pieceAt = (at: number) => text.slice(at * LABEL_BYTES, (at + 1) * LABEL_BYTES);
+  return Object.fromEntries(names.map((name, at) => [name, pieceAt(at)]));
+}
+
+function textIn(labels: Labels): string {
+  return NAMES.map((name) => labels[name] ?? '').join('');
+}
+
+/** Replaces all marks but the exact ones by one vague mark for each site: the newest of them. */
+function roundedUp(
+  marks: readonly FieldMark[],
+  exact: ReadonlySet<FieldMark>,
+): readonly FieldMark[] {
+  const vague = new Map<string, FieldMark>();
+  const old = marks.filter((mark) => !exact.has(mark));
+  if (old.every(({ isVague }) => isVague) && new Set(old).size <= 32) return marks;
+  for (const mark of old) {
+    if (mark.revision <= (vague.get(mark.site)?.revision ?? 0)) continue;
+    vague.set(mark.site, { ...mark, isVague: true });
+  }
+  return marks.map((mark) => (exact.has(mark) ? mark : (vague.get(mark.site) ?? mark)));
+}
+
+/** The writes and the parts. */
+function numbersOf(marks: readonly FieldMark[], ctx: Vector): readonly number[] {
+  const numbers: number[] = [];
+  const writes = new Map<FieldMark, number>();
+  const distinct = [...new Set(marks)].sort((a, b) => a.revision - b.revision);
+  let [count, ms] = [0, 0];
+  for (const site of Object.keys(ctx)) {
+    const countAt = numbers.push(0) - 1;
+    let last: FieldMark | undefined;
+    for (const mark of distinct.filter((each) => each.site === site)) {
+      if (mark.revision !== last?.revision || mark.isVague !== last.isVague) {
+        const stepMs = hybridTimeMs(mark.hlc) - ms;
+        const counter = Number.parseInt(mark.hlc.slice(12), 16);
+        const step = mark.revision - (last?.revision ?? 0);
+        numbers.push(step, withFlag(Math.abs(stepMs), stepMs < 0), withFlag(counter, mark.isVague));
+        numbers[countAt] = (numbers[countAt] ?? 0) + 1;
+        [count, ms, last] = [count + 1, ms + stepMs, mark];
+      }
+      writes.set(mark, count);
+    }
+  }
+  const parts = marks.map((mark) => writes.get(mark) ?? 0);
+  for (let at = 0, end = 0; at < parts.length; at = end) {
+    while (parts[end] === parts[at]) end++;
+    numbers.push(withFlag(parts[at] ?? 0, end - at > 1));
+    if (end - at > 1) numbers.push(end - at);
+  }
+  return numbers;
+}
+
+interface Head {
+  readonly reader: NumberReader;
+  /** In the order of the label. A site that the stamp no longer has is an empty string. */
+  readonly sites: readonly string[];
+  readonly doubts: readonly Doubt[];
+}
+
+function readHead(version: Version): Head | undefined {
+  const { labels, settled, stamp } = version;
+  if (labels?.[NAMES[0] as string]?.startsWith(FORMAT) !== true) return undefined;
+  const reader = new NumberReader(textIn(labels).slice(FORMAT.length));
+  const known = new Map(Object.keys(stamp.ctx).map((site) => [hashOf(site), site]));
+  const merged: Record<string, number> = {};
+  const doubts: Doubt[] = [];
+  try {
+    if (reader.next() !== ownerOf(version)) return undefined;
+    const sites = reader.list(() => {
+      const site = known.get(reader.next()) ?? '';
+      merged[site] = reader.next();
+      doubts.push(...reader.list(() => ({ site, after: reader.next(), upTo: reader.next() })));
+      return site;
+    });
+    if (settled !== true) return { reader, sites, doubts };
+    // The version has won a conflict as a whole since it was marked.
+    merged[stamp.dot.site] = Math.max(merged[stamp.dot.site] ?? 0, stamp.dot.revision);
+    return { reader, sites, doubts: withDoubts(doubts, merged, stamp.ctx) };
+  } catch {
+    return undefined;
+  }
+}
+
+function readWrites({ reader, sites }: Head, stamp: Stamp): readonly FieldMark[] {
+  const own = markOf(stamp, true);
+  const isRenamed = !sites.includes(own.site);
+  let ms = 0;
+  const writes = sites.flatMap((site) => {
+    let revision = 0;
+    return reader.list((): FieldMark => {
+      revision += reader.next();
+      const [stepMs, isBack] = flagged(reader.next());
+      const [counter, isVague] = flagged(reader.next());
+      ms += isBack ? -stepMs : stepMs;
+      if (ms < 0 || ms >= 2 ** 48 || counter >= 2 ** 16) throw new RangeError('a time is wrong');
+      const hlc = ms.toString(16).padStart(12, '0') + counter.toString(16).padStart(4, '0');
+      const mark = { site, revision, hlc, isVague };
+      if (covers(stamp.ctx, mark)) return mark;
+      return isRenamed && revision <= own.revision ? { ...mark, site: own.site } : own;
+    });
+  });
+  return [own, ...writes];
+}
+
+function readParts(
+  reader: NumberReader,
+  writes: readonly FieldMark[],
+  whole: unknown,
+): MarkedPart | undefined {
+  let run: { mark: FieldMark | undefined; left: number } = { mark: undefined, left: 0 };
+  const read = (value: unknown): MarkedPart => {
+    if (run.left === 0) {
+      const [write, isRun] = flagged(reader.next());
+      run = { mark: writes[write], left: isRun ? reader.next() : 1 };
+    }
+    const { mark } = run;
+    if (mark === undefined) throw new RangeError('a part has no write');
+    run.left--;
+    if (!isFields(value)) return { value, mark, fields: undefined };
+    const fields = new Map<string, MarkedPart>();
+    for (const name of Object.keys(value).sort()) fields.set(name, read(value[name]));
+    return { value, mark, fields };
+  };
+  const root = read(whole);
+  return run.left === 0 && reader.isAtEnd ? root : undefined;
+}
+
+/** A new epoch changes neither the time of a write nor its revision. */
+function ownerOf({ kind, stamp }: Version): number {
+  return kind === 'merge' ? 0 : 1 + hashOf(`${stamp.hlc} ${stamp.dot.revision}`);
+}
+
+function hashOf(text: string): number {
+  return fingerprint(encodeUtf8(text)) % 2 ** 30;
+}
+
+function withFlag(number: number, flag: boolean): number {
+  return number * 2 + Number(flag);
+}
+
+function flagged(number: number): readonly [number, boolean] {
+  return [Math.floor(number / 2), number % 2 === 1];
+}

@@ -1,0 +1,187 @@
+// Merges two JSON objects by their field marks. A mark is known if the other side has seen it.
+//
+//   the field is                      result
+//   an object on both sides           merged field by field
+//   on one side only                  removed if all marks in it are known, else kept whole
+//   different, one mark is known      the other one
+//   different, neither is known       the later mark
+//   different, both are known         the earlier mark: the later one must have been removed
+//
+// After an exact ancestor, a field that both sides have changed goes to the later version instead,
+// as in a three-way merge.
+//
+// A vague or doubted mark proves nothing, so the common ancestor decides then. Without one, the
+// field is kept, and the result lists it as a guess.
+import { compareAges, siteNameOf } from '../../versions/index.ts';
+import { Comparer, fieldOf } from '../json.ts';
+import { doubtsOfMerge } from './doubts.ts';
+import {
+  compareMarks,
+  type Doubt,
+  type FieldMark,
+  type MarkedObject,
+  type MarkedPart,
+  marksIn,
+  NEWS,
+  newsOf,
+  newsOfMark,
+} from './field-marks.ts';
+import { type FieldPath, Guesses } from './guesses.ts';
+
+/** @internal */
+export interface Ancestor {
+  readonly value: unknown;
+  /** Both sides were made from this very version. */
+  readonly isExact: boolean;
+  /** A field may be removed on the evidence of this ancestor, although that is a guess. */
+  readonly mayRemove: boolean;
+}
+
+/** @internal */
+export interface MergedObject {
+  readonly root: MarkedPart;
+  readonly doubts: readonly Doubt[];
+  /** A change of one side is not in the result, or may not be. */
+  readonly hasLoser: boolean;
+  /** JSON Pointers. */
+  readonly guesses: readonly string[];
+}
+
+/** One side's view of a field. */
+interface FieldSide {
+  readonly side: MarkedObject;
+  readonly part: MarkedPart | undefined;
+  readonly news: number;
+}
+
+/** The result does not depend on the order of `a` and `b`. @internal */
+export function mergeByMarks(a: MarkedObject, b: MarkedObject, ancestor?: Ancestor): MergedObject {
+  const merge = new MarkMerge(a, b, ancestor);
+  const root = merge.at(a.root, b.root, ancestor?.value, undefined) as MarkedPart;
+  const guesses = merge.guesses.pointers;
+  const hasLoser = merge.hasLoser || guesses.length > 0;
+  return { root, doubts: doubtsOfMerge(a, b), hasLoser, guesses };
+}
+
+class MarkMerge {
+  readonly guesses = new Guesses();
+  hasLoser = false;
+  readonly #a: MarkedObject;
+  readonly #b: MarkedObject;
+  readonly #ancestor: Ancestor | undefined;
+  readonly #comparer = new Comparer();
+
+  constructor(a: MarkedObject, b: MarkedObject, ancestor: Ancestor | undefined) {
+    this.#a = a;
+    this.#b = b;
+    this.#ancestor = ancestor;
+  }
+
+  /** `base` is the field in the ancestor. Returns undefined to remove the field. */
+  at(
+    x: MarkedPart | undefined,
+    y: MarkedPart | undefined,
+    base: unknown,
+    path: FieldPath,
+  ): MarkedPart | undefined {
+    if (x?.fields !== undefined && y?.fields !== undefined) {
+      const fields = new Map<string, MarkedPart>();
+      for (const name of new Set([...x.fields.keys(), ...y.fields.keys()])) {
+        const step = { name, parent: path };
+        const part = this.at(x.fields.get(name), y.fields.get(name), fieldOf(base, name), step);
+        if (part !== undefined) fields.set(name, part);
+      }
+      const value = Object.fromEntries([...fields].map(([name, part]) => [name, part.value]));
+      return { value, mark: this.#ofEqual(x, y).mark, fields };
+    }
+    if (x && y && this.#comparer.isEqual(x.value, y.value)) return this.#ofEqual(x, y);
+    const ofA = { side: this.#a, part: x, news: x === undefined ? -1 : newsOf(x, this.#b) };
+    const ofB = { side: this.#b, part: y, news: y === undefined ? -1 : newsOf(y, this.#a) };
+    const [first, second] = isStronger(ofA, ofB) ? [ofA, ofB] : [ofB, ofA];
+    return second.part === undefined
+      ? this.#ofOneSide(first, second, base, path)
+      : this.#ofDifferent(first, second, base, path);
+  }
+
+  /** Equal values keep the mark that would have won if they differed. */
+  #ofEqual(x: MarkedPart, y: MarkedPart): MarkedPart {
+    if (compareMarks(x.mark, y.mark) === 0) return x.mark.isVague ? y : x;
+    const [ofX, ofY] = [newsOfMark(x.mark, this.#b), newsOfMark(y.mark, this.#a)];
+    return isPreferred(ofX, x.mark, ofY, y.mark) ? x : y;
+  }
+
+  #ofOneSide(
+    has: FieldSide,
+    lacks: FieldSide,
+    base: unknown,
+    path: FieldPath,
+  ): MarkedPart | undefined {
+    const { news, part } = has;
+    if (news === NEWS.known || part === undefined) return undefined;
+    const ancestor = this.#ancestor;
+    const isSure = news === NEWS.certain || (news === NEWS.perhaps && ancestor?.isExact === true);
+    if (!isSure || mayBeReissued(part, lacks.side)) this.guesses.add(path);
+    if (ancestor === undefined || base === undefined) return part;
+    if (!isSure && !ancestor.mayRemove) return part;
+    if (news !== NEWS.certain && this.#comparer.isEqual(part.value, base)) return undefined;
+    this.hasLoser = true;
+    return ancestor.isExact ? this.#byVersion(has, lacks, base) : part;
+  }
+
+  #ofDifferent(
+    first: FieldSide,
+    second: FieldSide,
+    base: unknown,
+    path: FieldPath,
+  ): MarkedPart | undefined {
+    if (first.news >= NEWS.perhaps && second.news === NEWS.known) return first.part;
+    const ancestor = this.#ancestor;
+    const areChanged = second.news === NEWS.certain;
+    const isSure = areChanged || (second.news === NEWS.perhaps && ancestor?.isExact === true);
+    if (!isSure) this.guesses.add(path);
+    if (ancestor !== undefined && !areChanged && first.news >= NEWS.perhaps) {
+      if (this.#comparer.isEqual(second.part?.value, base)) return first.part;
+      const isUnchanged = this.#comparer.isEqual(first.part?.value, base);
+      if (isUnchanged && first.news === NEWS.perhaps) return second.part;
+    }
+    this.hasLoser = true;
+    return ancestor?.isExact ? this.#byVersion(first, second, base) : first.part;
+  }
+
+  /** The rule of a three-way merge. */
+  #byVersion(x: FieldSide, y: FieldSide, base: unknown): MarkedPart | undefined {
+    if (this.#comparer.isEqual(x.part?.value, base)) return y.part;
+    if (this.#comparer.isEqual(y.part?.value, base)) return x.part;
+    return compareAges(x.side.stamp, y.side.stamp) > 0 ? x.part : y.part;
+  }
+}
+
+function isStronger(x: FieldSide, y: FieldSide): boolean {
+  if (x.news !== y.news || x.part === undefined || y.part === undefined) return x.news > y.news;
+  const [ofX, ofY] = [latestIn(x.part), latestIn(y.part)];
+  if (compareMarks(ofX, ofY) === 0) return compareAges(x.side.stamp, y.side.stamp) > 0;
+  return isPreferred(x.news, ofX, y.news, ofY);
+}
+
+function isPreferred(ofX: number, x: FieldMark, ofY: number, y: FieldMark): boolean {
+  if (ofX !== ofY) return ofX > ofY;
+  const isLater = compareMarks(x, y) > 0;
+  return ofX === NEWS.known ? !isLater : isLater;
+}
+
+function latestIn(part: MarkedPart): FieldMark {
+  return marksIn(part).reduce((latest, mark) => (compareMarks(mark, latest) > 0 ? mark : latest));
+}
+
+/**
+ * A restored site gives its latest writes the dots of a new epoch, with the same revisions. The
+ * other side may have seen such a write under its old dot, and removed the field.
+ */
+function mayBeReissued(part: MarkedPart, { stamp }: MarkedObject): boolean {
+  const seen = Object.entries(stamp.ctx);
+  return marksIn(part).some(({ revision, site }) => {
+    if (revision <= (stamp.ctx[site] ?? 0)) return false;
+    const name = siteNameOf(site);
+    return seen.some(([other, last]) => last >= revision && siteNameOf(other) === name);
+  });
+}

@@ -1,0 +1,68 @@
+// Tells whether a peer that has never read this site's log lacks anything in it. Over a one-way
+// link no checkpoint could say so: a mirror that only pulls has nothing to send as long as the
+// peer's version vector covers every version here.
+import { addVector, includes, type Vector, type Version } from '../../../versions/index.ts';
+import type { SiteHeader, SyncMetadata } from '../../stream/index.ts';
+
+/** What has been read of the keys and of the log. */
+interface HeldProgress {
+  /** The epoch and the namespaces. If they change, the reading begins again. */
+  readonly scope: string;
+  /** The writes in all versions that have been read. */
+  readonly held: Record<string, number>;
+  /** The namespaces whose keys are still to be read, the first one after `afterKey`. */
+  readonly unread: string[];
+  afterKey: string;
+  revision: number;
+}
+
+export class HeldWrites {
+  readonly #metadata: SyncMetadata;
+  #progress: HeldProgress | undefined;
+
+  constructor(metadata: SyncMetadata) {
+    this.#metadata = metadata;
+  }
+
+  /** It reads each version once, and none after the first that the peer lacks. */
+  areKnownTo({ namespaces, versionVector }: SiteHeader): boolean {
+    const shared = this.#metadata.sharedOf(namespaces);
+    const progress = this.#progressIn(shared);
+    if (!includes(versionVector, progress.held)) return false;
+    for (const version of this.#unread(progress, shared)) {
+      const writes = writesOf(version);
+      addVector(progress.held, writes);
+      if (!includes(versionVector, writes)) return false;
+    }
+    return true;
+  }
+
+  #progressIn(shared: readonly string[]): HeldProgress {
+    const { floor, revision, site } = this.#metadata.log;
+    const scope = JSON.stringify([site, shared]);
+    const last = this.#progress;
+    if (last?.scope === scope && last.revision >= floor && last.revision <= revision) return last;
+    this.#progress = { scope, held: {}, unread: [...shared], afterKey: '', revision };
+    return this.#progress;
+  }
+
+  *#unread(progress: HeldProgress, shared: readonly string[]): Generator<Version, void, undefined> {
+    const { log } = this.#metadata;
+    for (; progress.unread[0] !== undefined; progress.unread.shift()) {
+      for (const version of log.behind(progress.unread[0], progress.afterKey)) {
+        progress.afterKey = version.key;
+        yield version;
+      }
+      progress.afterKey = '';
+    }
+    for (let next = log.after(progress.revision); next; next = log.after(next.revision)) {
+      yield* next.versions.filter(({ namespace }) => shared.includes(namespace));
+      progress.revision = next.revision;
+    }
+  }
+}
+
+/** A settled version also stands for the writes that it has beaten. */
+function writesOf({ settled, stamp: { ctx, dot } }: Version): Vector {
+  return settled === true ? ctx : { [dot.site]: dot.revision };
+}
