@@ -1,6 +1,7 @@
 // Whole sites that replicate to each other, in virtual time. `npm run sim:sites` runs more of them.
 import { describe, expect, it } from 'vitest';
 import { drawPlan } from '../../tools/sim-sites/draw-plan.ts';
+import { simulateMerges } from '../../tools/sim-sites/simulate-merges.ts';
 import { simulateSites } from '../../tools/sim-sites/simulate-sites.ts';
 
 /** `npm run search` runs hundreds of others. */
@@ -26,6 +27,13 @@ describe('sites that replicate to each other', () => {
     for (const seed of [...Array(SEEDS).keys(), LATE_BATCH, EXTREMES, ...FOUND]) {
       const { broken } = await simulateSites(drawPlan(seed));
       expect(broken, `npm run sim:sites -- --seed ${seed}`).toBeUndefined();
+    }
+  });
+
+  it('lose no field of an object, whichever versions cross or never arrive', async () => {
+    for (let seed = 0; seed < 20; seed++) {
+      const { broken } = await simulateMerges(drawPlan(seed, true));
+      expect(broken, `npm run sim:sites -- --merges --seed ${seed}`).toBeUndefined();
     }
   });
 

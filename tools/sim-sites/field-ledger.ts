@@ -144,7 +144,8 @@ export class FieldLedger {
         return conflict.key === key && guesses.some((guess) => pointers.includes(guess));
       }),
     );
-    if (isGuessed) return `revived by a recorded guess, ${world.plan.objects?.history} history`;
+    const cause = world.events['restore'] ? 'a restore' : `${world.plan.objects?.history} history`;
+    if (isGuessed) return `revived by a recorded guess, with ${cause}`;
     return states.some(({ evicted }) => evicted > 0) ? 'revived, with evicted records' : undefined;
   }
 

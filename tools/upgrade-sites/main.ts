@@ -56,15 +56,16 @@ async function runStage(sites: readonly SiteProcess[], upgraded: number): Promis
 
 async function upgradeSites(folder: string, old: string): Promise<readonly string[]> {
   const program = await buildMember(folder, '../upgrade-sites/site-worker.ts');
-  const addresses = await findAddresses(SITES.length);
+  const addresses = await findAddresses(2 * SITES.length);
   const secret = randomBytes(24).toString('hex');
   const start = (at: number, build: string): SiteProcess => {
     const [site = '', http = ''] = [SITES[at], addresses[at]];
     const all = SITES.map((name, index) => `${name}=http://${addresses[index]}`);
     const peers = all.filter((_, index) => index !== at).join();
     const data = join(folder, site);
-    const settings = { name: site, journals: folder, build, site, data, http, peers, secret };
-    return new ServiceProcess(program, settings);
+    const members = `a=${addresses[SITES.length + at]}`;
+    const settings = { build, site, data, http, members, peers, secret };
+    return new ServiceProcess(program, { name: site, journals: folder, ...settings });
   };
   const sites = SITES.map((_, at) => start(at, old));
   try {

@@ -8,6 +8,8 @@ export interface SiteSettings {
   readonly site: string;
   readonly data: string;
   readonly http: string;
+  /** The site's only member, with its address. */
+  readonly members: string;
   /** As the option `peers` of `openCluster` takes them. */
   readonly peers: string;
   readonly secret: string;

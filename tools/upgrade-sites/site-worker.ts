@@ -6,11 +6,18 @@ import type { SiteRequest, SiteSettings, SiteState } from './site-messages.ts';
 
 const NAMESPACE = 'shop';
 
-const { build, data, http, peers, secret, site }: SiteSettings = JSON.parse(process.argv[2] ?? '');
+const settings: SiteSettings = JSON.parse(process.argv[2] ?? '');
+const { build, data, http, members, peers, secret, site } = settings;
 const { openCluster } = await importFrom<typeof import('coxswain/cluster')>(build, 'cluster');
 const { ConflictStore } = await importFrom<typeof import('coxswain/sync')>(build, 'sync');
 const replication = { site, peers, peerSecret: secret, replicate: NAMESPACE };
-const cluster = await openCluster({ data, http, token: `${secret} of users`, ...replication });
+const cluster = await openCluster({
+  data,
+  http,
+  members,
+  token: `${secret}-users`,
+  ...replication,
+});
 cluster.closed.catch(fail);
 const keys = cluster.keys<object | string>(NAMESPACE);
 

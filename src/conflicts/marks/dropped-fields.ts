@@ -4,7 +4,7 @@ import type { Version } from '../../versions/index.ts';
 import { Comparer } from '../json.ts';
 import { doubtsAfter, mayHaveFields } from './derive-marks.ts';
 import { type MarkedObject, type MarkedPart, marksIn, NEWS, newsOfMark } from './field-marks.ts';
-import { type FieldPath, Guesses } from './guesses.ts';
+import { Guesses, type PartPath } from './guesses.ts';
 
 /** False if `droppedFields` would find none. It parses nothing. @internal */
 export function mayDropFields(local: Version, remote: Version): boolean {
@@ -21,7 +21,7 @@ export function mayDropFields(local: Version, remote: Version): boolean {
 export function droppedFields(loser: MarkedObject, winner: MarkedObject): readonly string[] {
   const guesses = new Guesses();
   const comparer = new Comparer();
-  const visit = (own: MarkedPart, other: MarkedPart | undefined, parent: FieldPath): void => {
+  const visit = (own: MarkedPart, other: MarkedPart | undefined, parent: PartPath): void => {
     if (own.fields !== undefined && other?.fields !== undefined) {
       for (const [name, part] of own.fields) visit(part, other.fields.get(name), { name, parent });
       return;

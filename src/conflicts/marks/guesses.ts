@@ -1,7 +1,7 @@
 // Collects the paths of the fields about which a decision had to guess, as JSON Pointers.
 
 /** The last step on the way to a part. Undefined for the whole value. */
-export type FieldPath = { readonly name: string; readonly parent: FieldPath } | undefined;
+export type PartPath = { readonly name: string; readonly parent: PartPath } | undefined;
 
 /** In characters, for all pointers together. */
 const MAX_LENGTH = 16 * 1024;
@@ -11,7 +11,7 @@ export class Guesses {
   #length = 0;
 
   /** Beyond the limit, one empty pointer stands for all others: it names the whole value. */
-  add(path: FieldPath): void {
+  add(path: PartPath): void {
     if (this.#length > MAX_LENGTH) return;
     let pointer = '';
     for (let at = path; at !== undefined; at = at.parent) {

@@ -26,7 +26,7 @@ import {
   newsOf,
   newsOfMark,
 } from './field-marks.ts';
-import { type FieldPath, Guesses } from './guesses.ts';
+import { Guesses, type PartPath } from './guesses.ts';
 
 /** @internal */
 export interface Ancestor {
@@ -82,7 +82,7 @@ class MarkMerge {
     x: MarkedPart | undefined,
     y: MarkedPart | undefined,
     base: unknown,
-    path: FieldPath,
+    path: PartPath,
   ): MarkedPart | undefined {
     if (x?.fields !== undefined && y?.fields !== undefined) {
       const fields = new Map<string, MarkedPart>();
@@ -114,13 +114,13 @@ class MarkMerge {
     has: FieldSide,
     lacks: FieldSide,
     base: unknown,
-    path: FieldPath,
+    path: PartPath,
   ): MarkedPart | undefined {
     const { news, part } = has;
     if (news === NEWS.known || part === undefined) return undefined;
     const ancestor = this.#ancestor;
     const isSure = news === NEWS.certain || (news === NEWS.perhaps && ancestor?.isExact === true);
-    if (!isSure || mayBeReissued(part, lacks.side)) this.guesses.add(path);
+    if (!isSure || mayBeReissued(has, lacks)) this.guesses.add(path);
     if (ancestor === undefined || base === undefined) return part;
     if (!isSure && !ancestor.mayRemove) return part;
     if (news !== NEWS.certain && this.#comparer.isEqual(part.value, base)) return undefined;
@@ -132,13 +132,15 @@ class MarkMerge {
     first: FieldSide,
     second: FieldSide,
     base: unknown,
-    path: FieldPath,
+    path: PartPath,
   ): MarkedPart | undefined {
+    const isReissued = mayBeReissued(first, second) || mayBeReissued(second, first);
+    if (isReissued) this.guesses.add(path);
     if (first.news >= NEWS.perhaps && second.news === NEWS.known) return first.part;
     const ancestor = this.#ancestor;
     const areChanged = second.news === NEWS.certain;
     const isSure = areChanged || (second.news === NEWS.perhaps && ancestor?.isExact === true);
-    if (!isSure) this.guesses.add(path);
+    if (!isSure && !isReissued) this.guesses.add(path);
     if (ancestor !== undefined && !areChanged && first.news >= NEWS.perhaps) {
       if (this.#comparer.isEqual(second.part?.value, base)) return first.part;
       const isUnchanged = this.#comparer.isEqual(first.part?.value, base);
@@ -175,9 +177,10 @@ function latestIn(part: MarkedPart): FieldMark {
 
 /**
  * A restored site gives its latest writes the dots of a new epoch, with the same revisions. The
- * other side may have seen such a write under its old dot, and removed the field.
+ * other side may have seen such a write under its old dot, and changed or removed the field.
  */
-function mayBeReissued(part: MarkedPart, { stamp }: MarkedObject): boolean {
+function mayBeReissued({ part }: FieldSide, { side: { stamp } }: FieldSide): boolean {
+  if (part === undefined) return false;
   const seen = Object.entries(stamp.ctx);
   return marksIn(part).some(({ revision, site }) => {
     if (revision <= (stamp.ctx[site] ?? 0)) return false;

@@ -25,12 +25,15 @@ const MESSAGES = {
   stillOpen: 'conflicts are open, so their keys differ between sites; use ConflictStore.resolve',
 } as const;
 
-type MessageKind = keyof typeof MESSAGES;
+type ConflictMessage = keyof typeof MESSAGES;
 
 export class ConflictLog {
   readonly #logger: Logger;
   readonly #clock: Pick<Clock, 'now'>;
-  readonly #minutes = new Map<MessageKind, { sinceMs: number; lines: number; omitted: number }>();
+  readonly #minutes = new Map<
+    ConflictMessage,
+    { sinceMs: number; lines: number; omitted: number }
+  >();
   /** The namespaces that have had their warning about equal contents. */
   readonly #warned = new Set<string>();
 
@@ -63,7 +66,7 @@ export class ConflictLog {
     this.#log('stillOpen', { count });
   }
 
-  #log(kind: MessageKind, fields: Readonly<Record<string, unknown>>): void {
+  #log(kind: ConflictMessage, fields: Readonly<Record<string, unknown>>): void {
     const nowMs = this.#clock.now();
     const minute = this.#minutes.get(kind) ?? { sinceMs: nowMs, lines: 0, omitted: 0 };
     this.#minutes.set(kind, minute);

@@ -2,6 +2,7 @@
 import type { Logger } from 'coxswain';
 import { type ConflictResolver, resolvers } from 'coxswain/conflicts';
 import type { StoredConflict } from 'coxswain/sync';
+import { createPrng, nextFloat } from '../../../src/lib/prng.ts';
 import { type EngineSite, type SiteOptions, SyncWorld } from './sync-world.ts';
 
 export interface Line {
@@ -33,12 +34,14 @@ export class MergingSites<Name extends string> {
     options: Record<Name, SiteOptions>,
   ): Promise<MergingSites<Name>> {
     const sites = new MergingSites<Name>();
+    // Each new epoch needs a name of its own.
+    const prng = createPrng(1);
     const names = Object.keys(options) as Name[];
     for (const name of names) {
       const others = names.filter((other) => other !== name);
       const peers = others.map((site) => ({ site, addresses: [site], strategies: [] }));
       sites.lines[name] = [];
-      const engine = { logger: loggerInto(sites.lines[name]) };
+      const engine = { logger: loggerInto(sites.lines[name]), random: () => nextFloat(prng) };
       sites.at[name] = await sites.world.site(name, { peers, engine, ...options[name] });
     }
     await sites.exchange(1);

@@ -36,7 +36,7 @@ test('without an ancestor, the later write of a field wins, or beats a removal',
   await sites.change('eu', { c: 1 });
   await sites.send('eu', 'ap');
   await sites.send('us', 'ap');
-  expect(await sites.settled()).toEqual({ a: 'later', b: 'changed', c: 1 });
+  expect(sites.at.ap.get('k')).toEqual({ a: 'later', b: 'changed', c: 1 });
   expect(await sites.records('ap')).toMatchObject([{ hasLoser: true }]);
 });
 
@@ -198,4 +198,13 @@ test('a codec that gives JSON another meaning gets the merge of its own values',
   await Promise.all([eu?.set('k', { a: 1 }), us?.set('k', { b: 1 })]);
   await sites.settled();
   expect((await eu?.get('k'))?.content).toEqual({ a: 1, b: 1 });
+});
+
+test('a field that returns with the unconfirmed write of a new epoch is a guess', async () => {
+  const sites = await MergingSites.open({ eu: {}, us: {} });
+  await hideAncestor(sites, { a: 0 });
+  await sites.change('us', { a: undefined, b: 1 });
+  await sites.world.value(sites.at.eu.engine.beginEpoch());
+  expect(await sites.settled()).toEqual({ a: 0, b: 1 });
+  expect(await sites.guesses()).toContain('/a');
 });

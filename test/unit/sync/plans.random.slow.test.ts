@@ -41,7 +41,7 @@ describe('a plan', () => {
     const change = us.machine.changeAfter(revision, { name: 'n', isPrefix: true });
     expect(change?.versions.map(({ key }) => key)).toEqual(['a', 'b', 'b eu@1', 'c']);
     expect(change?.revision).toBe(us.machine.revision);
-    expect(await contentOf(us, 'b')).toEqual({ y: 2 });
+    expect(await contentOf(us, 'b')).toEqual({ x: 1, y: 2 });
   });
 
   it.each([
@@ -195,10 +195,10 @@ describe('copies that keepBoth makes', () => {
     await take(us, receiver, sent);
     expect(await contentOf(us, 'k~eu')).toBe('mine');
     const stored = await receiver.conflicts.get('k eu@1');
-    expect(stored?.conflict.source.content, 'the record has what was not copied').toBe('here');
+    expect(stored?.conflict.source.content).toBe('here');
   });
 
-  it('are written once if two of them have the same key: the later one stays', async () => {
+  it('are both kept if two of them would have the same key', async () => {
     // `k` from the site `a~b` and `k~a` from the site `b` are both copied to `k~a~b`.
     const [ab, b, us] = [await Site.create('a~b'), await Site.create('b'), await Site.create('us')];
     await ab.versions.createVersion('k', 'first');
@@ -206,7 +206,8 @@ describe('copies that keepBoth makes', () => {
     us.timeMs++;
     for (const key of ['k', 'k~a']) await us.versions.createVersion(key, 'there');
     await take(us, us.receiver({ resolver: keepBoth() }), [ab.latest('k'), b.latest('k~a')]);
-    expect(await contentOf(us, 'k~a~b')).toBe('second');
+    const copies = [...us.machine.siteLog.behind('n', 'k~a')].map(({ key }) => contentOf(us, key));
+    expect((await Promise.all(copies)).sort()).toEqual(['first', 'second']);
   });
 });
 

@@ -22,6 +22,7 @@ import { LOG } from './log.ts';
 import { MACHINES } from './machines.ts';
 import { MANY_KEYS } from './many-keys.ts';
 import { MEMBERSHIP } from './membership.ts';
+import { MERGES } from './merges.ts';
 import { READS_MUTANTS } from './reads.ts';
 import { REQUESTS_MUTANTS } from './requests.ts';
 import { SESSIONS } from './sessions.ts';
@@ -70,6 +71,7 @@ export const CATALOG: readonly Mutant[] = [
   ...LOCKS,
   ...SYNC,
   ...SITES,
+  ...MERGES,
   ...DEFINED,
   ...CLIENT,
   ...HTTP,

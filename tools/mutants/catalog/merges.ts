@@ -1,0 +1,211 @@
+// Bugs in the merges between sites: fields that vanish or return, losers that cannot be read, and
+// trouble that nobody is told of.
+import { fromRows, type Mutant } from '../mutant.ts';
+
+const MERGE = 'src/conflicts/marks/merge-by-marks.ts';
+const LABEL = 'src/conflicts/marks/marks-label.ts';
+const DERIVE = 'src/conflicts/marks/derive-marks.ts';
+const DECIDER = 'src/sync/receiver/version-decider.ts';
+const STORE = 'src/sync/receiver/conflict-store.ts';
+const EVICTOR = 'src/sync/receiver/conflict-evictor.ts';
+const LOG = 'src/sync/receiver/conflict-log.ts';
+const COPIES = 'src/sync/receiver/copy-keys.ts';
+
+export const MERGES: readonly Mutant[] = fromRows('docs/guide/conflicts.md', [
+  [
+    'objects-travel-unmarked',
+    'a site sends objects without their field marks',
+    'src/sync/engine/server/sync-server.ts',
+    'return site.marker.mark(batch);',
+    'return batch;',
+  ],
+  [
+    'removed-field-returns',
+    'a field that the other side has seen and removed is kept',
+    MERGE,
+    'if (news === NEWS.known || part === undefined) return undefined;',
+    'if (news === NEWS.known || part === undefined) return part;',
+  ],
+  [
+    'added-field-is-dropped',
+    'without an ancestor, a field on one side only counts as removed',
+    MERGE,
+    'if (ancestor === undefined || base === undefined) return part;',
+    'if (ancestor === undefined || base === undefined) return ancestor && part;',
+  ],
+  [
+    'earlier-field-wins',
+    'of two concurrent writes to a field, the earlier one wins',
+    MERGE,
+    '? !isLater : isLater;',
+    '? !isLater : !isLater;',
+  ],
+  [
+    'removed-winner-returns',
+    'if each side knows the write of the other, the later one wins',
+    MERGE,
+    '? !isLater : isLater;',
+    '? isLater : isLater;',
+  ],
+  [
+    'exact-ancestor-is-ignored',
+    'after an exact ancestor, marks decide a field that both changed',
+    MERGE,
+    'ancestor?.isExact ? this.#byVersion(first, second, base) : first.part',
+    'first.part',
+  ],
+  [
+    'guess-is-not-recorded',
+    'a field is kept on a vague mark in silence',
+    MERGE,
+    'if (!isSure || mayBeReissued(has, lacks))',
+    'if (mayBeReissued(has, lacks))',
+  ],
+  [
+    'reissued-write-is-no-guess',
+    'a restored site brings a removed field back in silence',
+    MERGE,
+    'if (!isSure || mayBeReissued(has, lacks))',
+    'if (!isSure)',
+  ],
+  [
+    'pruned-history-is-exact',
+    'the oldest stored version counts as the write of all its fields',
+    DERIVE,
+    'previous === undefined && parents.length > 0',
+    'false',
+  ],
+  [
+    'rounded-mark-is-exact',
+    'marks that do not fit their label are rounded, and stay exact',
+    LABEL,
+    '{ ...mark, isVague: true }',
+    'mark',
+  ],
+  [
+    'renamed-mark-is-vague',
+    'a new epoch makes the marks in a stored merge useless',
+    LABEL,
+    'const isRenamed = !sites.includes(own.site);',
+    'const isRenamed = false;',
+  ],
+  [
+    'copied-marks-are-believed',
+    'marks that a writer copied from another version are used',
+    LABEL,
+    'if (reader.next() !== ownerOf(version)) return undefined;',
+    'reader.next();',
+  ],
+  [
+    'marks-exceed-the-labels',
+    'marks are added to a version that has 64 labels already',
+    LABEL,
+    'MAX_LABELS - names.length + taken.length',
+    'MAX_LABELS',
+  ],
+  [
+    'whole-win-is-a-removal',
+    'fields that lost as a whole at an old site count as removed',
+    LABEL,
+    'if (settled !== true) return',
+    'if (settled !== undefined || true) return',
+  ],
+  [
+    'dropped-field-is-silent',
+    'a newer version that lost fields at an old site is just taken',
+    DECIDER,
+    'if (guesses.length === 0) return taken;',
+    'if (guesses.length >= 0) return taken;',
+  ],
+  [
+    'equal-objects-lose-marks',
+    'of two equal objects, the marks of only one are kept',
+    DECIDER,
+    'isMarked(source) ? await',
+    'isMarked(source) && false ? await',
+  ],
+  [
+    'next-conflict-erases-loser',
+    'a record with a loser is replaced by the next conflict',
+    STORE,
+    'if (known?.hasLoser !== true) return',
+    'if (known?.hasLoser !== true || known) return',
+  ],
+  [
+    'loser-is-evicted-first',
+    'a loser is evicted although a record without one could go',
+    EVICTOR,
+    'lossless.length >= missing ? lossless : [...lossless, ...losers]',
+    '[...losers, ...lossless]',
+  ],
+  [
+    'eviction-is-not-counted',
+    'a loser is evicted without a count or a warning',
+    EVICTOR,
+    'if (sites.length > 0) {',
+    'if (sites.length < 0) {',
+  ],
+  [
+    'losers-have-no-byte-bound',
+    'superseded records grow beyond maxConflictBytes',
+    EVICTOR,
+    'if (this.#slackBytes >= 0) return;',
+    'if (this.#slackBytes < 1) return;',
+  ],
+  [
+    'second-copy-is-skipped',
+    'keepBoth skips a copy because its key is taken',
+    COPIES,
+    'there !== undefined && Buffer.compare(there, content) === 0',
+    'there !== undefined',
+  ],
+  [
+    'open-conflict-is-silent',
+    'a resolver that fails is logged like one that defers',
+    LOG,
+    "outcome === 'deferred' && isFailed !== true",
+    "outcome === 'deferred'",
+  ],
+  [
+    'conflicts-flood-the-log',
+    'every one of thousands of open conflicts gets a warning',
+    LOG,
+    'const LINES_PER_MINUTE = 10;',
+    'const LINES_PER_MINUTE = Infinity;',
+  ],
+  [
+    'accept-source-matches-itself',
+    'two sites with acceptSource count as having matching resolvers',
+    'src/conflicts/signature.ts',
+    'OPPOSITES[side] ?? side',
+    'side',
+  ],
+  [
+    'equal-changes-are-silent',
+    'two equal changes count once, whatever the resolver would do',
+    DECIDER,
+    'if (reason === undefined) return kept;',
+    'if (reason !== null) return kept;',
+  ],
+  [
+    'equal-merges-are-summed',
+    'with equalContents, two merges of the same writes conflict',
+    'src/conflicts/conflict-detector.ts',
+    "sideOfKnown(remote, local) === undefined ? 'concurrentModification' : undefined",
+    "'concurrentModification'",
+  ],
+  [
+    'every-base-is-exact',
+    'a merge of two crossed ancestors is called exact',
+    'src/sync/receiver/base-finder.ts',
+    'isBaseExact: isExact',
+    'isBaseExact: true',
+  ],
+  [
+    'mirror-hides-its-writes',
+    'a mirror is current although it has written something',
+    'src/sync/engine/client/peer-link.ts',
+    ' && held.areKnownTo(header)',
+    '',
+  ],
+]);
