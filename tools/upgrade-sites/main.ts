@@ -41,6 +41,8 @@ async function runStage(sites: readonly SiteProcess[], upgraded: number): Promis
   const added = SITES.map((site) => {
     return Array.from({ length: FIELDS_PER_SITE }, (_, at) => `${site} ${upgraded}.${at}`);
   });
+  // A site that has just been started must be connected, or its edits would not overlap.
+  await converge(sites);
   await Promise.all(sites.map((site, at) => site.ask({ type: 'edit', fields: added[at] ?? [] })));
   const stage = `${upgraded} of ${SITES.length} sites new`;
   const states = await converge(sites);
