@@ -25,7 +25,9 @@ test('a site without the ancestor merges additions, changes and removals', async
   await sites.send('us', 'ap');
   const [record] = await sites.records('ap');
   expect(record).toMatchObject({ hasLoser: false, guesses: [], conflict: { base: undefined } });
-  expect(await sites.settled()).toEqual({ a: 1, b: 2, g: 1, h: 2, in: { e: 1 } });
+  const merged = { a: 1, b: 2, g: 1, h: 2, in: { e: 1 } };
+  expect(sites.at.ap.get('k')).toEqual(merged);
+  expect(await sites.settled()).toEqual(merged);
 });
 
 test('without an ancestor, the later write of a field wins, or beats a removal', async () => {
