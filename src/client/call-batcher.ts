@@ -52,6 +52,8 @@ export class CallBatcher {
   #mustRewind = false;
   #isScheduled = false;
   #isOpening = false;
+  /** True if the last answer has said that its member knows no leader. */
+  #isLeaderless = false;
   #failures = 0;
   #cancelPause: Cancel | undefined;
 
@@ -126,7 +128,8 @@ export class CallBatcher {
 
   #take(): readonly RemoteCall[] {
     const { session } = this;
-    if (this.#link.keepsOrder) session?.keepOrder();
+    // After an upgrade of the members, a busy session would never be idle by itself.
+    const mustDrain = this.#link.keepsOrder && session?.keepOrder() === false;
     const batch: RemoteCall[] = [];
     const nowMs = this.#link.clock.now();
     let bytes = 0;
@@ -150,7 +153,7 @@ export class CallBatcher {
           call.fail('ERR_SESSION_EXPIRED', message, false, call.failure);
           continue;
         }
-        if (!session.hasRoom) break;
+        if (mustDrain || !session.hasRoom) break;
         call.session = session;
         call.sequence = session.next();
       }
@@ -161,18 +164,16 @@ export class CallBatcher {
   }
 
   #send(batch: readonly RemoteCall[]): void {
-    let dueMs = Number.POSITIVE_INFINITY;
     let attempts = 0;
     let bytes = 0;
     const calls = batch.map((call): WireCall => {
-      dueMs = Math.min(dueMs, call.dueMs);
       attempts = Math.max(attempts, call.attempts++);
       bytes += call.body.length;
       call.isSent = true;
       return [call.kind, call.sequence, call.body];
     });
     const sentMs = this.#link.clock.now();
-    const leftMs = dueMs - sentMs;
+    const leftMs = this.#dueMsOf(batch) - sentMs;
     const longestMs = FIRST_WAIT_MS * 2 ** Math.min(attempts, 3);
     const waitMs = Math.ceil(
       Math.max(1, Math.min(longestMs, Math.max(leftMs - MARGIN_MS, leftMs / 2))),
@@ -192,9 +193,21 @@ export class CallBatcher {
     );
   }
 
+  /**
+   * The member gives up all calls of a request together. If one impatient command set the time, the
+   * others would be repeated, and hold up all later ones. Without a leader that costs nothing, and
+   * tells the impatient caller that its command was not applied.
+   */
+  #dueMsOf(batch: readonly RemoteCall[]): number {
+    const times = batch.map(({ dueMs }) => dueMs);
+    const isPatient = this.#openSession !== undefined && !this.#isLeaderless;
+    return isPatient ? Math.max(...times) : Math.min(...times);
+  }
+
   /** Returns true if the member has failed. */
   #answered(batch: readonly RemoteCall[], bodies: readonly Uint8Array[]): boolean {
     let hasFailed = false;
+    this.#isLeaderless = false;
     for (let at = 0; at < batch.length; at++) {
       const call = batch[at] as RemoteCall;
       const [kind, value] = replyIn(bodies[at] as Uint8Array);
@@ -210,6 +223,7 @@ export class CallBatcher {
         const isExpired = error.code === 'ERR_SESSION_EXPIRED';
         if (isExpired && call.session === this.session) this.session = undefined;
         hasFailed ||= isMemberFault(error);
+        this.#isLeaderless ||= error.code === 'ERR_NO_LEADER';
         if (isOutOfOrder(error)) {
           call.attempts--;
           this.#cautiousRequests = CAUTIOUS_REQUESTS;

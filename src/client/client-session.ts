@@ -32,11 +32,13 @@ export class ClientSession {
     return this.#floor === this.#last;
   }
 
-  /** Asks the leader to keep the order of later commands. It has no effect unless `isIdle`. */
-  keepOrder(): void {
-    if (this.#last >= ORDERED_FLOOR || !this.isIdle) return;
+  /** Asks the leader to keep the order of later commands. Returns false until `isIdle` allows it. */
+  keepOrder(): boolean {
+    if (this.#last >= ORDERED_FLOOR) return true;
+    if (!this.isIdle) return false;
     this.#floor = ORDERED_FLOOR;
     this.#last = ORDERED_FLOOR;
+    return true;
   }
 
   next(): number {

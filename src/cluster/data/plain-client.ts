@@ -9,6 +9,7 @@ import {
   type WriteOptions,
   type Written,
 } from '../../kv/index.ts';
+import { AnswerCopier } from '../../node/index.ts';
 import type { WriteOrder } from './write-order.ts';
 
 export class PlainClient<V> extends KvClient<V> {
@@ -44,8 +45,11 @@ export class PlainClient<V> extends KvClient<V> {
     const direct = this.proposer;
     const send = (command: KvCommand, left?: WaitOptions) => direct.propose(command, left);
     const proposer: KvProposer = {
-      propose: (checked, options) =>
-        this.#order.send({ call: 'propose', namespace, options, checked, send }),
+      propose: (command, options) => {
+        // A codec may return the caller's own bytes.
+        const checked = new AnswerCopier().copy(command);
+        return this.#order.send({ call: 'propose', namespace, options, checked, send });
+      },
       read: (query, options) => direct.read(query, options),
     };
     return new KvClient({ ...KvClient.optionsOf(this), proposer });

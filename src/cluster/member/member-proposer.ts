@@ -8,7 +8,7 @@ import { SendOrder, Waits } from '../../host/index.ts';
 import { type KvProposer, untilKeysExpire, WriteBatcher } from '../../kv/index.ts';
 import { ANYTHING, checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import type { QueryFeed, WatchableProposer } from '../../machines/live-queries/index.ts';
-import type { NodeStatus, RaftNode } from '../../node/index.ts';
+import { AnswerCopier, type NodeStatus, type RaftNode } from '../../node/index.ts';
 import type { ClusterCommand, ClusterProposer, ClusterQuery } from '../machines/commands.ts';
 import { MemberSession } from './member-session.ts';
 
@@ -31,6 +31,7 @@ export class MemberProposer implements ClusterProposer, WatchableProposer {
   readonly #sessions = new Map<string | undefined, MemberSession>();
   /** The commands from before the member was prepared, and those behind them. */
   readonly #early = new SendOrder();
+  readonly #copier = new AnswerCopier();
   readonly #batcher = new WriteBatcher({
     send: (command, options) => this.#send(command as ClusterCommand, options),
     maxBytes: () => this.#writing?.relay.maxBatchBytes() ?? 0,
@@ -125,10 +126,12 @@ export class MemberProposer implements ClusterProposer, WatchableProposer {
   }
 
   async #proposeLater(
-    command: ClusterCommand,
+    given: ClusterCommand,
     options: WaitOptions = {},
   ): Promise<Proposed<unknown>> {
     checkOptions('propose', options, WAIT);
+    // The caller may change its values while this waits.
+    const command = this.#copier.copy(given);
     const left = this.#timeLeft(options);
     const prepare = async (earlier: Promise<unknown>) => {
       const node = await this.#until(() => this.#writing, left());

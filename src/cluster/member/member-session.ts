@@ -5,6 +5,7 @@
 import { ClientSession, type NumberedCall, rewind } from '../../client/index.ts';
 import type { Cancel, Clock, Proposed, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError, type ErrorCode } from '../../errors.ts';
+import type { Body } from '../../formats/index.ts';
 import { pause, whenAborted } from '../../host/index.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import { Deque } from '../../lib/deque.ts';
@@ -18,7 +19,8 @@ type SessionNode = Pick<RaftNode<ClusterCommand, unknown>, 'relay' | 'status'>;
 type SessionResult = Promise<Proposed<unknown>>;
 
 interface Call extends NumberedCall {
-  readonly command: ClusterCommand;
+  /** It is encoded at the call, so the caller may change its values while this waits. */
+  readonly command: Body;
   readonly signal: AbortSignal | undefined;
   readonly dueMs: number;
   sequence: number;
@@ -52,11 +54,11 @@ export class MemberSession {
     this.#defaultMs = defaultMs;
   }
 
-  /** Throws ERR_INVALID_OPTION. */
+  /** Throws for invalid options, and for a command that cannot be encoded or is too long. */
   propose(command: ClusterCommand, options: WaitOptions | undefined): SessionResult {
     if (options !== undefined) checkOptions('propose', options, WAIT);
     const call: Call = {
-      command,
+      command: this.#node.relay.encode(command),
       signal: options?.signal,
       dueMs: this.#clock.now() + (options?.timeoutMs ?? this.#defaultMs),
       ordinal: ++this.#calls,
@@ -123,7 +125,7 @@ export class MemberSession {
   #attempt(session: ClientSession, call: Call, options?: WaitOptions): SessionResult {
     try {
       const name = { session: session.id, sequence: call.sequence, floor: session.floor };
-      return this.#node.relay.propose(name, call.command, options as WaitOptions);
+      return this.#node.relay.proposeEncoded(name, call.command, options as WaitOptions);
     } catch (error) {
       return Promise.reject(error);
     }

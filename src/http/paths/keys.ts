@@ -59,7 +59,7 @@ export async function putKey(exchange: ApiExchange): Promise<OutgoingResponse> {
   if (body.length > QUICK_CHECK_BYTES) {
     // Checking JSON can block for long, so a body that no command can hold is refused first.
     const command = { type: 'write', writes: [{ ...name, content: body }] };
-    exchange.parts.gateway.node.relay.checkLength(command as never);
+    exchange.parts.gateway.node.relay.encode(command as never);
   }
   return write(exchange, { ...name, ...contentOf(body, exchange.request.headers['content-type']) });
 }

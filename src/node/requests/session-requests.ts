@@ -27,11 +27,13 @@ export interface SessionRelay<C, R> {
   open(options: WaitOptions): Promise<number>;
   /** The outcome of an error is that of this call alone, not of others with the same name. */
   propose(name: SequenceName, command: C, options: WaitOptions): Promise<Proposed<R>>;
+  /** Like `propose`, with the result of `encode`. */
+  proposeEncoded(name: SequenceName, command: Body, options: WaitOptions): Promise<Proposed<R>>;
   /** The result of the command with this name, if this member has applied it and still has that. */
   recall(name: SequenceName): Proposed<R> | undefined;
   close(session: number, options: WaitOptions): Promise<void>;
-  /** Throws ERR_COMMAND_TOO_LARGE if `propose` would. */
-  checkLength(command: C): void;
+  /** Throws ERR_COMMAND_ENCODING or ERR_COMMAND_TOO_LARGE if `propose` would. */
+  encode(command: C): Body;
   /** The limit for a batch of writes, or 0 if this member takes none. */
   maxBatchBytes(): number;
   /** The value of `limits.maxCommandBytes`. */
@@ -77,22 +79,20 @@ export class SessionRequests<C, R> {
       return { result: decodeCopy(codec.result, result, room), index, term };
     };
     const read = (answer: Proposed<unknown>) => proposedOf(answer.result as SessionAnswer);
+    const send = (name: SequenceName, wait: Wait, command: Body) => {
+      const entry = { kind: 'session-command', body: requests.inSession(name, command) } as const;
+      return this.call({ entry, sequence: undefined, read, onEnd: nothing, isRelayed: true }, wait);
+    };
     return {
       open: async (options) =>
         this.call({ ...this.#opening(), isRelayed: true }, checkWait('open', options)),
       standing,
       maxBatchBytes: () => requests.maxBatchBytes(),
       maxCommandBytes: requests.maxCommandBytes,
-      checkLength: (command) => void requests.encode(command),
-      propose: (name, command, options) => {
-        const wait = checkWait('propose', options);
-        const body = requests.inSession(name, requests.encode(command));
-        const entry = { kind: 'session-command', body } as const;
-        return this.call(
-          { entry, sequence: undefined, read, onEnd: nothing, isRelayed: true },
-          wait,
-        );
-      },
+      encode: (command) => requests.encode(command),
+      propose: (name, command, options) =>
+        send(name, checkWait('propose', options), requests.encode(command)),
+      proposeEncoded: (name, body, options) => send(name, checkWait('propose', options), body),
       recall: ({ sequence, session }) => {
         const kept = sessions.table.open.get(session)?.kept.get(sequence);
         return kept?.result && proposedOf(kept);

@@ -13,7 +13,8 @@ test.each([
   const propose = vi.fn(async () => ({
     result: propose.mock.calls.length > times ? 'the result' : WITHHELD,
   }));
-  const node = { relay: { open: async () => 7, propose }, status: () => ({ leader: 'a' }) };
+  const relay = { open: async () => 7, encode: () => undefined, proposeEncoded: propose };
+  const node = { relay, status: () => ({ leader: 'a' }) };
   const call = new MemberSession(node, clock, 1000).propose({}, undefined);
   await clock.advance(2000);
   expect((await call).result).toBe(expected);
