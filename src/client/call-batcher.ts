@@ -11,6 +11,7 @@ import {
   DEFERRED,
   decodeError,
   decodeValue,
+  FENCE,
   MAX_CALLS,
   type OpenedSession,
   RETURNED,
@@ -25,7 +26,7 @@ import { ClientSession, rewind } from './client-session.ts';
 import { type ClusterLink, isMemberFault } from './cluster-link.ts';
 import { CongestionControl, FIRST_WAIT_MS } from './congestion-control.ts';
 import type { CallsEndpoint } from './options.ts';
-import type { RemoteCall } from './remote-call.ts';
+import { NO_GAP, type RemoteCall } from './remote-call.ts';
 
 const MAX_REQUESTS = 4;
 /** After one request has overtaken another, this many are sent one at a time. */
@@ -33,6 +34,7 @@ const CAUTIOUS_REQUESTS = 32;
 const MAX_WAITING = 100_000;
 /** A member gives up this much earlier than the caller, who then learns the outcome. */
 const MARGIN_MS = 50;
+const NO_BODY = new Uint8Array(0);
 
 export type SessionOpener = (timeoutMs: number) => Promise<OpenedSession>;
 
@@ -133,7 +135,8 @@ export class CallBatcher {
     const batch: RemoteCall[] = [];
     const nowMs = this.#link.clock.now();
     let bytes = 0;
-    for (let queue = this.#peek(); queue && batch.length < MAX_CALLS; queue = this.#peek()) {
+    let fences = 0;
+    for (let queue = this.#peek(); queue; queue = this.#peek()) {
       const call = queue.at(0) as RemoteCall;
       if (call.attempts === 0 && this.#congestion.isTooLate(call, nowMs)) {
         call.giveUp();
@@ -145,9 +148,13 @@ export class CallBatcher {
         call.failWith(refusal);
         continue;
       }
+      const isRepeat = session !== undefined && call.session === session;
+      call.gap = isRepeat ? session.gapBefore(call.sequence) : NO_GAP;
+      fences += call.gap.length;
+      if (batch.length + fences >= MAX_CALLS) break;
       bytes += call.body.length;
       if (bytes > this.#congestion.maxBytes && batch.length > 0) break;
-      if (session !== undefined && call.session !== session) {
+      if (session !== undefined && !isRepeat) {
         if (call.mayBeApplied) {
           const message = 'the session ended before the result arrived; read the state to find it';
           call.fail('ERR_SESSION_EXPIRED', message, false, call.failure);
@@ -166,12 +173,14 @@ export class CallBatcher {
   #send(batch: readonly RemoteCall[]): void {
     let attempts = 0;
     let bytes = 0;
-    const calls = batch.map((call): WireCall => {
+    const calls: WireCall[] = [];
+    for (const call of batch) {
       attempts = Math.max(attempts, call.attempts++);
       bytes += call.body.length;
       call.isSent = true;
-      return [call.kind, call.sequence, call.body];
-    });
+      for (const sequence of call.gap) calls.push([FENCE, sequence, NO_BODY]);
+      calls.push([call.kind, call.sequence, call.body]);
+    }
     const sentMs = this.#link.clock.now();
     const leftMs = this.#dueMsOf(batch) - sentMs;
     const longestMs = FIRST_WAIT_MS * 2 ** Math.min(attempts, 3);
@@ -208,9 +217,11 @@ export class CallBatcher {
   #answered(batch: readonly RemoteCall[], bodies: readonly Uint8Array[]): boolean {
     let hasFailed = false;
     this.#isLeaderless = false;
-    for (let at = 0; at < batch.length; at++) {
-      const call = batch[at] as RemoteCall;
-      const [kind, value] = replyIn(bodies[at] as Uint8Array);
+    let at = 0;
+    for (const call of batch) {
+      // If a fence has failed, the call behind it is refused, and sent again.
+      at += call.gap.length;
+      const [kind, value] = replyIn(bodies[at++] as Uint8Array);
       if (kind === RETURNED) {
         if (call.kind === COMMAND) this.#link.saw((value as readonly number[])[1] ?? 0);
         call.resolve(value);

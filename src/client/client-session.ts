@@ -4,6 +4,9 @@
 import type { OpenedSession } from '../http/protocol/index.ts';
 import { ORDERED_FLOOR, SESSION_WINDOW } from '../raft/index.ts';
 
+/** A longer gap is left open, and costs a round. */
+const MAX_FENCES = 64;
+
 /** @internal */
 export class ClientSession {
   readonly id: number;
@@ -43,6 +46,18 @@ export class ClientSession {
 
   next(): number {
     return ++this.#last;
+  }
+
+  /**
+   * Returns the settled numbers just before this one. The leader may lack their commands, so a
+   * repeat is sent behind a fence for each.
+   */
+  gapBefore(sequence: number): readonly number[] {
+    if (sequence <= ORDERED_FLOOR) return [];
+    let first = sequence;
+    while (this.#settled.has(first - 1)) first--;
+    const length = sequence - first > MAX_FENCES ? 0 : sequence - first;
+    return Array.from({ length }, (_, at) => first + at);
   }
 
   settle(sequence: number): void {

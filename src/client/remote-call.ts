@@ -6,6 +6,8 @@ import { whenAborted } from '../host/index.ts';
 import { COMMAND } from '../http/protocol/index.ts';
 import type { ClientSession } from './client-session.ts';
 
+export const NO_GAP: readonly number[] = [];
+
 export class RemoteCall {
   readonly kind: number;
   readonly body: Uint8Array;
@@ -16,6 +18,8 @@ export class RemoteCall {
   sequence = 0;
   /** Its place among the calls of its batcher. */
   ordinal = 0;
+  /** The sequence numbers whose fences go before it in this attempt. */
+  gap: readonly number[] = NO_GAP;
   attempts = 0;
   /** The members that have refused the whole request, for example its token: a count. */
   refusals = 0;

@@ -39,7 +39,7 @@ export class CheckedCommands {
   }
 
   /** Sends a command that needs no schema after `checking`, and after those before it. */
-  inOrder(session: number, send: () => Sent, checking?: Promise<void>): Sent {
+  inOrder<R>(session: number, send: () => Promise<R>, checking?: Promise<void>): Promise<R> {
     if (checking === undefined && !this.#orders.has(session)) return send();
     return this.#enqueue(session, checking ?? Promise.resolve(), send);
   }
@@ -76,7 +76,7 @@ export class CheckedCommands {
     }
   }
 
-  #enqueue<T>(session: number, ready: Promise<T>, send: (value: T) => Sent): Sent {
+  #enqueue<T, R>(session: number, ready: Promise<T>, send: (value: T) => Promise<R>): Promise<R> {
     const order = this.#orders.get(session) ?? new SendOrder();
     this.#orders.set(session, order);
     const prepare = async (earlier: Promise<unknown>) => (await Promise.all([ready, earlier]))[0];

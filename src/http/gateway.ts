@@ -116,6 +116,12 @@ export class Gateway {
     return this.#checked.inOrder(name.session, send, checking);
   }
 
+  /** Logs a fence in its turn among the commands of its session. It may also throw. */
+  fence(principal: Principal, name: SequenceName, wait: WaitOptions): Promise<void> {
+    requireRight(principal, 'write');
+    return this.#checked.inOrder(name.session, () => this.node.relay.fence(name, wait));
+  }
+
   /** Returns undefined for a query of keys. It may also throw. */
   readDefined(
     principal: Principal,

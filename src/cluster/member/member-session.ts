@@ -90,7 +90,7 @@ export class MemberSession {
     if (call.session !== session) {
       call.session = session;
       call.sequence = session.next();
-    }
+    } else this.#fenceGap(session, call);
     this.#inFlight++;
     return this.#attempt(session, call, options).then(
       (proposed) => {
@@ -101,6 +101,15 @@ export class MemberSession {
       },
       (error: CoxswainError) => this.#failed(call, error),
     );
+  }
+
+  /** If a fence fails, the leader refuses the call behind it, which is then sent again. */
+  #fenceGap(session: ClientSession, call: Call): void {
+    const { timeoutMs } = this.#waitOf(call);
+    for (const sequence of session.gapBefore(call.sequence)) {
+      const name = { session: session.id, sequence, floor: session.floor };
+      this.#node.relay.fence(name, { timeoutMs }).catch(() => undefined);
+    }
   }
 
   #failed(call: Call, error: CoxswainError): SessionResult {

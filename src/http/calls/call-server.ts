@@ -29,6 +29,7 @@ import {
   encodeError,
   encodeValue,
   FAILED,
+  FENCE,
   MAX_REQUEST_BYTES,
   MAX_WAIT_MS,
   OPEN,
@@ -165,7 +166,7 @@ export class CallServer {
       };
       try {
         const held =
-          kind === COMMAND || kind === OPEN ? sharing?.untilWritable(batch.wait) : undefined;
+          isNumbered(kind) || kind === OPEN ? sharing?.untilWritable(batch.wait) : undefined;
         if (held === undefined) return this.#call(batch, call).then(returned, failed);
         return held.then(() => replyTo(call), failed);
       } catch (error) {
@@ -188,10 +189,11 @@ export class CallServer {
     const { calls, floor, session } = batch.request;
     const { gateway } = this.#parts;
     const { principal } = exchange;
-    if (sessionRefusal !== undefined && (kind === COMMAND || kind === CLOSE)) throw sessionRefusal;
-    if (kind === COMMAND) {
+    if (sessionRefusal !== undefined && (isNumbered(kind) || kind === CLOSE)) throw sessionRefusal;
+    if (isNumbered(kind)) {
       if (session === 0 || sequence <= floor)
         throw badRequest('a command needs a session and a sequence number above the floor');
+      if (kind === FENCE) return gateway.fence(principal, { session, sequence, floor }, wait);
       return gateway
         .propose(principal, decoder.decode(body, true), wait, { session, sequence, floor })
         .then(({ index, result, term }) => [result, index, term]);
@@ -232,6 +234,10 @@ export class CallServer {
     if (!(error instanceof CoxswainError)) this.#parts.mistakes.tell('a call failed', error, {});
     return encodeValue([FAILED, encodeError(error)]);
   }
+}
+
+function isNumbered(kind: number): boolean {
+  return kind === COMMAND || kind === FENCE;
 }
 
 function encodeReturned(value: unknown): Uint8Array {

@@ -12,6 +12,7 @@ export {
   decodeValue,
   encodeValue,
   FAILED,
+  FENCE,
   MAX_CALLS,
   MAX_POLL_ITEMS,
   MAX_REQUEST_BYTES,

@@ -29,13 +29,15 @@ export const CLOSE = 3;
 export const POLL = 4;
 /** A long poll for live queries. The body is a `WatchQuestion`, and the value a `WatchAnswer`. */
 export const WATCH = 5;
+/** Takes the place of a command that its caller has given up. Only for a member with `keepsOrder`. */
+export const FENCE = 6;
 
 export const RETURNED = 0;
 export const FAILED = 1;
 /** The response had no room for the answer to this query. The client sends it again. */
 export const DEFERRED = 2;
 
-/** Only a command has a sequence number. The others have 0. */
+/** Only a command and a fence have a sequence number. The others have 0. */
 export type WireCall = readonly [kind: number, sequence: number, body: Uint8Array];
 export type WireReply = readonly [kind: number, value?: unknown];
 

@@ -9,6 +9,9 @@
 // The rule: a command is logged only if the client has settled its predecessor, or if that is in
 // this leader's log. Wherever the command is committed, the predecessor then comes before it. Any
 // other command is refused, and its client sends it again after the earlier ones (go-back-N).
+//
+// A command that its caller has given up may never arrive. Its client sends a fence in its place,
+// which takes its turn like a command. Otherwise each such gap would cost one more round.
 import { CoxswainError } from '../../errors.ts';
 import { nameOfCommand } from '../../formats/index.ts';
 import {
@@ -44,7 +47,7 @@ export class SessionOrder {
     this.#forgetUnlogged();
     let hasRefused = false;
     for (const ticket of tickets) {
-      if (ticket.kind !== 'session-command') continue;
+      if (ticket.kind !== 'session-command' && ticket.kind !== 'fence') continue;
       const name = nameOf(ticket);
       const { floor, sequence, session } = name;
       const last = this.#last.get(session) ?? 0;

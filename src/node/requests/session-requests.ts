@@ -5,6 +5,7 @@ import {
   Body,
   CopyRoom,
   decodeCopy,
+  encodeFence,
   encodeSessionClose,
   encodeSessionOpen,
   type SessionAnswer,
@@ -29,6 +30,8 @@ export interface SessionRelay<C, R> {
   propose(name: SequenceName, command: C, options: WaitOptions): Promise<Proposed<R>>;
   /** Like `propose`, with the result of `encode`. */
   proposeEncoded(name: SequenceName, command: Body, options: WaitOptions): Promise<Proposed<R>>;
+  /** Rules out the command with this name, unless it was applied. */
+  fence(name: SequenceName, options: WaitOptions): Promise<void>;
   /** The result of the command with this name, if this member has applied it and still has that. */
   recall(name: SequenceName): Proposed<R> | undefined;
   close(session: number, options: WaitOptions): Promise<void>;
@@ -93,6 +96,11 @@ export class SessionRequests<C, R> {
       propose: (name, command, options) =>
         send(name, checkWait('propose', options), requests.encode(command)),
       proposeEncoded: (name, body, options) => send(name, checkWait('propose', options), body),
+      fence: async (name, options) => {
+        const entry = { kind: 'fence', body: Body.of(encodeFence(name)) } as const;
+        const question = { entry, sequence: undefined, read: nothing, onEnd: nothing };
+        await this.call(question, checkWait('fence', options));
+      },
       recall: ({ sequence, session }) => {
         const kept = sessions.table.open.get(session)?.kept.get(sequence);
         return kept?.result && proposedOf(kept);
