@@ -1,0 +1,52 @@
+// The files from make-birth.ts: version 11 of the keys, a birth id, and the label `sent-as`.
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { readBirthFile } from '../../src/cluster/member/birth-file.ts';
+import { freeAddress, open } from '../support/front-door/members.ts';
+import { machines } from './birth.ts';
+import { unpack } from './unpack.ts';
+
+const ARCHIVE = 'kv-11';
+const BIRTH = '130f1e5707deb2';
+
+async function openMember(data: string) {
+  const [address, http] = [await freeAddress(), await freeAddress()];
+  const member = await open({ data, members: `a=${address}`, http, machines });
+  await member.ready();
+  return { member, url: `http://${http}` };
+}
+
+test('birth.json of format 1 is read, and is written again from a snapshot of version 11', async () => {
+  const data = join(unpack(ARCHIVE, 'a'), 'a');
+  expect(await readBirthFile(data)).toMatchObject({ store: BIRTH, birth: BIRTH });
+  const cache = join(data, '../flags.json');
+  rmSync(join(data, 'birth.json'));
+  const { member } = await openMember(data);
+  await member.live('flags', { cache });
+  await member.close();
+  expect(await readBirthFile(data)).toMatchObject({ store: BIRTH, birth: BIRTH });
+  expect(JSON.parse(readFileSync(cache, 'utf8'))).toMatchObject({ birth: BIRTH, revision: 2 });
+});
+
+test('a log of version 11 replays with the random numbers that its machines have drawn', async () => {
+  const { member } = await openMember(join(unpack(ARCHIVE, 'a'), 'a'));
+  expect(await member.machines.left.all()).toEqual([0.6863787230104208, 0.594530439702794]);
+  expect(await member.machines.right.all()).toEqual([0.5525141204707325]);
+});
+
+test('a stored value with the label sent-as is listed with its text and its value', async () => {
+  const { url } = await openMember(join(unpack(ARCHIVE, 'a'), 'a'));
+  const listed = await (await fetch(`${url}/v1/keys/places`)).text();
+  expect(listed).toContain('"text":"10115","value":10115');
+});
+
+test('a cache with a birth id tells its cluster from one with the same history', async () => {
+  const root = unpack(ARCHIVE, 'flags.json');
+  const { member } = await openMember(join(root, 'twin'));
+  await member.keys('flags').set('beta', false);
+  await member.keys('places').set('postcode', 10115);
+  await member.keys('flags').delete('beta');
+  const live = await member.live('flags', { cache: join(root, 'flags.json') });
+  expect([live.get('beta'), live.state.error?.code]).toEqual([true, 'ERR_WRONG_CLUSTER']);
+});
