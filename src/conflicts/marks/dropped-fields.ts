@@ -9,6 +9,8 @@ import { Guesses, type PartPath } from './guesses.ts';
 /** False if `droppedFields` would find none. It parses nothing. @internal */
 export function mayDropFields(local: Version, remote: Version): boolean {
   if (!mayHaveFields(local) || !mayHaveFields(remote)) return false;
+  // A key that only one site has written has never been in a conflict.
+  if (Object.keys(remote.stamp.ctx).length === 1) return false;
   return doubtsAfter(local, remote).some(({ after, site }) => after < (local.stamp.ctx[site] ?? 0));
 }
 

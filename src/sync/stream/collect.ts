@@ -9,6 +9,7 @@ import type { SyncMetadata } from './sync-metadata.ts';
 
 /** The maximum number of revisions to read for one batch, even if the peer needs few of them. */
 const MAX_REVISIONS = 10_000;
+const LONG_BATCH: BatchLimits = { maxKeys: MAX_REVISIONS, maxBytes: Number.POSITIVE_INFINITY };
 
 /**
  * Returns an empty batch if there are no changes. The caller must first check the peer's header
@@ -81,7 +82,12 @@ export function isEmptyBatch({ isMore, next, page, versions }: VersionBatch): bo
 
 /** True if there is anything to send to the peer that sent this header. */
 export function hasChanges(metadata: SyncMetadata, header: SiteHeader): boolean {
-  return !isEmptyBatch(collectBatch(metadata, header, { maxKeys: 1, maxBytes: 1 }));
+  const first = collectBatch(metadata, header, { maxKeys: 1, maxBytes: 1 });
+  // A longer batch leaves out a settled version if the peer has its successor, so it may be empty.
+  const mayDropOut = ({ key, namespace, revision, settled }: Version) =>
+    settled === true && metadata.log.latest(namespace, key)?.revision !== revision;
+  const isUnclear = first.versions.length > 0 && first.versions.every(mayDropOut);
+  return !isEmptyBatch(isUnclear ? collectBatch(metadata, header, LONG_BATCH) : first);
 }
 
 function cursorAt(log: SiteLog, revision: number): LogCursor {

@@ -230,3 +230,16 @@ test.each([
   });
   await world.close();
 });
+
+test('a site is current once its own decision is replaced by the merge of its peer', async () => {
+  const eu = { receiver: { resolver: acceptSource() } };
+  const sites = await MergingSites.open({ eu, us: {}, ap: {} });
+  await sites.set('eu', { a: 1 });
+  await sites.set('us', { b: 1 });
+  await sites.send('us', 'ap');
+  await sites.send('eu', 'us');
+  await sites.send('ap', 'eu');
+  await sites.send('us', 'eu');
+  expect(sites.at.eu.get('k')).toEqual({ a: 1, b: 1 });
+  expect(sites.at.eu.status('us').state).toBe('current');
+});

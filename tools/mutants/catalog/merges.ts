@@ -208,4 +208,11 @@ export const MERGES: readonly Mutant[] = fromRows('docs/guide/conflicts.md', [
     ' && held.areKnownTo(header)',
     '',
   ],
+  [
+    'replaced-decision-is-unsent',
+    'a site waits to send a decision that no batch would carry',
+    'src/sync/stream/collect.ts',
+    'isUnclear ? collectBatch(metadata, header, LONG_BATCH) : first',
+    'first',
+  ],
 ]);
