@@ -35,7 +35,7 @@ export class ClientSession {
     return this.#floor === this.#last;
   }
 
-  /** Asks the leader to keep the order of later commands. Returns false until `isIdle` allows it. */
+  /** Asks the leader to keep the order of later commands. Returns false until it is idle. */
   keepOrder(): boolean {
     if (this.#last >= ORDERED_FLOOR) return true;
     if (!this.isIdle) return false;

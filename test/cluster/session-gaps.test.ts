@@ -13,7 +13,10 @@ beforeEach(async () => {
   world = new World('abc');
   isMute = false;
   const inner = world.network.transport('b');
-  const transport = transportWith(inner, (to, parts, lane) => isMute || inner.send(to, parts, lane));
+  const transport = transportWith(
+    inner,
+    (to, parts, lane) => isMute || inner.send(to, parts, lane),
+  );
   for (const id of 'ac') await world.open(id);
   await world.open('b', { transport });
   await world.elect('a');

@@ -3,7 +3,7 @@ import { defineMachine } from 'coxswain';
 
 const Dice = defineMachine({
   state: () => ({ rolls: [] as number[] }),
-  commands: { roll: (state, _: void, { random }) => state.rolls.push(random()) },
+  commands: { roll: (state, _: undefined, { random }) => state.rolls.push(random()) },
   queries: { all: ({ rolls }) => rolls },
 });
 

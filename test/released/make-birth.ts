@@ -12,12 +12,12 @@ const data = join(target, 'a');
 const member = await openCluster({ data, members: `a=${address}`, http, machines });
 await member.keys('flags').set('beta', true);
 await fetch(`http://${http}/v1/keys/places/postcode`, { method: 'PUT', body: '10115' });
-await member.machines.left.roll();
+await member.machines.left.roll(undefined);
 await member.node?.takeSnapshot();
 
 const worker = await openCluster({ urls: `http://${http}`, machines });
-await worker.machines.left.roll();
-await worker.machines.right.roll();
+await worker.machines.left.roll(undefined);
+await worker.machines.right.roll(undefined);
 await worker.live('flags', { cache: join(target, 'flags.json') });
 console.log(await worker.machines.left.all(), await worker.machines.right.all());
 await worker.close();

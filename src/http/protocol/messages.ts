@@ -29,7 +29,7 @@ export const CLOSE = 3;
 export const POLL = 4;
 /** A long poll for live queries. The body is a `WatchQuestion`, and the value a `WatchAnswer`. */
 export const WATCH = 5;
-/** Takes the place of a command that its caller has given up. Only for a member with `keepsOrder`. */
+/** Takes the place of a command that its caller has given up. It needs `keepsOrder`. */
 export const FENCE = 6;
 
 export const RETURNED = 0;

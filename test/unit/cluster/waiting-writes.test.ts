@@ -1,4 +1,4 @@
-// A write that has to wait stores what its caller has passed, whatever the caller changes meanwhile.
+// A write that has to wait stores what was passed, whatever the caller changes meanwhile.
 import { byteValues } from 'coxswain/kv';
 import { expect, test } from 'vitest';
 import { z } from 'zod';

@@ -31,10 +31,11 @@ function clientOf(delayMs: (calls: number) => number) {
     });
     return { replies };
   };
-  const link = { send, saw() {}, avoid() {}, size: 3, retryDelays: { firstMs: 10, maxMs: 10 } };
+  const [clock, retryDelays] = [systemClock, { firstMs: 10, maxMs: 10 }];
+  const link = { clock, retryDelays, send, saw() {}, avoid() {}, refusalOf() {}, size: 3 };
   const batcher = new CallBatcher(link as never, async () => [1, '']);
   const write = async (count: number) => {
-    const add = () => batcher.add(new RemoteCall(COMMAND, new Uint8Array(200), 10_000));
+    const add = () => batcher.add(new RemoteCall(clock, COMMAND, new Uint8Array(200), 10_000));
     const all = Promise.allSettled(Array.from({ length: count }, add));
     await vi.runAllTimersAsync();
     return (await all).map((each) => (each.status === 'fulfilled' ? 'ok' : each.reason.outcome));

@@ -1,8 +1,7 @@
 // The files from make-birth.ts: version 11 of the keys, a birth id, and the label `sent-as`.
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { readBirthFile } from '../../src/cluster/member/birth-file.ts';
 import { freeAddress, open } from '../support/front-door/members.ts';
 import { machines } from './birth.ts';
 import { unpack } from './unpack.ts';
@@ -17,19 +16,22 @@ async function openMember(data: string) {
   return { member, url: `http://${http}` };
 }
 
-test('birth.json of format 1 is read, and is written again from a snapshot of version 11', async () => {
+test('birth.json of format 1 is accepted as it is, and is not written again', async () => {
   const data = join(unpack(ARCHIVE, 'a'), 'a');
-  expect(await readBirthFile(data)).toMatchObject({ store: BIRTH, birth: BIRTH });
-  const cache = join(data, '../flags.json');
-  rmSync(join(data, 'birth.json'));
-  const { member } = await openMember(data);
-  await member.live('flags', { cache });
-  await member.close();
-  expect(await readBirthFile(data)).toMatchObject({ store: BIRTH, birth: BIRTH });
-  expect(JSON.parse(readFileSync(cache, 'utf8'))).toMatchObject({ birth: BIRTH, revision: 2 });
+  const { ino } = statSync(join(data, 'birth.json'));
+  await (await openMember(data)).member.close();
+  expect(statSync(join(data, 'birth.json')).ino).toBe(ino);
 });
 
-test('a log of version 11 replays with the random numbers that its machines have drawn', async () => {
+test('a snapshot of version 11 has the birth id, and replaces a lost birth.json', async () => {
+  const data = join(unpack(ARCHIVE, 'a'), 'a');
+  const file = join(data, 'birth.json');
+  rmSync(file);
+  await (await openMember(data)).member.close();
+  expect(JSON.parse(readFileSync(file, 'utf8'))).toMatchObject({ birth: BIRTH });
+});
+
+test('a log of version 11 replays with the random numbers that its machines drew', async () => {
   const { member } = await openMember(join(unpack(ARCHIVE, 'a'), 'a'));
   expect(await member.machines.left.all()).toEqual([0.6863787230104208, 0.594530439702794]);
   expect(await member.machines.right.all()).toEqual([0.5525141204707325]);
