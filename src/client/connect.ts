@@ -73,6 +73,8 @@ const CLOSING_MS = 1000;
  * Connects to a cluster, and resolves when one of its members has answered. Rejects with
  * ERR_INVALID_OPTION, ERR_ACCESS_DENIED, ERR_TIMEOUT, or ERR_TRANSPORT if the URLs are not those of
  * members.
+ *
+ * @category Getting started
  */
 export async function connect<C = KvCommand, R = KvResult, Q = KvQuery, A = KvAnswer>(
   options: ConnectOptions,

@@ -37,7 +37,11 @@ export interface KeysSchemaOptions<In, Out = In> extends KeysOptions<NoInfer<In>
   readonly schema: StandardSchema<In, Out>;
 }
 
-/** A cluster as one process uses it. `openCluster` creates it, and `M` are its custom machines. */
+/**
+ * A cluster as one process uses it. `openCluster` creates it, and `M` are its custom machines.
+ *
+ * @category Getting started
+ */
 export interface Cluster<M extends OwnMachines = Record<never, never>> extends AsyncDisposable {
   /** Returns a client whose values are checked by a schema, which also gives their types. */
   keys<In, Out = In>(namespace: string, options: KeysSchemaOptions<In, Out>): KvClient<Out, In>;

@@ -30,6 +30,8 @@ import { WorkerBackend } from './worker/worker-backend.ts';
  * console.log(flags.get('beta')); // true
  * await cluster.close();
  * ```
+ *
+ * @category Getting started
  */
 export async function openCluster<M extends OwnMachines = Record<never, never>>(
   options: ClusterOptions<M> = {},

@@ -54,5 +54,7 @@ export interface NondeterministicResolver<V> {
  *   }),
  * };
  * ```
+ *
+ * @category Getting started
  */
 export type ConflictResolver<V> = DeterministicResolver<V> | NondeterministicResolver<V>;

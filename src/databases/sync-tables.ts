@@ -34,6 +34,8 @@ const HOUR_MS = 3_600_000;
  * const sync = await syncTables({ from: fromPg(shop), to: fromPg(reports), tables: ['orders'] });
  * await sync.caughtUp();
  * ```
+ *
+ * @category Getting started
  */
 export async function syncTables(given: SyncTablesOptions): Promise<TableSync> {
   checkOptions('syncTables', given, SYNC_TABLES_RULES);

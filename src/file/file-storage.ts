@@ -25,7 +25,11 @@ export interface FileStorageOptions {
   readonly system?: DiskSystem;
 }
 
-/** Stores a member's log, vote and snapshots in a folder on disk, in files of its own. */
+/**
+ * Stores a member's log, vote and snapshots in a folder on disk, in files of its own.
+ *
+ * @category Getting started
+ */
 export class FileStorage extends FolderStorage {
   /**
    * Opens a member's folder, or creates it, readable for its owner only. One process at a time can

@@ -25,7 +25,11 @@ interface OpenTransport {
   readonly server: Server;
 }
 
-/** Connects the members of a cluster over TCP. Each node needs a transport of its own. */
+/**
+ * Connects the members of a cluster over TCP. Each node needs a transport of its own.
+ *
+ * @category Getting started
+ */
 export class TcpTransport implements Transport {
   readonly supports: TransportSupports;
   readonly #settings: TcpSettings;

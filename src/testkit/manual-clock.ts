@@ -9,7 +9,11 @@ interface Timer {
 /** The most rounds of callbacks in one call of `settle`. */
 const MAX_ROUNDS = 100_000;
 
-/** A `Clock` that only advances when the test says so. */
+/**
+ * A `Clock` that only advances when the test says so.
+ *
+ * @category Getting started
+ */
 export class ManualClock implements Clock {
   #nowMs = 0;
   #soon: (() => void)[] = [];

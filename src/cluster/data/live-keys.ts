@@ -75,6 +75,8 @@ export interface LiveState {
 /**
  * The keys of a namespace, in memory. Reading never waits and never fails. The values of one
  * transaction appear together. Readers share the values, so they must not change them.
+ *
+ * @category Getting started
  */
 export interface LiveKeys<V> extends Iterable<[string, V]> {
   get(key: string): V | undefined;

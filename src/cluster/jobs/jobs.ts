@@ -35,7 +35,11 @@ export interface EveryOptions {
   readonly maxHoldMs?: number | undefined;
 }
 
-/** A recurring job in this process. `Cluster.every` returns it. */
+/**
+ * A recurring job in this process. `Cluster.every` returns it.
+ *
+ * @category Getting started
+ */
 export interface JobHandle {
   /**
    * The next planned time, which any of the job's processes may run. Undefined if there is none, if

@@ -58,6 +58,8 @@ export interface ClusterBackups {
  * `tls`, `https`, `logger` and `clock` can also be set by an environment variable, such as
  * `COXSWAIN_PEER_SECRET` for `peerSecret`. An option in code wins. Secrets and `ca` can also come
  * from a file, whose path is in a variable that ends in `_FILE`.
+ *
+ * @category Getting started
  */
 export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   /**

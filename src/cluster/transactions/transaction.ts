@@ -6,6 +6,8 @@ import type { KvClient, LockCondition } from '../../kv/index.ts';
  * Reads and writes keys within `Cluster.transaction`. Each method takes a namespace, whose values
  * are JSON, or a client from `Cluster.keys`, whose schema, codec and author then apply. It can be
  * used only until the function of the transaction has returned.
+ *
+ * @category Getting started
  */
 export interface KeyTransaction {
   /**

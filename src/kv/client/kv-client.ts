@@ -176,6 +176,8 @@ const OPTIONS: Rules = {
  * await limits.set('uploads', 20, { ifRevision: revision }); // compare-and-set
  * await cluster.close();
  * ```
+ *
+ * @category Getting started
  */
 export class KvClient<V, Input = V> {
   readonly #options: KvClientOptions<V>;

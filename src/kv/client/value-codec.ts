@@ -63,7 +63,11 @@ export function byteValues(): ValueCodec<Uint8Array> {
   return { encode: (value) => value, decode: (bytes) => bytes };
 }
 
-/** A version from a list, a history or a watch. */
+/**
+ * A version from a list, a history or a watch.
+ *
+ * @category Getting started
+ */
 export interface KvVersion<V> extends Version<V> {
   /**
    * ERR_VERSION_RECORD if the content could not be decoded. `content` is undefined then, although

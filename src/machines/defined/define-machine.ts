@@ -50,8 +50,6 @@ import { findUnrepeatable } from './machine-code.ts';
  * await cluster.close();
  * ```
  *
- * TypeScript infers all type parameters from the definition, so a caller writes none.
- *
  * @category Getting started
  */
 export function defineMachine<
@@ -77,6 +75,20 @@ export function defineMachine<
 >(
   definition: MachineDefinition<S, C, Q>,
 ): DefinedMachine<C, string extends keyof Q ? Record<never, never> : Q, S>;
+/**
+ * Makes a replicated state machine from plain functions. TypeScript infers all type parameters, so
+ * a caller writes none.
+ *
+ * ```ts
+ * const Tickets = defineMachine({
+ *   state: () => ({ last: 0 }),
+ *   commands: { take: (tickets) => ++tickets.last },
+ *   queries: { last: (tickets) => tickets.last },
+ * });
+ * ```
+ *
+ * @category Getting started
+ */
 export function defineMachine(definition: unknown): unknown {
   const checked = checkDefinition(definition);
   const { commands, queries, version } = checked;

@@ -49,6 +49,8 @@ export interface LockHolder {
  * const locks = new Locks({ proposer: node, grants: machine });
  * await locks.run('report', ({ signal, token }) => writeReport(token, signal));
  * ```
+ *
+ * @category Getting started
  */
 export class Locks {
   readonly #options: LocksOptions;

@@ -61,6 +61,8 @@ const OPTIONS = {
  * const stock = registry.view('stock');
  * await stock.ready();
  * ```
+ *
+ * @category Getting started
  */
 export class ServiceRegistry implements AsyncDisposable {
   readonly #parts: RegistrationParts & ViewParts;

@@ -75,6 +75,8 @@ const PREVIEW_BYTES = 4 * 1024 * 1024;
  * await engine.start();
  * await engine.waitFor('us');
  * ```
+ *
+ * @category Getting started
  */
 export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposable {
   /** One-shot replications, with their progress. */

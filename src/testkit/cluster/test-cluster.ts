@@ -119,6 +119,8 @@ const RULES: Rules = {
  * console.log(await (await cluster.leader()).machines.counter.add()); // 2
  * await cluster.close();
  * ```
+ *
+ * @category Getting started
  */
 export async function createTestCluster<M extends OwnMachines = Record<never, never>>(
   options: TestClusterOptions<M> = {},

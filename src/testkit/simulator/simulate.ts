@@ -30,6 +30,8 @@ import type { Witness } from './witness.ts';
  * A violation is not thrown: it is in the report. The call throws ERR_INVALID_OPTION, and a
  * TypeError when the machine returns promises or values that are not plain, or when `workload.next`
  * or `codec` throws.
+ *
+ * @category Getting started
  */
 export function simulate<C, R, M>(options: SimulateOptions<C, R, M>): RunReport<C, R> {
   return simulateWith(options, undefined);

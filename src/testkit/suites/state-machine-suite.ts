@@ -28,6 +28,8 @@ interface MachineFixture {
  *
  * While a method of a machine runs, it sees a `Date` and a `Math.random` of its own, so a machine
  * that uses them is found out. After the first `await` in that method it sees the real ones again.
+ *
+ * @category Getting started
  */
 export function stateMachineSuite<C, R, Q, A>(
   make: () => StateMachine<C, R, Q, A> | PromiseLike<StateMachine<C, R, Q, A>>,
