@@ -84,7 +84,8 @@ class Bench {
   heartbeat(): void {
     const parts = { term: 1, stream: 1, round: 1, commit: 0, sent: 0 };
     const message = { type: 'heartbeat', ...parts } as const;
-    this.queue.push({ type: 'receive', from: 'b', incarnation: 98, message, entries: [] });
+    const incarnation = incarnationOf('b');
+    this.queue.push({ type: 'receive', from: 'b', incarnation, message, entries: [] });
   }
 
   start(): void {
