@@ -11,7 +11,10 @@ import type { MachineFactory } from './machine-factory.ts';
 const TAKEN = new WeakSet<object>();
 const HOOKS = ['query', 'tick', 'memberStarted', 'memberClosing', 'memberEnded'] as const;
 
-/** Rejects with ERR_INVALID_OPTION, after it has ended the machines that it had created. */
+/**
+ * Resolves with the machines, sorted by name. Rejects with ERR_INVALID_OPTION, after it has ended
+ * the machines that it had created.
+ */
 export async function createMachines(
   factories: ReadonlyMap<string, MachineFactory>,
 ): Promise<ReadonlyMap<string, AnyMachine>> {
@@ -22,7 +25,7 @@ export async function createMachines(
       TAKEN.add(machine);
       machines.set(name, machine);
     }
-    return machines;
+    return new Map([...machines].sort(([one], [other]) => (one < other ? -1 : 1)));
   } catch (error) {
     // The caller gets the cause of the failure, and not an error that follows from it.
     await Promise.allSettled([...machines.values()].map(async (each) => endUnused(each)));
