@@ -7,7 +7,7 @@ export {
   SnapshotDeferred,
   type WaitingVersion,
 } from './machine-guard.ts';
-export { type CompositeMachine, claimMachine, type ExclusiveMachine } from './running-machines.ts';
+export { type CompositeMachine, claimMachine } from './running-machines.ts';
 export {
   type ShortCommands,
   type Shorten,
