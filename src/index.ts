@@ -118,6 +118,7 @@ export {
   MachineError,
   type MachineInstance,
   type MachineReply,
+  type PreviousMachine,
   type QueryCalls,
   type QueryContext,
   type QueryHandlers,

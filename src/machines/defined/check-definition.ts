@@ -14,6 +14,8 @@ import {
 
 export interface NamedFunction {
   readonly since: number;
+  /** True if `since` was given to keep out the callers of an earlier definition. */
+  readonly refusesEarlier?: boolean;
   readonly whenFull?: boolean | undefined;
   readonly input?: StandardSchema | undefined;
   readonly run: (state: unknown, input: unknown, context: unknown) => unknown;
@@ -25,8 +27,12 @@ export interface CheckedDefinition {
   readonly queries: ReadonlyMap<string, NamedFunction>;
   readonly timers: ReadonlyMap<string, NamedFunction>;
   readonly version: number;
+  readonly previous: CheckedDefinition | number | 'self' | undefined;
   readonly migrate: ((state: unknown, from: number, context: unknown) => unknown) | undefined;
 }
+
+/** The key of a defined machine's definition. It is the same in every copy of this library. */
+export const DEFINITION: unique symbol = Symbol.for('coxswain.definition');
 
 const MAX_NAME_BYTES = 255;
 const MAX_VERSION = 0xffff;
@@ -35,6 +41,14 @@ const SYNCHRONOUS: Rule = {
   accepted: 'a function that is neither async nor a generator',
   accepts: (value) =>
     FUNCTION.accepts(value) && !isAsyncFunction(value) && !isGeneratorFunction(value),
+};
+
+const PREVIOUS: Rule = {
+  accepted: "the result of defineMachine, the number of a version that is deleted, or 'self'",
+  accepts: (value) =>
+    value === 'self' ||
+    wholeNumber(1, MAX_VERSION - 1).accepts(value) ||
+    (isObject(value) && DEFINITION in value),
 };
 
 const QUERY = { since: wholeNumber(1), input: SCHEMA, run: SYNCHRONOUS };
@@ -49,29 +63,50 @@ export function checkDefinition(definition: unknown): CheckedDefinition {
     timers: HANDLERS,
     version: wholeNumber(1, MAX_VERSION),
     migrate: SYNCHRONOUS,
+    previous: PREVIOUS,
   });
   const given = definition as Omit<CheckedDefinition, 'version'> & { readonly version?: number };
-  const { migrate, state, version = 1 } = given;
+  const { migrate, state } = given;
+  const previous = isObject(given.previous)
+    ? (Reflect.get(given.previous, DEFINITION) as CheckedDefinition)
+    : given.previous;
+  const version = versionOf(given.version, previous);
   checkArgument('defineMachine: state', state, SYNCHRONOUS);
   checkArgument('defineMachine: commands', given.commands, HANDLERS);
-  if (migrate !== undefined && version === 1) {
-    throw invalidOption(
-      'defineMachine: version',
-      given.version,
-      '2 or more, or migrate never runs',
-    );
+  if ((migrate ?? previous) !== undefined && version === 1) {
+    const unused = migrate === undefined ? 'there is no previous one' : 'migrate never runs';
+    throw invalidOption('defineMachine: version', given.version, `2 or more, or ${unused}`);
   }
-  const commands = checkHandlers('commands', given.commands, version);
-  const queries = checkHandlers('queries', given.queries ?? {}, version);
+  const commands = checkHandlers('commands', given.commands, { previous, version });
+  const queries = checkHandlers('queries', given.queries ?? {}, { previous, version });
   for (const name of queries.keys()) {
     if (!commands.has(name)) continue;
     throw invalidOption('defineMachine: the name of a query', name, 'a name that no command has');
   }
-  const timers = checkHandlers('timers', given.timers ?? {}, version);
-  return { state, commands, queries, timers, version, migrate };
+  const timers = checkHandlers('timers', given.timers ?? {}, { previous, version });
+  for (const name of typeof previous === 'object' ? previous.timers.keys() : []) {
+    const accepted = 'a function, since previous has this timer, and one may be pending';
+    if (!timers.has(name))
+      throw invalidOption(`defineMachine: timers.${name}`, undefined, accepted);
+  }
+  return { state, commands, queries, timers, version, previous, migrate };
 }
 
-function checkHandlers(kind: string, given: object, version: number): Map<string, NamedFunction> {
+function versionOf(given: number | undefined, previous: CheckedDefinition['previous']): number {
+  if (previous === undefined || previous === 'self') return given ?? 1;
+  const next = (typeof previous === 'number' ? previous : previous.version) + 1;
+  if (given === undefined || given === next) return next;
+  throw invalidOption('defineMachine: version', given, `${next}, which follows previous, or none`);
+}
+
+type HandlerKind = 'commands' | 'queries' | 'timers';
+type Release = Pick<CheckedDefinition, 'previous' | 'version'>;
+
+function checkHandlers(
+  kind: HandlerKind,
+  given: object,
+  release: Release,
+): Map<string, NamedFunction> {
   const handlers = new Map<string, NamedFunction>();
   for (const [name, value] of Object.entries(given)) {
     checkText(`defineMachine: a name in ${kind}`, name, MAX_NAME_BYTES);
@@ -81,19 +116,40 @@ function checkHandlers(kind: string, given: object, version: number): Map<string
     }
     const path = `defineMachine: ${kind}.${name}`;
     const isVersioned = isObject(value) && kind !== 'timers';
-    const long: NamedFunction = isVersioned ? (value as NamedFunction) : { run: value, since: 1 };
     if (isVersioned) checkOptions(path, value, kind === 'commands' ? COMMAND : QUERY);
+    const long = (isVersioned ? value : { run: value }) as NamedFunction;
     const { input, run, whenFull } = long;
-    const since = long.since ?? ((whenFull ?? input) === undefined ? undefined : 1);
+    const mayOmit = !isVersioned || (whenFull ?? input) !== undefined;
+    const since = long.since ?? (mayOmit ? defaultSince(kind, name, release) : undefined);
     checkArgument(isVersioned ? `${path}.run` : path, run, SYNCHRONOUS);
-    if (!(since <= version)) {
-      throw invalidOption(
-        `${path}.since`,
-        since,
-        `a whole number up to version, which is ${version}`,
-      );
-    }
-    handlers.set(name, { input, run, since, whenFull });
+    checkSince(kind, name, since, release);
+    const { previous } = release;
+    const refusesEarlier =
+      (previous !== undefined && previous !== 'self' && long.since !== undefined) ||
+      (typeof previous === 'object' && previous[kind].get(name)?.refusesEarlier === true);
+    handlers.set(name, { input, run, since, whenFull, refusesEarlier });
   }
   return handlers;
+}
+
+/** A name keeps the version that has added it. Deleted definitions no longer tell that. */
+function defaultSince(kind: HandlerKind, name: string, { previous, version }: Release): number {
+  if (previous === undefined || previous === 'self') return 1;
+  return typeof previous === 'number' ? version : (previous[kind].get(name)?.since ?? version);
+}
+
+function checkSince(kind: HandlerKind, name: string, since: number, release: Release): void {
+  const { previous, version } = release;
+  const path = `defineMachine: ${kind}.${name}.since`;
+  if (!(since <= version)) {
+    throw invalidOption(path, since, `a whole number up to version, which is ${version}`);
+  }
+  if (typeof previous !== 'object') return;
+  const usual = defaultSince(kind, name, release);
+  if (since === usual || (kind === 'commands' && since === version)) return;
+  const accepted =
+    kind === 'commands'
+      ? `${[...new Set([usual, version])].join(' or ')}, to agree with previous`
+      : `${usual}, to agree with previous. A query that changes needs a new name`;
+  throw invalidOption(path, since, accepted);
 }

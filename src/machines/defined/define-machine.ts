@@ -2,7 +2,7 @@
 
 import { HostMistakes, invalidOption, silentLogger } from '../../host/index.ts';
 import { createBinder } from './calls.ts';
-import { checkDefinition } from './check-definition.ts';
+import { checkDefinition, DEFINITION } from './check-definition.ts';
 import type {
   CommandHandlers,
   DefinedMachine,
@@ -63,8 +63,9 @@ export function defineMachine<
   CSchemas = unknown,
   QSchemas = unknown,
   None extends [] = [],
+  Old = never,
 >(
-  definition: InferredDefinition<S, C, Q, T, CNames, QNames, TNames, CSchemas, QSchemas, None>,
+  definition: InferredDefinition<S, C, Q, T, CNames, QNames, TNames, CSchemas, QSchemas, None, Old>,
 ): DefinedMachine<{ [N in keyof C]: Signature<C[N]> }, { [N in keyof Q]: Signature<Q[N]> }, S>;
 /** This signature takes explicit type arguments. It checks neither names nor inputs of timers. */
 // With a default for any type parameter, TypeScript 5 would not infer `S` from a method `state`.
@@ -106,5 +107,5 @@ export function defineMachine(definition: unknown): unknown {
     );
   };
   const create = () => new FunctionMachine(checked);
-  return { version, create, call, on: createBinder(checked) };
+  return { version, create, call, on: createBinder(checked), [DEFINITION]: checked };
 }

@@ -114,14 +114,28 @@ export interface QueryContext {
 }
 
 /**
+ * What runs the versions before a definition. `Old` is the state of the one right before it.
+ *
+ * - A machine from `defineMachine`: members run it while its version is in force.
+ * - A number: the definition of that version is deleted.
+ * - `'self'`: this code is written for the earlier versions too.
+ *
+ * @category Defined machines
+ */
+export type PreviousMachine<Old = unknown> =
+  | { readonly version: number; readonly create: () => { readonly state: Old } }
+  | number
+  | 'self';
+
+/**
  * What `defineMachine` takes.
  *
  * @category Defined machines
  */
 export interface MachineDefinition<S, C, Q> {
   /**
-   * Creates the state of version 1: a new object, array, map or set at each call. Members replay
-   * their logs from this state, so later releases leave it as it is and use `migrate`.
+   * Creates the first state: a new object, array, map or set at each call. Members replay their
+   * logs from it, so it changes only in a new definition, which has this one as `previous`.
    */
   readonly state: () => S;
   /** The functions that change the state. They must be deterministic and synchronous. */
@@ -133,12 +147,17 @@ export interface MachineDefinition<S, C, Q> {
    * then of creation. One that throws is logged, and not repeated.
    */
   readonly timers?: TimerHandlers<NoInfer<S>> | undefined;
-  /** The newest version that this code supports: a whole number from 1. Default 1. */
+  /** The newest version that this code supports. Default: the one after `previous`, or 1. */
   readonly version?: number | undefined;
   /**
+   * The definition before this one. Without it, this code also has to run on the state of earlier
+   * versions, until every member has it.
+   */
+  readonly previous?: PreviousMachine | undefined;
+  /**
    * Brings the state from version `from` to the next one, at the same entry on all members. It
-   * changes the state in place or returns a new one. If it throws, the machine is suspended; on a
-   * `RaftNode`, the member stops.
+   * changes the state in place or returns a new one. `openCluster` first tries it on a copy, and
+   * keeps the version in force if it throws there. On a `RaftNode`, a throw stops the member.
    */
   readonly migrate?:
     | ((state: NoInfer<S>, from: number, context: GivenContext) => Migrated<S>)

@@ -113,6 +113,10 @@ export function isBuiltIn(call: MachineCall): boolean {
   return nameOfCall(call) === '';
 }
 
+export function isQuery(call: MachineCall): boolean {
+  return call?.[1] === QUERY;
+}
+
 export function kindOfReply(reply: MachineReply): MachineReply[0] | undefined {
   return Array.isArray(reply as unknown) ? reply[0] : undefined;
 }

@@ -2,6 +2,8 @@
 
 import { UnsupportedValue } from '../../encoding/msgpackr/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { invalidOption, isThenable } from '../../host/index.ts';
+import { isObject, isPlainObject } from '../../lib/check-arguments.ts';
 import { type MachineContents, MachineSnapshots, WHOLE_FORMAT } from './machine-snapshot.ts';
 import { SnapshotLoader } from './snapshot-loader.ts';
 import { PendingTimers } from './timers/timers.ts';
@@ -13,8 +15,22 @@ export interface FirstState {
   readonly print: Uint8Array;
 }
 
-/** Throws ERR_INVALID_OPTION if the state cannot be saved. */
-export function copyFirstState(state: object): FirstState {
+/** The names of the fields of a plain object, or else what kind of object the state is. */
+export function fieldsOf(state: unknown): readonly string[] {
+  if (!isPlainObject(state)) return [`[${(state as object).constructor?.name}]`];
+  return Object.keys(state).filter((key) => state[key] !== undefined);
+}
+
+/** Throws ERR_INVALID_OPTION unless it is an object. */
+export function checkState(name: string, state: unknown): object {
+  if (isObject(state) && !isThenable(state)) return state;
+  const accepted = 'an object, an array, a map or a set, which commands change in place';
+  throw invalidOption(`defineMachine: ${name}`, state, accepted);
+}
+
+/** Throws ERR_INVALID_OPTION if the state is no object, or cannot be saved. */
+export function copyFirstState(create: () => unknown): FirstState {
+  const state = checkState('the result of state', create());
   const contents = { state, version: 1, timers: new PendingTimers() };
   const snapshots = new MachineSnapshots();
   const loader = new SnapshotLoader({ supported: 1 });

@@ -6,12 +6,18 @@ import type {
   StartedMemberInfo,
   StateMachine,
 } from '../../contracts/index.ts';
-import { propertyStep, UnsupportedValue } from '../../encoding/msgpackr/index.ts';
+import { UnsupportedValue } from '../../encoding/msgpackr/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { HostMistakes, invalidOption, isThenable, silentLogger } from '../../host/index.ts';
-import { isObject, isPlainObject } from '../../lib/check-arguments.ts';
-import { invalidArgument } from '../../lib/error-helpers.ts';
+import { HostMistakes, isThenable, silentLogger } from '../../host/index.ts';
 import type { CheckedDefinition, NamedFunction } from './check-definition.ts';
+import {
+  allCommandsOf,
+  definitionFor,
+  deletedTooEarly,
+  hasItsOwnShape,
+  isDeleted,
+  oldestVersionOf,
+} from './definition-chain.ts';
 import {
   isCall,
   type MachineCall,
@@ -36,6 +42,7 @@ import {
   MachineSnapshots,
   storesIn,
 } from './machine-snapshot.ts';
+import { migrateOnce, requireNewFields } from './migration.ts';
 import { SnapshotLoader } from './snapshot-loader.ts';
 import { Scheduler } from './timers/scheduler.ts';
 import type { PendingTimer } from './timers/timers.ts';
@@ -67,13 +74,16 @@ export class FunctionMachine
   implements StateMachine<MachineCall, MachineReply, MachineCall, MachineReply>
 {
   readonly version: number;
+  /** The lowest version for which some of its code was written. */
+  readonly oldestVersion: number;
   readonly returnsCopies = true;
   readonly ownCommand?: (context: OwnCommandContext) => MachineCall | undefined;
   runner: MachineRunner | undefined;
-  readonly #definition: CheckedDefinition;
+  readonly #newest: CheckedDefinition;
+  /** The definition that runs the version of the state. */
+  #definition: CheckedDefinition;
   readonly #scheduler: Scheduler;
   #mistakes = new HostMistakes(silentLogger);
-  readonly #first: Uint8Array;
   readonly #snapshots = new MachineSnapshots();
   /** Between two parts of a snapshot that is being restored: the maps of the first. */
   #restoring: readonly EntryStore[] | undefined;
@@ -82,18 +92,18 @@ export class FunctionMachine
   #stateVersion = 1;
   /** The last entry that was applied. */
   #index = 0;
+  #hasWarned = false;
 
   /** Throws ERR_INVALID_OPTION if the first state is no object, or cannot be saved. */
   constructor(definition: CheckedDefinition) {
-    this.#definition = definition;
-    this.#scheduler = new Scheduler(definition.timers, (call) =>
+    this.#newest = definition;
+    this.#definition = definitionFor(definition, 1);
+    this.#scheduler = new Scheduler(this.#definition.timers, (call) =>
       subjectOf(this.runner?.name, call),
     );
     this.version = definition.version;
-    const { state } = definition;
-    const first = copyFirstState(checkState('the result of state', state()));
-    this.#first = first.print;
-    this.#state = first.state;
+    this.oldestVersion = oldestVersionOf(definition);
+    this.#state = copyFirstState(this.#definition.state).state;
     // Queries would otherwise see the old state until somebody happens to send a command.
     if (this.version > 1) {
       this.ownCommand = ({ machineVersion }) =>
@@ -110,12 +120,29 @@ export class FunctionMachine
   }
 
   get code(): MachineCode {
-    return codeOf(this.#definition, this.#first);
+    return codeOf(this.#newest);
   }
 
   /** The names of the commands that may be logged when the state has reached its quota. */
   get whenFull(): readonly string[] {
     return [...this.#definition.commands].flatMap(([name, each]) => (each.whenFull ? [name] : []));
+  }
+
+  /**
+   * Begins with the state that the definition of `version` creates, so that a new cluster need not
+   * migrate. Call it before all else. Throws ERR_VERSION_UNSUPPORTED if that definition is deleted.
+   */
+  beginAt(version: number): void {
+    if (isDeleted(this.#newest, version)) throw deletedTooEarly('the log', version);
+    const definition = definitionFor(this.#newest, version);
+    if (!hasItsOwnShape(definition)) return;
+    if (definition !== this.#definition) this.#state = copyFirstState(definition.state).state;
+    this.#setVersion(version);
+  }
+
+  /** Migrates as an entry would, and also throws if the result lacks a field. For a copy. */
+  tryMigration(entry: ApplyContext): void {
+    this.#migrate(entry, requireNewFields);
   }
 
   /** With `keepsMessages`, a session also stores the message of a built-in error. */
@@ -128,27 +155,17 @@ export class FunctionMachine
     if (since === QUERY) return this.query(call);
     if (name === '') return [RETURNED, undefined];
     if (since > this.#stateVersion) return notInForce(since, this.#stateVersion);
+    if (this.#stateVersion < this.oldestVersion) this.#standIn(name);
     const handler = this.#definition.commands.get(name);
-    // Other members may know the command and run it, so no answer would be the same on all.
-    if (handler === undefined || handler.since > this.#stateVersion) {
-      const message =
-        `the log has the command '${name}', which version ${this.#stateVersion} lacks in this ` +
-        'code; start this member with the code that sent it. A new command needs a new version ' +
-        'and since, and an old one must not be removed';
-      throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
-    }
+    if (handler === undefined || handler.since > this.#stateVersion)
+      return this.#lacks(name, since);
+    if (since < handler.since && handler.refusesEarlier) return outdated('changed', handler.since);
     this.#fireTimers(context, TIMERS_PER_COMMAND);
     const { session } = context;
     try {
-      const own = this.#scheduler.begin(name, context, session);
-      return this.#run(
-        'command',
-        name,
-        handler,
-        input,
-        own,
-        session !== undefined && !keepsMessages,
-      );
+      const given = this.#scheduler.begin(name, context, session);
+      const isStored = session !== undefined && !keepsMessages;
+      return this.#run('command', name, handler, input, given, isStored);
     } finally {
       this.#scheduler.end();
     }
@@ -158,8 +175,8 @@ export class FunctionMachine
     if (!isCall(call)) return MALFORMED;
     const [name, , input] = call;
     const machineVersion = this.#stateVersion;
-    const { commands, queries } = this.#definition;
     if (name === '') {
+      const commands = allCommandsOf(this.#newest);
       const description: MachineDescription = {
         version: machineVersion,
         commands: [...commands.keys()],
@@ -167,8 +184,10 @@ export class FunctionMachine
       };
       return [RETURNED, description];
     }
-    const handler = queries.get(name);
+    const handler = this.#definition.queries.get(name);
     if (handler === undefined) {
+      const { since = 0 } = this.#newest.queries.get(name) ?? {};
+      if (since > machineVersion) return notInForce(since, machineVersion);
       return [REFUSED, 'unknown', 'the state machine of this member has no such query'];
     }
     if (handler.since > machineVersion) return notInForce(handler.since, machineVersion);
@@ -222,9 +241,12 @@ export class FunctionMachine
     const contents = loader.finish();
     this.#restoring = contents === undefined ? loader.stores : undefined;
     if (contents === undefined) return;
+    if (isDeleted(this.#newest, contents.version)) {
+      throw deletedTooEarly('the snapshot', contents.version);
+    }
     this.#index = 0;
     this.#state = contents.state;
-    this.#stateVersion = contents.version;
+    this.#setVersion(contents.version);
     this.#scheduler.timers = contents.timers;
   }
 
@@ -305,22 +327,55 @@ export class FunctionMachine
     }
   }
 
-  #migrate(entry: ApplyContext): void {
-    const { migrate } = this.#definition;
+  #migrate(entry: ApplyContext, check?: typeof requireNewFields): void {
     try {
       const context = this.#scheduler.begin('migrate', entry, undefined);
-      for (; this.#stateVersion < entry.machineVersion; this.#stateVersion++) {
-        if (migrate === undefined) continue;
-        const fields = isPlainObject(this.#state) ? Object.values(this.#state) : [];
-        const next = migrate(this.#state, this.#stateVersion, context);
-        if (next === undefined) continue;
-        checkState('the result of migrate', next);
-        if (next !== this.#state && !fields.includes(next)) refuseNewField(this.#state, next);
-        this.#state = next;
+      for (let from = this.#stateVersion; from < entry.machineVersion; from++) {
+        const next = definitionFor(this.#newest, from + 1);
+        this.#scheduler.names = next.timers;
+        // No command of a deleted version has run, so this is still the first state of a later one.
+        if (!isDeleted(this.#newest, from)) {
+          this.#state = migrateOnce(next, this.#state, from, context);
+          check?.(next, this.#state);
+        }
+        this.#setVersion(from + 1);
       }
     } finally {
       this.#scheduler.end();
     }
+  }
+
+  #setVersion(version: number): void {
+    this.#stateVersion = version;
+    this.#definition = definitionFor(this.#newest, version);
+    this.#scheduler.names = this.#definition.timers;
+  }
+
+  /** A command is about to meet code that was written for a later version. */
+  #standIn(name: string): void {
+    const version = this.#stateVersion;
+    if (isDeleted(this.#newest, version)) throw deletedTooEarly('the log', version);
+    // In `openCluster`, the members compare what it does.
+    if (this.runner !== undefined || this.#hasWarned) return;
+    this.#hasWarned = true;
+    const message =
+      `the command '${name}' of version ${this.oldestVersion} runs on the state of version ` +
+      `${version}, before migrate. Give defineMachine the earlier definition as previous, or ` +
+      "previous: 'self' if this code is written for both";
+    this.#mistakes.warn('previous', message);
+  }
+
+  /** Throws unless a later definition has removed the command. */
+  #lacks(name: string, since: number): MachineReply {
+    const definition = this.#definition;
+    const isEarlier = since < definition.version || allCommandsOf(definition).has(name);
+    if (hasItsOwnShape(definition) && isEarlier) return outdated('removed', definition.version);
+    // Other members may know the command and run it, so no answer would be the same on all.
+    const message =
+      `the log has the command '${name}', which version ${this.#stateVersion} lacks in this ` +
+      'code; start this member with the code that sent it. A new command needs a new version ' +
+      'and since, and an old one must not be removed';
+    throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
   }
 }
 
@@ -339,21 +394,9 @@ function lacksTimer(name: string): CoxswainError {
   return new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
 }
 
-function checkState(name: string, state: unknown): object {
-  if (isObject(state) && !isThenable(state)) return state;
-  const accepted = 'an object, an array, a map or a set, which commands change in place';
-  throw invalidOption(`defineMachine: ${name}`, state, accepted);
-}
-
-/** `(state) => (state.tags = [])` returns the new field, which would replace the whole state. */
-function refuseNewField(state: unknown, next: unknown): void {
-  if (!isPlainObject(state)) return;
-  const key = Object.keys(state).find((each) => Reflect.get(state, each) === next);
-  if (key === undefined) return;
-  throw invalidArgument(
-    `migrate has returned state${propertyStep(key)}, which it has just set, and a result ` +
-      'replaces the whole state. Put its body in braces, and return nothing',
-  );
+function outdated(how: 'changed' | 'removed', version: number): MachineReply {
+  const message = `version ${version} of the state machine has ${how} it; upgrade this caller`;
+  return [REFUSED, 'unknown', message];
 }
 
 /** The reply is the same on a member that does not know the name. */

@@ -10,6 +10,7 @@ export type {
   GivenContext,
   MachineDefinition,
   MachineInstance,
+  PreviousMachine,
   QueryCalls,
   QueryContext,
   QueryHandlers,
@@ -17,12 +18,14 @@ export type {
   TimerHandlers,
   Versioned,
 } from './definition.ts';
+export { deletedTooEarly } from './definition-chain.ts';
 export {
   DESCRIBE,
   errorIn,
   inputOfCall,
   isBuiltIn,
   isCall,
+  isQuery,
   isWithheld,
   kindOfReply,
   type MachineCall,
@@ -45,3 +48,4 @@ export { MachineError, replyToError } from './machine-error.ts';
 export type { CapturedState, CapturePurpose } from './machine-snapshot.ts';
 export { openReply } from './open-reply.ts';
 export type { SnapshotLoader } from './snapshot-loader.ts';
+export { differencesOf, type StateDifference } from './state-differences.ts';

@@ -20,6 +20,7 @@ import type {
   GivenContext,
   MachineDefinition,
   Migrated,
+  PreviousMachine,
   QueryContext,
   RunOf,
   SetTimer,
@@ -43,7 +44,9 @@ export interface InferredDefinition<
   CSchemas,
   QSchemas,
   None extends [],
+  Old = never,
 > extends Pick<MachineDefinition<S, C, Q>, 'version'> {
+  readonly previous?: PreviousMachine<Old> | undefined;
   /** TypeScript 5 learns nothing from a method here, and then tries the other signature. */
   readonly state: (() => S) & (object extends S ? never : unknown);
   readonly timers?:
@@ -58,8 +61,16 @@ export interface InferredDefinition<
         readonly [N in QNames]: Versioned<QueryRun<S, OutputOf<QSchemas, N>, None>>;
       } & Once<Q, Q & Synchronous<NotInferred<Q>> & WithSchemas<QSchemas>>)
     | undefined;
-  readonly migrate?: CommandRun<NoInfer<S>, number, TNames, T, None, Migrated<S>> | undefined;
+  readonly migrate?:
+    | CommandRun<Before<NotInferred<Old>, NoInfer<S>>, number, TNames, T, None, After<Old, S>>
+    | undefined;
 }
+
+/** The state that `migrate` is given. */
+type Before<Old, S> = [Old] extends [never] ? S : Old;
+
+/** `migrate` may return nothing only if the state has the new shape already. */
+type After<Old, S> = [NotInferred<Old>] extends [NoInfer<S>] ? Migrated<S> : NoInfer<S>;
 
 /** A handler as its callers see it, without the types above. */
 export type Signature<H> =

@@ -2,6 +2,7 @@
 // hint: a bundler changes the text of a function, and a helper function changes without it.
 import { createHash } from 'node:crypto';
 import type { CheckedDefinition } from './check-definition.ts';
+import { copyFirstState, fieldsOf } from './first-state.ts';
 
 /** @internal */
 export interface MachineCode {
@@ -10,7 +11,13 @@ export interface MachineCode {
   readonly state: string;
   readonly commands: readonly (readonly [name: string, since: number, fingerprint: string])[];
   readonly timers?: readonly (readonly [name: string, fingerprint: string])[];
+  /** What `fieldsOf` says about the first state, unless that is long. */
+  readonly fields?: readonly string[];
+  readonly migrates?: true;
+  readonly previous?: MachineCode | number | 'self';
 }
+
+const MAX_FIELDS = 64;
 
 const COMMENTS = /\/\*[\s\S]*?\*\/|(?<=^|\s)\/\/.*/gm;
 const UNREPEATABLE: readonly (readonly [pattern: RegExp, advice: string])[] = [
@@ -25,14 +32,20 @@ const UNREPEATABLE: readonly (readonly [pattern: RegExp, advice: string])[] = [
   ],
 ];
 
-export function codeOf(definition: CheckedDefinition, first: Uint8Array): MachineCode {
-  const { commands, timers, version } = definition;
+/** Throws ERR_INVALID_OPTION for a first state that is not accepted. */
+export function codeOf(definition: CheckedDefinition): MachineCode {
+  const { commands, migrate, previous, timers, version } = definition;
+  const first = copyFirstState(definition.state);
+  const fields = fieldsOf(first.state);
   const printOf = (run: unknown) => fingerprintOf(sourceOf(run).replace(/\s+/g, ' '));
   return {
     version,
-    state: fingerprintOf(first),
+    state: fingerprintOf(first.print),
     commands: [...commands].map(([name, { run, since }]) => [name, since, printOf(run)]),
     ...(timers.size > 0 && { timers: [...timers].map(([name, { run }]) => [name, printOf(run)]) }),
+    ...(fields.length <= MAX_FIELDS && { fields }),
+    ...(migrate !== undefined && { migrates: true }),
+    ...(previous && { previous: typeof previous === 'object' ? codeOf(previous) : previous }),
   };
 }
 

@@ -11,7 +11,8 @@ const DELAY = `a number of ms from 0 to ${Number.MAX_SAFE_INTEGER}`;
 
 export class Scheduler {
   timers: PendingTimers = new PendingTimers();
-  readonly #names: ReadonlyMap<string, unknown>;
+  /** The timers of the definition that runs. */
+  names: ReadonlyMap<string, unknown>;
   readonly #subjectOf: (call: string) => string;
   /** The function that is running, and the log time of its entry. */
   #call: string | undefined;
@@ -19,7 +20,7 @@ export class Scheduler {
 
   /** `subjectOf` returns how an error about this call begins. */
   constructor(names: ReadonlyMap<string, unknown>, subjectOf: (call: string) => string) {
-    this.#names = names;
+    this.names = names;
     this.#subjectOf = subjectOf;
   }
 
@@ -39,8 +40,8 @@ export class Scheduler {
     if (!(typeof delayMs === 'number' && delayMs >= 0 && delayMs <= Number.MAX_SAFE_INTEGER)) {
       throw invalidOption(this.#named('context.after: delayMs'), delayMs, DELAY);
     }
-    if (!this.#names.has(name)) {
-      const accepted = [...this.#names.keys()].join(', ') || 'a name in timers, which is empty';
+    if (!this.names.has(name)) {
+      const accepted = [...this.names.keys()].join(', ') || 'a name in timers, which is empty';
       throw invalidOption(this.#named('context.after: name'), name, accepted);
     }
     return this.timers.add(Math.ceil(this.#timeMs + delayMs), name, this.#kept(name, input));

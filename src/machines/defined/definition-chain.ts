@@ -1,0 +1,45 @@
+// The definitions of a machine that are linked by `previous`, and which of them runs a version.
+import { CoxswainError } from '../../errors.ts';
+import type { CheckedDefinition, NamedFunction } from './check-definition.ts';
+
+/** The definitions that the code has, from the newest to the oldest. */
+export function chainOf(newest: CheckedDefinition): readonly CheckedDefinition[] {
+  const { previous } = newest;
+  return typeof previous === 'object' ? [newest, ...chainOf(previous)] : [newest];
+}
+
+/** The oldest definition stands in for the versions before it, unless those are deleted. */
+export function definitionFor(newest: CheckedDefinition, version: number): CheckedDefinition {
+  const { previous } = newest;
+  const isEarlier = typeof previous === 'object' && version < newest.version;
+  return isEarlier ? definitionFor(previous, version) : newest;
+}
+
+/** The lowest version for which some of this code was written. */
+export function oldestVersionOf(newest: CheckedDefinition): number {
+  const { previous, version } = definitionFor(newest, 1);
+  return previous === 'self' ? 1 : version;
+}
+
+/** True if `state` creates the state of the definition's version, and not that of version 1. */
+export function hasItsOwnShape({ previous }: CheckedDefinition): boolean {
+  return previous !== undefined && previous !== 'self';
+}
+
+export function isDeleted(newest: CheckedDefinition, version: number): boolean {
+  const { previous } = definitionFor(newest, version);
+  return typeof previous === 'number' && version <= previous;
+}
+
+/** The commands of all definitions, each with its oldest function. */
+export function allCommandsOf(newest: CheckedDefinition): ReadonlyMap<string, NamedFunction> {
+  return new Map(chainOf(newest).flatMap(({ commands }) => [...commands]));
+}
+
+/** `what` names the data that has this version. */
+export function deletedTooEarly(what: string, version: number): CoxswainError {
+  const message =
+    `${what} has version ${version}, whose definition is deleted from this code. Put it back as ` +
+    'previous, and finish that release first';
+  return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { outcome: 'not-applied' });
+}

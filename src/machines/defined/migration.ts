@@ -1,0 +1,44 @@
+// Brings the state of a defined machine from one version to the next.
+import { propertyStep } from '../../encoding/msgpackr/index.ts';
+import { isPlainObject } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
+import type { CheckedDefinition } from './check-definition.ts';
+import { checkState, fieldsOf } from './first-state.ts';
+
+/** Returns the next state. Throws what `migrate` throws, or ERR_INVALID_OPTION for its result. */
+export function migrateOnce(
+  { migrate }: CheckedDefinition,
+  state: unknown,
+  from: number,
+  context: unknown,
+): unknown {
+  if (migrate === undefined) return state;
+  const fields = isPlainObject(state) ? Object.values(state) : [];
+  const next = migrate(state, from, context);
+  if (next === undefined) return state;
+  checkState('the result of migrate', next);
+  if (next !== state && !fields.includes(next)) refuseNewField(state, next);
+  return next;
+}
+
+/** Throws ERR_INVALID_OPTION if the state lacks a field that this definition adds to `previous`. */
+export function requireNewFields(definition: CheckedDefinition, migrated: unknown): void {
+  const { migrate, previous, state, version } = definition;
+  if (typeof previous !== 'object') return;
+  const present = new Set([...fieldsOf(previous.state()), ...fieldsOf(migrated)]);
+  const missing = fieldsOf(state()).filter((field) => !present.has(field));
+  if (missing.length === 0) return;
+  const cause = migrate === undefined ? 'there is no migrate to add it' : 'migrate leaves it out';
+  throw invalidArgument(`the state of version ${version} has ${missing.join(', ')}, but ${cause}`);
+}
+
+/** `(state) => (state.tags = [])` returns the new field, which would replace the whole state. */
+function refuseNewField(state: unknown, next: unknown): void {
+  if (!isPlainObject(state)) return;
+  const key = Object.keys(state).find((each) => Reflect.get(state, each) === next);
+  if (key === undefined) return;
+  throw invalidArgument(
+    `migrate has returned state${propertyStep(key)}, which it has just set, and a result ` +
+      'replaces the whole state. Put its body in braces, and return nothing',
+  );
+}

@@ -1,0 +1,73 @@
+// What `defineMachine` accepts as `previous`, and what it does on a bare node.
+import { createMemoryCluster, defineMachine } from 'coxswain';
+import { expect, test } from 'vitest';
+import { Deleted, First, Hasty, Second, secondWith } from '../../../support/cluster/seats.ts';
+import { recordingLogger } from '../../../support/front-door/members.ts';
+
+const entry = (machineVersion) => ({
+  index: 1,
+  term: 1,
+  timeMs: 0,
+  machineVersion,
+  random: () => 0,
+});
+const least = { state: () => ({}), commands: {} };
+
+test.each([
+  [{ previous: {} }, 'previous'],
+  [{ previous: 0 }, 'previous'],
+  [{ previous: 'self' }, '2 or more'],
+  [{ previous: 1, version: 3 }, '2, which follows previous'],
+  [{ previous: First }, 'timers.expire'],
+])('%o is refused', (more, words) => {
+  expect(() => defineMachine({ ...least, ...more })).toThrow(words);
+});
+
+test('since has to agree with the earlier definition', () => {
+  const run = () => 0;
+  expect(() => secondWith({ queries: { owner: { since: 2, run } } })).toThrow('needs a new name');
+  expect(() => secondWith({ commands: { added: { since: 1, run } } })).toThrow(
+    'agree with previous',
+  );
+  expect(secondWith({ commands: { added: run } }).call('added')[1]).toBe(2);
+});
+
+test('a chain of three migrates step by step, each with its own migrate', () => {
+  const Third = secondWith({ previous: Second, migrate: (box, from) => ({ ...box, from }) });
+  const machine = Third.create();
+  machine.apply(First.call('book', ['1A', 'Ann']), entry(1));
+  machine.apply(Third.call('book', ['2A', 'Ben']), entry(3));
+  expect(Third.version).toBe(3);
+  expect(machine.state).toMatchObject({
+    from: 2,
+    byName: new Map([
+      ['Ann', '1A'],
+      ['Ben', '2A'],
+    ]),
+  });
+});
+
+test('the commands and snapshots of a deleted definition are refused by name', async () => {
+  const call = First.call('book', ['1A', 'Ann']);
+  expect(() => Deleted.create().apply(call, entry(1))).toThrow('Put it back as previous');
+  async function* chunks() {
+    yield* First.create().snapshot();
+  }
+  await expect(Deleted.create().restore(chunks())).rejects.toThrow('Put it back as previous');
+});
+
+test.each([Second, Deleted])('a new cluster of bare nodes gets the newest state', async (Box) => {
+  await using cluster = await createMemoryCluster({ stateMachine: Box.create });
+  const box = Box.on(await cluster.leader());
+  await box.book(['1A', 'Ann']);
+  expect(await box.seatOf('Ann')).toBe('1A');
+});
+
+test('a bare node warns once when a command meets the earlier state without previous', () => {
+  const { lines, logger } = recordingLogger();
+  for (const machine of [Hasty.create(), Second.create()]) {
+    machine.memberStarted({ logger });
+    for (const seat of ['1A', '2A']) machine.apply(First.call('book', [seat, 'Ann']), entry(1));
+  }
+  expect(JSON.stringify(lines).match(/as previous/g)).toHaveLength(1);
+});
