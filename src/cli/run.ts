@@ -6,7 +6,7 @@ import {
   runProgram,
   type Terminal,
   table,
-} from '../argument-parser/index.ts';
+} from '../command-line/index.ts';
 import type { CoxswainError } from '../errors.ts';
 import { backup, restore } from './commands/backups.ts';
 import { exportFile, importFile } from './commands/files.ts';
@@ -14,6 +14,7 @@ import { compact, namespaces, settings } from './commands/housekeeping.ts';
 import { jobs } from './commands/jobs.ts';
 import { get, history, list, remove, rollback, set, watch } from './commands/keys.ts';
 import { addMember, locks, members, removeMember, status, transfer } from './commands/operators.ts';
+import { resolve } from './commands/resolve.ts';
 import { serve } from './commands/serve.ts';
 
 export const COMMANDS: ReadonlyMap<string, CliCommand> = new Map([
@@ -37,6 +38,7 @@ export const COMMANDS: ReadonlyMap<string, CliCommand> = new Map([
   ['members add', addMember],
   ['members remove', removeMember],
   ['members transfer', transfer],
+  ['resolve', resolve],
   ['backup', backup],
   ['restore', restore],
 ]);

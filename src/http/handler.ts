@@ -27,6 +27,7 @@ import { exportFile, importFile } from './paths/files.ts';
 import { compact, getNamespaces, getSettings, postSettings } from './paths/housekeeping.ts';
 import { getJobs } from './paths/jobs.ts';
 import { deleteKey, getHistory, getKeys, putKey, rollBack } from './paths/keys.ts';
+import { getStates, keepState } from './paths/machine-states.ts';
 import { callMachine, getMachines } from './paths/machines.ts';
 import {
   changeMembers,
@@ -83,6 +84,7 @@ const RESOURCES = [
   'rollback',
   'watch',
   'machines',
+  'machine-states',
   'status',
   'members',
   'leader',
@@ -191,6 +193,7 @@ class ApiRouter {
       ['rollback', { POST: rollBack }],
       ['watch', { GET: watchKeys }],
       ['machines', { GET: getMachines, POST: callMachine }],
+      ['machine-states', { GET: getStates, POST: keepState }],
       ['status', { GET: getStatus }],
       ['members', { GET: getMembers, POST: changeMembers }],
       ['leader', { GET: getLeader, POST: transferLeadership }],

@@ -31,4 +31,10 @@ export {
 } from './handler.ts';
 export type { ApiHandlerOptions, Lineage, ServedNode, SharingParts } from './options.ts';
 export { versionJson } from './paths/contents.ts';
-export type { ServedMachine, ServedMachines } from './served-machines.ts';
+export type {
+  DisputeDescription,
+  DisputedSide,
+  ServedDispute,
+  ServedMachine,
+  ServedMachines,
+} from './served-machines.ts';

@@ -1,6 +1,6 @@
 // What a handler knows about the named machines of `openCluster`.
-import type { ReadOptions } from '../contracts/index.ts';
-import type { MachineCall } from '../machines/defined/index.ts';
+import type { ReadOptions, WaitOptions } from '../contracts/index.ts';
+import type { MachineCall, StateDifference } from '../machines/defined/index.ts';
 import { denied } from './access/rights.ts';
 
 /** @internal */
@@ -9,12 +9,43 @@ export interface ServedMachine {
   readonly queries: readonly string[];
   /** Calls a command or a query as this member's own code would, with the check of its input. */
   readonly call: (name: string, input: unknown, options: ReadOptions) => Promise<unknown>;
+  /** Undefined for a machine that is written by hand, and until the member has a node. */
+  readonly dispute?: () => ServedDispute | undefined;
   /** Undefined for a defined machine. */
   readonly handWritten?: {
     readonly hasSchema: boolean;
     /** Returns the call with the schema's output. Throws or rejects with ERR_INVALID_INPUT. */
     readonly check: (command: unknown) => MachineCall | PromiseLike<MachineCall>;
   };
+}
+
+/**
+ * The operator's choice between the states of a machine. Both methods reject with ERR_CONDITION if
+ * there is none to make.
+ *
+ * @internal
+ */
+export interface ServedDispute {
+  describe(wait: WaitOptions): Promise<DisputeDescription>;
+  /** Gives the state of this member to all others. */
+  keep(member: string, wait: WaitOptions): Promise<void>;
+}
+
+/** @internal */
+export interface DisputeDescription {
+  readonly machine: string;
+  readonly sides: readonly DisputedSide[];
+}
+
+/** @internal */
+export interface DisputedSide {
+  /** The members that have this state. */
+  readonly members: readonly string[];
+  /** The last entry whose result came from it, or 0 if none has since all states were equal. */
+  readonly lastResult: number;
+  /** How many values differ from those of the first side, and the first hundred of them. */
+  readonly count: number;
+  readonly differences: readonly StateDifference[];
 }
 
 /** @internal */

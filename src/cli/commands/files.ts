@@ -6,7 +6,7 @@ import {
   type Flags,
   type Invocation,
   table,
-} from '../../argument-parser/index.ts';
+} from '../../command-line/index.ts';
 import type { ConfigFormat, ImportResult } from '../../config/index.ts';
 import { printable } from '../../errors.ts';
 import { type KvProposer, listNamespaces } from '../../kv/index.ts';

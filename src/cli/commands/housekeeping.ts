@@ -6,7 +6,7 @@ import {
   type Invocation,
   printTable,
   table,
-} from '../../argument-parser/index.ts';
+} from '../../command-line/index.ts';
 import { printable } from '../../errors.ts';
 import {
   changeSettings,

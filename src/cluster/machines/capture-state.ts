@@ -18,7 +18,15 @@ export type Instance = Omit<ReturnType<AnyDefinedMachine['create']>, 'apply'> &
   Partial<
     Pick<
       FunctionMachine,
-      'capture' | 'code' | 'load' | 'loader' | 'pendingTimers' | 'runner' | 'whenFull'
+      | 'beginAt'
+      | 'capture'
+      | 'code'
+      | 'load'
+      | 'loader'
+      | 'pendingTimers'
+      | 'runner'
+      | 'tryMigration'
+      | 'whenFull'
     >
   >;
 

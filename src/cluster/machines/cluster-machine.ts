@@ -65,9 +65,13 @@ export interface ClusterObserver extends MachineObserver {
   reasons(): readonly GuardReason[];
   waiting(): readonly WaitingVersion[];
   refusalOf(command: unknown): CoxswainError | undefined;
+  /** True until this leader has applied the entries of its predecessors. */
+  isBehind(): boolean;
 }
 
 export interface ClusterMachineOptions {
+  /** The id of the member. */
+  readonly self?: string | undefined;
   readonly clock?: Clock | undefined;
   readonly gauge?: MemoryGauge | undefined;
   /** The custom machines that are not from `defineMachine`. */
@@ -125,6 +129,7 @@ export class ClusterMachine
     this.#parts = [this.#keys];
     this.#quota = new MachineQuota(options.gauge ?? processGauge(undefined), clock);
     const shared: DefinedPartParts = {
+      self: options.self ?? '',
       clock,
       checksEachCommand,
       progressed: this.#progressed,
@@ -166,8 +171,15 @@ export class ClusterMachine
     return this.inForce.find((supervised) => supervised.name === name);
   }
 
+  definedPart(name: string): DefinedPart | undefined {
+    return this.#defined.find((part) => part.name === name);
+  }
+
   apply(command: ClusterCommand, context: ApplyContext): unknown {
     this.#keysVersion = context.machineVersion;
+    if (command?.type === 'hold-timers' && context.machineVersion >= KV_SINCE.standIns) {
+      return this.find(command.machine)?.timers.hold(command.isHeld === true);
+    }
     if (command?.type === 'raise-machines' && areVersions(command.versions)) {
       return this.#raise(command.versions, context);
     }
@@ -219,9 +231,8 @@ export class ClusterMachine
 
   /** A full part does not stop the others, and none stops the repair of the cluster. */
   isAllowedOverQuota(command: ClusterCommand): boolean {
-    if (command.type === 'raise-machines' || isSupervision(command) || isBookkeeping(command)) {
-      return true;
-    }
+    if (command.type === 'raise-machines' || command.type === 'hold-timers') return true;
+    if (isSupervision(command) || isBookkeeping(command)) return true;
     const part = this.#partOf(command);
     return !part.quotas().some(isReached) || part.isAllowedOverQuota(command);
   }
@@ -235,6 +246,8 @@ export class ClusterMachine
   maxUnapplied(name: string | undefined): number {
     const supervised = name === undefined ? undefined : this.find(name);
     if (supervised === undefined) return Number.POSITIVE_INFINITY;
+    // Those entries may show that its state differs.
+    if (this.observer?.isBehind() === true) return 1;
     return this.#quota.maxUnapplied(supervised, this.inForce);
   }
 
@@ -375,6 +388,7 @@ export class ClusterMachine
       keys: (chunks) => this.#keys.restore({ chunks, meta, isIncremental, isChanges: false }),
       machine: (name, chunks, isChanges) =>
         this.#byName.get(name)?.restore({ chunks, meta, isIncremental, isChanges }),
+      notes: (name, notes) => this.definedPart(name)?.restoreNotes(notes),
     });
     if (meta.hasMore !== true) this.observer?.changed('restored', meta.index);
   }

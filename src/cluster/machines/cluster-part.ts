@@ -13,7 +13,7 @@ import type {
 import type { CoxswainError } from '../../errors.ts';
 import type { Eventually } from '../../host/index.ts';
 import type { MachineStats } from '../../monitor/index.ts';
-import type { MachineVersion } from '../rules/index.ts';
+import type { MachineVersion, Provenance } from '../rules/index.ts';
 import type { ClusterCommand, ClusterQuery, CustomCall } from './commands.ts';
 
 export interface CaptureRequest {
@@ -27,6 +27,16 @@ export interface CapturedPart {
   readonly source: SnapshotSource;
   /** True if the snapshot has to label these bytes as changes. */
   readonly isChanges?: boolean;
+  /** What the snapshot keeps beside the state. Is called once `source` has been read. */
+  readonly notes?: () => MachineNotes;
+}
+
+export interface MachineNotes {
+  /** The member that has taken the snapshot. */
+  readonly member: string;
+  readonly provenance: Provenance;
+  /** Is missing unless the timers are held. */
+  readonly timerTerm?: number | undefined;
 }
 
 export interface RestoredPart {

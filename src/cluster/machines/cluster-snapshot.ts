@@ -1,13 +1,14 @@
 // The snapshot of a cluster in which custom machines are in force: a prefix, and then named parts
 // in the format of combined machines. The parts are `versions` as JSON, `keys`, and `machine/NAME`.
-// An incremental snapshot may have `changes/NAME` in place of the whole state of a machine.
+// An incremental snapshot may have `changes/NAME` in place of the whole state of a machine. The
+// last part is `notes`, as JSON. Earlier releases skip it as a machine without a name.
 //
 // The prefix is the first block of a key snapshot whose format is 100. No `KvMachine` writes that
 // format, and each one refuses it with ERR_STORE_FORMAT instead of misreading the rest.
 
 import type { SnapshotSource } from '../../contracts/index.ts';
 import { PartsReader, packParts } from '../../machines/combined/index.ts';
-import type { CapturedPart } from './cluster-part.ts';
+import type { CapturedPart, MachineNotes } from './cluster-part.ts';
 import type { MachineVersions } from './commands.ts';
 
 /** The length 9, and `{ format: 100 }` in MessagePack. */
@@ -23,6 +24,7 @@ export interface SnapshotReaders {
     chunks: AsyncIterable<Uint8Array>,
     isChanges: boolean,
   ) => unknown;
+  readonly notes: (name: string, notes: MachineNotes) => void;
 }
 
 export interface SnapshotPart extends CapturedPart {
@@ -41,7 +43,13 @@ export async function* writeSnapshot(
     ...machines.map(
       ({ isChanges, name, source }) => [(isChanges ? CHANGES : MACHINE) + name, source] as const,
     ),
+    ['notes', notesOf(machines)],
   ]);
+}
+
+function* notesOf(machines: readonly SnapshotPart[]): Generator<Uint8Array, void, undefined> {
+  const all = machines.flatMap(({ name, notes }) => (notes ? [[name, notes()]] : []));
+  yield Buffer.from(JSON.stringify(all));
 }
 
 /** Also reads the snapshot of a plain `KvMachine`, which has no versions and no machines. */
@@ -60,15 +68,15 @@ export async function readSnapshot(
   await parts.machineVersion();
   for (let name = await parts.next(); name !== undefined; name = await parts.next()) {
     const bytes = parts.chunks();
-    if (name === 'versions') {
-      readers.versions(JSON.parse((await readAtLeast(bytes, Number.POSITIVE_INFINITY)).toString()));
-    } else if (name === 'keys') await readers.keys(joined(undefined, bytes));
-    else
-      await readers.machine(
-        name.slice(MACHINE.length),
-        joined(undefined, bytes),
-        name.startsWith(CHANGES),
-      );
+    const json = async () => JSON.parse(`${await readAtLeast(bytes, Number.POSITIVE_INFINITY)}`);
+    if (name === 'versions') readers.versions(await json());
+    else if (name === 'keys') await readers.keys(joined(undefined, bytes));
+    else if (name === 'notes') {
+      for (const [machine, notes] of await json()) readers.notes(machine, notes);
+    } else {
+      const isChanges = name.startsWith(CHANGES);
+      await readers.machine(name.slice(MACHINE.length), joined(undefined, bytes), isChanges);
+    }
     // A machine need not read to the end.
     for await (const _ of bytes);
   }

@@ -3,7 +3,7 @@
 import type { Proposer } from '../../contracts/index.ts';
 import type { KvCommand, KvQuery } from '../../kv/index.ts';
 import { isCall, type MachineCall } from '../../machines/defined/index.ts';
-import type { MachineReport, MachineVersion } from '../rules/index.ts';
+import type { MachineReport, MachineVersion, Provenance } from '../rules/index.ts';
 
 /** The versions of custom machines, by name. A list, because a name may be `__proto__`. */
 export type MachineVersions = readonly MachineVersion[];
@@ -44,6 +44,10 @@ export interface RepairMachine {
   readonly machine: string;
   readonly source: string;
   readonly targets: readonly string[];
+  /** The operator has chosen this state, whatever the comparisons say. */
+  readonly isChosen?: boolean;
+  /** This member only wants to look at the state. */
+  readonly viewer?: string;
 }
 
 export interface MachineChunk {
@@ -55,6 +59,15 @@ export interface MachineChunk {
   readonly part: number;
   readonly bytes: Uint8Array;
   readonly isLast: boolean;
+  /** That of the state, in the last chunk. Earlier releases send none. */
+  readonly provenance?: Provenance;
+}
+
+/** `timer-gate.ts` says what it does. */
+export interface HoldTimers {
+  readonly type: 'hold-timers';
+  readonly machine: string;
+  readonly isHeld: boolean;
 }
 
 /** Only members log these. They change no replicated state, and have no result. */
@@ -65,7 +78,12 @@ export interface VersionsQuery {
   readonly type: 'machine-versions';
 }
 
-export type ClusterCommand = KvCommand | CustomCall | RaiseMachines | SupervisionCommand;
+export type ClusterCommand =
+  | KvCommand
+  | CustomCall
+  | HoldTimers
+  | RaiseMachines
+  | SupervisionCommand;
 export type ClusterQuery = KvQuery | CustomCall | VersionsQuery;
 export type ClusterProposer = Proposer<ClusterCommand, unknown, ClusterQuery, unknown>;
 

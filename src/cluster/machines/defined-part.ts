@@ -7,20 +7,36 @@ import { KV_SINCE } from '../../kv/index.ts';
 import { SnapshotDeferred } from '../../machines/abilities/index.ts';
 import {
   type AnyDefinedMachine,
+  deletedTooEarly,
+  isBuiltIn,
+  isQuery,
   type MachineCall,
   nameOfCall,
 } from '../../machines/defined/index.ts';
 import type { MachineStats } from '../../monitor/index.ts';
-import type { CodePrints, MachineVersion } from '../rules/index.ts';
+import {
+  type CodePrints,
+  FIRST_PROVENANCE,
+  isDeletedIn,
+  type MachineVersion,
+} from '../rules/index.ts';
 import { CallCounts } from './call-counts.ts';
 import type { Instance } from './capture-state.ts';
-import type { CapturedPart, CaptureRequest, MachinePart, RestoredPart } from './cluster-part.ts';
+import type {
+  CapturedPart,
+  CaptureRequest,
+  MachineNotes,
+  MachinePart,
+  RestoredPart,
+} from './cluster-part.ts';
 import type { CustomCall } from './commands.ts';
 import { MachineContext } from './machine-context.ts';
 import { sizeOf } from './machine-quota.ts';
 import { SupervisedMachine, type SupervisedMachineParts } from './supervised-machine.ts';
 
-export interface DefinedPartParts extends Omit<SupervisedMachineParts, 'counts'> {
+export interface DefinedPartParts extends Omit<SupervisedMachineParts, 'code' | 'counts'> {
+  /** The id of this member. */
+  readonly self: string;
   readonly quotasOf: (supervised: SupervisedMachine) => readonly Quota[];
 }
 
@@ -45,7 +61,7 @@ export class DefinedPart implements MachinePart {
     this.code = sample.code;
     this.returnsCopies = sample.returnsCopies === true;
     this.#definition = definition;
-    this.#parts = { ...parts, counts: new CallCounts(parts.clock) };
+    this.#parts = { ...parts, code: this.code, counts: new CallCounts(parts.clock) };
   }
 
   get inForce(): MachineVersion | undefined {
@@ -58,6 +74,7 @@ export class DefinedPart implements MachinePart {
 
   apply({ call }: CustomCall, context: ApplyContext): unknown {
     const running = this.#running;
+    if (isQuery(call) && context.machineVersion >= KV_SINCE.standIns) return running.answer(call);
     return running.apply(call, new MachineContext(context, running));
   }
 
@@ -66,8 +83,10 @@ export class DefinedPart implements MachinePart {
   }
 
   nextDeadlineMs(): number | undefined {
-    const { machine, suspension } = this.#running;
-    return suspension === undefined ? machine.nextDeadlineMs?.() : undefined;
+    const running = this.#running;
+    if (running.suspension !== undefined || running.timers.isShut) return undefined;
+    const isDeferred = running.isStandIn && this.#parts.observer()?.defersTimers(running);
+    return isDeferred ? undefined : running.machine.nextDeadlineMs?.();
   }
 
   tick(context: ApplyContext): void {
@@ -89,6 +108,7 @@ export class DefinedPart implements MachinePart {
 
   isAllowedOverQuota({ call }: CustomCall): boolean {
     const { machine } = this.#running;
+    if (isQuery(call) || isBuiltIn(call)) return true;
     if (machine.whenFull?.includes(nameOfCall(call)) === true) return true;
     return machine.isAllowedOverQuota?.(call) === true;
   }
@@ -99,9 +119,9 @@ export class DefinedPart implements MachinePart {
   }
 
   snapshotObstacle(): CoxswainError | undefined {
-    const { isOutvoted, measured, name, suspension } = this.#running;
+    const { dispute, isOutvoted, measured, name, suspension } = this.#running;
     const unsaved = measured?.fault && `the machine '${name}' cannot be saved: ${measured.fault}`;
-    const why = suspension?.message ?? unsaved;
+    const why = (suspension ?? dispute)?.message ?? unsaved;
     if (!why && !isOutvoted) return undefined;
     const message = `no snapshot can be taken, because ${why || `the machine '${name}' differs`}`;
     const details = { outcome: 'not-applied', retryable: !why } as const;
@@ -111,7 +131,31 @@ export class DefinedPart implements MachinePart {
   capture({ keysVersion, since }: CaptureRequest): CapturedPart {
     const purpose = since === undefined ? 'snapshot' : 'changes';
     const format = keysVersion >= KV_SINCE.supervision ? purpose : 'whole';
-    return { source: chunksOf(this.#running.capture(format)) };
+    const capture = this.#running.capture(format);
+    const notes = {
+      member: this.#parts.self,
+      provenance: FIRST_PROVENANCE,
+      timerTerm: this.#running.timers.term,
+    };
+    async function* source(): AsyncIterable<Uint8Array> {
+      const captured = await capture;
+      if (captured === undefined || captured.fault !== undefined) throw new SnapshotDeferred();
+      notes.provenance = captured.provenance;
+      yield* captured.chunks;
+    }
+    return { source: source(), notes: () => notes };
+  }
+
+  restoreNotes({ member, provenance, timerTerm }: MachineNotes): void {
+    const { self } = this.#parts;
+    const copyOf = provenance.copyOf ?? (member === self ? undefined : member);
+    this.#running.provenance.update(() => ({ ...provenance, copyOf }));
+    this.#running.timers.term = timerTerm;
+  }
+
+  /** Creates another instance, which the cluster does not run. */
+  createCopy(): Instance {
+    return this.#definition.create() as Instance;
   }
 
   beginRestore(restored: MachineVersion | undefined, isIncremental: boolean): void {
@@ -127,6 +171,10 @@ export class DefinedPart implements MachinePart {
     const running = this.#running;
     const { machine, version: machineVersion } = running;
     const hasSlices = machine.capture !== undefined;
+    if (this.#isDeleted(machineVersion)) {
+      if (running.suspension !== undefined) return undefined;
+      return running.suspend(deletedTooEarly('the snapshot', machineVersion), meta.index);
+    }
     // Each part of a snapshot has the whole state of a machine without slices.
     if (!hasSlices && meta.hasMore === true) return undefined;
     const method = isIncremental && hasSlices ? 'restoreChanges' : 'restore';
@@ -136,11 +184,14 @@ export class DefinedPart implements MachinePart {
 
   raise([, version]: MachineVersion, context: ApplyContext): void {
     if (version <= (this.supervised?.version ?? 0)) return;
+    const isNew = this.supervised === undefined;
     this.supervised ??= this.#create(context.index);
     const running = this.supervised;
     running.version = version;
+    running.timers.hold(false);
     // It migrates by its own command. Applied here, no query can precede that.
     const migrate = (entry: ApplyContext) => {
+      if (isNew) running.machine.beginAt?.(version);
       const migration = running.machine.ownCommand?.({ machineVersion: version, members: 1 });
       if (migration) running.machine.apply(migration as MachineCall, entry);
     };
@@ -149,13 +200,13 @@ export class DefinedPart implements MachinePart {
 
   stats(): MachineStats {
     const { name, supervised } = this;
-    const { machine, measured, suspension, version = 0 } = supervised ?? {};
+    const { dispute, machine, measured, suspension, version = 0 } = supervised ?? {};
     const isMeasured = measured !== undefined && measured.digest !== 'failed';
     return {
       name,
       isHandWritten: false,
       state: stateOf(supervised),
-      fault: suspension?.message ?? measured?.fault,
+      fault: (suspension ?? dispute)?.message ?? measured?.fault,
       version,
       codeVersion: this.#definition.version,
       bytes: isMeasured ? this.bytes : undefined,
@@ -181,25 +232,21 @@ export class DefinedPart implements MachinePart {
     return this.supervised as SupervisedMachine;
   }
 
+  #isDeleted(version: number): boolean {
+    return this.code !== undefined && isDeletedIn(this.code, version);
+  }
+
   /** `from` is the entry that brings it into force, or 0 if it will be restored. */
   #create(from: number): SupervisedMachine {
-    const machine = this.#definition.create() as Instance;
+    const machine = this.createCopy();
     machine.memberStarted?.();
     return new SupervisedMachine(this.name, machine, from, this.#parts);
   }
 }
 
-async function* chunksOf(
-  capture: ReturnType<SupervisedMachine['capture']>,
-): AsyncIterable<Uint8Array> {
-  const captured = await capture;
-  if (captured === undefined || captured.fault !== undefined) throw new SnapshotDeferred();
-  yield* captured.chunks;
-}
-
 function stateOf(supervised: SupervisedMachine | undefined): MachineStats['state'] {
   if (supervised === undefined) return 'waiting';
-  if (supervised.suspension !== undefined) return 'suspended';
+  if ((supervised.suspension ?? supervised.dispute) !== undefined) return 'suspended';
   if (supervised.isOutvoted) return 'outvoted';
   return supervised.measured?.fault === undefined ? 'ok' : 'unsaved';
 }

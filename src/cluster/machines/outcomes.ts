@@ -22,7 +22,8 @@ export interface ListedCall {
 }
 
 /** The outcomes between two checks. */
-export interface OutcomeWindow extends Pick<MachineReport, 'each' | 'from' | 'outcomes'> {
+export interface OutcomeWindow
+  extends Pick<MachineReport, 'each' | 'failures' | 'from' | 'outcomes'> {
   /** The name and the entry of each command or timer that `each` has a hash of. */
   readonly commands: readonly ListedCall[];
 }
@@ -30,6 +31,7 @@ export interface OutcomeWindow extends Pick<MachineReport, 'each' | 'from' | 'ou
 export class Outcomes {
   #from: number;
   #hash = 0;
+  #failures = 0;
   #commands: ListedCall[] = [];
   readonly #each = Buffer.alloc(2 * MAX_LISTED);
 
@@ -41,6 +43,7 @@ export class Outcomes {
   add(name: string, index: number, reply: MachineReply, kind: CallKind = 'command'): void {
     const hash = hashOf(reply);
     this.#hash = mix(this.#hash, hash);
+    if (kindOfReply(reply) === THREW) this.#failures++;
     const { length } = this.#commands;
     if (length === MAX_LISTED) return;
     this.#each.writeUInt16BE((hash ^ (hash >>> 16)) & 0xffff, 2 * length);
@@ -56,9 +59,16 @@ export class Outcomes {
   take(index: number): OutcomeWindow {
     const commands = this.#commands;
     const each = new Uint8Array(this.#each.subarray(0, 2 * commands.length));
-    const window = { from: this.#from, outcomes: this.#hash, each, commands };
+    const window = {
+      from: this.#from,
+      outcomes: this.#hash,
+      failures: this.#failures,
+      each,
+      commands,
+    };
     this.#from = index;
     this.#hash = 0;
+    this.#failures = 0;
     this.#commands = [];
     return window;
   }

@@ -1,6 +1,6 @@
 // The state that a repair brings, chunk by chunk. Timers and each `LargeMap` are decoded as they
 // arrive, so the commands after the last chunk wait only for the plain part of the state.
-import type { ApplyContext, Clock } from '../../contracts/index.ts';
+import type { ApplyContext, Clock, SnapshotMeta } from '../../contracts/index.ts';
 import type { SnapshotLoader } from '../../machines/defined/index.ts';
 import type { Instance } from './capture-state.ts';
 
@@ -11,6 +11,17 @@ export class ReceivedState {
   /** The chunks that are not decoded yet. */
   #queued: Uint8Array[] = [];
   #failure: { readonly cause: unknown } | undefined;
+
+  /** Gives these chunks to a machine that the cluster does not run, one in each turn. */
+  static async load(
+    machine: Instance,
+    chunks: Iterable<Uint8Array>,
+    meta: SnapshotMeta,
+    clock: Pick<Clock, 'soon'>,
+  ): Promise<void> {
+    const nextTurn = () => new Promise<void>((resolve) => clock.soon(resolve));
+    await machine.restore(paced(chunks, nextTurn), meta);
+  }
 
   constructor(machine: Instance, clock: Pick<Clock, 'soon'>) {
     this.#machine = machine;
@@ -45,11 +56,12 @@ export class ReceivedState {
 }
 
 async function* paced(
-  chunks: readonly Uint8Array[],
+  chunks: Iterable<Uint8Array>,
   nextTurn: () => Promise<void>,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  for (const [at, chunk] of chunks.entries()) {
-    if (at > 0) await nextTurn();
+  let count = 0;
+  for (const chunk of chunks) {
+    if (count++ > 0) await nextTurn();
     yield chunk;
   }
 }

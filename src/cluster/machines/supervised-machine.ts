@@ -5,11 +5,14 @@
 //     │ └──── it receives another's state ◀──────┤
 //     └── a command or a migration fails ───▶ suspended: applies nothing
 //
+// It also gives no results while it is disputed, and while it is not proven after a stand-in has
+// differed (`../rules/comparison.ts`).
+//
 // A large state is encoded in slices, and must not change meanwhile. So commands, queries and the
 // rest hold a mutex. Only those for this machine wait, until the log brings one of them.
 import type { ApplyContext, Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { isThenable } from '../../host/index.ts';
+import { andThen, isThenable } from '../../host/index.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import {
   type CapturePurpose,
@@ -27,15 +30,28 @@ import {
   valueOfReply,
   withheld,
 } from '../../machines/defined/index.ts';
+import {
+  afterRepair,
+  type CodePrints,
+  FIRST_PROVENANCE,
+  isStandInFor,
+  type Provenance,
+} from '../rules/index.ts';
 import type { CallCounts } from './call-counts.ts';
 import { type CapturedState, captureState, captureWhole, type Instance } from './capture-state.ts';
 import type { MachineContext } from './machine-context.ts';
 import { Mutex } from './mutex.ts';
 import { type CallKind, Outcomes } from './outcomes.ts';
+import { ProvenanceRecord } from './provenance-record.ts';
 import type { ReceivedState } from './received-state.ts';
+import { TimerGate } from './timer-gate.ts';
 
 /** The methods are called while the node applies an entry, so they must not call the node. */
 export interface MachineObserver {
+  /** The last term in which this member has led, so callers get the results of its entries. */
+  readonly ledTerm: number;
+  /** True while this leader should log no tick for the timers of a stand-in. */
+  defersTimers(supervised: SupervisedMachine): boolean;
   /** A command or a query is about to run, or a timer has fired. */
   called(
     supervised: SupervisedMachine,
@@ -67,6 +83,7 @@ export interface SupervisedMachineParts {
   readonly changed: (machine: string) => void;
   /** The counts of a machine outlast its `SupervisedMachine`, which a snapshot replaces. */
   readonly counts: CallCounts;
+  readonly code: CodePrints | undefined;
   /** True: a small state is encoded after every command, to find what cannot be saved. */
   readonly checksEachCommand: boolean;
 }
@@ -80,9 +97,13 @@ export interface Measurement extends Omit<CapturedState, 'chunks'> {
   readonly endedMs: number;
 }
 
+export interface TracedState extends CapturedState {
+  readonly provenance: Provenance;
+}
+
 /** A change of the state. It is repeated on a state that was received from an earlier entry. */
 type Step = (context: ApplyContext) => MachineReply | undefined;
-type LoggedStep = readonly [step: Step, context: MachineContext];
+type LoggedStep = readonly [step: Step, context: MachineContext, runsCode: boolean];
 
 const MAX_ITEMS_CHECKED_EACH = 2000;
 const STEPS_PER_TURN = 1000;
@@ -93,9 +114,13 @@ export class SupervisedMachine {
   readonly machine: Instance;
   readonly outcomes: Outcomes;
   readonly counts: CallCounts;
+  readonly provenance: ProvenanceRecord;
+  readonly timers: TimerGate = new TimerGate();
   /** The version in force. */
   version: number;
   suspension: CoxswainError | undefined;
+  /** Is set while the operator has to choose between two states. Commands are still applied. */
+  dispute: CoxswainError | undefined;
   /** How often it has kept a result from its caller. */
   withheld = 0;
   /** The number of changes and of queries so far. */
@@ -105,10 +130,14 @@ export class SupervisedMachine {
   readonly #parts: SupervisedMachineParts;
   readonly #mutex = new Mutex();
   #isOutvoted = false;
+  /** The last answer of `#isStandInFor`, which each command needs. */
+  #standsIn = { version: 0, isStandIn: false };
   /** The steps since the entry whose state this member is receiving. */
   #missed: LoggedStep[] | undefined;
   /** True while it repeats those steps, whose outcomes were reported before. */
   #isRepeating = false;
+  /** The entry of the step that is being taken. */
+  #entry: MachineContext | undefined;
 
   /** `from` is the entry that brings it into force, or 0 if it will be restored. */
   constructor(name: string, machine: Instance, from: number, parts: SupervisedMachineParts) {
@@ -117,6 +146,7 @@ export class SupervisedMachine {
     this.version = 0;
     this.outcomes = new Outcomes(from);
     this.counts = parts.counts;
+    this.provenance = new ProvenanceRecord(parts.code);
     this.#parts = parts;
     if (!('runner' in machine)) return;
     machine.runner = {
@@ -130,8 +160,18 @@ export class SupervisedMachine {
     return this.#mutex.isBusy;
   }
 
+  get isStandIn(): boolean {
+    return this.#isStandInFor(this.version);
+  }
+
+  /** True once a stand-in has differed from the code of the version in force. */
+  get needsItsCode(): boolean {
+    return this.provenance.differedIn === this.version;
+  }
+
   get isOutvoted(): boolean {
-    return this.#isOutvoted;
+    const { differedIn, isProven } = this.provenance;
+    return this.#isOutvoted || (differedIn > 0 && !isProven);
   }
 
   set isOutvoted(isOutvoted: boolean) {
@@ -140,11 +180,12 @@ export class SupervisedMachine {
   }
 
   get isTrusted(): boolean {
-    return this.suspension === undefined && !this.isOutvoted;
+    return this.suspension === undefined && this.dispute === undefined && !this.isOutvoted;
   }
 
   apply(call: MachineCall, context: MachineContext): MachineReply | Promise<MachineReply> {
     this.#parts.changed(this.name);
+    this.timers.called(context.term);
     if (!this.#mutex.isBusy) return this.#apply(call, context);
     return this.#mutex.run(() => this.#apply(call, context));
   }
@@ -157,7 +198,7 @@ export class SupervisedMachine {
 
   /** A tick for a lease or another machine is no change, unless the state is being replaced. */
   tick(context: MachineContext): void {
-    if (this.machine.tick === undefined) return;
+    if (this.machine.tick === undefined || !this.timers.admitsTick(context.term)) return;
     // The entry counts as applied before it gets the mutex, so no earlier result may be used again.
     if (this.#mutex.isBusy) this.#parts.changed(this.name);
     void this.#mutex.run(() => {
@@ -165,7 +206,7 @@ export class SupervisedMachine {
       const isIdle = dueMs > context.timeMs && this.machine.pendingTimers !== undefined;
       if (isIdle && this.#missed === undefined) return;
       this.#parts.changed(this.name);
-      this.#take((entry) => void this.machine.tick?.(entry), context);
+      this.#take((entry) => void this.machine.tick?.(entry), context, false);
       this.#checkIfSmall();
     });
   }
@@ -183,8 +224,25 @@ export class SupervisedMachine {
     });
   }
 
+  /** Answers a query that a stand-in has sent through the log. It is no change. */
+  answer(call: MachineCall): MachineReply | Promise<MachineReply> {
+    const ask = () => {
+      const mayAnswer = this.isTrusted && !(this.isStandIn && this.needsItsCode);
+      if (!mayAnswer) return withheld(this.distrust().message);
+      this.queries++;
+      try {
+        return this.#explained(this.machine.query(call));
+      } catch (error) {
+        return replyToError(error, false);
+      }
+    };
+    return this.#mutex.run(ask);
+  }
+
   /** The error for a call that this member cannot answer. */
   distrust(): CoxswainError {
+    if (this.dispute !== undefined) return this.dispute;
+    if (this.isStandIn && this.needsItsCode) return lacksPrevious(this);
     const why = this.suspension?.message ?? `the machine '${this.name}' differs on this member`;
     const message = `${why}. It gives no results here until it is repaired`;
     const details = { outcome: 'not-applied', retryable: true, cause: this.suspension } as const;
@@ -197,16 +255,20 @@ export class SupervisedMachine {
    */
   capture(
     what: CapturePurpose | 'whole',
-  ): CapturedState | undefined | Promise<CapturedState | undefined> {
+  ): TracedState | undefined | Promise<TracedState | undefined> {
     return this.#mutex.run(() => {
       if (this.suspension !== undefined) return undefined;
-      const { commands, measured, queries } = this;
-      const isCurrent = measured?.commands === commands && measured.queries === queries;
-      if (what === 'digest' && isCurrent) return { ...measured, chunks: [] };
-      const whole = what === 'whole' ? captureWhole(this.machine) : undefined;
-      if (whole !== undefined && whole.fault === undefined) return whole;
-      return this.#measure(what === 'whole' ? 'digest' : what, whole?.fault);
+      const provenance = this.provenance.read();
+      const traced = andThen(this.#encode(what), (captured) => ({ ...captured, provenance }));
+      return traced as TracedState | Promise<TracedState>;
     });
+  }
+
+  suspend(cause: unknown, index: number): void {
+    const text = messageOf(cause);
+    const message = `the machine '${this.name}' is suspended since entry ${index}: ${text}`;
+    this.suspension = new CoxswainError('ERR_STATE_MACHINE', message, { cause, index });
+    this.#parts.observer()?.suspended(this, this.suspension);
   }
 
   /** Its state was replaced by that of a snapshot. */
@@ -236,6 +298,7 @@ export class SupervisedMachine {
     received: ReceivedState,
     context: ApplyContext,
     lost: (state: CapturedState) => void,
+    origin: Provenance = FIRST_PROVENANCE,
   ): Promise<void> {
     const task = async () => {
       const missed = this.#missed ?? [];
@@ -243,14 +306,15 @@ export class SupervisedMachine {
       lost(await captureState(this.machine, 'copy', this.#parts));
       this.suspension = undefined;
       this.commands++;
+      this.provenance.update((before) => afterRepair(origin, before));
       try {
         await received.restore(context, () => this.#nextTurn());
       } catch (cause) {
-        this.#suspend(cause, context.index);
+        this.suspend(cause, context.index);
       }
-      for (const [at, [step, logged]] of missed.entries()) {
+      for (const [at, [step, logged, runsCode]] of missed.entries()) {
         this.#isRepeating = true;
-        this.#take(step, logged.rewound());
+        this.#take(step, logged.rewound(), runsCode);
         this.#isRepeating = false;
         if (at % STEPS_PER_TURN === STEPS_PER_TURN - 1) await this.#nextTurn();
       }
@@ -263,19 +327,25 @@ export class SupervisedMachine {
 
   #apply(call: MachineCall, context: MachineContext): MachineReply {
     const name = nameOfCall(call);
-    this.#parts.observer()?.called(this, 'command', name, context.index);
-    const reply = this.#take((entry) => this.machine.apply(call, entry, true), context);
+    const observer = this.#parts.observer();
+    observer?.called(this, 'command', name, context.index);
+    const runsCode = name !== '';
+    const reply = this.#take((entry) => this.machine.apply(call, entry, true), context, runsCode);
     if (reply !== undefined) {
       this.outcomes.add(name, context.index, reply);
       this.counts.add('command', name, reply);
     }
     this.#checkIfSmall();
-    if (reply !== undefined && !this.isOutvoted) return this.#explained(reply);
-    this.withheld++;
-    return withheld(this.distrust().message);
+    if (reply === undefined || !this.isTrusted) {
+      this.withheld++;
+      return withheld(this.distrust().message);
+    }
+    if (runsCode && context.term === observer?.ledTerm) this.provenance.answered(context);
+    return this.#explained(reply);
   }
 
   #fired(timer: string, index: number, failure: TimerFailure | undefined): void {
+    this.#ranCode(this.#entry as MachineContext);
     if (this.#isRepeating) return;
     const observer = this.#parts.observer();
     const reply = failure ? replyToError(failure.error, false) : FIRED;
@@ -290,23 +360,43 @@ export class SupervisedMachine {
     if (this.#parts.checksEachCommand && isSmall) void this.capture('digest');
   }
 
-  /** Returns undefined if the machine is suspended, before the step or by it. */
-  #take(step: Step, context: MachineContext): MachineReply | undefined {
-    this.#missed?.push([step, context]);
+  /**
+   * Returns undefined if the machine is suspended, before the step or by it. `runsCode` is false if
+   * the step runs at most timers.
+   */
+  #take(step: Step, context: MachineContext, runsCode: boolean = true): MachineReply | undefined {
+    this.#missed?.push([step, context, runsCode]);
     this.commands++;
+    if (this.suspension !== undefined) return undefined;
+    this.#entry = context;
+    if (runsCode) this.#ranCode(context);
     try {
-      return this.suspension === undefined ? step(context) : undefined;
+      return step(context);
     } catch (cause) {
-      this.#suspend(cause, context.index);
+      this.suspend(cause, context.index);
       return undefined;
     }
   }
 
-  #suspend(cause: unknown, index: number): void {
-    const text = messageOf(cause);
-    const message = `the machine '${this.name}' is suspended since entry ${index}: ${text}`;
-    this.suspension = new CoxswainError('ERR_STATE_MACHINE', message, { cause, index });
-    this.#parts.observer()?.suspended(this, this.suspension);
+  #ranCode(context: MachineContext): void {
+    this.provenance.stepped(context, this.#isStandInFor(context.machineVersion));
+  }
+
+  #isStandInFor(version: number): boolean {
+    if (version !== this.#standsIn.version) {
+      const { code } = this.#parts;
+      this.#standsIn = { version, isStandIn: code !== undefined && isStandInFor(code, version) };
+    }
+    return this.#standsIn.isStandIn;
+  }
+
+  #encode(what: CapturePurpose | 'whole'): CapturedState | Promise<CapturedState> {
+    const { commands, measured, queries } = this;
+    const isCurrent = measured?.commands === commands && measured.queries === queries;
+    if (what === 'digest' && isCurrent) return { ...measured, chunks: [] };
+    const whole = what === 'whole' ? captureWhole(this.machine) : undefined;
+    if (whole !== undefined && whole.fault === undefined) return whole;
+    return this.#measure(what === 'whole' ? 'digest' : what, whole?.fault);
   }
 
   #measure(purpose: CapturePurpose, known?: string): CapturedState | Promise<CapturedState> {
@@ -342,4 +432,12 @@ export class SupervisedMachine {
     this.#parts.progressed();
     return new Promise((resolve) => this.#parts.clock.soon(resolve));
   }
+}
+
+function lacksPrevious({ name, version }: SupervisedMachine): CoxswainError {
+  const message =
+    `version ${version} of the machine '${name}' is in force, and the code of a later version ` +
+    'has differed from its own. Finish the release, start a member with the earlier code, or ' +
+    'give defineMachine the earlier definition as previous';
+  return new CoxswainError('ERR_DIVERGED', message, { outcome: 'not-applied', retryable: true });
 }

@@ -14,8 +14,8 @@ const LINGER_MS = 100;
 
 /** Neither step rejects. */
 export interface ClosingSteps {
-  /** Runs while this member may still lead. */
-  readonly beforeHandover: () => Promise<void>;
+  /** Runs while this member may still lead. It may name the member that should lead next. */
+  readonly beforeHandover: () => Promise<string | undefined>;
   /** Runs last, so that the cluster does not wait for it. */
   readonly afterHandover: () => Promise<void> | undefined;
 }
@@ -32,12 +32,12 @@ export async function closeNode(
     () => true,
     () => false,
   );
-  await steps.beforeHandover();
+  const successor = await steps.beforeHandover();
   const { votersHeard = 0 } = node.metrics().health.cluster;
   if (node.status().role === 'leader' && votersHeard > 1) {
     const linger = () => pause(clock, LINGER_MS, undefined);
     // If the transfer fails, `close` asks the other voters.
-    await node.transferLeadership(undefined, { timeoutMs: TRANSFER_MS }).then(linger, () => {});
+    await node.transferLeadership(successor, { timeoutMs: TRANSFER_MS }).then(linger, () => {});
   }
   await steps.afterHandover();
   // With `transfer`, the node would wait for the same locks once more.

@@ -2,6 +2,7 @@
 // the process from its host, so `openCluster`, the testkit and the simulators run the same member.
 //
 //   create ── start: discovery, node ── prepare: caught up, birth id ── takes writes ── close
+import type { ReadOptions } from '../../contracts/index.ts';
 import type { FolderLabel } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { Lineage } from '../../http/index.ts';
@@ -16,12 +17,13 @@ import { ClusterMachine } from '../machines/cluster-machine.ts';
 import type { ListedNode } from '../membership/reconciler.ts';
 import { type ListedOptions, type StartedMember, startMember } from '../membership/start-member.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
+import { isStandInFor } from '../rules/index.ts';
 import { MachineFiles } from '../supervision/machine-files.ts';
 import { Supervisor } from '../supervision/supervisor.ts';
 import { Birth } from './birth.ts';
 import { closeNode } from './close-node.ts';
 import type { MemberHost } from './member-host.ts';
-import { type MemberNode, MemberProposer } from './member-proposer.ts';
+import { DEFAULT_MS, type MemberNode, MemberProposer } from './member-proposer.ts';
 import { NOT_ADDED, nodeLogger } from './node-logger.ts';
 import { prepare } from './prepare.ts';
 
@@ -67,6 +69,8 @@ export class ClusterMember {
   readonly #files: MachineFiles | undefined;
   readonly #birth: Birth;
   readonly #stopping = new AbortController();
+  /** The supervision outlasts the other work, until this member hands over. */
+  readonly #supervising = new AbortController();
   #started: StartedMember<unknown> | undefined;
   #transport: ListedOptions['transport'] | undefined;
   #lastFailure: Error | undefined;
@@ -97,7 +101,13 @@ export class ClusterMember {
     this.keys = keys;
     this.handWritten = handWritten;
     this.maxCommandBytes = node.limits?.maxCommandBytes ?? defaultLimits.maxCommandBytes;
-    const options = { clock, gauge, parts: handWritten, checksEachCommand: files === undefined };
+    const options = {
+      self: settings.self.id,
+      clock,
+      gauge,
+      parts: handWritten,
+      checksEachCommand: files === undefined,
+    };
     this.machine = new ClusterMachine(keys, machines, options);
     this.#files = files && new MachineFiles(files, this.machine, logger);
     this.#birth = new Birth({ keys, files, clock, logger, signal: this.signal });
@@ -164,6 +174,7 @@ export class ClusterMember {
       birthOf: this.#birth.of,
       writable,
       machineVersions: this.machine,
+      supervision: () => this.supervisor,
       signal: this.signal,
     });
     this.#started.node.catch((error: Error) => {
@@ -189,11 +200,15 @@ export class ClusterMember {
     const closeLast = async () => {
       if (this.node === undefined) return this.machine.memberEnded();
       await closeNode(this.node, this.machine, clock, {
-        beforeHandover: () => this.proposer.closeSessions(),
+        beforeHandover: async () => {
+          await this.proposer.closeSessions();
+          return this.supervisor?.prepareHandover().finally(() => this.#supervising.abort());
+        },
         afterHandover: () => this.supervisor?.close(),
       });
     };
     await closeLast().catch(logged);
+    this.#supervising.abort();
     await this.#files?.settled();
     await this.#birth.settled();
   }
@@ -213,7 +228,8 @@ export class ClusterMember {
   }
 
   #supervise(node: MemberNode, { id, transport }: ListedOptions, caughtUp: Promise<void>): void {
-    const { handWritten, machine, maxCommandBytes, signal } = this;
+    const { handWritten, machine, maxCommandBytes } = this;
+    const { signal } = this.#supervising;
     const { clock, logger } = this.#settings;
     if (machine.machines.length === 0) return;
     this.supervisor = new Supervisor({
@@ -231,6 +247,20 @@ export class ClusterMember {
       versionsChanged: () => this.#files?.record(),
     });
     void this.supervisor.run(caughtUp);
+    if (machine.code.some(([, code]) => isStandInFor(code, 1)))
+      this.#routeReads(node, this.supervisor);
+  }
+
+  /** The proposer, the HTTP handler and live queries all read through the node. */
+  #routeReads(node: MemberNode, supervisor: Supervisor): void {
+    const { requestTimeoutMs = DEFAULT_MS } = this.#settings.node;
+    const read = node.read.bind(node);
+    node.read = (query, options) => {
+      if (query?.type !== 'machine') return read(query, options);
+      const timed = { ...options, timeoutMs: options?.timeoutMs ?? requestTimeoutMs };
+      const readHere = (left: ReadOptions) => read(query, left);
+      return supervisor.readElsewhere(query, timed, readHere) ?? read(query, options);
+    };
   }
 
   async #prepare(node: MemberNode, events: MemberEvents, caughtUp: () => void): Promise<void> {

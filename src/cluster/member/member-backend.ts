@@ -187,7 +187,12 @@ export class MemberBackend implements Backend {
   }
 
   #served(node: MemberNode): ApiHandlerOptions {
-    const machines = serveMachines(this.#settings.machines, this.member.handWritten, this.#callers);
+    const machines = serveMachines(
+      this.#settings.machines,
+      this.member.handWritten,
+      this.#callers,
+      (name) => this.member.supervisor?.disputeOf(name),
+    );
     return { node, machine: this.feed, machines, logger: this.logger, clock: this.#host.apiClock };
   }
 

@@ -15,7 +15,7 @@ import { MemberSession } from './member-session.ts';
 export type MemberNode = RaftNode<ClusterCommand, unknown, ClusterQuery, unknown>;
 
 /** The default of a node's `requestTimeoutMs`. */
-const DEFAULT_MS = 10_000;
+export const DEFAULT_MS = 10_000;
 const READ = { ...WAIT, consistency: ANYTHING };
 
 export class MemberProposer implements ClusterProposer, WatchableProposer {

@@ -1,6 +1,6 @@
 // Describes the machines of a member for its HTTP handler.
 import type { ReadOptions } from '../../contracts/index.ts';
-import type { ServedMachine, ServedMachines } from '../../http/index.ts';
+import type { ServedDispute, ServedMachine, ServedMachines } from '../../http/index.ts';
 import {
   type AnyDefinedMachine,
   DESCRIBE,
@@ -18,9 +18,14 @@ export function serveMachines(
   defined: ReadonlyMap<string, AnyDefinedMachine>,
   handWritten: readonly HandWrittenPart[],
   parts: CallerParts,
+  disputeOf: (name: string) => ServedDispute | undefined,
 ): ServedMachines {
+  const served = (name: string, machine: AnyDefinedMachine): ServedMachine => ({
+    ...serveDefined(name, machine, parts),
+    dispute: () => disputeOf(name),
+  });
   return new Map([
-    ...[...defined].map(([name, machine]) => [name, serveDefined(name, machine, parts)] as const),
+    ...[...defined].map(([name, machine]) => [name, served(name, machine)] as const),
     ...handWritten.map((machine) => [machine.name, serveHandWritten(machine, parts)] as const),
   ]);
 }

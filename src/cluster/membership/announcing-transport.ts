@@ -192,6 +192,7 @@ function decodeAnnouncement(frame: Uint8Array): Announcement | undefined {
       isJoiner,
       machines = [],
       phase,
+      serves,
       store,
     } = JSON.parse(Buffer.from(frame.subarray(HEADER_BYTES)).toString());
     const texts: unknown[] = [address, birth ?? '', store ?? '', ...founders];
@@ -201,7 +202,12 @@ function decodeAnnouncement(frame: Uint8Array): Announcement | undefined {
     const isCode = ([name, prints]: unknown[]) => typeof name === 'string' && areCodePrints(prints);
     if (!code.every(isCode)) return undefined;
     const own = { store: store ?? undefined, isJoiner: isJoiner === true, ...(birth && { birth }) };
-    return { phase, address, founders, ...own, machines, ...(code.length > 0 && { code }) };
+    const custom = {
+      machines,
+      ...(code.length > 0 && { code }),
+      ...(Array.isArray(serves) && { serves }),
+    };
+    return { phase, address, founders, ...own, ...custom };
   } catch {
     return undefined;
   }

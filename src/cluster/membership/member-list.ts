@@ -3,6 +3,13 @@ import type { Clock, Logger, Member } from '../../contracts/index.ts';
 import type { MachineVersions } from '../machines/commands.ts';
 import type { Announcement } from '../rules/index.ts';
 
+export interface MachineSupervision {
+  /** For the announcement. */
+  served(): readonly string[];
+  /** Resolves with those of the versions that this leader may bring into force now. */
+  vet(versions: MachineVersions): Promise<MachineVersions>;
+}
+
 export interface MemberList {
   /** The name of the cluster. */
   readonly name: string;
@@ -21,6 +28,8 @@ export interface MemberList {
     readonly versions: MachineVersions;
     readonly code?: Announcement['code'];
   };
+  /** What the supervision of those machines adds. It begins when the node is open. */
+  readonly supervision?: () => MachineSupervision | undefined;
 }
 
 /** An announcement counts for this many times `pollMs`. */

@@ -111,11 +111,20 @@ export class Reconciler {
     const { list, node, transport } = this.#parts;
     const { supported = [], versions: inForce = [] } = list.machineVersions ?? {};
     const others = [...voters, ...learners].map(({ id }) => id).filter((id) => id !== list.self.id);
-    const heard = transport.heard(ANNOUNCEMENT_POLLS * list.pollMs);
-    const versions = planVersions({ supported, inForce, others, heard });
-    if (versions === undefined) return false;
+    const plan = (moreMs: number) => {
+      const withinMs = ANNOUNCEMENT_POLLS * list.pollMs + moreMs;
+      return planVersions({ supported, inForce, others, heard: transport.heard(withinMs) });
+    };
+    const startMs = list.clock.now();
+    const planned = plan(0);
+    if (planned === undefined) return false;
     for (const id of others) transport.ask(id);
-    if (versions.length === 0) return true;
+    const { term } = node.status();
+    const versions = (await list.supervision?.()?.vet(planned)) ?? planned;
+    // A trial takes time, in which a member may have gone back to earlier code.
+    const again = plan(list.clock.now() - startMs);
+    const isCurrent = node.status().term === term && String(again) === String(planned);
+    if (versions.length === 0 || !isCurrent) return true;
     await (node as ClusterProposer).propose({ type: 'raise-machines', versions }, { signal });
     list.logger.info({ versions }, 'new versions of custom machines are in force');
     return true;

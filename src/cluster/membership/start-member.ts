@@ -85,8 +85,10 @@ async function openListed<N extends ListedNode>(
     listed,
     pollMs,
     birth,
-    announce: (identity) =>
-      node && { ...announcementOf(node, identity), birth: birth(), machines, code },
+    announce: (identity) => {
+      const serves = options.supervision?.()?.served() ?? [];
+      return node && { ...announcementOf(node, identity), birth: birth(), machines, code, serves };
+    },
     changed: wakeup.wake,
   });
   const begin = how === 'bootstrap' ? { bootstrap: listed } : { join: true };

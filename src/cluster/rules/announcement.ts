@@ -36,4 +36,9 @@ export interface Announcement {
   readonly machines?: readonly MachineVersion[];
   /** The code of those machines. Earlier releases do not announce it. */
   readonly code?: readonly (readonly [name: string, prints: CodePrints])[];
+  /**
+   * The defined machines whose calls it could answer as the leader, with the code of the version in
+   * force. Earlier releases do not announce it.
+   */
+  readonly serves?: readonly string[];
 }

@@ -7,6 +7,10 @@ export interface CodePrints {
   readonly state: string;
   readonly commands: readonly (readonly [name: string, since: number, fingerprint: string])[];
   readonly timers?: readonly (readonly [name: string, fingerprint: string])[];
+  /** Earlier releases have none of the rest. The fields of the first state, if they are few. */
+  readonly fields?: readonly string[];
+  readonly migrates?: true;
+  readonly previous?: CodePrints | number | 'self';
 }
 
 export interface CodeChanges {
@@ -21,13 +25,63 @@ export function callLabel(kind: 'command' | 'timer', name: string): string {
   return `${kind} '${name}'`;
 }
 
-export function findCodeChanges(one: CodePrints, other: CodePrints): CodeChanges {
+/** The definition that runs this version. */
+function printsFor(code: CodePrints, version: number): CodePrints {
+  const { previous } = code;
+  const isEarlier = typeof previous === 'object' && version < code.version;
+  return isEarlier ? printsFor(previous, version) : code;
+}
+
+/** True if this code runs the version with a definition that was written for a later one. */
+export function isStandInFor(code: CodePrints, version: number): boolean {
+  const running = printsFor(code, version);
+  return version < running.version && running.previous !== 'self';
+}
+
+export function isDeletedIn(code: CodePrints, version: number): boolean {
+  const { previous } = printsFor(code, version);
+  return typeof previous === 'number' && version <= previous;
+}
+
+/** Stands for the commands and timers that run this version. */
+export function textOf(code: CodePrints, version: number): string {
+  return [...printsOf(printsFor(code, version))].map(String).sort().join();
+}
+
+/** The names of the commands in all of its definitions. */
+export function commandsIn({ commands, previous }: CodePrints): readonly string[] {
+  const earlier = typeof previous === 'object' ? commandsIn(previous) : [];
+  return [...new Set([...commands.map(([name]) => name), ...earlier])];
+}
+
+/**
+ * Says how the first state of the later code has left that of the version in force, if nothing in
+ * that code could bring an old state along.
+ */
+export function findLostMigration(
+  earlier: CodePrints,
+  later: CodePrints,
+  inForce: number,
+): string | undefined {
+  const [before, after] = [printsFor(earlier, inForce), printsFor(later, inForce)];
+  if (after.version <= inForce || after.previous !== undefined || after.migrates) return undefined;
+  const { fields } = before;
+  if (fields === undefined || after.fields === undefined) {
+    return before.state === after.state ? undefined : 'another first state';
+  }
+  const added = after.fields.filter((field) => !fields.includes(field));
+  return added.length === 0 ? undefined : `a first state with ${added.join(', ')}`;
+}
+
+export function findCodeChanges(first: CodePrints, second: CodePrints): CodeChanges {
+  const common = Math.min(first.version, second.version);
+  const [one, other] = [printsFor(first, common), printsFor(second, common)];
+  if (isDeletedIn(one, common) || isDeletedIn(other, common)) return { edited: [], phrases: [] };
   const ones = printsOf(one);
   const others = printsOf(other);
   const isSameVersion = one.version === other.version;
   const isEdited = (label: string) => others.has(label) && others.get(label) !== ones.get(label);
   const edited = isSameVersion ? [...ones.keys()].filter(isEdited) : [];
-  const common = Math.min(one.version, other.version);
   const commands = [...one.commands, ...other.commands].filter(([, since]) => since <= common);
   const timers = isSameVersion ? [...(one.timers ?? []), ...(other.timers ?? [])] : [];
   const unmatched = [
@@ -51,13 +105,17 @@ function printsOf({ commands, timers = [] }: CodePrints): ReadonlyMap<string, st
 
 /** True if the later code has none of the earlier commands, so it is another program's. */
 export function isOtherMachine(earlier: CodePrints, later: CodePrints): boolean {
-  const isKept = ([name]: CodePrints['commands'][number]) =>
-    later.commands.some(([own]) => own === name);
+  const kept = commandsIn(later);
+  const isKept = ([name]: CodePrints['commands'][number]) => kept.includes(name);
   return earlier.commands.length > 0 && !earlier.commands.some(isKept);
 }
 
 export function areCodePrints(given: unknown): given is CodePrints {
-  const { commands, state, timers = [], version } = (given ?? {}) as Partial<CodePrints>;
+  const prints = (given ?? {}) as Partial<CodePrints>;
+  const { commands, fields = [], previous, state, timers = [], version } = prints;
+  if (!Array.isArray(fields) || (typeof previous === 'object' && !areCodePrints(previous))) {
+    return false;
+  }
   const isCommand = (each: unknown) =>
     Array.isArray(each) && typeof each[0] === 'string' && typeof each[1] === 'number';
   const hasHead = typeof state === 'string' && typeof version === 'number';

@@ -1,107 +1,238 @@
 // Decides what follows from the members' reports about a custom machine.
 //
 // The problem: a, b and c apply the same commands, but one command reads a setting that c lacks. Or
-// it stores `Date.now()`, and all three differ.
+// it stores `Date.now()`, and all three differ. Or b and c have a release with a mistake.
 //
 // The obvious answer is that a member which differs stops. But then one mistake in one machine ends
-// the keys and locks too, and with `Date.now()` it ends them on every member.
+// the keys and locks too, and with `Date.now()` it ends them on every member. The next answer is a
+// vote. But between two codes, a majority shows only how far a release has come.
 //
-// The rule: nobody stops. If a majority of the voters has one state, the others are outvoted: they
-// give no results until they have received that state. If all voters have reported and there is no
-// majority, nobody can tell who is right, so all take the leader's state, and go on answering.
-
-/** A report lists the outcomes of at most this many commands. */
-export const MAX_LISTED = 1024;
-
-/** What one member says about one machine at one entry of the log. */
-export interface MachineReport {
-  readonly name: string;
-  /** The outcomes are those of the commands after this entry. 0 if the member lacks some. */
-  readonly from: number;
-  /** A hash of all these outcomes, and two bytes for each of the first ones. */
-  readonly outcomes: number;
-  readonly each: Uint8Array;
-  /** Is missing if the check has not asked for it, or the machine is suspended. */
-  readonly digest?: string | undefined;
-  /** The state holds a value that cannot be saved, so it cannot be sent either. */
-  readonly isUnsaved?: boolean | undefined;
-  readonly isSuspended?: boolean | undefined;
-  /** An earlier comparison went against this member. */
-  readonly isOutvoted?: boolean | undefined;
-}
+// Nobody stops. Members with one digest are a side, and the first rule that applies decides:
+//
+// 1. A proven state holds against those that stand-ins have made (`provenance.ts`). Once a stand-in
+//    has differed, only a proven state holds.
+// 2. If the sides split as their codes do, the one that has given results holds. If two have, the
+//    machine is disputed, and the operator chooses.
+// 3. A majority of the voters holds. Copies of one state count once.
+// 4. Once all voters have reported, the side with the best merits holds: usually the leader's.
+//
+// The losers are outvoted: they give no results until they have received the state that holds. Only
+// when no state is in a majority at all can nobody tell who is right, so all go on answering.
+import { type AnswerMark, answersOnlyIn, type Provenance } from './provenance.ts';
+import type { MachineReport } from './reports.ts';
 
 export interface ReportRound {
   readonly voters: readonly string[];
   readonly leader: string;
   /** By member, in the order of the log. Learners report too, but do not count. */
   readonly reports: ReadonlyMap<string, MachineReport>;
+  /** The losers of an earlier check whose verdict has come after this check. */
+  readonly outvoted?: readonly string[] | undefined;
 }
+
+/** Why the winners have won, or why there are none. */
+export type VerdictBasis =
+  | 'proven'
+  | 'answered'
+  | 'majority'
+  | 'copies'
+  | 'leader'
+  | 'undecided'
+  | 'unproven'
+  | 'disputed';
 
 export interface StateVerdict {
   /** True if two members have different states, or one has none. */
   readonly isUnequal: boolean;
+  /** True if all voters have reported. */
+  readonly isWhole: boolean;
+  readonly basis: VerdictBasis;
+  /** The members with each state. */
+  readonly sides: readonly (readonly string[])[];
   /** The members whose state holds. Empty while that is not decided. */
   readonly winners: readonly string[];
-  readonly isMajority: boolean;
-  /** The winner that sends its state. Undefined if none can. */
+  /** True if their state counts as proven from now on. */
+  readonly isProven: boolean;
+  /** True if a stand-in has another state than a proven one. */
+  readonly hasStandInDiffered: boolean;
+  /** The winner that sends its state. Undefined if none can, or a later report may still decide. */
   readonly source: string | undefined;
+  /**
+   * True if a loser may have given results with its own code since the check. It is outvoted now,
+   * so the next check knows all its results.
+   */
+  readonly needsRecheck: boolean;
   /** The members that have reported, and are not among the winners. */
   readonly losers: readonly string[];
 }
 
-export function compareStates({ leader, reports, voters }: ReportRound): StateVerdict {
-  const groups = new Map<string, string[]>();
-  const suspended: string[] = [];
-  for (const [id, { digest, isSuspended }] of reports) {
-    if (isSuspended === true) suspended.push(id);
-    else if (digest !== undefined) groups.set(digest, [...(groups.get(digest) ?? []), id]);
-  }
-  const all = [...groups.values()];
-  const reported = [...all.flat(), ...suspended];
-  const votesOf = (ids: readonly string[]) => ids.filter((id) => voters.includes(id)).length;
-  const isSaved = (id: string) => reports.get(id)?.isUnsaved !== true;
-  const majority = all.find((ids) => 2 * votesOf(ids) > voters.length);
-  // Without a majority, the first of these that tells two states apart decides.
-  const merits: readonly ((ids: readonly string[]) => number | boolean)[] = [
-    // Only a state that can be saved can be sent to the others.
-    (ids) => ids.every(isSaved),
-    // An outvoted state has given no results since then.
-    (ids) => ids.some((id) => reports.get(id)?.isOutvoted !== true),
-    // The leader's results are those that callers have got.
-    (ids) => ids.includes(leader),
-    votesOf,
-  ];
-  const byMerit = (one: readonly string[], other: readonly string[]) =>
-    merits.map((merit) => Number(merit(other)) - Number(merit(one))).find((by) => by !== 0) ?? 0;
+interface StateSide {
+  readonly ids: readonly string[];
+  readonly reports: readonly MachineReport[];
+  /** That of each member that reports one. */
+  readonly origins: readonly Provenance[];
+}
+
+interface Ballot extends ReportRound {
+  readonly isWhole: boolean;
+  /** The sides that may still win. */
+  readonly sides: readonly StateSide[];
+}
+
+type Ruling = readonly [basis: VerdictBasis, winner?: StateSide];
+type Merit = (side: StateSide) => number | boolean;
+
+export function compareStates(round: ReportRound): StateVerdict {
+  const { reports, voters } = round;
+  const sides = sidesOf(reports);
+  const suspended = [...reports].flatMap(([id, { isSuspended }]) => (isSuspended ? id : []));
+  const reported = [...sides.flatMap(({ ids }) => ids), ...suspended];
   const isWhole = voters.every((id) => reported.includes(id));
-  const [best = []] = isWhole ? [...all].sort(byMerit) : [];
-  const winners = majority ?? best;
-  // The choice must not change when a later report joins the winners.
-  const source = winners.find(isSaved);
+  const proven = sides.filter((side) => side.reports.some(isProven));
+  const hasStandIns = [...reports.values()].some(({ isStandIn }) => isStandIn);
+  // Without stand-ins, no start with other code can bring a proven state back.
+  const isFinal = isWhole && !hasStandIns;
+  const hasDiffered = sides.some(({ origins }) => origins.some(({ differedIn }) => differedIn > 0));
+  const ballot = { ...round, isWhole, sides: proven.length > 0 ? proven : sides };
+  const decide = (): Ruling => {
+    if (proven.length === 0 && hasDiffered && !isFinal) return ['unproven'];
+    if (proven.length === 1 && sides.length > 1) return ['proven', proven[0] as StateSide];
+    return decideByCode(ballot) ?? decideByVotes(ballot);
+  };
+  const [basis, winner] = decide();
+  const winners = winner?.ids ?? [];
+  const losers = winners.length === 0 ? [] : reported.filter((id) => !winners.includes(id));
+  // An earlier release of this library may never count itself outvoted.
+  const mayAnswer = (side: StateSide) =>
+    side !== winner && side.reports.some((each) => each.provenance && !isOutvoted(each));
+  const isBinding = winner !== undefined && basis !== 'leader' && isSaved(winner);
+  const needsRecheck = isBinding && hasSeveralCodes(ballot) && ballot.sides.some(mayAnswer);
+  const isSettled = (isWhole || isMajority(winners, voters)) && !needsRecheck;
+  const isStandInOnly = (side: StateSide) =>
+    !proven.includes(side) && side.reports.some(({ isStandIn }) => isStandIn);
   return {
-    isUnequal: groups.size > 1 || suspended.length > 0,
+    isUnequal: sides.length > 1 || suspended.length > 0,
+    isWhole,
+    basis,
+    sides: sides.map(({ ids }) => ids),
     winners,
-    isMajority: majority !== undefined,
-    source,
-    losers: winners.length === 0 ? [] : reported.filter((id) => !winners.includes(id)),
+    isProven: winner !== undefined && (proven.includes(winner) || isFinal),
+    hasStandInDiffered: proven.length > 0 && sides.some(isStandInOnly),
+    // The choice must not change when a later report joins the winners.
+    source: isSettled ? winners.find((id) => reports.get(id)?.isUnsaved !== true) : undefined,
+    needsRecheck,
+    losers,
   };
 }
 
-/**
- * Returns the position of the first command whose outcome differs between two reports, as for
- * `Array.at`; Infinity if it is not listed; undefined if none is known to differ. A member that
- * has just started lists fewer commands than the others, so such lists are compared from their end.
- */
-export function findFirstDifference(one: MachineReport, other: MachineReport): number | undefined {
-  if (one.isSuspended === true || other.isSuspended === true) return undefined;
-  if (one.from !== 0 && one.from === other.from) {
-    if (one.outcomes === other.outcomes) return undefined;
-    const at = one.each.findIndex((byte, place) => byte !== other.each[place]);
-    return at < 0 ? Number.POSITIVE_INFINITY : at >> 1;
+function sidesOf(reports: ReportRound['reports']): readonly StateSide[] {
+  const byDigest = new Map<string, string[]>();
+  for (const [id, { digest, isSuspended }] of reports) {
+    if (isSuspended === true || digest === undefined) continue;
+    byDigest.set(digest, [...(byDigest.get(digest) ?? []), id]);
   }
-  if (Math.max(one.each.length, other.each.length) >= 2 * MAX_LISTED) return undefined;
-  for (let back = -Math.min(one.each.length, other.each.length); back < 0; back++) {
-    if (one.each.at(back) !== other.each.at(back)) return back >> 1;
+  return [...byDigest.values()].map((ids) => {
+    const its = ids.map((id) => reports.get(id) as MachineReport);
+    return { ids, reports: its, origins: its.flatMap(({ provenance }) => provenance ?? []) };
+  });
+}
+
+/** Undefined if the difference may have another cause than different code. */
+function decideByCode(ballot: Ballot): Ruling | undefined {
+  const { isWhole, sides, voters } = ballot;
+  if (sides.length < 2 || !hasSeveralCodes(ballot)) return undefined;
+  const answered = sides.filter((side) => answersOf(side, ballot).length > 0);
+  const [first, second] = answered;
+  if ((first ? answered : sides).some((side) => isImpure(side, ballot))) return undefined;
+  const isSole = first !== undefined && second === undefined;
+  // A member that has not reported may be the one that has answered.
+  if (!isWhole) return isSole && isMajority(first.ids, voters) ? undefined : ['undecided'];
+  if (isSole) return isSaved(first) ? ['answered', first] : undefined;
+  const answering = new Set(answered.flatMap((side) => answersOf(side, ballot).map(codeOf)));
+  // Two members with one state show that the code can be repeated.
+  const isRepeatable = sides.some(({ ids }) => ids.length > 1);
+  return answering.size > 1 && isRepeatable ? ['disputed'] : undefined;
+}
+
+function hasSeveralCodes({ sides }: Ballot): boolean {
+  const codes = sides
+    .flatMap(({ origins }) => origins)
+    .flatMap(({ answers, codes }) => [...codes.map(([code]) => code), ...answers.map(codeOf)]);
+  return new Set(codes).size > 1;
+}
+
+function decideByVotes(ballot: Ballot): Ruling {
+  const { isWhole, leader, outvoted = [], sides, voters } = ballot;
+  const crowd = sides.find(({ ids }) => isMajority(ids, voters));
+  // An outvoted state has given no results since then.
+  const isTrusted = ({ ids, reports }: StateSide) =>
+    reports.some((report, at) => !isOutvoted(report) && !outvoted.includes(ids[at] as string));
+  if (crowd && isTrusted(crowd) && isMajority(originalsOf(crowd, ballot), voters)) {
+    return ['majority', crowd];
   }
-  return undefined;
+  if (!isWhole) return ['undecided'];
+  // The leader's results are those that callers have got.
+  const hasLeader = ({ ids }: StateSide) => ids.includes(leader);
+  const votesOf = ({ ids }: StateSide) => ids.filter((id) => voters.includes(id)).length;
+  const hasNotFailed = ({ origins }: StateSide) => !origins.some((each) => each.hasFailedAlone);
+  // The results that were given first came from the state that all had in common.
+  const earliness = (side: StateSide) =>
+    -Math.min(Number.MAX_SAFE_INTEGER, ...answersOf(side, ballot).map(([term]) => term));
+  const merits: readonly Merit[] = crowd
+    ? [isSaved, isTrusted, hasNotFailed, earliness, votesOf]
+    : [isSaved, isTrusted, hasLeader, votesOf];
+  const byMerit = (one: StateSide, other: StateSide) =>
+    merits.map((merit) => Number(merit(other)) - Number(merit(one))).find((by) => by !== 0) ?? 0;
+  const [best] = [...sides].sort(byMerit);
+  if (best === undefined) return ['undecided'];
+  return [crowd === undefined ? 'leader' : best === crowd ? 'majority' : 'copies', best];
+}
+
+/** One member of the side for each time that its state was computed. */
+function originalsOf(side: StateSide, ballot: Ballot): readonly string[] {
+  const rivals = rivalsOf(side, ballot);
+  const rootOf = (id: string) => {
+    const { copyOf } = ballot.reports.get(id)?.provenance ?? {};
+    // If a rival began with the same copy, the difference is younger than that.
+    const counts = rivals.length === 0 || rivals.some((rival) => rival.copyOf === copyOf);
+    return counts ? id : (copyOf ?? id);
+  };
+  const voting = side.ids.filter((id) => ballot.voters.includes(id));
+  return [...new Map(voting.map((id) => [rootOf(id), id])).values()];
+}
+
+/** True if a member of another side has run the same codes as a member of this one. */
+function isImpure(side: StateSide, ballot: Ballot): boolean {
+  const pathOf = ({ codes }: Provenance) => codes.map(([code]) => code).join();
+  const paths = rivalsOf(side, ballot).map(pathOf);
+  return side.origins.some((origin) => paths.includes(pathOf(origin)));
+}
+
+function answersOf(side: StateSide, ballot: Ballot): readonly AnswerMark[] {
+  return answersOnlyIn(side.origins, rivalsOf(side, ballot));
+}
+
+function rivalsOf(side: StateSide, { sides }: Ballot): readonly Provenance[] {
+  return sides.flatMap((each) => (each === side ? [] : each.origins));
+}
+
+function codeOf([, code]: AnswerMark): string {
+  return code;
+}
+
+function isOutvoted(report: MachineReport): boolean {
+  return report.isOutvoted === true;
+}
+
+function isProven({ provenance }: MachineReport): boolean {
+  return (provenance?.unprovenAt ?? 0) === 0;
+}
+
+/** Only a state that can be saved can be sent to the others. */
+function isSaved({ reports }: StateSide): boolean {
+  return reports.every(({ isUnsaved }) => !isUnsaved);
+}
+
+function isMajority(ids: readonly string[], voters: readonly string[]): boolean {
+  return 2 * ids.filter((id) => voters.includes(id)).length > voters.length;
 }

@@ -4,16 +4,31 @@ export {
   areCodePrints,
   type CodePrints,
   callLabel,
+  commandsIn,
   findCodeChanges,
+  findLostMigration,
+  isDeletedIn,
   isOtherMachine,
+  isStandInFor,
+  textOf,
 } from './code-changes.ts';
+export { compareStates, type StateVerdict } from './comparison.ts';
+export { type LeaderView, type MemberRecord, type MembersStep, planMembers } from './growth.ts';
+export { findBetterLeader } from './leader-choice.ts';
+export { planVersions, versionIn } from './machine-versions.ts';
 export {
-  compareStates,
+  afterRepair,
+  agreedUpTo,
+  FIRST_PROVENANCE,
+  type Provenance,
+  provenUpTo,
+  withAnswers,
+  withSteps,
+} from './provenance.ts';
+export {
+  doStandInsAnswerOtherwise,
   findFirstDifference,
   MAX_LISTED,
   type MachineReport,
-  type StateVerdict,
-} from './comparison.ts';
-export { type LeaderView, type MemberRecord, type MembersStep, planMembers } from './growth.ts';
-export { planVersions, versionIn } from './machine-versions.ts';
+} from './reports.ts';
 export { type Contender, chooseSuccessor } from './succession.ts';

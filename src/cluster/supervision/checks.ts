@@ -67,6 +67,15 @@ export class MachineChecks {
     this.#parts.wake();
   }
 
+  /** Logs a check at once, which has a digest only of a small state. */
+  hurryIfSmall({ measured, name }: SupervisedMachine): void {
+    if (isSmall(measured)) return this.hurry(name);
+    this.#checkedMs = Number.NEGATIVE_INFINITY;
+    this.#hasCommands = true;
+    this.#undigested.delete(name);
+    this.#parts.wake();
+  }
+
   /** Logs a check if one is due. Returns when the next step is. */
   step(status: NodeStatus, troubled: readonly string[]): number {
     const { clock, machine } = this.#parts;
@@ -184,10 +193,13 @@ async function reportOn(
   window: Omit<OutcomeWindow, 'commands'>,
   hasDigest: boolean,
 ): Promise<MachineReport> {
-  const report = { name: supervised.name, ...window, isOutvoted: supervised.isOutvoted };
+  const { isOutvoted, isStandIn, name, version } = supervised;
+  const provenance = supervised.provenance.read();
+  const report = { name, ...window, isOutvoted, version, isStandIn, provenance };
   const suspended = { ...report, from: 0, isSuspended: true };
   if (!hasDigest) return supervised.suspension === undefined ? report : suspended;
   const captured = await supervised.capture('digest');
   if (captured === undefined) return suspended;
-  return { ...report, digest: captured.digest, isUnsaved: captured.fault !== undefined };
+  const { digest, fault } = captured;
+  return { ...report, digest, isUnsaved: fault !== undefined, provenance: captured.provenance };
 }

@@ -7,13 +7,16 @@ import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import {
   callLabel,
   compareStates,
+  doStandInsAnswerOtherwise,
   findFirstDifference,
   MAX_LISTED,
   type MachineReport,
   type StateVerdict,
 } from '../rules/index.ts';
+import { applyVerdict, standInHasDiffered } from './apply-verdict.ts';
 import type { LocalReport } from './checks.ts';
 import { NEVER, type SupervisionParts } from './parts.ts';
+import { ADVICE, describeUnproven, describeVerdict, PREVIOUS_ADVICE } from './verdict-messages.ts';
 
 export interface ComparisonEvents {
   /** The outcomes of a command differ, so the states should be compared. */
@@ -22,6 +25,10 @@ export interface ComparisonEvents {
   repair(machine: string, targets: readonly string[]): void;
   /** This process has replayed its log to something else than its predecessor reported. */
   replayed(machine: string, how: string): void;
+  /** The operator has to choose between two states. */
+  disputed(supervised: SupervisedMachine): void;
+  /** Adds what a member with an earlier release of this library leaves out. */
+  complete(member: string, report: MachineReport): MachineReport;
 }
 
 interface OpenRound {
@@ -30,13 +37,16 @@ interface OpenRound {
   readonly local: readonly LocalReport[];
   /** By machine, and then by member. */
   readonly reports: Map<string, Map<string, MachineReport>>;
+  /** By machine: the members that an earlier check has outvoted since this one. */
+  readonly outvoted: Map<string, readonly string[]>;
 }
 
 /** The latest comparison of one machine. */
-interface LatestVerdict {
+export interface LatestVerdict {
   readonly index: number;
   readonly atMs: number;
   readonly verdict: StateVerdict;
+  readonly reports: ReadonlyMap<string, MachineReport>;
   /** The members whose reports show no trouble. */
   readonly sound: readonly string[];
 }
@@ -45,9 +55,6 @@ const MAX_ROUNDS = 8;
 /** A difference waits this long for the remaining reports, which tell who is wrong. */
 const UNDECIDED_MS = 500;
 const REMEMBERED_MS = 120_000;
-const ADVICE =
-  'A command may depend only on the state, its input and its context, a query must not change ' +
-  'the state, and changed behaviour needs a new version';
 
 export class Comparisons {
   readonly #parts: SupervisionParts;
@@ -69,6 +76,35 @@ export class Comparisons {
   /** True from a difference until a comparison finds none. */
   isUnequal(machine: string): boolean {
     return this.#findings.get(machine)?.verdict.isUnequal === true;
+  }
+
+  /** True if an outcome or a state has differed since all states were last equal. */
+  isSuspect(machine: string): boolean {
+    return this.#culprits.has(machine) || this.isUnequal(machine);
+  }
+
+  /** True if a repair or a snapshot has replaced states since the check at this entry. */
+  isOutdated(machine: string, check: number): boolean {
+    return check <= (this.#outdated.get(machine) ?? 0);
+  }
+
+  /** True if the latest verdict has put this member's state above that of another by its code. */
+  outranks(machine: string, other: string): boolean {
+    const { index = 0, verdict } = this.#findings.get(machine) ?? {};
+    if (verdict?.basis !== 'proven' || this.isOutdated(machine, index)) return false;
+    return verdict.winners.includes(this.#parts.self) && verdict.losers.includes(other);
+  }
+
+  verdictOn(machine: string): LatestVerdict | undefined {
+    return this.#findings.get(machine);
+  }
+
+  /** True if these members have all reported on the machine at one check after this entry. */
+  haveReported(machine: string, members: readonly string[], after: number): boolean {
+    return [...this.#rounds].some(
+      ([index, { reports }]) =>
+        index > after && members.every((id) => reports.get(machine)?.has(id)),
+    );
   }
 
   latest(machine: string): ComparisonStats | undefined {
@@ -103,7 +139,7 @@ export class Comparisons {
   }
 
   checked(check: CheckMachines, index: number, local: OpenRound['local']): void {
-    this.#rounds.set(index, { check, local, reports: new Map() });
+    this.#rounds.set(index, { check, local, reports: new Map(), outvoted: new Map() });
     for (const oldest of this.#rounds.keys()) {
       if (this.#rounds.size > MAX_ROUNDS) this.#rounds.delete(oldest);
     }
@@ -114,12 +150,16 @@ export class Comparisons {
     const round = this.#rounds.get(check);
     if (round === undefined) return;
     if (member === self && isHistory(check)) void this.#compareWithPast(round, machines);
-    for (const report of machines) {
+    for (const given of machines) {
+      const report = this.#events.complete(member, given);
       const supervised = machine.find(report.name);
-      if (supervised === undefined || check <= (this.#outdated.get(supervised.name) ?? 0)) continue;
+      if (supervised === undefined || this.isOutdated(supervised.name, check)) continue;
       const reports = round.reports.get(supervised.name) ?? new Map<string, MachineReport>();
       round.reports.set(supervised.name, reports.set(member, report));
       if (!isHistory(check)) this.#compareOutcomes(round, check, member, report);
+      this.#compareFailures(supervised, reports);
+      if (doStandInsAnswerOtherwise(reports.values()))
+        this.#answeredOtherwise(supervised, check, reports);
       this.#compareStates(supervised, check, round);
     }
   }
@@ -163,64 +203,95 @@ export class Comparisons {
     }
   }
 
+  /** A command that lacks a setting usually throws, which tells who is wrong if no vote can. */
+  #compareFailures(
+    { provenance }: SupervisedMachine,
+    reports: ReadonlyMap<string, MachineReport>,
+  ): void {
+    const { failures = 0, from = 0 } = reports.get(this.#parts.self) ?? {};
+    const hasFewer = (other: MachineReport) =>
+      other.from === from && (other.failures ?? failures) < failures;
+    if (from === 0 || ![...reports.values()].some(hasFewer)) return;
+    provenance.update((before) => ({ ...before, hasFailedAlone: true }));
+  }
+
+  #answeredOtherwise(
+    supervised: SupervisedMachine,
+    index: number,
+    reports: ReadonlyMap<string, MachineReport>,
+  ): void {
+    const { name: machine } = supervised;
+    standInHasDiffered(supervised, [...reports.values()]);
+    if (this.#parts.isHistory(index)) return;
+    const message =
+      `newer code of the machine '${machine}' has other results than the code of its version, ` +
+      `before entry ${index}. ${PREVIOUS_ADVICE}`;
+    this.#parts.notices.once('error', { machine, index }, message, `other results ${machine}`);
+    this.#parts.wake();
+  }
+
   #compareStates(supervised: SupervisedMachine, index: number, round: OpenRound): void {
-    const { isHistory, self, wake } = this.#parts;
-    const { name } = supervised;
+    const { clock, self, wake } = this.#parts;
+    const { dispute, name } = supervised;
     const reports = round.reports.get(name) ?? new Map<string, MachineReport>();
     const hasDigests = round.check.digests.includes(name);
     if (!hasDigests || index < (this.#findings.get(name)?.index ?? 0)) return;
-    const verdict = compareStates({ ...round.check, reports });
-    const { isMajority, isUnequal, losers, source, winners } = verdict;
-    if (!isUnequal && winners.length === 0) return;
-    const isSound = ([id, { isSuspended }]: readonly [string, MachineReport]) =>
-      isSuspended !== true && !losers.includes(id);
-    const sound = [...reports].filter(isSound).map(([id]) => id);
-    this.#findings.set(name, { index, atMs: this.#parts.clock.now(), verdict, sound });
-    if (winners.includes(self)) supervised.isOutvoted = false;
-    else if (isMajority && source !== undefined && losers.includes(self))
-      supervised.isOutvoted = true;
-    if (isHistory(index)) return;
-    if (isUnequal) {
+    const verdict = compareStates({ ...round.check, reports, outvoted: round.outvoted.get(name) });
+    const { basis, isUnequal, isWhole, losers, source, winners } = verdict;
+    if (!isUnequal && winners.length === 0 && !(basis === 'unproven' && isWhole)) return;
+    for (const [later, { outvoted }] of this.#rounds) {
+      if (later > index) outvoted.set(name, basis === 'leader' ? [] : losers);
+    }
+    const isHistory = this.#parts.isHistory(index);
+    applyVerdict(supervised, self, { index, isHistory, reports, verdict });
+    const isSound = ([id, { isOutvoted, isSuspended }]: readonly [string, MachineReport]) =>
+      winners.length > 0 ? winners.includes(id) : !isSuspended && !isOutvoted;
+    const sound = supervised.dispute ? [] : [...reports].filter(isSound).map(([id]) => id);
+    this.#findings.set(name, { index, atMs: clock.now(), verdict, reports, sound });
+    if (supervised.dispute !== undefined) {
+      this.#undecided.delete(name);
+      if (dispute === undefined || !isHistory) this.#events.disputed(supervised);
+    } else if (isHistory) return;
+    else if (isUnequal || basis === 'unproven') {
       this.#announce(name, index, verdict, reports);
       if (source === self && losers.length > 0) this.#events.repair(name, losers);
+      if (verdict.needsRecheck && winners[0] === self) this.#events.suspect(name);
       wake();
-    } else if (round.check.voters.every((id) => winners.includes(id))) this.#culprits.delete(name);
+    } else if (isWhole) this.#culprits.delete(name);
   }
 
   #announce(
     machine: string,
     index: number,
-    { isMajority, losers, source, winners }: StateVerdict,
+    verdict: StateVerdict,
     reports: ReadonlyMap<string, MachineReport>,
   ): void {
     const { clock, notices, self } = this.#parts;
+    const { basis, losers, sides, winners } = verdict;
     const differing = losers.filter((id) => reports.get(id)?.isSuspended !== true);
     const culprit = this.#culprits.get(machine);
     const first = culprit === undefined ? '' : ` The first outcome that differed: ${culprit}.`;
     const start = `the state of the machine '${machine}' differs at entry ${index}`;
     if (winners.length === 0) {
-      const ids = [...reports].flatMap(([id, { digest }]) => (digest === undefined ? [] : id));
+      const ids = [...reports.keys()].filter((id) => sides.flat().includes(id));
       const text =
-        `${start} between ${ids.join(' and ')}, and no majority is equal. It is repaired once ` +
-        `all voters have reported.${first} ${ADVICE}`;
+        basis === 'unproven'
+          ? describeUnproven(machine)
+          : `${start} between ${ids.join(' and ')}, and no majority is equal. It is repaired ` +
+            `once all voters have reported.${first} ${ADVICE}`;
       const dueMs = this.#undecided.get(machine)?.dueMs ?? clock.now() + UNDECIDED_MS;
-      if (ids.length > 1) this.#undecided.set(machine, { dueMs, text });
+      if (ids.length > 1 || verdict.isWhole) this.#undecided.set(machine, { dueMs, text });
       return;
     }
     this.#undecided.delete(machine);
     // A suspended member has logged why.
     if (differing.length === 0) return;
-    if (!isMajority || differing.includes(self)) this.#differedMs.set(machine, clock.now());
-    const how = isMajority
-      ? `on ${differing.join(' and ')} from that of a majority`
-      : 'between the members, and no majority is equal';
-    const next =
-      source === undefined
-        ? 'It cannot be repaired until it can be saved'
-        : `The state of ${source} replaces that of ${differing.join(' and ')}`;
-    const subject = `differs ${machine} ${isMajority} ${differing.includes(self)}`;
-    const fields = { machine, index, members: differing };
-    notices.tell('error', subject, fields, `${start} ${how}. ${next}.${first} ${ADVICE}`);
+    if (basis === 'leader' || differing.includes(self)) this.#differedMs.set(machine, clock.now());
+    if (verdict.needsRecheck) return;
+    const subject = `differs ${machine} ${basis} ${differing.includes(self)}`;
+    const advice = verdict.hasStandInDiffered ? PREVIOUS_ADVICE : ADVICE;
+    const message = `${describeVerdict(start, verdict, differing)}${first} ${advice}`;
+    notices.tell('error', subject, { machine, index, members: differing }, message);
   }
 
   async #compareWithPast({ local }: OpenRound, past: readonly MachineReport[]): Promise<void> {

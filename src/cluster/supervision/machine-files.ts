@@ -6,10 +6,18 @@
 import { createHash } from 'node:crypto';
 import type { Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { deletedTooEarly } from '../../machines/defined/index.ts';
 import type { ClusterMachine } from '../machines/cluster-machine.ts';
 import { Mutex } from '../machines/mutex.ts';
 import { requireMachines } from '../machines/require-machine.ts';
-import { areCodePrints, type CodePrints, findCodeChanges, isOtherMachine } from '../rules/index.ts';
+import {
+  areCodePrints,
+  type CodePrints,
+  findCodeChanges,
+  findLostMigration,
+  isDeletedIn,
+  isOtherMachine,
+} from '../rules/index.ts';
 import type { SideFiles } from '../side-files.ts';
 import type { MachineArchive } from './parts.ts';
 
@@ -56,7 +64,12 @@ export class MachineFiles implements MachineArchive {
         isHandWritten ? [name, inForce, { hasDigest: false }] : [name, inForce],
       ]);
       const later = this.#codeOf(name);
+      if (later !== undefined && isDeletedIn(later, inForce)) {
+        throw deletedTooEarly(`the machine '${name}' in this folder`, inForce);
+      }
       if (earlier === undefined || later === undefined) continue;
+      const lost = findLostMigration(earlier, later, inForce);
+      if (lost !== undefined) throw lostMigration(name, inForce, lost);
       if (isOtherMachine(earlier, later)) throw otherMachine(name, earlier, path);
       const changes = findCodeChanges(earlier, later);
       edited.set(name, changes.edited);
@@ -127,6 +140,14 @@ function isRecordFile({ machines }: Partial<RecordFile>): boolean {
   const isRecord = ({ code, inForce, name }: MachineRecord) =>
     typeof name === 'string' && inForce > 0 && (code === undefined || areCodePrints(code));
   return Array.isArray(machines) && machines.every(isRecord);
+}
+
+function lostMigration(name: string, inForce: number, lost: string): CoxswainError {
+  const message =
+    `the machine '${name}' in this folder has version ${inForce}. This code has ${lost}, but ` +
+    'neither previous nor migrate, so the stored state would keep its shape. Put the earlier ' +
+    "definition back as previous, or write previous: 'self' if this code is written for both";
+  return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { outcome: 'not-applied' });
 }
 
 function otherMachine(name: string, { commands }: CodePrints, path: string): CoxswainError {

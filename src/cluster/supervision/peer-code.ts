@@ -4,8 +4,19 @@ import { CoxswainError } from '../../errors.ts';
 import type { WaitingVersion } from '../../machines/abilities/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { CustomCall } from '../machines/commands.ts';
+import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { AnnouncingTransport } from '../membership/announcing-transport.ts';
-import { type Announcement, findCodeChanges, versionIn } from '../rules/index.ts';
+import {
+  type Announcement,
+  type CodePrints,
+  commandsIn,
+  FIRST_PROVENANCE,
+  findCodeChanges,
+  isStandInFor,
+  type MachineReport,
+  textOf,
+  versionIn,
+} from '../rules/index.ts';
 import { NEVER, type SupervisionParts } from './parts.ts';
 
 const ASK_MS = 1000;
@@ -14,6 +25,7 @@ export class PeerCode {
   readonly #parts: SupervisionParts;
   readonly #transport: Pick<AnnouncingTransport, 'ask' | 'onHeard'>;
   readonly #heard = new Map<string, Announcement>();
+  readonly #heardMs = new Map<string, number>();
   /** By machine and command: the members, this one included, that have announced the command. */
   #havers = new Map<string, Map<string, number>>();
   /** By machine: the members whose code is known. */
@@ -55,14 +67,53 @@ export class PeerCode {
     const isRunning = (id: string) =>
       id === this.#parts.self ||
       followers.some((each) => each.id === id && each.silentMs < electionTimeoutMs[0]);
-    const lacks = (id: string) =>
-      !this.#codeOf(id, machine)?.commands.some(([each]) => each === name);
+    const lacks = (id: string) => !this.#commandsOf(id, machine).includes(name);
     const lacking = known.filter((id) => lacks(id) && isRunning(id));
     if (lacking.length === 0) return undefined;
     const message =
       `${name}: the code of ${lacking.join(', ')} lacks this command of the machine ` +
       `'${machine}'. A new command needs a new version and since, and an old one must stay`;
     return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { retryable: true });
+  }
+
+  /** How long ago the member has last announced itself. */
+  silentMs(id: string): number {
+    return this.#parts.clock.now() - (this.#heardMs.get(id) ?? Number.NEGATIVE_INFINITY);
+  }
+
+  /** The machines whose calls the member could answer with the code of their version. */
+  servedBy(id: string): readonly string[] {
+    const { code = [], phase, serves } = this.#heard.get(id) ?? {};
+    const { machine } = this.#parts;
+    const isInForce = ([name, { version }]: (typeof code)[number]) =>
+      phase === 'member' && version === machine.find(name)?.version;
+    return serves ?? code.filter(isInForce).map(([name]) => name);
+  }
+
+  /** True if all other members have lately announced a later version than the one in force. */
+  haveLaterVersion({ name, version }: SupervisedMachine, withinMs: number): boolean {
+    const hasIt = (id: string) =>
+      this.silentMs(id) < withinMs && (this.#codeOf(id, name)?.version ?? 0) > version;
+    return this.#othersIn(this.#parts.node.status()).every(hasIt);
+  }
+
+  /** True if another member runs the version in force with other text than this one. */
+  runOtherCode({ name, version }: SupervisedMachine): boolean {
+    const ids = [this.#parts.self, ...this.#othersIn(this.#parts.node.status())];
+    const codes = ids.flatMap((id) => this.#codeOf(id, name) ?? []);
+    const kindOf = (code: CodePrints) => `${isStandInFor(code, version)} ${textOf(code, version)}`;
+    return new Set(codes.map(kindOf)).size > 1;
+  }
+
+  /** An earlier release of this library does not report that it is a stand-in. */
+  complete(member: string, report: MachineReport): MachineReport {
+    if (report.provenance !== undefined) return report;
+    const code = this.#codeOf(member, report.name);
+    const version = this.#parts.machine.find(report.name)?.version ?? 0;
+    const isEarlier = this.#heard.get(member)?.serves === undefined;
+    if (code === undefined || !isEarlier || !isStandInFor(code, version)) return report;
+    const provenance = { ...FIRST_PROVENANCE, unprovenAt: 1 };
+    return { ...report, version, isStandIn: true, provenance };
   }
 
   /** Tells all members which code this one runs, and asks for theirs. */
@@ -124,6 +175,8 @@ export class PeerCode {
     const { machine, notices, wake } = this.#parts;
     const before = this.#heard.get(from);
     this.#heard.set(from, announcement);
+    this.#heardMs.set(from, this.#parts.clock.now());
+    if (String(before?.serves) !== String(announcement.serves)) wake();
     if (JSON.stringify(before?.code) === JSON.stringify(announcement.code)) return;
     this.#index();
     wake();
@@ -138,7 +191,12 @@ export class PeerCode {
     }
   }
 
-  #codeOf(id: string, machine: string) {
+  #commandsOf(id: string, machine: string): readonly string[] {
+    const code = this.#codeOf(id, machine);
+    return code === undefined ? [] : commandsIn(code);
+  }
+
+  #codeOf(id: string, machine: string): CodePrints | undefined {
     const code = id === this.#parts.self ? this.#parts.machine.code : this.#heard.get(id)?.code;
     return code?.find(([name]) => name === machine)?.[1];
   }
@@ -151,7 +209,7 @@ export class PeerCode {
     for (const [machine] of this.#parts.machine.supported) {
       const known = ids.filter((id) => this.#codeOf(id, machine) !== undefined);
       const counts = new Map<string, number>();
-      for (const [name] of known.flatMap((id) => this.#codeOf(id, machine)?.commands ?? [])) {
+      for (const name of known.flatMap((id) => this.#commandsOf(id, machine))) {
         counts.set(name, (counts.get(name) ?? 0) + 1);
       }
       this.#known.set(machine, known);

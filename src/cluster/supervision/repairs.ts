@@ -10,17 +10,24 @@ import type { CapturedState } from '../machines/capture-state.ts';
 import type { MachineChunk, RepairMachine } from '../machines/commands.ts';
 import { ReceivedState } from '../machines/received-state.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
+import { FIRST_PROVENANCE, type Provenance, provenUpTo } from '../rules/index.ts';
 import { NEVER, PAUSE_FACTOR, type SupervisionParts } from './parts.ts';
 
 export interface RepairParts extends SupervisionParts {
   readonly chunkBytes: number;
   /** The last chunk of a repair was applied, at this entry. */
   readonly ended: (machine: string, index: number, isSource: boolean) => void;
+  /** True if this member's state holds against that of the source, whatever the source thinks. */
+  readonly outranks: (machine: string, source: string) => boolean;
+  /** The whole state of another member has come for this one to look at. */
+  readonly viewed: (machine: string, source: string, chunks: readonly Uint8Array[]) => void;
 }
 
 interface StateTransfer {
   readonly index: number;
-  readonly source: string;
+  readonly repair: RepairMachine;
+  /** Undefined unless this member is the viewer. */
+  readonly viewed: Uint8Array[] | undefined;
   /** Undefined unless this member is a target. */
   readonly received: ReceivedState | undefined;
   /** The unfinished repairs right before this one: a count. */
@@ -28,6 +35,13 @@ interface StateTransfer {
   parts: number;
   readonly begunMs: number;
   heardMs: number;
+}
+
+interface Replacement {
+  readonly source: string;
+  readonly origin: Provenance;
+  /** Is called once the state is replaced. */
+  readonly resume: () => void;
 }
 
 /** The least time between two repairs of one machine. */
@@ -51,6 +65,11 @@ export class Repairs {
 
   want(machine: string, targets: readonly string[]): void {
     this.#wanted.set(machine, targets);
+  }
+
+  /** The next repair of this machine waits for no pause. */
+  hurry(machine: string): void {
+    if (this.#notBeforeMs.delete(machine)) this.#parts.wake();
   }
 
   /** A snapshot has replaced all machines. */
@@ -96,19 +115,21 @@ export class Repairs {
     return this.#parts.clock.now() < transfer.heardMs + firstMs * 2 ** transfer.restarts;
   }
 
-  begin({ machine: name, source, targets }: RepairMachine, { index }: ApplyContext): void {
-    const { clock, isHistory, machine, self, wake } = this.#parts;
+  begin(repair: RepairMachine, { index }: ApplyContext): void {
+    const { clock, isHistory, machine, outranks, self, wake } = this.#parts;
+    const { isChosen, machine: name, source, targets, viewer } = repair;
     const supervised = machine.find(name);
     if (supervised === undefined) return;
     const restarts = (this.#transfers.get(name)?.restarts ?? -1) + 1;
     this.#abandon(name);
-    const received = targets.includes(self)
-      ? new ReceivedState(supervised.machine, clock)
-      : undefined;
+    const isKept = supervised.dispute !== undefined || outranks(name, source);
+    const isTarget = targets.includes(self) && (isChosen === true || !isKept);
+    const received = isTarget ? new ReceivedState(supervised.machine, clock) : undefined;
     const nowMs = clock.now();
     this.#transfers.set(name, {
       index,
-      source,
+      repair,
+      viewed: viewer === self && !isHistory(index) ? [] : undefined,
       received,
       restarts,
       parts: 0,
@@ -121,22 +142,37 @@ export class Repairs {
     wake();
   }
 
-  chunk({ bytes, isLast, machine: name, part, repair }: MachineChunk, context: ApplyContext): void {
-    const { clock, ended, isHistory, machine, self } = this.#parts;
+  chunk(chunk: MachineChunk, context: ApplyContext): void {
+    const { clock, ended, isHistory, machine, self, viewed } = this.#parts;
+    const { bytes, isLast, machine: name, part, repair } = chunk;
     const transfer = this.#transfers.get(name);
     const supervised = machine.find(name);
     if (supervised === undefined || transfer?.index !== repair || transfer.parts !== part) return;
     transfer.parts++;
     transfer.heardMs = clock.now();
     transfer.received?.add(bytes);
+    transfer.viewed?.push(bytes);
     if (!isLast) return;
+    const { isChosen, source, viewer } = transfer.repair;
     this.#transfers.delete(name);
+    if (transfer.viewed !== undefined) viewed(name, source, transfer.viewed);
+    if (viewer !== undefined) return;
     this.#wanted.delete(name);
     const pauseMs = Math.max(REPAIR_MS, PAUSE_FACTOR * (transfer.heardMs - transfer.begunMs));
     if (!isHistory(repair)) this.#notBeforeMs.set(name, transfer.heardMs + pauseMs);
-    if (transfer.received)
-      void this.#replace(supervised, transfer.received, transfer.source, context);
-    ended(name, context.index, transfer.source === self);
+    const { provenance = FIRST_PROVENANCE } = chunk;
+    const origin = isChosen ? { ...provenance, unprovenAt: 0 } : provenance;
+    const resume = () => {
+      if (isChosen) supervised.dispute = undefined;
+    };
+    if (transfer.received) {
+      void this.#replace(supervised, transfer.received, { source, origin, resume }, context);
+    } else if (isChosen && source === self) {
+      supervised.provenance.update((before) => provenUpTo(before, repair));
+      supervised.isOutvoted = false;
+      resume();
+    }
+    ended(name, context.index, source === self);
   }
 
   #abandon(name: string): void {
@@ -158,10 +194,16 @@ export class Repairs {
       const isWanted = () => this.#transfers.get(machine)?.index === repair && !signal.aborted;
       for (let [part, piece] = [0, pieces.next().value]; piece !== undefined && isWanted(); ) {
         try {
-          await node.propose(
-            { type: 'machine-chunk', machine, repair, part, ...piece },
-            { signal },
-          );
+          const last = piece.isLast && { provenance: captured.provenance };
+          const chunk = {
+            type: 'machine-chunk',
+            machine,
+            repair,
+            part,
+            ...piece,
+            ...last,
+          } as const;
+          await node.propose(chunk, { signal });
           part = part + 1;
           piece = pieces.next().value;
         } catch (error) {
@@ -180,7 +222,7 @@ export class Repairs {
   async #replace(
     supervised: SupervisedMachine,
     received: ReceivedState,
-    source: string,
+    { origin, resume, source }: Replacement,
     context: ApplyContext,
   ): Promise<void> {
     const { archive, notices, wake } = this.#parts;
@@ -191,7 +233,8 @@ export class Repairs {
       if (!isHistory) kept = archive?.keepLostState(machine, chunks);
       kept?.catch(() => undefined);
     };
-    await supervised.replace(received, context, keep);
+    await supervised.replace(received, context, keep, origin);
+    resume();
     wake();
     if (isHistory) return;
     const where = await kept?.then(

@@ -1,29 +1,39 @@
 // Watches over the custom machines on one member, so that no mistake of their author goes
 // unnoticed, and none stops the keys or another machine. It hears from the state machine what
 // happens, and takes its steps outside of `apply`, whenever one of its parts is due.
-import type { ApplyContext, Clock, Logger } from '../../contracts/index.ts';
+import type { ApplyContext, Clock, Logger, ReadOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { Wakeup } from '../../host/index.ts';
+import type { ServedDispute } from '../../http/index.ts';
 import { KV_SINCE } from '../../kv/index.ts';
 import { isLikelyBug } from '../../lib/error-helpers.ts';
 import type { GuardReason, WaitingVersion } from '../../machines/abilities/index.ts';
-import { errorIn, replyToError } from '../../machines/defined/index.ts';
+import { errorIn, isBuiltIn, isQuery, replyToError } from '../../machines/defined/index.ts';
 import type { MachineStats } from '../../monitor/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { HandWrittenPart } from '../hand-written/hand-written-part.ts';
 import type { ClusterMachine, ClusterObserver } from '../machines/cluster-machine.ts';
-import { isCustomCall, type SupervisionCommand } from '../machines/commands.ts';
+import {
+  isCustomCall,
+  type MachineVersions,
+  type SupervisionCommand,
+} from '../machines/commands.ts';
 import type { CallKind } from '../machines/outcomes.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { AnnouncingTransport } from '../membership/announcing-transport.ts';
 import { callLabel } from '../rules/index.ts';
 import { isWorthALook, MachineChecks, nextWalkMs } from './checks.ts';
 import { Comparisons } from './comparisons.ts';
+import { Disputes } from './disputes.ts';
 import { EarlySnapshots } from './early-snapshots.ts';
+import { compareBeforeClosing } from './last-comparison.ts';
+import { readThroughLog } from './logged-reads.ts';
 import { Notices } from './notices.ts';
 import { type MachineArchive, NEVER, type SupervisedNode, type SupervisionParts } from './parts.ts';
 import { PeerCode } from './peer-code.ts';
 import { Repairs } from './repairs.ts';
+import { StandIns } from './stand-ins.ts';
+import { VersionTrials } from './version-trials.ts';
 
 export interface SupervisorOptions {
   readonly self: string;
@@ -50,6 +60,7 @@ const PATIENCE_MS = 1000;
 const MAX_CHUNK_BYTES = 256 * 1024;
 
 export class Supervisor implements ClusterObserver {
+  ledTerm = 0;
   readonly #options: SupervisorOptions;
   readonly #parts: SupervisionParts;
   readonly #wakeup: Wakeup;
@@ -58,14 +69,22 @@ export class Supervisor implements ClusterObserver {
   readonly #repairs: Repairs;
   readonly #snapshots: EarlySnapshots;
   readonly #peers: PeerCode;
+  readonly #trials: VersionTrials;
+  readonly #standIns: StandIns;
+  readonly #disputes: Disputes;
+  /** The machines whose calls this member no longer logs, because it is closing. */
+  readonly #closing = new Set<string>();
   readonly #suspendedMs = new Map<string, number>();
   /** By machine: how many results it had withheld when this member last did not lead. */
   readonly #withheld = new Map<string, number>();
   /** By machine: its latest measurement. */
   readonly #measured = new WeakMap<SupervisedMachine, SupervisedMachine['measured']>();
   #historyUpTo: number;
+  /** The end of the log when this member became the leader, until it has applied that. */
+  #electedAt = 0;
   #lookMs = NEVER;
   #handoverMs = 0;
+  #isClosing = false;
 
   /** Call it as soon as the node is open, before that applies its first entry. */
   constructor(options: SupervisorOptions) {
@@ -87,16 +106,28 @@ export class Supervisor implements ClusterObserver {
       ended: (name, index, isSource) => {
         this.#comparisons.outdate(name, index);
         this.#snapshots.commanded(index);
+        this.#disputes.look();
         if (isSource) this.#checks.hurry(name);
       },
+      outranks: (name, source) => this.#comparisons.outranks(name, source),
+      viewed: (name, source, chunks) => this.#disputes.viewed(name, source, chunks),
     });
     this.#comparisons = new Comparisons(parts, {
       suspect: (name) => this.#checks.hurry(name),
       repair: (name, targets) => this.#repairs.want(name, targets),
       replayed: (name, how) => this.#snapshots.replayed(name, how),
+      disputed: (supervised) => {
+        this.#wakeup.wake();
+        void this.#disputes.announce(supervised);
+      },
+      complete: (member, report) => this.#peers.complete(member, report),
     });
+    this.#disputes = new Disputes(parts, this.#comparisons);
+    this.#trials = new VersionTrials(parts, this.#checks, this.#comparisons);
+    this.#standIns = new StandIns(parts, this.#peers, this.#trials);
     machine.observer = this;
-    node.on('role', () => node.status().role === 'leader' && this.#checks.elected());
+    node.on('role', () => this.#noteRole());
+    this.#noteRole();
   }
 
   get snapshotHold(): CoxswainError | undefined {
@@ -126,15 +157,71 @@ export class Supervisor implements ClusterObserver {
       // Later entries were not committed at the start, and a leader may have replaced them since.
       this.#historyUpTo = Math.min(this.#historyUpTo, node.status().applied);
       // The leader must know this code before the first call from this member.
+      this.#standIns.isServing = !this.#isClosing;
       this.#peers.announce();
+      this.#standIns.warnAtStart();
       for (const { name } of machine.inForce) this.#checks.hurry(name);
       this.#wakeup.wake();
     });
     for (let status = node.status(); status.running && !signal.aborted; status = node.status()) {
-      const dueMs = Math.min(this.#peers.step(status), isCaughtUp ? this.#step(status) : NEVER);
+      const dueMs = Math.min(
+        this.#peers.step(status),
+        this.#standIns.step(status),
+        isCaughtUp ? this.#step(status) : NEVER,
+      );
       const pauseMs = Math.min(Math.max(1, Math.ceil(dueMs - clock.now())), LONGEST_PAUSE_MS);
       await this.#wakeup.pause(pauseMs, signal);
     }
+  }
+
+  /** The machines whose calls this member could answer with the code of their version. */
+  served(): readonly string[] {
+    return this.#standIns.served();
+  }
+
+  /** Resolves with those of the versions that this leader may bring into force now. */
+  vet(versions: MachineVersions): Promise<MachineVersions> {
+    return this.#trials.vet(versions);
+  }
+
+  disputeOf(machine: string): ServedDispute {
+    return this.#disputes.of(machine);
+  }
+
+  /** Undefined unless this member is a stand-in for the query, and must not answer it. */
+  readElsewhere(
+    query: unknown,
+    options: ReadOptions & { readonly timeoutMs: number },
+    readHere: (options: ReadOptions) => Promise<unknown>,
+  ): Promise<unknown> | undefined {
+    if (!isCustomCall(query) || !isQuery(query.call) || isBuiltIn(query.call)) return undefined;
+    const mustAsk = () => {
+      const supervised = this.#parts.machine.find(query.machine);
+      return supervised !== undefined && this.#standIns.mustAsk(supervised);
+    };
+    return mustAsk()
+      ? readThroughLog(this.#parts, { query, options, mustAsk, readHere })
+      : undefined;
+  }
+
+  /** Resolves with the member that should lead next, if that matters. It never rejects. */
+  async prepareHandover(): Promise<string | undefined> {
+    const { machine, node } = this.#parts;
+    const { machineVersion, role } = node.status();
+    const compares = role === 'leader' && machineVersion >= KV_SINCE.supervision;
+    const mixed = machine.inForce.filter((each) => compares && this.#peers.runOtherCode(each));
+    const helpers = {
+      checks: this.#checks,
+      comparisons: this.#comparisons,
+      repairs: this.#repairs,
+    };
+    const parts = { ...this.#parts, ...helpers };
+    this.#isClosing = true;
+    for (const { name } of mixed) this.#closing.add(name);
+    await Promise.all(mixed.map((supervised) => compareBeforeClosing(parts, supervised)));
+    this.#standIns.isServing = false;
+    this.#peers.announce();
+    return this.#standIns.successor();
   }
 
   /** Call it when the member no longer leads, just before its node is closed. */
@@ -144,7 +231,7 @@ export class Supervisor implements ClusterObserver {
 
   reasons(): readonly GuardReason[] {
     return this.#parts.machine.inForce.flatMap((supervised): GuardReason[] => {
-      if (supervised.suspension !== undefined) return ['machine-suspended'];
+      if (supervised.suspension ?? supervised.dispute) return ['machine-suspended'];
       const differs = supervised.isOutvoted || this.#comparisons.hasDiffered(supervised.name);
       const unsaved: GuardReason[] =
         supervised.measured?.fault === undefined ? [] : ['machine-unsaved'];
@@ -157,9 +244,23 @@ export class Supervisor implements ClusterObserver {
     if (!isCustomCall(command)) return undefined;
     const supervised = this.#parts.machine.find(command.machine);
     if (supervised === undefined) return undefined;
-    return supervised.isTrusted
-      ? this.#peers.refusalOf(command)
-      : (this.failureOf(supervised) ?? supervised.distrust());
+    if (!supervised.isTrusted) return this.failureOf(supervised) ?? supervised.distrust();
+    if (this.#closing.has(command.machine)) {
+      const details = { outcome: 'not-applied', retryable: true } as const;
+      return new CoxswainError('ERR_NOT_LEADER', 'the leader is closing, and hands over', details);
+    }
+    const refusal = supervised.isStandIn ? this.#standIns.refusalOf(supervised) : undefined;
+    return refusal ?? this.#peers.refusalOf(command);
+  }
+
+  isBehind(): boolean {
+    if (this.#electedAt > 0 && this.#parts.node.status().applied >= this.#electedAt)
+      this.#electedAt = 0;
+    return this.#electedAt > 0;
+  }
+
+  defersTimers(supervised: SupervisedMachine): boolean {
+    return this.#standIns.defers(supervised);
   }
 
   failureOf({ name, suspension }: SupervisedMachine): CoxswainError | undefined {
@@ -270,10 +371,23 @@ export class Supervisor implements ClusterObserver {
   apply(command: SupervisionCommand, context: ApplyContext): void {
     const { index } = context;
     if (command.type === 'check-machines') {
+      // A replay with the same code comes to the state from which an earlier process has answered.
+      const isEdited = [...this.#options.edited.values()].some(({ length }) => length > 0);
+      const hasLed = command.leader === this.#parts.self && index <= this.#historyUpTo;
+      if (hasLed && !isEdited) this.ledTerm = Math.max(this.ledTerm, context.term);
       this.#comparisons.checked(command, index, this.#checks.apply(command, index));
     } else if (command.type === 'report-machines') this.#comparisons.reported(command);
     else if (command.type === 'repair-machine') this.#repairs.begin(command, context);
     else this.#repairs.chunk(command, context);
+  }
+
+  #noteRole(): void {
+    const { last, role, term } = this.#parts.node.status();
+    if (role !== 'leader') return;
+    this.ledTerm = term;
+    this.#electedAt = last;
+    this.#checks.elected();
+    this.#wakeup.wake();
   }
 
   /** Returns when the next step is due. */
@@ -322,7 +436,7 @@ export class Supervisor implements ClusterObserver {
       role === 'leader'
         ? inForce.filter((supervised) => !supervised.isTrusted || owes(supervised))
         : [];
-    if (unfit.length === 0) return NEVER;
+    if (unfit.length === 0 || this.#isClosing) return NEVER;
     if (clock.now() < this.#handoverMs) return this.#handoverMs;
     const target = followers.find(({ id, silentMs }) => {
       const isLive = voters.includes(id) && silentMs < electionTimeoutMs[0];

@@ -84,7 +84,7 @@ function visibleMachines({ parts, principal }: ApiExchange): (readonly [string, 
   return [...parts.gateway.machines].filter(([name]) => principal.namespaces?.has(name) !== false);
 }
 
-function machineOf(exchange: ApiExchange): readonly [string, ServedMachine] {
+export function machineOf(exchange: ApiExchange): readonly [string, ServedMachine] {
   const name = nameIn(exchange.segments.slice(0, 1));
   const machine = exchange.parts.gateway.machines.get(name);
   if (machine === undefined) {

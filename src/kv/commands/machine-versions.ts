@@ -70,4 +70,6 @@ export const KV_SINCE = {
   separateRandom: 11,
   /** The command `birth`, and the birth id in the state and in snapshots. */
   birth: 11,
+  /** In `openCluster`: the command `hold-timers`, and queries in the log that count as no call. */
+  standIns: 11,
 } as const;

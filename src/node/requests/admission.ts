@@ -177,7 +177,8 @@ function isRefused(refusal: CoxswainError | undefined, ticket: Ticket): boolean 
   if (refusal === undefined) return false;
   const { code, message } = refusal;
   // A session repeats a retryable command, which helps only if another member may soon lead.
-  const retryable = refusal.retryable && (ticket.kind === 'command' || code === 'ERR_DIVERGED');
+  const isPassing = code === 'ERR_DIVERGED' || code === 'ERR_NOT_LEADER';
+  const retryable = refusal.retryable && (ticket.kind === 'command' || isPassing);
   ticket.fail(new CoxswainError(code, message, { outcome: 'not-applied', retryable }));
   return true;
 }

@@ -139,6 +139,10 @@ export class Requests<C, R> implements TicketOwner {
     this.later(call, timeoutMs);
   }
 
+  now(): number {
+    return this.#parts.options.clock.now();
+  }
+
   /** `item` expires after `delayMs`, unless it is settled by then. */
   later(item: Expiring, delayMs: number): void {
     const { options, queue } = this.#parts;

@@ -13,7 +13,10 @@ import type { Requests, Wait } from './requests.ts';
 import type { LocalTicket } from './ticket.ts';
 
 export interface SessionCallParts {
-  readonly requests: Pick<Requests<never, never>, 'enqueue' | 'knowsLeader' | 'later' | 'trouble'>;
+  readonly requests: Pick<
+    Requests<never, never>,
+    'enqueue' | 'knowsLeader' | 'later' | 'now' | 'trouble'
+  >;
   /**
    * The first attempt may take the longest election timeout; after one that took so long the next
    * may take twice that. Between a refusal and the next attempt a heartbeat passes.
@@ -144,7 +147,7 @@ export class SessionCall<T> extends PendingCall<T> {
     if (isTableFull) this.#fullTable = `; ${message}`;
     const isKnown = code === 'ERR_DISK_FULL' || (isTableFull && this.#question.isRelayed !== true);
     // Only the client knows what has become of the earlier command.
-    const isFinal = !retryable || isKnown || isOutOfOrder(known);
+    const isFinal = !retryable || isKnown || isOutOfOrder(known) || this.#isLastRefusal(code);
     if (isFinal) return this.fail(this.#error(code, message, { cause, index, retryable }));
     if (code === 'ERR_TIMEOUT' || code === 'ERR_NO_LEADER') {
       this.#attemptMs = Math.min(2 * this.#attemptMs, MAX_TIMER_MS);
@@ -152,6 +155,12 @@ export class SessionCall<T> extends PendingCall<T> {
     }
     const { requests, state } = this.#parts;
     requests.later(new Pause(this), state.options.heartbeatMs);
+  }
+
+  /** A timeout would hide why the leader refuses, and might find an attempt under way. */
+  #isLastRefusal(code: ErrorCode): boolean {
+    const { requests, state } = this.#parts;
+    return code === 'ERR_DIVERGED' && requests.now() + 2 * state.options.heartbeatMs >= this.dueMs;
   }
 
   #outcome(): Outcome {

@@ -17,8 +17,9 @@ function verdictOf(states: string, leader = 'a') {
     return digest === '-' ? [] : [['abcd'[at], report]];
   });
   const round = { voters: ['a', 'b', 'c'], leader, reports: new Map(reports) };
-  const { isMajority, losers, source = 'nobody' } = compareStates(round);
-  return `${source} repairs ${losers.sort().join('') || 'nobody'}${isMajority ? ', outvoted' : ''}`;
+  const { basis, losers, source = 'nobody' } = compareStates(round);
+  const outvoted = basis === 'majority' ? ', outvoted' : '';
+  return `${source} repairs ${losers.sort().join('') || 'nobody'}${outvoted}`;
 }
 
 test.each([

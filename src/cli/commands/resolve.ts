@@ -1,0 +1,53 @@
+// The command with which an operator chooses between the states of a machine.
+import { type CliCommand, table } from '../../command-line/index.ts';
+import { printable } from '../../errors.ts';
+import type { DisputeDescription, DisputedSide } from '../../http/index.ts';
+import { CONNECTION_FLAGS } from '../connection.ts';
+import { shellWord } from '../output.ts';
+import { requestJson } from '../request.ts';
+
+export const resolve: CliCommand = {
+  takes: 'MACHINE',
+  summary: 'shows how the states of a machine differ, or keeps one; needs an admin',
+  flags: {
+    keep: { value: 'MEMBER', help: "gives this member's state to all, and resumes the machine" },
+    ...CONNECTION_FLAGS,
+  },
+  notes: `It is for a machine whose log asks for it. Each member keeps the state that it loses in
+the folder lost.`,
+  async run(call) {
+    const [machine = ''] = call.args;
+    const path = `machine-states/${encodeURIComponent(machine)}`;
+    const keep = call.text('keep');
+    if (keep !== undefined) {
+      const kept = await requestJson<object>(call, path, { keep });
+      return call.report(kept, printable(`all members take the state of ${keep}`));
+    }
+    const found = await requestJson<DisputeDescription>(call, path);
+    const [first, ...others] = found.sides;
+    const next = `To keep one: coxswain resolve ${shellWord(machine)} --keep MEMBER`;
+    const parts = [
+      table([['MEMBERS', 'LAST RESULT'], ...found.sides.map(summaryOf)]),
+      ...others.map((side) => differencesOf(first as DisputedSide, side)),
+      printable(next),
+    ];
+    return call.report(found, parts.join('\n\n'));
+  },
+};
+
+function summaryOf({ lastResult, members }: DisputedSide): readonly string[] {
+  return [members.join(', '), lastResult === 0 ? '(none)' : `entry ${lastResult}`];
+}
+
+function differencesOf(first: DisputedSide, { count, differences, members }: DisputedSide): string {
+  if (count === 0) {
+    return printable(`On ${members.join(', ')}, only timers or the order of values differ.`);
+  }
+  const rows = differences.map(({ path, values }) => [
+    path,
+    ...values.map((value) => value ?? '(missing)'),
+  ]);
+  const head = ['PATH', ...[first.members, members].map((ids) => `ON ${ids.join(', ')}`)];
+  const more = count > rows.length ? `\nand ${count - rows.length} more` : '';
+  return table([head, ...rows]) + more;
+}

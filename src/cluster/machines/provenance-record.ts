@@ -1,0 +1,79 @@
+// Keeps the provenance of one machine's state up to date (`../rules/provenance.ts`). A command only
+// sets a few numbers, which are folded in when somebody reads it.
+import { createHash } from 'node:crypto';
+import {
+  type CodePrints,
+  FIRST_PROVENANCE,
+  type Provenance,
+  textOf,
+  withAnswers,
+  withSteps,
+} from '../rules/index.ts';
+import type { MachineContext } from './machine-context.ts';
+
+/** The code is unknown if the host has wrapped the machine. */
+export function codeIdOf(code: CodePrints | undefined, version: number): string {
+  if (code === undefined) return '';
+  return createHash('sha256').update(textOf(code, version)).digest('hex').slice(0, 12);
+}
+
+export class ProvenanceRecord {
+  readonly #code: CodePrints | undefined;
+  #folded: Provenance = FIRST_PROVENANCE;
+  /** What is not folded in yet. All of it has happened in one version. */
+  #version = 0;
+  #stepIndex = 0;
+  #standInIndex = 0;
+  #answerTerm = 0;
+  #answerIndex = 0;
+
+  constructor(code: CodePrints | undefined) {
+    this.#code = code;
+  }
+
+  get isProven(): boolean {
+    return this.#standInIndex === 0 && this.#folded.unprovenAt === 0;
+  }
+
+  get differedIn(): number {
+    return this.#folded.differedIn;
+  }
+
+  stepped({ index, machineVersion }: MachineContext, isStandIn: boolean): void {
+    if (machineVersion !== this.#version) {
+      this.#fold();
+      this.#version = machineVersion;
+    }
+    this.#stepIndex = index;
+    if (isStandIn) this.#standInIndex = index;
+  }
+
+  /** Call it after `stepped`. */
+  answered({ index, term }: MachineContext): void {
+    if (term !== this.#answerTerm && this.#answerIndex !== 0) this.#fold();
+    this.#answerTerm = term;
+    this.#answerIndex = index;
+  }
+
+  read(): Provenance {
+    this.#fold();
+    return this.#folded;
+  }
+
+  update(change: (before: Provenance) => Provenance): void {
+    this.#folded = change(this.read());
+  }
+
+  #fold(): void {
+    if (this.#stepIndex === 0 && this.#answerIndex === 0) return;
+    const code = codeIdOf(this.#code, this.#version);
+    let next = this.#folded;
+    if (this.#stepIndex !== 0) next = withSteps(next, code, this.#stepIndex);
+    if (this.#answerIndex !== 0)
+      next = withAnswers(next, [[this.#answerTerm, code, this.#answerIndex]]);
+    this.#folded = this.#standInIndex === 0 ? next : { ...next, unprovenAt: this.#standInIndex };
+    this.#stepIndex = 0;
+    this.#standInIndex = 0;
+    this.#answerIndex = 0;
+  }
+}

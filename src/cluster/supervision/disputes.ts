@@ -1,0 +1,150 @@
+// The operator's side of a machine that waits for a choice: its states are disputed, or none of
+// them is proven (`../rules/comparison.ts`).
+import type { WaitOptions } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { invalidOption, Waits } from '../../host/index.ts';
+import type { DisputeDescription, DisputedSide, ServedDispute } from '../../http/index.ts';
+import { differencesOf, type StateDifference } from '../../machines/defined/index.ts';
+import type { Instance } from '../machines/capture-state.ts';
+import type { RepairMachine } from '../machines/commands.ts';
+import { ReceivedState } from '../machines/received-state.ts';
+import type { SupervisedMachine } from '../machines/supervised-machine.ts';
+import type { Comparisons, LatestVerdict } from './comparisons.ts';
+import type { SupervisionParts } from './parts.ts';
+
+interface AwaitedState {
+  readonly machine: string;
+  readonly source: string;
+  chunks?: readonly Uint8Array[];
+}
+
+const MAX_LISTED = 100;
+const PLACES_PER_TURN = 5000;
+const DEFAULT_MS = 60_000;
+
+export class Disputes {
+  readonly #parts: SupervisionParts;
+  readonly #comparisons: Comparisons;
+  readonly #waits: Waits;
+  /** The states that calls of `describe` wait for. */
+  readonly #views = new Set<AwaitedState>();
+  readonly #kept = new WeakSet<Error>();
+
+  constructor(parts: SupervisionParts, comparisons: Comparisons) {
+    this.#parts = parts;
+    this.#comparisons = comparisons;
+    this.#waits = new Waits(parts.clock);
+    const closed = new CoxswainError('ERR_CLOSED', 'the cluster was closed', {
+      outcome: 'unknown',
+    });
+    parts.signal.addEventListener('abort', () => this.#waits.close(closed), { once: true });
+  }
+
+  /** Logs the dispute, and writes this member's state to its folder. */
+  async announce(supervised: SupervisedMachine): Promise<void> {
+    const { archive, notices } = this.#parts;
+    const { dispute, name: machine } = supervised;
+    if (dispute === undefined) return;
+    notices.tell('error', `disputed ${machine}`, { machine }, dispute.message);
+    if (this.#kept.has(dispute)) return;
+    this.#kept.add(dispute);
+    const chunks = (await supervised.capture('copy'))?.chunks;
+    await (chunks && archive?.keepLostState(machine, chunks))?.then(
+      (file) =>
+        notices.once('warn', { machine }, `this member's state of '${machine}' is in ${file}`),
+      (err) => notices.once('error', { err, machine }, `no file of '${machine}' could be written`),
+    );
+  }
+
+  viewed(machine: string, source: string, chunks: readonly Uint8Array[]): void {
+    for (const view of this.#views) {
+      if (view.machine === machine && view.source === source) view.chunks = chunks;
+    }
+    this.#waits.look();
+  }
+
+  /** A repair has ended. */
+  look(): void {
+    this.#waits.look();
+  }
+
+  of(machine: string): ServedDispute {
+    return {
+      describe: (wait) => this.#describe(machine, { timeoutMs: DEFAULT_MS, ...wait }),
+      keep: (member, wait) => this.#keep(machine, member, { timeoutMs: DEFAULT_MS, ...wait }),
+    };
+  }
+
+  async #describe(machine: string, wait: WaitOptions): Promise<DisputeDescription> {
+    const { reports, verdict } = this.#openVerdict(machine);
+    const sides: DisputedSide[] = [];
+    let first: Instance | undefined;
+    for (const members of verdict.sides) {
+      const [source = ''] = members;
+      const isAlone = verdict.sides.length === 1;
+      const copy = isAlone ? undefined : await this.#fetch(machine, source, wait);
+      const lastAnswers = members.flatMap((id) => reports.get(id)?.provenance?.answers ?? []);
+      const lastResult = Math.max(0, ...lastAnswers.map(([, , index]) => index));
+      sides.push({ members, lastResult, ...(await this.#compare(first ?? copy, copy)) });
+      first ??= copy;
+    }
+    return { machine, sides };
+  }
+
+  async #keep(machine: string, source: string, wait: WaitOptions): Promise<void> {
+    const { node } = this.#parts;
+    const members = this.#openVerdict(machine).verdict.sides.flat();
+    if (!members.includes(source)) throw invalidOption('keep', source, members.join(', '));
+    const { learners, voters } = node.status();
+    const targets = [...voters, ...learners].filter((id) => id !== source);
+    const repair = { type: 'repair-machine', machine, source, targets, isChosen: true } as const;
+    const { index } = await node.propose(repair, wait);
+    const isDone = () => this.#comparisons.isOutdated(machine, index) || undefined;
+    await this.#waits.until(isDone, () => `${source} has not sent its state`, wait);
+  }
+
+  /** Throws ERR_CONDITION unless the machine waits for a choice. */
+  #openVerdict(machine: string): LatestVerdict {
+    const latest = this.#comparisons.verdictOn(machine);
+    const isDisputed = this.#parts.machine.find(machine)?.dispute !== undefined;
+    const isOpen = isDisputed || latest?.verdict.basis === 'unproven';
+    if (latest !== undefined && isOpen && !this.#comparisons.isOutdated(machine, latest.index)) {
+      return latest;
+    }
+    const message = `the machine '${machine}' does not wait for a choice between states`;
+    throw new CoxswainError('ERR_CONDITION', message, { outcome: 'not-applied' });
+  }
+
+  async #fetch(machine: string, source: string, wait: WaitOptions): Promise<Instance | undefined> {
+    const { clock, machine: cluster, node, self: viewer } = this.#parts;
+    const view: AwaitedState = { machine, source };
+    const repair: RepairMachine = { type: 'repair-machine', machine, source, targets: [], viewer };
+    this.#views.add(view);
+    try {
+      const { index, term } = await node.propose(repair, wait);
+      const why = () => `${source} has not sent its state`;
+      const chunks = await this.#waits.until(() => view.chunks, why, wait);
+      const copy = cluster.definedPart(machine)?.createCopy();
+      const meta = { index, term, timeMs: 0, machineVersion: cluster.find(machine)?.version ?? 1 };
+      if (copy !== undefined) await ReceivedState.load(copy, chunks, meta, clock);
+      return copy;
+    } finally {
+      this.#views.delete(view);
+    }
+  }
+
+  async #compare(
+    first: Instance | undefined,
+    copy: Instance | undefined,
+  ): Promise<Pick<DisputedSide, 'count' | 'differences'>> {
+    const differences: StateDifference[] = [];
+    let count = 0;
+    let places = 0;
+    for (const difference of first === copy ? [] : differencesOf(first?.state, copy?.state)) {
+      if (difference !== undefined && ++count <= MAX_LISTED) differences.push(difference);
+      if (++places % PLACES_PER_TURN !== 0) continue;
+      await new Promise<void>((resolve) => this.#parts.clock.soon(resolve));
+    }
+    return { count, differences };
+  }
+}

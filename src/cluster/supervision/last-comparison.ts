@@ -1,0 +1,64 @@
+// What a leader does before it closes, while other members run other code.
+//
+// The problem: comparisons follow commands by half a second. If the last member with the earlier
+// code left within that time, its successor would not know that its own state differs, and would
+// answer from it.
+//
+// The rule: the leader logs no more calls, and has the members compare their machines. If they
+// differ, it stays until they have its state or, for stand-ins, until the timers are held.
+import { pause } from '../../host/index.ts';
+import type { SupervisedMachine } from '../machines/supervised-machine.ts';
+import type { MachineChecks } from './checks.ts';
+import type { Comparisons } from './comparisons.ts';
+import type { SupervisionParts } from './parts.ts';
+import type { Repairs } from './repairs.ts';
+
+export interface LastComparisonParts extends SupervisionParts {
+  readonly checks: MachineChecks;
+  readonly comparisons: Comparisons;
+  readonly repairs: Repairs;
+}
+
+const PATIENCE_MS = 1000;
+/** A difference may take as long again as this many encodings of the state. */
+const ENCODINGS = 6;
+const POLL_MS = 2;
+
+/** It never rejects. The caller has stopped the calls of this machine. */
+export async function compareBeforeClosing(
+  parts: LastComparisonParts,
+  supervised: SupervisedMachine,
+): Promise<void> {
+  const { checks, clock, comparisons, node, repairs, signal } = parts;
+  const { name } = supervised;
+  const after = node.status().last;
+  const until = async (withinMs: number, isDone: () => boolean) => {
+    const dueMs = clock.now() + withinMs;
+    const leads = () => node.status().role === 'leader' && !signal.aborted;
+    while (!isDone() && clock.now() < dueMs && leads()) await pause(clock, POLL_MS, signal);
+  };
+  const haveReported = () => comparisons.haveReported(name, runningVoters(parts), after);
+  checks.hurryIfSmall(supervised);
+  await until(PATIENCE_MS, haveReported);
+  const patienceMs = PATIENCE_MS + ENCODINGS * (supervised.measured?.tookMs ?? 0);
+  const verdict = () => comparisons.verdictOn(name);
+  const isCompared = () => (verdict()?.index ?? 0) > after && verdict()?.verdict.isWhole === true;
+  if (comparisons.isSuspect(name) && !supervised.needsItsCode && !isCompared()) {
+    checks.hurry(name);
+    await until(patienceMs, () => isCompared() || supervised.needsItsCode);
+  }
+  if (supervised.needsItsCode)
+    return until(PATIENCE_MS, () => supervised.timers.term !== undefined);
+  await until(patienceMs, () => verdict()?.verdict.needsRecheck !== true);
+  const { index = 0, verdict: last } = verdict() ?? {};
+  if (last?.isUnequal !== true || last.source === undefined) return;
+  repairs.hurry(name);
+  await until(patienceMs, () => comparisons.isOutdated(name, index));
+}
+
+function runningVoters({ node, self }: SupervisionParts): readonly string[] {
+  const { electionTimeoutMs, followers, voters } = node.status();
+  const isRunning = ({ id, silentMs, stranger }: (typeof followers)[number]) =>
+    voters.includes(id) && !stranger && silentMs < electionTimeoutMs[0] / 2;
+  return [self, ...followers.filter(isRunning).map(({ id }) => id)];
+}

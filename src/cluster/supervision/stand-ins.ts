@@ -1,0 +1,205 @@
+// Keeps a stand-in (`../rules/provenance.ts`) from giving results.
+//
+// The problem: a release without `previous` runs its commands on the state of the earlier version,
+// until every member has it. Nobody can tell whether that code is right.
+//
+// The rules:
+// - A stand-in that leads hands over to a member with the code of the version in force, and logs no
+//   call meanwhile.
+// - While no such member runs, it answers, so that a correct program does not wait.
+// - Once a stand-in has differed, it never answers, and the machine's timers are held.
+import { CoxswainError } from '../../errors.ts';
+import { KV_SINCE } from '../../kv/index.ts';
+import { MIGRATE } from '../../machines/defined/index.ts';
+import type { NodeStatus } from '../../node/index.ts';
+import type { ClusterCommand } from '../machines/commands.ts';
+import type { SupervisedMachine } from '../machines/supervised-machine.ts';
+import { findBetterLeader } from '../rules/index.ts';
+import { NEVER, type SupervisionParts } from './parts.ts';
+import type { PeerCode } from './peer-code.ts';
+import type { VersionTrials } from './version-trials.ts';
+
+const HANDOVER_MS = 1000;
+const RESEND_MS = 100;
+/** Calls wait at most this long for a version that is about to be in force, besides its trial. */
+const RISING_MS = 2000;
+/** A member that is gone looks so before its successor is elected. In election timeouts. */
+const ASK_SHARE = 0.25;
+const SILENT_SHARE = 0.75;
+
+export class StandIns {
+  /** False before this member has caught up, and once it closes. */
+  isServing = false;
+  readonly #parts: SupervisionParts;
+  readonly #peers: PeerCode;
+  readonly #trials: VersionTrials;
+  /** By machine: since when all members have had a later version. */
+  readonly #risingMs = new Map<string, number>();
+  /** The machines whose calls this process has answered as a stand-in. */
+  readonly #answered = new Set<string>();
+  #announced = '';
+  #askedMs = Number.NEGATIVE_INFINITY;
+  #handoverMs = 0;
+  #isProposing = false;
+
+  constructor(parts: SupervisionParts, peers: PeerCode, trials: VersionTrials) {
+    this.#parts = parts;
+    this.#peers = peers;
+    this.#trials = trials;
+  }
+
+  /** The machines whose calls this member could answer with the code of their version. */
+  served(): readonly string[] {
+    const all = this.isServing ? this.#parts.machine.inForce : [];
+    return all.flatMap(({ isStandIn, isTrusted, name }) => (isTrusted && !isStandIn ? name : []));
+  }
+
+  /** Call it once this member has caught up. */
+  warnAtStart(): void {
+    for (const { isStandIn, name: machine, provenance, version } of this.#parts.machine.inForce) {
+      const waits = this.#peers.whoLacks(machine, version + 1) !== '';
+      if (!isStandIn || (!waits && provenance.isProven)) continue;
+      const message =
+        `version ${version} of the machine '${machine}' is in force, and this code has no ` +
+        'definition for it. While no member with the earlier code runs, its commands run on the ' +
+        'earlier state, and a mistake there can lose confirmed ones. Give defineMachine the ' +
+        "earlier definition as previous, or previous: 'self' if this code is written for both";
+      this.#parts.notices.once('warn', { machine, version }, message);
+    }
+  }
+
+  /** Why this leader logs no call of a machine for which it is a stand-in. */
+  refusalOf(supervised: SupervisedMachine): CoxswainError | undefined {
+    const { name, needsItsCode, version } = supervised;
+    if (needsItsCode) return supervised.distrust();
+    const better = this.#betterLeader(this.#parts.node.status());
+    const failure = this.#trials.failureOf(name);
+    const why = better?.serves.includes(name)
+      ? `${better.id} has that code, and is about to lead`
+      : (failure ?? (this.defers(supervised) ? 'the next version is about to be in force' : ''));
+    if (why === '') return void this.#answered.add(name);
+    const message =
+      `the leader lacks the code of version ${version} of the machine '${name}', which is in ` +
+      `force, because its definition has no previous: ${why}`;
+    return new CoxswainError('ERR_DIVERGED', message, { outcome: 'not-applied', retryable: true });
+  }
+
+  /**
+   * True while the version is about to rise, as after the restart of a single member. A stand-in
+   * that has answered already goes on.
+   */
+  defers(supervised: SupervisedMachine): boolean {
+    const { name } = supervised;
+    if (this.#trials.failureOf(name) !== undefined) return true;
+    if (this.#answered.has(name)) return false;
+    const { clock, node } = this.#parts;
+    if (!this.#peers.haveLaterVersion(supervised, node.status().electionTimeoutMs[0])) {
+      this.#risingMs.delete(name);
+      return false;
+    }
+    const sinceMs = this.#risingMs.get(name) ?? clock.now();
+    this.#risingMs.set(name, sinceMs);
+    return clock.now() < sinceMs + RISING_MS || this.#trials.isRunning(name);
+  }
+
+  /** True if a query on this stand-in has to be answered by the leader. */
+  mustAsk(supervised: SupervisedMachine): boolean {
+    if (!supervised.isStandIn || supervised.dispute !== undefined) return false;
+    const status = this.#parts.node.status();
+    if (status.machineVersion < KV_SINCE.standIns) return false;
+    const { leader = this.#parts.self, role } = status;
+    const isUnknown = leader !== this.#parts.self && this.#peers.silentMs(leader) === NEVER;
+    const isServed = this.#voters(status).some(({ serves }) => serves.includes(supervised.name));
+    const isRising = role === 'leader' && this.defers(supervised);
+    return supervised.needsItsCode || isUnknown || isServed || isRising;
+  }
+
+  /** Returns when the next step is due. */
+  step(status: NodeStatus): number {
+    const { clock, machine } = this.#parts;
+    const served = JSON.stringify(this.served());
+    const isStandIn = machine.inForce.some((supervised) => supervised.isStandIn);
+    const askMs = isStandIn ? this.#askedMs + ASK_SHARE * status.electionTimeoutMs[0] : NEVER;
+    if (served !== this.#announced || clock.now() >= askMs) {
+      this.#announced = served;
+      this.#askedMs = clock.now();
+      this.#peers.announce();
+    }
+    const nextMs = isStandIn ? this.#askedMs + ASK_SHARE * status.electionTimeoutMs[0] : NEVER;
+    if (status.role !== 'leader') return nextMs;
+    if (isStandIn && this.isServing) this.#handOver(status);
+    return Math.min(nextMs, this.#tendTimers(status));
+  }
+
+  /** The voter to which a leader that closes should hand over, if it matters. */
+  successor(): string | undefined {
+    const { machine, node } = this.#parts;
+    const voters = this.#voters(node.status());
+    const areAlike = voters.every(({ serves }) => serves.length === machine.inForce.length);
+    return areAlike ? undefined : findBetterLeader([], voters, this.#stopped())?.id;
+  }
+
+  #betterLeader(status: NodeStatus) {
+    return findBetterLeader(this.served(), this.#voters(status), this.#stopped());
+  }
+
+  #stopped(): readonly string[] {
+    return this.#parts.machine.inForce.flatMap(({ name, needsItsCode }) =>
+      needsItsCode ? name : [],
+    );
+  }
+
+  /** The other voters that run. */
+  #voters({ electionTimeoutMs, followers, voters }: NodeStatus) {
+    const mostMs = SILENT_SHARE * electionTimeoutMs[0];
+    const isRunning = (id: string) => {
+      const { isMatchKnown, silentMs = 0, stranger } = followers.find((one) => one.id === id) ?? {};
+      return (
+        !stranger && (this.#peers.silentMs(id) < mostMs || (isMatchKnown && silentMs < mostMs))
+      );
+    };
+    return voters
+      .filter((id) => id !== this.#parts.self && isRunning(id))
+      .map((id) => ({ id, serves: this.#peers.servedBy(id) }));
+  }
+
+  #handOver(status: NodeStatus): void {
+    const { clock, node } = this.#parts;
+    const better = this.#betterLeader(status);
+    if (better === undefined || clock.now() < this.#handoverMs) return;
+    this.#handoverMs = clock.now() + HANDOVER_MS;
+    // If it fails, a later step tries again.
+    node.transferLeadership(better.id, { timeoutMs: HANDOVER_MS }).then(
+      () => (this.#handoverMs = 0),
+      () => undefined,
+    );
+  }
+
+  /** Holds timers and lets them go (`../machines/timer-gate.ts`). */
+  #tendTimers({ machineVersion, term }: NodeStatus): number {
+    const { clock, machine, node, signal, wake } = this.#parts;
+    if (machineVersion < KV_SINCE.standIns) return NEVER;
+    const served = this.served();
+    const [command] = machine.inForce.flatMap((supervised): ClusterCommand[] => {
+      const { name: machine, timers } = supervised;
+      const isHeld = wantsHold(supervised);
+      if (isHeld !== (timers.term !== undefined)) return [{ type: 'hold-timers', machine, isHeld }];
+      const isDue = isHeld && timers.term !== term && served.includes(machine);
+      return isDue ? [{ type: 'machine', machine, call: MIGRATE }] : [];
+    });
+    if (command === undefined) return NEVER;
+    if (!this.#isProposing) {
+      this.#isProposing = true;
+      // If it fails, a later step tries again.
+      void node
+        .propose(command, { signal })
+        .then(wake, () => undefined)
+        .then(() => (this.#isProposing = false));
+    }
+    return clock.now() + RESEND_MS;
+  }
+}
+
+export function wantsHold({ dispute, needsItsCode }: SupervisedMachine): boolean {
+  return needsItsCode || dispute !== undefined;
+}

@@ -1,0 +1,131 @@
+// Decides whether the leader may raise the version of a defined machine. That cannot be undone, so
+// its own state must be one that holds, and `migrate` must have worked on a copy of it.
+import type { ApplyContext } from '../../contracts/index.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
+import { createPrng, nextFloat } from '../../lib/prng.ts';
+import type { MachineVersions } from '../machines/commands.ts';
+import { ReceivedState } from '../machines/received-state.ts';
+import type { SupervisedMachine } from '../machines/supervised-machine.ts';
+import type { MachineVersion } from '../rules/index.ts';
+import type { MachineChecks } from './checks.ts';
+import type { Comparisons } from './comparisons.ts';
+import { PAUSE_FACTOR, type SupervisionParts } from './parts.ts';
+
+interface FailedTrial {
+  readonly message: string;
+  /** Another trial needs another state, and a pause. */
+  readonly commands: number;
+  readonly notBeforeMs: number;
+}
+
+interface WantedComparison {
+  readonly after: number;
+  readonly askedMs: number;
+}
+
+const RETRY_MS = 5000;
+const ASK_AGAIN_MS = 1000;
+
+export class VersionTrials {
+  readonly #parts: SupervisionParts;
+  readonly #checks: MachineChecks;
+  readonly #comparisons: Comparisons;
+  readonly #running = new Set<string>();
+  readonly #failed = new Map<string, FailedTrial & { readonly from: number }>();
+  readonly #wanted = new Map<string, WantedComparison>();
+
+  constructor(parts: SupervisionParts, checks: MachineChecks, comparisons: Comparisons) {
+    this.#parts = parts;
+    this.#checks = checks;
+    this.#comparisons = comparisons;
+  }
+
+  isRunning(machine: string): boolean {
+    return this.#running.has(machine);
+  }
+
+  /** Why the migration from the version in force has failed. */
+  failureOf(machine: string): string | undefined {
+    const failed = this.#failed.get(machine);
+    return failed?.from === this.#parts.machine.find(machine)?.version
+      ? failed?.message
+      : undefined;
+  }
+
+  /** Resolves with those of the versions that may come into force now. It never rejects. */
+  async vet(versions: MachineVersions): Promise<MachineVersions> {
+    const passed: MachineVersion[] = [];
+    for (const version of versions) {
+      const [name, to] = version;
+      const supervised = this.#parts.machine.find(name);
+      if (supervised === undefined || (await this.#passes(supervised, to))) passed.push(version);
+    }
+    return passed.filter(([name]) => this.#parts.machine.find(name)?.isTrusted !== false);
+  }
+
+  async #passes(supervised: SupervisedMachine, to: number): Promise<boolean> {
+    const { clock, notices } = this.#parts;
+    const { commands, name: machine, version: from } = supervised;
+    if (!supervised.isTrusted || !this.#isCompared(supervised)) return false;
+    const failed = this.#failed.get(machine);
+    const isSame = failed?.commands === commands || clock.now() < (failed?.notBeforeMs ?? 0);
+    if (failed?.from === from && isSame) return false;
+    const startMs = clock.now();
+    this.#running.add(machine);
+    try {
+      await this.#migrateCopy(supervised, to);
+      this.#failed.delete(machine);
+      this.#wanted.delete(machine);
+      return true;
+    } catch (err) {
+      const message =
+        `version ${from} of the machine '${machine}' stays in force, because its migration to ` +
+        `version ${to} has failed on a copy: ${messageOf(err)}. Correct migrate, or go back`;
+      const notBeforeMs = clock.now() + Math.max(RETRY_MS, PAUSE_FACTOR * (clock.now() - startMs));
+      this.#failed.set(machine, { from, message, commands, notBeforeMs });
+      notices.tell('error', `trial ${machine}`, { err, machine, version: to }, message);
+      return false;
+    } finally {
+      this.#running.delete(machine);
+    }
+  }
+
+  /** A member that has just come back may have the only proven state, so all have to report. */
+  #isCompared({ name, provenance }: SupervisedMachine): boolean {
+    const { clock, node } = this.#parts;
+    if (provenance.isProven) return true;
+    const { applied } = node.status();
+    const wanted = this.#wanted.get(name);
+    const { index = 0, verdict } = this.#comparisons.verdictOn(name) ?? {};
+    if (wanted !== undefined && index > wanted.after && verdict?.isWhole === true) return true;
+    if (wanted === undefined || clock.now() >= wanted.askedMs + ASK_AGAIN_MS) {
+      this.#wanted.set(name, { after: wanted?.after ?? applied, askedMs: clock.now() });
+      this.#checks.hurry(name);
+    }
+    return false;
+  }
+
+  /** Does nothing if there is no room for a copy, or if the state cannot be copied. */
+  async #migrateCopy(supervised: SupervisedMachine, to: number): Promise<void> {
+    const { clock, machine, node } = this.#parts;
+    const copy = machine.definedPart(supervised.name)?.createCopy();
+    if (copy?.tryMigration === undefined || machine.reachedQuota(supervised.name)) return;
+    const captured = await supervised.capture('copy');
+    if (captured === undefined || captured.fault !== undefined) return;
+    const { applied: index, term } = node.status();
+    const timeMs = clock.wallMs();
+    const prng = createPrng(index);
+    const random = () => nextFloat(prng);
+    const entry: ApplyContext = {
+      index,
+      term,
+      timeMs,
+      wallMs: timeMs,
+      machineVersion: to,
+      session: undefined,
+      random,
+    };
+    await ReceivedState.load(copy, captured.chunks, entry, clock);
+    copy.tryMigration(entry);
+  }
+}
