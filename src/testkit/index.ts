@@ -34,6 +34,17 @@ export {
   type StateKey,
   type Value,
 } from './checkers/index.ts';
+export type {
+  ClusterFault,
+  SimulatedCall,
+  SimulatedEvent,
+  WorkloadContext,
+} from './cluster/cluster-run.ts';
+export {
+  type ClusterSimulation,
+  type ClusterSimulationOptions,
+  simulateCluster,
+} from './cluster/simulate-cluster.ts';
 export {
   createTestCluster,
   type TestCluster,
@@ -101,6 +112,7 @@ export { type ChangeSinkUnderTest, changeSinkSuite } from './suites/change-sink-
 export { type ChangeSourceUnderTest, changeSourceSuite } from './suites/change-source-suite.ts';
 export type { MachineSamples } from './suites/driven-machine.ts';
 export { type LogStoreUnderTest, logStoreSuite } from './suites/log-store-suite.ts';
+export { type ReleaseSamples, releaseSuite } from './suites/release-suite.ts';
 export { type ResolverSamples, resolverSuite } from './suites/resolver-suite.ts';
 export type { SnapshotStoreUnderTest } from './suites/snapshot-samples.ts';
 export { snapshotStoreSuite } from './suites/snapshot-store-suite.ts';

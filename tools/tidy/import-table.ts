@@ -101,17 +101,16 @@ export const IMPORT_TABLE: ImportTable = {
   memory: { imports: ['formats', 'contracts', 'host', 'node', ...LEAVES], packages: [] },
   disk: { imports: ['contracts', 'host', ...LEAVES], packages: ['level', 'node:*'] },
   level: {
-    imports: ['file-storage/version-store', 'disk', 'formats', 'contracts', 'host', ...LEAVES],
+    imports: ['file/version-store', 'disk', 'formats', 'contracts', 'host', ...LEAVES],
     types: ['kv'],
     packages: ['level', 'node:*'],
   },
-  file: { imports: ['file-storage'], types: ['disk'], packages: [] },
-  'file-storage': {
-    imports: ['file-storage/version-store', 'disk', 'formats', 'contracts', 'host', ...LEAVES],
+  file: {
+    imports: ['file/version-store', 'disk', 'formats', 'contracts', 'host', ...LEAVES],
     types: ['kv'],
     packages: ['node:*'],
   },
-  'file-storage/version-store': {
+  'file/version-store': {
     imports: ['disk', 'memory', 'node', 'kv', 'contracts', 'host', ...LEAVES],
     packages: [],
   },
@@ -120,12 +119,12 @@ export const IMPORT_TABLE: ImportTable = {
     types: ['monitor'],
     packages: ['node:*'],
   },
-  'argument-parser': { imports: LEAVES, packages: ['node:fs', 'node:util'] },
+  'command-line': { imports: LEAVES, packages: ['node:fs', 'node:util'] },
   maintenance: {
     imports: [
-      'argument-parser',
+      'command-line',
       'backups',
-      'file-storage',
+      'file',
       'level',
       'disk',
       'formats',
@@ -262,7 +261,7 @@ export const IMPORT_TABLE: ImportTable = {
       'contracts',
       'machines/defined',
       'disk',
-      'file-storage',
+      'file',
       'formats',
       'host',
       'inspector',
@@ -292,7 +291,7 @@ export const IMPORT_TABLE: ImportTable = {
   },
   cli: {
     imports: [
-      'argument-parser',
+      'command-line',
       'http/common',
       'client',
       'cluster',

@@ -4,6 +4,7 @@ import type { Codec, Committed, SnapshotSource, StateMachine } from '../../contr
 import { msgpack } from '../../formats/index.ts';
 import { joinBytes } from '../../lib/bytes.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
+import type { FunctionMachine } from '../../machines/defined/index.ts';
 import { EntryContext } from '../../node/index.ts';
 import { migrated, Sandbox } from '../simulator/index.ts';
 
@@ -54,6 +55,8 @@ export class DrivenMachine implements AppliedPosition {
   readonly machine: Machine;
   index = 0;
   timeMs: number = START_MS;
+  /** The version in force. */
+  version: number;
   /** The commands that it was given, and may have changed. */
   readonly given: unknown[] = [];
   readonly #samples: Samples;
@@ -62,13 +65,14 @@ export class DrivenMachine implements AppliedPosition {
   #wallMs: number;
 
   /** `number` is different for each machine of a case. */
-  constructor(machine: Machine, samples: Samples, number: number) {
+  constructor(machine: Machine, samples: Samples, number: number, version?: number) {
     this.machine = machine;
+    this.version = version ?? machine.version ?? 1;
     this.#samples = samples;
     this.#codec = samples.codec ?? msgpack<unknown>();
     this.#sandbox = new Sandbox(number, 'machine');
     this.#wallMs = START_MS + number * APART_MS;
-    this.#sandbox.run(this.#wallMs, () => migrated(machine));
+    this.#sandbox.run(this.#wallMs, () => migrated(machine, this.version));
   }
 
   /** Applies the samples up to `index`, and returns their results. */
@@ -101,6 +105,15 @@ export class DrivenMachine implements AppliedPosition {
     this.timeMs = timeMs;
     this.index++;
     await this.#run('tick', () => this.machine.tick?.(this.#context()));
+  }
+
+  /** Brings a defined machine to its newest version, as the trial of a leader does. */
+  async migrate(): Promise<void> {
+    const { machine } = this as {
+      machine: Machine & Partial<Pick<FunctionMachine, 'tryMigration'>>;
+    };
+    this.version = machine.version ?? 1;
+    await this.#run('migrate', () => machine.tryMigration?.(this.#context()));
   }
 
   /** The snapshot, whose bytes have not been read yet. */
@@ -166,7 +179,7 @@ export class DrivenMachine implements AppliedPosition {
     const { index, timeMs } = this;
     return new EntryContext(
       { index, term: 1, timeMs },
-      { machineVersion: this.machine.version ?? 1, wallMsOf: () => timeMs - behindMs(index) },
+      { machineVersion: this.version, wallMsOf: () => timeMs - behindMs(index) },
     );
   }
 

@@ -11,6 +11,7 @@ import {
   readSource,
   type Samples,
 } from './driven-machine.ts';
+import { warnOfWrongStandIn } from './stand-in-warning.ts';
 import { type Case, expectEqual, expectTrue } from './suite.ts';
 
 interface MachineFixture {
@@ -29,6 +30,9 @@ interface MachineFixture {
  * While a method of a machine runs, it sees a `Date` and a `Math.random` of its own, so a machine
  * that uses them is found out. After the first `await` in that method it sees the real ones again.
  *
+ * For a defined machine without `previous`, it emits a warning if the samples go wrong on the state
+ * of the version before.
+ *
  * @category Getting started
  */
 export function stateMachineSuite<C, R, Q, A>(
@@ -37,7 +41,8 @@ export function stateMachineSuite<C, R, Q, A>(
 ): readonly Case[] {
   return cases.map(([name, body]) => ({
     name,
-    run: () => {
+    run: async () => {
+      if (body === isDeterministic) await warnOfWrongStandIn(make as () => Machine, samples);
       let made = 0;
       const start = async () => new DrivenMachine((await make()) as Machine, samples, ++made);
       return body({ samples, last: samples.commands.length, start });

@@ -197,11 +197,12 @@ function logOf(machine: unknown): LogSays {
 }
 
 /** Does what a node does by `ownCommand`, so that a first query sees the newest state. */
-export function migrated<M>(machine: M): M {
+export function migrated<M>(machine: M, version?: number): M {
   if (machine instanceof FunctionMachine) {
     // A timer may throw, as a command may, and every replay would log it again.
     machine.memberStarted({ logger: { ...silentLogger } });
-    machine.apply(MIGRATE, new EntryContext({ index: 0, term: 0, timeMs: 0 }, logOf(machine)));
+    const says = { ...logOf(machine), machineVersion: version ?? machine.version };
+    machine.apply(MIGRATE, new EntryContext({ index: 0, term: 0, timeMs: 0 }, says));
   }
   return machine;
 }

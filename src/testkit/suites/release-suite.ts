@@ -1,0 +1,227 @@
+// What a release of a defined machine must do: agree with the earlier code while the earlier
+// version is in force, and bring every state along.
+import { inspect, isDeepStrictEqual } from 'node:util';
+import { ANYTHING, checkArgument, checkOptions, withMethods } from '../../lib/check-arguments.ts';
+import { invalidArgument, isLikelyBug, messageOf } from '../../lib/error-helpers.ts';
+import {
+  type AnyDefinedMachine,
+  differencesOf,
+  FunctionMachine,
+  isCall,
+  type MachineCall,
+  type MachineReply,
+  nameOfCall,
+  openReply,
+  refusalIn,
+} from '../../machines/defined/index.ts';
+import { DrivenMachine, type Machine, readSource } from './driven-machine.ts';
+import { type Case, expectTrue } from './suite.ts';
+
+/** What `releaseSuite` tries. Create the calls with `call` of the earlier machine. */
+export interface ReleaseSamples {
+  /** A few dozen commands of every type, which build on each other. */
+  readonly commands: readonly MachineCall[];
+  /** Queries that together show the whole state. Their answers must outlast the migration. */
+  readonly queries?: readonly MachineCall[] | undefined;
+  /** The names of the commands, timers and queries that are meant to differ after the migration. */
+  readonly changed?: readonly string[] | undefined;
+}
+
+/** A machine, and what its timers and commands have done since somebody last looked. */
+interface ObservedRelease {
+  readonly driven: DrivenMachine;
+  readonly ran: string[];
+  readonly bugs: string[];
+}
+
+interface ReleaseFixture extends ReleaseSamples {
+  /** Both begin at the earlier version. */
+  start(): readonly [earlier: ObservedRelease, later: ObservedRelease];
+}
+
+const CALLS = {
+  accepted: 'a list of calls from call() of the earlier machine',
+  accepts: (value: unknown) => Array.isArray(value) && value.every(isCall),
+};
+const NAMES = {
+  accepted: 'a list of names',
+  accepts: (value: unknown) => Array.isArray(value) && value.every((it) => typeof it === 'string'),
+};
+const MAX_TICKS = 100;
+const BEFORE_ADVICE =
+  'Members with both codes run side by side until the last one is upgraded. Give the new ' +
+  'definition the earlier one as previous';
+const AFTER_ADVICE = 'Correct it or, if the difference is meant, list the name in changed';
+
+/**
+ * Returns the test cases for the release that replaces `earlier` by `later`. They interrupt the
+ * samples with the migration at every position. Throws ERR_INVALID_OPTION.
+ *
+ * ```ts
+ * import { test } from 'node:test';
+ * import { defineMachine } from 'coxswain';
+ * import { releaseSuite } from 'coxswain/testkit';
+ *
+ * const First = defineMachine({
+ *   state: () => ({ euros: 0 }),
+ *   commands: { pay: (till, euros: number) => (till.euros += euros) },
+ * });
+ * const Second = defineMachine({
+ *   previous: First,
+ *   state: () => ({ cents: 0 }),
+ *   migrate: ({ euros }) => ({ cents: 100 * euros }),
+ *   commands: { pay: (till, euros: number) => (till.cents += 100 * euros) / 100 },
+ * });
+ * const commands = [First.call('pay', 5), First.call('pay', 7)];
+ * for (const { name, run } of releaseSuite(First, Second, { commands })) test(name, run);
+ * ```
+ */
+export function releaseSuite(
+  earlier: AnyDefinedMachine,
+  later: AnyDefinedMachine,
+  samples: ReleaseSamples,
+): readonly Case[] {
+  const DEFINED = { ...withMethods('create', 'on'), accepted: 'the result of defineMachine' };
+  checkArgument('releaseSuite: earlier', earlier, DEFINED);
+  checkArgument('releaseSuite: later', later, DEFINED);
+  checkOptions('releaseSuite', samples, { commands: ANYTHING, queries: CALLS, changed: NAMES });
+  checkArgument('releaseSuite: commands', samples.commands, CALLS);
+  if (later.version < earlier.version) {
+    throw invalidArgument('releaseSuite: the earlier machine comes first, and then the later one');
+  }
+  const watched = (definition: AnyDefinedMachine, number: number) =>
+    watch(new DrivenMachine(definition.create() as Machine, samples, number, earlier.version));
+  const fixture: ReleaseFixture = {
+    ...samples,
+    start: () => [watched(earlier, 1), watched(later, 2)],
+  };
+  return [
+    {
+      name: 'until the version rises, both codes have the same results and the same state',
+      run: () => agreeBefore(fixture),
+    },
+    {
+      name: 'after a migration at any index, answers are the same, and old calls and timers work',
+      run: () => agreeAfter(fixture),
+    },
+  ];
+}
+
+function watch(driven: DrivenMachine): ObservedRelease {
+  const watched: ObservedRelease = { driven, ran: [], bugs: [] };
+  const threw = (kind: string, name: string, error: unknown) => {
+    if (isLikelyBug(error)) watched.bugs.push(`the ${kind} '${name}' throws ${String(error)}`);
+  };
+  const fired = (name: string, _: number, failure?: { readonly error: unknown }) => {
+    watched.ran.push(name);
+    if (failure !== undefined) threw('timer', name, failure.error);
+  };
+  if (driven.machine instanceof FunctionMachine)
+    driven.machine.runner = { name: 'it', fired, threw };
+  return watched;
+}
+
+async function agreeBefore({ commands, queries = [], start }: ReleaseFixture): Promise<void> {
+  const [{ driven: earlier }, { driven: later }] = start();
+  const expectSame = async (where: string) => {
+    const [difference] = [...differencesOf(stateOf(earlier), stateOf(later))].filter(Boolean);
+    const { path = 'its timers, or the order of values', values = [] } = difference ?? {};
+    const detail = values.length === 0 ? '' : `: ${values[1]} in place of ${values[0]}`;
+    const isEqual = (await earlier.state()).digest === (await later.state()).digest;
+    expectTrue(isEqual, `${where}, the new code differs in ${path}${detail}. ${BEFORE_ADVICE}`);
+    for (const query of queries) {
+      expectAlike(query, ask(earlier, query), ask(later, query), where, BEFORE_ADVICE);
+    }
+  };
+  await expectSame('in the first state');
+  for (const [at, command] of commands.entries()) {
+    const where = `at command ${at + 1}, before the migration`;
+    const [one, other] = [await earlier.apply(command), await later.apply(command)];
+    expectAlike(command, one, other, where, BEFORE_ADVICE);
+    await expectSame(where);
+  }
+  await fireTimers(earlier, later, () => expectSame('after timers, before the migration'));
+}
+
+async function agreeAfter(fixture: ReleaseFixture): Promise<void> {
+  for (let cut = 0; cut <= fixture.commands.length; cut++) await migrateAt(cut, fixture);
+}
+
+async function migrateAt(cut: number, fixture: ReleaseFixture): Promise<void> {
+  const { changed = [], commands, queries = [], start } = fixture;
+  const [earlier, later] = start();
+  const where = `after the migration behind ${cut} commands`;
+  await earlier.driven.applyTo(cut);
+  await later.driven.restore([await readSource(await earlier.driven.snapshot())], earlier.driven);
+  await later.driven.migrate();
+  await later.driven.snapshot();
+  earlier.bugs.length = 0;
+  let isComparable = true;
+  const look = () => {
+    isComparable &&= !later.ran.splice(0).some((name) => changed.includes(name));
+    for (const query of queries) {
+      const [one, other] = [ask(earlier.driven, query), ask(later.driven, query)];
+      const isMeant = changed.includes(nameOfCall(query)) || isRemoved(other);
+      if (isComparable && !isMeant) expectAlike(query, one, other, where, AFTER_ADVICE);
+    }
+    const [bug] = earlier.bugs.splice(0).length > 0 ? [] : later.bugs;
+    later.bugs.length = 0;
+    expectTrue(bug === undefined, `${where}, ${bug}`);
+  };
+  look();
+  for (const command of commands.slice(cut)) {
+    const [one, other] = [await earlier.driven.apply(command), await later.driven.apply(command)];
+    const ran = [nameOfCall(command), ...later.ran];
+    isComparable &&= !ran.some((name) => changed.includes(name)) && !isRemoved(other);
+    if (isComparable) expectAlike(command, one, other, where, AFTER_ADVICE);
+    look();
+  }
+  await fireTimers(earlier.driven, later.driven, look);
+}
+
+async function fireTimers(earlier: DrivenMachine, later: DrivenMachine, look: () => unknown) {
+  for (let left = MAX_TICKS; left > 0; left--) {
+    const due = [earlier, later].flatMap(({ machine }) => machine.nextDeadlineMs?.() ?? []);
+    if (due.length === 0) return;
+    const timeMs = Math.max(Math.min(...due), earlier.timeMs);
+    await earlier.tick(timeMs);
+    await later.tick(timeMs);
+    await look();
+  }
+}
+
+function expectAlike(
+  call: MachineCall,
+  one: unknown,
+  other: unknown,
+  where: string,
+  advice: string,
+) {
+  const [before, after] = [outcomeOf(one), outcomeOf(other)];
+  const name = nameOfCall(call);
+  const message = `${where}, '${name}' ${after.text}, but the earlier code ${before.text}`;
+  expectTrue(isDeepStrictEqual(before.compared, after.compared), `${message}. ${advice}`);
+}
+
+/** Members compare the name and the code of an error, but not its message. */
+function outcomeOf(reply: unknown): { readonly compared: unknown; readonly text: string } {
+  try {
+    const value = openReply('it', reply as MachineReply);
+    return { compared: { value }, text: `gives ${inspect(value, { breakLength: Infinity })}` };
+  } catch (error) {
+    const { code, name } = error as Error & { code?: unknown };
+    return { compared: { code, name }, text: `throws ${name}: ${messageOf(error)}` };
+  }
+}
+
+function ask({ machine }: DrivenMachine, query: MachineCall): unknown {
+  return machine.query?.(query);
+}
+
+function isRemoved(reply: unknown): boolean {
+  return refusalIn(reply as MachineReply)?.reason === 'unknown';
+}
+
+function stateOf({ machine }: DrivenMachine): unknown {
+  return (machine as { readonly state?: unknown }).state;
+}

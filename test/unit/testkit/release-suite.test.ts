@@ -1,0 +1,92 @@
+// `releaseSuite`, and the warning of `stateMachineSuite` about a release without `previous`.
+import { defineMachine } from 'coxswain';
+import { releaseSuite, stateMachineSuite } from 'coxswain/testkit';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import {
+  Deleted,
+  First,
+  Hasty,
+  Second,
+  Shouting,
+  secondWith,
+} from '../../support/cluster/seats.ts';
+
+const samples = {
+  commands: [
+    First.call('book', ['1A', 'Ann']),
+    First.call('hold', 5000),
+    First.call('book', ['1A', 'Ben']),
+    First.call('book', ['2A', 'Ben']),
+  ],
+  queries: [First.call('owner', '1A'), First.call('expired')],
+};
+const migrate = (box) => ({ ...box, byName: new Map() });
+
+async function failuresOf(Later, more = {}) {
+  const cases = releaseSuite(First, Later, { ...samples, ...more });
+  const failures = cases.map(({ run }) => run().catch(({ message }) => message));
+  return (await Promise.all(failures)).filter(Boolean).join('\n');
+}
+
+test('a right release passes, and so does the same code', async () => {
+  expect(await failuresOf(Second)).toBe('');
+  expect(await failuresOf(First)).toBe('');
+});
+
+test.each([
+  [Hasty, /before the migration, 'book' throws TypeError.*but the earlier code gives 1.*previous/],
+  [Shouting, /state.seats.get\('1A'\): 'ANN' in place of 'Ann'/],
+  [Deleted, /Put it back as previous/],
+  [secondWith({}), /has byName, but there is no migrate/],
+  [secondWith({ migrate: () => Second.create().state }), /has byName, but migrate leaves it out/],
+  [secondWith({ migrate: (box) => migrate({ ...box, seats: new Map() }) }), /behind 1 .*'owner'/],
+  [secondWith({ migrate, timers: { expire: (box) => box.gone.n } }), /'expired'|timer 'expire'/],
+])('mistake %# is found', async (Later, words) => {
+  expect(await failuresOf(Later)).toMatch(words);
+});
+
+test('a difference that is listed passes, but a bug in that command does not', async () => {
+  const withBook = (book) => secondWith({ migrate, commands: { book, hold: () => undefined } });
+  const changed = ['book', 'hold'];
+  expect(await failuresOf(withBook(() => 'ok'))).toMatch(/'book' gives 'ok'.*list the name/);
+  expect(
+    await failuresOf(
+      withBook(() => 'ok'),
+      { changed },
+    ),
+  ).toBe('');
+  expect(
+    await failuresOf(
+      withBook((box) => box.gone.n),
+      { changed },
+    ),
+  ).toMatch(/throws TypeError/);
+});
+
+test('arguments in the wrong order, and samples that are no calls, are refused', () => {
+  expect(() => releaseSuite(Second, First, samples)).toThrow('the earlier machine comes first');
+  expect(() => releaseSuite(First.create, Second, samples)).toThrow('the result of defineMachine');
+  expect(() => releaseSuite(First, Second, { commands: ['book'] })).toThrow('a list of calls');
+});
+
+const till = (more) =>
+  defineMachine({
+    state: () => ({ sum: 0 }),
+    version: 2,
+    migrate: ({ sum }) => ({ sum: 100 * sum }),
+    commands: { book: (it) => (it.sum += 100), hold() {} },
+    ...more,
+  });
+
+test.each([
+  [Hasty, /the command 'book' throws TypeError/],
+  [till({}), /another state than migrate and then its commands/],
+  [till({ previous: 'self' }), /^$/],
+  [till({ migrate: undefined }), /^$/],
+  [Second, /^$/],
+])('stateMachineSuite tries machine %# on the earlier state', async (Box, words) => {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  await stateMachineSuite(Box.create, { commands: samples.commands })[0].run();
+  expect(warn.mock.calls.map(([message]) => message).join()).toMatch(words);
+});
