@@ -1,6 +1,7 @@
 // Checks src against the import table: parts, packages, and paths that do not exist.
 import type { Finding } from './finding.ts';
 import {
+  FORBIDDEN_IMPORTS,
   findPart,
   IMPLICIT_PACKAGES,
   IMPORT_TABLE,
@@ -48,7 +49,8 @@ function checkSource(source: Source, table: ImportTable): readonly Finding[] {
     const message =
       entry.target === undefined
         ? judgePackage(entry, part, row, source.path)
-        : judgePart(entry, part, row, findPart(entry.target, table));
+        : (judgeFolder(source.path, entry.target) ??
+          judgePart(entry, part, row, findPart(entry.target, table)));
     return message === undefined ? [] : [found(source, entry.line, message)];
   });
 }
@@ -66,6 +68,13 @@ function judgePackage(
   if (allowed.includes(name)) return undefined;
   if (name.startsWith('node:') && allowed.includes('node:*')) return undefined;
   return `${part} may not import the package '${name}'`;
+}
+
+function judgeFolder(path: string, target: string): string | undefined {
+  const pair = FORBIDDEN_IMPORTS.find(
+    ([from, to]) => path.startsWith(`src/${from}/`) && target.startsWith(`src/${to}/`),
+  );
+  return pair?.join(' may not import ');
 }
 
 function judgePart(

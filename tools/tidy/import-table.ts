@@ -21,6 +21,11 @@ export type ImportTable = Readonly<Record<string, ImportRow>>;
 /** The compiler adds this import (`importHelpers`), so any part may have it. */
 export const IMPLICIT_PACKAGES: readonly string[] = ['tslib'];
 
+/** Folders within one part that must not import each other: the first may not import the second. */
+export const FORBIDDEN_IMPORTS: readonly (readonly [from: string, to: string])[] = [
+  ['cluster/machines', 'cluster/hand-written'],
+];
+
 const LEAVES = ['lib', 'errors.ts'] as const;
 
 export const IMPORT_TABLE: ImportTable = {
