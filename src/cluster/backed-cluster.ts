@@ -117,10 +117,14 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     checkArgument('keys: namespace', namespace, NAMESPACE);
     checkOptions('keys', options, { by: ANYTHING, codec: ANYTHING, schema: SCHEMA });
     const { schema, ...given } = options;
-    const own = { ...given, proposer: this.proposer, machine: this.#feed, namespace };
+    const clientOptions = { ...given, proposer: this.proposer, machine: this.#feed, namespace };
     if (schema === undefined)
-      return new PlainClient(own, this.#writeOrder) as unknown as KvClient<Out, In>;
-    return new SchemaClient(own, { schema, order: this.#writeOrder, clock: this.#backend.clock });
+      return new PlainClient(clientOptions, this.#writeOrder) as unknown as KvClient<Out, In>;
+    return new SchemaClient(clientOptions, {
+      schema,
+      order: this.#writeOrder,
+      clock: this.#backend.clock,
+    });
   };
 
   readonly live = async <V, Out>(

@@ -123,8 +123,10 @@ export class Endpoints {
       say(response, why === undefined ? 200 : 503, why === undefined ? 'ready' : shown);
     } else if (this.#isAllowed(request)) {
       const monitors = [sites?.monitor ?? [], backups?.() ?? []].flat();
-      const ofNode = (own: MemberNode) =>
-        machines ? [nodeMetrics(own), machineMetrics(own, machines.read)] : nodeMetrics(own);
+      const ofNode = (member: MemberNode) =>
+        machines
+          ? [nodeMetrics(member), machineMetrics(member, machines.read)]
+          : nodeMetrics(member);
       const sources = [...[node() ?? []].flat().flatMap(ofNode), ...monitors];
       response.writeHead(200, { 'content-type': prometheusType }).end(prometheusText(sources));
     } else if (tokens === undefined) say(response, 403, ELSEWHERE);

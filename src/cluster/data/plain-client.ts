@@ -38,7 +38,7 @@ export class PlainClient<V> extends KvClient<V> {
     return this.#queued()?.rollback(key, version, options) ?? super.rollback(key, version, options);
   }
 
-  /** Returns a client that encodes a write now, and sends it in its turn; or none if none waits. */
+  /** Returns a client that encodes a write now, and sends it in order; or none if none waits. */
   #queued(): KvClient<V> | undefined {
     const namespace = this.#namespace;
     if (!this.#order.isBusy(namespace)) return undefined;

@@ -45,9 +45,9 @@ export class WriteOrder {
       const limits = { clock, cause, outcome: 'not-applied' } as const;
       return (await withWaitOptions(call, { signal, timeoutMs }, limits, () => ready))[0];
     };
-    const sendInTime = (own: T) => {
+    const sendInTime = (prepared: T) => {
       const leftMs = Math.max(1, Math.ceil(dueMs - clock.now()));
-      return send(own, options?.timeoutMs ? { ...options, timeoutMs: leftMs } : options);
+      return send(prepared, options?.timeoutMs ? { ...options, timeoutMs: leftMs } : options);
     };
     this.#orders.set(namespace, order);
     return order.send(prepare, sendInTime).finally(() => {

@@ -156,15 +156,19 @@ export class Jobs {
 
   /** Locks end at the border of a site, so sites cannot agree on who runs a job. */
   #runsHere(name: string, { inEachSite = false, site }: EveryOptions): boolean {
-    const { peers, site: own } = this.#backend;
+    const { peers, site: localSite } = this.#backend;
     if (site === undefined) {
       if (inEachSite || peers.length === 0) return true;
-      const choice = `pass { site: '${own}' } to run it in one, or { inEachSite: true }`;
+      const choice = `pass { site: '${localSite}' } to run it in one, or { inEachSite: true }`;
       const message = `every: with peers, each site would run the job '${name}': ${choice}`;
       throw invalidArgument(message);
     }
     if (inEachSite) throw invalidOption('every: site', site, 'none, together with inEachSite');
-    if (site === own || peers.includes(site)) return site === own;
-    throw invalidOption('every: site', site, `this site or a peer: ${[own, ...peers].join(', ')}`);
+    if (site === localSite || peers.includes(site)) return site === localSite;
+    throw invalidOption(
+      'every: site',
+      site,
+      `this site or a peer: ${[localSite, ...peers].join(', ')}`,
+    );
   }
 }

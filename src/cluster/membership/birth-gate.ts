@@ -52,10 +52,10 @@ export class BirthGate {
 
   receive(from: MemberId, frame: Uint8Array): void {
     const { birth, pass } = this.#parts;
-    const own = birth();
-    if (own === undefined) return pass(from, frame);
+    const localBirth = birth();
+    if (localBirth === undefined) return pass(from, frame);
     const store = this.#storeOf(from, incarnationInFrame(frame));
-    if (store.birth === own) return pass(from, frame);
+    if (store.birth === localBirth) return pass(from, frame);
     if (store.held !== undefined) {
       // The transport may use the bytes again.
       if (store.held.length < MAX_HELD) store.held.push(Uint8Array.from(frame));

@@ -79,8 +79,9 @@ export class Discovery {
     const silent = ({ address, id }: Member) =>
       `${id} at ${address} is silent (${this.#transport.faultOf(id) ?? 'no answer yet'})`;
     const disagrees = ({ address, id }: Member) => {
-      const { address: own, founders = [] } = heard.get(id) ?? {};
-      if (own !== address) return `${id} is at ${own} in its own list, and at ${address} here`;
+      const { address: announced, founders = [] } = heard.get(id) ?? {};
+      if (announced !== address)
+        return `${id} is at ${announced} in its own list, and at ${address} here`;
       return `${id} has another list of members (${founders.join(', ')})`;
     };
     const reasons = [...decision.silent.map(silent), ...decision.disagreeing.map(disagrees)];

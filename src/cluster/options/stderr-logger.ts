@@ -32,6 +32,6 @@ function placeOf({ message, stack }: Error): string {
     String(stack)
       .replace(message, '')
       .match(/(?<=^ {4})at .*:\d+:\d+\)?$/gm) ?? [];
-  const own = frames.find((frame) => !/[ (]node:|[\\/]node_modules[\\/]/.test(frame));
-  return own === undefined ? '' : ` ${own}`;
+  const caller = frames.find((frame) => !/[ (]node:|[\\/]node_modules[\\/]/.test(frame));
+  return caller === undefined ? '' : ` ${caller}`;
 }

@@ -53,22 +53,22 @@ export function printOptions(settings: ClusterSettings): OptionPrints {
 }
 
 /** Returns the options that differ. Throws ERR_WRONG_CLUSTER or ERR_INVALID_OPTION. */
-export function compareOptions(own: OptionPrints, held: OptionPrints, pid: number): string[] {
+export function compareOptions(given: OptionPrints, held: OptionPrints, pid: number): string[] {
   const where = `the process ${pid} runs this folder as`;
-  if (own.name !== held.name) {
+  if (given.name !== held.name) {
     const message =
-      `${where} the cluster '${held.name}', but this one has the name '${own.name}'. ` +
+      `${where} the cluster '${held.name}', but this one has the name '${given.name}'. ` +
       'Give both the same name, or each its own folder';
     throw new CoxswainError('ERR_WRONG_CLUSTER', message);
   }
-  if (own.id !== held.id) {
+  if (given.id !== held.id) {
     throw invalidArgument(
-      `${where} the member '${held.id}', but this one has the id '${own.id}'. ` +
+      `${where} the member '${held.id}', but this one has the id '${given.id}'. ` +
         'The processes that share a folder are one member: give them the same id',
     );
   }
-  return Object.keys(own.digests).filter(
-    (option) => option in held.digests && own.digests[option] !== held.digests[option],
+  return Object.keys(given.digests).filter(
+    (option) => option in held.digests && given.digests[option] !== held.digests[option],
   );
 }
 

@@ -49,7 +49,7 @@ const OF_CONNECTION = ['connection', 'keep-alive', 'transfer-encoding'];
 export class SharedHandler {
   readonly #parts: SharedHandlerParts;
   /** Answers in place of the member. */
-  readonly #own: Endpoints;
+  readonly #endpoints: Endpoints;
   readonly #connections = new Connections();
   readonly #closing = new AbortController();
 
@@ -57,7 +57,7 @@ export class SharedHandler {
     const { api, logger } = parts.settings;
     const hasTokens = api.token !== undefined || api.tokens !== undefined;
     this.#parts = parts;
-    this.#own = new Endpoints({
+    this.#endpoints = new Endpoints({
       node: () => undefined,
       isLive: parts.isLive,
       obstacle: () => this.#obstacle(),
@@ -78,7 +78,7 @@ export class SharedHandler {
     const isRelayed = endsAtClosing
       ? !this.#closing.signal.aborted
       : path === '/metrics' || isSync || (first === 'v1' && next === undefined);
-    if (!isRelayed) return this.#own.handler(request, response, next);
+    if (!isRelayed) return this.#endpoints.handler(request, response, next);
     if (isSync) this.#endWithServer(request, response);
     this.#relay(request, response, path === '/ready').catch(() => response.destroy());
   };
@@ -86,7 +86,7 @@ export class SharedHandler {
   /** Ends the event streams that pass through this process. */
   beginClosing(): void {
     this.#closing.abort();
-    this.#own.closeStreams();
+    this.#endpoints.closeStreams();
   }
 
   async #relay(request: IncomingMessage, response: ServerResponse, isProbe: boolean) {
@@ -105,7 +105,7 @@ export class SharedHandler {
       await pause(systemClock, RETRY_MS, undefined);
     }
     if (response.destroyed || response.headersSent) return;
-    if (isProbe) return this.#own.handler(request, response);
+    if (isProbe) return this.#endpoints.handler(request, response);
     // The reason names paths and processes, and the caller may have no token.
     const message = "this member does not answer; the process's log has the cause";
     const outcome = attempt === 'lost' && !isSafe ? 'unknown' : 'not-applied';

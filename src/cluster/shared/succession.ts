@@ -28,9 +28,9 @@ import {
 import type { SocketFolder } from './socket-folder.ts';
 
 const SILENT_MS = HEARTBEAT_MS + 1000;
-/** A process that is frozen, or too busy to answer within this time, loses its turn. */
+/** A process that is frozen, or too busy to answer within this time, is passed over. */
 const ANSWER_MS = 500;
-/** After this time without a holder, the processes log why, and no longer wait for their turn. */
+/** After this time without a holder, the processes log why, and no longer wait in line. */
 const VACANT_MS = 3000;
 const DELAYS = { firstMs: 5, maxMs: 200 };
 /** If all processes are closing, the holder stays this long, which saves them a takeover each. */
@@ -160,9 +160,9 @@ export class Succession {
     // One missed answer is no outage yet: the holder may be starting a large member.
     if (!isSilent || this.#attempts > 0) this.#followed = undefined;
     const others = await this.askOthers();
-    const own = this.state;
-    const successor = chooseSuccessor([own, ...others]);
-    if (successor === own || (isOverdue && own.canHold)) {
+    const local = this.state;
+    const successor = chooseSuccessor([local, ...others]);
+    if (successor === local || (isOverdue && local.canHold)) {
       const lock = await this.#sockets.tryLock();
       if (lock !== undefined) return this.#hold(lock);
     }

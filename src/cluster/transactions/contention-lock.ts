@@ -1,4 +1,4 @@
-// Makes processes take turns where their transactions conflict.
+// Makes processes wait in line where their transactions conflict.
 //
 // The problem: of several processes that want one key, the one closest to the leader always commits
 // first, and the others starve. Backoff does not help, because the winner never sees a conflict.
@@ -36,7 +36,7 @@ interface PassWaiter {
   readonly admit: (pass: Pass | undefined) => void;
 }
 
-interface HeldTurn {
+interface LockHold {
   readonly lock: HeldLock;
   readonly about: string;
   readonly cancelLimit: Cancel;
@@ -46,23 +46,23 @@ interface HeldTurn {
   released?: Promise<void>;
 }
 
-/** A turn of a transaction or a process ends after this time, so a slow one stops nobody. */
-export const MAX_TURN_MS = 2000;
+/** A transaction or a process holds keys for at most this time, so a slow one stops nobody. */
+export const MAX_HOLD_MS = 2000;
 /** A process that dies with the lock delays the others for this long. */
 export const LOCK_TTL_MS = 2000;
 /** Acquiring and releasing take two log entries, which this many transactions share. */
-const TRANSACTIONS_PER_TURN = 8;
+const TRANSACTIONS_PER_HOLD = 8;
 const MAX_ABOUT_BYTES = 768;
 const MAX_SHOWN_KEY = 100;
 
 /**
  * Resolves with a test for the keys that the holder of the lock has named. It never rejects.
- * `ownToken` is set while this process holds the lock.
+ * `heldToken` is set while this process holds the lock.
  */
 export async function readContested(
   proposer: KvProposer,
   namespace: string,
-  ownToken: number | undefined,
+  heldToken: number | undefined,
   wait: WaitOptions,
 ): Promise<(key: string) => boolean> {
   try {
@@ -70,7 +70,7 @@ export async function readContested(
     const { lock } = await proposer.read(query, { ...wait, consistency: 'local' });
     const { about, token } = lock?.holders[0] ?? {};
     // Otherwise a process that is left alone would wait for itself, and acquire the lock for ever.
-    if (token === ownToken && lock?.waiting === 0) return () => false;
+    if (token === heldToken && lock?.waiting === 0) return () => false;
     return (key) => about?.includes(quoted(key)) === true;
   } catch {
     // The read of the key reports an outage or a missing right.
@@ -85,7 +85,7 @@ export class ContentionLock {
   readonly #onIdle: () => void;
   readonly #waiters = new Set<PassWaiter>();
   #acquiring: AbortController | undefined;
-  #holding: HeldTurn | undefined;
+  #holding: LockHold | undefined;
 
   /** `onIdle` is called when the lock is neither held nor wanted. */
   constructor(namespace: string, parts: ContentionParts, onIdle: () => void) {
@@ -99,7 +99,7 @@ export class ContentionLock {
     return this.#holding?.lock.token;
   }
 
-  /** Returns a pass if this process holds the lock, and its turn has room. */
+  /** Returns a pass if this process holds the lock, and may admit another transaction. */
   tryEnter(): Pass | undefined {
     const holding = this.#holding;
     if (holding === undefined || holding.room <= 0 || this.#waiters.size > 0) return undefined;
@@ -107,7 +107,7 @@ export class ContentionLock {
   }
 
   /**
-   * Waits for the next turn. Resolves with undefined if the lock is refused, or `signal` aborts.
+   * Waits for the next hold. Resolves with undefined if the lock is refused, or `signal` aborts.
    */
   enter(keys: readonly string[], signal: AbortSignal): Promise<Pass | undefined> {
     return new Promise((resolve) => {
@@ -141,12 +141,12 @@ export class ContentionLock {
     const { signal } = this.#acquiring;
     try {
       const lock = await locks.acquire(name, { about, signal });
-      const cancelLimit = clock.after(MAX_TURN_MS, () => void this.#release(holding));
-      const holding: HeldTurn = {
+      const cancelLimit = clock.after(MAX_HOLD_MS, () => void this.#release(holding));
+      const holding: LockHold = {
         lock,
         about,
         cancelLimit,
-        room: TRANSACTIONS_PER_TURN,
+        room: TRANSACTIONS_PER_HOLD,
         running: 0,
       };
       this.#holding = holding;
@@ -163,7 +163,7 @@ export class ContentionLock {
     this.#advance();
   }
 
-  #admit(holding: HeldTurn): Pass {
+  #admit(holding: LockHold): Pass {
     holding.room--;
     holding.running++;
     let left: Promise<void> | undefined;
@@ -179,7 +179,7 @@ export class ContentionLock {
     };
   }
 
-  async #leave(holding: HeldTurn): Promise<void> {
+  async #leave(holding: LockHold): Promise<void> {
     if (--holding.running > 0) return;
     if (holding.room <= 0 || this.#waiters.size > 0) return this.#release(holding);
     // The next transaction on these keys enters within this turn of the event loop, if there is
@@ -189,7 +189,7 @@ export class ContentionLock {
     });
   }
 
-  #release(holding: HeldTurn): Promise<void> {
+  #release(holding: LockHold): Promise<void> {
     holding.room = 0;
     holding.cancelLimit();
     holding.released ??= holding.lock.release().then(() => {

@@ -61,8 +61,8 @@ export function encodeValue(
 /** Each call returns a new value. Rejects with ERR_VERSION_RECORD. */
 export async function decodeValue({ codec, schema }: KeyFormat, stored: Version): Promise<unknown> {
   const isShared = codec.returnsCopies !== true && stored.content !== undefined;
-  const own = isShared ? { ...stored, content: Buffer.from(stored.content) } : stored;
-  const decoded = decodeVersion(own, codec);
+  const unshared = isShared ? { ...stored, content: Buffer.from(stored.content) } : stored;
+  const decoded = decodeVersion(unshared, codec);
   if (schema === undefined) return decoded.content;
   const { content, error } = await schema.read(decoded);
   if (error !== undefined) throw error;

@@ -1,4 +1,4 @@
-// Makes the transactions of one process take turns where they would conflict, first come, first
+// Makes the transactions of one process wait in line where they would conflict, first come, first
 // served. Without it, n callers on one key would spend n log entries on each commit.
 //
 // It is a readers-writer lock for each key. A transaction joins the queues of all its keys in one
@@ -10,14 +10,14 @@ export interface KeyAccess {
   readonly writes: readonly string[];
 }
 
-export interface KeyTurn {
-  /** Undefined if the turn begins at once. It never rejects. */
+export interface QueuePlace {
+  /** Undefined if the transaction may go on at once. It never rejects. */
   readonly begins: Promise<unknown> | undefined;
-  /** Ends the turn, or gives up the place in the queue. It may be called again. */
+  /** Gives up the place, whether or not it has begun. It may be called again. */
   end(): void;
 }
 
-/** The last writer of a key, and the readers after it. Each promise resolves when its turn ends. */
+/** The last writer of a key, and the readers after it. A promise resolves when its owner leaves. */
 interface Tail {
   writer: Promise<void> | undefined;
   readers: Set<Promise<void>>;
@@ -26,7 +26,7 @@ interface Tail {
 export class KeyQueue {
   readonly #tails = new Map<string, Tail>();
 
-  join({ reads, writes }: KeyAccess): KeyTurn {
+  join({ reads, writes }: KeyAccess): QueuePlace {
     let finish: () => void = () => undefined;
     const ended = new Promise<void>((resolve) => {
       finish = resolve;

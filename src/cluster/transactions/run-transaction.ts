@@ -1,6 +1,6 @@
 // Runs a transaction with optimistic concurrency control. The function reads one revision and
 // collects its writes. One command then writes them, on condition that no key that was read has
-// changed. If one has, the function runs again. `turns.ts` keeps that rare, and fair.
+// changed. If one has, the function runs again. `key-reservation.ts` keeps that rare, and fair.
 //
 // The function runs again only when the machine has refused the commit. A commit that fails in any
 // other way may have been applied, so its error goes to the caller.
@@ -22,9 +22,9 @@ import { Locks } from '../../services/index.ts';
 import type { Backend } from '../backend.ts';
 import { MAX_KEYS, TransactionAttempt, tooManyReads } from './attempt.ts';
 import { LOCK_TTL_MS, readContested } from './contention-lock.ts';
+import { type AttemptKeys, KeyReservation, Queues } from './key-reservation.ts';
 import { nameOf, SnapshotReads } from './snapshot-reads.ts';
 import type { TransactionOptions, TransactionWork } from './transaction.ts';
-import { type AttemptKeys, Queues, Turn } from './turns.ts';
 
 /** What all transactions of one cluster share. */
 export interface TransactionContext {
@@ -82,7 +82,7 @@ class TransactionRun<T> {
   readonly #dueMs: number;
   /** Aborts with the error for the caller. It ends every wait but that for a commit. */
   readonly #stop = new AbortController();
-  readonly #turn: Turn;
+  readonly #reservation: KeyReservation;
   /** The reads of the function, while it runs. */
   #reads: SnapshotReads | undefined;
   #conflicts = 0;
@@ -95,7 +95,7 @@ class TransactionRun<T> {
     this.#work = work;
     this.#options = options;
     this.#dueMs = context.clock.now() + (options.timeoutMs ?? DEFAULT_MS);
-    this.#turn = new Turn(context.queues, this.#stop.signal);
+    this.#reservation = new KeyReservation(context.queues, this.#stop.signal);
   }
 
   async run(): Promise<T> {
@@ -114,7 +114,7 @@ class TransactionRun<T> {
       }
     } finally {
       for (const cancel of cancels) cancel();
-      void this.#turn.end();
+      void this.#reservation.end();
     }
   }
 
@@ -126,11 +126,11 @@ class TransactionRun<T> {
     const claims = new Map<string, ReturnType<typeof readContested>>();
     const reading = (namespace: string) => {
       if (claims.has(namespace)) return;
-      const ownToken = queues.tokenOf(namespace);
-      claims.set(namespace, readContested(proposer, namespace, ownToken, this.#readWait()));
+      const heldToken = queues.tokenOf(namespace);
+      claims.set(namespace, readContested(proposer, namespace, heldToken, this.#readWait()));
     };
     const attempt = new TransactionAttempt({ proposer, reads, reading, maxBytes: maxBytes() });
-    const cancelLimit = this.#turn.limit();
+    const cancelLimit = this.#reservation.limit();
     this.#reads = reads;
     try {
       return await untilClosing(signal, async () => {
@@ -169,7 +169,8 @@ class TransactionRun<T> {
     if (writes.length === 0) return true;
     const command = this.#commandOf(prepared);
     // Without reads there is no conflict to avoid.
-    const waiting = reads.length === 0 ? undefined : this.#turn.beforeCommit(prepared, contested);
+    const waiting =
+      reads.length === 0 ? undefined : this.#reservation.beforeCommit(prepared, contested);
     if (waiting !== undefined) {
       this.#obstacle = `other transactions use ${nameOf(contested ?? (writes[0] as Write))} too`;
       await waiting;
@@ -187,8 +188,8 @@ class TransactionRun<T> {
     this.#countConflict(
       `${this.#obstacle}. Write that key only through tx, here and in code that writes it often`,
     );
-    await this.#turn.afterConflict(prepared, result, this.#conflicts >= STARVING_CONFLICTS);
-    // Writes that are not transactions take no turns.
+    await this.#reservation.afterConflict(prepared, result, this.#conflicts >= STARVING_CONFLICTS);
+    // Writes that are not transactions make no reservations.
     if (this.#conflicts > STARVING_CONFLICTS)
       await this.#backOff(this.#conflicts - STARVING_CONFLICTS);
     return false;

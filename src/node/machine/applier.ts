@@ -471,17 +471,17 @@ export class Applier<C, R, Q, A> {
 
 /** The library's own errors are passed on: the store is damaged, or the log needs newer code. */
 function machineError(cause: unknown, at: number): CoxswainError {
-  if (cause instanceof CoxswainError && isOwn(cause)) return cause;
+  if (cause instanceof CoxswainError && isPassedOn(cause)) return cause;
   const index = cause instanceof UndecodedError ? cause.index : at;
   const message = `the state machine threw at index ${index}: ${messageOf(cause)}`;
   const details = { cause, index, outcome: 'unknown' } as const;
   return new CoxswainError('ERR_STATE_MACHINE', message, details);
 }
 
-const ownCodes: readonly ErrorCode[] = ['ERR_VERSION_UNSUPPORTED', 'ERR_DIVERGED'];
+const passedOnCodes: readonly ErrorCode[] = ['ERR_VERSION_UNSUPPORTED', 'ERR_DIVERGED'];
 
-function isOwn(error: CoxswainError): boolean {
-  return isOfStore(error) || ownCodes.includes(error.code);
+function isPassedOn(error: CoxswainError): boolean {
+  return isOfStore(error) || passedOnCodes.includes(error.code);
 }
 
 function closedError(): CoxswainError {

@@ -51,7 +51,7 @@ export interface SnapshotterParts {
 type SnapshotOutcome = Omit<SnapshotTaken, 'type'>;
 
 /** A snapshot that this member has taken and stored. */
-interface OwnSnapshot {
+interface LocalSnapshot {
   readonly stored: StoredSnapshot;
   readonly at: AppliedAt;
 }
@@ -77,7 +77,7 @@ export class Snapshotter {
    * The snapshot since which the state machine counts its changes. Undefined after a restore, a
    * divergence or a failed attempt, so the next snapshot is whole.
    */
-  #previous: OwnSnapshot | undefined;
+  #previous: LocalSnapshot | undefined;
   #incoming: IncomingSnapshot | undefined;
   #taken = 0;
   #pauseMs = SHORTEST_PAUSE_MS;
@@ -201,7 +201,7 @@ export class Snapshotter {
     return (header && decodeSnapshotHeader(header).earlier?.map((part) => part.id)) ?? [];
   }
 
-  async #take(taking: AbortController, previous: OwnSnapshot | undefined): Promise<void> {
+  async #take(taking: AbortController, previous: LocalSnapshot | undefined): Promise<void> {
     const { signal } = taking;
     const taken = await this.#attempt(signal, previous).catch((cause) =>
       cause?.cause instanceof SnapshotDeferred
@@ -212,7 +212,10 @@ export class Snapshotter {
     if (!this.#stopped) this.#parts.queue.push({ type: 'snapshot-taken', ...taken });
   }
 
-  async #attempt(signal: AbortSignal, previous: OwnSnapshot | undefined): Promise<SnapshotOutcome> {
+  async #attempt(
+    signal: AbortSignal,
+    previous: LocalSnapshot | undefined,
+  ): Promise<SnapshotOutcome> {
     const captured = await this.#parts.machine.capture(previous?.at).catch((cause: unknown) => {
       throw machineError(cause);
     });

@@ -52,10 +52,10 @@ export class Peers {
   #set(): void {
     const { bootstrap = [], id: self, roster, transport } = this.#parts;
     const named = new Map(bootstrap.map(({ address, id }) => [id, address]));
-    const own = roster.members.find(({ id }) => id === self);
+    const local = roster.members.find(({ id }) => id === self);
     // If this member has moved, the others probably have as well, and the host knows where they
     // are.
-    const hasMoved = own !== undefined && (named.get(self) ?? own.address) !== own.address;
+    const hasMoved = local !== undefined && (named.get(self) ?? local.address) !== local.address;
     const placed = ({ address: listed, id }: Member): Peer => {
       const other = named.get(id) ?? listed;
       const known = hasMoved ? [other, listed] : [listed, other];

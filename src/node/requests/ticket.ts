@@ -121,9 +121,9 @@ export class LocalTicket<R> implements Ticket, Expiring {
     if (result instanceof Refusal) return this.fail(result.error);
     if (this.settled) return;
     // The results of forwarded commands and of sessions are decoded for this caller alone.
-    const isOwn = this.place === 'logged' && this.kind === 'command';
+    const isLoggedHere = this.place === 'logged' && this.kind === 'command';
     try {
-      const given = isOwn ? this.#owner.copyResult(result) : result;
+      const given = isLoggedHere ? this.#owner.copyResult(result) : result;
       this.#settle(undefined);
       this.#resolve({ result: given as R, index, term });
     } catch (cause) {

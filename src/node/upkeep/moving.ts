@@ -37,7 +37,7 @@ const PAUSE_TIMEOUTS = 15;
 
 export class Moving {
   readonly #parts: MovingParts;
-  readonly #own: AddressReport;
+  readonly #localReport: AddressReport;
   /** When the address is reported again: the report may be lost, or the leader busy. */
   #dueMs = 0;
 
@@ -47,7 +47,7 @@ export class Moving {
     const { id } = state;
     const isSure = bootstrap?.find((member) => member.id === id)?.address === address;
     this.#parts = parts;
-    this.#own = { type: 'address-report', isSure, id, address };
+    this.#localReport = { type: 'address-report', isSure, id, address };
   }
 
   leaderChanged(): void {
@@ -58,16 +58,17 @@ export class Moving {
     if (nowMs < this.nextExpiry()) return;
     const { reports, state } = this.#parts;
     const { id, leader, options } = state;
-    this.#dueMs = nowMs + (this.#own.isSure ? 1 : PAUSE_TIMEOUTS) * options.electionMaxMs;
-    if (leader === id) this.#take(this.#own);
-    else if (leader !== undefined) reports.send(leader, this.#own);
+    this.#dueMs = nowMs + (this.#localReport.isSure ? 1 : PAUSE_TIMEOUTS) * options.electionMaxMs;
+    if (leader === id) this.#take(this.#localReport);
+    else if (leader !== undefined) reports.send(leader, this.#localReport);
   }
 
   /** Infinity while the membership has the right address. */
   nextExpiry(): number {
     const { state } = this.#parts;
     // `isPassive` takes longest. It is hardly ever asked, as the address is mostly right.
-    const isIdle = state.leader === undefined || !this.#isElsewhere(this.#own) || isPassive(state);
+    const isIdle =
+      state.leader === undefined || !this.#isElsewhere(this.#localReport) || isPassive(state);
     return isIdle ? Number.POSITIVE_INFINITY : this.#dueMs;
   }
 

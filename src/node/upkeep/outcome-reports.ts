@@ -82,7 +82,9 @@ export class OutcomeReports {
     const { options, outcomes, upgrades, verifier } = this.#parts;
     if (upgrades.isMixed) return;
     const differing = windows.filter(({ first, hash, last }) =>
-      outcomes.windows.some((own) => own.first === first && own.last === last && own.hash !== hash),
+      outcomes.windows.some(
+        (local) => local.first === first && local.last === last && local.hash !== hash,
+      ),
     );
     for (const { last } of differing) verifier.urge(last);
     const [window] = differing;

@@ -120,10 +120,10 @@ export class Upgrades {
    * a version that it lacks itself. A member is named only once it has had the time to report.
    */
   get blockage(): Blockage | undefined {
-    const { applied, machineVersion: own, state } = this.#parts;
+    const { applied, machineVersion: supported, state } = this.#parts;
     const { config, id: self, leader, leading } = state;
     const heard = leading ? [...this.#said.values()].filter((said) => this.#isValid(said)) : [];
-    const version = Math.max(own, ...heard.map(({ machineVersion }) => machineVersion));
+    const version = Math.max(supported, ...heard.map(({ machineVersion }) => machineVersion));
     if (version <= applied.machineVersion || leader === undefined) return undefined;
     // The entry that raises the version may be among those that this member has not applied yet.
     if (!this.#isEstablished() || state.snapshots.incoming !== undefined) return undefined;
@@ -132,7 +132,7 @@ export class Upgrades {
     for (const id of membersOf(config)) {
       if (this.#isDown(id)) {
         if (!this.#isValid({ atMs: this.#ledSinceMs })) lacking.push(id);
-      } else if (id === self ? own <= applied.machineVersion : this.#lacksNewer(id)) {
+      } else if (id === self ? supported <= applied.machineVersion : this.#lacksNewer(id)) {
         lacking.push(id);
         isOnlyDown = false;
       }
@@ -180,11 +180,11 @@ export class Upgrades {
 
   /** Logs a new version if this member leads and all members support it. */
   check(): void {
-    const { applied, entries, machineVersion: own, offset, state } = this.#parts;
+    const { applied, entries, machineVersion: supported, offset, state } = this.#parts;
     if (state.role !== 'leader' || entries.isUnderWay) return;
     const isNeeded = applied.features < FEATURES && offset.mustBeLogged;
-    if ((own <= applied.machineVersion && !isNeeded) || !this.#isEstablished()) return;
-    let lowest = { features: FEATURES, machineVersion: own };
+    if ((supported <= applied.machineVersion && !isNeeded) || !this.#isEstablished()) return;
+    let lowest = { features: FEATURES, machineVersion: supported };
     for (const id of membersOf(state.config)) {
       if (id === state.id) continue;
       const said = this.#said.get(id);
@@ -245,8 +245,8 @@ export class Upgrades {
   #send(to: readonly MemberId[]): void {
     const { machineVersion: supported, reports, state } = this.#parts;
     const machineVersion = state.role === 'leader' ? this.#commonVersion() : supported;
-    const own = { type: 'capabilities', features: FEATURES, machineVersion } as const;
-    for (const id of to) reports.send(id, own);
+    const report = { type: 'capabilities', features: FEATURES, machineVersion } as const;
+    for (const id of to) reports.send(id, report);
   }
 
   #isValid({ atMs }: Pick<Said, 'atMs'>): boolean {

@@ -2,8 +2,8 @@
 import type { Cancel, Clock } from '../../contracts/index.ts';
 import { untilClosing } from '../../host/index.ts';
 import type { KeyName } from '../../kv/index.ts';
-import { ContentionLock, type ContentionParts, MAX_TURN_MS, type Pass } from './contention-lock.ts';
-import { KeyQueue, type KeyTurn } from './key-queue.ts';
+import { ContentionLock, type ContentionParts, MAX_HOLD_MS, type Pass } from './contention-lock.ts';
+import { KeyQueue, type QueuePlace } from './key-queue.ts';
 import { nameOf } from './snapshot-reads.ts';
 
 /** The keys of an attempt. */
@@ -47,14 +47,14 @@ export class Queues {
 }
 
 /**
- * The turn of one transaction, which it keeps over its attempts. It takes its place in the process
- * first, so a process that holds a contention lock never waits for itself. The methods that wait
- * reject with the reason of `signal`.
+ * The right of one transaction to go ahead on its keys, which it keeps over its attempts. It takes
+ * its place in the process first, so a process that holds a contention lock never waits for itself.
+ * The methods that wait reject with the reason of `signal`.
  */
-export class Turn {
+export class KeyReservation {
   readonly #queues: Queues;
   readonly #signal: AbortSignal;
-  #local: KeyTurn | undefined;
+  #local: QueuePlace | undefined;
   #names: ReadonlySet<string> = new Set();
   #pass: Pass | undefined;
   #isRefused = false;
@@ -92,9 +92,9 @@ export class Turn {
     await entering;
   }
 
-  /** Ends the turn if the function takes too long. Call the result when the function has ended. */
+  /** Ends the reservation if the function takes too long. Call the result after the function. */
   limit(): Cancel | undefined {
-    return this.#local && this.#queues.clock.after(MAX_TURN_MS, () => void this.end());
+    return this.#local && this.#queues.clock.after(MAX_HOLD_MS, () => void this.end());
   }
 
   /** It never rejects. */
