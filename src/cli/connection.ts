@@ -1,7 +1,8 @@
 // Reads from flags and variables how to reach a running cluster, and connects the client.
+
+import { CommandUsageError, type Flags, type Invocation } from '../argument-parser/index.ts';
 import type { ClusterClient } from '../client/index.ts';
 import { readVariables } from '../cluster/index.ts';
-import { CommandUsageError, type Flags, type Invocation } from '../command-line/index.ts';
 import { checkAuthorities, checkToken, parseHttpUrl } from '../http/common/index.ts';
 
 export const DEFAULT_HTTP = '127.0.0.1:7480';

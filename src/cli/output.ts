@@ -2,7 +2,7 @@
 // a value cannot send commands to a terminal.
 
 import { isUtf8 } from 'node:buffer';
-import { jsonLine } from '../command-line/index.ts';
+import { jsonLine } from '../argument-parser/index.ts';
 import { printable } from '../errors.ts';
 import { versionJson } from '../http/index.ts';
 import { textStart } from '../lib/clip.ts';

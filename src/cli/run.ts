@@ -6,7 +6,7 @@ import {
   runProgram,
   type Terminal,
   table,
-} from '../command-line/index.ts';
+} from '../argument-parser/index.ts';
 import type { CoxswainError } from '../errors.ts';
 import { backup, restore } from './commands/backups.ts';
 import { exportFile, importFile } from './commands/files.ts';

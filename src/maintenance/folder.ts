@@ -4,7 +4,7 @@ import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { diskSystem, type FolderLock } from '../disk/index.ts';
 import { type CoxswainError, printable } from '../errors.ts';
-import { FileStorage } from '../file/index.ts';
+import { FileStorage } from '../file-storage/index.ts';
 import { invalidOption } from '../host/index.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 import { backupFile } from './backup-file.ts';

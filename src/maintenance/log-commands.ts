@@ -8,7 +8,7 @@ import {
   type Program,
   runProgram,
   table,
-} from '../command-line/index.ts';
+} from '../argument-parser/index.ts';
 import { type ErrorCode, printable } from '../errors.ts';
 import { backup } from './backup.ts';
 import { convert } from './convert.ts';

@@ -5,7 +5,7 @@ import { join, resolve, sep } from 'node:path';
 import type { LogStore, Storage } from '../contracts/index.ts';
 import { diskError, diskSystem, FileSnapshotStore, type FolderLock } from '../disk/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { FileStorage } from '../file/index.ts';
+import { FileStorage } from '../file-storage/index.ts';
 import { LevelStorage } from '../level/index.ts';
 import { kindOf } from './folder-kind.ts';
 import { readingFiles, unlessMissing } from './reading-files.ts';

@@ -92,7 +92,7 @@ const SITES_SEEDS = 500;
 /** How many runs of members that are started from a list have to catch a bug. */
 const LISTED_SEEDS = 150;
 
-const STORE_FOLDERS: readonly string[] = ['src/disk/', 'src/file/', 'src/level/'];
+const STORE_FOLDERS: readonly string[] = ['src/disk/', 'src/file-storage/', 'src/level/'];
 const OF_MACHINES =
   /^src\/(machines\/defined\/|cluster\/(machines\/|supervision\/|member\/member-|rules\/co))/;
 const OF_HAND_WRITTEN = /^src\/(cluster\/hand-written\/|http\/(gateway|checked-)|host\/send-order)/;
@@ -126,7 +126,12 @@ export function layersFor({ edits }: Mutant): readonly Layer[] {
 const TESTS = {
   core: ['test/scenarios', 'test/unit/raft'],
   cluster: ['test/unit/node', 'test/unit/formats', 'test/unit/host', 'test/cluster'],
-  stores: ['test/unit/disk', 'test/unit/file', 'test/unit/level', 'test/contracts/disk-stores'],
+  stores: [
+    'test/unit/disk',
+    'test/unit/file-storage',
+    'test/unit/level',
+    'test/contracts/disk-stores',
+  ],
   disks: ['test/sim/disks'],
   machines: [
     'test/unit/cluster/machine-',

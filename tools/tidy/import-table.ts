@@ -106,16 +106,17 @@ export const IMPORT_TABLE: ImportTable = {
   memory: { imports: ['formats', 'contracts', 'host', 'node', ...LEAVES], packages: [] },
   disk: { imports: ['contracts', 'host', ...LEAVES], packages: ['level', 'node:*'] },
   level: {
-    imports: ['file/version-store', 'disk', 'formats', 'contracts', 'host', ...LEAVES],
+    imports: ['file-storage/version-store', 'disk', 'formats', 'contracts', 'host', ...LEAVES],
     types: ['kv'],
     packages: ['level', 'node:*'],
   },
-  file: {
-    imports: ['file/version-store', 'disk', 'formats', 'contracts', 'host', ...LEAVES],
+  file: { imports: ['file-storage'], types: ['disk'], packages: [] },
+  'file-storage': {
+    imports: ['file-storage/version-store', 'disk', 'formats', 'contracts', 'host', ...LEAVES],
     types: ['kv'],
     packages: ['node:*'],
   },
-  'file/version-store': {
+  'file-storage/version-store': {
     imports: ['disk', 'memory', 'node', 'kv', 'contracts', 'host', ...LEAVES],
     packages: [],
   },
@@ -124,12 +125,12 @@ export const IMPORT_TABLE: ImportTable = {
     types: ['monitor'],
     packages: ['node:*'],
   },
-  'command-line': { imports: LEAVES, packages: ['node:fs', 'node:util'] },
+  'argument-parser': { imports: LEAVES, packages: ['node:fs', 'node:util'] },
   maintenance: {
     imports: [
-      'command-line',
+      'argument-parser',
       'backups',
-      'file',
+      'file-storage',
       'level',
       'disk',
       'formats',
@@ -266,7 +267,7 @@ export const IMPORT_TABLE: ImportTable = {
       'contracts',
       'machines/defined',
       'disk',
-      'file',
+      'file-storage',
       'formats',
       'host',
       'inspector',
@@ -296,7 +297,7 @@ export const IMPORT_TABLE: ImportTable = {
   },
   cli: {
     imports: [
-      'command-line',
+      'argument-parser',
       'http/common',
       'client',
       'cluster',

@@ -4,7 +4,11 @@ import { createReadStream, rmSync } from 'node:fs';
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type CliCommand, CommandUsageError, type Invocation } from '../../command-line/index.ts';
+import {
+  type CliCommand,
+  CommandUsageError,
+  type Invocation,
+} from '../../argument-parser/index.ts';
 import { CoxswainError, printable } from '../../errors.ts';
 import { parseAddress } from '../../host/index.ts';
 import type { RecoverProgress } from '../../maintenance/index.ts';

@@ -1,6 +1,6 @@
 // What `import`, `delete --prefix` and `rollback --revision` print before, while and after they
 // write.
-import { type Invocation, table } from '../../command-line/index.ts';
+import { type Invocation, table } from '../../argument-parser/index.ts';
 import { type RetentionShortage, shortageAdvice } from '../../kv/index.ts';
 import { shellWord } from '../output.ts';
 

@@ -6,7 +6,7 @@ import {
   type Flags,
   type Invocation,
   table,
-} from '../../command-line/index.ts';
+} from '../../argument-parser/index.ts';
 import type { ConfigFormat, ImportResult } from '../../config/index.ts';
 import { printable } from '../../errors.ts';
 import { type KvProposer, listNamespaces } from '../../kv/index.ts';

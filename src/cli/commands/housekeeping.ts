@@ -6,7 +6,7 @@ import {
   type Invocation,
   printTable,
   table,
-} from '../../command-line/index.ts';
+} from '../../argument-parser/index.ts';
 import { printable } from '../../errors.ts';
 import {
   changeSettings,

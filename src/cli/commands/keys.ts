@@ -8,7 +8,7 @@ import {
   printTable,
   table,
   wholeNumberIn,
-} from '../../command-line/index.ts';
+} from '../../argument-parser/index.ts';
 import { CoxswainError, printable } from '../../errors.ts';
 import { tooLarge } from '../../http/common/index.ts';
 import { MAX_REQUEST_BYTES } from '../../http/protocol/index.ts';

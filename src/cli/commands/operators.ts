@@ -1,7 +1,7 @@
 // The commands that show and change the cluster itself: status, locks and members.
 
-import type { CliCommand, Invocation } from '../../command-line/index.ts';
-import { table } from '../../command-line/index.ts';
+import type { CliCommand, Invocation } from '../../argument-parser/index.ts';
+import { table } from '../../argument-parser/index.ts';
 import type { Membership } from '../../contracts/index.ts';
 import { printable } from '../../errors.ts';
 import type { LockState } from '../../kv/index.ts';

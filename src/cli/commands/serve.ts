@@ -1,12 +1,12 @@
 // The command `serve`: `openCluster` and a signal handler.
 import { randomBytes } from 'node:crypto';
-import { type ClusterBackups, type OwnMachines, openCluster } from '../../cluster/index.ts';
 import {
   type CliCommand,
   CommandUsageError,
   type Flags,
   type Invocation,
-} from '../../command-line/index.ts';
+} from '../../argument-parser/index.ts';
+import { type ClusterBackups, type OwnMachines, openCluster } from '../../cluster/index.ts';
 import { printable } from '../../errors.ts';
 import { isLoopback, parseAddress } from '../../host/index.ts';
 import { DEFAULT_HTTP } from '../connection.ts';

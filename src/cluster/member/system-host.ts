@@ -1,7 +1,7 @@
 // The host of a member from `openCluster`: a folder and ports, or memory for `':memory:'`.
 import type { Server } from 'node:http';
 import { readFolderLabel } from '../../disk/index.ts';
-import { FileStorage } from '../../file/index.ts';
+import { FileStorage } from '../../file-storage/index.ts';
 import { MemoryNetwork, MemoryStorage } from '../../memory/index.ts';
 import { compressed, TcpTransport } from '../../tcp/index.ts';
 import { processGauge } from '../machines/process-gauge.ts';

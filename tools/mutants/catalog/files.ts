@@ -1,10 +1,10 @@
 // Bugs in the log that FileStorage keeps in segments.
 import type { Mutant } from '../mutant.ts';
 
-const LOG = 'src/file/file-log-store.ts';
-const RECOVER = 'src/file/recover-log.ts';
-const RECORD = 'src/file/record.ts';
-const SEGMENTS = 'src/file/segments.ts';
+const LOG = 'src/file-storage/file-log-store.ts';
+const RECOVER = 'src/file-storage/recover-log.ts';
+const RECORD = 'src/file-storage/record.ts';
+const SEGMENTS = 'src/file-storage/segments.ts';
 
 export const FILES: readonly Mutant[] = [
   {
