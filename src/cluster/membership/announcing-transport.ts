@@ -201,13 +201,17 @@ function decodeAnnouncement(frame: Uint8Array): Announcement | undefined {
     if (!areVersions(machines)) return undefined;
     const isCode = ([name, prints]: unknown[]) => typeof name === 'string' && areCodePrints(prints);
     if (!code.every(isCode)) return undefined;
-    const own = { store: store ?? undefined, isJoiner: isJoiner === true, ...(birth && { birth }) };
+    const identity = {
+      store: store ?? undefined,
+      isJoiner: isJoiner === true,
+      ...(birth && { birth }),
+    };
     const custom = {
       machines,
       ...(code.length > 0 && { code }),
       ...(Array.isArray(serves) && { serves }),
     };
-    return { phase, address, founders, ...own, ...custom };
+    return { phase, address, founders, ...identity, ...custom };
   } catch {
     return undefined;
   }
