@@ -1,5 +1,5 @@
 // The command with which an operator chooses between the states of a machine.
-import { type CliCommand, table } from '../../command-line/index.ts';
+import { type CliCommand, table } from '../../argument-parser/index.ts';
 import { printable } from '../../errors.ts';
 import type { DisputeDescription, DisputedSide } from '../../http/index.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
