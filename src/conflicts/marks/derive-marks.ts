@@ -1,7 +1,7 @@
 // Finds the marks of a version. A local write stores none, so that it costs nothing: its marks
 // follow from a comparison with the versions before it, back to one that has marks.
 import { decodeUtf8 } from '../../lib/encodings.ts';
-import { includes, isSameDot, type Vector, type Version } from '../../versions/index.ts';
+import { includes, isLastIn, isSameDot, type Vector, type Version } from '../../versions/index.ts';
 import { isFields } from '../json.ts';
 import { withDoubts } from './doubts.ts';
 import { type Doubt, type MarkedObject, markChanges, markOf } from './field-marks.ts';
@@ -50,7 +50,10 @@ export function follows(next: Version, previous: Version): boolean {
   const { ctx, dot } = next.stamp;
   if (isSameDot(dot, previous.stamp.dot)) return next.checksum === previous.checksum;
   const [parent, other] = next.parents;
-  if (parent === undefined || other !== undefined || next.settled === true) return false;
+  if (parent === undefined || next.settled === true) return false;
+  // A person who revises a decision has seen both sides, so that is a write like any other.
+  const isByResolver = other !== undefined && !isLastIn(next, dot);
+  if (isByResolver) return false;
   if (!isSameDot(parent, previous.stamp.dot)) return false;
   return includes({ ...previous.stamp.ctx, [dot.site]: dot.revision }, ctx);
 }
@@ -82,7 +85,8 @@ function markNext(
   const isVague = previous === undefined && parents.length > 0;
   const root = markChanges(value, before?.root, markOf(stamp, isVague));
   const doubts = before?.doubts ?? [];
-  const isOwnWrite = isLocal(version) && parents.length < 2 && settled !== true;
+  const isWrite = settled !== true && (parents.length < 2 || previous !== undefined);
+  const isOwnWrite = isWrite && isLocal(version);
   if (isOwnWrite) return { root, stamp, doubts };
   return { root, stamp, doubts: doubtsOfUnmarked(version, doubts, previous?.stamp.ctx) };
 }

@@ -210,3 +210,52 @@ test('a field that returns with the unconfirmed write of a new epoch is a guess'
   expect(await sites.settled()).toEqual({ a: 0, b: 1 });
   expect(await sites.guesses()).toContain('/a');
 });
+
+/** A person at eu revises a merge that both sites have, and picks eu's side. */
+async function reviseMerge(): Promise<MergingSites<'eu' | 'us'>> {
+  const sites = await MergingSites.open({ eu: {}, us: {} });
+  await hideAncestor(sites, { a: 0, b: 0 });
+  await sites.change('eu', { a: 'eu' });
+  await sites.change('us', { a: 'us', unwanted: 1 });
+  await sites.send('us', 'eu');
+  await sites.send('eu', 'us');
+  for (const record of await sites.records('eu')) {
+    await sites.at.eu.receivers[0]?.conflicts.resolve(record, { type: 'target', by: 'anna' });
+  }
+  return sites;
+}
+
+test("a peer does not take a person's revision of a merge for dropped fields", async () => {
+  const sites = await reviseMerge();
+  expect(await sites.settled()).toEqual({ a: 'eu', b: 0 });
+  expect(await sites.records('us')).toEqual([]);
+});
+
+test.each([
+  ['eu', 'us'],
+  ['us', 'eu'],
+] as const)("a person's revision survives a concurrent write, sent from %s", async (from, to) => {
+  const sites = await reviseMerge();
+  await sites.change('us', { b: 1 });
+  await sites.send(from, to);
+  expect(await sites.settled()).toEqual({ a: 'eu', b: 1 });
+  expect(await sites.guesses()).toEqual([]);
+});
+
+test('if a change loses at one site and wins at another, both losers are in records', async () => {
+  const sites = await MergingSites.open(THREE);
+  await sites.set('eu', { a: 0 });
+  await sites.exchange(1);
+  await sites.change('eu', { a: undefined });
+  await sites.send('eu', 'ap');
+  await sites.change('ap', { a: 'added again' });
+  await sites.change('us', { a: 'changed' });
+  await sites.change('eu', { b: 1 });
+  await sites.send('us', 'eu', 'ap');
+  expect(await sites.settled()).toEqual({ b: 1 });
+  const losers = (await sites.records()).filter(({ hasLoser }) => hasLoser);
+  expect(losers.map(({ conflict }) => [conflict.source.content, conflict.target.content])).toEqual([
+    [{ a: 'changed' }, { b: 1 }],
+    [{ a: 'changed' }, { a: 'added again' }],
+  ]);
+});
