@@ -1,0 +1,51 @@
+// The counter in the guide to merges, run as it is printed there.
+import { readFile } from 'node:fs/promises';
+import { expect, test } from 'vitest';
+import { MergingSites } from '../../support/sync/merging-sites.ts';
+import type { EngineSite } from '../../support/sync/sync-world.ts';
+
+interface Counter {
+  addLike(post: string, site: string): Promise<unknown>;
+  countLikes(post: string): Promise<number>;
+}
+
+const guide = await readFile(new URL('../../../docs/guide/merges.md', import.meta.url), 'utf8');
+const [, code] = /## Counters\n[\s\S]*?```js\n([\s\S]*?)```/.exec(guide) ?? [];
+
+function counterAt(site: EngineSite): Counter {
+  const run = new Function('cluster', `${code}; return { addLike, countLikes };`);
+  return run({ keys: () => site.keys() });
+}
+
+test("the guide's counter counts every like from concurrent callers at three sites", async () => {
+  const names = ['eu', 'us', 'ap'] as const;
+  const sites = await MergingSites.open({ eu: {}, us: {}, ap: {} });
+  const likeTwice = (name: (typeof names)[number]) => {
+    return [1, 2].map(() => counterAt(sites.at[name]).addLike('k', name));
+  };
+  for (const [from, to] of [
+    ['eu', 'us'],
+    ['us', 'ap'],
+    ['eu', 'ap'],
+    ['ap', 'us'],
+  ] as const) {
+    await Promise.all(names.flatMap(likeTwice));
+    await sites.send(from, to);
+  }
+  expect(await sites.settled()).toEqual({ eu: 8, us: 8, ap: 8 });
+  for (const name of names) expect(await counterAt(sites.at[name]).countLikes('k')).toBe(24);
+  expect(await sites.guesses()).toEqual([]);
+});
+
+test("the guide's counter is right after both sites have pruned their ancestor", async () => {
+  const short = { settings: { keepVersions: 2, keepRevisions: 1 } };
+  const sites = await MergingSites.open({ eu: short, us: short });
+  await sites.set('eu', { eu: 1, us: 1 });
+  await sites.exchange(1);
+  for (const name of ['eu', 'us'] as const) {
+    await sites.world.clock.advance(1);
+    for (let count = 0; count < 4; count++) await counterAt(sites.at[name]).addLike('k', name);
+  }
+  expect(await sites.settled()).toEqual({ eu: 5, us: 5 });
+  expect(await sites.guesses()).toEqual(['/eu', '/us']);
+});
