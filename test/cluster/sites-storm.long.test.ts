@@ -23,7 +23,7 @@ async function play(storm: Storm): Promise<void> {
     'cut between the sites': some,
     'cut inside of a site': some,
   });
-  expect(storm.ledger.conflicts, 'writes that were in a conflict').toBeGreaterThan(10);
+  expect(storm.records, 'conflict records').toBeGreaterThan(10);
   expect(storm.checks, 'comparisons of the sites').toBeGreaterThan(10);
 }
 

@@ -21,10 +21,12 @@ const FOUND = [4_006_135, 5_011_057, 4_020_400, 9_009_535, 9_517_492, 9_505_935,
 const LATE_BATCH = 140;
 /** Here users go to every limit. */
 const EXTREMES = 22;
+/** Here a deletion wins a merge, a user writes over that, and the merge's record is replaced. */
+const MERGED_DELETION = 1087;
 
 describe('sites that replicate to each other', () => {
   it('agree in the end and lose no write, whatever messages and processes suffer', async () => {
-    for (const seed of [...Array(SEEDS).keys(), LATE_BATCH, EXTREMES, ...FOUND]) {
+    for (const seed of [...Array(SEEDS).keys(), LATE_BATCH, EXTREMES, MERGED_DELETION, ...FOUND]) {
       const { broken } = await simulateSites(drawPlan(seed));
       expect(broken, `npm run sim:sites -- --seed ${seed}`).toBeUndefined();
     }

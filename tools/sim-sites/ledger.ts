@@ -47,6 +47,8 @@ export class Ledger {
   readonly #discarded = new Set<string>();
   /** Writes that have reached another site. */
   readonly #replicated = new Set<string>();
+  /** A merge that a deletion has won is a deletion with a dot of its own. It stands for these. */
+  readonly #deletionsIn = new Map<string, readonly string[]>();
   readonly faults: string[] = [];
   #texts = 0;
 
@@ -65,7 +67,7 @@ export class Ledger {
   wrote(site: JudgedSite, before: Version | undefined, after: Version | undefined): void {
     if (after === undefined) throw new Error('a key is missing just after it was written');
     const { deleted, key, stamp } = after;
-    for (const id of idsOf(before)) this.#seen.add(id);
+    for (const id of this.#writesIn(before)) this.#seen.add(id);
     if (before === undefined) this.#sawForgotten(site, key);
     for (const id of idsOf(after)) {
       this.#writes.push({ id, site: site.name, key, dot: stamp.dot, isDeletion: deleted });
@@ -86,8 +88,14 @@ export class Ledger {
       };
       recorded.push(...idsOf(conflict.source), ...idsOf(conflict.target));
     }
-    for (const { received } of command.writes) {
+    for (const { key, namespace, received } of command.writes) {
       for (const id of idsOf(received?.version)) this.#replicated.add(id);
+      const merged = received?.take === 'merged' ? log.latest(namespace, key) : undefined;
+      if (merged?.deleted !== true) continue;
+      const sides = [received?.version, log.latest(namespace, key, merged.revision - 1)];
+      const deletions = sides.flatMap((side) => (side?.deleted ? this.#writesIn(side) : []));
+      for (const id of idsOf(merged))
+        if (!this.#deletionsIn.has(id)) this.#deletionsIn.set(id, deletions);
     }
   }
 
@@ -99,7 +107,7 @@ export class Ledger {
       const local = latest(key);
       if (local?.deleted !== true) continue;
       for (const version of [local, received.version]) {
-        for (const id of idsOf(version)) this.#seen.add(id);
+        for (const id of this.#writesIn(version)) this.#seen.add(id);
       }
     }
   }
@@ -127,7 +135,7 @@ export class Ledger {
     const [state] = states;
     // An eviction is announced, so nothing is lost in silence.
     if (state === undefined || states.some(({ evicted }) => evicted > 0)) return undefined;
-    const recorded = new Set(states.flatMap(sidesIn).flatMap(idsOf));
+    const recorded = new Set(states.flatMap(sidesIn).flatMap((side) => this.#writesIn(side)));
     const inKeys = new Set([...state.keys.values()].flatMap(idsOf));
     for (const { id, isDeletion, key, site } of this.#writes) {
       // A deletion that a restore discarded has no value by which it could be traced.
@@ -139,6 +147,10 @@ export class Ledger {
       return `${what}: ${site} wrote ${id} to ${key}, which is ${endOf(state, key)}`;
     }
     return undefined;
+  }
+
+  #writesIn(version: Version | undefined): readonly string[] {
+    return idsOf(version).flatMap((id) => [id, ...(this.#deletionsIn.get(id) ?? [])]);
   }
 
   /** A site that has purged a tombstone knew the deletion, so a new write there has seen it. */

@@ -30,6 +30,8 @@ export class Storm implements StormWorld {
   readonly seed: number;
   /** What happened how often. */
   readonly events: Record<string, number> = {};
+  /** The number of conflict records that can be listed at the end. */
+  records = 0;
   readonly lines: string[] = [];
   readonly #random: Random;
   readonly #sites: readonly StormSite[];
@@ -220,8 +222,10 @@ export class Storm implements StormWorld {
     if (missing !== undefined) return `${missing} was acknowledged, and never applied`;
     const wrong = this.#refused.find((text) => known.has(text));
     if (wrong !== undefined) return `${wrong} was refused as not applied, and was applied`;
-    const states = this.#sites.map(({ leader, name }) => readFinalState(name, leader?.machine));
-    return this.ledger.judge(await Promise.all(states), { isRestored: true, keepsBoth: false });
+    const read = this.#sites.map(({ leader, name }) => readFinalState(name, leader?.machine));
+    const states = await Promise.all(read);
+    this.records = states.flatMap(({ records }) => records).length;
+    return this.ledger.judge(states, { isRestored: true, keepsBoth: false });
   }
 
   #texts(): readonly string[] {
