@@ -94,7 +94,7 @@ const LISTED_SEEDS = 150;
 
 const STORE_FOLDERS: readonly string[] = ['src/disk/', 'src/file-storage/', 'src/level/'];
 const OF_MACHINES =
-  /^src\/(machines\/defined\/|cluster\/(machines\/|supervision\/|member\/member-|rules\/co))/;
+  /^src\/(machines\/defined\/|cluster\/(machines\/|supervision\/|member\/member-|rules\/(co|rep)))/;
 const OF_HAND_WRITTEN = /^src\/(cluster\/hand-written\/|http\/(gateway|checked-)|host\/send-order)/;
 const OF_LIVE_QUERIES =
   /^src\/(machines\/live-queries\/|http\/calls\/query-|cluster\/data\/value-schema)/;
@@ -136,6 +136,9 @@ const TESTS = {
   machines: [
     'test/unit/cluster/machine-',
     'test/unit/cluster/cluster-machine',
+    'test/unit/cluster/forgotten-version',
+    'test/unit/cluster/previous',
+    'test/unit/cluster/stand-ins',
     'test/unit/cluster/key-schemas',
     'test/unit/cluster/live-queries',
     'test/unit/http/live-queries',

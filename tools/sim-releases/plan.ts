@@ -54,12 +54,16 @@ export function drawPlan(seed: number, story?: Story): ReleasesPlan {
   const isOrderly = nextFloat(prng) < 0.35 && bank !== 'setting';
   const other = pick(NAMES.filter((name) => name !== 'setting'));
   const size = pick(bank === 'setting' ? [3, 3, 3, 5] : [1, 2, 3, 3, 3, 3, 3, 3, 3, 5]);
+  const stories = nextFloat(prng) < 0.4 ? { bank, other } : { bank };
+  // Only a leader that closes has the members compare before another code answers.
+  const isEdited = Object.values(stories).includes('forgotten');
+  const orderly = ORDERLY.filter((fault) => fault !== 'election' || !isEdited);
   return {
     seed,
     size,
-    stories: nextFloat(prng) < 0.4 ? { bank, other } : { bank },
+    stories,
     isOrderly,
-    faults: isOrderly ? ORDERLY : CLUSTER_FAULTS,
+    faults: isOrderly ? orderly : CLUSTER_FAULTS,
     faultsPerRelease: pick([2, 4, 8]),
   };
 }

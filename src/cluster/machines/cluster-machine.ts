@@ -67,6 +67,8 @@ export interface ClusterObserver extends MachineObserver {
   refusalOf(command: unknown): CoxswainError | undefined;
   /** True until this leader has applied the entries of its predecessors. */
   isBehind(): boolean;
+  /** True for the moment in which a stand-in waits for its version, so that no timer fires. */
+  defersTicks(standIn: SupervisedMachine): boolean;
 }
 
 export interface ClusterMachineOptions {
@@ -205,7 +207,8 @@ export class ClusterMachine
       const ms = part.nextDeadlineMs();
       if (ms !== undefined && (first === undefined || ms < first)) first = ms;
     }
-    return first;
+    // A tick goes to all parts, whichever has asked for it.
+    return first !== undefined && this.inForce.some(this.#defersTicks) ? undefined : first;
   }
 
   tick(context: ApplyContext): Eventually<void> {
@@ -336,6 +339,9 @@ export class ClusterMachine
     this.observer?.changed('raised', context.index);
     return this.versions;
   }
+
+  readonly #defersTicks = (supervised: SupervisedMachine): boolean =>
+    supervised.isStandIn && this.observer?.defersTicks(supervised) === true;
 
   readonly #progressed = (): void => {
     this.progressMs = this.#clock.now();

@@ -83,10 +83,8 @@ export class DefinedPart implements MachinePart {
   }
 
   nextDeadlineMs(): number | undefined {
-    const running = this.#running;
-    if (running.suspension !== undefined || running.timers.isShut) return undefined;
-    const isDeferred = running.isStandIn && this.#parts.observer()?.defersTimers(running);
-    return isDeferred ? undefined : running.machine.nextDeadlineMs?.();
+    const { machine, suspension, timers } = this.#running;
+    return suspension === undefined && !timers.isShut ? machine.nextDeadlineMs?.() : undefined;
   }
 
   tick(context: ApplyContext): void {

@@ -50,8 +50,6 @@ import { TimerGate } from './timer-gate.ts';
 export interface MachineObserver {
   /** The last term in which this member has led, so callers get the results of its entries. */
   readonly ledTerm: number;
-  /** True while this leader should log no tick for the timers of a stand-in. */
-  defersTimers(supervised: SupervisedMachine): boolean;
   /** A command or a query is about to run, or a timer has fired. */
   called(
     supervised: SupervisedMachine,

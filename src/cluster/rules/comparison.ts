@@ -139,9 +139,11 @@ function sidesOf(reports: ReportRound['reports']): readonly StateSide[] {
 
 /** Undefined if the difference may have another cause than different code. */
 function decideByCode(ballot: Ballot): Ruling | undefined {
-  const { isWhole, sides, voters } = ballot;
+  const { isWhole, leader, sides, voters } = ballot;
   if (sides.length < 2 || !hasSeveralCodes(ballot)) return undefined;
-  const answered = sides.filter((side) => answersOf(side, ballot).length > 0);
+  const before = sides.filter((side) => answersOf(side, ballot).length > 0);
+  // If only timers have made the difference, the leader has given the results since the check.
+  const answered = before.length > 0 ? before : sides.filter(({ ids }) => ids.includes(leader));
   const [first, second] = answered;
   if ((first ? answered : sides).some((side) => isImpure(side, ballot))) return undefined;
   const isSole = first !== undefined && second === undefined;

@@ -240,7 +240,7 @@ export class Comparisons {
     const { basis, isUnequal, isWhole, losers, source, winners } = verdict;
     if (!isUnequal && winners.length === 0 && !(basis === 'unproven' && isWhole)) return;
     for (const [later, { outvoted }] of this.#rounds) {
-      if (later > index) outvoted.set(name, basis === 'leader' ? [] : losers);
+      if (later > index && winners.length > 0) outvoted.set(name, basis === 'leader' ? [] : losers);
     }
     const isHistory = this.#parts.isHistory(index);
     applyVerdict(supervised, self, { index, isHistory, reports, verdict });

@@ -29,6 +29,15 @@ export async function compareBeforeClosing(
   parts: LastComparisonParts,
   supervised: SupervisedMachine,
 ): Promise<void> {
+  // A repair that was under way may have sent a state from before the last calls.
+  if (await compareOnce(parts, supervised)) await compareOnce(parts, supervised);
+}
+
+/** Resolves with true if it has waited for a repair. */
+async function compareOnce(
+  parts: LastComparisonParts,
+  supervised: SupervisedMachine,
+): Promise<boolean> {
   const { checks, clock, comparisons, node, repairs, signal } = parts;
   const { name } = supervised;
   const after = node.status().last;
@@ -47,13 +56,16 @@ export async function compareBeforeClosing(
     checks.hurry(name);
     await until(patienceMs, () => isCompared() || supervised.needsItsCode);
   }
-  if (supervised.needsItsCode)
-    return until(PATIENCE_MS, () => supervised.timers.term !== undefined);
+  if (supervised.needsItsCode) {
+    await until(PATIENCE_MS, () => supervised.timers.term !== undefined);
+    return false;
+  }
   await until(patienceMs, () => verdict()?.verdict.needsRecheck !== true);
   const { index = 0, verdict: last } = verdict() ?? {};
-  if (last?.isUnequal !== true || last.source === undefined) return;
+  if (last?.isUnequal !== true || last.source === undefined) return false;
   repairs.hurry(name);
   await until(patienceMs, () => comparisons.isOutdated(name, index));
+  return true;
 }
 
 function runningVoters({ node, self }: SupervisionParts): readonly string[] {

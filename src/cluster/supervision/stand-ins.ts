@@ -90,7 +90,6 @@ export class StandIns {
    */
   defers(supervised: SupervisedMachine): boolean {
     const { name } = supervised;
-    if (this.#trials.failureOf(name) !== undefined) return true;
     if (this.#answered.has(name)) return false;
     const { clock, node } = this.#parts;
     if (!this.#peers.haveLaterVersion(supervised, node.status().electionTimeoutMs[0])) {
@@ -102,6 +101,13 @@ export class StandIns {
     return clock.now() < sinceMs + RISING_MS || this.#trials.isRunning(name);
   }
 
+  /** After a failed trial, ticks go on as soon as the timers of this machine are held. */
+  defersTicks(standIn: SupervisedMachine): boolean {
+    if (standIn.timers.term !== undefined || standIn.machine.pendingTimers === 0) return false;
+    const canHold = this.#parts.node.status().machineVersion >= KV_SINCE.standIns;
+    return this.#trials.failureOf(standIn.name) === undefined ? this.defers(standIn) : canHold;
+  }
+
   /** True if a query on this stand-in has to be answered by the leader. */
   mustAsk(supervised: SupervisedMachine): boolean {
     if (!supervised.isStandIn || supervised.dispute !== undefined) return false;
@@ -110,7 +116,7 @@ export class StandIns {
     const { leader = this.#parts.self, role } = status;
     const isUnknown = leader !== this.#parts.self && this.#peers.silentMs(leader) === NEVER;
     const isServed = this.#voters(status).some(({ serves }) => serves.includes(supervised.name));
-    const isRising = role === 'leader' && this.defers(supervised);
+    const isRising = role === 'leader' && (this.#hasFailed(supervised) || this.defers(supervised));
     return supervised.needsItsCode || isUnknown || isServed || isRising;
   }
 
@@ -137,6 +143,10 @@ export class StandIns {
     const voters = this.#voters(node.status());
     const areAlike = voters.every(({ serves }) => serves.length === machine.inForce.length);
     return areAlike ? undefined : findBetterLeader([], voters, this.#stopped())?.id;
+  }
+
+  #hasFailed({ isStandIn, name }: SupervisedMachine): boolean {
+    return isStandIn && this.#trials.failureOf(name) !== undefined;
   }
 
   #betterLeader(status: NodeStatus) {
@@ -182,7 +192,8 @@ export class StandIns {
     const served = this.served();
     const [command] = machine.inForce.flatMap((supervised): ClusterCommand[] => {
       const { name: machine, timers } = supervised;
-      const isHeld = wantsHold(supervised);
+      const { dispute, needsItsCode } = supervised;
+      const isHeld = needsItsCode || dispute !== undefined || this.#hasFailed(supervised);
       if (isHeld !== (timers.term !== undefined)) return [{ type: 'hold-timers', machine, isHeld }];
       const isDue = isHeld && timers.term !== term && served.includes(machine);
       return isDue ? [{ type: 'machine', machine, call: MIGRATE }] : [];
@@ -198,8 +209,4 @@ export class StandIns {
     }
     return clock.now() + RESEND_MS;
   }
-}
-
-export function wantsHold({ dispute, needsItsCode }: SupervisedMachine): boolean {
-  return needsItsCode || dispute !== undefined;
 }

@@ -259,8 +259,8 @@ export class Supervisor implements ClusterObserver {
     return this.#electedAt > 0;
   }
 
-  defersTimers(supervised: SupervisedMachine): boolean {
-    return this.#standIns.defers(supervised);
+  defersTicks(standIn: SupervisedMachine): boolean {
+    return this.#standIns.defersTicks(standIn);
   }
 
   failureOf({ name, suspension }: SupervisedMachine): CoxswainError | undefined {

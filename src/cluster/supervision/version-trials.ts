@@ -83,6 +83,7 @@ export class VersionTrials {
         `version ${to} has failed on a copy: ${messageOf(err)}. Correct migrate, or go back`;
       const notBeforeMs = clock.now() + Math.max(RETRY_MS, PAUSE_FACTOR * (clock.now() - startMs));
       this.#failed.set(machine, { from, message, commands, notBeforeMs });
+      this.#parts.wake();
       notices.tell('error', `trial ${machine}`, { err, machine, version: to }, message);
       return false;
     } finally {

@@ -142,3 +142,22 @@ test('a stand-in whose results differ, but not its state, is stopped too', async
   await stop('c');
   expect(await failureOf(box('a').add(undefined, { timeoutMs: 1000 }))).toMatchObject(WAITS);
 });
+
+test('a single member fires no timer before the migration, also if a key expires', async () => {
+  const Later = defineMachine({
+    state: () => ({ seats: new Map(), expired: 0 }),
+    version: 2,
+    migrate: (box) => ({ ...box, expired: [] }),
+    commands: { hold() {} },
+    queries: { expired: ({ expired }) => expired },
+    timers: { expire: ({ expired }) => expired.push('once') },
+  });
+  const { box, clock, member, run, startWith, stop } = await releasing(First, { size: 1 });
+  await run(box('a').hold(1000));
+  await run(member('a').keys('other').set('ticks', 1, { ttlMs: 1000 }));
+  await stop('a');
+  await clock.advance(5000);
+  await startWith('a', Later);
+  await clock.advance(5000);
+  expect(await run(box('a').expired())).toEqual(['once']);
+});

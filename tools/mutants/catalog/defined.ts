@@ -9,24 +9,22 @@ export const DEFINED: readonly Mutant[] = fromRows('docs/guide/state-machines.md
     'command-runs-before-its-version',
     'a new command runs although its version is not in force, so members differ',
     MACHINE,
-    'if (since > this.#stateVersion) return notInForce(since, this.#stateVersion);\n' +
-      '    const handler = this.#definition.commands.get(name);',
-    'const handler = this.#definition.commands.get(name);\n' +
-      'if (handler) Object.assign(handler, { since: 1 });',
+    "if (since > this.#stateVersion) return notInForce(since, this.#stateVersion);",
+    "Object.assign(this.#definition.commands.get(name) ?? {}, { since: 1 });",
   ],
   [
     'unknown-command-is-skipped',
     'a member skips a command that its code lacks, while the others run it',
     MACHINE,
-    'if (handler === undefined || handler.since > this.#stateVersion) {',
-    'if (handler === undefined) return MALFORMED;\n    if (handler.since > this.#stateVersion) {',
+    "return this.#lacks(name, since);",
+    "return MALFORMED;",
   ],
   [
     'restore-forgets-the-version',
     'a state from a snapshot is migrated a second time',
     MACHINE,
-    'this.#stateVersion = contents.version;',
-    '',
+    "this.#setVersion(contents.version);",
+    "",
   ],
   [
     'restore-forgets-the-timers',
@@ -39,8 +37,8 @@ export const DEFINED: readonly Mutant[] = fromRows('docs/guide/state-machines.md
     'migration-skips-a-version',
     'a state that is two versions behind gets only the first migration',
     MACHINE,
-    'if (next === undefined) continue;\n',
-    'this.#stateVersion = entry.machineVersion - 1;\nif (next === undefined) continue;\n',
+    "this.#setVersion(from + 1);",
+    "from = entry.machineVersion - 1;\nthis.#setVersion(from + 1);",
   ],
   [
     'async-command-is-accepted',

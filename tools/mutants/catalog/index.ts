@@ -27,6 +27,7 @@ import { READS_MUTANTS } from './reads.ts';
 import { REQUESTS_MUTANTS } from './requests.ts';
 import { SESSIONS } from './sessions.ts';
 import { SHARED_FOLDER } from './shared-folder.ts';
+import { RELEASES } from './releases.ts';
 import { SITES } from './sites.ts';
 import { SNAPSHOTS } from './snapshots.ts';
 import { SNAPSHOTS_CORE } from './snapshots-core.ts';
@@ -48,6 +49,7 @@ export const CATALOG: readonly Mutant[] = [
   ...IDENTITY,
   ...LISTED,
   ...MACHINES,
+  ...RELEASES,
   ...LARGE_MAP,
   ...HAND_WRITTEN,
   ...SHARED_FOLDER,
