@@ -224,3 +224,35 @@ test('a function of a machine always has wallMs, and a context for a test may la
   stamp([], undefined, { ...entry, after: () => 1, cancel: () => false });
   Bank.create().apply(Bank.call('clear'), entry);
 });
+
+describe('a definition with previous', () => {
+  const First = defineMachine({
+    state: () => new Map<string, string>(),
+    commands: { book: (seats, seat: string) => seats.set(seat, 'taken').size },
+  });
+  const state = () => ({ seats: new Map<string, string>(), count: 0 });
+
+  test('migrates from the earlier state, and has its own calls', () => {
+    const Second = defineMachine({
+      previous: First,
+      state,
+      migrate(seats) {
+        expectTypeOf(seats).toEqualTypeOf<Map<string, string>>();
+        return { seats, count: seats.size };
+      },
+      commands: { book: (box, _seat: string, { after }) => after(++box.count, 'free', 1) },
+      timers: { free: (box, count: number) => (box.count -= count) },
+    });
+    expectTypeOf(Second.create().state).toEqualTypeOf<ReturnType<typeof state>>();
+    expectTypeOf<CallsOf<typeof Second>['book']>().returns.resolves.toBeNumber();
+    defineMachine({ previous: Second, state, migrate: (box) => void box.count++, commands: {} });
+    defineMachine({ previous: 1, state, commands: { count: (box) => box.count } });
+  });
+
+  test('refuses a migration that is not complete', () => {
+    // @ts-expect-error count is missing
+    defineMachine({ previous: First, state, migrate: (seats) => ({ seats }), commands: {} });
+    // @ts-expect-error the earlier state has another shape
+    defineMachine({ previous: First, state, migrate: (seats) => seats.clear(), commands: {} });
+  });
+});

@@ -279,19 +279,25 @@ export class Comparisons {
           ? describeUnproven(machine)
           : `${start} between ${ids.join(' and ')}, and no majority is equal. It is repaired ` +
             `once all voters have reported.${first} ${ADVICE}`;
-      const dueMs = this.#undecided.get(machine)?.dueMs ?? clock.now() + UNDECIDED_MS;
-      if (ids.length > 1 || verdict.isWhole) this.#undecided.set(machine, { dueMs, text });
+      if (ids.length > 1 || verdict.isWhole) this.#defer(machine, text);
       return;
     }
+    const advice = verdict.hasStandInDiffered ? PREVIOUS_ADVICE : ADVICE;
+    const message = `${describeVerdict(start, verdict, differing)}${first} ${advice}`;
+    if (basis === 'proven' && verdict.source === undefined) return this.#defer(machine, message);
     this.#undecided.delete(machine);
     // A suspended member has logged why.
     if (differing.length === 0) return;
     if (basis === 'leader' || differing.includes(self)) this.#differedMs.set(machine, clock.now());
     if (verdict.needsRecheck) return;
     const subject = `differs ${machine} ${basis} ${differing.includes(self)}`;
-    const advice = verdict.hasStandInDiffered ? PREVIOUS_ADVICE : ADVICE;
-    const message = `${describeVerdict(start, verdict, differing)}${first} ${advice}`;
     notices.tell('error', subject, { machine, index, members: differing }, message);
+  }
+
+  /** The text is logged unless the remaining reports come soon. */
+  #defer(machine: string, text: string): void {
+    const dueMs = this.#undecided.get(machine)?.dueMs ?? this.#parts.clock.now() + UNDECIDED_MS;
+    this.#undecided.set(machine, { dueMs, text });
   }
 
   async #compareWithPast({ local }: OpenRound, past: readonly MachineReport[]): Promise<void> {

@@ -54,20 +54,6 @@ export class StandIns {
     return all.flatMap(({ isStandIn, isTrusted, name }) => (isTrusted && !isStandIn ? name : []));
   }
 
-  /** Call it once this member has caught up. */
-  warnAtStart(): void {
-    for (const { isStandIn, name: machine, provenance, version } of this.#parts.machine.inForce) {
-      const waits = this.#peers.whoLacks(machine, version + 1) !== '';
-      if (!isStandIn || (!waits && provenance.isProven)) continue;
-      const message =
-        `version ${version} of the machine '${machine}' is in force, and this code has no ` +
-        'definition for it. While no member with the earlier code runs, its commands run on the ' +
-        'earlier state, and a mistake there can lose confirmed ones. Give defineMachine the ' +
-        "earlier definition as previous, or previous: 'self' if this code is written for both";
-      this.#parts.notices.once('warn', { machine, version }, message);
-    }
-  }
-
   /** Why this leader logs no call of a machine for which it is a stand-in. */
   refusalOf(supervised: SupervisedMachine): CoxswainError | undefined {
     const { name, needsItsCode, version } = supervised;
@@ -132,6 +118,7 @@ export class StandIns {
       this.#peers.announce();
     }
     const nextMs = isStandIn ? this.#askedMs + ASK_SHARE * status.electionTimeoutMs[0] : NEVER;
+    if (isStandIn && this.isServing) this.#warn();
     if (status.role !== 'leader') return nextMs;
     if (isStandIn && this.isServing) this.#handOver(status);
     return Math.min(nextMs, this.#tendTimers(status));
@@ -143,6 +130,20 @@ export class StandIns {
     const voters = this.#voters(node.status());
     const areAlike = voters.every(({ serves }) => serves.length === machine.inForce.length);
     return areAlike ? undefined : findBetterLeader([], voters, this.#stopped())?.id;
+  }
+
+  /** A version that rises at once, as after the restart of a single member, needs no warning. */
+  #warn(): void {
+    for (const { isStandIn, name: machine, provenance, version } of this.#parts.machine.inForce) {
+      const waits = this.#peers.whoLacks(machine, version + 1) !== '';
+      if (!isStandIn || (!waits && provenance.isProven)) continue;
+      const message =
+        `version ${version} of the machine '${machine}' is in force, and this code has no ` +
+        'definition for it. While no member with the earlier code runs, its commands run on the ' +
+        'earlier state, and a mistake there can lose confirmed ones. Give defineMachine the ' +
+        "earlier definition as previous, or previous: 'self' if this code is written for both";
+      this.#parts.notices.once('warn', { machine, version }, message);
+    }
   }
 
   #hasFailed({ isStandIn, name }: SupervisedMachine): boolean {

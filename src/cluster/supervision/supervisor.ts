@@ -159,7 +159,6 @@ export class Supervisor implements ClusterObserver {
       // The leader must know this code before the first call from this member.
       this.#standIns.isServing = !this.#isClosing;
       this.#peers.announce();
-      this.#standIns.warnAtStart();
       for (const { name } of machine.inForce) this.#checks.hurry(name);
       this.#wakeup.wake();
     });
@@ -359,6 +358,7 @@ export class Supervisor implements ClusterObserver {
     this.#options.versionsChanged();
     if (how === 'restored') this.#repairs.clear();
     else this.#snapshots.commanded(index);
+    this.#wakeup.wake();
     for (const { name } of this.#parts.machine.inForce) {
       if (how === 'raised') this.#checks.commanded(name);
       else {

@@ -10,7 +10,9 @@ const WAITS = { outcome: 'not-applied', message: expect.stringContaining('as pre
 async function differed() {
   const cluster = await releasing(First);
   await cluster.deploy('ab', Hasty);
-  await cluster.clock.advance(500);
+  await cluster.clock.advance(1000);
+  // The members compare at once after the first call, and then pause.
+  await cluster.run(cluster.box('c').hold(1e9));
   expect(await cluster.run(cluster.box('w1').book(['1A', 'Ann']))).toBe(1);
   return cluster;
 }
@@ -107,19 +109,16 @@ test('results come from the old code while it runs, and from a stand-in otherwis
 });
 
 test('a stand-in that leads logs no call while it hands over', async () => {
-  const { box, deploy, member, run } = await releasing(First);
-  await deploy('a', Hasty);
+  const { box, clock, deploy, heal, isolate, lead, member, run } = await releasing(First);
+  await deploy('ab', Hasty);
   const { node } = member('a');
-  const call = new Promise((resolve) => {
-    node.on('role', () => node.status().role === 'leader' && resolve(box('a').book(['1A', 'Ann'])));
-  });
-  node.campaign();
-  const { leader } = member('b').node.status();
-  await run(
-    member(leader)
-      .node.transferLeadership('a')
-      .catch(() => undefined),
-  );
+  const cutOff = () => node.status().role === 'leader' && isolate('c');
+  node.on('role', cutOff);
+  await lead('a');
+  const call = box('a').book(['1A', 'Ann']);
+  await clock.advance(200);
+  node.off('role', cutOff);
+  heal();
   expect(await run(call)).toBe(1);
 });
 

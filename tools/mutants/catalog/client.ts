@@ -10,8 +10,8 @@ export const CLIENT: readonly Mutant[] = fromRows('docs/guide/workers.md', [
     'repeated-call-is-a-new-one',
     'a call that is sent again gets a new sequence number, and is applied twice',
     BATCHER,
-    "\n    this.#repeats.push(call);",
-    "\n    this.#repeats.push(Object.assign(call, { session: undefined, mayBeApplied: false }));",
+    '\n    this.#repeats.push(call);',
+    '\n    this.#repeats.push(Object.assign(call, { session: undefined, mayBeApplied: false }));',
   ],
   [
     'call-repeated-in-a-new-session',
