@@ -20,7 +20,7 @@ const shopOf = (id: string) =>
     queries: { counted: ({ count }) => count },
   });
 
-test('a repair that outlasts many comparisons is not begun again by each of them', async () => {
+test('a repair that outlasts many comparisons ends, with the commands since its start', async () => {
   const { clock, lines, run, startAll, world } = await clusterWorld({
     node: { limits: { maxCommandBytes: 8192 } },
   });
@@ -29,7 +29,7 @@ test('a repair that outlasts many comparisons is not begun again by each of them
   const wrong = members.find((member) => member !== leader);
   const { shop } = leader.machines;
   await run(shop.fill(400_000));
-  // Each chunk takes a round trip, and the order of the members' reports varies.
+  // Each chunk takes a round trip.
   world.network.delayMs = [5, 80];
   await run(shop.count(wrong.node.id));
   const isRepaired = () => lines.some((line) => line.includes('has taken the state'));
