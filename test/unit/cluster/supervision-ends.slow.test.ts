@@ -20,7 +20,7 @@ const shopOf = (id: string) =>
     queries: { counted: ({ count }) => count },
   });
 
-test('a repair that outlasts many comparisons ends, with the commands since its start', async () => {
+test('a repair that outlasts many comparisons ends, and loses no command', async () => {
   const { clock, lines, run, startAll, world } = await clusterWorld({
     node: { limits: { maxCommandBytes: 8192 } },
   });
