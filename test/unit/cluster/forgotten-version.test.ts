@@ -1,6 +1,7 @@
 // Repairs between members whose code or settings differ under one version.
 import { defineMachine } from 'coxswain';
 import { expect, test } from 'vitest';
+import { compareStates } from '../../../src/cluster/rules/index.ts';
 import { releasing } from '../../support/cluster/releasing.ts';
 import { First, Shouting } from '../../support/cluster/seats.ts';
 
@@ -101,3 +102,16 @@ test.each([
     ]);
   },
 );
+
+test.each([
+  ['xyy', 'disputed'],
+  ['xyz', 'leader'],
+])('with the states %s from three texts, the verdict is %s', (digests, basis) => {
+  const reports = [...'abc'].map((id, at) => {
+    const answers = at < 2 ? [[at + 1, id, 9]] : [];
+    const provenance = { unprovenAt: 0, differedIn: 0, codes: [[id, 9]], answers };
+    return [id, { digest: digests[at], provenance }];
+  });
+  const round = { voters: [...'abc'], leader: 'b', reports: new Map(reports) };
+  expect(compareStates(round).basis).toBe(basis);
+});

@@ -109,12 +109,14 @@ test('results come from the old code while it runs, and from a stand-in otherwis
 });
 
 test('a stand-in that leads logs no call while it hands over', async () => {
-  const { box, clock, deploy, heal, isolate, lead, member, run } = await releasing(First);
+  const { box, clock, deploy, heal, isolate, member, run } = await releasing(First);
   await deploy('ab', Hasty);
+  await clock.advance(1000);
   const { node } = member('a');
   const cutOff = () => node.status().role === 'leader' && isolate('c');
   node.on('role', cutOff);
-  await lead('a');
+  void member('c').node.transferLeadership('a').catch(() => undefined);
+  await clock.until(() => node.status().role === 'leader');
   const call = box('a').book(['1A', 'Ann']);
   await clock.advance(200);
   node.off('role', cutOff);
