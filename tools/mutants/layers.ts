@@ -148,6 +148,7 @@ const TESTS = {
     'test/unit/machines/defined/',
     'test/unit/encoding/msgpackr/values',
     'test/sim/authors',
+    'test/sim/releases',
   ],
   tcp: ['test/unit/tcp', 'test/unit/encoding/framing', 'test/contracts/tcp'],
   sync: ['test/unit/sync', 'test/unit/kv', 'test/unit/versions', 'test/unit/conflicts'],

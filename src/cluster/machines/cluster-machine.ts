@@ -67,8 +67,8 @@ export interface ClusterObserver extends MachineObserver {
   refusalOf(command: unknown): CoxswainError | undefined;
   /** True until this leader has applied the entries of its predecessors. */
   isBehind(): boolean;
-  /** True for the moment in which a stand-in waits for its version, so that no timer fires. */
-  defersTicks(standIn: SupervisedMachine): boolean;
+  /** True for a moment before a migration or a handover, in which no timer should fire. */
+  defersTicks(): boolean;
 }
 
 export interface ClusterMachineOptions {
@@ -208,7 +208,7 @@ export class ClusterMachine
       if (ms !== undefined && (first === undefined || ms < first)) first = ms;
     }
     // A tick goes to all parts, whichever has asked for it.
-    return first !== undefined && this.inForce.some(this.#defersTicks) ? undefined : first;
+    return first !== undefined && this.observer?.defersTicks() ? undefined : first;
   }
 
   tick(context: ApplyContext): Eventually<void> {
@@ -339,9 +339,6 @@ export class ClusterMachine
     this.observer?.changed('raised', context.index);
     return this.versions;
   }
-
-  readonly #defersTicks = (supervised: SupervisedMachine): boolean =>
-    supervised.isStandIn && this.observer?.defersTicks(supervised) === true;
 
   readonly #progressed = (): void => {
     this.progressMs = this.#clock.now();

@@ -12,7 +12,7 @@ import {
 import type { MachineContext } from './machine-context.ts';
 
 /** The code is unknown if the host has wrapped the machine. */
-export function codeIdOf(code: CodePrints | undefined, version: number): string {
+function codeIdOf(code: CodePrints | undefined, version: number): string {
   if (code === undefined) return '';
   return createHash('sha256').update(textOf(code, version)).digest('hex').slice(0, 12);
 }

@@ -14,8 +14,8 @@ export interface JudgedRound {
   readonly index: number;
   readonly reports: ReadonlyMap<string, MachineReport>;
   readonly verdict: StateVerdict;
-  /** True if an earlier process has made this member's report, so it may be about another state. */
-  readonly isHistory: boolean;
+  /** False if an earlier process has made this member's report, so it may be of another state. */
+  readonly isOurs: boolean;
 }
 
 export function applyVerdict(
@@ -23,7 +23,7 @@ export function applyVerdict(
   self: string,
   round: JudgedRound,
 ): void {
-  const { index, isHistory, reports, verdict } = round;
+  const { index, isOurs, reports, verdict } = round;
   const { basis, isUnequal, isWhole, losers, winners } = verdict;
   const { name, provenance, version } = supervised;
   const all = [...reports.values()];
@@ -36,7 +36,7 @@ export function applyVerdict(
   if (basis === 'disputed') supervised.dispute ??= disputeOf(name, index, verdict);
   else if (isAgreed) supervised.dispute = undefined;
 
-  const side = isHistory ? [] : (verdict.sides.find((ids) => ids.includes(self)) ?? []);
+  const side = verdict.sides.find((ids) => isOurs && ids.includes(self)) ?? [];
   const answers = side.flatMap((id) => reports.get(id)?.provenance?.answers ?? []);
   provenance.update((before) => withAnswers(before, answers));
   if (verdict.isProven && side.length > 0 && winners.includes(self)) {

@@ -21,6 +21,8 @@ export interface LocalReport extends Pick<OutcomeWindow, 'commands' | 'from'> {
   readonly name: string;
   /** It may have to wait for the digest. */
   readonly report: Promise<MachineReport>;
+  /** The report, once it is complete. */
+  known?: MachineReport;
 }
 
 /** The least time between two checks that follow commands. */
@@ -127,7 +129,9 @@ export class MachineChecks {
       const isCheap = isSmall(supervised.measured);
       const { commands, ...window } = supervised.outcomes.take(index);
       const report = reportOn(supervised, window, isAsked && (!isHistory || isCheap));
-      return { name: supervised.name, from: window.from, commands, report };
+      const local: LocalReport = { name: supervised.name, from: window.from, commands, report };
+      void report.then((known) => Object.assign(local, { known }));
+      return local;
     });
     if (!isHistory) void this.#send(index, reports);
     return reports;

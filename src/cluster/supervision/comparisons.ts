@@ -243,7 +243,10 @@ export class Comparisons {
       if (later > index && winners.length > 0) outvoted.set(name, basis === 'leader' ? [] : losers);
     }
     const isHistory = this.#parts.isHistory(index);
-    applyVerdict(supervised, self, { index, isHistory, reports, verdict });
+    // A member with a new disk finds the reports of its predecessor in the log.
+    const { known } = round.local.find((each) => each.name === name) ?? {};
+    const isOurs = !isHistory && known !== undefined && known.digest === reports.get(self)?.digest;
+    applyVerdict(supervised, self, { index, isOurs, reports, verdict });
     const isSound = ([id, { isOutvoted, isSuspended }]: readonly [string, MachineReport]) =>
       winners.length > 0 ? winners.includes(id) : !isSuspended && !isOutvoted;
     const sound = supervised.dispute ? [] : [...reports].filter(isSound).map(([id]) => id);
@@ -254,7 +257,7 @@ export class Comparisons {
     } else if (isHistory) return;
     else if (isUnequal || basis === 'unproven') {
       this.#announce(name, index, verdict, reports);
-      if (source === self && losers.length > 0) this.#events.repair(name, losers);
+      if (source === self && isOurs && losers.length > 0) this.#events.repair(name, losers);
       if (verdict.needsRecheck && winners[0] === self) this.#events.suspect(name);
       wake();
     } else if (isWhole) this.#culprits.delete(name);

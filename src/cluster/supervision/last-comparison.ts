@@ -46,9 +46,11 @@ async function compareOnce(
     const leads = () => node.status().role === 'leader' && !signal.aborted;
     while (!isDone() && clock.now() < dueMs && leads()) await pause(clock, POLL_MS, signal);
   };
-  const haveReported = () => comparisons.haveReported(name, runningVoters(parts), after);
-  checks.hurryIfSmall(supervised);
-  await until(PATIENCE_MS, haveReported);
+  await until(PATIENCE_MS, () => {
+    // A check that was logged before this began counts as the one that was asked for.
+    if (!comparisons.haveReported(name, [], after)) checks.hurryIfSmall(supervised);
+    return comparisons.haveReported(name, runningVoters(parts), after);
+  });
   const patienceMs = PATIENCE_MS + ENCODINGS * (supervised.measured?.tookMs ?? 0);
   const verdict = () => comparisons.verdictOn(name);
   const isCompared = () => (verdict()?.index ?? 0) > after && verdict()?.verdict.isWhole === true;
@@ -60,7 +62,8 @@ async function compareOnce(
     await until(PATIENCE_MS, () => supervised.timers.term !== undefined);
     return false;
   }
-  await until(patienceMs, () => verdict()?.verdict.needsRecheck !== true);
+  const isFinal = () => verdict()?.verdict.isWhole === true && !verdict()?.verdict.needsRecheck;
+  if (verdict()?.verdict.needsRecheck === true) await until(patienceMs, isFinal);
   const { index = 0, verdict: last } = verdict() ?? {};
   if (last?.isUnequal !== true || last.source === undefined) return false;
   repairs.hurry(name);

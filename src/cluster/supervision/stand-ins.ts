@@ -88,11 +88,12 @@ export class StandIns {
   }
 
   /** After a failed trial, ticks go on as soon as the timers of this machine are held. */
-  defersTicks(standIn: SupervisedMachine): boolean {
+  readonly defersTicks = (standIn: SupervisedMachine): boolean => {
+    if (!standIn.isStandIn) return false;
     if (standIn.timers.term !== undefined || standIn.machine.pendingTimers === 0) return false;
     const canHold = this.#parts.node.status().machineVersion >= KV_SINCE.standIns;
     return this.#trials.failureOf(standIn.name) === undefined ? this.defers(standIn) : canHold;
-  }
+  };
 
   /** True if a query on this stand-in has to be answered by the leader. */
   mustAsk(supervised: SupervisedMachine): boolean {

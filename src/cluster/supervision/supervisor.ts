@@ -258,8 +258,8 @@ export class Supervisor implements ClusterObserver {
     return this.#electedAt > 0;
   }
 
-  defersTicks(standIn: SupervisedMachine): boolean {
-    return this.#standIns.defersTicks(standIn);
+  defersTicks(): boolean {
+    return this.#closing.size > 0 || this.#parts.machine.inForce.some(this.#standIns.defersTicks);
   }
 
   failureOf({ name, suspension }: SupervisedMachine): CoxswainError | undefined {

@@ -3,7 +3,7 @@ import { CoxswainError } from '../../errors.ts';
 import type { CheckedDefinition, NamedFunction } from './check-definition.ts';
 
 /** The definitions that the code has, from the newest to the oldest. */
-export function chainOf(newest: CheckedDefinition): readonly CheckedDefinition[] {
+function chainOf(newest: CheckedDefinition): readonly CheckedDefinition[] {
   const { previous } = newest;
   return typeof previous === 'object' ? [newest, ...chainOf(previous)] : [newest];
 }

@@ -115,10 +115,13 @@ test('a stand-in that leads logs no call while it hands over', async () => {
   const { node } = member('a');
   const cutOff = () => node.status().role === 'leader' && isolate('c');
   node.on('role', cutOff);
-  void member('c').node.transferLeadership('a').catch(() => undefined);
+  void member('c')
+    .node.transferLeadership('a')
+    .catch(() => undefined);
   await clock.until(() => node.status().role === 'leader');
   const call = box('a').book(['1A', 'Ann']);
   await clock.advance(200);
+  expect(node.status().role).toBe('leader');
   node.off('role', cutOff);
   heal();
   expect(await run(call)).toBe(1);

@@ -66,11 +66,11 @@ const ROWS: readonly Row[] = [
     '',
   ],
   [
-    'stand-in-answers-while-handing-over',
-    'a stand-in logs calls until its handover has ended',
-    'src/cluster/supervision/stand-ins.ts',
-    'better?.serves.includes(name)',
-    'better && false',
+    'predecessor-proves-a-state',
+    'a stand-in with a new disk takes the report of its predecessor for its own',
+    'src/cluster/supervision/comparisons.ts',
+    'known !== undefined && known.digest === reports.get(self)?.digest',
+    'true',
   ],
   [
     'stand-in-answers-queries',
@@ -97,7 +97,7 @@ const ROWS: readonly Row[] = [
     'tick-before-the-migration',
     'a single member fires its timers before it has migrated',
     'src/cluster/machines/cluster-machine.ts',
-    'this.inForce.some(this.#defersTicks)',
+    'this.observer?.defersTicks()',
     'false',
   ],
   [
