@@ -47,8 +47,3 @@ export function versionLine(version: Version): string {
 export function printableLines(text: string): string {
   return text.split(/\r?\n/).map(printable).join('\n');
 }
-
-/** Quotes a word in a command that is printed for copying. */
-export function shellWord(word: string): string {
-  return /^[\w./:=,@-]+$/.test(word) ? word : `'${printable(word).replaceAll("'", "'\\''")}'`;
-}

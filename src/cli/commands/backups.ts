@@ -11,9 +11,9 @@ import {
 } from '../../argument-parser/index.ts';
 import { CoxswainError, printable } from '../../errors.ts';
 import { parseAddress } from '../../host/index.ts';
+import { shellWord } from '../../lib/shell-word.ts';
 import type { RecoverProgress } from '../../maintenance/index.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
-import { shellWord } from '../output.ts';
 import { request } from '../request.ts';
 import { writeNewFile } from '../write-new-file.ts';
 

@@ -2,7 +2,7 @@
 // write.
 import { type Invocation, table } from '../../argument-parser/index.ts';
 import { type RetentionShortage, shortageAdvice } from '../../kv/index.ts';
-import { shellWord } from '../output.ts';
+import { shellWord } from '../../lib/shell-word.ts';
 
 /** A dry run lists more, since it is run for that. */
 const MAX_ROWS = 20;

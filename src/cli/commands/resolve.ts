@@ -2,8 +2,8 @@
 import { type CliCommand, table } from '../../argument-parser/index.ts';
 import { printable } from '../../errors.ts';
 import type { DisputeDescription, DisputedSide } from '../../http/index.ts';
+import { shellWord } from '../../lib/shell-word.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
-import { shellWord } from '../output.ts';
 import { requestJson } from '../request.ts';
 
 export const resolve: CliCommand = {

@@ -9,9 +9,9 @@ import {
 import { type ClusterBackups, type OwnMachines, openCluster } from '../../cluster/index.ts';
 import { printable } from '../../errors.ts';
 import { isLoopback, parseAddress } from '../../host/index.ts';
+import { shellWord } from '../../lib/shell-word.ts';
 import { DEFAULT_HTTP } from '../connection.ts';
 import { loadMachines } from '../load-machines.ts';
-import { shellWord } from '../output.ts';
 
 /** Each is the option of `openCluster` with the same name, in camel case. */
 const OPTIONS: Flags = {

@@ -6,7 +6,7 @@ import { invalidOption, Waits } from '../../host/index.ts';
 import type { DisputeDescription, DisputedSide, ServedDispute } from '../../http/index.ts';
 import { differencesOf, type StateDifference } from '../../machines/defined/index.ts';
 import type { Instance } from '../machines/capture-state.ts';
-import type { RepairMachine } from '../machines/commands.ts';
+import type { MachineChunk, RepairMachine } from '../machines/commands.ts';
 import { ReceivedState } from '../machines/received-state.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { Comparisons, LatestVerdict } from './comparisons.ts';
@@ -15,7 +15,10 @@ import type { SupervisionParts } from './parts.ts';
 interface AwaitedState {
   readonly machine: string;
   readonly source: string;
-  chunks?: readonly Uint8Array[];
+  readonly chunks: Uint8Array[];
+  /** The entry that has begun the transfer. */
+  repair?: number;
+  isWhole?: boolean;
 }
 
 const MAX_LISTED = 100;
@@ -28,6 +31,8 @@ export class Disputes {
   readonly #waits: Waits;
   /** The states that calls of `describe` wait for. */
   readonly #views = new Set<AwaitedState>();
+  /** By machine: the last repair that has ended. */
+  readonly #ended = new Map<string, { readonly index: number; readonly source: string }>();
   readonly #kept = new WeakSet<Error>();
 
   constructor(parts: SupervisionParts, comparisons: Comparisons) {
@@ -56,15 +61,25 @@ export class Disputes {
     );
   }
 
-  viewed(machine: string, source: string, chunks: readonly Uint8Array[]): void {
+  begin({ machine, source, viewer }: RepairMachine, index: number): void {
+    if (viewer !== this.#parts.self || this.#parts.isHistory(index)) return;
     for (const view of this.#views) {
-      if (view.machine === machine && view.source === source) view.chunks = chunks;
+      if (view.machine === machine && view.source === source) view.repair ??= index;
     }
-    this.#waits.look();
   }
 
-  /** A repair has ended. */
-  look(): void {
+  chunk({ bytes, isLast, part, repair }: MachineChunk): void {
+    for (const view of this.#views) {
+      if (view.repair !== repair || view.chunks.length !== part) continue;
+      view.chunks.push(bytes);
+      view.isWhole = isLast;
+    }
+    if (isLast) this.#waits.look();
+  }
+
+  /** A repair has ended, at this entry. */
+  ended(machine: string, index: number, source: string): void {
+    this.#ended.set(machine, { index, source });
     this.#waits.look();
   }
 
@@ -101,6 +116,12 @@ export class Disputes {
     const { index } = await node.propose(repair, wait);
     const isDone = () => this.#comparisons.isOutdated(machine, index) || undefined;
     await this.#waits.until(isDone, () => `${source} has not sent its state`, wait);
+    const ended = this.#ended.get(machine);
+    if (ended === undefined || ended.index < index || ended.source === source) return;
+    const message =
+      `another choice has overtaken this one: the machine '${machine}' has the state of ` +
+      `${ended.source}, and not that of ${source}`;
+    throw new CoxswainError('ERR_CONDITION', message, { outcome: 'not-applied' });
   }
 
   /** Throws ERR_CONDITION unless the machine waits for a choice. */
@@ -117,13 +138,17 @@ export class Disputes {
 
   async #fetch(machine: string, source: string, wait: WaitOptions): Promise<Instance | undefined> {
     const { clock, machine: cluster, node, self: viewer } = this.#parts;
-    const view: AwaitedState = { machine, source };
+    const view: AwaitedState = { machine, source, chunks: [] };
     const repair: RepairMachine = { type: 'repair-machine', machine, source, targets: [], viewer };
     this.#views.add(view);
     try {
       const { index, term } = await node.propose(repair, wait);
       const why = () => `${source} has not sent its state`;
-      const chunks = await this.#waits.until(() => view.chunks, why, wait);
+      const chunks = await this.#waits.until(
+        () => (view.isWhole ? view.chunks : undefined),
+        why,
+        wait,
+      );
       const copy = cluster.definedPart(machine)?.createCopy();
       const meta = { index, term, timeMs: 0, machineVersion: cluster.find(machine)?.version ?? 1 };
       if (copy !== undefined) await ReceivedState.load(copy, chunks, meta, clock);

@@ -16,18 +16,14 @@ import { NEVER, PAUSE_FACTOR, type SupervisionParts } from './parts.ts';
 export interface RepairParts extends SupervisionParts {
   readonly chunkBytes: number;
   /** The last chunk of a repair was applied, at this entry. */
-  readonly ended: (machine: string, index: number, isSource: boolean) => void;
+  readonly ended: (machine: string, index: number, source: string) => void;
   /** True if this member's state holds against that of the source, whatever the source thinks. */
   readonly outranks: (machine: string, source: string) => boolean;
-  /** The whole state of another member has come for this one to look at. */
-  readonly viewed: (machine: string, source: string, chunks: readonly Uint8Array[]) => void;
 }
 
 interface StateTransfer {
   readonly index: number;
   readonly repair: RepairMachine;
-  /** Undefined unless this member is the viewer. */
-  readonly viewed: Uint8Array[] | undefined;
   /** Undefined unless this member is a target. */
   readonly received: ReceivedState | undefined;
   /** The unfinished repairs right before this one: a count. */
@@ -120,6 +116,12 @@ export class Repairs {
     const { isChosen, machine: name, source, targets, viewer } = repair;
     const supervised = machine.find(name);
     if (supervised === undefined) return;
+    const isSource = source === self && !isHistory(index);
+    // A state that is only looked at (`disputes.ts`) travels beside a repair, and ends none.
+    if (viewer !== undefined) {
+      if (isSource) void this.#send(name, index, supervised.capture('copy'), () => true);
+      return;
+    }
     const restarts = (this.#transfers.get(name)?.restarts ?? -1) + 1;
     this.#abandon(name);
     const isKept = supervised.dispute !== undefined || outranks(name, source);
@@ -129,7 +131,6 @@ export class Repairs {
     this.#transfers.set(name, {
       index,
       repair,
-      viewed: viewer === self && !isHistory(index) ? [] : undefined,
       received,
       restarts,
       parts: 0,
@@ -137,13 +138,18 @@ export class Repairs {
       heardMs: nowMs,
     });
     if (received !== undefined) supervised.expectState();
-    if (source === self && !isHistory(index))
-      void this.#send(name, index, supervised.capture('copy'));
+    if (isSource) {
+      const isCurrent = () => this.#transfers.get(name)?.index === index;
+      this.#sending.add(name);
+      void this.#send(name, index, supervised.capture('copy'), isCurrent).then(() =>
+        this.#sending.delete(name),
+      );
+    }
     wake();
   }
 
   chunk(chunk: MachineChunk, context: ApplyContext): void {
-    const { clock, ended, isHistory, machine, self, viewed } = this.#parts;
+    const { clock, ended, isHistory, machine, self } = this.#parts;
     const { bytes, isLast, machine: name, part, repair } = chunk;
     const transfer = this.#transfers.get(name);
     const supervised = machine.find(name);
@@ -151,12 +157,9 @@ export class Repairs {
     transfer.parts++;
     transfer.heardMs = clock.now();
     transfer.received?.add(bytes);
-    transfer.viewed?.push(bytes);
     if (!isLast) return;
-    const { isChosen, source, viewer } = transfer.repair;
+    const { isChosen, source } = transfer.repair;
     this.#transfers.delete(name);
-    if (transfer.viewed !== undefined) viewed(name, source, transfer.viewed);
-    if (viewer !== undefined) return;
     this.#wanted.delete(name);
     const pauseMs = Math.max(REPAIR_MS, PAUSE_FACTOR * (transfer.heardMs - transfer.begunMs));
     if (!isHistory(repair)) this.#notBeforeMs.set(name, transfer.heardMs + pauseMs);
@@ -172,7 +175,7 @@ export class Repairs {
       supervised.isOutvoted = false;
       resume();
     }
-    ended(name, context.index, source === self);
+    ended(name, context.index, source);
   }
 
   #abandon(name: string): void {
@@ -184,14 +187,14 @@ export class Repairs {
     machine: string,
     repair: number,
     capture: ReturnType<SupervisedMachine['capture']>,
+    isCurrent: () => boolean,
   ): Promise<void> {
     const { chunkBytes, clock, node, notices, signal } = this.#parts;
-    this.#sending.add(machine);
     try {
       const captured = await capture;
       if (captured === undefined || captured.fault !== undefined) return;
       const pieces = piecesOf(captured.chunks, chunkBytes);
-      const isWanted = () => this.#transfers.get(machine)?.index === repair && !signal.aborted;
+      const isWanted = () => isCurrent() && !signal.aborted;
       for (let [part, piece] = [0, pieces.next().value]; piece !== undefined && isWanted(); ) {
         try {
           const last = piece.isLast && { provenance: captured.provenance };
@@ -214,8 +217,6 @@ export class Repairs {
     } catch (err) {
       const message = `the state of the machine '${machine}' could not be sent`;
       if (!signal.aborted) notices.tell('error', message, { err, machine }, message);
-    } finally {
-      this.#sending.delete(machine);
     }
   }
 

@@ -103,14 +103,13 @@ export class Supervisor implements ClusterObserver {
     this.#repairs = new Repairs({
       ...parts,
       chunkBytes: Math.min(MAX_CHUNK_BYTES, Math.ceil(options.maxCommandBytes / 2)),
-      ended: (name, index, isSource) => {
+      ended: (name, index, source) => {
         this.#comparisons.outdate(name, index);
         this.#snapshots.commanded(index);
-        this.#disputes.look();
-        if (isSource) this.#checks.hurry(name);
+        this.#disputes.ended(name, index, source);
+        if (source === parts.self) this.#checks.hurry(name);
       },
       outranks: (name, source) => this.#comparisons.outranks(name, source),
-      viewed: (name, source, chunks) => this.#disputes.viewed(name, source, chunks),
     });
     this.#comparisons = new Comparisons(parts, {
       suspect: (name) => this.#checks.hurry(name),
@@ -377,8 +376,13 @@ export class Supervisor implements ClusterObserver {
       if (hasLed && !isEdited) this.ledTerm = Math.max(this.ledTerm, context.term);
       this.#comparisons.checked(command, index, this.#checks.apply(command, index));
     } else if (command.type === 'report-machines') this.#comparisons.reported(command);
-    else if (command.type === 'repair-machine') this.#repairs.begin(command, context);
-    else this.#repairs.chunk(command, context);
+    else if (command.type === 'repair-machine') {
+      this.#repairs.begin(command, context);
+      this.#disputes.begin(command, context.index);
+    } else {
+      this.#repairs.chunk(command, context);
+      this.#disputes.chunk(command);
+    }
   }
 
   #noteRole(): void {

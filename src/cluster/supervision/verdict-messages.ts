@@ -1,5 +1,6 @@
 // Words the verdicts of `../rules/comparison.ts` for the log and for callers.
 import { CoxswainError } from '../../errors.ts';
+import { shellWord } from '../../lib/shell-word.ts';
 import type { StateVerdict } from '../rules/index.ts';
 
 export const ADVICE: string =
@@ -38,7 +39,7 @@ export function describeUnproven(machine: string): string {
     `no running member has a state of the machine '${machine}' from the code of its version, and ` +
     'newer code has differed from that. Calls wait until such a member is back. If it has ' +
     'crashed, start it once with the earlier code, or with that definition as previous. To ' +
-    `accept a state as it is, run: coxswain resolve ${machine}`
+    `accept a state as it is, run: coxswain resolve ${shellWord(machine)}`
   );
 }
 
@@ -47,6 +48,7 @@ export function disputeOf(machine: string, index: number, { sides }: StateVerdic
   const message =
     `the machine '${machine}' is suspended since entry ${index}: two codes with one version have ` +
     `both given results, and their states differ (${members}). ` +
-    `Both are kept. To see what differs and to choose one, run: coxswain resolve ${machine}`;
+    `Both are kept. To see what differs and to choose one, run: ` +
+    `coxswain resolve ${shellWord(machine)}`;
   return new CoxswainError('ERR_STATE_MACHINE', message, { outcome: 'not-applied', index });
 }
