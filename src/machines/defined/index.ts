@@ -1,3 +1,4 @@
+export { type CheckedDefinition, DEFINITION } from './check-definition.ts';
 export { defineMachine } from './define-machine.ts';
 export type {
   AnyDefinedMachine,

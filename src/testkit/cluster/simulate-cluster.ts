@@ -24,7 +24,7 @@ export interface ClusterSimulationOptions<M extends OwnMachines> {
   readonly releases: readonly [...(readonly OwnMachines[]), M];
   /** Makes one call. The machines are those of `context.release`, which may lack a newer call. */
   readonly workload: (machines: Cluster<M>['machines'], context: WorkloadContext) => unknown;
-  /** Throws if what callers were told does not agree with what it reads. Runs on each member. */
+  /** Runs on each member. Throws or returns false if a caller was told what it cannot read. */
   readonly invariant?:
     | ((machines: Cluster<M>['machines'], calls: readonly SimulatedCall[]) => unknown)
     | undefined;
@@ -134,7 +134,8 @@ async function brokenInvariant<M extends OwnMachines>(
     const cluster = run.clusterOf(id) as Cluster<M> | undefined;
     if (cluster === undefined) return `the member ${id} has stopped`;
     try {
-      await invariant?.(cluster.machines, run.calls);
+      const holds = await invariant?.(cluster.machines, run.calls);
+      if (holds === false) return `the invariant has returned false on ${id}`;
     } catch (error) {
       return `the invariant has failed on ${id}: ${messageOf(error)}`;
     }

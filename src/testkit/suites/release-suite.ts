@@ -5,6 +5,8 @@ import { ANYTHING, checkArgument, checkOptions, withMethods } from '../../lib/ch
 import { invalidArgument, isLikelyBug, messageOf } from '../../lib/error-helpers.ts';
 import {
   type AnyDefinedMachine,
+  type CheckedDefinition,
+  DEFINITION,
   differencesOf,
   FunctionMachine,
   isCall,
@@ -89,6 +91,7 @@ export function releaseSuite(
   if (later.version < earlier.version) {
     throw invalidArgument('releaseSuite: the earlier machine comes first, and then the later one');
   }
+  checkSamples(earlier, samples);
   const watched = (definition: AnyDefinedMachine, number: number) =>
     watch(new DrivenMachine(definition.create() as Machine, samples, number, earlier.version));
   const fixture: ReleaseFixture = {
@@ -105,6 +108,25 @@ export function releaseSuite(
       run: () => agreeAfter(fixture),
     },
   ];
+}
+
+/** Both codes would refuse such samples alike, so the suite would pass whatever they do. */
+function checkSamples(
+  earlier: AnyDefinedMachine,
+  { commands, queries = [] }: ReleaseSamples,
+): void {
+  if (commands.length === 0) throw invalidArgument('releaseSuite: commands is empty');
+  const definition = Reflect.get(earlier, DEFINITION) as CheckedDefinition | undefined;
+  const query = commands.map(nameOfCall).find((name) => definition?.queries.has(name));
+  if (query !== undefined) {
+    throw invalidArgument(`releaseSuite: '${query}' is a query. Move it from commands to queries`);
+  }
+  const command = queries.map(nameOfCall).find((name) => definition?.commands.has(name));
+  if (command !== undefined) {
+    throw invalidArgument(
+      `releaseSuite: '${command}' is a command. Move it from queries to commands`,
+    );
+  }
 }
 
 function watch(driven: DrivenMachine): ObservedRelease {

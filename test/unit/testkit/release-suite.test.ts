@@ -69,6 +69,14 @@ test('arguments in the wrong order, and samples that are no calls, are refused',
   expect(() => releaseSuite(First, Second, { commands: ['book'] })).toThrow('a list of calls');
 });
 
+test('releaseSuite refuses samples with which every release would pass', () => {
+  const [command, query] = [First.call('hold', 1), First.call('expired')];
+  const suiteOf = (commands, queries?) => () => releaseSuite(First, Second, { commands, queries });
+  expect(suiteOf([])).toThrow('commands is empty');
+  expect(suiteOf([query])).toThrow("'expired' is a query");
+  expect(suiteOf([command], [command])).toThrow("'hold' is a command");
+});
+
 const till = (more) =>
   defineMachine({
     state: () => ({ sum: 0 }),

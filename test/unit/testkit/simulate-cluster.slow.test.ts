@@ -34,6 +34,11 @@ test('the invariant finds a migration that forgets data', async () => {
   expect(violation).toMatch(/the invariant has failed on a/);
 });
 
+test('an invariant that returns false is a violation', async () => {
+  const { violation } = await search(Second, { invariant: async () => false, faults: [] });
+  expect(violation).toBe('the invariant has returned false on a');
+});
+
 test('a workload that never works is no success', async () => {
   const workload = ({ box }) => box.misspelt();
   expect((await search(Second, { workload, faults: [] })).violation).toMatch(
