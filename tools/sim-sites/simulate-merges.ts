@@ -51,7 +51,9 @@ class MergingSite implements Editor, KvProposer {
     const machine = await KvMachine.create(settings);
     const resolver = resolverOf(plan, this.name);
     const receiver = new VersionReceiver<unknown>({
-      proposer: this, machine, namespace: NAMESPACE,
+      proposer: this,
+      machine,
+      namespace: NAMESPACE,
       ...(resolver && { resolver }),
       ...(objects?.maxConflicts && { maxConflicts: objects.maxConflicts }),
     });
