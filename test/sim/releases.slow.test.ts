@@ -9,6 +9,7 @@ test.each([
   [120, 'a verdict comes after the next check'],
   [263, 'a single member has a timer due at its start'],
   [267, 'a stand-in with a new disk meets the reports of its predecessor'],
+  [373, 'a stand-in is queried before it has heard of the others'],
 ])('seed %s: %s', async (seed) => {
   expect((await simulateReleases(drawPlan(seed))).broken).toBeUndefined();
 });

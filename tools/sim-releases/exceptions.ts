@@ -31,6 +31,7 @@ export function exceptionFor([kind]: Finding, run: Circumstances): string | unde
   if (mistake === 'setting') {
     // The members cannot know that a result is wrong before they have compared it.
     if (kind !== 'lost' && isLogged(/differs|another outcome|looks like a bug/)) return 'impure';
+    if (isLogged(/computed it by itself/)) return 'impure, a tie with a copy';
     return hasLostDisk && isLogged(/differs|looks like a bug/) ? 'impure, a disk lost' : undefined;
   }
   // Every code of a forgotten version books each payment, so none may be missing.

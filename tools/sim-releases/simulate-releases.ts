@@ -135,7 +135,8 @@ class ReleasesTrial {
     for (const { outcome } of calls) this.#count(`calls: ${outcome}`);
     const circumstances = {
       mistake: mistakeOf(story),
-      isOrderly: this.#plan.isOrderly,
+      // A stand-in for another machine hands over without the comparison of a leader that closes.
+      isOrderly: this.#plan.isOrderly && !(story === 'forgotten' && 'other' in this.#plan.stories),
       events: this.run.events.filter(({ machine = name }) => machine === name),
       wasUnwatched: this.#unwatched.has(name),
       wasChosen: this.#chosen.has(name),

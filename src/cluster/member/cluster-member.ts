@@ -259,7 +259,9 @@ export class ClusterMember {
       if (query?.type !== 'machine') return read(query, options);
       const timed = { ...options, timeoutMs: options?.timeoutMs ?? requestTimeoutMs };
       const readHere = (left: ReadOptions) => read(query, left);
-      return supervisor.readElsewhere(query, timed, readHere) ?? read(query, options);
+      const elsewhere = () => supervisor.readElsewhere(query, timed, readHere);
+      // A member that has just started learns only during the read who else runs.
+      return elsewhere() ?? read(query, options).then((answer) => elsewhere() ?? answer);
     };
   }
 
