@@ -93,7 +93,8 @@ function ledgerV2({ defineMachine }: Library) {
     ledger.counts = new Map();
   };
   const commands = { append, appendV2: { since: 2, run } };
-  return defineMachine({ state, version: 2, migrate, commands, queries });
+  // A stand-in would hand the lead back, and the upgrade has each build lead the other.
+  return defineMachine({ state, version: 2, previous: 'self', migrate, commands, queries });
 }
 
 async function openPlainMember(
