@@ -1,7 +1,7 @@
 // Finds the value to store for a schema whose output cannot be stored.
 //
 // Readers run the schema on what is stored. On the plain input, a default such as a random id would
-// be made anew at each read. So the input gets the fields that the schema has filled in, and loses
+// be made again at each read. So the input gets the fields that the schema has filled in, and loses
 // those that it has stripped. A schema is opaque: the only test of such a candidate is to run it.
 import { isDeepStrictEqual } from 'node:util';
 import { isDate } from 'node:util/types';

@@ -80,7 +80,7 @@ export class ValueSchema<In, Out> {
 
   #unstable(call: string, key: string, path: string): CoxswainError {
     const message =
-      `${call} ${this.#namespace}/${key}: the schema fills in value${path} anew at each read, ` +
+      `${call} ${this.#namespace}/${key}: the schema fills in value${path} again at each read, ` +
       'and does not take its own result as an input. Pass that field yourself, or let the ' +
       'schema accept it as it is stored, as z.coerce.date() does';
     return new CoxswainError('ERR_INVALID_INPUT', message, { outcome: 'not-applied' });

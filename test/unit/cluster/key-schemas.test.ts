@@ -285,7 +285,7 @@ test.each([
   const { cluster, settled } = await onManualClock();
   await expect(settled(cluster.keys('n', { schema }).set('a', {}))).rejects.toMatchObject({
     code: 'ERR_INVALID_INPUT',
-    message: expect.stringContaining('fills in value.made anew at each read'),
+    message: expect.stringContaining('fills in value.made again at each read'),
   });
 });
 
