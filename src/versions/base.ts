@@ -61,12 +61,13 @@ export function findShared<V extends Labelled>(
   b: Labelled,
   history: readonly V[],
 ): Shared<V> {
-  const merges = new Map(history.map((version) => [dotText(version.stamp.dot), writesIn(version)]));
+  const read = history.map((version) => ({ version, writes: writesIn(version) }));
+  const merges = new Map(read.map(({ version, writes }) => [dotText(version.stamp.dot), writes]));
   const writesOf = (version: Labelled): Vector => withoutMerges(writesIn(version), merges);
   const shared = sharedBy(writesOf(a), writesOf(b));
   let latest: readonly VersionWrites<V>[] = [];
-  for (const version of [...history].sort((a, b) => compareAges(b.stamp, a.stamp))) {
-    const part = { version, writes: writesOf(version) };
+  for (const each of read.sort((a, b) => compareAges(b.version.stamp, a.version.stamp))) {
+    const part = { version: each.version, writes: withoutMerges(each.writes, merges) };
     if (!includes(shared, part.writes)) continue;
     if (latest.some(({ writes }) => includes(writes, part.writes))) continue;
     latest = [...latest.filter(({ writes }) => !includes(part.writes, writes)), part];

@@ -230,11 +230,17 @@ function readRow(reader: BlockReader, before: PreviousRow): Version {
   row.stamp = { dot, ctx, hlc };
   // Spreading optional fields would take as long as the rest.
   if (contentType !== undefined) row.contentType = contentType;
-  return more === 0 ? row : { ...row, ...readMore(reader, more) };
+  if ((more & ROLLED_BACK) > 0) row.rolledBackTo = reader.number();
+  if ((more & REASON) > 0) row.reason = reader.text();
+  if ((more & LABELS) > 0) row.labels = readLabels(reader);
+  if ((more & SETTLED) > 0) row.settled = true;
+  return row;
 }
 
 function readParents(reader: BlockReader, { revision }: Dot): readonly Dot[] {
-  return Array.from({ length: reader.count() }, () => readDot(reader, revision));
+  const parents: Dot[] = [];
+  for (let left = reader.count(); left > 0; left--) parents.push(readDot(reader, revision));
+  return parents;
 }
 
 function moreOf({ labels, reason, rolledBackTo, settled }: Version): number {
@@ -256,21 +262,6 @@ function writeMore(writer: BlockWriter, { labels, reason, rolledBackTo }: Versio
     writer.repeated(label);
     writer.text(text);
   }
-}
-
-function readMore(
-  reader: BlockReader,
-  more: number,
-): Pick<Version, 'labels' | 'reason' | 'rolledBackTo' | 'settled'> {
-  const rolledBackTo = (more & ROLLED_BACK) > 0 ? reader.number() : undefined;
-  const reason = (more & REASON) > 0 ? reader.text() : undefined;
-  const labels = (more & LABELS) > 0 ? readLabels(reader) : undefined;
-  return {
-    ...(rolledBackTo === undefined ? {} : { rolledBackTo }),
-    ...(reason === undefined ? {} : { reason }),
-    ...(labels === undefined ? {} : { labels }),
-    ...((more & SETTLED) > 0 ? { settled: true } : {}),
-  };
 }
 
 function readLabels(reader: BlockReader): Readonly<Record<string, string>> {

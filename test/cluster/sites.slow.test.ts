@@ -241,3 +241,19 @@ test('a member answers a request for a receipt in format 1', async () => {
   const receipt = await value(stored.get('receipt us'));
   expect(receipt?.content).toEqual({ format: 1, revision: expect.any(Number) });
 });
+
+test('a leader that has lost its cluster stops asking, and its successor sends', async () => {
+  const deposed = eu.leader ?? '';
+  for (const engine of us.engines.values()) engine.pause();
+  eu.isolate(deposed);
+  const successor = () =>
+    eu.ids.find((id) => eu.node(id).status().role === 'leader' && id !== deposed);
+  await clock.until(() => successor() !== undefined);
+  await value(eu.keys(successor() ?? '').set('after', 1));
+  await clock.until(() => us.text('a').includes('after'), 120_000);
+  await clock.advance(10_000);
+  const before = lines.asked.length;
+  await clock.advance(60_000);
+  const askers = new Set(lines.asked.slice(before).map(({ asker }) => asker));
+  expect([...askers]).toEqual([`eu/${successor()}`]);
+});

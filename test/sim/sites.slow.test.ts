@@ -23,10 +23,13 @@ const LATE_BATCH = 140;
 const EXTREMES = 22;
 /** Here a deletion wins a merge, a user writes over that, and the merge's record is replaced. */
 const MERGED_DELETION = 1087;
+/** Here a key is created and deleted again, and that deletion loses to a write of another site. */
+const LOSING_DELETION = 79;
 
 describe('sites that replicate to each other', () => {
   it('agree in the end and lose no write, whatever messages and processes suffer', async () => {
-    for (const seed of [...Array(SEEDS).keys(), LATE_BATCH, EXTREMES, MERGED_DELETION, ...FOUND]) {
+    const named = [LATE_BATCH, EXTREMES, MERGED_DELETION, LOSING_DELETION];
+    for (const seed of [...Array(SEEDS).keys(), ...named, ...FOUND]) {
       const { broken } = await simulateSites(drawPlan(seed));
       expect(broken, `npm run sim:sites -- --seed ${seed}`).toBeUndefined();
     }

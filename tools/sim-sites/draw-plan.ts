@@ -36,6 +36,7 @@ export function drawPlan(seed: number, isObjects: boolean = [2, 5].includes(seed
     hasCrashes: random() < 0.5,
     restore: random() < 0.7 ? 'none' : random() < 0.5 ? 'announced' : 'unannounced',
     hasWrongClock: random() < 0.2,
+    hasTwoSenders: seed % 5 === 3,
   };
   if (seed % 8 === 3) plan = { ...plan, restore: 'skipping' };
   if (isObjects) return withObjects(plan, below);

@@ -3,6 +3,9 @@
 // An edit is standing if no other edit of its field had seen it. A field must end as one of its
 // standing edits left it. Otherwise it is lost (missing), or revived (it has a value that a writer
 // had seen and replaced). Concurrent edits that lost must be readable in a conflict record.
+//
+// Later edits hide most mistakes. So each merge is judged too, by the edits that its version vector
+// covers.
 import { decodeUtf8 } from '../../src/lib/encodings.ts';
 import { covers, type Dot, type Version } from '../../src/versions/index.ts';
 import { type FinalState, sidesIn } from './final-state.ts';
@@ -34,9 +37,19 @@ interface Field {
   readonly edits: readonly Edit[];
 }
 
+/** A version that the default resolver has decided, and the two that it replaces. */
+interface Merge {
+  readonly version: Version;
+  readonly sides: readonly Version[];
+}
+
+/** A merge takes time that grows with the square of the edits before it. */
+const MAX_EDITS_FOR_MERGES = 300;
+
 export class FieldLedger {
   readonly #world: World;
   readonly #edits: Edit[] = [];
+  readonly #merges: Merge[] = [];
   readonly #parsed = new WeakMap<Version, unknown>();
 
   constructor(world: World) {
@@ -50,6 +63,12 @@ export class FieldLedger {
     for (const change of changes) {
       this.#edits.push({ ...change, ...write, dots: [stamp.dot], ctx: { ...stamp.ctx } });
     }
+  }
+
+  /** A site has decided a conflict, and its users can read this version. */
+  merged(site: string, merge: Merge): void {
+    if (!this.#world.mergesFields(site) || this.#edits.length > MAX_EDITS_FOR_MERGES) return;
+    this.#merges.push(merge);
   }
 
   /** The log of a site now ends at `revision`. */
@@ -74,7 +93,7 @@ export class FieldLedger {
   judge(states: readonly FinalState[]): string | undefined {
     for (const field of this.#fields(states[0] as FinalState)) {
       this.#world.count('fields judged');
-      const fault = this.#judgeField(field, states);
+      const fault = this.#judgeField(field, states) ?? this.#judgeMerges(field, states);
       if (fault !== undefined) return `${field.key} ${JSON.stringify(field.path)} ${fault}`;
     }
     return undefined;
@@ -100,17 +119,14 @@ export class FieldLedger {
 
   #judgeField(field: Field, states: readonly FinalState[]): string | undefined {
     const { edits, key, path } = field;
-    const standing = edits.filter((edit) => !edits.some((other) => hasSeen(other, edit)));
+    const standing = standingOf(edits);
     const final = this.#valueAt(states[0]?.keys.get(key), path);
     // A value that a writer has seen and replaced is no loser, although another site wrote it too.
     const replaced = edits.filter((edit) => !standing.includes(edit)).map(({ value }) => value);
     const losers = standing.filter(({ value }) => ![undefined, final, ...replaced].includes(value));
     const isRight = standing.some(({ value }) => value === final);
     const excuse = isRight ? undefined : this.#excuseOf(field, final, states);
-    if (!isRight && excuse === undefined) {
-      const wanted = standing.map(({ value }) => value ?? 'nothing').join(' or ');
-      return `is ${final === undefined ? 'lost' : `revived as ${final}`}; expected: ${wanted}`;
-    }
+    if (!isRight && excuse === undefined) return faultOf(final, standing);
     if (excuse !== undefined) this.#world.count(`fields ${excuse}`);
     // A restore takes records with it, and an eviction is announced.
     if (this.#world.events['restore'] !== undefined) return undefined;
@@ -124,19 +140,45 @@ export class FieldLedger {
     return unread && `was ${unread.value} at ${unread.site}, which no record has`;
   }
 
+  #judgeMerges(field: Field, states: readonly FinalState[]): string | undefined {
+    const isDefault = states.every(({ name }) => this.#world.mergesFields(name));
+    const isWithinBounds = isDefault && this.#causeOfGuesses() === undefined;
+    for (const { sides, version } of this.#merges) {
+      if (version.key !== field.key) continue;
+      const found = this.#valueAt(version, field.path);
+      // No bound excuses the loss of a field that both sides had.
+      const isInBoth = () => sides.every((side) => this.#valueAt(side, field.path) !== undefined);
+      if (!isWithinBounds && (found !== undefined || !isInBoth())) continue;
+      const { ctx } = version.stamp;
+      const seen = field.edits.filter(({ dots }) => dots.some((dot) => covers(ctx, dot)));
+      const standing = standingOf(seen);
+      if (standing.length === 0 || standing.some(({ value }) => value === found)) continue;
+      if (found !== undefined && this.#isInSurvivor(field)) continue;
+      return `${faultOf(found, standing)}, in the merge ${JSON.stringify(ctx)}`;
+    }
+    return undefined;
+  }
+
+  /** Undefined if the run is within the bounds of the marks, where no guess excuses anything. */
+  #causeOfGuesses(): string | undefined {
+    const { events, plan } = this.#world;
+    if (events['restore'] !== undefined) return 'a restore';
+    return plan.objects?.history === 'short' ? 'short history' : undefined;
+  }
+
+  #isInSurvivor({ edits, path }: Field): boolean {
+    return edits.some((edit) => edit.path.length < path.length && this.#wasWrittenInto(edit));
+  }
+
   /** Names the bound in the guide that allows a wrong field, if there is one. */
-  #excuseOf(
-    { edits, key, path }: Field,
-    final: unknown,
-    states: readonly FinalState[],
-  ): string | undefined {
+  #excuseOf(field: Field, final: unknown, states: readonly FinalState[]): string | undefined {
+    const { key, path } = field;
     const world = this.#world;
     if (!states.every(({ name }) => world.mergesFields(name))) return 'wrong by another resolver';
     if (final === undefined) return undefined;
-    const around = edits.filter((edit) => edit.path.length < path.length);
-    if (around.some((removal) => this.#wasWrittenInto(removal))) {
-      return 'outdated in an object that survived its removal';
-    }
+    if (this.#isInSurvivor(field)) return 'outdated in an object that survived its removal';
+    const cause = this.#causeOfGuesses();
+    if (cause === undefined) return undefined;
     const pointer = path.map((step) => `/${step.replaceAll('~', '~0').replaceAll('/', '~1')}`);
     const pointers = ['', ...pointer.map((_, at) => pointer.slice(0, at + 1).join(''))];
     const isGuessed = states.some(({ records }) =>
@@ -144,7 +186,6 @@ export class FieldLedger {
         return conflict.key === key && guesses.some((guess) => pointers.includes(guess));
       }),
     );
-    const cause = world.events['restore'] ? 'a restore' : `${world.plan.objects?.history} history`;
     if (isGuessed) return `revived by a recorded guess, with ${cause}`;
     return states.some(({ evicted }) => evicted > 0) ? 'revived, with evicted records' : undefined;
   }
@@ -174,4 +215,13 @@ export class FieldLedger {
 
 function hasSeen(later: Edit, earlier: Edit): boolean {
   return later.write !== earlier.write && earlier.dots.some((dot) => covers(later.ctx, dot));
+}
+
+function standingOf(edits: readonly Edit[]): readonly Edit[] {
+  return edits.filter((edit) => !edits.some((other) => hasSeen(other, edit)));
+}
+
+function faultOf(found: unknown, standing: readonly Edit[]): string {
+  const wanted = standing.map(({ value }) => value ?? 'nothing').join(' or ');
+  return `is ${found === undefined ? 'lost' : `revived as ${found}`}; expected: ${wanted}`;
 }

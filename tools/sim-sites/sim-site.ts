@@ -2,6 +2,7 @@
 import type { Clock } from '../../src/contracts/index.ts';
 import {
   DEFAULT_SITE,
+  KV_SINCE,
   type KvCommand,
   type KvProposer,
   type KvResult,
@@ -65,7 +66,9 @@ export class SimSite implements SharedLog, JudgedSite {
     this.#ledger = ledger;
     this.name = name;
     this.peers = peers;
-    this.machineVersion = world.plan.extremes?.machineVersion ?? NEWEST_VERSION;
+    const { extremes, objects } = world.plan;
+    const usual = objects === undefined ? NEWEST_VERSION : KV_SINCE.relabel;
+    this.machineVersion = extremes?.machineVersion ?? usual;
     const { clock } = world;
     this.clock = {
       now: () => clock.now(),
@@ -146,9 +149,11 @@ export class SimSite implements SharedLog, JudgedSite {
   }
 
   elect(): void {
-    this.leader?.follow();
+    const deposed = this.#world.plan.hasTwoSenders === true ? this.leader : undefined;
+    for (const member of this.members) if (member !== deposed) member.follow();
     this.leader = this.#world.pick(this.members);
     this.leader.lead();
+    if (deposed !== undefined && deposed !== this.leader) this.#world.count('two senders');
   }
 
   carrierAt(address: string): SimCarrier | undefined {

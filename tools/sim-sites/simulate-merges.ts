@@ -102,6 +102,7 @@ class MergingSite implements Editor, KvProposer {
     const { receiver } = this.process;
     const { conditions, open, writes } = await receiver.plan(versions, {});
     if (writes.length === 0) return;
+    const targets = new Map(versions.map(({ key }) => [key, this.latest(key)]));
     try {
       await proposeWrites(this, { writes, conditions });
     } catch (error) {
@@ -111,7 +112,12 @@ class MergingSite implements Editor, KvProposer {
     await receiver.renew(open);
     for (const { received } of writes) {
       if (received === undefined) continue;
-      const { content, stamp } = this.latest(received.version.key) as Version;
+      const version = this.latest(received.version.key) as Version;
+      const { content, stamp } = version;
+      const target = targets.get(version.key);
+      if (target !== undefined && (received.take === 'merged' || version.settled === true)) {
+        this.#fields.merged(this.name, { version, sides: [received.version, target] });
+      }
       this.#world.count(`decided for ${received.take}`);
       if (this.#world.trace === undefined) continue;
       const texts = [received.version.stamp.ctx, stamp.ctx].map((ctx) => JSON.stringify(ctx));

@@ -51,6 +51,8 @@ async function readState(): Promise<SiteState> {
 }
 
 async function answer(request: SiteRequest): Promise<unknown> {
+  // In release 0.2, a wait for peers fails until the member is ready.
+  await cluster.ready();
   if (request.type === 'state') return readState();
   if (request.type === 'wait') return void (await cluster.sync?.waitForAll());
   for (const name of request.fields) await Promise.all([addField(name), keys.set('text', name)]);

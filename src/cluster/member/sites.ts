@@ -30,9 +30,15 @@ export class Sites {
     const secrets = Object.fromEntries(peers.map((peer) => [peer?.site, sites.secrets]));
     this.carrier = new HttpCarrier({ secrets, insecure });
     this.conflicts = receivers.map(({ conflicts }) => conflicts);
+    // The engine follows the node's role by its events.
+    const events = {
+      on: (event: 'role', listener: () => void) => this.#node?.on(event, listener),
+      off: (event: 'role', listener: () => void) => this.#node?.off(event, listener),
+    };
     this.engine = new SyncEngine({
       proposer: {
         ...proposer,
+        ...events,
         status: () => this.#node?.status() ?? { cluster: '' },
         whileLeader: async (work, options) => this.#node?.whileLeader(work, options),
       },
@@ -43,6 +49,7 @@ export class Sites {
       clock,
       logger,
     });
+    SyncEngine.expectStart(this.engine);
   }
 
   /** Call it before the engine starts. */

@@ -21,10 +21,15 @@ const MAX_BYTES = 8 * 1024 * 1024;
 /** As deep as the values of `jsonValues`. Only bytes from elsewhere can be deeper. */
 const MAX_DEPTH = 1000;
 const OPEN_OBJECT = 0x7b;
+/** JSON may begin with white space, which is this byte and some lower ones. */
+const SPACE = 0x20;
 
 /** True if the version looks like a JSON object. It parses nothing. @internal */
 export function mayHaveFields({ content, contentType = 'application/json' }: Version): boolean {
-  return content?.[0] === OPEN_OBJECT && contentType === 'application/json';
+  if (content === undefined || contentType !== 'application/json') return false;
+  let at = 0;
+  while ((content[at] ?? OPEN_OBJECT) <= SPACE) at++;
+  return content[at] === OPEN_OBJECT;
 }
 
 /** Undefined unless the version is a JSON object. @internal */

@@ -8,7 +8,7 @@
 //
 // A new epoch renames dots, but leaves labels alone. So a reader finds sites by their hashes in the
 // version's own stamp, and takes a mark that this stamp does not cover for a renamed one.
-import { encodeUtf8 } from '../../lib/encodings.ts';
+import { encodeUtf8, writeUtf8 } from '../../lib/encodings.ts';
 import { fingerprint } from '../../lib/fingerprint.ts';
 import {
   covers,
@@ -37,11 +37,13 @@ const FORMAT = 'm1:';
 const LABEL_BYTES = 1024;
 /** A version has at most 64 labels, those of its writer included. */
 const MAX_LABELS = 64;
-const NAMES = ['', '-2', '-3', '-4', '-5', '-6', '-7', '-8'].map((end) => `field-marks${end}`);
+const FIRST = 'field-marks';
+const NAMES = ['', '-2', '-3', '-4', '-5', '-6', '-7', '-8'].map((end) => FIRST + end);
 /** The most bytes that marks add to a version. @internal */
 export const MAX_MARKS_BYTES: number = NAMES.length * LABEL_BYTES;
 /** How many of the newest writes keep exact marks. The first number with which they fit is used. */
 const EXACT_WRITES = [1024, 512, 128, 32, 0];
+const SCRATCH = new Uint8Array(512);
 
 /** What the labels of `labelsOfMarks` are for. A merge has no stamp yet, and no other labels. */
 export interface MarksOwner {
@@ -83,7 +85,9 @@ export function labelsOfMarks(
 
 /** Replaces the marks that a writer has copied from another version with its labels. @internal */
 export function withMarks(version: Version, marks: Labels): Version {
-  const own = Object.entries(version.labels ?? {}).filter(([name]) => !NAMES.includes(name));
+  // A spread with a new field would give each copy a shape of its own, which slows all its readers.
+  if (version.labels === undefined) return Object.assign({}, version, { labels: marks });
+  const own = Object.entries(version.labels).filter(([name]) => !NAMES.includes(name));
   return { ...version, labels: { ...Object.fromEntries(own), ...marks } };
 }
 
@@ -119,13 +123,16 @@ function freeLabels(labels: Labels): number {
 }
 
 function inLabels(text: string): Labels {
+  if (text.length <= LABEL_BYTES) return { [FIRST]: text };
   const names = NAMES.slice(0, Math.ceil(text.length / LABEL_BYTES));
   const pieceAt = (at: number) => text.slice(at * LABEL_BYTES, (at + 1) * LABEL_BYTES);
   return Object.fromEntries(names.map((name, at) => [name, pieceAt(at)]));
 }
 
 function textIn(labels: Labels): string {
-  return NAMES.map((name) => labels[name] ?? '').join('');
+  let text = '';
+  for (const name of NAMES) text += labels[name] ?? '';
+  return text;
 }
 
 /** Replaces all marks but the exact ones by one vague mark for each site: the newest of them. */
@@ -182,7 +189,7 @@ interface Head {
 
 function readHead(version: Version): Head | undefined {
   const { labels, settled, stamp } = version;
-  if (labels?.[NAMES[0] as string]?.startsWith(FORMAT) !== true) return undefined;
+  if (labels?.[FIRST]?.startsWith(FORMAT) !== true) return undefined;
   const reader = new NumberReader(textIn(labels).slice(FORMAT.length));
   const known = new Map(Object.keys(stamp.ctx).map((site) => [hashOf(site), site]));
   const merged: Record<string, number> = {};
@@ -254,7 +261,10 @@ function ownerOf({ kind, stamp }: Version): number {
 }
 
 function hashOf(text: string): number {
-  return fingerprint(encodeUtf8(text)) % 2 ** 30;
+  // A new buffer for each text would take longer than its hash.
+  const fits = text.length * 3 <= SCRATCH.length;
+  const bytes = fits ? SCRATCH.subarray(0, writeUtf8(SCRATCH, 0, text)) : encodeUtf8(text);
+  return fingerprint(bytes) % 2 ** 30;
 }
 
 function withFlag(number: number, flag: boolean): number {

@@ -5,14 +5,15 @@
 //   on one side only                  removed if all marks in it are known, else kept whole
 //   different, one mark is known      the other one
 //   different, neither is known       the later mark
-//   different, both are known         the earlier mark: the later one must have been removed
+//   two writes, both are known        removed: the later one can only have gone by a removal
 //
-// After an exact ancestor, a field that both sides have changed goes to the later version instead,
-// as in a three-way merge.
+// All sites must order the writes of a field alike. If one site let the later version win, and
+// another the later mark, each write would lose somewhere, and the field would vanish or fall back
+// to a replaced value. A removal has no mark, so it beats a change only if its time is certain.
 //
 // A vague or doubted mark proves nothing, so the common ancestor decides then. Without one, the
 // field is kept, and the result lists it as a guess.
-import { compareAges, siteNameOf } from '../../versions/index.ts';
+import { compareAges, type Stamp, siteNameOf } from '../../versions/index.ts';
 import { Comparer, fieldOf } from '../json.ts';
 import { doubtsOfMerge } from './doubts.ts';
 import {
@@ -35,6 +36,8 @@ export interface Ancestor {
   readonly isExact: boolean;
   /** A field may be removed on the evidence of this ancestor, although that is a guess. */
   readonly mayRemove: boolean;
+  /** The stamps of the sides that differ from the ancestor by one write. */
+  readonly nextWrites: readonly Stamp[];
 }
 
 /** @internal */
@@ -94,7 +97,14 @@ class MarkMerge {
       const value = Object.fromEntries([...fields].map(([name, part]) => [name, part.value]));
       return { value, mark: this.#ofEqual(x, y).mark, fields };
     }
-    if (x && y && this.#comparer.isEqual(x.value, y.value)) return this.#ofEqual(x, y);
+    if (x && y && this.#areBothGone(x, y)) {
+      this.hasLoser = true;
+      return undefined;
+    }
+    if (x && y && this.#comparer.isEqual(x.value, y.value)) {
+      const kept = this.#ofEqual(x, y);
+      return kept === x ? winnerOver(x, y, this.#a) : winnerOver(y, x, this.#b);
+    }
     const ofA = { side: this.#a, part: x, news: x === undefined ? -1 : newsOf(x, this.#b) };
     const ofB = { side: this.#b, part: y, news: y === undefined ? -1 : newsOf(y, this.#a) };
     const [first, second] = isStronger(ofA, ofB) ? [ofA, ofB] : [ofB, ofA];
@@ -103,9 +113,18 @@ class MarkMerge {
       : this.#ofDifferent(first, second, base, path);
   }
 
+  /** Each side has seen the write that the other one holds, and no longer has it. */
+  #areBothGone(x: MarkedPart, y: MarkedPart): boolean {
+    if (x.fields !== undefined || y.fields !== undefined) return false;
+    const [ofX, ofY] = [x.mark, y.mark];
+    // After a restore, one write may have two dots.
+    if (ofX.isVague || ofY.isVague || siteNameOf(ofX.site) === siteNameOf(ofY.site)) return false;
+    return newsOfMark(ofX, this.#b) === NEWS.known && newsOfMark(ofY, this.#a) === NEWS.known;
+  }
+
   /** Equal values keep the mark that would have won if they differed. */
   #ofEqual(x: MarkedPart, y: MarkedPart): MarkedPart {
-    if (compareMarks(x.mark, y.mark) === 0) return x.mark.isVague ? y : x;
+    if (compareMarks(x.mark, y.mark) === 0) return x.mark.isVague ? x : y;
     const [ofX, ofY] = [newsOfMark(x.mark, this.#b), newsOfMark(y.mark, this.#a)];
     return isPreferred(ofX, x.mark, ofY, y.mark) ? x : y;
   }
@@ -125,7 +144,9 @@ class MarkMerge {
     if (!isSure && !ancestor.mayRemove) return part;
     if (news !== NEWS.certain && this.#comparer.isEqual(part.value, base)) return undefined;
     this.hasLoser = true;
-    return ancestor.isExact ? this.#byVersion(has, lacks, base) : part;
+    const { stamp } = lacks.side;
+    const isLater = compareAges(stamp, has.side.stamp) > 0 && stamp.hlc >= latestIn(part).hlc;
+    return isLater && ancestor.isExact && ancestor.nextWrites.includes(stamp) ? undefined : part;
   }
 
   #ofDifferent(
@@ -142,20 +163,30 @@ class MarkMerge {
     const isSure = areChanged || (second.news === NEWS.perhaps && ancestor?.isExact === true);
     if (!isSure && !isReissued) this.guesses.add(path);
     if (ancestor !== undefined && !areChanged && first.news >= NEWS.perhaps) {
-      if (this.#comparer.isEqual(second.part?.value, base)) return first.part;
+      if (this.#comparer.isEqual(second.part?.value, base)) return overUnchanged(first, second);
       const isUnchanged = this.#comparer.isEqual(first.part?.value, base);
-      if (isUnchanged && first.news === NEWS.perhaps) return second.part;
+      if (isUnchanged && first.news === NEWS.perhaps) return overUnchanged(second, first);
     }
     this.hasLoser = true;
-    return ancestor?.isExact ? this.#byVersion(first, second, base) : first.part;
+    return winnerOver(first.part as MarkedPart, second.part as MarkedPart, first.side);
   }
+}
 
-  /** The rule of a three-way merge. */
-  #byVersion(x: FieldSide, y: FieldSide, base: unknown): MarkedPart | undefined {
-    if (this.#comparer.isEqual(x.part?.value, base)) return y.part;
-    if (this.#comparer.isEqual(y.part?.value, base)) return x.part;
-    return compareAges(x.side.stamp, y.side.stamp) > 0 ? x.part : y.part;
-  }
+/**
+ * A write that beats a later one becomes vague, unless its side had dropped that one already.
+ * Another site may decide the other way, and two exact marks would then read as a removal.
+ */
+function winnerOver(winner: MarkedPart, loser: MarkedPart, side: MarkedObject): MarkedPart {
+  const { fields, mark } = winner;
+  if (fields !== undefined || mark.isVague || compareMarks(mark, loser.mark) >= 0) return winner;
+  if (newsOfMark(loser.mark, side) === NEWS.known) return winner;
+  return { ...winner, mark: { ...mark, isVague: true } };
+}
+
+/** A side with doubts may never have had the ancestor's value, although its vector says so. */
+function overUnchanged({ part, side }: FieldSide, loser: FieldSide): MarkedPart | undefined {
+  if (side.doubts.length === 0 || part === undefined || loser.part === undefined) return part;
+  return winnerOver(part, loser.part, side);
 }
 
 function isStronger(x: FieldSide, y: FieldSide): boolean {

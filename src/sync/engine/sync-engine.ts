@@ -4,14 +4,7 @@
 import { randomInt } from 'node:crypto';
 import type { Cancel, Clock, SyncAnswer, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import {
-  guardLogger,
-  HostEmitter,
-  silentLogger,
-  systemClock,
-  Waits,
-  whenAborted,
-} from '../../host/index.ts';
+import { guardLogger, HostEmitter, silentLogger, systemClock, Waits } from '../../host/index.ts';
 import { checkOptions, wholeNumber } from '../../lib/check-arguments.ts';
 import { loadChecksum } from '../../lib/checksum.ts';
 import { invalidArgument, wasClosed } from '../../lib/error-helpers.ts';
@@ -27,6 +20,7 @@ import type { SyncPeerStatus } from './client/peer-status.ts';
 import { PullStrategy, PushStrategy } from './client/strategies.ts';
 import { SyncTasks } from './client/sync-tasks.ts';
 import type { CheckedLink, SyncEvents, SyncPoint, SyncPreviewOptions } from './engine-types.ts';
+import { followLeadership, membersOf } from './leader-role.ts';
 import { CompareHandler } from './server/compare-handler.ts';
 import { SyncServer } from './server/sync-server.ts';
 import { BatchApplier } from './site/batch-applier.ts';
@@ -59,6 +53,8 @@ interface Running {
 
 /** The cluster id for proposers that do not report one. */
 const ONLY_CLUSTER = 'only';
+/** The default timeout of a wait. */
+const WAIT_MS = 30_000;
 /** The batch size of a dry run. */
 const PREVIEW_BYTES = 4 * 1024 * 1024;
 
@@ -95,6 +91,8 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
   #starting: Promise<void> | undefined;
   #leading: Promise<void> = Promise.resolve();
   #isLeading = false;
+  /** Its owner starts it, so a caller cannot know whether it has started yet. */
+  #isStartExpected = false;
 
   /** Throws ERR_INVALID_OPTION. */
   constructor(options: SyncEngineOptions) {
@@ -196,6 +194,10 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
   ): Promise<SyncPeerStatus> {
     checkOptions('waitFor: point', point, { sent: wholeNumber(0), taken: wholeNumber(0) });
     checkWait('waitFor', options);
+    if (this.#isStarting) {
+      this.#checkIsPeer('waitFor', site);
+      return this.waitFor(site, point, await this.#untilStarted(options));
+    }
     const link = this.#linkOf('waitFor', site);
     const { taken } = point;
     const sent = point.sent ?? (taken === undefined ? link.endOf('push') : undefined);
@@ -224,8 +226,9 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
   ): Promise<readonly SyncPeerStatus[]> {
     checkOptions('waitForAll: point', point, { sent: wholeNumber(0) });
     checkWait('waitForAll', options);
+    const left = this.#isStarting ? await this.#untilStarted(options) : options;
     this.#ready('waitForAll');
-    return this.#deliveries.until(point.sent, options);
+    return this.#deliveries.until(point.sent, left);
   }
 
   /**
@@ -287,6 +290,11 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
   static checkedPeers(engine: SyncEngine): readonly string[] {
     const links = engine.#isLeading ? [...engine.#links.values()] : [];
     return links.filter(({ hasAddress }) => hasAddress).map(({ peer }) => peer.site);
+  }
+
+  /** From now on, waits also wait for the start, which the engine's owner makes. @internal */
+  static expectStart(engine: SyncEngine): void {
+    engine.#isStartExpected = true;
   }
 
   /** @internal */
@@ -372,7 +380,7 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     this.#running = { site, applier, parts, maintenance, sketches, unsubscribe };
     for (const peer of this.#peers.values()) this.#link(peer, parts);
     await this.#serve(server, this.#running);
-    this.#leading = this.#replicateWhileLeader(proposer);
+    this.#leading = followLeadership(proposer, signal, (isLeading) => this.#lead(isLeading));
   }
 
   async #serve(server: SyncServer, { unsubscribe, site }: Running): Promise<void> {
@@ -395,6 +403,7 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
       this.#running = undefined;
       throw error;
     }
+    this.#waits.look();
   }
 
   #listen(notifier: ChangeNotifier, sketches: Sketches): Cancel {
@@ -416,21 +425,9 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     };
   }
 
-  async #replicateWhileLeader(proposer: SyncEngineOptions['proposer']): Promise<void> {
-    const { signal } = this.#closing;
-    if (proposer.whileLeader === undefined) return this.#startStreams();
-    const work = async (leadership: { readonly signal: AbortSignal }) => {
-      this.#startStreams();
-      const ended = AbortSignal.any([leadership.signal, signal]);
-      await new Promise<void>((resolve) => void whenAborted(ended, resolve));
-      this.#stopStreams();
-    };
-    // It rejects when the engine or the node is closed.
-    await proposer.whileLeader(work, { signal }).catch(() => undefined);
-  }
-
-  #startStreams(): void {
-    this.#isLeading = true;
+  #lead(isLeading: boolean): void {
+    this.#isLeading = isLeading;
+    if (!isLeading) return void this.#stopStreams();
     this.#running?.maintenance.start();
     for (const link of this.#links.values()) link.start();
   }
@@ -470,17 +467,24 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     throw invalidArgument(message);
   }
 
+  get #isStarting(): boolean {
+    return this.#isStartExpected && this.#running === undefined;
+  }
+
+  /** Returns the options with the time that is left. */
+  async #untilStarted(options: WaitOptions): Promise<WaitOptions> {
+    const untilMs = this.#clock.now() + (options.timeoutMs ?? WAIT_MS);
+    const why = () => 'this member did not become ready, so it could not start to replicate';
+    await this.#waits.until(() => this.#running, why, options);
+    return { ...options, timeoutMs: Math.max(1, Math.ceil(untilMs - this.#clock.now())) };
+  }
+
   #ready(call: string): Running {
     if (this.#closing.signal.aborted) throw wasClosed('the sync engine');
     if (this.#running !== undefined) return this.#running;
     const message = `${call}: the engine has not started`;
     throw new CoxswainError('ERR_CLOSED', message, { outcome: 'not-applied' });
   }
-}
-
-function membersOf(proposer: SyncEngineOptions['proposer']): number {
-  const { learners = [], voters = [] } = proposer.status?.() ?? {};
-  return Math.max(1, voters.length + learners.length);
 }
 
 function randomPart(): number {

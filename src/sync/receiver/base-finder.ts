@@ -32,9 +32,18 @@ import {
 /** The number of versions to search, which is one page. Older versions count as pruned. */
 const DEPTH = 1000;
 /** A quick search reads this many first, and ends when it has reached what both sides know. */
-const QUICK_DEPTHS = [8, 64, DEPTH];
+const QUICK_DEPTHS = [4, 16, 64, DEPTH];
 /** The maximum number of merges in one search. */
 const MAX_MERGES = 100;
+
+export interface SearchOptions {
+  readonly isQuick?: boolean;
+  /**
+   * The ancestor would change no value. A quick search then also ends at a merge that only one side
+   * has: sites that keep editing a key would otherwise read its whole backlog for each conflict.
+   */
+  readonly isOptional?: boolean;
+}
 
 export class BaseFinder<V> {
   readonly #codec: ValueCodec<V>;
@@ -52,7 +61,7 @@ export class BaseFinder<V> {
    * If both sides merged the same versions independently, the result is a virtual merge of those.
    */
   async find(a: Version<unknown>, b: Version<unknown>): Promise<Base<Version>> {
-    return (await this.#find(a, b, [DEPTH])).base;
+    return (await this.#find(a, b, {})).base;
   }
 
   /**
@@ -61,27 +70,27 @@ export class BaseFinder<V> {
    */
   async addTo(
     found: Conflict<Uint8Array>,
-    { isQuick = false }: { readonly isQuick?: boolean } = {},
+    options: SearchOptions = {},
   ): Promise<Conflict<Uint8Array>> {
     if (found.type === 'contentConflict') return found;
-    const depths = isQuick ? QUICK_DEPTHS : [DEPTH];
-    const { base, isExact } = await this.#find(found.source, found.target, depths);
+    const { base, isExact } = await this.#find(found.source, found.target, options);
     return base.type === 'found' ? { ...found, base: base.version, isBaseExact: isExact } : found;
   }
 
   async #find(
     a: Version<unknown>,
     b: Version<unknown>,
-    depths: readonly number[],
+    { isOptional = false, isQuick = false }: SearchOptions,
   ): Promise<{ readonly base: Base<Version>; readonly isExact: boolean }> {
     const isShared = (version: Version) => {
       return [a, b].every(({ stamp }) => includes(stamp.ctx, writesIn(version)));
     };
     let versions: readonly Version[] = [];
-    for (const depth of depths) {
+    for (const depth of isQuick ? QUICK_DEPTHS : [DEPTH]) {
       const read = await this.#versionsOf(a.key, depth);
       versions = read.versions;
       if (read.oldest.every(isShared)) break;
+      if (isOptional && versions.some((each) => each.kind === 'merge' && !isShared(each))) break;
     }
     const { latest, missing } = findShared(a, b, versions);
     const [newest, other] = latest;

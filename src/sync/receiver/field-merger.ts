@@ -16,7 +16,7 @@ import {
   mergeByMarks,
 } from '../../conflicts/index.ts';
 import { decodeVersion, jsonValues, type KvClient, type ValueCodec } from '../../kv/index.ts';
-import { joinVectors, siteNameOf, type Version } from '../../versions/index.ts';
+import { covers, isLastIn, joinVectors, siteNameOf, type Version } from '../../versions/index.ts';
 
 export interface FieldMergerOptions<V> {
   readonly keys: KvClient<Uint8Array>;
@@ -112,13 +112,27 @@ export function isWrittenAt(
   return dot.revision === revision && siteNameOf(site ?? dot.site) === siteNameOf(dot.site);
 }
 
-function ancestorOf({ base, isBaseExact, source }: Conflict<Uint8Array>): Ancestor | undefined {
+/** False if the merge has the same value with any ancestor as with none. */
+export function needsAncestor({ source, target }: Sides, sides: MarkedSides): boolean {
+  // Such a write may be a removal that beats a change.
+  const followsShared = (version: Version, { stamp }: Version) => {
+    const [parent] = version.parents;
+    const isWrite = version.settled !== true && isLastIn(version, version.stamp.dot);
+    return isWrite && parent !== undefined && covers(stamp.ctx, parent);
+  };
+  if (followsShared(source, target) || followsShared(target, source)) return true;
+  return mergeByMarks(sides.source, sides.target).guesses.length > 0;
+}
+
+function ancestorOf(conflict: Conflict<Uint8Array>): Ancestor | undefined {
+  const { base, isBaseExact, source, target } = conflict;
   if (base === undefined) return undefined;
   // Without marks there is no better evidence. But a settled version may have won as a whole.
   const mayRemove = !isMarked(source) && source.settled !== true;
+  const nextWrites = [source, target].flatMap((side) => (follows(side, base) ? side.stamp : []));
   try {
     const { content: value } = decodeVersion(base, jsonValues());
-    return { value, isExact: isBaseExact === true, mayRemove };
+    return { value, isExact: isBaseExact === true, mayRemove, nextWrites };
   } catch {
     return undefined;
   }

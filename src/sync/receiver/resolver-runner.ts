@@ -114,6 +114,8 @@ export function undecided(by: string, error: unknown): DecisionWrites {
 /** True if the two sides have changed different parts, and `value` has exactly these changes. */
 function hasAllChanges<T>(conflict: Conflict<T>, value: T | undefined): boolean {
   if (conflict.isBaseExact !== true) return false;
+  // A deletion that loses is a loser, even if the ancestor is a deletion too.
+  if (value !== undefined && (conflict.source.deleted || conflict.target.deleted)) return false;
   try {
     const plain = decide(threeWayJson<T>(), conflict);
     return plain.type === 'merged' && isEqual(plain.value, value);

@@ -8,9 +8,13 @@ import {
   idOf,
   isMarked,
   type Labels,
+  labelsOfMarks,
   mayDropFields,
+  mergeByMarks,
+  newerSide,
   type Side,
   sideOfKnown,
+  withMarks,
 } from '../../conflicts/index.ts';
 import {
   byteValues,
@@ -23,6 +27,7 @@ import {
 import {
   compareStamps,
   includes,
+  joinVectors,
   knows,
   labelsOfMerge,
   type Vector,
@@ -31,7 +36,7 @@ import {
 import { BaseFinder } from './base-finder.ts';
 import { type ConflictOrigin, ConflictStore, type RecordedConflict } from './conflict-store.ts';
 import { CopyKeys } from './copy-keys.ts';
-import { FieldMerger, type MarkedSides } from './field-merger.ts';
+import { FieldMerger, type MarkedSides, needsAncestor } from './field-merger.ts';
 import {
   type DecisionWrites,
   decided,
@@ -202,8 +207,12 @@ export class VersionDecider<V> {
     if (known !== undefined) return outcomeOf(source, target, known);
     const found = conflictOf('concurrentModification', source, target);
     // Each side has marks of its own for the same fields, and a later merge may need either.
-    const sides = isMarked(source) ? await this.#fields?.marksOf(found) : undefined;
+    const hasMarks = isMarked(source) || isFirst(source);
+    const sides = hasMarks ? await this.#fields?.marksOf(found) : undefined;
     const merged = sides && this.#mergeFields(found, sides);
+    // The marks may show that both sides have an outdated field.
+    if (merged?.isLossless === false) return this.#settle(found, scope);
+    if (sides !== undefined && isFirst(source) && isFirst(target)) return keepFirst(found, sides);
     if (merged?.decision.type === 'merged') {
       const labels = { ...labelsOfMerge(source, target), ...merged.marks };
       const origin = { by: EQUAL_CONTENTS, reason: '', labels };
@@ -234,7 +243,8 @@ export class VersionDecider<V> {
     const side = isConcurrent ? sideOfKnown(source, target) : undefined;
     if (side === 'target' && includes(target.stamp.ctx, source.stamp.ctx)) return KNOWN;
     const sides = isConcurrent ? await this.#fields?.marksOf(found) : undefined;
-    const conflict = await this.#bases.addTo(found, { isQuick: sides !== undefined });
+    const search = sides && { isQuick: true, isOptional: !needsAncestor(found, sides) };
+    const conflict = await this.#bases.addTo(found, search);
     let resolved: MarkedDecision;
     if (side !== undefined) resolved = keepKnown(conflict, side, sides);
     else if (sides !== undefined) resolved = this.#mergeFields(conflict, sides);
@@ -285,6 +295,29 @@ function keepKnown(
   const guesses = sides === undefined ? [] : droppedFields(sides[loser], sides[side]);
   if (guesses.length > 0) return { ...kept, guesses };
   return { ...kept, isLossless: conflict[loser].kind === 'merge' };
+}
+
+function isFirst({ parents }: Version): boolean {
+  return parents.length === 0;
+}
+
+/**
+ * Keeps the later of two equal first versions, so that sites which were filled alike write no
+ * merges. It gets the marks of both: without them it would seem to have won as a whole, and a later
+ * removal of a field would be doubted.
+ */
+function keepFirst(conflict: Conflict<Uint8Array>, sides: MarkedSides): VersionOutcome {
+  const { source, target } = conflict;
+  const isSource = newerSide(conflict) === 'source';
+  const [kept, other] = isSource ? [source, target] : [target, source];
+  const ctx = joinVectors(kept.stamp.ctx, other.stamp.ctx);
+  const marks = labelsOfMarks(mergeByMarks(sides.source, sides.target), { ctx, version: kept });
+  const marked = marks === undefined ? kept : withMarks(kept, marks);
+  if (isSource) return outcomeOf(marked, target, 'source');
+  // Machine versions before 11 ignore these labels.
+  const labels = marked.labels && { labels: marked.labels };
+  const writes = [{ ...writeOfReceived(source, target, 'target'), ...labels }];
+  return { reception: { type: 'known' }, writes };
 }
 
 function conflictOf(

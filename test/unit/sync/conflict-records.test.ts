@@ -243,3 +243,47 @@ test('a site is current once its own decision is replaced by the merge of its pe
   expect(sites.at.eu.get('k')).toEqual({ a: 1, b: 1 });
   expect(sites.at.eu.status('us').state).toBe('current');
 });
+
+test.each([
+  ['objects', (at: number) => ({ [`field ${at}`]: at })],
+  ['texts', (at: number) => `text ${at}`],
+])('a mirror that pulls from two sites is current after conflicts of %s', async (_, valueAt) => {
+  const world = new SyncWorld();
+  const pullOnly = (site: string) => ({
+    site,
+    addresses: [site],
+    strategies: [new PullStrategy()],
+  });
+  const peers = ['eu', 'us'].map(pullOnly);
+  const eu = await world.site('eu', { peers: ['us', { site: 'mirror' }] });
+  const us = await world.site('us', { peers: ['eu', { site: 'mirror' }] });
+  let mirror = await world.site('mirror', { peers });
+  const states = () => mirror.engine.peers().map(({ state }) => state);
+  const conflict = async (at: number) => {
+    eu.engine.pause('us');
+    us.engine.pause('eu');
+    await Promise.all([eu.keys().set('k', valueAt(at)), us.keys().set('k', valueAt(at + 1))]);
+    await world.clock.advance(5000);
+    for (const { engine } of [eu, us]) engine.resume();
+    await world.clock.advance(90_000);
+  };
+  const restart = async () => {
+    await world.value(mirror.engine.close());
+    mirror = await world.site('mirror', { peers, machine: mirror.machine });
+    await world.clock.advance(5000);
+  };
+  for (const step of [() => conflict(0), () => conflict(2), restart]) {
+    await step();
+    expect(mirror.get('k')).toEqual(eu.get('k'));
+    expect(states()).toEqual(['current', 'current']);
+    expect(eu.status('mirror').state).toBe('current');
+    await world.value(mirror.engine.waitForAll());
+  }
+  // A write of its own stays unsent, although a decision has replaced it.
+  await mirror.keys().set('k', valueAt(9));
+  for (const step of [() => conflict(4), restart]) {
+    await step();
+    expect(states()).toEqual(['syncing', 'syncing']);
+  }
+  await world.close();
+});

@@ -1,5 +1,5 @@
 // The default merge of JSON objects between sites, with and without a common ancestor.
-import { KvClient } from 'coxswain/kv';
+import { byteValues, KvClient } from 'coxswain/kv';
 import { expect, test } from 'vitest';
 import { MergingSites, OLD_MERGE } from '../../support/sync/merging-sites.ts';
 
@@ -42,24 +42,96 @@ test('without an ancestor, the later write of a field wins, or beats a removal',
   expect(await sites.records('ap')).toMatchObject([{ hasLoser: true }]);
 });
 
-test('after an exact ancestor, the later version wins a field that both changed', async () => {
+test('after an exact ancestor, a later write of another field does not win this one', async () => {
   const sites = await MergingSites.open(THREE);
   await hideAncestor(sites, { a: 0, b: 0 });
   await sites.change('eu', { a: 'eu', b: undefined });
   await sites.change('us', { a: 'us', b: 'us' });
   await sites.change('eu', { c: 1 });
-  expect(await sites.settled()).toEqual({ a: 'eu', c: 1 });
+  await sites.send('us', 'eu');
+  expect(await sites.settled()).toEqual({ a: 'us', b: 'us', c: 1 });
 });
 
-test('a value that has beaten another one does not return after its removal', async () => {
-  const sites = await MergingSites.open(THREE);
+test.each([
+  ['beats an earlier change', 'us', 'eu', {}],
+  ['loses to a later change', 'eu', 'us', { a: 'us' }],
+] as const)('a removal right after an exact ancestor %s', async (_, first, second, expected) => {
+  const sites = await MergingSites.open({ eu: {}, us: {} });
+  await hideAncestor(sites, { a: 0 });
+  for (const name of [first, second]) await sites.set(name, name === 'us' ? { a: 'us' } : {});
+  expect(await sites.settled()).toEqual(expected);
+  expect(await sites.records()).toMatchObject([{ hasLoser: true, guesses: [] }]);
+});
+
+test.each([
+  ['different', 'us'],
+  ['equal', 'eu'],
+])('%s values do not return after both writers have removed theirs', async (_, value) => {
+  const sites = await MergingSites.open({ ...THREE, sa: {} });
+  await sites.set('eu', { a: 'eu', b: 0 });
+  await sites.set('us', { a: value, b: 0 });
+  await sites.send('eu', 'ap');
+  await sites.send('us', 'sa');
+  for (const name of ['eu', 'us'] as const) await sites.change(name, { a: undefined });
+  await sites.send('us', 'ap');
+  await sites.send('eu', 'sa');
+  await sites.send('ap', 'sa');
+  expect(sites.at.sa.get('k')).toEqual({ b: 0 });
+  expect(await sites.settled()).toEqual({ b: 0 });
+  expect(await sites.guesses()).toEqual([]);
+});
+
+test.each([
+  ['eu', 'us'],
+  ['us', 'eu'],
+] as const)('a field of equal first versions stays removed, at %s', async (remover, other) => {
+  const sites = await MergingSites.open({ eu: {}, us: {} });
+  for (const name of ['eu', 'us'] as const) await sites.set(name, { a: 0 });
+  await sites.send(other, remover);
+  expect(sites.at[remover].latest('k')?.kind).toBe('write');
+  await sites.change(remover, { a: undefined });
+  await sites.change(other, { b: 1 });
+  await sites.send(remover, other);
+  expect(await sites.settled()).toEqual({ b: 1 });
+  expect(await sites.guesses()).toEqual([]);
+});
+
+test('the later of two equal first versions keeps its lease and its labels', async () => {
+  const sites = await MergingSites.open({ eu: {}, us: {} });
+  await sites.set('us', { a: 0 });
+  await sites.world.clock.advance(1);
+  const keys = sites.at.eu.keys();
+  const lease = await keys.grant(60_000);
+  await keys.set('k', { a: 0 }, { lease, labels: { own: 'label' } });
+  await sites.send('us', 'eu');
+  expect(sites.at.eu.latest('k')).toMatchObject({ settled: true, labels: { own: 'label' } });
+  await keys.revoke(lease);
+  expect(await sites.settled()).toBeUndefined();
+});
+
+test('before machine version 11, a local version that stays gets no marks', async () => {
+  const sites = await MergingSites.open({ eu: { machineVersion: 10 }, us: {} });
+  for (const name of ['us', 'eu'] as const) await sites.set(name, { a: 0 });
+  await sites.send('us', 'eu');
+  expect(sites.at.eu.latest('k')?.settled).toBe(true);
+  expect(sites.at.eu.latest('k')?.labels).toBeUndefined();
+});
+
+test('a value that wins by a guess at one site and loses at another leaves a value', async () => {
+  const sites = await MergingSites.open({ ...WITH_OLD, ap: {} });
   await sites.set('eu', { a: 'earlier' });
   await sites.set('us', { a: 'later' });
+  await sites.send('us', 'ap', 'old');
+  await sites.send('eu', 'ap');
+  await sites.change('eu', { b: 1 });
+  // The old site lets the later version win as a whole, so the write of us is doubted.
+  await sites.send('eu', 'old');
+  await sites.change('us', { c: 1 });
+  await sites.send('old', 'us');
+  expect(sites.at.us.get('k')).toEqual({ a: 'earlier', b: 1, c: 1 });
+  await sites.change('ap', { d: 1 });
   await sites.send('us', 'ap');
-  await sites.change('ap', { a: undefined });
-  await sites.send('eu', 'us', 'ap');
-  await sites.change('us', { b: 1 });
-  expect(await sites.settled()).toEqual({ a: 'earlier', b: 1 });
+  expect(sites.at.ap.get('k')).toHaveProperty('a');
 });
 
 test('odd names and a value of the greatest depth are merged field by field', async () => {
@@ -242,7 +314,7 @@ test.each([
   expect(await sites.guesses()).toEqual([]);
 });
 
-test('if a change loses at one site and wins at another, both losers are in records', async () => {
+test('a field that is added again and changed at once does not end absent', async () => {
   const sites = await MergingSites.open(THREE);
   await sites.set('eu', { a: 0 });
   await sites.exchange(1);
@@ -252,10 +324,15 @@ test('if a change loses at one site and wins at another, both losers are in reco
   await sites.change('us', { a: 'changed' });
   await sites.change('eu', { b: 1 });
   await sites.send('us', 'eu', 'ap');
-  expect(await sites.settled()).toEqual({ b: 1 });
-  const losers = (await sites.records()).filter(({ hasLoser }) => hasLoser);
-  expect(losers.map(({ conflict }) => [conflict.source.content, conflict.target.content])).toEqual([
-    [{ a: 'changed' }, { b: 1 }],
-    [{ a: 'changed' }, { a: 'added again' }],
-  ]);
+  expect(await sites.settled()).toEqual({ a: 'changed', b: 1 });
+});
+
+test('objects whose JSON begins with white space are merged field by field', async () => {
+  const sites = await MergingSites.open({ eu: {}, us: {} });
+  const codec = { ...byteValues(), contentType: 'application/json' };
+  for (const name of ['eu', 'us'] as const) {
+    const texts = new KvClient({ proposer: sites.at[name].proposer, namespace: 'shop', codec });
+    await texts.set('k', Buffer.from(`\r\n\t {"${name}":1}`));
+  }
+  expect(await sites.settled()).toEqual({ eu: 1, us: 1 });
 });

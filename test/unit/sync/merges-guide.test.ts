@@ -1,5 +1,6 @@
-// The counter in the guide to merges, run as it is printed there.
+// The counter in the guide to merges, run as it is printed there, and the limits that it states.
 import { readFile } from 'node:fs/promises';
+import { resolvers } from 'coxswain/conflicts';
 import { expect, test } from 'vitest';
 import { MergingSites } from '../../support/sync/merging-sites.ts';
 import type { EngineSite } from '../../support/sync/sync-world.ts';
@@ -48,4 +49,36 @@ test("the guide's counter is right after both sites have pruned their ancestor",
   }
   expect(await sites.settled()).toEqual({ eu: 5, us: 5 });
   expect(await sites.guesses()).toEqual(['/eu', '/us']);
+});
+
+test("the guide's counter records a guess if pruning lowers a third count", async () => {
+  const short = { settings: { keepVersions: 2, keepRevisions: 1 } };
+  const sites = await MergingSites.open({ eu: short, us: short, ap: short });
+  await sites.set('ap', { ap: 1 });
+  await sites.exchange(1);
+  await sites.set('ap', { ap: 2 });
+  await sites.send('ap', 'eu');
+  for (const name of ['eu', 'us'] as const) {
+    await sites.world.clock.advance(1);
+    for (let count = 0; count < 4; count++) await counterAt(sites.at[name]).addLike('k', name);
+  }
+  expect(await sites.settled()).toEqual({ eu: 4, us: 4, ap: 1 });
+  expect(await sites.guesses()).toEqual(['/ap']);
+});
+
+test.each([
+  ['the default resolver', 'us', {}],
+  ['lastWriterWins', 'eu', { receiver: { resolver: resolvers.lastWriterWins() } }],
+])('with %s, a late string and a decision between two earlier ones end as %s', async (...row) => {
+  const [, winner, options] = row;
+  const sites = await MergingSites.open({ eu: options, us: options, ap: options });
+  await sites.set('eu', 'first');
+  await sites.exchange(1);
+  for (const name of ['ap', 'us', 'eu'] as const) await sites.set(name, name);
+  await sites.world.clock.advance(1);
+  await sites.send('ap', 'us');
+  expect(await sites.settled()).toBe(winner);
+  const losers = (await sites.records()).filter(({ hasLoser }) => hasLoser);
+  const sides = losers.flatMap(({ conflict }) => [conflict.source, conflict.target]);
+  expect(new Set(sides.map(({ content }) => content))).toEqual(new Set(['ap', 'us', 'eu']));
 });

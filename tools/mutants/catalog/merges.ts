@@ -9,6 +9,7 @@ const DECIDER = 'src/sync/receiver/version-decider.ts';
 const STORE = 'src/sync/receiver/conflict-store.ts';
 const EVICTOR = 'src/sync/receiver/conflict-evictor.ts';
 const LOG = 'src/sync/receiver/conflict-log.ts';
+const HELD = 'src/sync/engine/client/held-writes.ts';
 const COPIES = 'src/sync/receiver/copy-keys.ts';
 
 export const MERGES: readonly Mutant[] = fromRows('docs/guide/conflicts.md', [
@@ -42,17 +43,53 @@ export const MERGES: readonly Mutant[] = fromRows('docs/guide/conflicts.md', [
   ],
   [
     'removed-winner-returns',
-    'if each side knows the write of the other, the later one wins',
+    'if each side has dropped the write of the other, one of them stays',
     MERGE,
-    '? !isLater : isLater;',
-    '? isLater : isLater;',
+    'if (x && y && this.#areBothGone(x, y)) {',
+    'if (x && y && this.#areBothGone(x, y) && false) {',
   ],
   [
-    'exact-ancestor-is-ignored',
-    'after an exact ancestor, marks decide a field that both changed',
+    'later-version-wins-a-field',
+    'sites with an exact ancestor order the writes of a field differently',
     MERGE,
-    'ancestor?.isExact ? this.#byVersion(first, second, base) : first.part',
-    'first.part',
+    '    return winnerOver(first.part as MarkedPart,',
+    '    if (ancestor?.isExact && compareAges(first.side.stamp, second.side.stamp) < 0) ' +
+      'return second.part;\n    return winnerOver(first.part as MarkedPart,',
+  ],
+  [
+    'old-removal-beats-a-change',
+    'a removal takes the time of a later write to another field',
+    MERGE,
+    ' && ancestor.nextWrites.includes(stamp)',
+    '',
+  ],
+  [
+    'later-removal-loses',
+    'a removal right after an exact ancestor loses to an earlier change',
+    MERGE,
+    'return isLater && ancestor.isExact',
+    'return false && ancestor.isExact',
+  ],
+  [
+    'guessed-winner-stays-exact',
+    'a field vanishes after two sites have picked different winners',
+    MERGE,
+    'return { ...winner, mark: { ...mark, isVague: true } };',
+    'return winner;',
+  ],
+  [
+    'first-versions-lose-marks',
+    'one of two equal first versions seems to have won as a whole',
+    DECIDER,
+    'isMarked(source) || isFirst(source);',
+    'isMarked(source);',
+  ],
+  [
+    'revision-is-doubted',
+    "a person's revision through conflicts.resolve counts as a merge without marks",
+    DERIVE,
+    'other !== undefined && !isLastIn(next, dot);',
+    'other !== undefined;',
   ],
   [
     'guess-is-not-recorded',
@@ -121,8 +158,8 @@ export const MERGES: readonly Mutant[] = fromRows('docs/guide/conflicts.md', [
     'equal-objects-lose-marks',
     'of two equal objects, the marks of only one are kept',
     DECIDER,
-    'isMarked(source) ? await',
-    'isMarked(source) && false ? await',
+    'hasMarks ? await',
+    'hasMarks && false ? await',
   ],
   [
     'next-conflict-erases-loser',
@@ -207,6 +244,20 @@ export const MERGES: readonly Mutant[] = fromRows('docs/guide/conflicts.md', [
     'src/sync/engine/client/peer-link.ts',
     ' && held.areKnownTo(header)',
     '',
+  ],
+  [
+    'mirror-owes-its-merges',
+    'a mirror of two sites waits to send the merges that it has made',
+    HELD,
+    '.filter(([site]) => siteNameOf(site) !== name)',
+    '',
+  ],
+  [
+    'mirror-forgets-its-write',
+    'after a restart, a merge hides a write that a mirror has never sent',
+    HELD,
+    'unread.length === 0 ? {} : this.#lastOwnWrite(version, name)',
+    '{}',
   ],
   [
     'replaced-decision-is-unsent',

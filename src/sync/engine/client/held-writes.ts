@@ -1,7 +1,17 @@
 // Tells whether a peer that has never read this site's log lacks anything in it. Over a one-way
 // link no checkpoint could say so: a mirror that only pulls has nothing to send as long as the
-// peer's version vector covers every version here.
-import { addVector, includes, type Vector, type Version } from '../../../versions/index.ts';
+// peer's version vector covers every write here.
+//
+// A mirror with several peers also decides their conflicts. Such a merge has a dot of the mirror,
+// which no peer will ever know, but it is no news to a peer that has the writes behind it.
+import {
+  addVector,
+  includes,
+  isLastIn,
+  siteNameOf,
+  type Vector,
+  type Version,
+} from '../../../versions/index.ts';
 import type { SiteHeader, SyncMetadata } from '../../stream/index.ts';
 
 /** What has been read of the keys and of the log. */
@@ -30,7 +40,7 @@ export class HeldWrites {
     const progress = this.#progressIn(shared);
     if (!includes(versionVector, progress.held)) return false;
     for (const version of this.#unread(progress, shared)) {
-      const writes = writesOf(version);
+      const writes = this.#writesOf(version, progress);
       addVector(progress.held, writes);
       if (!includes(versionVector, writes)) return false;
     }
@@ -60,9 +70,36 @@ export class HeldWrites {
       progress.revision = next.revision;
     }
   }
+
+  /** A decision also stands for the writes that it has merged or beaten. */
+  #writesOf(version: Version, { unread }: HeldProgress): Vector {
+    const { ctx, dot } = version.stamp;
+    if (version.settled !== true && !isByResolver(version)) return { [dot.site]: dot.revision };
+    const name = siteNameOf(this.#metadata.log.site);
+    const writes = Object.entries(ctx).filter(([site]) => siteNameOf(site) !== name);
+    // The log is read in full, but of the earlier versions only the latest of each key.
+    const own = unread.length === 0 ? {} : this.#lastOwnWrite(version, name);
+    return { ...Object.fromEntries(writes), ...own };
+  }
+
+  /** The last write of a user of this site in the stored history of a key, if there is one. */
+  #lastOwnWrite(version: Version, name: string): Vector {
+    const { key, namespace, stamp } = version;
+    if (!Object.keys(stamp.ctx).some((site) => siteNameOf(site) === name)) return {};
+    const { log } = this.#metadata;
+    for (
+      let at: Version | undefined = version;
+      at;
+      at = log.latest(namespace, key, at.revision - 1)
+    ) {
+      const { revision, site } = at.stamp.dot;
+      if (siteNameOf(site) === name && !isByResolver(at)) return { [site]: revision };
+    }
+    return {};
+  }
 }
 
-/** A settled version also stands for the writes that it has beaten. */
-function writesOf({ settled, stamp: { ctx, dot } }: Version): Vector {
-  return settled === true ? ctx : { [dot.site]: dot.revision };
+/** A person's decision is a merge too, but it is news to every site. */
+function isByResolver(version: Version): boolean {
+  return version.kind === 'merge' && !isLastIn(version, version.stamp.dot);
 }

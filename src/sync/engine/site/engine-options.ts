@@ -54,7 +54,10 @@ export interface SyncPeer {
 
 /** A `RaftNode` with a `KvMachine`, or a `LevelVersionStore`. */
 export interface SyncProposer extends KvProposer {
-  /** Restricts outgoing requests to the cluster's leader. Without it, this process sends them. */
+  /**
+   * Restricts outgoing requests to the cluster's leader. Without it, this process sends them. With
+   * a `RaftNode`, the engine follows the node's role instead, which needs no lease.
+   */
   readonly whileLeader?: (
     work: (leadership: { readonly signal: AbortSignal }) => Promise<void>,
     options?: { readonly signal?: AbortSignal },
