@@ -1,95 +1,141 @@
-// Measures how long nobody can write after a leader was killed, beside etcd with the same timeouts.
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+// Measures the longest gap between confirmed writes when a leader is killed or frozen, beside etcd,
+// NATS and another build, all with their default timeouts.
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
-import { FailoverCluster } from './failover/failover-cluster.ts';
-import { coxswain, etcd, type FailoverSystem, type Timing } from './failover/systems.ts';
-import { foldersIn } from './processes/contenders.ts';
-import { whyNoEtcd } from './processes/peers.ts';
+import { findStores, type Store } from './clients/stores.ts';
+import { type CoxswainSetup, CoxswainSystem } from './failover/coxswain-system.ts';
+import { FailoverRow, type LeaderFault, type RowFigures } from './failover/failover-row.ts';
+import { PeerSystem } from './failover/peer-system.ts';
+import type { WriterResult } from './failover/steady-writer.ts';
+import type { BenchOptions } from './options.ts';
+import { compileScript } from './processes/compile-script.ts';
 import { formatNumber } from './report/numbers.ts';
-import { percentile } from './report/statistics.ts';
+import { median, percentile } from './report/statistics.ts';
 import type { Table } from './report/table.ts';
 
-interface Row {
-  readonly system: FailoverSystem;
-  readonly results: number[];
+interface PlannedRow {
+  readonly store: Store;
+  readonly fault: LeaderFault;
+  readonly times: number;
+  readonly label?: string;
+  readonly setup?: Omit<CoxswainSetup, 'checkout'>;
 }
 
-const KILLS_A_ROUND = 40;
-const REST_MS = 1000;
-/** The defaults of both, and the shortest that etcd takes for elections after 150 ms. */
-const DEFAULTS: Timing = { heartbeatMs: 100, electionMs: 1000 };
-const SHORT: Timing = { heartbeatMs: 30, electionMs: 150 };
+const MEMBER = new URL('./failover/failover-member.ts', import.meta.url);
 
 export const failover: Bench = {
   name: 'failover',
   async run(context: BenchContext): Promise<BenchReport> {
-    const { smoke } = context.options;
-    const missing = smoke ? 'this is a smoke run' : await whyNoEtcd();
-    const rows = (smoke ? [SHORT] : [DEFAULTS, SHORT]).flatMap((timing): Row[] => [
-      { system: coxswain('file', timing), results: [] },
-      ...(missing === undefined ? [{ system: etcd(timing), results: [] }] : []),
-    ]);
+    const { checkout, smoke } = context.options;
+    const { missing, stores } = await findStores(checkout);
     const root = mkdtempSync(join(tmpdir(), 'coxswain-failover-'));
-    const clusters: FailoverCluster[] = [];
-    const stop = () => void Promise.all(clusters.map((cluster) => cluster.end()));
-    process.once('SIGINT', stop).once('SIGTERM', stop);
+    const figures: RowFigures[] = [];
     try {
-      for (const [at, { system }] of rows.entries()) {
-        const folder = join(root, String(at));
-        mkdirSync(folder);
-        const restMs = smoke ? 0 : REST_MS;
-        clusters.push(await FailoverCluster.start(system, foldersIn(folder), restMs));
+      const script = await compileScript(MEMBER, root);
+      for (const group of planGroups(stores, context.options)) {
+        figures.push(...(await measureGroup(group, script, root, context)));
       }
-      await killInTurn(context, rows, clusters);
     } finally {
-      process.off('SIGINT', stop).off('SIGTERM', stop);
-      await Promise.all(clusters.map((cluster) => cluster.end()));
       rmSync(root, { recursive: true, force: true });
     }
-    return { tables: [tableOf(rows, missing)], records: rows };
+    const notes = smoke ? ['without other rows: this is a smoke run'] : missing;
+    return { tables: [tableOf(figures, notes)], records: figures };
   },
 };
 
-/** A slow minute of the machine slows down all systems. */
-async function killInTurn(
-  { options, progress }: BenchContext,
-  rows: readonly Row[],
-  clusters: readonly FailoverCluster[],
-): Promise<void> {
-  const kills = options.smoke ? 1 : KILLS_A_ROUND * options.rounds;
-  for (let kill = 0; kill < kills; kill++) {
-    progress(`failover: leader ${kill + 1} of ${kills}`);
-    for (const [at, cluster] of clusters.entries()) {
-      rows[at]?.results.push(await cluster.killLeader());
-    }
-  }
+/** The clusters of a group run at the same time, and take turns. */
+function planGroups(stores: readonly Store[], options: BenchOptions): readonly PlannedRow[][] {
+  const { kills, otherKills: times, smoke } = options;
+  const [store, ...others] = stores as [Store, ...Store[]];
+  if (smoke) return [[{ store, fault: 'kill', times: 1 }]];
+  const builds = stores.filter(({ kind }) => kind === 'coxswain');
+  const setup = { usesLease: true };
+  return [
+    [
+      { store, fault: 'kill', times: kills },
+      ...others.map((other): PlannedRow => ({ store: other, fault: 'kill', times })),
+    ],
+    [
+      { store, fault: 'kill', times, label: ', five voters', setup: { size: 5 } },
+      { store, fault: 'kill', times, label: ', TLS', setup: { hasTls: true } },
+    ],
+    builds.map((build) => ({ store: build, fault: 'kill, lease reads', times, setup })),
+    builds.map((build) => ({ store: build, fault: 'freeze', times })),
+  ];
 }
 
-function tableOf(rows: readonly Row[], missing: string | undefined): Table {
+/** Each row's turns are spread over the whole time, so a slow minute slows down all of them. */
+async function measureGroup(
+  group: readonly PlannedRow[],
+  script: string,
+  root: string,
+  { progress }: BenchContext,
+): Promise<readonly RowFigures[]> {
+  const rows: FailoverRow[] = [];
+  const stop = () => void Promise.all(rows.map((row) => row.end()));
+  process.once('SIGINT', stop).once('SIGTERM', stop);
+  try {
+    for (const { fault, label = '', setup, store } of group) {
+      const folder = mkdtempSync(join(root, 'row-'));
+      const system = await (store.kind === 'coxswain'
+        ? CoxswainSystem.create({ ...setup, checkout: store.clientFolder }, script, folder)
+        : PeerSystem.create(store, folder));
+      const row = new FailoverRow(store.name + label, fault, system);
+      rows.push(row);
+      await row.start();
+    }
+    const rounds = Math.max(...group.map(({ times }) => times));
+    for (let round = 1; round <= rounds; round++) {
+      for (const [at, row] of rows.entries()) {
+        const { fault, follower, name } = row.figures;
+        const times = group[at]?.times ?? 0;
+        if (follower.length >= Math.floor((round * times) / rounds + at / rows.length)) continue;
+        progress(`failover: ${name}, ${fault}, ${follower.length + 1} of ${times}`);
+        await row.measure();
+      }
+    }
+  } finally {
+    process.off('SIGINT', stop).off('SIGTERM', stop);
+    await Promise.all(rows.map((row) => row.end()));
+  }
+  return rows.map(({ figures }) => figures);
+}
+
+function tableOf(rows: readonly RowFigures[], notes: readonly string[]): Table {
+  const cellsOf = (results: readonly WriterResult[]) => {
+    if (results.length === 0) return ['–', '–', '–'];
+    const gaps = results.map(({ gapMs }) => gapMs);
+    return [median(gaps), percentile(gaps, 0.9), Math.max(...gaps)].map((ms) => formatNumber(ms));
+  };
   return {
-    title: 'failover: from the SIGKILL of the leader to the next commit that a client sees',
+    title: 'failover: the longest gap between confirmed writes when the leader is lost, in ms',
     columns: [
       'cluster',
-      'heartbeat ms',
-      'election ms',
-      'leaders killed',
-      'p50 ms',
-      'p99 ms',
-      'max ms',
+      'fault',
+      'times',
+      'follower p50',
+      'follower p90',
+      'follower max',
+      'worker p50',
+      'worker p90',
+      'worker max',
+      'failed writes',
     ],
-    rows: rows.map(({ results, system: { name, timing } }) => [
+    rows: rows.map(({ fault, follower, name, worker }) => [
       name,
-      String(timing.heartbeatMs),
-      `${timing.electionMs} to ${2 * timing.electionMs}`,
-      String(results.length),
-      ...[0.5, 0.99, 1].map((share) => formatNumber(percentile(results, share))),
+      fault,
+      String(follower.length),
+      ...cellsOf(follower),
+      ...cellsOf(worker),
+      String([...follower, ...worker].reduce((sum, { failed }) => sum + failed, 0)),
     ]),
     notes: [
-      '3 processes on disk. The client sends a command every 10 ms by HTTP, to one surviving',
-      'member after the other, and the first answer counts',
-      ...(missing === undefined ? [] : [`without etcd: ${missing}`]),
+      'Three processes on disk with default timeouts. kill is SIGKILL, and freeze SIGSTOP. Each',
+      'writer pauses 2 ms between writes. The clients of etcd and NATS call a follower, and give a',
+      'write up after 100 ms, which counts as failed',
+      ...notes,
     ],
   };
 }

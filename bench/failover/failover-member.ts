@@ -1,51 +1,45 @@
-// A member of a coxswain cluster that takes commands by HTTP. `POST /command` answers once the
-// command is applied, and `POST /status` says whether this member leads.
-import { once } from 'node:events';
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import { parseArgs } from 'node:util';
-import { type RaftNode, rawCodec } from 'coxswain';
-import { LOOPBACK } from '../processes/addresses.ts';
-import { openMember } from '../processes/open-member.ts';
-import { readStorageName } from '../processes/storages.ts';
+// A member of `openCluster` from any build. Its parent calls the functions of `tasks`.
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { ClusterOptions } from 'coxswain/cluster';
+import { keepWriting, type StopWriter } from './steady-writer.ts';
 
-type Node = RaftNode<Uint8Array, Uint8Array>;
-
-const { positionals, values } = parseArgs({
-  allowPositionals: true,
-  options: {
-    storage: { type: 'string', default: 'file' },
-    heartbeat: { type: 'string', default: '100' },
-    election: { type: 'string', default: '1000' },
-    port: { type: 'string', default: '0' },
-  },
-});
-const [folder = '', address = '', ...addresses] = positionals;
-const electionMs = Number(values.election);
-const command = new Uint8Array(100);
-
-process.stdin.resume().once('close', () => process.exit());
-
-const node: Node = await openMember({
-  folder,
-  address,
-  addresses,
-  codec: rawCodec,
-  answer: new Uint8Array(8),
-  storage: readStorageName(values.storage),
-  timing: {
-    heartbeatMs: Number(values.heartbeat),
-    electionTimeoutMs: [electionMs, 2 * electionMs],
-  },
-});
-
-async function answer({ url }: IncomingMessage, response: ServerResponse): Promise<void> {
-  try {
-    if (url === '/command') await node.propose(command);
-    response.end(JSON.stringify({ leads: node.status().role === 'leader' }));
-  } catch (error) {
-    response.writeHead(503).end(String(error));
-  }
+export interface MemberSetup {
+  readonly checkout: string;
+  readonly options: ClusterOptions;
+  /** True: it makes lease reads whenever it leads. */
+  readonly usesLease: boolean;
 }
 
-const server = createServer((request, response) => void answer(request, response));
-await once(server.listen(Number(values.port), LOOPBACK), 'listening');
+export type MemberTasks = typeof tasks;
+
+const LEASE_READ_MS = 50;
+
+const { checkout, options, usesLease }: MemberSetup = JSON.parse(process.argv[2] ?? '');
+const url = pathToFileURL(join(checkout, 'dist/cluster/index.js')).href;
+const { openCluster }: typeof import('coxswain/cluster') = await import(url);
+process.once('disconnect', () => process.exit());
+
+const quiet = () => undefined;
+const logger = { debug: quiet, info: quiet, warn: quiet, error: console.error };
+const cluster = await openCluster({ ...options, logger });
+await cluster.ready();
+const keys = cluster.keys<number>('bench');
+const leads = () => cluster.node?.status().role === 'leader';
+if (usesLease) {
+  const read = () => keys.get('worker', { consistency: 'lease' }).catch(quiet);
+  setInterval(() => leads() && read(), LEASE_READ_MS);
+}
+
+let stop: StopWriter | undefined;
+const tasks = {
+  leads,
+  async write(): Promise<void> {
+    stop = await keepWriting((n) => keys.set('follower', n));
+  },
+  stop: (faultMs: number) => (stop as StopWriter)(faultMs),
+};
+process.on('message', async ([name, faultMs]: [keyof MemberTasks, number]) => {
+  process.send?.({ result: await tasks[name](faultMs) });
+});
+process.send?.({});

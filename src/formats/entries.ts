@@ -29,6 +29,9 @@ export const kindsByNumber: ReadonlyMap<number, EntryKind> = new Map(
   Object.entries(kindNumbers).map(([kind, number]) => [number, kind as EntryKind]),
 );
 
+/** Bodies of this mean length are sent from where they are. */
+const LONG_BODY_BYTES = 8 * 1024;
+
 /** Encoded entries that are about to be written. */
 export interface Section {
   readonly bytes: number;
@@ -40,6 +43,24 @@ export function encodeEntries(entries: readonly LogEntry[], slab: SlabAllocator)
   const section = slab.take(bytes);
   write(new ByteWriter(section));
   return section;
+}
+
+/** The same bytes in parts. Long bodies are parts of their own, which saves copying them. */
+export function encodeEntryParts(entries: readonly LogEntry[], slab: SlabAllocator): Uint8Array[] {
+  if (entries.length === 0) return [];
+  const placed = entries.map(PlacedEntry.of);
+  let bytes = 0;
+  for (const { size } of placed) bytes += size;
+  if (bytes < LONG_BODY_BYTES * placed.length) return [encodeEntries(placed, slab)];
+  const parts: Uint8Array[] = [];
+  let until = 0;
+  for (const [place, { at, block, size }] of placed.entries()) {
+    const writer = new ByteWriter(slab.take(RUN_BYTES + LENGTH_BYTES));
+    if (place === until) until = writeRun(writer, placed, place);
+    writer.u32(size);
+    parts.push(writer.block(), block.view(at, size));
+  }
+  return parts;
 }
 
 export function sectionOf(given: readonly LogEntry[]): Section {
@@ -56,15 +77,21 @@ export function sectionOf(given: readonly LogEntry[]): Section {
 
 function writeEntries(writer: ByteWriter, entries: readonly PlacedEntry[]): void {
   for (let from = 0; from < entries.length; ) {
-    const { run } = entries[from] as PlacedEntry;
-    let until = from + 1;
-    while (until < entries.length && isSameRun(run, (entries[until] as PlacedEntry).run)) until++;
-    writer.u32(until - from);
-    writer.u53(run.term);
-    writer.u53(run.timeMs);
-    writer.u8(kindNumbers[run.kind]);
+    const until = writeRun(writer, entries, from);
     while (from < until) from = writeBodies(writer, entries, from, until);
   }
+}
+
+/** Writes the head of the run that begins at `from`, and returns where the next run begins. */
+function writeRun(writer: ByteWriter, entries: readonly PlacedEntry[], from: number): number {
+  const { run } = entries[from] as PlacedEntry;
+  let until = from + 1;
+  while (until < entries.length && isSameRun(run, (entries[until] as PlacedEntry).run)) until++;
+  writer.u32(until - from);
+  writer.u53(run.term);
+  writer.u53(run.timeMs);
+  writer.u8(kindNumbers[run.kind]);
+  return until;
 }
 
 /**

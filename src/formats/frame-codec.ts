@@ -4,7 +4,7 @@ import { unreachable } from '../lib/assert.ts';
 import { ByteReader, ByteWriter, frameError, SlabAllocator } from '../lib/bytes.ts';
 import type { Message, SnapshotChunk } from '../raft/index.ts';
 import { isJoinerClusterId } from './cluster-id.ts';
-import { decodeEntries, encodeEntries } from './entries.ts';
+import { decodeEntries, encodeEntries, encodeEntryParts } from './entries.ts';
 import {
   type Forward,
   type ForwardReply,
@@ -97,6 +97,11 @@ export class FrameCodec {
 
   encodeEntries(entries: readonly LogEntry[]): Uint8Array {
     return encodeEntries(entries, this.#slab);
+  }
+
+  /** The bytes of `encodeEntries` in parts, some of which may be views of the entries. */
+  encodeEntryParts(entries: readonly LogEntry[]): readonly Uint8Array[] {
+    return encodeEntryParts(entries, this.#slab);
   }
 
   encodeForward(forward: Forward): Uint8Array {

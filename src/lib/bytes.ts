@@ -61,8 +61,14 @@ export class ByteWriter {
 
   /** A whole number from 0 to 2^53 - 1, in eight bytes. */
   u53(value: number): void {
-    this.u32(Math.floor(value / 0x1_0000_0000));
-    this.u32(value >>> 0);
+    const target = this.#target;
+    const high = Math.floor(value / 0x1_0000_0000);
+    const at = this.#at;
+    for (let byte = 0; byte < 4; byte++) {
+      target[at + byte] = high >>> (24 - 8 * byte);
+      target[at + 4 + byte] = value >>> (24 - 8 * byte);
+    }
+    this.#at = at + 8;
   }
 
   /** A whole number below 2^64. */
@@ -79,7 +85,7 @@ export class ByteWriter {
 
 /**
  * Reads what ByteWriter has written. Throws ERR_FRAME when bytes are missing, left over or out of
- * range.
+ * range. Reading a number calls nothing else: in a young process, calls are its main cost.
  */
 export class ByteReader {
   readonly #source: Uint8Array;
@@ -95,13 +101,13 @@ export class ByteReader {
   }
 
   u8(): number {
-    this.#need(1);
+    if (this.#at >= this.#source.length) throw this.#missing(1);
     return this.#source[this.#at++] ?? 0;
   }
 
   u32(): number {
-    this.#need(4);
     const source = this.#source;
+    if (this.#at + 4 > source.length) throw this.#missing(4);
     const high = ((source[this.#at] ?? 0) << 24) | ((source[this.#at + 1] ?? 0) << 16);
     const low = ((source[this.#at + 2] ?? 0) << 8) | (source[this.#at + 3] ?? 0);
     this.#at += 4;
@@ -109,10 +115,19 @@ export class ByteReader {
   }
 
   u53(): number {
-    const high = this.u32();
-    if (high > 0x1f_ffff) throw frameError('a number is over 2^53');
+    const source = this.#source;
+    const at = this.#at;
+    if (at + 8 > source.length) throw this.#missing(8);
+    let high = 0;
+    let low = 0;
+    for (let byte = at; byte < at + 4; byte++) {
+      high = (high << 8) | (source[byte] ?? 0);
+      low = (low << 8) | (source[byte + 4] ?? 0);
+    }
+    this.#at = at + 8;
+    if (high >>> 0 > 0x1f_ffff) throw frameError('a number is over 2^53');
     // The product would make V8 treat even a small result as a float.
-    return high === 0 ? this.u32() : high * 0x1_0000_0000 + this.u32();
+    return high === 0 ? low >>> 0 : high * 0x1_0000_0000 + (low >>> 0);
   }
 
   u64(): bigint {
@@ -127,7 +142,7 @@ export class ByteReader {
 
   /** Skips `count` bytes, and returns where they start. */
   skip(count: number): number {
-    this.#need(count);
+    if (this.#at + count > this.#source.length) throw this.#missing(count);
     const at = this.#at;
     this.#at += count;
     return at;
@@ -135,7 +150,7 @@ export class ByteReader {
 
   /** A view, not a copy. */
   bytes(count: number): Uint8Array {
-    this.#need(count);
+    if (this.#at + count > this.#source.length) throw this.#missing(count);
     const view = this.#source.subarray(this.#at, this.#at + count);
     this.#at += count;
     return view;
@@ -161,8 +176,8 @@ export class ByteReader {
     if (this.remaining > 0) throw frameError(`${this.remaining} bytes too many`);
   }
 
-  #need(count: number): void {
-    if (count > this.remaining) throw frameError(`${count - this.remaining} bytes missing`);
+  #missing(count: number): CoxswainError {
+    return frameError(`${count - this.remaining} bytes missing`);
   }
 }
 

@@ -28,8 +28,11 @@ export class Deque<T> {
   }
 
   shift(): T | undefined {
-    const item = this.at(0);
-    this.drop(1);
+    if (this.#length === 0) return undefined;
+    const item = this.#ring[this.#head];
+    this.#ring[this.#head] = undefined;
+    this.#head = (this.#head + 1) & (this.#ring.length - 1);
+    this.#length--;
     return item;
   }
 

@@ -46,10 +46,10 @@ export {
 } from './observe/trace-messages.ts';
 export { checkMachine } from './options/check-machine.ts';
 export type { OptionChanges } from './options/configuring.ts';
+export type { LeaseOptions } from './options/lease-options.ts';
 export {
   checkNodeOptions,
   defaultLimits,
-  type LeaseOptions,
   type Limits,
   type RaftNodeOptions,
   type SessionLimits,

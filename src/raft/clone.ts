@@ -70,6 +70,7 @@ export function hashState(state: RaftState): number {
     [role === 'leader' ? 0 : timeLeft(state, state.electionDueMs)],
     [timeLeft(state, state.silentUntilMs), ageOf(state, state.following.contactMs)],
     [state.following.stream, state.following.verified, state.following.round],
+    quickElectionOf(state),
     readingOf(state),
     snapshotsOf(state),
     stallingOf(state),
@@ -94,6 +95,13 @@ function cloneLeading(leading: Leading): Leading {
   const { batch, waiting } = leading.reads;
   const reads = { batch, waiting: new Map(waiting) };
   return { ...leading, progress, transferTargets, reads, roundsSentMs: [...leading.roundsSentMs] };
+}
+
+function quickElectionOf(state: RaftState): readonly unknown[] {
+  const { following, now, options, waivesLease } = state;
+  const { gone, promisedUntilMs } = following;
+  const sinceMs = gone && Math.min(now - gone.fromMs, options.electionMinMs);
+  return [waivesLease, timeLeft(state, promisedUntilMs), gone?.id, sinceMs];
 }
 
 function timeLeft({ now }: RaftState, dueMs: number): number {

@@ -62,6 +62,7 @@ export type {
   ChangeMembers,
   Clocks,
   Configure,
+  PeerGone,
   Propose,
   RaftEvent,
   RaftSnapshotEvent,
@@ -81,6 +82,7 @@ export type {
   Timeout,
   Transfer,
   TrimLog,
+  WantLease,
   WrittenEvent,
   /** @deprecated Use `WrittenEvent`. */
   WrittenEvent as Written,

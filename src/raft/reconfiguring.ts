@@ -68,6 +68,9 @@ export function changeMembers(state: RaftState, event: ChangeMembers): void {
  */
 export function advanceMembers(state: RaftState): void {
   const { config, leading } = state;
+  const isPlain = config.joining.length === 0 && config.outgoing.length === 0;
+  // This runs in every step, and mostly no change is under way.
+  if (isPlain && config.voters.includes(state.id)) return;
   if (leading === undefined || !isSettled(state)) return;
   if (!isJoint(config) && !isVoter(config, state.id)) {
     resign(state);

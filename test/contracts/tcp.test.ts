@@ -22,5 +22,5 @@ describe.each(Object.entries(ways))('TcpTransport %s', (_name, optionsOf) => {
     const settle = () => settleBoth(a, b);
     return { a, b, addresses, settle, dispose: async () => undefined };
   };
-  for (const { name, run } of transportSuite(make)) test(name, run);
+  for (const { name, run } of transportSuite(make, { reportsGone: true })) test(name, run);
 });

@@ -18,6 +18,8 @@ export class Network {
   readonly #ways = new Map<string, Way>();
   readonly #servers: Server[] = [];
   readonly #connections = new Set<Connection>();
+  /** Calls are refused between these members, or between the only one and all others. */
+  #refused: readonly MemberId[] | undefined;
 
   /** `portOf` returns the port on which a member listens; undefined while it does not. */
   constructor(ids: readonly MemberId[], portOf: (id: MemberId) => number | undefined) {
@@ -49,6 +51,19 @@ export class Network {
     }
   }
 
+  /** Resets the connections of a member, or only that with `other`, and refuses new ones. */
+  refuse(id: MemberId, other?: MemberId): void {
+    this.#refused = other === undefined ? [id] : [id, other];
+    for (const { between, sockets } of this.#connections) {
+      if (this.#isRefused(between)) for (const socket of sockets) socket.resetAndDestroy();
+    }
+  }
+
+  /** Ends the refusal. */
+  accept(): void {
+    this.#refused = undefined;
+  }
+
   silence(id: MemberId): void {
     for (const connection of this.#connectionsOf(id)) connection.isSilent = true;
   }
@@ -56,6 +71,10 @@ export class Network {
   close(): void {
     for (const server of this.#servers) server.close();
     for (const { sockets } of this.#connections) for (const socket of sockets) socket.destroy();
+  }
+
+  #isRefused(between: readonly MemberId[]): boolean {
+    return this.#refused?.every((id) => between.includes(id)) ?? false;
   }
 
   #connectionsOf(id: MemberId): readonly Connection[] {
@@ -72,7 +91,7 @@ export class Network {
   #carry(caller: Socket, from: MemberId, to: MemberId): void {
     caller.on('error', () => undefined);
     const port = this.#portOf(to);
-    if (port === undefined) return void caller.resetAndDestroy();
+    if (port === undefined || this.#isRefused([from, to])) return void caller.resetAndDestroy();
     const callee = connect(port, '127.0.0.1');
     callee.on('error', () => undefined);
     const sockets = [caller, callee] as const;

@@ -1,10 +1,10 @@
 // A transport that connects to its peers through proxies, one for each direction between two
 // members.
 import type {
-  Identity,
   Lane,
   Member,
   MemberId,
+  PeerReach,
   Transport,
   TransportSupports,
 } from '../../src/index.ts';
@@ -20,8 +20,8 @@ export class Rerouted implements Transport {
     this.#routes = routes;
   }
 
-  open(self: Identity, receive: (from: MemberId, frame: Uint8Array) => void): Promise<void> {
-    return this.#inner.open(self, receive);
+  open(...args: Parameters<Transport['open']>): Promise<void> {
+    return this.#inner.open(...args);
   }
 
   setPeers(peers: readonly Member[]): void {
@@ -32,6 +32,10 @@ export class Rerouted implements Transport {
 
   send(to: MemberId, parts: readonly Uint8Array[], lane: Lane): boolean {
     return this.#inner.send(to, parts, lane);
+  }
+
+  reachability(): readonly PeerReach[] {
+    return this.#inner.reachability?.() ?? [];
   }
 
   close(): Promise<void> {

@@ -37,6 +37,9 @@ export function scriptOf<C, R, M>(options: SimulateOptions<C, R, M>): string {
   if (plan.stalls.bound > 0) {
     throw new NoScriptError(`seed ${plan.seed} has members that notice stalls: ${UNFIT}`);
   }
+  if (plan.signals !== undefined) {
+    throw new NoScriptError(`seed ${plan.seed} has quick elections: ${UNFIT}`);
+  }
   const { snapshot, ...times } = plan.options;
   if (snapshot.everyEntries !== NO_SNAPSHOTS.everyEntries) {
     throw new NoScriptError(`seed ${plan.seed} has members that take snapshots: ${UNFIT}`);

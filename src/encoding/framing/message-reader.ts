@@ -28,7 +28,8 @@ export class MessageReader {
 
   /**
    * Passes every complete message to `take`, either as a view of `bytes` or as a copy. Throws
-   * ERR_FRAME on an empty or a too long message, as soon as its length has arrived.
+   * ERR_FRAME on an empty or a too long message, as soon as its length has arrived. The caller must
+   * not change `bytes` afterwards.
    */
   push(bytes: Uint8Array, take: TakeMessage): void {
     for (let rest = bytes; rest.length > 0; ) {
@@ -44,6 +45,12 @@ export class MessageReader {
 
   /** Adds `bytes` to the incomplete message, and returns what is left of them. */
   #hold(bytes: Uint8Array, take: TakeMessage): Uint8Array {
+    // V8 begins a full collection after every few megabytes of new buffers, so copies are costly.
+    if (this.#heldBytes === 0 && 2 * bytes.length >= bytes.buffer.byteLength) {
+      this.#held = bytes;
+      this.#heldBytes = bytes.length;
+      return NOTHING;
+    }
     const rest = this.#keep(bytes, HEADER_BYTES);
     if (this.#heldBytes < HEADER_BYTES) return rest;
     const total = this.#totalOf(this.#held);
@@ -60,7 +67,7 @@ export class MessageReader {
     const part = bytes.subarray(0, Math.max(0, total - this.#heldBytes));
     const needed = this.#heldBytes + part.length;
     if (needed > this.#held.length) {
-      const most = this.isKnown ? total : Math.min(total, 2 * this.#heldBytes);
+      const most = this.isKnown ? total : Math.min(total, 2 * needed);
       const room = Math.max(needed, HEADER_BYTES, most);
       const bigger = new Uint8Array(room);
       bigger.set(this.#held.subarray(0, this.#heldBytes));

@@ -64,7 +64,8 @@ export class MsgpackReader {
   }
 
   #value(depth: number): unknown {
-    const token = this.#u8();
+    if (this.#at >= this.#end) throw cutShort();
+    const token = this.#source[this.#at++] ?? 0;
     if (token < 0x80) return token;
     if (token < 0x90) return this.#map(token & 0x0f, depth);
     if (token < 0xa0) return this.#list(token & 0x0f, depth);
@@ -173,7 +174,8 @@ export class MsgpackReader {
 
   #key(): string {
     const source = this.#source;
-    const token = this.#u8();
+    if (this.#at >= this.#end) throw cutShort();
+    const token = source[this.#at++] ?? 0;
     if (token < 0xa0 || token > 0xbf) return this.#longKey(token);
     const bytes = token & 0x1f;
     const from = this.#at;

@@ -9,6 +9,8 @@ import { Block, Body, LENGTH_BYTES } from './block.ts';
 const MAX_DEPTH = 64;
 /** The bytes of small values share blocks of this length. */
 const BLOCK_BYTES = 32 * 1024;
+/** Room for the fields after long bytes, each of which would otherwise double the block. */
+const SPARE_BYTES = 1024;
 /** The longest value that is written without making room for it: a date. */
 const SMALL_BYTES = 15;
 /** Strings up to this length are written unit by unit, which is faster for short ones. */
@@ -63,7 +65,8 @@ export class MsgpackWriter {
   }
 
   #value(value: unknown, depth: number): void {
-    this.#need(SMALL_BYTES);
+    // The most frequent checks for room are made in place: a young process pays for each call.
+    if (this.#at + SMALL_BYTES > this.#target.length) this.#need(SMALL_BYTES);
     switch (typeof value) {
       case 'string':
         this.#text(value);
@@ -98,7 +101,6 @@ export class MsgpackWriter {
       this.#count(keys.length, undefined, 0xde);
       for (const key of keys) {
         if (key === '__proto__') throw new TypeError('a key is named __proto__');
-        this.#need(SMALL_BYTES);
         this.#text(key);
         this.#value(value[key], depth + 1);
       }
@@ -132,7 +134,7 @@ export class MsgpackWriter {
   #text(text: string): void {
     const units = text.length;
     if (units <= SHORT_UNITS) {
-      this.#need(units + 1);
+      if (this.#at + units >= this.#target.length) this.#need(units + 1);
       const target = this.#target;
       const from = this.#at + 1;
       let at = 0;
@@ -218,8 +220,9 @@ export class MsgpackWriter {
   }
 
   #head(token: number, value: number, bytes: number): void {
-    this.#target[this.#at++] = token;
-    this.#uint(value, bytes);
+    const target = this.#target;
+    target[this.#at++] = token;
+    for (let shift = 8 * (bytes - 1); shift >= 0; shift -= 8) target[this.#at++] = value >>> shift;
   }
 
   #uint(value: number, bytes: number): void {
@@ -230,7 +233,8 @@ export class MsgpackWriter {
   #need(bytes: number): void {
     if (this.#at + bytes <= this.#target.length) return;
     const begun = this.#target.subarray(this.#start, this.#at);
-    this.#target = Buffer.allocUnsafeSlow(Math.max(BLOCK_BYTES, 2 * begun.length + bytes));
+    const room = 2 * begun.length + bytes + SPARE_BYTES;
+    this.#target = Buffer.allocUnsafeSlow(Math.max(BLOCK_BYTES, room));
     this.#target.set(begun);
     this.#block = blockOf(this.#target);
     this.#start = 0;

@@ -46,7 +46,8 @@ export interface Received {
   readonly version: Version;
   /**
    * - `source`: it becomes the current version, unchanged.
-   * - `target`: the current version stays, and from then on knows the received one.
+   * - `target`: the current version stays, and from then on knows the received one. If the write
+   *   has `labels` of its own, they replace those of that version.
    * - `merged`: the `content` of the write replaces both. Without `content` the key is deleted.
    */
   readonly take: 'source' | 'target' | 'merged';

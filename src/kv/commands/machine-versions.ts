@@ -70,6 +70,12 @@ export const KV_SINCE = {
   separateRandom: 11,
   /** The command `birth`, and the birth id in the state and in snapshots. */
   birth: 11,
+  /** A write that keeps the local version against a received one may replace its labels. */
+  relabel: 11,
   /** In `openCluster`: the command `hold-timers`, and queries in the log that count as no call. */
   standIns: 11,
+  /** In `openCluster`: a `LargeMap` that is sorted or has indexes. */
+  indexes: 11,
+  /** In `openCluster`: the outbox of a defined machine. */
+  outbox: 11,
 } as const;

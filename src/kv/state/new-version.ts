@@ -7,7 +7,7 @@ import {
   includes,
   type Version,
 } from '../../versions/index.ts';
-import type { Received, Write } from '../commands/commands.ts';
+import type { Write } from '../commands/commands.ts';
 import { KV_SINCE } from '../commands/machine-versions.ts';
 import { ownContent } from './rows/row.ts';
 
@@ -84,11 +84,12 @@ export function createVersion(
  * that both do this converge.
  */
 export function mergeReceived(
-  take: Received['take'],
+  { labels, received: decision }: Write,
   received: Version,
   { previous, revision }: VersionPosition,
   machineVersion: number,
 ): Version {
+  const take = decision?.take;
   const [kept, other] = take === 'target' ? [previous, received] : [received, previous];
   if (kept === undefined || other === undefined) {
     const own: { -readonly [Field in keyof Version]: Version[Field] } = received;
@@ -99,6 +100,9 @@ export function mergeReceived(
   const stamp = absorbStamp(kept.stamp, other.stamp);
   const content = take === 'target' ? ownContent(kept) : kept.content;
   const taken = { ...kept, content, version: (previous?.version ?? 0) + 1, revision, stamp };
+  if (take === 'target' && labels !== undefined && machineVersion >= KV_SINCE.relabel) {
+    taken.labels = labels;
+  }
   const isWider = machineVersion >= KV_SINCE.epochs && !includes(kept.stamp.ctx, other.stamp.ctx);
   return isWider ? { ...taken, settled: true } : taken;
 }

@@ -186,7 +186,7 @@ export class VersionWriter {
       received !== undefined &&
       write.received.take !== 'merged'
     ) {
-      return mergeReceived(write.received.take, received, position, state.machineVersion);
+      return mergeReceived(write, received, position, state.machineVersion);
     }
     const { rollbackTo } = write;
     const old = rollbackTo === undefined ? undefined : state.versionOf(nameOf(write), rollbackTo);

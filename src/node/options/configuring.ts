@@ -2,10 +2,10 @@
 // every part keeps a reference to it and reads a value when it needs it.
 import { checkObject, invalidOption } from '../../host/index.ts';
 import { checkKnown } from '../../lib/check-arguments.ts';
+import { checkLease } from './lease-options.ts';
 import {
   type CheckedOptions,
   checkHeartbeat,
-  checkLease,
   checkLimits,
   checkMaxClockOffset,
   checkMinFree,

@@ -27,6 +27,7 @@ import { checkKnown, MAX_TIMER_MS } from '../../lib/check-arguments.ts';
 import { type HostMachine, hostMachine } from '../machine/host-machine.ts';
 import type { TraceLine } from '../observe/trace.ts';
 import { checkMachine } from './check-machine.ts';
+import { checkLease, type LeaseOptions } from './lease-options.ts';
 import {
   checkMaxParts,
   checkSnapshotSettings,
@@ -68,10 +69,15 @@ export interface RaftNodeOptions<C, R, Q = never, A = never> {
   readonly heartbeatMs?: number;
   /**
    * A member that hears nothing from a leader campaigns after a random time from [min, max), in ms.
-   * If the connection to the leader was closed, it does so soon after min. min must be at least
-   * twice `heartbeatMs`, and max above min. Default [1000, 2000].
+   * min must be at least twice `heartbeatMs`, and max above min. Default [1000, 2000].
    */
   readonly electionTimeoutMs?: readonly [min: number, max: number];
+  /**
+   * True: when the connection to the leader is closed and cannot be made again, members elect
+   * another leader at once, unless its lease is in use. False: they do so soon after the shortest
+   * election timeout, and a leader always keeps its lease. Default true.
+   */
+  readonly quickElection?: boolean;
   /** How long a call waits that does not set `timeoutMs`, in ms. Default 10 000. */
   readonly requestTimeoutMs?: number;
   readonly limits?: Partial<Limits>;
@@ -132,20 +138,6 @@ export interface SessionLimits {
 }
 
 const defaultSessions: SessionLimits = { max: 10_000, idleMs: 3_600_000 };
-
-/**
- * An assumption of leases, which `whileLeader` and reads with consistency `lease` rely on.
- *
- * @category Options
- */
-export interface LeaseOptions {
-  /**
-   * How much faster one member's clock may run than another's, as a fraction from 0 to 0.9. Leases
-   * are shorter by this fraction. Default 0.2: to correct a clock, chrony lets it run up to 8.3 %
-   * too fast or too slow, so that two clocks can differ by 18 %.
-   */
-  readonly maxClockDrift: number;
-}
 
 /**
  * A leader that stalls for longer than one of these limits hands over its leadership, if another
@@ -239,6 +231,7 @@ export interface CheckedOptions<C, R, Q, A> {
   readonly idleHeartbeatMs: number;
   readonly electionMinMs: number;
   readonly electionMaxMs: number;
+  readonly quickElection: boolean;
   readonly requestTimeoutMs: number;
   readonly limits: Limits;
   readonly sessions: SessionLimits;
@@ -269,6 +262,7 @@ export const knownOptions: readonly string[] = [
   'codec',
   'heartbeatMs',
   'electionTimeoutMs',
+  'quickElection',
   'requestTimeoutMs',
   'limits',
   'clock',
@@ -304,9 +298,15 @@ export function checkNodeOptions<C, R, Q, A>(
   const seed = options.seed ?? Math.floor(Math.random() * 2 ** 32);
   checkInteger('seed', seed, 0, Number.MAX_SAFE_INTEGER);
   const { checkInvariants = false, clock = systemClock, codec = msgpackCodec<C, R>() } = options;
-  const { maxClockOffsetMs = 60_000, requestTimeoutMs = 10_000, trace } = options;
+  const {
+    maxClockOffsetMs = 60_000,
+    quickElection = true,
+    requestTimeoutMs = 10_000,
+    trace,
+  } = options;
   checkFunctions('clock', clock, ['now', 'wallMs', 'after', 'soon']);
   checkBoolean('checkInvariants', checkInvariants);
+  checkBoolean('quickElection', quickElection);
   if (trace !== undefined && typeof trace !== 'function') {
     throw invalidOption('trace', trace, 'a function');
   }
@@ -324,6 +324,7 @@ export function checkNodeOptions<C, R, Q, A>(
     idleHeartbeatMs: options.heartbeatMs ?? Math.max(100, Math.min(250, electionMinMs / 4)),
     electionMinMs,
     electionMaxMs,
+    quickElection,
     requestTimeoutMs: checkRequestTimeout(requestTimeoutMs),
     limits: checkLimits(options.limits ?? {}, maxFrameBytes),
     sessions: checkSessions(options.sessions ?? {}),
@@ -365,6 +366,7 @@ function checkTransport(transport: Transport): number {
   checkFunctions('transport', transport, ['open', 'setPeers', 'send', 'close']);
   checkObject('transport.supports', transport.supports);
   const { maxFrameBytes } = transport.supports;
+  checkBoolean('transport.supports.reportsGone', transport.supports.reportsGone ?? false);
   checkInteger('transport.supports.maxFrameBytes', maxFrameBytes, 8192, 2 ** 40);
   return maxFrameBytes;
 }
@@ -466,16 +468,6 @@ function checkElection(range: readonly [number, number], heartbeatMs: number): [
   if (min < 2 * heartbeatMs || max <= min)
     throw invalidOption('electionTimeoutMs', range, accepted);
   return [min, max];
-}
-
-export function checkLease(given: Partial<LeaseOptions>): LeaseOptions {
-  checkObject('lease', given);
-  checkKnown('lease.', given, ['maxClockDrift']);
-  const { maxClockDrift = 0.2 } = given;
-  if (typeof maxClockDrift !== 'number' || !(maxClockDrift >= 0 && maxClockDrift <= 0.9)) {
-    throw invalidOption('lease.maxClockDrift', maxClockDrift, 'a number from 0 to 0.9');
-  }
-  return { maxClockDrift };
 }
 
 export function checkLimits(given: Partial<Limits>, maxFrameBytes: number): Limits {

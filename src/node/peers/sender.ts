@@ -29,7 +29,7 @@ export class Sender {
   /** Append messages whose entries have to be read from the store, in order, by follower. */
   readonly #cold = new Map<MemberId, Append[]>();
   /** The entries that were encoded last: most other followers need the same ones. */
-  #section: { from: number; until: number; bytes: Uint8Array } | undefined;
+  #section: { from: number; until: number; bytes: readonly Uint8Array[] } | undefined;
 
   constructor(parts: SenderParts) {
     this.#parts = parts;
@@ -78,19 +78,18 @@ export class Sender {
   }
 
   /** The encoded entries of an append message; undefined when only the store has some of them. */
-  #sectionOf({ from, until }: Append): Uint8Array | undefined {
+  #sectionOf({ from, until }: Append): readonly Uint8Array[] | undefined {
     if (this.#section?.from === from && this.#section.until === until) return this.#section.bytes;
     const entries = this.#parts.window.slice(from, until);
     if (entries === undefined) return undefined;
-    const bytes = this.#parts.codec.encodeEntries(entries);
+    const bytes = this.#parts.codec.encodeEntryParts(entries);
     this.#section = { from, until, bytes };
     return bytes;
   }
 
-  #sendAppend(to: MemberId, append: Append, section: Uint8Array): void {
+  #sendAppend(to: MemberId, append: Append, section: readonly Uint8Array[]): void {
     const head = this.#parts.codec.encodeMessage(append);
-    const parts = section.length === 0 ? [head] : [head, section];
-    this.#parts.transport.send(to, parts, 'entries');
+    this.#parts.transport.send(to, [head, ...section], 'entries');
   }
 
   /** Reads the entries for one follower's append messages and sends them, if still wanted. */
@@ -100,7 +99,7 @@ export class Sender {
       const entries = this.#isCurrent(to, append) ? await this.#read(to, append) : [];
       // Meanwhile the term or the stream may have changed, or the log may have been truncated.
       if (this.#isCurrent(to, append)) {
-        this.#sendAppend(to, append, this.#parts.codec.encodeEntries(entries));
+        this.#sendAppend(to, append, [this.#parts.codec.encodeEntries(entries)]);
       }
       queue.shift();
     }

@@ -21,6 +21,8 @@ export class Deadlines {
   readonly #queues = new Map<number, Deque<Expiring>>();
   /** At this length settled items are removed: one that waits long would keep all behind it. */
   #sweepAt = MIN_SWEEP;
+  /** No item is due before then. */
+  #nextMs = Number.POSITIVE_INFINITY;
 
   /** `item` expires `timeoutMs` after `nowMs`, or a little later. */
   add(item: Expiring, nowMs: number, timeoutMs: number): void {
@@ -31,19 +33,27 @@ export class Deadlines {
       this.#queues.set(rounded, queue);
     }
     item.dueMs = nowMs + rounded;
+    this.#nextMs = Math.min(this.#nextMs, item.dueMs);
     queue.push(item);
     if (queue.length >= this.#sweepAt) this.#sweep();
   }
 
   /** Expires the items that are due. */
   expire(nowMs: number): void {
+    // All queues are empty.
+    if (this.#nextMs === Number.POSITIVE_INFINITY) return;
+    this.#nextMs = Number.POSITIVE_INFINITY;
     for (const [timeoutMs, queue] of this.#queues) {
       for (let item = queue.at(0); item !== undefined; item = queue.at(0)) {
-        if (!item.settled && item.dueMs > nowMs) break;
-        queue.drop(1);
-        if (!item.settled) item.expire();
+        const { dueMs, settled } = item;
+        if (!settled && dueMs > nowMs) {
+          this.#nextMs = Math.min(this.#nextMs, dueMs);
+          break;
+        }
+        queue.shift();
+        if (!settled) item.expire();
       }
-      if (queue.length === 0 && this.#queues.size > KEPT_QUEUES) this.#queues.delete(timeoutMs);
+      if (this.#queues.size > KEPT_QUEUES && queue.length === 0) this.#queues.delete(timeoutMs);
     }
   }
 
@@ -66,8 +76,6 @@ export class Deadlines {
 
   /** When the next item may expire; Infinity for never. */
   next(): number {
-    let next = Number.POSITIVE_INFINITY;
-    for (const queue of this.#queues.values()) next = Math.min(next, queue.at(0)?.dueMs ?? next);
-    return next;
+    return this.#nextMs;
   }
 }

@@ -5,6 +5,7 @@ import {
   Body,
   CopyRoom,
   decodeCopy,
+  encodeAlone,
   encodeFence,
   encodeSessionClose,
   encodeSessionOpen,
@@ -34,6 +35,8 @@ export interface SessionRelay<C, R> {
   fence(name: SequenceName, options: WaitOptions): Promise<void>;
   /** The result of the command with this name, if this member has applied it and still has that. */
   recall(name: SequenceName): Proposed<R> | undefined;
+  /** Replaces each result that this member keeps for repeats, and for which `isWrong` is true. */
+  replaceResults(isWrong: (result: R) => boolean, replacement: R): void;
   close(session: number, options: WaitOptions): Promise<void>;
   /** Throws ERR_COMMAND_ENCODING or ERR_COMMAND_TOO_LARGE if `propose` would. */
   encode(command: C): Body;
@@ -104,6 +107,14 @@ export class SessionRequests<C, R> {
       recall: ({ sequence, session }) => {
         const kept = sessions.table.open.get(session)?.kept.get(sequence);
         return kept?.result && proposedOf(kept);
+      },
+      replaceResults: (isWrong, replacement) => {
+        const bytes = encodeAlone(codec.result, replacement);
+        for (const { kept } of sessions.table.open.values()) {
+          for (const each of kept.values()) {
+            if (each.result !== undefined && isWrong(proposedOf(each).result)) each.result = bytes;
+          }
+        }
       },
       close: (session, options) => {
         const entry = {

@@ -197,8 +197,10 @@ export class MachineUpkeep {
 
   expire(nowMs: number): void {
     this.#ticker.expire(nowMs);
-    if (nowMs >= this.#upgrades.nextExpiry()) this.#waiting.warn();
-    this.#upgrades.expire(nowMs);
+    if (nowMs >= this.#upgrades.nextExpiry()) {
+      this.#waiting.warn();
+      this.#upgrades.expire(nowMs);
+    }
     this.#ownCommands.expire(nowMs);
     this.#outcomes?.expire(nowMs);
     this.#verifier.expire(nowMs);

@@ -40,6 +40,8 @@ export class Moving {
   readonly #localReport: AddressReport;
   /** When the address is reported again: the report may be lost, or the leader busy. */
   #dueMs = 0;
+  /** The latest membership that was found to have the right address for this member. */
+  #agreed: readonly Member[] | undefined;
 
   constructor(parts: MovingParts) {
     const { options, state } = parts;
@@ -65,10 +67,11 @@ export class Moving {
 
   /** Infinity while the membership has the right address. */
   nextExpiry(): number {
-    const { state } = this.#parts;
-    // `isPassive` takes longest. It is hardly ever asked, as the address is mostly right.
-    const isIdle =
-      state.leader === undefined || !this.#isElsewhere(this.#localReport) || isPassive(state);
+    const { roster, state } = this.#parts;
+    const members = roster.membersAt(versionOf(state));
+    if (members === this.#agreed) return Number.POSITIVE_INFINITY;
+    if (!this.#isElsewhere(this.#localReport)) this.#agreed = members;
+    const isIdle = state.leader === undefined || members === this.#agreed || isPassive(state);
     return isIdle ? Number.POSITIVE_INFINITY : this.#dueMs;
   }
 

@@ -104,11 +104,12 @@ export class Stalls {
     const forMs = this.#lateMs;
     this.#lateMs = 0;
     const isOverloaded = nowMs - this.#parts.applier.slice.overrunMs < OVERLOAD_MS;
+    let isStalled = false;
     for (const watch of this.#watches) {
       if (isOverloaded) excuse(watch, forMs, nowMs);
       this.#look(watch, nowMs);
+      isStalled ||= watch.begunMs !== undefined;
     }
-    const isStalled = this.#watches.some(({ begunMs }) => begunMs !== undefined);
     if (forMs >= this.#parts.limits.loopMs) {
       this.#tell({ what: 'loop', forMs, ended: true });
       // The stall is over, but there may be more of them, so the core has to know.
@@ -127,7 +128,9 @@ export class Stalls {
   }
 
   #dueMs(watch: StallWatch): number {
-    return watch.sinceMs() + excusedMs(watch) + this.#parts.limits[watch.limit];
+    const sinceMs = watch.sinceMs();
+    if (sinceMs === Number.POSITIVE_INFINITY) return sinceMs;
+    return sinceMs + excusedMs(watch) + this.#parts.limits[watch.limit];
   }
 
   #look(watch: StallWatch, nowMs: number): void {
@@ -137,7 +140,7 @@ export class Stalls {
       watch.begunMs = undefined;
       this.#tell({ what, forMs: nowMs - begunMs, ended: true });
     }
-    if (watch.begunMs !== undefined || nowMs < this.#dueMs(watch)) return;
+    if (watch.begunMs !== undefined || nowMs <= busySinceMs || nowMs < this.#dueMs(watch)) return;
     watch.begunMs = busySinceMs;
     this.#tell({ what, forMs: nowMs - busySinceMs, ended: false });
   }

@@ -40,7 +40,7 @@ export class TimeOfDay {
     const { clock, offset, proposals, state, upgrades } = this.#parts;
     // Each leader begins log time with its own clock, so an entry counts for its own term only.
     const toldMs = this.#told?.ticket.term === state.term ? this.#told.aheadMs : 0;
-    if (!offset.differsFrom(toldMs) || proposals.queued().length === 0) return;
+    if (proposals.queued().length === 0 || !offset.differsFrom(toldMs)) return;
     const { features, machineVersion } = upgrades.inLog;
     if (features < 2 && !upgrades.canRaiseAlone) return;
     const wallMs = Math.floor(clock.wallMs());

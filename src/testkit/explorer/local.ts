@@ -49,6 +49,8 @@ export interface Local {
   readonly boot: number;
   /** Reads that are not answered yet. */
   readonly reads: readonly OpenRead[];
+  /** The end of what its messages have promised. Undefined in a scope without signals. */
+  readonly promisedUntilMs: number | undefined;
 }
 
 function firstEntry({ learners, members }: Scope): SimEntry {
@@ -77,7 +79,11 @@ export function createLocal(at: number, scope: Scope): Local {
     boot: 1,
   };
   const state = loadState(durable, false);
-  return { ...durable, state, log: durable.disk, pending: [], held: [], reads: [] };
+  const isQuick = (scope.signals ?? 0) > 0;
+  state.waivesLease = isQuick;
+  const promisedUntilMs = isQuick ? 0 : undefined;
+  const log = durable.disk;
+  return { ...durable, state, log, pending: [], held: [], reads: [], promisedUntilMs };
 }
 
 /** What survives a crash. */
@@ -122,6 +128,7 @@ export function keyOf(local: Local, numberOf: (envelope: Envelope) => number): s
   return [
     at,
     hashState(state),
+    Math.max((local.promisedUntilMs ?? 0) - state.now, 0),
     entriesText(log),
     hardStateText(local.hardState),
     knownText(local.known),
@@ -148,6 +155,7 @@ export interface Draft {
   held: DeferredMessage[];
   boot: number;
   reads: OpenRead[];
+  promisedUntilMs: number | undefined;
 }
 
 export function draftOf(local: Local): Draft {
@@ -162,6 +170,7 @@ export function draftOf(local: Local): Draft {
     held: [...local.held],
     boot: local.boot,
     reads: [...local.reads],
+    promisedUntilMs: local.promisedUntilMs,
   };
 }
 

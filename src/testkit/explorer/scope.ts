@@ -51,6 +51,13 @@ export interface Scope {
   /** How often any member can be asked to read. Its state machine applies entries at once. */
   readonly reads: number;
   /**
+   * How often a follower can be told that its leader is gone, rightly or not. Members then begin by
+   * waiving the lease, and a leader can change its mind in place of a round of heartbeats. Members
+   * are told apart by their ids: a begins the first election, and only signals begin others.
+   * Default 0.
+   */
+  readonly signals?: number;
+  /**
    * Do states that differ only in which member is which count as one? `step` must not tell members
    * apart. Learners, and members that a change names, are told apart all the same.
    */
@@ -75,6 +82,7 @@ export const DEFAULT_SCOPE: Scope = {
   changes: [],
   transfers: 0,
   reads: 0,
+  signals: 0,
   alike: true,
   maxStates: 16_000_000,
   step,
@@ -93,7 +101,8 @@ export type ScopeName =
   | 'succession'
   | 'again'
   | 'handover'
-  | 'reads';
+  | 'reads'
+  | 'signals';
 
 /** Two elections without commands: what matters are the configurations in the log. */
 const changing = { maxTerm: 3, proposals: 0, stepDowns: false } as const;
@@ -154,6 +163,8 @@ export const scopes: Readonly<Record<ScopeName, Partial<Scope>>> = {
    * Three members, two elections, and a read at any member: no answer may lack what is committed.
    */
   reads: { ...changing, inFlight: 1, crashes: 0, reads: 1 },
+  /** Three members and two elections, with signals, waivers and promises between them. */
+  signals: { ...changing, inFlight: 1, crashes: 0, heartbeats: 1, signals: 2 },
 };
 
 /** Checks a scope. Throws ERR_INVALID_OPTION. */
@@ -171,6 +182,7 @@ export function checkScope(scope: Scope): void {
   ] as const) {
     checkInteger(`scope.${name}`, scope[name], 0, 15);
   }
+  checkInteger('scope.signals', scope.signals ?? 0, 0, 15);
   checkInteger('scope.learners', scope.learners, 0, scope.members - 1);
   checkChanges(scope);
   checkInteger('scope.inFlight', scope.inFlight, 0, 1000);
@@ -208,8 +220,14 @@ function namedIn({ replace = [], ...lists }: MembersChange): readonly MemberId[]
 }
 
 /** The places of members that can be exchanged with each other. */
-export function alikeIn({ alike, changes, learners, members }: Scope): readonly number[] {
-  if (!alike) return [];
+export function alikeIn({
+  alike,
+  changes,
+  learners,
+  members,
+  signals = 0,
+}: Scope): readonly number[] {
+  if (!alike || signals > 0) return [];
   const named = new Set(changes.flatMap(namedIn));
   const voters = Array.from({ length: members - learners }, (_, at) => at);
   return voters.filter((at) => !named.has(idOf(at)));

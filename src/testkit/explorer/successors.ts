@@ -72,14 +72,16 @@ export class Successors {
         visit,
       );
     if (state.role === 'leader') this.#eachOfLeader(state, spent, go);
-    else if (state.term < scope.maxTerm && Number.isFinite(nextDeadline(state))) {
-      go(0, { type: 'timeout' });
-    }
+    else if (mayTimeOut(scope, before)) go(0, { type: 'timeout' });
     for (let count = 1; count <= pending.length; count++)
       go(100 + count, { type: 'written', count });
     if (spent.reads < scope.reads) {
       const committed = this.#catalog.committed(world.history);
       go(80 + committed, { type: 'read', committed }, { ...spent, reads: spent.reads + 1 });
+    }
+    const isLed = state.role === 'follower' && state.leader !== undefined;
+    if (isLed && spent.signals < (scope.signals ?? 0)) {
+      go(3, { type: 'signal' }, { ...spent, signals: spent.signals + 1 });
     }
     if (spent.crashes === scope.crashes) return;
     const crashed = { ...spent, crashes: spent.crashes + 1 };
@@ -92,7 +94,9 @@ export class Successors {
     // News of a commit is due at once, heartbeats only later.
     if (nextDeadline(state) <= state.now) go(0, { type: 'timeout' });
     else if (spent.heartbeats < scope.heartbeats) {
-      go(0, { type: 'timeout' }, { ...spent, heartbeats: spent.heartbeats + 1 });
+      const next = { ...spent, heartbeats: spent.heartbeats + 1 };
+      go(0, { type: 'timeout' }, next);
+      if ((scope.signals ?? 0) > 0) go(4, { type: 'demand', wanted: state.waivesLease }, next);
     }
     if (scope.stepDowns && needsOthers(state)) go(1, { type: 'lonely' });
     if (spent.proposals < scope.proposals) {
@@ -199,6 +203,12 @@ export class Successors {
       }
     }
   }
+}
+
+/** With signals, a begins the first election, and all others begin with a signal. */
+function mayTimeOut({ maxTerm, signals = 0 }: Scope, { at, state }: Local): boolean {
+  if (state.term >= maxTerm || !Number.isFinite(nextDeadline(state))) return false;
+  return signals === 0 || state.following.gone !== undefined || (at === 0 && state.term === 1);
 }
 
 /** Is there another voter, without which it cannot lead? */

@@ -20,6 +20,7 @@ import {
   summarize,
   versionOf,
 } from '../../raft/index.ts';
+import { checkPromise } from '../simulator/judge/promises.ts';
 import { isSame } from '../simulator/member/sim-disk.ts';
 import type { SimEntry } from '../simulator/member/sim-entry.ts';
 import type { Envelope } from '../simulator/member/sim-member.ts';
@@ -47,6 +48,9 @@ export type MemberEvent =
   | { readonly type: 'transfer'; readonly to: number }
   /** The transfer target takes too long. */
   | { readonly type: 'give-up' }
+  /** A follower is told that its leader is gone. */
+  | { readonly type: 'signal' }
+  | { readonly type: 'demand'; readonly wanted: boolean }
   /** `committed` is the number of entries that anybody knows to be committed. */
   | { readonly type: 'read'; readonly committed: number }
   /** The first `count` writes become durable, as one. */
@@ -112,6 +116,10 @@ class Transition {
         });
       case 'give-up':
         return this.#giveUp();
+      case 'signal':
+        return this.#step({ type: 'peer-gone', id: state.leader ?? '' }, state.now, 0);
+      case 'demand':
+        return this.#step({ type: 'want-lease', wanted: what.wanted }, state.now, 0);
       case 'read':
         return this.#read(what.committed);
       case 'written':
@@ -134,18 +142,24 @@ class Transition {
   }
 
   end(): TransitionResult {
-    settleClock(this.#draft.state);
+    const { promisedUntilMs, state } = this.#draft;
+    settleClock(state);
+    // Only a signal reads a promise. Without signals it would tell equal states apart.
+    if (promisedUntilMs === undefined) state.following.promisedUntilMs = Number.NEGATIVE_INFINITY;
     checkDurable(this.#draft);
     return { local: this.#draft, sent: this.#sent, counted: this.#counted };
   }
 
   #step(event: RaftEvent, now: number, serial: number): void {
-    const { log, state } = this.#draft;
+    const { log, promisedUntilMs, state } = this.#draft;
     const before = summarize(state);
     const config = inForce(log);
     const effects = this.#run(state, event, now);
     checkState(state);
     checkStep(before, state, effects);
+    if (promisedUntilMs !== undefined) {
+      this.#draft.promisedUntilMs = checkPromise(promisedUntilMs, state, event, effects);
+    }
     // Within a step, a leader counts first, and appends the next configuration afterwards.
     const until = before.role === 'leader' ? state.commit : before.commit;
     for (const [place, entry] of log.slice(before.commit, until).entries()) {
@@ -295,6 +309,8 @@ class Transition {
     // A run without reads gets no answers, so it does not count.
     if (draft.state.reading.wanted > 0) draft.boot++;
     draft.reads = [];
+    // The clock of the next run begins at 0.
+    if (draft.promisedUntilMs !== undefined) draft.promisedUntilMs -= draft.state.now;
     draft.state = loadState(draft, true);
     this.#step({ type: 'start' }, 0, 0);
   }
@@ -304,6 +320,10 @@ class Transition {
 function settleClock(state: RaftState): void {
   const { leading, now, reading } = state;
   state.electionDueMs = now + PATIENCE_MS;
+  // The short waits of a quick election take no time.
+  const fromMs = state.following.gone?.fromMs ?? Number.NEGATIVE_INFINITY;
+  const isQuick = now < fromMs + PATIENCE_MS && state.role !== 'candidate';
+  if (isQuick) state.electionDueMs = Math.max(now, fromMs);
   // A member does not ask again in the same term: each time would be another round, without an end.
   if (reading.asked !== undefined) reading.asked = { ...reading.asked, atMs: now };
   if (leading === undefined) return;

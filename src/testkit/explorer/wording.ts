@@ -34,6 +34,10 @@ export function describeAction(action: Action, names: readonly string[]): string
       return `${name} is asked to transfer leadership to ${nameOf(what.to)}${without}`;
     case 'give-up':
       return `${name} gives up the transfer${without}`;
+    case 'signal':
+      return `${name} is told that its leader is gone${without}`;
+    case 'demand':
+      return `${name} ${what.wanted ? 'wants' : 'waives'} its lease${without}`;
     case 'read':
       return `${name} is asked to read when ${what.committed} entries are committed${without}`;
     case 'written':

@@ -22,6 +22,7 @@ export interface Spent {
   readonly changes: number;
   readonly transfers: number;
   readonly reads: number;
+  readonly signals: number;
 }
 
 export const NOTHING_SPENT: Spent = {
@@ -32,6 +33,7 @@ export const NOTHING_SPENT: Spent = {
   changes: 0,
   transfers: 0,
   reads: 0,
+  signals: 0,
 };
 
 /**
@@ -41,7 +43,7 @@ export const NOTHING_SPENT: Spent = {
 export function encodeWorld({ history, members, network, spent }: ExploredWorld): string {
   const { changes, crashes, heartbeats, proposals, reads, repeats, transfers } = spent;
   const bounded = proposals + 16 * crashes + 256 * repeats + 4096 * heartbeats;
-  const units: number[] = [bounded, changes + 256 * transfers + 4096 * reads];
+  const units: number[] = [bounded, changes + 256 * transfers + 4096 * reads, spent.signals];
   for (const number of members) units.push(number & 0xffff, number >>> 16);
   units.push(history & 0xffff, history >>> 16);
   for (const number of network) units.push(number & 0xffff, number >>> 16);
@@ -53,7 +55,7 @@ export function decodeWorld(text: string, size: number): ExploredWorld {
   const reconfigured = text.charCodeAt(1);
   const numberAt = (at: number) => text.charCodeAt(at) + text.charCodeAt(at + 1) * 0x1_0000;
   const members: number[] = [];
-  let at = 2;
+  let at = 3;
   for (; members.length < size; at += 2) members.push(numberAt(at));
   const history = numberAt(at);
   const network: number[] = [];
@@ -66,6 +68,7 @@ export function decodeWorld(text: string, size: number): ExploredWorld {
     changes: reconfigured & 255,
     transfers: (reconfigured >>> 8) & 15,
     reads: reconfigured >>> 12,
+    signals: text.charCodeAt(2),
   };
   return { members, history, spent, network };
 }

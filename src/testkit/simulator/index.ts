@@ -3,7 +3,7 @@ export { registers } from './member/registers.ts';
 export { migrated } from './member/replicas.ts';
 export { Sandbox } from './member/sandbox.ts';
 export { drawPlan } from './plan/draw-plan.ts';
-export type { Fault, Link, OperatorFault } from './plan/faults.ts';
+export type { Fault, Link, OperatorFault, SignalFault } from './plan/faults.ts';
 export type { Minimized } from './plan/minimize.ts';
 export type {
   AimedPlan,
@@ -14,6 +14,7 @@ export type {
   NetworkPlan,
   Plan,
   ProcessPlan,
+  SignalsPlan,
   SnapshotsPlan,
   StallsPlan,
   WorkloadPlan,

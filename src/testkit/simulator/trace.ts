@@ -130,6 +130,8 @@ const eventNames: Readonly<Record<Exclude<RaftEvent['type'], 'receive'>, string>
   repair: 'Repair',
   stall: 'Stall',
   configure: 'Configure',
+  'peer-gone': 'PeerGone',
+  'want-lease': 'WantLease',
 };
 
 const roleNames = {

@@ -1,5 +1,7 @@
 // What every Transport must do between two members that can reach each other.
 import type { Identity, Transport } from '../../contracts/index.ts';
+import { checkBoolean, checkObject, systemClock } from '../../host/index.ts';
+import { checkKnown } from '../../lib/check-arguments.ts';
 import { type Case, expectEqual, expectTrue } from './suite.ts';
 
 /** The fixture for `transportSuite`: two transports that can reach each other. */
@@ -17,6 +19,9 @@ interface TransportPair extends TransportsUnderTest {
   /** What each member has received, with the id of the sender. */
   readonly atA: DeliveredFrame[];
   readonly atB: DeliveredFrame[];
+  /** The calls of `gone` on each side, with the number of frames that had arrived by then. */
+  readonly goneAtA: string[];
+  readonly goneAtB: string[];
 }
 
 interface DeliveredFrame {
@@ -26,9 +31,17 @@ interface DeliveredFrame {
 
 /**
  * Returns the test cases that every `Transport` must pass. Each case calls `make` for a new pair.
+ * With `reportsGone`, it adds the cases for a transport that calls the argument `gone` of `open`.
  */
-export function transportSuite(make: () => Promise<TransportsUnderTest>): readonly Case[] {
-  return cases.map(([name, body]) => ({
+export function transportSuite(
+  make: () => Promise<TransportsUnderTest>,
+  options: { readonly reportsGone?: boolean } = {},
+): readonly Case[] {
+  checkObject('options', options);
+  checkKnown('', options, ['reportsGone']);
+  const { reportsGone = false } = options;
+  checkBoolean('reportsGone', reportsGone);
+  return [...cases, ...(reportsGone ? goneCases : [])].map(([name, body]) => ({
     name,
     run: async () => {
       const under = await make();
@@ -54,6 +67,42 @@ const cases: readonly (readonly [string, (pair: TransportPair) => Promise<void>]
   ['a member that has sent a frame can be answered, even if it is no peer', answersStrangers],
   ['a closed transport neither sends nor receives', staysClosed],
 ];
+
+const goneCases: typeof cases = [
+  [
+    'a peer that closes is reported as gone, after its last frame',
+    (pair) => reportsGone(pair, 'a'),
+  ],
+  ['the member with the larger id reports a peer as gone too', (pair) => reportsGone(pair, 'b')],
+  ['no peer is reported as gone while it is connected', reportsNobody],
+];
+
+/** How long a transport may take to report a peer that has closed. */
+const GONE_MS = 5000;
+
+async function reportsGone(pair: TransportPair, stays: 'a' | 'b'): Promise<void> {
+  const leaves = stays === 'a' ? 'b' : 'a';
+  const [reports, ownReports] =
+    stays === 'a' ? [pair.goneAtA, pair.goneAtB] : [pair.goneAtB, pair.goneAtA];
+  expectEqual(pair[stays].supports.reportsGone, true, 'supports.reportsGone');
+  pair[leaves].send(stays, [bytes(1)], 'control');
+  await pair.settle();
+  await pair[leaves].close();
+  const dueMs = systemClock.now() + GONE_MS;
+  while (reports.length === 0 && systemClock.now() < dueMs) {
+    await new Promise<void>((resolve) => systemClock.after(5, resolve));
+  }
+  expectEqual([...new Set(reports)], [`${leaves} after 1 frames`], `reported at ${stays}`);
+  expectEqual(ownReports, [], 'reported by the closed transport');
+}
+
+async function reportsNobody({ a, b, goneAtA, goneAtB, settle }: TransportPair): Promise<void> {
+  a.send('b', [new Uint8Array(a.supports.maxFrameBytes + 1)], 'bulk');
+  a.send('nobody', [bytes(1)], 'control');
+  b.send('a', [bytes(2)], 'control');
+  await settle();
+  expectEqual([...goneAtA, ...goneAtB], [], 'reported as gone');
+}
 
 async function delivers({ a, atA, atB, b, settle }: TransportPair): Promise<void> {
   expectTrue(a.send('b', [bytes(1, 2, 3)], 'control'), 'accepted');
@@ -155,12 +204,19 @@ async function openBoth(under: TransportsUnderTest): Promise<TransportPair> {
   const { a, addresses, b } = under;
   const atA: DeliveredFrame[] = [];
   const atB: DeliveredFrame[] = [];
-  await a.open(identity('a', addresses.a), (from, frame) => void atA.push({ from, frame }));
-  await b.open(identity('b', addresses.b), (from, frame) => void atB.push({ from, frame }));
+  const [goneAtA, goneAtB]: [string[], string[]] = [[], []];
+  const open = (id: 'a' | 'b', received: DeliveredFrame[], gone: string[]) =>
+    under[id].open(
+      identity(id, addresses[id]),
+      (from, frame) => void received.push({ from, frame }),
+      (peer) => void gone.push(`${peer} after ${received.length} frames`),
+    );
+  await open('a', atA, goneAtA);
+  await open('b', atB, goneAtB);
   a.setPeers([{ id: 'b', address: addresses.b }]);
   b.setPeers([{ id: 'a', address: addresses.a }]);
   await under.settle();
-  return { ...under, atA, atB };
+  return { ...under, atA, atB, goneAtA, goneAtB };
 }
 
 function identity(id: string, address: string): Identity {

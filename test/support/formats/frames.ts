@@ -53,6 +53,7 @@ export const messages: readonly Exclude<PlainMessage, { type: 'append' }>[] = [
   { type: 'append-ack', term: 1, stream: 2, match: 3 },
   { type: 'append-reject', term: 1, stream: 2, prevIndex: 3, hintIndex: 4, hintTerm: 5 },
   { type: 'heartbeat', term: 1, stream: 2, round: 3, commit: 4, sent: 5 },
+  { type: 'heartbeat', term: 1, stream: 2, round: 3, commit: 4, sent: 5, waivesLease: true },
   {
     type: 'heartbeat-ack',
     patienceMs: 7,

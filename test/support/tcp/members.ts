@@ -20,11 +20,12 @@ export class CountingTransport implements Transport {
     return this.inner.supports;
   }
 
-  async open(self: Identity, receive: (from: string, frame: Uint8Array) => void): Promise<void> {
-    await this.inner.open(self, (from, frame) => {
+  async open(...[self, receive, gone]: Parameters<Transport['open']>): Promise<void> {
+    const count = (from: string, frame: Uint8Array) => {
       this.received++;
       receive(from, frame);
-    });
+    };
+    await this.inner.open(self, count, gone);
     this.isOpen = true;
   }
 

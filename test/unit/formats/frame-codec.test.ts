@@ -122,11 +122,30 @@ describe('a frame', () => {
       },
       ['0000000000000003', '0000000000000004', '0000000000000005', '0000000000000006', '01'],
     ],
+    [
+      '08',
+      { type: 'heartbeat', term: 258, stream: 1, round: 2, commit: 3, sent: 4, waivesLease: true },
+      ['0000000000000001', '0000000000000002', '0000000000000003', '0010000000000004'],
+    ],
     ['13', { type: 'snapshot-request', term: 258, index: 3 }, ['0000000000000003']],
   ] as const)('keeps its bytes from version to version: kind %s', (kind, message, fields) => {
     const hex = Buffer.from(codec.encodeMessage(message)).toString('hex');
     expect(hex.slice(6, 8)).toBe(kind);
     expect(hex.slice(64)).toBe(`0000000000000102${fields.join('')}`);
+  });
+
+  it('drops the waiver that an earlier release echoes in its answer to a heartbeat', () => {
+    const fields = {
+      term: 1,
+      stream: 1,
+      round: 1,
+      received: 0,
+      match: 0,
+      patienceMs: 9,
+      wallMs: 0,
+    };
+    const bytes = codec.encodeMessage({ type: 'heartbeat-ack', ...fields, sent: 2 ** 52 + 4 });
+    expect(codec.decode(bytes).frame).toMatchObject({ message: { ...fields, sent: 4 } });
   });
 
   it('says which store it comes from, and how often that had been opened', () => {
@@ -192,4 +211,14 @@ describe('a frame of another sender', () => {
       expect(() => codec.decode(changed(3, kind))).toThrow(refused(/kind/));
     }
   });
+});
+
+it('long entries are sent in parts without a copy, with the same bytes', () => {
+  const entries = [5, 5, 6].map((timeMs, at) => {
+    const body = new Uint8Array(at === 1 ? 0 : 20_000).fill(at + 1);
+    return { index: at + 1, term: 1, timeMs, kind: 'command', body } as const;
+  });
+  const parts = codec.encodeEntryParts(entries);
+  expect(Buffer.concat(parts).equals(codec.encodeEntries(entries))).toBe(true);
+  expect(parts.at(-1)?.buffer).toBe(entries[2]?.body.buffer);
 });

@@ -1,4 +1,5 @@
 // Which of two connections with a member stays open, without sockets.
+import { ManualClock } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
 import { TcpLink } from '../../../src/tcp/link.ts';
 import { Talk } from '../../support/tcp/talk.ts';
@@ -15,4 +16,28 @@ test.each([
   for (const { connection } of talks) link.opened(connection, false);
   expect(talks.map(({ connection }) => connection.isOpen)).toEqual(stay);
   expect(link.status().connected).toBe(true);
+});
+
+test('a lost peer is probed at once, and only that probe can report it as gone', async () => {
+  const clock = new ManualClock();
+  let calls = 0;
+  const reconnectMs = [50, 2000] as const;
+  const parts = { call: () => calls++, clock, logger: undefined, random: () => 0, reconnectMs };
+  const link = new TcpLink('a', 'm', parts);
+  const { connection } = new Talk('a', true).become('open');
+  const callsAfterLoss = async () => {
+    const before = calls;
+    link.opened(connection, true);
+    link.closed(connection);
+    await clock.advance(1);
+    return calls - before;
+  };
+  link.name({ id: 'a', address: 'a:1' });
+  expect(link.failed('it was never reached')).toBe(false);
+  expect(await callsAfterLoss()).toBe(1);
+  expect([link.failed('refused'), link.failed('refused')]).toEqual([true, false]);
+  // Connections that do not last are not made in a tight loop.
+  expect(await callsAfterLoss()).toBe(0);
+  link.opened(connection, true);
+  expect(link.failed('a call that crossed one from the other side')).toBe(false);
 });

@@ -9,6 +9,7 @@ import type { Plan } from '../plan/plan.ts';
 import { Random } from '../plan/random.ts';
 import type { Simulation } from '../world/simulation.ts';
 import { type ClusterView, doClocksAgree, isAdmitted } from './cluster-view.ts';
+import { checkQuickElection } from './quick-recovery.ts';
 import { checkSnapshotsAtRest } from './recovery-snapshots.ts';
 
 /**
@@ -93,6 +94,20 @@ export function checkRecovery<C, R, M>(simulation: Simulation<C, R, M>): void {
     `Liveness: leadership does not come to rest: there were ${reigns} leaders`,
   );
   if (draw.chance(0.2)) checkPeace(simulation, alive, timeoutUs);
+  if (plan.signals !== undefined && draw.chance(0.5)) checkSignals(simulation, alive, timeoutUs);
+}
+
+function checkSignals<C, R, M>(
+  simulation: Simulation<C, R, M>,
+  alive: readonly SimMember[],
+  timeoutUs: number,
+): void {
+  const { standing } = simulation;
+  // A leader that was cut off, or stalled, may have to find that out first.
+  simulation.runUntil(simulation.nowUs + LEADER_TIMEOUTS * timeoutUs);
+  const leader = leaderOf(alive, standing);
+  assert(leader !== undefined, 'Liveness: there is a leader when nothing is wrong');
+  checkQuickElection(simulation, leader, coreOf(leader, alive, standing), timeoutUs);
 }
 
 /**

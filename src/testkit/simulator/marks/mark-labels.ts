@@ -88,6 +88,11 @@ export const expectedMarks = [
   'a member that stalled refuses to take over',
   'options change at run time',
   'a lease is cut by other options',
+
+  'a signal waits for the end of a promise',
+  'a rival withdraws from a quick election',
+  'a quick election is split',
+  'a leader that crashes without a lease is replaced at once',
 ] as const;
 
 /** Says why a run ended without a calm. Not every search meets it. */

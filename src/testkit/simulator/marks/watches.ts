@@ -7,6 +7,7 @@ import type { Mark } from './mark-labels.ts';
 import { observeStep } from './marks.ts';
 import { MembersWatch } from './marks-members.ts';
 import { ReadsWatch } from './marks-reads.ts';
+import { observeSignals } from './marks-signals.ts';
 import { SnapshotsWatch } from './marks-snapshots.ts';
 import { StallsWatch } from './marks-stalls.ts';
 
@@ -38,6 +39,7 @@ export class Watches {
   observe(before: Summary, event: RaftEvent, member: SimMember, effects: readonly Effect[]): void {
     const { standing } = this.#watched;
     observeStep(before, event, member.state, effects, this.#say);
+    observeSignals(before, event, member, this.#say);
     const { committed } = standing;
     const isRemoved = committed !== undefined && !isMember(committed.config, member.id);
     this.#changes.observe(before, event, member, effects, isRemoved);

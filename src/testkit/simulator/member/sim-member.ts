@@ -102,6 +102,8 @@ export class SimMember {
   suspendedUs: number = Number.NEGATIVE_INFINITY;
   /** The core has not been told the present time of day yet. */
   isUntold = false;
+  /** For the judge of promises: until when this store has promised not to vote. */
+  promisedUntilMs: number = Number.NEGATIVE_INFINITY;
   /** What the store remembers of earlier promises not to vote. */
   #patienceMs = 0;
   /** What the previous run promised. */
@@ -233,6 +235,7 @@ export class SimMember {
     this.origin = origin;
     this.emptied++;
     this.incarnation = this.#numberOf(origin);
+    this.promisedUntilMs = Number.NEGATIVE_INFINITY;
     this.#promisedMs = 0;
     this.#patienceMs = 0;
     this.storeUs = nowUs;

@@ -3,7 +3,7 @@
 // in production is common here.
 
 import { drawSnapshots } from './draw-snapshots.ts';
-import type { StallsPlan } from './plan.ts';
+import type { SignalsPlan, StallsPlan } from './plan.ts';
 import {
   type AimedPlan,
   type ChangesPlan,
@@ -34,6 +34,7 @@ export function drawPlan(seed: number): Plan {
     changes,
     snapshots: taken.plan,
     stalls: drawStalls(seed),
+    signals: drawSignals(seed, heartbeatMs, electionMinMs),
     durationMs: draw.pick([10, 20, 40, 80]) * electionMinMs,
     options: {
       heartbeatMs,
@@ -180,6 +181,24 @@ function drawStalls(seed: number): StallsPlan {
   const draw = new Random(seed, 'plan of stalls');
   // With a low limit, every member is stalled most of the time.
   return { bound: draw.chance(ABSENT) ? 0 : draw.pick([0.2, 0.5, 1, 1, 3]) };
+}
+
+function drawSignals(
+  seed: number,
+  heartbeatMs: number,
+  electionMinMs: number,
+): SignalsPlan | undefined {
+  const draw = new Random(seed, 'plan of signals');
+  if (draw.chance(ABSENT)) return undefined;
+  const perTimeout = 1000 / electionMinMs;
+  const earlier = draw.pick([0, 0, 0.3]);
+  return {
+    afterCrash: draw.pick([0.5, 1, 1]),
+    lateMeanMs: draw.pick([0.1, heartbeatMs / 4, electionMinMs]),
+    falseRate: perTimeout * draw.pick([0, 0.1, 0.5]),
+    demandRate: perTimeout * draw.pick([0.1, 1, 5]),
+    earlierBuilds: [...Array(MAX_MEMBERS).keys()].filter(() => draw.chance(earlier)),
+  };
 }
 
 /** How often options change, per simulated second. */

@@ -25,7 +25,24 @@ export type Fault =
   | { type: 'cut'; links: readonly Link[]; forUs: number }
   | { type: 'flap'; link: Link; periodUs: number; times: number }
   | { type: 'clog'; link: Link; forUs: number }
+  | SignalFault
   | OperatorFault;
+
+/**
+ * `signal`: the members in `told` hear that `member` is gone, and the `links` are cut for a while.
+ * `demand`: a member begins or ceases to want the lease.
+ */
+export type SignalFault =
+  | {
+      type: 'signal';
+      member: number;
+      told: readonly number[];
+      links: readonly Link[];
+      forUs: number;
+    }
+  | { type: 'demand'; member: number; wanted: boolean };
+
+export type SignalFamily = SignalFault['type'];
 
 /** An operator's action in a simulated run, such as a membership change. */
 export type OperatorFault =
@@ -44,6 +61,7 @@ export type OperatorFamily = OperatorFault['type'];
 
 export type DrawnFamily =
   | OperatorFamily
+  | SignalFamily
   | 'crash'
   | 'power-cut'
   | 'stall'
@@ -70,6 +88,8 @@ export const drawnFamilies: readonly DrawnFamily[] = [
   'take',
   'repair',
   'tune',
+  'signal',
+  'demand',
 ];
 
 /** How often a family of faults strikes, per simulated second. */
@@ -106,6 +126,10 @@ export function rateOf(plan: Plan, family: DrawnFamily): number {
       return snapshots.takeRate;
     case 'repair':
       return snapshots.repairRate;
+    case 'signal':
+      return plan.signals?.falseRate ?? 0;
+    case 'demand':
+      return plan.signals?.demandRate ?? 0;
     default:
       return family satisfies never;
   }
@@ -113,7 +137,7 @@ export function rateOf(plan: Plan, family: DrawnFamily): number {
 
 export function drawFault(
   plan: Plan,
-  family: Exclude<DrawnFamily, OperatorFamily>,
+  family: Exclude<DrawnFamily, OperatorFamily | SignalFamily>,
   draw: Random,
   leaders: readonly number[],
 ): Fault {

@@ -18,6 +18,8 @@ export interface Plan {
   readonly changes: ChangesPlan;
   readonly snapshots: SnapshotsPlan;
   readonly stalls: StallsPlan;
+  /** Without it there are no quick elections, and a leader always keeps its lease. */
+  readonly signals?: SignalsPlan | undefined;
   readonly workload: WorkloadPlan;
 }
 
@@ -182,6 +184,19 @@ export interface StallsPlan {
   readonly bound: number;
 }
 
+/** What members are told for quick elections. */
+export interface SignalsPlan {
+  /** The chance that a member is told about the crash of another, and how late that is. */
+  readonly afterCrash: number;
+  readonly lateMeanMs: number;
+  /** Members are told that a living one is gone, which is often cut off from them as well. */
+  readonly falseRate: number;
+  /** A member begins or ceases to want the lease. */
+  readonly demandRate: number;
+  /** The members that get no signals, never waive a lease, and promise in spite of a waiver. */
+  readonly earlierBuilds: readonly number[];
+}
+
 /** A plan in which nothing happens to snapshots. */
 export const QUIET_SNAPSHOTS: SnapshotsPlan = {
   maxChunks: 1,
@@ -232,6 +247,7 @@ export interface WorkloadPlan {
  * - `snapshots`: they are taken far too often, arrive damaged or cannot be stored, and state
  *   machines diverge.
  * - `stalls`: members that notice that they are stalled.
+ * - `signals`: quick elections, after true and false signals that a leader is gone.
  */
 export type FaultFamily =
   | 'network'
@@ -242,7 +258,8 @@ export type FaultFamily =
   | 'aimed'
   | 'members'
   | 'snapshots'
-  | 'stalls';
+  | 'stalls'
+  | 'signals';
 
 export const faultFamilies: readonly FaultFamily[] = [
   'network',
@@ -254,6 +271,7 @@ export const faultFamilies: readonly FaultFamily[] = [
   'members',
   'snapshots',
   'stalls',
+  'signals',
 ];
 
 /** The numbers of the first members, followed by those of the spare ones. */
@@ -299,6 +317,8 @@ export function withoutFamily(plan: Plan, family: FaultFamily): Plan {
       return withoutSnapshots(plan);
     case 'stalls':
       return { ...plan, stalls: { bound: 0 } };
+    case 'signals':
+      return { ...plan, signals: undefined };
     default:
       return family satisfies never;
   }

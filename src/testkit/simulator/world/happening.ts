@@ -1,5 +1,6 @@
 // The events that can be planned in a simulation.
 
+import type { RaftEvent } from '../../../raft/index.ts';
 import type { ReadAttempt } from '../judge/read-oracle.ts';
 import type { Letter, SimMember } from '../member/sim-member.ts';
 import type { SnapshotWork } from '../member/sim-snapshot.ts';
@@ -32,6 +33,13 @@ export type Own =
       /** The answer of the machine, and the number of entries that it had applied by then. */
       readonly answer: unknown;
       readonly applied: number;
+    }
+  /** The member's transport or driver has news for its core. */
+  | {
+      readonly type: 'told';
+      readonly member: SimMember;
+      readonly life: number;
+      readonly event: RaftEvent;
     }
   /** A client wants to read. */
   | {

@@ -20,11 +20,13 @@ import { Random } from '../plan/random.ts';
 import { widestDrift } from '../plan/tuning.ts';
 import type { Flap, Happening } from './happening.ts';
 import { Operator, type Site } from './operator.ts';
+import type { Signals } from './signals.ts';
 import type { SimNetwork } from './sim-network.ts';
 
 /** The simulation in which the faults happen. */
 export interface FaultTarget extends Site {
   readonly network: SimNetwork;
+  readonly signals: Signals;
   readonly isCalm: boolean;
   schedule(inUs: number, what: Happening): void;
   crash(member: SimMember, keepWrite: boolean, forget: boolean): void;
@@ -53,6 +55,7 @@ export class Injector {
   readonly #field: FaultTarget;
   readonly #only: ReadonlySet<string> | undefined;
   readonly #draws: ReadonlyMap<DrawnFamily, Random>;
+  readonly #disks: readonly Random[];
   readonly #operator: Operator;
   readonly #drawn = new Map<DrawnFamily, number>();
 
@@ -61,6 +64,7 @@ export class Injector {
     this.#only = only === undefined ? undefined : new Set(only);
     this.#operator = new Operator(field);
     const { seed } = field.plan;
+    this.#disks = field.members.map(({ at }) => new Random(seed, `disk ${at}`));
     this.#draws = new Map(
       drawnFamilies.map((family) => [family, new Random(seed, `faults ${family}`)]),
     );
@@ -84,7 +88,8 @@ export class Injector {
   #drawFault(family: DrawnFamily): Fault | undefined {
     const draw = this.#drawOf(family);
     if (isOperators(family)) return this.#operator.draw(family, draw);
-    const { members, plan } = this.#field;
+    const { members, plan, signals } = this.#field;
+    if (family === 'signal' || family === 'demand') return signals.draw(family, draw);
     const leaders = members.filter(({ state, up }) => up && state.role === 'leader');
     const places = leaders.map(({ at }) => at);
     return drawFault(plan, family, draw, places);
@@ -182,6 +187,16 @@ export class Injector {
     this.#strike(pause.id, { type, member: member.at, forUs });
   }
 
+  /** How long the member's next write takes. */
+  writeUs({ at }: SimMember): number {
+    const { isCalm, plan } = this.#field;
+    const { slow, slowMeanMs, writeMeanMs } = plan.disk;
+    const draw = this.#disks[at] as Random;
+    const meanMs = !isCalm && draw.chance(slow) ? slowMeanMs : writeMeanMs;
+    const takesMs = isCalm ? plan.options.heartbeatMs / 20 : draw.exponential(meanMs);
+    return Math.ceil(takesMs * 1000) + 1;
+  }
+
   /** Returns true if the next write of a member fails, which ends its life. */
   failsWrite(member: SimMember): boolean {
     const crash = this.#aim('write', this.#field.plan.disk.failure, member);
@@ -268,6 +283,7 @@ export class Injector {
           const member = field.members[at] as SimMember;
           if (!member.up) continue;
           field.crash(member, fault.keepWrite, fault.forget);
+          field.signals.crashed(member);
           field.restartIn(member, fault.downUs);
         }
         break;
@@ -291,8 +307,13 @@ export class Injector {
         break;
       }
       case 'cut':
+      case 'signal':
         for (const [from, to] of fault.links) field.network.cut(from, to);
         field.schedule(fault.forUs, { type: 'restore', links: fault.links });
+        if (fault.type === 'signal') field.signals.run(fault);
+        break;
+      case 'demand':
+        field.signals.run(fault);
         break;
       case 'flap':
         this.flap(fault, fault.times);

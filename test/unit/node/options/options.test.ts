@@ -206,6 +206,7 @@ describe('options that are accepted', () => {
     expect(machine.version).toBe(1);
     expect(checked).toEqual({
       ...others,
+      quickElection: true,
       heartbeatMs: 100,
       idleHeartbeatMs: 250,
       electionMinMs: 1000,

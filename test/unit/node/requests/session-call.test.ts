@@ -100,18 +100,17 @@ describe('a call of a session', () => {
     expect(bench.limits).toEqual([300, 300, 300, 300, 600]);
   });
 
-  it('waits a little after a refusal, and after a lost leader', () => {
+  it('waits a little after a refusal, but not after a lost leader', () => {
     const bench = new Bench();
     bench.fail('ERR_NOT_LEADER', refused);
     bench.pauses[0]?.();
     bench.fail('ERR_LEADERSHIP_LOST', lost);
-    expect([bench.tickets.length, bench.pauses.length]).toEqual([2, 2]);
-    bench.pauses[1]?.();
+    expect([bench.tickets.length, bench.pauses.length]).toEqual([3, 1]);
     bench.full = new CoxswainError('ERR_QUEUE_FULL', 'no room', refused);
     bench.last.expire();
-    expect([bench.tickets.length, bench.pauses.length]).toEqual([3, 3]);
+    expect([bench.tickets.length, bench.pauses.length]).toEqual([3, 2]);
     bench.full = undefined;
-    bench.pauses[2]?.();
+    bench.pauses[1]?.();
     bench.last.applied('x', 5, 2);
     expect(bench.fate).toBe('x');
   });

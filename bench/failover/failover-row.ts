@@ -1,0 +1,74 @@
+// One row: a cluster whose leader is killed or frozen again and again.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { sharedMs, type WriterResult } from './steady-writer.ts';
+import type { FailoverSystem } from './systems.ts';
+
+export type LeaderFault = 'kill' | 'kill, lease reads' | 'freeze';
+
+export interface RowFigures {
+  readonly name: string;
+  readonly fault: LeaderFault;
+  readonly follower: WriterResult[];
+  readonly worker: WriterResult[];
+}
+
+/** A member that has restarted votes for nobody for a second, and its links settle. */
+const REST_MS = 2000;
+/** A worker moves to the leader meanwhile. The random part spans several heartbeats. */
+const WARM_MS = 200;
+const RANDOM_MS = 250;
+const MAX_MS = 60_000;
+
+export class FailoverRow {
+  readonly figures: RowFigures;
+  readonly #system: FailoverSystem;
+  #restedMs = 0;
+
+  constructor(name: string, fault: LeaderFault, system: FailoverSystem) {
+    this.figures = { name, fault, follower: [], worker: [] };
+    this.#system = system;
+  }
+
+  async start(): Promise<void> {
+    await Promise.all(Array.from({ length: this.#system.size }, (_, at) => this.#system.start(at)));
+    await this.#findLeader();
+    this.#restedMs = sharedMs() + REST_MS;
+  }
+
+  /** Resolves when the former leader runs again. Other rows can use the rest that follows. */
+  async measure(): Promise<void> {
+    const { fault, follower, worker } = this.figures;
+    const system = this.#system;
+    await sleep(Math.max(0, this.#restedMs - sharedMs()));
+    const leader = await this.#findLeader();
+    const writers = await system.writers(
+      (leader + 1 + (follower.length % (system.size - 1))) % system.size,
+    );
+    await sleep(WARM_MS + Math.random() * RANDOM_MS);
+    const faultMs = sharedMs();
+    system.signal(leader, fault === 'freeze' ? 'SIGSTOP' : 'SIGKILL');
+    const [own, remote] = await Promise.all([writers.follower(faultMs), writers.worker?.(faultMs)]);
+    follower.push(own);
+    if (remote !== undefined) worker.push(remote);
+    if (fault === 'freeze') system.signal(leader, 'SIGCONT');
+    else await system.start(leader);
+    this.#restedMs = sharedMs() + REST_MS;
+  }
+
+  end(): Promise<void> {
+    return this.#system.end();
+  }
+
+  async #findLeader(): Promise<number> {
+    let cause: unknown;
+    for (const startMs = sharedMs(); sharedMs() - startMs < MAX_MS; await sleep(100)) {
+      try {
+        const leader = await this.#system.leader();
+        if (leader !== undefined) return leader;
+      } catch (error) {
+        cause = error;
+      }
+    }
+    throw new Error(`${this.figures.name} has no leader`, { cause });
+  }
+}

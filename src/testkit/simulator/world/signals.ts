@@ -1,0 +1,90 @@
+// What transports and drivers tell the members for quick elections: that a member seems gone, and
+// whether anybody uses the lease. Members of an earlier build are told neither, and ignore waivers.
+import type { Message, RaftEvent } from '../../../raft/index.ts';
+import type { SimMember } from '../member/sim-member.ts';
+import type { Link, SignalFamily, SignalFault } from '../plan/faults.ts';
+import type { Plan } from '../plan/plan.ts';
+import { Random } from '../plan/random.ts';
+import type { Happening } from './happening.ts';
+
+export interface SignalSite {
+  readonly plan: Plan;
+  readonly members: readonly SimMember[];
+  readonly nowUs: number;
+  schedule(inUs: number, what: Happening): void;
+  tell(member: SimMember, event: RaftEvent): void;
+}
+
+export class Signals {
+  readonly #site: SignalSite;
+
+  constructor(site: SignalSite) {
+    this.#site = site;
+  }
+
+  /** Does this member run a build with quick elections? */
+  isQuick({ at }: SimMember): boolean {
+    const { signals } = this.#site.plan;
+    return signals !== undefined && !signals.earlierBuilds.includes(at);
+  }
+
+  /** A message as this member decodes it. */
+  decoded(member: SimMember, message: Message): Message {
+    if (message.type !== 'heartbeat' || message.waivesLease !== true) return message;
+    const { waivesLease: _, ...plain } = message;
+    return this.isQuick(member) ? message : plain;
+  }
+
+  wantLease(member: SimMember, wanted: boolean): void {
+    if (!this.isQuick(member) || member.state.waivesLease !== wanted) return;
+    this.#site.tell(member, { type: 'want-lease', wanted });
+  }
+
+  /** Each of the others is told late or never, perhaps after the member has come back. */
+  crashed(gone: SimMember): void {
+    const { members, nowUs, plan } = this.#site;
+    if (plan.signals === undefined) return;
+    const { afterCrash, lateMeanMs } = plan.signals;
+    const draw = new Random(plan.seed, `signals ${gone.at} ${nowUs}`);
+    for (const member of members) {
+      if (draw.chance(afterCrash)) this.signal(member, gone, draw.exponential(lateMeanMs) * 1000);
+    }
+  }
+
+  signal(member: SimMember, { id }: SimMember, inUs: number): void {
+    this.#tellIn(inUs, member, { type: 'peer-gone', id });
+  }
+
+  draw(family: SignalFamily, draw: Random): SignalFault {
+    const { members, plan } = this.#site;
+    const leaders = members.filter(({ state, up }) => up && state.role === 'leader');
+    const { at } = draw.pick(leaders.length > 0 && draw.chance(0.9) ? leaders : members);
+    if (family === 'demand') return { type: 'demand', member: at, wanted: draw.chance(0.5) };
+    const share = draw.pick([0.3, 1, 1]);
+    const told = members.map((member) => member.at).filter((to) => to !== at && draw.chance(share));
+    const links = told.flatMap((to): Link[] => [
+      [at, to],
+      [to, at],
+    ]);
+    const forUs = Math.ceil(draw.exponential(plan.options.electionMinMs) * 1000) + 1;
+    return { type: 'signal', member: at, told, links: draw.chance(0.7) ? links : [], forUs };
+  }
+
+  run(fault: SignalFault): void {
+    const { members, nowUs, plan } = this.#site;
+    const member = members[fault.member] as SimMember;
+    if (fault.type === 'demand') {
+      return this.#tellIn(0, member, { type: 'want-lease', wanted: fault.wanted });
+    }
+    const draw = new Random(plan.seed, `false signals ${nowUs}`);
+    for (const to of fault.told) {
+      const lateMs = draw.exponential(plan.signals?.lateMeanMs ?? 0);
+      this.signal(members[to] as SimMember, member, lateMs * 1000);
+    }
+  }
+
+  #tellIn(inUs: number, member: SimMember, event: RaftEvent): void {
+    if (!member.up || !this.isQuick(member)) return;
+    this.#site.schedule(Math.ceil(inUs) + 1, { type: 'told', member, life: member.life, event });
+  }
+}
