@@ -230,6 +230,13 @@ export type ErrorCode =
    */
   | 'ERR_COMPACTED'
   /**
+   * A scan has lost its view: its member has stopped or cannot be reached, or the scan was not read
+   * for a minute, or has taken over an hour.
+   *
+   * - no command, retryable: The entries so far are only a part of the map. Begin a new scan.
+   */
+  | 'ERR_SCAN_ENDED'
+  /**
    * The leader's log contradicts an entry that is committed here. One of the two members lost data
    * that it had confirmed. The node stops.
    *

@@ -14,6 +14,7 @@ import { compact, namespaces, settings } from './commands/housekeeping.ts';
 import { jobs } from './commands/jobs.ts';
 import { get, history, list, remove, rollback, set, watch } from './commands/keys.ts';
 import { addMember, locks, members, removeMember, status, transfer } from './commands/operators.ts';
+import { outbox } from './commands/outbox.ts';
 import { resolve } from './commands/resolve.ts';
 import { serve } from './commands/serve.ts';
 
@@ -38,6 +39,7 @@ export const COMMANDS: ReadonlyMap<string, CliCommand> = new Map([
   ['members add', addMember],
   ['members remove', removeMember],
   ['members transfer', transfer],
+  ['outbox', outbox],
   ['resolve', resolve],
   ['backup', backup],
   ['restore', restore],

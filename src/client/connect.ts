@@ -9,6 +9,7 @@ import {
   OPEN,
   type OpenedSession,
   QUERY,
+  type ScanChannel,
 } from '../http/protocol/index.ts';
 import type { KvAnswer, KvCommand, KvQuery, KvResult, WatchedMachine } from '../kv/index.ts';
 import { WriteBatcher } from '../kv/index.ts';
@@ -29,6 +30,7 @@ import {
 import { PollingFeed } from './polling-feed.ts';
 import { RemoteCall } from './remote-call.ts';
 import { RemoteQueries } from './remote-queries.ts';
+import { RemoteScan } from './remote-scan.ts';
 
 /** The changes of keys and the grants of locks, as they reach a client. */
 export type RemoteFeed = WatchedMachine & GrantFeed;
@@ -102,6 +104,7 @@ export function createClient(
   readonly feed: Pick<PollingFeed, 'beginClosing' | 'birth'>;
   readonly maxRequestBytes: number | undefined;
   ready(options: WaitOptions): Promise<void>;
+  scanChannel(): ScanChannel;
 } {
   return new HttpClusterClient({ ...checkConnectOptions(options), ...wiring });
 }
@@ -192,6 +195,10 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A>, Watcha
     } catch (error) {
       return Promise.reject(error);
     }
+  }
+
+  scanChannel(): ScanChannel {
+    return new RemoteScan(this.#link, this.#ended.signal);
   }
 
   /** Resolves when a member has answered. Without `timeoutMs` it waits as long as that takes. */

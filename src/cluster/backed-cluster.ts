@@ -4,7 +4,14 @@ import { CoxswainError } from '../errors.ts';
 import { SCHEMA, withDeadline } from '../host/index.ts';
 import { type JobStatus, listJobs } from '../job-status/index.ts';
 import { type KvClient, listNamespaces } from '../kv/index.ts';
-import { ANYTHING, checkArgument, checkOptions, FUNCTION, WAIT } from '../lib/check-arguments.ts';
+import {
+  ANYTHING,
+  checkArgument,
+  checkOptions,
+  FUNCTION,
+  TEXT,
+  WAIT,
+} from '../lib/check-arguments.ts';
 import type { AnyDefinedMachine } from '../machines/defined/index.ts';
 import { queryFeedOf } from '../machines/live-queries/index.ts';
 import { Locks, ServiceRegistry } from '../services/index.ts';
@@ -20,7 +27,10 @@ import { type EveryOptions, type JobHandle, Jobs } from './jobs/jobs.ts';
 import { CustomProposer } from './machines/custom-proposer.ts';
 import { NAMESPACE } from './options/lists.ts';
 import type { OwnMachines } from './options/options.ts';
+import type { ConsumeHandler } from './outbox/consume-options.ts';
+import { Consumers } from './outbox/consumers.ts';
 import { processName } from './process-name.ts';
+import { readScan } from './scans/read-scan.ts';
 import {
   runTransaction,
   type TransactionContext,
@@ -51,14 +61,18 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
   readonly closed: Promise<void>;
   readonly #backend: Backend;
   readonly #extras: MemberExtras;
+  readonly #defined: readonly string[];
   readonly #feed: ChangeFeed;
   readonly #jobs: Jobs;
+  readonly #consumers: Consumers;
   readonly #live: LiveContext;
   readonly #writeOrder: WriteOrder;
   #transactions: TransactionContext | undefined;
   readonly #closing = new AbortController();
   /** Aborts when the host has drained. */
   readonly #drained = new AbortController();
+  /** Aborts with it, and has the error of the closing as its reason. */
+  readonly #scanning = new AbortController();
   /** The drains of all calls of `close` that have not been awaited yet. They never reject. */
   readonly #drains: Promise<unknown>[] = [];
   #shutDown: Promise<void> | undefined;
@@ -74,6 +88,7 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     const { clock, feed, logger, proposer } = backend;
     this.#backend = backend;
     this.#extras = extras;
+    this.#defined = [...machines.keys()];
     this.signal = this.#closing.signal;
     this.#feed = closingFeed(feed, this.signal, () => this.#fault);
     this.#jobs = new Jobs(backend, this.#feed, this.signal);
@@ -89,15 +104,16 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     this.handler = extras.handler;
     this.locks = new Locks({ proposer, grants: feed, clock, logger, about: processName() });
     this.services = new ServiceRegistry({ proposer, machine: feed, clock, logger });
-    const calls = [...machines].map(([name, machine]) => {
-      return [name, machine.on(watchableProposer(name, backend, this.signal))] as const;
-    });
+    const proposerOf = (name: string) => watchableProposer(name, backend, this.signal);
+    const calls = [...machines].map(([name, machine]) => [name, machine.on(proposerOf(name))]);
+    this.#consumers = new Consumers({ backend, machines, proposerOf, closing: this.signal });
     this.machines = Object.fromEntries([...calls, ...handWritten]) as Cluster<M>['machines'];
     this.closed = new Promise((resolve, reject) => {
       this.#settleClosed = () => (this.#fault === undefined ? resolve() : reject(this.#fault));
     });
     void backend.fault.then((fault) => {
       this.#fault = fault;
+      this.#consumers.abandon(fault);
       return this.close();
     });
   }
@@ -155,6 +171,26 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     return listJobs(this.proposer, this.#backend.clock.wallMs(), options);
   };
 
+  readonly consume: Cluster<M>['consume'] = (machine, name, handler, options = {}) =>
+    this.#consumers.add(machine, name, handler as ConsumeHandler, options);
+
+  readonly deadMessages: Cluster<M>['deadMessages'] = (machine) => this.#consumers.dead(machine);
+
+  readonly scan: Cluster<M>['scan'] = (machine, field, options = {}) => {
+    const accepted = this.#defined.join(', ') || 'a defined machine in the option machines';
+    const accepts = (name: unknown) => this.#defined.includes(name as string);
+    checkArgument('scan: machine', machine, { accepted, accepts });
+    checkArgument('scan: field', field, TEXT);
+    checkOptions('scan', options, WAIT);
+    const backend = this.#backend;
+    const parts = {
+      channel: backend.scanChannel(),
+      clock: backend.clock,
+      closing: this.#scanning.signal,
+    };
+    return readScan(parts, machine, [field], options) as AsyncIterableIterator<never>;
+  };
+
   readonly namespaces: Cluster['namespaces'] = (options) => listNamespaces(this.proposer, options);
 
   readonly ready = async (options: WaitOptions = {}): Promise<void> => {
@@ -192,8 +228,10 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
       await Promise.all(this.#drains.splice(0));
       cancel();
       await jobs;
+      await this.#consumers.ended();
     } while (this.#drains.length > 0);
     this.#drained.abort();
+    this.#scanning.abort(this.signal.reason);
     await this.#within(SERVICES_GRACE_MS, 'a deregistration', this.services.close());
     await this.#backend.close();
     for (const saving of this.#live.saving) await this.#within(CACHE_GRACE_MS, 'a cache', saving);

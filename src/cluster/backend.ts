@@ -1,6 +1,7 @@
 // What a `Cluster` stands on. Keys, locks, services, jobs and custom machines need only a proposer
 // and a feed of changes, so they do not know whether a node runs in this process.
 import type { Clock, Logger, WaitOptions } from '../contracts/index.ts';
+import type { ScanChannel } from '../http/index.ts';
 import type { KvProposer, WatchedMachine } from '../kv/index.ts';
 import type { GrantFeed } from '../services/index.ts';
 import type { ClusterProposer } from './machines/commands.ts';
@@ -26,6 +27,8 @@ export interface Backend {
   readonly fault: Promise<Error>;
   /** Resolves once calls can be answered for the first time. */
   ready(options: WaitOptions): Promise<void>;
+  /** Returns the channel for one scan. */
+  scanChannel(): ScanChannel;
   /** Stops reporting readiness, and ends the streams that would delay the host's server. */
   beginClosing(): void;
   /** Releases everything. It never rejects. */

@@ -13,7 +13,7 @@ import type {
   KvResult,
   NamespaceInfo,
 } from '../kv/index.ts';
-import type { CallsOf } from '../machines/defined/index.ts';
+import type { CallsOf, DeadMessages } from '../machines/defined/index.ts';
 import type { RaftNode } from '../node/index.ts';
 import type { Locks, ServiceRegistry } from '../services/index.ts';
 import type { SyncEngine } from '../sync/index.ts';
@@ -22,6 +22,13 @@ import type { HandWrittenCalls } from './hand-written/machine-factory.ts';
 import type { JobWork } from './jobs/job.ts';
 import type { EveryOptions, JobHandle } from './jobs/jobs.ts';
 import type { OwnMachines } from './options/options.ts';
+import type {
+  ConsumeOptions,
+  ConsumerHandle,
+  HandlerOf,
+  MessagesOf,
+} from './outbox/consume-options.ts';
+import type { ScannedField, ScannedValue, StateOfMachine } from './scans/read-scan.ts';
 import type { TransactionOptions, TransactionWork } from './transactions/transaction.ts';
 
 /** The options of `Cluster.keys`: the author of all writes, and a codec instead of JSON. */
@@ -96,6 +103,38 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
       : CallsOf<M[N]>;
   };
 
+  /**
+   * Runs `handler` in this process for the messages `name` in the outbox of a machine. Any members
+   * and workers may do so, and each needs `write` on the machine. A handler runs at least once for
+   * a message. It runs again only if it throws, or if its consumer loses its lease.
+   *
+   * Throws ERR_INVALID_OPTION or ERR_CLOSED.
+   */
+  consume<N extends keyof M & string, K extends keyof MessagesOf<M[N]> & string>(
+    machine: N,
+    name: K,
+    handler: HandlerOf<MessagesOf<M[N]>[K]>,
+    options?: ConsumeOptions,
+  ): ConsumerHandle;
+
+  /** The messages of a machine that get no further attempt. Throws ERR_INVALID_OPTION. */
+  deadMessages<N extends keyof M & string>(machine: N): DeadMessages;
+
+  /**
+   * Reads the `LargeMap` in a field of a machine's state, in the order of insertion, as it was at
+   * one linearizable moment: when the first entry is asked for. Commands go on meanwhile. A worker
+   * needs an admin's token. `timeoutMs` is the time for each part, by default 10 seconds.
+   *
+   * Throws ERR_INVALID_OPTION. The iteration rejects like a query, and with ERR_QUEUE_FULL if the
+   * member has 16 open scans. Once it has begun, it rejects with ERR_SCAN_ENDED if its view is
+   * lost, and never goes on in another one.
+   */
+  scan<N extends keyof M & string, F extends ScannedField<StateOfMachine<M[N]>>>(
+    machine: N,
+    field: F,
+    options?: WaitOptions,
+  ): AsyncIterableIterator<[string, ScannedValue<StateOfMachine<M[N]>, F>]>;
+
   /** Lists the namespaces that have keys, and that this process may read. */
   namespaces(options?: WaitOptions): Promise<readonly NamespaceInfo[]>;
 
@@ -158,8 +197,9 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
 
   /**
    * Closes in this order: `/ready` fails, `signal` aborts, watches end, `drain` runs while jobs
-   * end, services are deregistered, locks are released, leadership is handed over, and the ports
-   * close. Close your server in `drain`: until it has settled, reads and writes still work.
+   * and handlers of messages end, services are deregistered, locks are released, leadership is
+   * handed over, and the ports close. Close your server in `drain`: until it has settled, reads and
+   * writes still work.
    *
    * Rejects only with the error of `drain`, after everything is closed. It may be called again.
    */

@@ -16,6 +16,7 @@
  */
 
 export type { JobRun, JobStatus } from '../job-status/index.ts';
+export type { DeadMessage, DeadMessages } from '../machines/defined/index.ts';
 /** @internal */
 export { memberCluster, workerCluster } from './assemble.ts';
 export type { Cluster, KeysOptions, KeysSchemaOptions } from './cluster.ts';
@@ -45,6 +46,15 @@ export type {
 /** @internal */
 export { stderrLogger } from './options/stderr-logger.ts';
 export { readVariables } from './options/variables.ts';
+export type {
+  ConsumeHandler,
+  ConsumeOptions,
+  ConsumerHandle,
+  HandlerContext,
+  HandlerOf,
+  MessagesOf,
+} from './outbox/consume-options.ts';
+export type { ScannedField, ScannedValue, StateOfMachine } from './scans/read-scan.ts';
 /** @internal */
 export type { SideFiles } from './side-files.ts';
 export type {

@@ -14,6 +14,7 @@ import { isPlainObject } from '../lib/check-arguments.ts';
 import {
   DESCRIBE,
   isCall,
+  isOutboxCall,
   isWithheld,
   type MachineCall,
   type MachineDescription,
@@ -35,6 +36,7 @@ import type { Principal } from './access/tokens.ts';
 import { CheckedCommands } from './checked-commands.ts';
 import { badRequest } from './common/index.ts';
 import type { ApiHandlerOptions, Lineage, ServedNode } from './options.ts';
+import { isScanQuestion, type ScanAnswer, type ScanChannel } from './protocol/index.ts';
 import { requireSchema, type ServedMachine, type ServedMachines } from './served-machines.ts';
 
 /** A query that costs nothing, for waiting until the state is current. */
@@ -53,6 +55,7 @@ export class Gateway {
   readonly lineage: Lineage | undefined;
   readonly machines: ServedMachines;
   readonly #keys: KvMachine | undefined;
+  readonly #scans: ScanChannel | undefined;
   readonly #checked: CheckedCommands;
   /**
    * The commands in the code of each defined machine, which cannot change while it runs, with the
@@ -64,6 +67,7 @@ export class Gateway {
     const { clock, lineage, machine, machines = new Map(), node } = options;
     this.lineage = lineage;
     this.machines = machines;
+    this.#scans = options.scans;
     this.#checked = new CheckedCommands({ node, clock, catchUp: (wait) => this.catchUp(wait) });
     this.node = node;
     this.#keys = machine instanceof KvMachine ? machine : undefined;
@@ -164,6 +168,18 @@ export class Gateway {
     return feed.open(query);
   }
 
+  /** A scan bypasses the queries of its machine, so it needs an admin. It may also throw. */
+  scan(
+    principal: Principal,
+    question: unknown,
+    { timeoutMs = 1 }: WaitOptions,
+  ): Promise<ScanAnswer> {
+    requireRight(principal, 'admin');
+    if (!isScanQuestion(question)) throw badRequest('the scan is malformed');
+    if (this.#scans === undefined) throw badRequest('only a member from openCluster serves scans');
+    return this.#scans.ask(question, timeoutMs);
+  }
+
   /** Returns a promise only if the check has to wait. */
   #checkCommand(
     principal: Principal,
@@ -204,7 +220,9 @@ export class Gateway {
    * Every member would stop at a command that its code lacks, or that is not in force although the
    * call says so. Neither may enter the log.
    */
-  #isSafe({ call: [name, since], machine }: DefinedCall): boolean {
+  #isSafe({ call, machine }: DefinedCall): boolean {
+    const [name, since] = call;
+    if (isOutboxCall(call)) return this.#commands.has(machine);
     return since >= (this.#commands.get(machine)?.get(name) ?? Number.POSITIVE_INFINITY);
   }
 

@@ -31,6 +31,8 @@ export {
 } from './handler.ts';
 export type { ApiHandlerOptions, Lineage, ServedNode, SharingParts } from './options.ts';
 export { versionJson } from './paths/contents.ts';
+/** @internal */
+export type { ScanAnswer, ScanChannel, ScanQuestion } from './protocol/index.ts';
 export type {
   DisputeDescription,
   DisputedSide,

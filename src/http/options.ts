@@ -14,6 +14,7 @@ import {
 import type { RaftNode } from '../node/index.ts';
 import type { AccessToken } from './access/tokens.ts';
 import { parseHttpUrl } from './common/index.ts';
+import type { ScanChannel } from './protocol/index.ts';
 import type { ServedMachines } from './served-machines.ts';
 
 /** The methods of a `RaftNode` that the handler calls. */
@@ -84,6 +85,8 @@ export interface ApiHandlerOptions {
   /** @internal */
   readonly machines?: ServedMachines | undefined;
   /** @internal */
+  readonly scans?: ScanChannel | undefined;
+  /** @internal */
   readonly sharing?: SharingParts | undefined;
 }
 
@@ -102,6 +105,7 @@ const RULES: Rules = {
   clock: CLOCK,
   lineage: ANYTHING,
   machines: ANYTHING,
+  scans: ANYTHING,
   sharing: ANYTHING,
 };
 

@@ -23,13 +23,16 @@ export interface MachineStats {
   /** Its memory when it was last measured or, if it is written by hand, its last snapshot. */
   readonly bytes: number | undefined;
   readonly pendingTimers?: number | undefined;
+  readonly outbox?: readonly MessageStats[] | undefined;
   readonly calls: readonly CallStats[];
   readonly comparison?: ComparisonStats | undefined;
 }
 
+type MessageStats = Readonly<{ name: string } & Record<(typeof MESSAGE_STATES)[number], number>>;
+
 /** @internal */
 export interface CallStats {
-  readonly kind: 'command' | 'query' | 'timer';
+  readonly kind: 'command' | 'query' | 'timer' | 'message';
   readonly name: string;
   readonly calls: number;
   readonly errors?: number;
@@ -49,15 +52,17 @@ export interface ComparisonStats {
 }
 
 const STATES = ['ok', 'waiting', 'unsaved', 'outvoted', 'suspended'] as const;
+const MESSAGE_STATES = ['pending', 'running', 'dead'] as const;
 
 export const MACHINES: readonly MonitorRow[] = [
   row('state', 'custom_machine_state', 'gauge', '1 for the state of the machine, 0 for the others'),
   row('version', 'custom_machine_version', 'gauge', 'Version in force, or 0'),
   row('codeVersion', 'custom_machine_code_version', 'gauge', 'Newest version in this code'),
   row('bytes', 'custom_machine_size_bytes', 'gauge', 'Size of the state when it was last measured'),
-  row('calls', 'custom_machine_calls_total', 'counter', 'Commands, queries and timers that ran'),
+  row('calls', 'custom_machine_calls_total', 'counter', 'Functions of the machine that ran'),
   row('errors', 'custom_machine_errors_total', 'counter', 'Calls that threw'),
   row('pendingTimers', 'custom_machine_pending_timers', 'gauge', 'Timers that have not fired yet'),
+  row('messages', 'custom_machine_messages', 'gauge', 'Messages in the outbox, by name and state'),
   row('differs', 'custom_machine_differs', 'gauge', '1 if the last comparison found a difference'),
   row('comparedIndex', 'custom_machine_comparison_index', 'gauge', 'Entry of the last comparison'),
   {
@@ -93,6 +98,9 @@ function partsOf(stats: MachineStats, labels: MetricLabels): readonly MonitorPar
   return [
     part({}, { version, codeVersion, bytes, pendingTimers, ...compared }),
     ...STATES.map((state) => part({ state }, { state: Number(state === stats.state) })),
+    ...(stats.outbox ?? []).flatMap((each) =>
+      MESSAGE_STATES.map((state) => part({ message: each.name, state }, { messages: each[state] })),
+    ),
     ...stats.calls.map(({ calls, errors, kind, name }) =>
       part({ kind, call: name }, { calls, errors }),
     ),

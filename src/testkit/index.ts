@@ -96,6 +96,8 @@ export {
   type RunReport,
   registers,
   replay,
+  type SignalFault,
+  type SignalsPlan,
   type SimulatedMachine,
   type SimulateOptions,
   type SnapshotsPlan,

@@ -10,6 +10,12 @@ test.each([
   [263, 'a single member has a timer due at its start'],
   [267, 'a stand-in with a new disk meets the reports of its predecessor'],
   [373, 'a stand-in is queried before it has heard of the others'],
+  [824, 'the only proven state is lost with its disk'],
+  [965, 'a snapshot from edited code replaces the state of a leader that was cut off'],
+  [991, 'three members differ, and the leader lacks a setting'],
+  [1490, 'a partition during a repair does not put off the next one'],
+  [1603, 'the only proven state is lost after the version has risen'],
+  [1771, 'a copy of a state on which a command threw ties with the right state'],
 ])('seed %s: %s', async (seed) => {
   expect((await simulateReleases(drawPlan(seed))).broken).toBeUndefined();
 });

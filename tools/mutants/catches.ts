@@ -16,14 +16,17 @@ export function readCatches(): Map<string, Catch> {
   );
 }
 
-/** Stores a catch, unless the same test or seed is there already: its message may vary. */
+/**
+ * Stores a catch, unless the same test or seed is there already: its message may vary. A line that
+ * was written by hand with the reason `?` gets its real reason.
+ */
 export function recordCatch(name: string, verdict: Verdict): void {
   const { file, layer, reason, seed, test } = verdict;
   const catches = readCatches();
   const last = catches.get(name);
-  if (last?.layer === layer && last.seed === seed && last.file === file && last.test === test) {
-    return;
-  }
+  const isSame =
+    last?.layer === layer && last.seed === seed && last.file === file && last.test === test;
+  if (isSame && last.reason !== '?') return;
   catches.set(name, { layer, seed, file, test, reason });
   const names = [...catches.keys()].sort();
   const lines = names.map((each) => `${JSON.stringify({ name: each, ...catches.get(each) })}\n`);

@@ -98,6 +98,7 @@ const OF_MACHINES =
 const OF_HAND_WRITTEN = /^src\/(cluster\/hand-written\/|http\/(gateway|checked-)|host\/send-order)/;
 const OF_LIVE_QUERIES =
   /^src\/(machines\/live-queries\/|http\/calls\/query-|cluster\/data\/value-schema)/;
+const OF_APPLICATIONS = /^src\/cluster\/(outbox\/|scans\/|backed-cluster)/;
 const OF_SHARING = /^src\/cluster\/(shared\/|rules\/succession)/;
 const SYNC_FOLDERS: readonly string[] = ['src/sync/', 'src/versions/', 'src/conflicts/'];
 
@@ -111,6 +112,7 @@ export function layersFor({ edits }: Mutant): readonly Layer[] {
   if (edits.some(({ file }) => OF_MACHINES.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_HAND_WRITTEN.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_LIVE_QUERIES.test(file))) return ['machines'];
+  if (edits.some(({ file }) => OF_APPLICATIONS.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_SHARING.test(file))) return ['shared'];
   if (isIn('src/cluster/transactions/')) return ['transactions'];
   if (edits.some(({ file }) => file.startsWith('src/cluster/'))) return ['listed'];
@@ -138,6 +140,7 @@ const TESTS = {
     'test/unit/cluster/cluster-machine',
     'test/unit/cluster/forgotten-version',
     'test/unit/cluster/previous',
+    'test/unit/cluster/repairs',
     'test/unit/cluster/stand-ins',
     'test/unit/cluster/key-schemas',
     'test/unit/cluster/live-queries',
@@ -145,6 +148,9 @@ const TESTS = {
     'test/unit/cluster/hand-written.test',
     'test/unit/cluster/large-map',
     'test/unit/cluster/member-session',
+    'test/unit/cluster/outbox.',
+    'test/unit/cluster/scan.',
+    'test/released/outbox',
     'test/unit/machines/defined/',
     'test/unit/encoding/msgpackr/values',
     'test/sim/authors',

@@ -38,6 +38,7 @@ export function exceptionFor([kind]: Finding, run: Circumstances): string | unde
   if (kind === 'lost') return undefined;
   if (wasChosen && isLogged(/two codes with one version/)) return 'the operator chose';
   if (isLogged(/the replay of the log/)) return 'a replay with edited code';
+  if (isLogged(/a snapshot has replaced the state.* is in /)) return 'a snapshot from edited code';
   if (isLogged(/no majority is equal. The state of/)) return 'edited code, no two members equal';
   return hasLostDisk && isLogged(/runs other code/) ? 'edited code, a disk lost' : undefined;
 }

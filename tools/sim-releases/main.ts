@@ -4,11 +4,13 @@ import { parseArgs } from 'node:util';
 import { runCommand, UsageError, wholeNumber } from '../sim/command.ts';
 import { drawPlan, STORIES, type Story } from './plan.ts';
 import { simulateReleases } from './simulate-releases.ts';
+import { simulateShop } from './simulate-shop.ts';
 
 const usage = `npm run sim:releases -- OPTIONS
   --seeds N [--from F]   searches N seeds (100), from F on (the time of day)
   --failures N           with --seeds: stops after N failures (5)
-  --story NAME           the releases of the first machine, as in plan.ts
+  --story NAME           the releases of the first machine, as in plan.ts; or shop,
+                         which has an outbox, indexes and scans
   --seed S               replays one seed with its trace`;
 
 const options = {
@@ -19,13 +21,20 @@ const options = {
   seed: { type: 'string' },
 } as const;
 
+type WantedStory = Story | 'shop' | undefined;
+
+const planOf = (seed: number, story: WantedStory) =>
+  drawPlan(seed, story === 'shop' ? undefined : story);
+const simulate = (seed: number, story: WantedStory) =>
+  (story === 'shop' ? simulateShop : simulateReleases)(planOf(seed, story));
+
 async function main(): Promise<number> {
   const { values } = parseArgs({ options });
   const numberOf = (name: Exclude<keyof typeof options, 'story'>) =>
     wholeNumber(name, values[name]);
-  const story = values.story as Story | undefined;
-  if (story !== undefined && !Object.hasOwn(STORIES, story)) {
-    throw new UsageError(`--story takes one of ${Object.keys(STORIES).join(', ')}`);
+  const story = values.story as WantedStory;
+  if (story !== undefined && story !== 'shop' && !Object.hasOwn(STORIES, story)) {
+    throw new UsageError(`--story takes shop, or one of ${Object.keys(STORIES).join(', ')}`);
   }
   const [seed, seeds] = [numberOf('seed'), numberOf('seeds')];
   if (seeds === 0) throw new UsageError('--seeds is 0: that searches nothing');
@@ -34,18 +43,23 @@ async function main(): Promise<number> {
     return search(from, seeds ?? 100, numberOf('failures') ?? 5, story);
   }
   if (seeds !== undefined) throw new UsageError('--seed and --seeds exclude each other');
-  const plan = drawPlan(seed, story);
-  const { broken, trace } = await simulateReleases(plan);
+  const plan = planOf(seed, story);
+  const { broken, trace } = await simulate(seed, story);
   console.log([JSON.stringify(plan), ...trace, `seed ${seed}: ${broken ?? 'passed'}`].join('\n'));
   return broken === undefined ? 0 : 1;
 }
 
-async function search(from: number, seeds: number, max: number, story?: Story): Promise<number> {
+async function search(
+  from: number,
+  seeds: number,
+  max: number,
+  story: WantedStory,
+): Promise<number> {
   const totals: Record<string, number> = {};
   const started = performance.now();
   let [failures, seed] = [0, from];
   for (; seed < from + seeds && failures < max; seed++) {
-    const { broken, counts } = await simulateReleases(drawPlan(seed, story));
+    const { broken, counts } = await simulate(seed, story);
     for (const [what, count] of Object.entries(counts)) totals[what] = (totals[what] ?? 0) + count;
     if (broken === undefined) continue;
     failures++;

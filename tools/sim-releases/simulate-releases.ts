@@ -25,7 +25,12 @@ const LONGEST_CALL_MS = 1000;
 
 export async function simulateReleases(plan: ReleasesPlan): Promise<ReleasesReport> {
   await loadChecksum();
-  const trial = new ReleasesTrial(plan);
+  return reportOf(new ReleasesTrial(plan));
+}
+
+export async function reportOf(
+  trial: Pick<ReleasesTrial, 'counts' | 'judge' | 'run'>,
+): Promise<ReleasesReport> {
   const { clock, events, world } = trial.run;
   const broken = await clock.run(trial.judge(), RUN_LIMIT_MS).catch((error: Error) => error.stack);
   const trace = events.map(({ atMs, kind, message, process, release }) =>

@@ -306,6 +306,7 @@ export const IMPORT_TABLE: ImportTable = {
       'http',
       'http/protocol',
       'kv',
+      'machines/defined',
       'maintenance',
       ...LEAVES,
     ],

@@ -41,7 +41,9 @@ function summaryOf({ lastResult, members }: DisputedSide): readonly string[] {
 
 function differencesOf(first: DisputedSide, { count, differences, members }: DisputedSide): string {
   if (count === 0) {
-    return printable(`On ${members.join(', ')}, only timers or the order of values differ.`);
+    return printable(
+      `On ${members.join(', ')}, only timers, messages or the order of values differ.`,
+    );
   }
   const rows = differences.map(({ path, values }) => [
     path,

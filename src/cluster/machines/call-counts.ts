@@ -17,6 +17,7 @@ export class CallCounts {
     command: new Map(),
     query: new Map(),
     timer: new Map(),
+    message: new Map(),
   };
 
   constructor(clock: Pick<Clock, 'now'>) {
@@ -41,7 +42,7 @@ export class CallCounts {
 
   read(): readonly CallStats[] {
     const nowMs = this.#clock.now();
-    return (['command', 'query', 'timer'] as const).flatMap((kind) =>
+    return (['command', 'query', 'timer', 'message'] as const).flatMap((kind) =>
       [...this.#counts[kind]]
         .sort(([one], [other]) => (one < other ? -1 : 1))
         .map(([name, { calls, errors, lastError: last }]) => {

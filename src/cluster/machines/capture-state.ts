@@ -23,8 +23,10 @@ export type Instance = Omit<ReturnType<AnyDefinedMachine['create']>, 'apply'> &
       | 'code'
       | 'load'
       | 'loader'
+      | 'outbox'
       | 'pendingTimers'
       | 'runner'
+      | 'state'
       | 'tryMigration'
       | 'whenFull'
     >

@@ -51,14 +51,17 @@ import {
 import { DefinedPart, type DefinedPartParts } from './defined-part.ts';
 import { KeysPart } from './keys-part.ts';
 import { MachineChanges } from './machine-changes.ts';
+import type { MachineObserver } from './machine-observer.ts';
 import { MachineQuota, type MemoryGauge } from './machine-quota.ts';
 import { processGauge } from './process-gauge.ts';
 import { requireMachines } from './require-machine.ts';
-import type { MachineObserver, SupervisedMachine } from './supervised-machine.ts';
+import type { SupervisedMachine } from './supervised-machine.ts';
 
-export interface ClusterObserver extends MachineObserver {
+export interface ClusterObserver extends MachineObserver<SupervisedMachine> {
   /** Machines have come into force, were raised, or were restored from a snapshot. */
   changed(how: 'raised' | 'restored', index: number): void;
+  /** A snapshot replaces the states once this has resolved. */
+  restoring(): Promise<void>;
   apply(command: SupervisionCommand, context: ApplyContext): void;
   /** Why no snapshot may replace the log, apart from the reasons of the parts. */
   readonly snapshotHold: CoxswainError | undefined;
@@ -134,6 +137,7 @@ export class ClusterMachine
       self: options.self ?? '',
       clock,
       checksEachCommand,
+      birth: () => keys.birth,
       progressed: this.#progressed,
       changed: this.changes.report,
       observer: () => this.observer,
@@ -375,6 +379,7 @@ export class ClusterMachine
     meta: SnapshotMeta,
     isIncremental: boolean,
   ): Promise<void> {
+    if (!isIncremental) await this.observer?.restoring();
     this.#keysVersion = meta.machineVersion;
     this.changes.reportAll();
     await readSnapshot(this.#progressing(all), {

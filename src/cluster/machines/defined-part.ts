@@ -30,6 +30,7 @@ import type {
   RestoredPart,
 } from './cluster-part.ts';
 import type { CustomCall } from './commands.ts';
+import { beginState } from './index-builds.ts';
 import { MachineContext } from './machine-context.ts';
 import { sizeOf } from './machine-quota.ts';
 import { SupervisedMachine, type SupervisedMachineParts } from './supervised-machine.ts';
@@ -187,9 +188,13 @@ export class DefinedPart implements MachinePart {
     const running = this.supervised;
     running.version = version;
     running.timers.hold(false);
+    const begin = () => {
+      running.machine.beginAt?.(version);
+      return running.machine.state;
+    };
     // It migrates by its own command. Applied here, no query can precede that.
     const migrate = (entry: ApplyContext) => {
-      if (isNew) running.machine.beginAt?.(version);
+      if (isNew) beginState(context.machineVersion, begin);
       const migration = running.machine.ownCommand?.({ machineVersion: version, members: 1 });
       if (migration) running.machine.apply(migration as MachineCall, entry);
     };
@@ -209,6 +214,7 @@ export class DefinedPart implements MachinePart {
       codeVersion: this.#definition.version,
       bytes: isMeasured ? this.bytes : undefined,
       pendingTimers: machine?.pendingTimers,
+      outbox: machine?.outbox,
       calls: this.#parts.counts.read(),
     };
   }

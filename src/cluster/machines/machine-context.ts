@@ -15,6 +15,7 @@ import { createPrng, nextFloat, type Prng } from '../../lib/prng.ts';
 export interface VersionedMachine {
   readonly name: string;
   readonly version: number;
+  readonly birth?: string | undefined;
 }
 
 export class MachineContext implements ApplyContext {
@@ -26,10 +27,12 @@ export class MachineContext implements ApplyContext {
   readonly machineVersion: number;
   readonly #entry: ApplyContext;
   readonly #name: string;
+  /** It is read when the entry arrives, because the step may be taken after later entries. */
+  readonly #birth: string | undefined;
   #prng: Prng | undefined;
 
   /** `entry` has the version of the keys. */
-  constructor(entry: ApplyContext, { name, version }: VersionedMachine) {
+  constructor(entry: ApplyContext, { birth, name, version }: VersionedMachine) {
     this.index = entry.index;
     this.term = entry.term;
     this.timeMs = entry.timeMs;
@@ -38,6 +41,16 @@ export class MachineContext implements ApplyContext {
     this.machineVersion = version;
     this.#entry = entry;
     this.#name = name;
+    this.#birth = birth;
+  }
+
+  /** Tells the ids of its messages from those of other clusters and machines. */
+  get origin(): string {
+    return `${this.#birth ?? ''} ${this.#name}`;
+  }
+
+  get keysVersion(): number {
+    return this.#entry.machineVersion;
   }
 
   /** It is bound, so that a machine can destructure its context. */
@@ -51,6 +64,7 @@ export class MachineContext implements ApplyContext {
   rewound(): MachineContext {
     const again = new MachineContext(this.#entry, {
       name: this.#name,
+      birth: this.#birth,
       version: this.machineVersion,
     });
     again.#prng = this.#newGenerator();

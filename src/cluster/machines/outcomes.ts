@@ -13,7 +13,7 @@ import {
 } from '../../machines/defined/index.ts';
 import { MAX_LISTED, type MachineReport } from '../rules/index.ts';
 
-export type CallKind = 'command' | 'timer';
+export type CallKind = 'command' | 'timer' | 'message';
 
 export interface ListedCall {
   readonly name: string;

@@ -4,17 +4,24 @@ import { createHash } from 'node:crypto';
 import {
   type CodePrints,
   FIRST_PROVENANCE,
+  MAX_MARKS,
+  migrationTo,
   type Provenance,
   textOf,
   withAnswers,
   withSteps,
+  withThrows,
 } from '../rules/index.ts';
 import type { MachineContext } from './machine-context.ts';
 
-/** The code is unknown if the host has wrapped the machine. */
+/**
+ * The code is unknown if the host has wrapped the machine. The migration counts, because members
+ * have different ones while it is being corrected, and their states then split as for two codes.
+ */
 function codeIdOf(code: CodePrints | undefined, version: number): string {
   if (code === undefined) return '';
-  return createHash('sha256').update(textOf(code, version)).digest('hex').slice(0, 12);
+  const text = textOf(code, version) + migrationTo(code, version);
+  return createHash('sha256').update(text).digest('hex').slice(0, 12);
 }
 
 export class ProvenanceRecord {
@@ -26,6 +33,7 @@ export class ProvenanceRecord {
   #standInIndex = 0;
   #answerTerm = 0;
   #answerIndex = 0;
+  #threwAt: number[] = [];
 
   constructor(code: CodePrints | undefined) {
     this.#code = code;
@@ -37,6 +45,12 @@ export class ProvenanceRecord {
 
   get differedIn(): number {
     return this.#folded.differedIn;
+  }
+
+  /** True if results were given from this state by another code than that of this process. */
+  hasAnswersOfOtherCode(version: number): boolean {
+    const { answers } = this.read();
+    return answers.some(([, code]) => code !== codeIdOf(this.#code, version));
   }
 
   stepped({ index, machineVersion }: MachineContext, isStandIn: boolean): void {
@@ -55,6 +69,11 @@ export class ProvenanceRecord {
     this.#answerIndex = index;
   }
 
+  /** Call it after `stepped`. */
+  threw({ index }: MachineContext): void {
+    if (this.#threwAt.push(index) >= MAX_MARKS) this.#fold();
+  }
+
   read(): Provenance {
     this.#fold();
     return this.#folded;
@@ -69,6 +88,7 @@ export class ProvenanceRecord {
     const code = codeIdOf(this.#code, this.#version);
     let next = this.#folded;
     if (this.#stepIndex !== 0) next = withSteps(next, code, this.#stepIndex);
+    if (this.#threwAt.length > 0) next = withThrows(next, this.#threwAt.splice(0));
     if (this.#answerIndex !== 0)
       next = withAnswers(next, [[this.#answerTerm, code, this.#answerIndex]]);
     this.#folded = this.#standInIndex === 0 ? next : { ...next, unprovenAt: this.#standInIndex };

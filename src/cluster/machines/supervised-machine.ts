@@ -16,7 +16,10 @@ import { andThen, isThenable } from '../../host/index.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import {
   type CapturePurpose,
+  type FiredKind,
   isBuiltIn,
+  isOutboxCall,
+  isOutlookQuery,
   kindOfReply,
   type MachineCall,
   type MachineDescription,
@@ -26,7 +29,8 @@ import {
   RETURNED,
   refusalIn,
   replyToError,
-  type TimerFailure,
+  type StepFailure,
+  THREW,
   valueOfReply,
   withheld,
 } from '../../machines/defined/index.ts';
@@ -39,43 +43,20 @@ import {
 } from '../rules/index.ts';
 import type { CallCounts } from './call-counts.ts';
 import { type CapturedState, captureState, captureWhole, type Instance } from './capture-state.ts';
+import { IndexBuilds } from './index-builds.ts';
 import type { MachineContext } from './machine-context.ts';
+import type { MachineObserver } from './machine-observer.ts';
 import { Mutex } from './mutex.ts';
-import { type CallKind, Outcomes } from './outcomes.ts';
+import { Outcomes } from './outcomes.ts';
 import { ProvenanceRecord } from './provenance-record.ts';
 import type { ReceivedState } from './received-state.ts';
 import { TimerGate } from './timer-gate.ts';
 
-/** The methods are called while the node applies an entry, so they must not call the node. */
-export interface MachineObserver {
-  /** The last term in which this member has led, so callers get the results of its entries. */
-  readonly ledTerm: number;
-  /** A command or a query is about to run, or a timer has fired. */
-  called(
-    supervised: SupervisedMachine,
-    kind: CallKind | 'query',
-    name: string,
-    index: number,
-  ): void;
-  timerFailed(supervised: SupervisedMachine, timer: string, index: number, error: unknown): void;
-  threw(
-    supervised: SupervisedMachine,
-    kind: 'command' | 'query',
-    name: string,
-    error: unknown,
-  ): void;
-  suspended(supervised: SupervisedMachine, error: CoxswainError): void;
-  /** The error for the calls of a suspended machine, if no other member can repair it. */
-  failureOf(supervised: SupervisedMachine): CoxswainError | undefined;
-  /** Its state was encoded, and `measured` is new. */
-  measured(supervised: SupervisedMachine): void;
-  /** The end of a message that says which members lack a version; or the empty string. */
-  whoLacks(machine: string, version: number): string;
-}
-
 export interface SupervisedMachineParts {
   readonly clock: Pick<Clock, 'now' | 'soon'>;
-  readonly observer: () => MachineObserver | undefined;
+  readonly observer: () => MachineObserver<SupervisedMachine> | undefined;
+  /** The birth id of the cluster at the entry that is being applied. */
+  readonly birth: () => string | undefined;
   readonly progressed: () => void;
   /** Is called when a query of this machine may give another result, or none. */
   readonly changed: (machine: string) => void;
@@ -100,7 +81,8 @@ export interface TracedState extends CapturedState {
 }
 
 /** A change of the state. It is repeated on a state that was received from an earlier entry. */
-type Step = (context: ApplyContext) => MachineReply | undefined;
+type Step = (context: ApplyContext) => Taken;
+type Taken = MachineReply | undefined;
 type LoggedStep = readonly [step: Step, context: MachineContext, runsCode: boolean];
 
 const MAX_ITEMS_CHECKED_EACH = 2000;
@@ -124,9 +106,12 @@ export class SupervisedMachine {
   /** The number of changes and of queries so far. */
   commands = 0;
   queries = 0;
+  /** How often its state was replaced by that of another member. */
+  repairs = 0;
   measured: Measurement | undefined;
   readonly #parts: SupervisedMachineParts;
   readonly #mutex = new Mutex();
+  readonly #builds = new IndexBuilds();
   #isOutvoted = false;
   /** The last answer of `#isStandInFor`, which each command needs. */
   #standsIn = { version: 0, isStandIn: false };
@@ -158,6 +143,10 @@ export class SupervisedMachine {
     return this.#mutex.isBusy;
   }
 
+  get birth(): string | undefined {
+    return this.#parts.birth();
+  }
+
   get isStandIn(): boolean {
     return this.#isStandInFor(this.version);
   }
@@ -184,7 +173,6 @@ export class SupervisedMachine {
   apply(call: MachineCall, context: MachineContext): MachineReply | Promise<MachineReply> {
     this.#parts.changed(this.name);
     this.timers.called(context.term);
-    if (!this.#mutex.isBusy) return this.#apply(call, context);
     return this.#mutex.run(() => this.#apply(call, context));
   }
 
@@ -204,16 +192,17 @@ export class SupervisedMachine {
       const isIdle = dueMs > context.timeMs && this.machine.pendingTimers !== undefined;
       if (isIdle && this.#missed === undefined) return;
       this.#parts.changed(this.name);
-      this.#take((entry) => void this.machine.tick?.(entry), context, false);
-      this.#checkIfSmall();
+      const taken = this.#take((entry) => void this.machine.tick?.(entry), context, false);
+      return isThenable(taken) ? taken.then(() => this.#checkIfSmall()) : this.#checkIfSmall();
     });
   }
 
   /** Throws ERR_DIVERGED or ERR_STATE_MACHINE unless the machine is trusted. */
   query(call: MachineCall): MachineReply | Promise<MachineReply> {
-    if (isBuiltIn(call)) return this.#describe(call);
+    if (isBuiltIn(call) && !isOutlookQuery(call)) return this.#describe(call);
     return this.#mutex.run(() => {
       if (!this.isTrusted) throw this.#parts.observer()?.failureOf(this) ?? this.distrust();
+      if (isBuiltIn(call)) return this.machine.query(call);
       this.queries++;
       this.#parts.observer()?.called(this, 'query', nameOfCall(call), 0);
       const reply = this.machine.query(call);
@@ -235,6 +224,11 @@ export class SupervisedMachine {
       }
     };
     return this.#mutex.run(ask);
+  }
+
+  /** Runs `look` after all earlier steps. It must not change the state. */
+  betweenSteps<T>(look: () => T): T | Promise<T> {
+    return this.#mutex.run(look);
   }
 
   /** The error for a call that this member cannot answer. */
@@ -312,23 +306,29 @@ export class SupervisedMachine {
       }
       for (const [at, [step, logged, runsCode]] of missed.entries()) {
         this.#isRepeating = true;
-        this.#take(step, logged.rewound(), runsCode);
+        const taken = this.#take(step, logged.rewound(), runsCode);
+        if (isThenable(taken)) await taken;
         this.#isRepeating = false;
         if (at % STEPS_PER_TURN === STEPS_PER_TURN - 1) await this.#nextTurn();
       }
       this.isOutvoted = false;
     };
     this.outcomes.spoil();
+    this.repairs++;
     this.#parts.changed(this.name);
     return this.#mutex.run(task) as Promise<void>;
   }
 
-  #apply(call: MachineCall, context: MachineContext): MachineReply {
+  #apply(call: MachineCall, context: MachineContext): MachineReply | Promise<MachineReply> {
     const name = nameOfCall(call);
-    const observer = this.#parts.observer();
-    observer?.called(this, 'command', name, context.index);
-    const runsCode = name !== '';
-    const reply = this.#take((entry) => this.machine.apply(call, entry, true), context, runsCode);
+    this.#parts.observer()?.called(this, 'command', name, context.index);
+    const runsCode = name !== '' || isOutboxCall(call);
+    const taken = this.#take((entry) => this.machine.apply(call, entry, true), context, runsCode);
+    if (!isThenable(taken)) return this.#answer(name, taken, context);
+    return taken.then((reply) => this.#answer(name, reply, context));
+  }
+
+  #answer(name: string, reply: MachineReply | undefined, context: MachineContext): MachineReply {
     if (reply !== undefined) {
       this.outcomes.add(name, context.index, reply);
       this.counts.add('command', name, reply);
@@ -338,19 +338,21 @@ export class SupervisedMachine {
       this.withheld++;
       return withheld(this.distrust().message);
     }
-    if (runsCode && context.term === observer?.ledTerm) this.provenance.answered(context);
+    const hasLed = context.term === this.#parts.observer()?.ledTerm;
+    if (name !== '' && hasLed) this.provenance.answered(context);
     return this.#explained(reply);
   }
 
-  #fired(timer: string, index: number, failure: TimerFailure | undefined): void {
+  #fired(kind: FiredKind, name: string, index: number, failure: StepFailure | undefined): void {
     this.#ranCode(this.#entry as MachineContext);
+    this.#builds.fired(kind, name);
     if (this.#isRepeating) return;
     const observer = this.#parts.observer();
     const reply = failure ? replyToError(failure.error, false) : FIRED;
-    this.outcomes.add(timer, index, reply, 'timer');
-    this.counts.add('timer', timer, reply);
-    observer?.called(this, 'timer', timer, index);
-    if (failure !== undefined) observer?.timerFailed(this, timer, index, failure.error);
+    this.outcomes.add(name, index, reply, kind);
+    this.counts.add(kind, name, reply);
+    observer?.called(this, kind, name, index);
+    if (failure !== undefined) observer?.stepFailed(this, { kind, name }, index, failure.error);
   }
 
   #checkIfSmall(): void {
@@ -362,16 +364,35 @@ export class SupervisedMachine {
    * Returns undefined if the machine is suspended, before the step or by it. `runsCode` is false if
    * the step runs at most timers.
    */
-  #take(step: Step, context: MachineContext, runsCode: boolean = true): MachineReply | undefined {
+  #take(step: Step, context: MachineContext, runsCode: boolean = true): Taken | Promise<Taken> {
     this.#missed?.push([step, context, runsCode]);
     this.commands++;
     if (this.suspension !== undefined) return undefined;
     this.#entry = context;
     if (runsCode) this.#ranCode(context);
     try {
-      return step(context);
+      const reply = this.#builds.run(context.keysVersion, step, context);
+      if (runsCode && reply && kindOfReply(reply) === THREW) this.provenance.threw(context);
+      return this.#builds.isPending ? this.#afterBuilds(reply, context.index) : reply;
     } catch (cause) {
+      this.#builds.cancel();
       this.suspend(cause, context.index);
+      return undefined;
+    }
+  }
+
+  /** A duplicate in a new unique index counts as thrown by the code that has added the index. */
+  async #afterBuilds(reply: Taken, index: number): Promise<Taken> {
+    try {
+      const failures = await this.#builds.finish(() => this.#nextTurn());
+      for (const { error, step } of this.#isRepeating ? [] : failures) {
+        if (step !== undefined) this.#parts.observer()?.stepFailed(this, step, index, error);
+      }
+      const failure = failures.find(({ step }) => step === undefined);
+      if (failure !== undefined && reply === undefined) throw failure.error;
+      return failure === undefined ? reply : replyToError(failure.error, false);
+    } catch (cause) {
+      this.suspend(cause, index);
       return undefined;
     }
   }

@@ -17,6 +17,7 @@ import { type CallerParts, handWrittenCalls, type UntypedCalls } from '../hand-w
 import { SelfCallGuard } from '../hand-written/self-calls.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
 import { stderrLogger } from '../options/stderr-logger.ts';
+import { ScanViews } from '../scans/scan-views.ts';
 import { ClusterMember } from './cluster-member.ts';
 import { loadSites } from './load-sites.ts';
 import type { MemberHost } from './member-host.ts';
@@ -41,6 +42,7 @@ export class MemberBackend implements Backend {
   readonly #settings: ClusterSettings;
   readonly #host: MemberHost;
   readonly #callers: CallerParts;
+  readonly #scans: ScanViews;
   #state: 'open' | 'closing' | 'stopped' = 'open';
   #backups: BackupSchedule | undefined;
   #backingUp: Promise<void> | undefined;
@@ -82,6 +84,8 @@ export class MemberBackend implements Backend {
     this.#settings = settings;
     this.#host = host;
     this.#callers = { proposer, clock, defaultMs: settings.node.requestTimeoutMs };
+    const applied = () => member.node?.relay.standing().applied ?? 0;
+    this.#scans = new ScanViews({ machine, proposer, applied, clock, signal: member.signal });
     this.handWritten = handWritten.map((part) => [
       part.name,
       handWrittenCalls(part.name, this.#callers, part),
@@ -131,6 +135,10 @@ export class MemberBackend implements Backend {
 
   ready(options: WaitOptions): Promise<void> {
     return this.member.proposer.ready(options);
+  }
+
+  scanChannel(): ScanViews {
+    return this.#scans;
   }
 
   beginClosing(): void {
@@ -193,7 +201,8 @@ export class MemberBackend implements Backend {
       this.#callers,
       (name) => this.member.supervisor?.disputeOf(name),
     );
-    return { node, machine: this.feed, machines, logger: this.logger, clock: this.#host.apiClock };
+    const { feed: machine, logger } = this;
+    return { node, machine, machines, scans: this.#scans, logger, clock: this.#host.apiClock };
   }
 
   #serveClients(node: MemberNode, lineage: Lineage | undefined): void {

@@ -11,6 +11,7 @@ import type { ClusterNodeOptions } from './options.ts';
 const NAMES = [
   'heartbeatMs',
   'electionTimeoutMs',
+  'quickElection',
   'requestTimeoutMs',
   'limits',
   'sessions',

@@ -7,9 +7,11 @@ export interface CodePrints {
   readonly state: string;
   readonly commands: readonly (readonly [name: string, since: number, fingerprint: string])[];
   readonly timers?: readonly (readonly [name: string, fingerprint: string])[];
-  /** Earlier releases have none of the rest. The fields of the first state, if they are few. */
+  /** Earlier releases have none of the rest. */
+  readonly outbox?: readonly (readonly [name: string, fingerprint: string])[];
+  /** The fields of the first state, if they are few. */
   readonly fields?: readonly string[];
-  readonly migrates?: true;
+  readonly migration?: string;
   readonly previous?: CodePrints | number | 'self';
 }
 
@@ -20,9 +22,10 @@ export interface CodeChanges {
   readonly phrases: readonly string[];
 }
 
-/** What messages call a command or a timer. The two may have the same name. */
-export function callLabel(kind: 'command' | 'timer', name: string): string {
-  return `${kind} '${name}'`;
+/** What the log calls a command, a timer or a message. They may have the same name. */
+export function callLabel(kind: 'command' | 'timer' | 'message', name: string): string {
+  if (name === '') return 'call of its outbox';
+  return `${kind} '${kind === 'message' ? name.replace(/\.(?:done|failed)$/, '') : name}'`;
 }
 
 /** The definition that runs this version. */
@@ -48,6 +51,12 @@ export function textOf(code: CodePrints, version: number): string {
   return [...printsOf(printsFor(code, version))].map(String).sort().join();
 }
 
+/** Stands for the `migrate` that leads to this version. Empty if the code has none. */
+export function migrationTo(code: CodePrints, version: number): string {
+  const running = printsFor(code, version);
+  return running.version === version ? (running.migration ?? '') : '';
+}
+
 /** The names of the commands in all of its definitions. */
 export function commandsIn({ commands, previous }: CodePrints): readonly string[] {
   const earlier = typeof previous === 'object' ? commandsIn(previous) : [];
@@ -55,8 +64,8 @@ export function commandsIn({ commands, previous }: CodePrints): readonly string[
 }
 
 /**
- * Says how the first state of the later code has left that of the version in force, if nothing in
- * that code could bring an old state along.
+ * Says why the later code needs a migration from the version in force, if nothing in that code
+ * could bring an old state along.
  */
 export function findLostMigration(
   earlier: CodePrints,
@@ -64,13 +73,18 @@ export function findLostMigration(
   inForce: number,
 ): string | undefined {
   const [before, after] = [printsFor(earlier, inForce), printsFor(later, inForce)];
-  if (after.version <= inForce || after.previous !== undefined || after.migrates) return undefined;
+  if (after.version <= inForce || after.previous !== undefined || after.migration) return undefined;
   const { fields } = before;
+  // A migration that changes a unit adds no field.
+  const next = printsFor(earlier, inForce + 1);
+  const hadMigration =
+    next.version > inForce && next.migration && typeof next.previous === 'object';
+  const dropped = hadMigration ? `the version ${next.version} that had a migration` : undefined;
   if (fields === undefined || after.fields === undefined) {
-    return before.state === after.state ? undefined : 'another first state';
+    return before.state === after.state ? dropped : 'another first state';
   }
   const added = after.fields.filter((field) => !fields.includes(field));
-  return added.length === 0 ? undefined : `a first state with ${added.join(', ')}`;
+  return added.length === 0 ? dropped : `a first state with ${added.join(', ')}`;
 }
 
 export function findCodeChanges(first: CodePrints, second: CodePrints): CodeChanges {
@@ -84,9 +98,11 @@ export function findCodeChanges(first: CodePrints, second: CodePrints): CodeChan
   const edited = isSameVersion ? [...ones.keys()].filter(isEdited) : [];
   const commands = [...one.commands, ...other.commands].filter(([, since]) => since <= common);
   const timers = isSameVersion ? [...(one.timers ?? []), ...(other.timers ?? [])] : [];
+  const messages = isSameVersion ? [...(one.outbox ?? []), ...(other.outbox ?? [])] : [];
   const unmatched = [
     ...commands.map(([name]) => callLabel('command', name)),
     ...timers.map(([name]) => callLabel('timer', name)),
+    ...messages.map(([name]) => callLabel('message', name)),
   ].filter((label) => !(ones.has(label) && others.has(label)));
   const phrases = [
     ...(one.state === other.state ? [] : ['its first state differs']),
@@ -96,10 +112,11 @@ export function findCodeChanges(first: CodePrints, second: CodePrints): CodeChan
   return { edited, phrases };
 }
 
-function printsOf({ commands, timers = [] }: CodePrints): ReadonlyMap<string, string> {
+function printsOf({ commands, outbox = [], timers = [] }: CodePrints): ReadonlyMap<string, string> {
   return new Map([
     ...commands.map(([name, , print]) => [callLabel('command', name), print] as const),
     ...timers.map(([name, print]) => [callLabel('timer', name), print] as const),
+    ...outbox.map(([name, print]) => [callLabel('message', name), print] as const),
   ]);
 }
 
@@ -112,13 +129,15 @@ export function isOtherMachine(earlier: CodePrints, later: CodePrints): boolean 
 
 export function areCodePrints(given: unknown): given is CodePrints {
   const prints = (given ?? {}) as Partial<CodePrints>;
-  const { commands, fields = [], previous, state, timers = [], version } = prints;
+  const { commands, fields = [], outbox = [], previous, state, timers = [], version } = prints;
   if (!Array.isArray(fields) || (typeof previous === 'object' && !areCodePrints(previous))) {
     return false;
   }
   const isCommand = (each: unknown) =>
     Array.isArray(each) && typeof each[0] === 'string' && typeof each[1] === 'number';
   const hasHead = typeof state === 'string' && typeof version === 'number';
-  const hasTimers = Array.isArray(timers) && timers.every(Array.isArray);
-  return hasHead && hasTimers && Array.isArray(commands) && commands.every(isCommand);
+  const hasLists = [timers, outbox].every(
+    (list) => Array.isArray(list) && list.every(Array.isArray),
+  );
+  return hasHead && hasLists && Array.isArray(commands) && commands.every(isCommand);
 }

@@ -18,7 +18,7 @@
 //
 // The losers are outvoted: they give no results until they have received the state that holds. Only
 // when no state is in a majority at all can nobody tell who is right, so all go on answering.
-import { type AnswerMark, answersOnlyIn, type Provenance } from './provenance.ts';
+import { type AnswerMark, answersOnlyIn, hasFailedAlone, type Provenance } from './provenance.ts';
 import type { MachineReport } from './reports.ts';
 
 export interface ReportRound {
@@ -90,12 +90,12 @@ export function compareStates(round: ReportRound): StateVerdict {
   const isWhole = voters.every((id) => reported.includes(id));
   const proven = sides.filter((side) => side.reports.some(isProven));
   const hasStandIns = [...reports.values()].some(({ isStandIn }) => isStandIn);
-  // Without stand-ins, no start with other code can bring a proven state back.
+  // Without stand-ins, no later comparison can prove a state.
   const isFinal = isWhole && !hasStandIns;
   const hasDiffered = sides.some(({ origins }) => origins.some(({ differedIn }) => differedIn > 0));
   const ballot = { ...round, isWhole, sides: proven.length > 0 ? proven : sides };
   const decide = (): Ruling => {
-    if (proven.length === 0 && hasDiffered && !isFinal) return ['unproven'];
+    if (proven.length === 0 && hasDiffered) return ['unproven'];
     if (proven.length === 1 && sides.length > 1) return ['proven', proven[0] as StateSide];
     return decideByCode(ballot) ?? decideByVotes(ballot);
   };
@@ -176,13 +176,14 @@ function decideByVotes(ballot: Ballot): Ruling {
   // The leader's results are those that callers have got.
   const hasLeader = ({ ids }: StateSide) => ids.includes(leader);
   const votesOf = ({ ids }: StateSide) => ids.filter((id) => voters.includes(id)).length;
-  const hasNotFailed = ({ origins }: StateSide) => !origins.some((each) => each.hasFailedAlone);
+  // A state on which a command threw may lack one that another leader has confirmed.
+  const hasNotFailed = (side: StateSide) => !hasFailedAlone(side.origins, rivalsOf(side, ballot));
   // The results that were given first came from the state that all had in common.
   const earliness = (side: StateSide) =>
     -Math.min(Number.MAX_SAFE_INTEGER, ...answersOf(side, ballot).map(([term]) => term));
   const merits: readonly Merit[] = crowd
     ? [isSaved, isTrusted, hasNotFailed, earliness, votesOf]
-    : [isSaved, isTrusted, hasLeader, votesOf];
+    : [isSaved, isTrusted, hasNotFailed, hasLeader, earliness, votesOf];
   const byMerit = (one: StateSide, other: StateSide) =>
     merits.map((merit) => Number(merit(other)) - Number(merit(one))).find((by) => by !== 0) ?? 0;
   const [best] = [...sides].sort(byMerit);

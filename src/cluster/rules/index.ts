@@ -10,6 +10,7 @@ export {
   isDeletedIn,
   isOtherMachine,
   isStandInFor,
+  migrationTo,
   textOf,
 } from './code-changes.ts';
 export { compareStates, type StateVerdict } from './comparison.ts';
@@ -20,10 +21,13 @@ export {
   afterRepair,
   agreedUpTo,
   FIRST_PROVENANCE,
+  lastAnswerRedone,
+  MAX_MARKS,
   type Provenance,
   provenUpTo,
   withAnswers,
   withSteps,
+  withThrows,
 } from './provenance.ts';
 export {
   doStandInsAnswerOtherwise,

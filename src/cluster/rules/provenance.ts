@@ -20,6 +20,8 @@ export interface Provenance {
   readonly answers: readonly AnswerMark[];
   /** The member whose snapshot it continues, until all voters are equal again. */
   readonly copyOf?: string | undefined;
+  /** The last entries since then whose commands have thrown. */
+  readonly threwAt?: readonly number[] | undefined;
   /** More of its commands have thrown than on another member. */
   readonly hasFailedAlone?: boolean | undefined;
 }
@@ -32,12 +34,16 @@ export const FIRST_PROVENANCE: Provenance = {
 };
 
 /** The lists grow only while a voter is down. */
-const MAX_MARKS = 32;
+export const MAX_MARKS = 32;
 
 /** This code has changed the state up to an entry. */
 export function withSteps(before: Provenance, code: string, index: number): Provenance {
   const codes = [...before.codes.filter(([each]) => each !== code), [code, index] as const];
   return { ...before, codes: codes.slice(-MAX_MARKS) };
+}
+
+export function withThrows(before: Provenance, indexes: readonly number[]): Provenance {
+  return { ...before, threwAt: [...(before.threwAt ?? []), ...indexes].slice(-MAX_MARKS) };
 }
 
 export function withAnswers(before: Provenance, more: readonly AnswerMark[]): Provenance {
@@ -57,19 +63,34 @@ export function provenUpTo(before: Provenance, index: number): Provenance {
 
 /** All voters had the same state at this entry, so nothing before it tells them apart. */
 export function agreedUpTo(before: Provenance, index: number): Provenance {
-  const { answers, codes, differedIn, unprovenAt } = before;
+  const { answers, codes, differedIn, threwAt = [], unprovenAt } = before;
   return {
     unprovenAt,
     differedIn,
     codes: codes.filter(([, last]) => last > index),
     answers: answers.filter(([, , last]) => last > index),
+    threwAt: threwAt.filter((each) => each > index),
   };
 }
 
 /** What a repair leaves of the provenance of its source and of its target. */
 export function afterRepair(source: Provenance, target: Provenance): Provenance {
   const differedIn = Math.max(source.differedIn, target.differedIn);
-  return { unprovenAt: source.unprovenAt, differedIn, codes: [], answers: source.answers };
+  const { answers, threwAt, unprovenAt } = source;
+  return { unprovenAt, differedIn, codes: [], answers, threwAt };
+}
+
+/** True if a command has thrown on `side`, and is known not to have on one of the `others`. */
+export function hasFailedAlone(
+  side: readonly Provenance[],
+  others: readonly Provenance[],
+): boolean {
+  const isAlone = (index: number) =>
+    others.some(({ threwAt = [] }) => {
+      const isListed = threwAt.length < MAX_MARKS || index > (threwAt[0] as number);
+      return isListed && !threwAt.includes(index);
+    });
+  return side.some((each) => each.hasFailedAlone || each.threwAt?.some(isAlone));
 }
 
 /** The marks of `side` whose results none of the `others` has. */
@@ -81,4 +102,15 @@ export function answersOnlyIn(
   return side
     .flatMap(({ answers }) => answers)
     .filter(([term, , index]) => !known.some(([its, , last]) => its === term && last >= index));
+}
+
+/**
+ * The last entry whose result came from `replaced`, while other code may have applied it in the
+ * `received` state. 0 if there is none.
+ */
+export function lastAnswerRedone(replaced: Provenance, received: Provenance): number {
+  const isRedone = ([, code, index]: AnswerMark) =>
+    !received.codes.some(([its, last]) => its === code && last >= index);
+  const marks = answersOnlyIn([replaced], [received]).filter(isRedone);
+  return Math.max(0, ...marks.map(([, , index]) => index));
 }

@@ -129,6 +129,10 @@ export class SharedBackend implements Backend {
     await this.#greeting;
   }
 
+  scanChannel(): ReturnType<Backend['scanChannel']> {
+    return this.#client.scanChannel();
+  }
+
   beginClosing(): void {
     const succession = this.#succession;
     if (succession.isClosing) return;

@@ -15,6 +15,7 @@ import {
 } from '../rules/index.ts';
 import { applyVerdict, standInHasDiffered } from './apply-verdict.ts';
 import type { LocalReport } from './checks.ts';
+import { hasWrongResults, withholdKeptResults } from './kept-results.ts';
 import { NEVER, type SupervisionParts } from './parts.ts';
 import { ADVICE, describeUnproven, describeVerdict, PREVIOUS_ADVICE } from './verdict-messages.ts';
 
@@ -146,7 +147,7 @@ export class Comparisons {
   }
 
   reported({ check, machines, member }: ReportMachines): void {
-    const { isHistory, machine, self } = this.#parts;
+    const { isHistory, machine, node, self } = this.#parts;
     const round = this.#rounds.get(check);
     if (round === undefined) return;
     if (member === self && isHistory(check)) void this.#compareWithPast(round, machines);
@@ -154,13 +155,16 @@ export class Comparisons {
       const report = this.#events.complete(member, given);
       const supervised = machine.find(report.name);
       if (supervised === undefined || this.isOutdated(supervised.name, check)) continue;
+      if (report.isOutvoted || report.isSuspended) this.#distrust(report.name, member, check);
       const reports = round.reports.get(supervised.name) ?? new Map<string, MachineReport>();
       round.reports.set(supervised.name, reports.set(member, report));
       if (!isHistory(check)) this.#compareOutcomes(round, check, member, report);
+      const hadDiffered = hasWrongResults(supervised);
       this.#compareFailures(supervised, reports);
       if (doStandInsAnswerOtherwise(reports.values()))
         this.#answeredOtherwise(supervised, check, reports);
       this.#compareStates(supervised, check, round);
+      if (!hadDiffered && hasWrongResults(supervised)) withholdKeptResults(node, supervised);
     }
   }
 
@@ -177,6 +181,13 @@ export class Comparisons {
       }
     }
     return nextMs;
+  }
+
+  /** Two members that each took the other for sound would hand over in turn, for ever. */
+  #distrust(machine: string, member: string, check: number): void {
+    const finding = this.#findings.get(machine);
+    if (finding === undefined || finding.index >= check) return;
+    this.#findings.set(machine, { ...finding, sound: finding.sound.filter((id) => id !== member) });
   }
 
   #compareOutcomes(round: OpenRound, check: number, member: string, report: MachineReport): void {

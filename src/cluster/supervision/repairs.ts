@@ -15,6 +15,8 @@ import { NEVER, PAUSE_FACTOR, type SupervisionParts } from './parts.ts';
 
 export interface RepairParts extends SupervisionParts {
   readonly chunkBytes: number;
+  /** False until this member has applied what the cluster had committed at its start. */
+  readonly isCaughtUp: () => boolean;
   /** The last chunk of a repair was applied, at this entry. */
   readonly ended: (machine: string, index: number, source: string) => void;
   /** True if this member's state holds against that of the source, whatever the source thinks. */
@@ -29,7 +31,8 @@ interface StateTransfer {
   /** The unfinished repairs right before this one: a count. */
   readonly restarts: number;
   parts: number;
-  readonly begunMs: number;
+  /** How long it has taken so far, without outages. */
+  workMs: number;
   heardMs: number;
 }
 
@@ -45,6 +48,8 @@ const REPAIR_MS = 1000;
 /** A source that logs no chunk for this long is taken for gone. */
 const SILENT_MS = 30_000;
 const RESEND_MS = 100;
+/** A longer wait for a chunk was an outage, which must not put off the next repair. */
+const CHUNK_MS = 100;
 
 export class Repairs {
   readonly #parts: RepairParts;
@@ -112,11 +117,12 @@ export class Repairs {
   }
 
   begin(repair: RepairMachine, { index }: ApplyContext): void {
-    const { clock, isHistory, machine, outranks, self, wake } = this.#parts;
+    const { clock, isCaughtUp, isHistory, machine, outranks, self, wake } = this.#parts;
     const { isChosen, machine: name, source, targets, viewer } = repair;
     const supervised = machine.find(name);
     if (supervised === undefined) return;
-    const isSource = source === self && !isHistory(index);
+    // A member with a new disk finds the repairs of its predecessor in the log, without that state.
+    const isSource = source === self && isCaughtUp() && !isHistory(index);
     // A state that is only looked at (`disputes.ts`) travels beside a repair, and ends none.
     if (viewer !== undefined) {
       if (isSource) void this.#send(name, index, supervised.capture('copy'), () => true);
@@ -125,7 +131,10 @@ export class Repairs {
     const restarts = (this.#transfers.get(name)?.restarts ?? -1) + 1;
     this.#abandon(name);
     const isKept = supervised.dispute !== undefined || outranks(name, source);
-    const isTarget = targets.includes(self) && (isChosen === true || !isKept);
+    // A replay may give the chosen member another state than the one that it has sent.
+    const isTarget = targets.includes(self)
+      ? isChosen === true || !isKept
+      : isChosen === true && source === self && !isSource;
     const received = isTarget ? new ReceivedState(supervised.machine, clock) : undefined;
     const nowMs = clock.now();
     this.#transfers.set(name, {
@@ -134,7 +143,7 @@ export class Repairs {
       received,
       restarts,
       parts: 0,
-      begunMs: nowMs,
+      workMs: 0,
       heardMs: nowMs,
     });
     if (received !== undefined) supervised.expectState();
@@ -154,6 +163,8 @@ export class Repairs {
     const transfer = this.#transfers.get(name);
     const supervised = machine.find(name);
     if (supervised === undefined || transfer?.index !== repair || transfer.parts !== part) return;
+    const mostMs = CHUNK_MS + (part === 0 ? (supervised.measured?.tookMs ?? 0) : 0);
+    transfer.workMs += Math.min(clock.now() - transfer.heardMs, mostMs);
     transfer.parts++;
     transfer.heardMs = clock.now();
     transfer.received?.add(bytes);
@@ -161,7 +172,7 @@ export class Repairs {
     const { isChosen, source } = transfer.repair;
     this.#transfers.delete(name);
     this.#wanted.delete(name);
-    const pauseMs = Math.max(REPAIR_MS, PAUSE_FACTOR * (transfer.heardMs - transfer.begunMs));
+    const pauseMs = Math.max(REPAIR_MS, PAUSE_FACTOR * transfer.workMs);
     if (!isHistory(repair)) this.#notBeforeMs.set(name, transfer.heardMs + pauseMs);
     const { provenance = FIRST_PROVENANCE } = chunk;
     const origin = isChosen ? { ...provenance, unprovenAt: 0 } : provenance;

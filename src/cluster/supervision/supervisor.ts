@@ -18,6 +18,7 @@ import {
   type MachineVersions,
   type SupervisionCommand,
 } from '../machines/commands.ts';
+import type { FiredStep } from '../machines/index-builds.ts';
 import type { CallKind } from '../machines/outcomes.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { AnnouncingTransport } from '../membership/announcing-transport.ts';
@@ -29,9 +30,11 @@ import { EarlySnapshots } from './early-snapshots.ts';
 import { compareBeforeClosing } from './last-comparison.ts';
 import { readThroughLog } from './logged-reads.ts';
 import { Notices } from './notices.ts';
+import { OutboxWatch } from './outbox-watch.ts';
 import { type MachineArchive, NEVER, type SupervisedNode, type SupervisionParts } from './parts.ts';
 import { PeerCode } from './peer-code.ts';
 import { Repairs } from './repairs.ts';
+import { ReplacedStates } from './replaced-states.ts';
 import { StandIns } from './stand-ins.ts';
 import { VersionTrials } from './version-trials.ts';
 
@@ -72,6 +75,8 @@ export class Supervisor implements ClusterObserver {
   readonly #trials: VersionTrials;
   readonly #standIns: StandIns;
   readonly #disputes: Disputes;
+  readonly #replaced: ReplacedStates;
+  readonly #outboxes: OutboxWatch;
   /** The machines whose calls this member no longer logs, because it is closing. */
   readonly #closing = new Set<string>();
   readonly #suspendedMs = new Map<string, number>();
@@ -84,6 +89,7 @@ export class Supervisor implements ClusterObserver {
   #electedAt = 0;
   #lookMs = NEVER;
   #handoverMs = 0;
+  #isCaughtUp = false;
   #isClosing = false;
 
   /** Call it as soon as the node is open, before that applies its first entry. */
@@ -103,6 +109,7 @@ export class Supervisor implements ClusterObserver {
     this.#repairs = new Repairs({
       ...parts,
       chunkBytes: Math.min(MAX_CHUNK_BYTES, Math.ceil(options.maxCommandBytes / 2)),
+      isCaughtUp: () => this.#isCaughtUp,
       ended: (name, index, source) => {
         this.#comparisons.outdate(name, index);
         this.#snapshots.commanded(index);
@@ -124,6 +131,8 @@ export class Supervisor implements ClusterObserver {
     this.#disputes = new Disputes(parts, this.#comparisons);
     this.#trials = new VersionTrials(parts, this.#checks, this.#comparisons);
     this.#standIns = new StandIns(parts, this.#peers, this.#trials);
+    this.#replaced = new ReplacedStates(parts, this.#peers);
+    this.#outboxes = new OutboxWatch(parts);
     machine.observer = this;
     node.on('role', () => this.#noteRole());
     this.#noteRole();
@@ -150,9 +159,8 @@ export class Supervisor implements ClusterObserver {
    */
   async run(caughtUp: Promise<void>): Promise<void> {
     const { clock, machine, node, signal } = this.#parts;
-    let isCaughtUp = false;
     void caughtUp.then(() => {
-      isCaughtUp = true;
+      this.#isCaughtUp = true;
       // Later entries were not committed at the start, and a leader may have replaced them since.
       this.#historyUpTo = Math.min(this.#historyUpTo, node.status().applied);
       // The leader must know this code before the first call from this member.
@@ -165,7 +173,7 @@ export class Supervisor implements ClusterObserver {
       const dueMs = Math.min(
         this.#peers.step(status),
         this.#standIns.step(status),
-        isCaughtUp ? this.#step(status) : NEVER,
+        this.#isCaughtUp ? this.#step(status) : NEVER,
       );
       const pauseMs = Math.min(Math.max(1, Math.ceil(dueMs - clock.now())), LONGEST_PAUSE_MS);
       await this.#wakeup.pause(pauseMs, signal);
@@ -231,9 +239,10 @@ export class Supervisor implements ClusterObserver {
     return this.#parts.machine.inForce.flatMap((supervised): GuardReason[] => {
       if (supervised.suspension ?? supervised.dispute) return ['machine-suspended'];
       const differs = supervised.isOutvoted || this.#comparisons.hasDiffered(supervised.name);
-      const unsaved: GuardReason[] =
-        supervised.measured?.fault === undefined ? [] : ['machine-unsaved'];
-      return differs ? ['machine-differs', ...unsaved] : unsaved;
+      const reasons: GuardReason[] = differs ? ['machine-differs'] : [];
+      if (supervised.measured?.fault !== undefined) reasons.push('machine-unsaved');
+      if (this.#outboxes.isStuck(supervised.machine.outbox)) reasons.push('messages-stuck');
+      return reasons;
     });
   }
 
@@ -288,17 +297,18 @@ export class Supervisor implements ClusterObserver {
     this.#snapshots.replayed(supervised.name, `has run the edited ${label} at entry ${index}`);
   }
 
-  timerFailed(
+  stepFailed(
     { name: machine }: SupervisedMachine,
-    timer: string,
+    { kind, name }: FiredStep,
     index: number,
     err: unknown,
   ): void {
+    const step = kind === 'timer' ? `the timer '${name}'` : `outbox.${name}`;
     const message =
-      `the timer '${timer}' of the machine '${machine}' threw at entry ${index}, and is not ` +
+      `${step} of the machine '${machine}' threw at entry ${index}, and is not ` +
       `repeated: ${errorIn(replyToError(err, false))?.message}`;
-    const fields = { err, machine, timer, index };
-    this.#parts.notices.tell('error', `timer ${machine} ${timer}`, fields, message);
+    const fields = { err, machine, [kind === 'timer' ? kind : 'outbox']: name, index };
+    this.#parts.notices.tell('error', `${kind} ${machine} ${name}`, fields, message);
   }
 
   /** The caller gets no stack, because it may be on another member. So the log has to show it. */
@@ -353,8 +363,13 @@ export class Supervisor implements ClusterObserver {
     return this.#peers.whoLacks(machine, version);
   }
 
+  restoring(): Promise<void> {
+    return this.#replaced.keep();
+  }
+
   changed(how: 'raised' | 'restored', index: number): void {
     this.#options.versionsChanged();
+    this.#replaced.report();
     if (how === 'restored') this.#repairs.clear();
     else this.#snapshots.commanded(index);
     this.#wakeup.wake();
@@ -409,6 +424,7 @@ export class Supervisor implements ClusterObserver {
       this.#repairs.step(),
       this.#checks.step(status, waiting),
       this.#handOver(status),
+      this.#outboxes.step(status),
       waiting.length < troubled.length ? clock.now() + LOOK_MS : NEVER,
     );
   }

@@ -1,9 +1,11 @@
 // Decides whether the leader may raise the version of a defined machine. That cannot be undone, so
 // its own state must be one that holds, and `migrate` must have worked on a copy of it.
 import type { ApplyContext } from '../../contracts/index.ts';
+import { KV_SINCE } from '../../kv/index.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import { createPrng, nextFloat } from '../../lib/prng.ts';
 import type { MachineVersions } from '../machines/commands.ts';
+import { hasIndexes, IndexBuilds, NEEDS_UPGRADE } from '../machines/index-builds.ts';
 import { ReceivedState } from '../machines/received-state.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { MachineVersion } from '../rules/index.ts';
@@ -16,6 +18,8 @@ interface FailedTrial {
   /** Another trial needs another state, and a pause. */
   readonly commands: number;
   readonly notBeforeMs: number;
+  /** Under another version of the keys, it is repeated at once. */
+  readonly keysVersion: number;
 }
 
 interface WantedComparison {
@@ -58,9 +62,29 @@ export class VersionTrials {
     for (const version of versions) {
       const [name, to] = version;
       const supervised = this.#parts.machine.find(name);
+      if (this.#waitsForKeys(name, to)) continue;
       if (supervised === undefined || (await this.#passes(supervised, to))) passed.push(version);
     }
     return passed.filter(([name]) => this.#parts.machine.find(name)?.isTrusted !== false);
+  }
+
+  /** True while this version has indexes or an outbox, and some member cannot read them. */
+  #waitsForKeys(machine: string, version: number): boolean {
+    const { machineUpgrade, machineVersion } = this.#parts.node.status();
+    if (machineVersion >= Math.max(KV_SINCE.indexes, KV_SINCE.outbox)) return false;
+    const copy = this.#parts.machine.definedPart(machine)?.createCopy();
+    copy?.beginAt?.(version);
+    const hasOutbox = version === copy?.version && (copy.outbox?.length ?? 0) > 0;
+    if (!hasOutbox && !hasIndexes(copy?.state)) return false;
+    const why = hasOutbox
+      ? 'it has an outbox'
+      : 'a LargeMap in its state is sorted or has an index';
+    const message =
+      `version ${version} of the machine '${machine}' waits, because ${why}. ` +
+      `That ${NEEDS_UPGRADE}`;
+    if (machineUpgrade !== 'pending')
+      this.#parts.notices.once('warn', { machine, version }, message);
+    return true;
   }
 
   async #passes(supervised: SupervisedMachine, to: number): Promise<boolean> {
@@ -69,7 +93,8 @@ export class VersionTrials {
     if (!supervised.isTrusted || !this.#isCompared(supervised)) return false;
     const failed = this.#failed.get(machine);
     const isSame = failed?.commands === commands || clock.now() < (failed?.notBeforeMs ?? 0);
-    if (failed?.from === from && isSame) return false;
+    const { machineVersion: keysVersion } = this.#parts.node.status();
+    if (failed?.from === from && failed.keysVersion === keysVersion && isSame) return false;
     const startMs = clock.now();
     this.#running.add(machine);
     try {
@@ -82,7 +107,7 @@ export class VersionTrials {
         `version ${from} of the machine '${machine}' stays in force, because its migration to ` +
         `version ${to} has failed on a copy: ${messageOf(err)}. Correct migrate, or go back`;
       const notBeforeMs = clock.now() + Math.max(RETRY_MS, PAUSE_FACTOR * (clock.now() - startMs));
-      this.#failed.set(machine, { from, message, commands, notBeforeMs });
+      this.#failed.set(machine, { from, message, commands, notBeforeMs, keysVersion });
       this.#parts.wake();
       notices.tell('error', `trial ${machine}`, { err, machine, version: to }, message);
       return false;
@@ -113,7 +138,7 @@ export class VersionTrials {
     if (copy?.tryMigration === undefined || machine.reachedQuota(supervised.name)) return;
     const captured = await supervised.capture('copy');
     if (captured === undefined || captured.fault !== undefined) return;
-    const { applied: index, term } = node.status();
+    const { applied: index, machineVersion: keysVersion, term } = node.status();
     const timeMs = clock.wallMs();
     const prng = createPrng(index);
     const random = () => nextFloat(prng);
@@ -127,6 +152,9 @@ export class VersionTrials {
       random,
     };
     await ReceivedState.load(copy, captured.chunks, entry, clock);
-    copy.tryMigration(entry);
+    const builds = new IndexBuilds();
+    builds.run(keysVersion, () => copy.tryMigration?.(entry), undefined);
+    const [failure] = await builds.finish(() => new Promise((resolve) => clock.soon(resolve)));
+    if (failure !== undefined) throw failure.error;
   }
 }

@@ -51,6 +51,10 @@ export class WorkerBackend implements Backend {
     return this.#client.ready(options);
   }
 
+  scanChannel(): ReturnType<Backend['scanChannel']> {
+    return this.#client.scanChannel();
+  }
+
   beginClosing(): void {
     this.#isClosing = true;
     this.endpoints.closeStreams();

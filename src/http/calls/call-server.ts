@@ -37,6 +37,7 @@ import {
   QUERY,
   RETURNED,
   requestLimit,
+  SCAN,
   WATCH,
   type WireCall,
 } from '../protocol/index.ts';
@@ -222,6 +223,8 @@ export class CallServer {
     if (kind === WATCH && calls.length === 1) {
       return this.#queryPolls.answer(batch, decoder.decode(body, true), wait.timeoutMs ?? 1);
     }
+    if (kind === SCAN && calls.length === 1)
+      return gateway.scan(principal, decoder.decode(body), wait);
     if (kind !== OPEN && kind !== CLOSE)
       throw badRequest(`a call of kind ${kind} is not accepted here`);
     requireRight(principal, 'write');

@@ -31,6 +31,8 @@ export const POLL = 4;
 export const WATCH = 5;
 /** Takes the place of a command that its caller has given up. It needs `keepsOrder`. */
 export const FENCE = 6;
+/** A step of a scan. The body is a `ScanQuestion`, and the value a `ScanAnswer`. */
+export const SCAN = 7;
 
 export const RETURNED = 0;
 export const FAILED = 1;
@@ -109,6 +111,46 @@ export type WatchQuestion = readonly [
  * or `[FAILED, error]`; or `[DEFERRED, error]` if this member cannot answer for now.
  */
 export type WatchAnswer = readonly (readonly [at: number, reply: WireReply])[];
+
+/**
+ * `open` takes a view of the `LargeMap` at this path in the state, and reads its part 0. `keep`
+ * says that the reader is still busy with a part.
+ *
+ * @internal
+ */
+export type ScanQuestion =
+  | readonly [step: 'open', machine: string, path: readonly string[]]
+  | readonly [step: 'read', scan: string, part: number]
+  | readonly [step: 'keep' | 'close', scan: string];
+
+/**
+ * The entries are as snapshots hold them. `isBusy` says that the member has other work.
+ *
+ * @internal
+ */
+export interface ScanAnswer {
+  readonly scan: string;
+  readonly entries: Uint8Array;
+  readonly isLast: boolean;
+  readonly isBusy: boolean;
+}
+
+/**
+ * Takes the questions of one scan to one member.
+ *
+ * @internal
+ */
+export interface ScanChannel {
+  ask(question: ScanQuestion, timeoutMs: number): Promise<ScanAnswer>;
+}
+
+export function isScanQuestion(value: unknown): value is ScanQuestion {
+  if (!Array.isArray(value) || typeof value[1] !== 'string') return false;
+  const [step, , detail] = value;
+  if (step === 'read') return isCount(detail);
+  if (step !== 'open') return step === 'keep' || step === 'close';
+  return Array.isArray(detail) && detail.every((field) => typeof field === 'string');
+}
 
 /** A byte can announce an object, which takes fifty times as much memory. */
 const MAX_ITEMS = 2 ** 18;

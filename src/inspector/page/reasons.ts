@@ -12,6 +12,7 @@ export const REASONS = {
   'machine-behind': 'falls behind: its state machine applies entries more slowly than they arrive',
   'machine-suspended': 'has suspended a state machine, and its log says why',
   'machine-unsaved': 'has a state machine whose state cannot be saved, so its log grows',
+  'messages-stuck': 'has a state machine with dead messages, or some that nobody consumes',
   'machine-differs': 'has recently diverged from other members; the repair is automatic',
   closed: 'was closed',
 } as const;

@@ -3,7 +3,11 @@
 import type { Quota } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 
-export type GuardReason = 'machine-differs' | 'machine-suspended' | 'machine-unsaved';
+export type GuardReason =
+  | 'machine-differs'
+  | 'machine-suspended'
+  | 'machine-unsaved'
+  | 'messages-stuck';
 
 /**
  * A version of a state machine that some members have, and that is not in force.

@@ -8,9 +8,12 @@ import {
   FUNCTION,
   isObject,
   isPlainObject,
+  MAX_TIMER_MS,
   type Rule,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
+import type { RetryDelays } from '../../lib/retry-delay.ts';
+import type { RetryPolicy } from './outbox/outbox-types.ts';
 
 export interface NamedFunction {
   readonly since: number;
@@ -21,11 +24,19 @@ export interface NamedFunction {
   readonly run: (state: unknown, input: unknown, context: unknown) => unknown;
 }
 
+export interface CheckedMessage {
+  readonly attempts: number;
+  readonly delays: RetryDelays;
+  readonly done: NamedFunction['run'] | undefined;
+  readonly failed: NamedFunction['run'] | undefined;
+}
+
 export interface CheckedDefinition {
   readonly state: () => unknown;
   readonly commands: ReadonlyMap<string, NamedFunction>;
   readonly queries: ReadonlyMap<string, NamedFunction>;
   readonly timers: ReadonlyMap<string, NamedFunction>;
+  readonly outbox: ReadonlyMap<string, CheckedMessage>;
   readonly version: number;
   readonly previous: CheckedDefinition | number | 'self' | undefined;
   readonly migrate: ((state: unknown, from: number, context: unknown) => unknown) | undefined;
@@ -53,6 +64,13 @@ const PREVIOUS: Rule = {
 
 const QUERY = { since: wholeNumber(1), input: SCHEMA, run: SYNCHRONOUS };
 const COMMAND = { ...QUERY, whenFull: BOOLEAN };
+const MESSAGE = {
+  attempts: wholeNumber(1),
+  retryDelayMs: wholeNumber(1, MAX_TIMER_MS),
+  maxRetryDelayMs: wholeNumber(1, MAX_TIMER_MS),
+  done: SYNCHRONOUS,
+  failed: SYNCHRONOUS,
+};
 
 /** Throws ERR_INVALID_OPTION. */
 export function checkDefinition(definition: unknown): CheckedDefinition {
@@ -61,6 +79,7 @@ export function checkDefinition(definition: unknown): CheckedDefinition {
     commands: HANDLERS,
     queries: HANDLERS,
     timers: HANDLERS,
+    outbox: { ...HANDLERS, accepted: 'a plain object of messages' },
     version: wholeNumber(1, MAX_VERSION),
     migrate: SYNCHRONOUS,
     previous: PREVIOUS,
@@ -89,7 +108,30 @@ export function checkDefinition(definition: unknown): CheckedDefinition {
     if (!timers.has(name))
       throw invalidOption(`defineMachine: timers.${name}`, undefined, accepted);
   }
-  return { state, commands, queries, timers, version, previous, migrate };
+  const outbox = checkOutbox(given.outbox ?? {}, previous);
+  return { state, commands, queries, timers, outbox, version, previous, migrate };
+}
+
+function checkOutbox(given: object, previous: Release['previous']): Map<string, CheckedMessage> {
+  const outbox = new Map<string, CheckedMessage>();
+  for (const [name, value] of Object.entries(given)) {
+    checkText('defineMachine: a name in outbox', name, MAX_NAME_BYTES);
+    const path = `defineMachine: outbox.${name}`;
+    checkArgument(path, value, { accepted: 'an object such as { done }', accepts: isPlainObject });
+    checkOptions(path, value, MESSAGE);
+    const message = value as RetryPolicy & Pick<CheckedMessage, 'done' | 'failed'>;
+    const { attempts = 20, done, failed, maxRetryDelayMs } = message;
+    const { retryDelayMs: firstMs = Math.min(1000, maxRetryDelayMs ?? 1000) } = message;
+    const maxMs = maxRetryDelayMs ?? Math.max(firstMs, 300_000);
+    checkArgument(`${path}.maxRetryDelayMs`, maxMs, wholeNumber(firstMs, MAX_TIMER_MS));
+    outbox.set(name, { attempts, delays: { firstMs, maxMs }, done, failed });
+  }
+  for (const name of typeof previous === 'object' ? previous.outbox.keys() : []) {
+    const accepted = 'an object, since previous has this message, and one may be pending';
+    if (!outbox.has(name))
+      throw invalidOption(`defineMachine: outbox.${name}`, undefined, accepted);
+  }
+  return outbox;
 }
 
 function versionOf(given: number | undefined, previous: CheckedDefinition['previous']): number {

@@ -14,12 +14,14 @@ import { FunctionMachine } from './function-machine.ts';
 import type { InferredDefinition, Signature } from './inference.ts';
 import { checkAtOnce } from './input-checks.ts';
 import { findUnrepeatable } from './machine-code.ts';
+import type { MessageTypes } from './outbox/outbox-types.ts';
 
 /**
  * Defines a state machine by a state and plain functions. Snapshots, digests and the types of the
  * calls follow from them. The state, inputs and results may hold whatever `msgpackr` encodes.
  *
- * Commands set `timers` with `context.after`, and an `input` schema checks the input of a call.
+ * Commands set `timers` with `context.after`, and add messages to the `outbox` with
+ * `context.enqueue`. An `input` schema checks the input of a call.
  *
  * An error that a command throws reaches its caller as a `MachineError`. Changes made before the
  * throw stay, so check first and change afterwards.
@@ -64,10 +66,31 @@ export function defineMachine<
   QSchemas = unknown,
   None extends [] = [],
   Old = never,
+  O = unknown,
+  ONames extends string = never,
 >(
-  definition: InferredDefinition<S, C, Q, T, CNames, QNames, TNames, CSchemas, QSchemas, None, Old>,
-): DefinedMachine<{ [N in keyof C]: Signature<C[N]> }, { [N in keyof Q]: Signature<Q[N]> }, S>;
-/** This signature takes explicit type arguments. It checks neither names nor inputs of timers. */
+  definition: InferredDefinition<
+    S,
+    C,
+    Q,
+    T,
+    CNames,
+    QNames,
+    TNames,
+    CSchemas,
+    QSchemas,
+    None,
+    Old,
+    O,
+    ONames
+  >,
+): DefinedMachine<
+  { [N in keyof C]: Signature<C[N]> },
+  { [N in keyof Q]: Signature<Q[N]> },
+  S,
+  MessageTypes<O>
+>;
+/** This signature takes explicit type arguments. It checks neither names nor inputs of effects. */
 // With a default for any type parameter, TypeScript 5 would not infer `S` from a method `state`.
 export function defineMachine<
   S extends object,

@@ -8,6 +8,7 @@ import type {
 } from '../../contracts/index.ts';
 import type { StandardSchema } from '../../host/index.ts';
 import type { MachineCall, MachineReply } from './envelopes.ts';
+import type { Enqueue, RetryPolicy } from './outbox/outbox-types.ts';
 
 /**
  * A command or a query, alone or with settings. Calls are refused until version `since` of the
@@ -39,6 +40,20 @@ export type TimerHandlers<S> = Readonly<
 >;
 
 /**
+ * The messages of a defined machine, by name. Each is an {@link OutboxMessage} for the state `S`.
+ *
+ * @category Defined machines
+ */
+export type MessageHandlers<S> = Readonly<
+  Record<string, MessageHandler<(state: S, message: never, context: GivenContext) => unknown>>
+>;
+
+export interface MessageHandler<F> extends RetryPolicy {
+  readonly done?: F | undefined;
+  readonly failed?: F | undefined;
+}
+
+/**
  * What a command, a timer or a migration may depend on, and how it sets timers. `A` is the type
  * of `after`, which `defineMachine` infers from `timers`.
  *
@@ -58,14 +73,22 @@ export interface CommandContext<A = SetTimer> extends ApplyContext {
 }
 
 /**
- * The context that a machine gives to its functions, which always has `wallMs`. Use it for a
- * function that is declared apart from `defineMachine`, and reads the time of day. In a
- * `CommandContext` that field is optional, so that a test can leave it out.
+ * The context that a machine gives to its functions, which always has `wallMs` and `enqueue`. Use
+ * it for a function that is declared apart from `defineMachine`, and needs one of them. A
+ * `CommandContext` asks for neither, so that a test can leave them out.
  *
  * @category Defined machines
  */
-export interface GivenContext<A = SetTimer> extends CommandContext<A> {
+export interface GivenContext<A = SetTimer, E = Enqueue> extends CommandContext<A> {
   readonly wallMs: number;
+  /**
+   * `enqueue(name, input, { key })` adds a message with a copy of `input` to the outbox, where
+   * `cluster.consume` finds it. It returns the message's id, which no other message ever has.
+   *
+   * Throws ERR_INVALID_OPTION for a name that `outbox` lacks, ERR_COMMAND_ENCODING for an input
+   * that cannot be saved, and ERR_COMMAND_TOO_LARGE for one that takes more than 2 MiB.
+   */
+  readonly enqueue: E;
 }
 
 /**
@@ -147,6 +170,8 @@ export interface MachineDefinition<S, C, Q> {
    * then of creation. One that throws is logged, and not repeated.
    */
   readonly timers?: TimerHandlers<NoInfer<S>> | undefined;
+  /** The messages that `context.enqueue` takes, with their retries and what follows their end. */
+  readonly outbox?: MessageHandlers<NoInfer<S>> | undefined;
   /** The newest version that this code supports. Default: the one after `previous`, or 1. */
   readonly version?: number | undefined;
   /**
@@ -178,12 +203,14 @@ export interface MachineInstance<S>
 }
 
 /**
- * A state machine that was defined by plain functions. `C` are its commands, `Q` its queries, and
- * `S` is its state.
+ * A state machine that was defined by plain functions. `C` are its commands, `Q` its queries,
+ * `S` is its state, and `O` are the types of its messages.
  *
  * @category Defined machines
  */
-export interface DefinedMachine<C, Q, S = unknown> {
+export interface DefinedMachine<C, Q, S = unknown, O = unknown> {
+  /** Only for types: it has no value. */
+  readonly '~messages'?: O;
   /** The newest version that this code supports. */
   readonly version: number;
   /** Creates the state machine for one member. It needs no `codec`. */

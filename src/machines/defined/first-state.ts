@@ -5,8 +5,9 @@ import { CoxswainError } from '../../errors.ts';
 import { invalidOption, isThenable } from '../../host/index.ts';
 import { isObject, isPlainObject } from '../../lib/check-arguments.ts';
 import { type MachineContents, MachineSnapshots, WHOLE_FORMAT } from './machine-snapshot.ts';
+import { MessageStore } from './outbox/message-store.ts';
 import { SnapshotLoader } from './snapshot-loader.ts';
-import { PendingTimers } from './timers/timers.ts';
+import { PendingTimers } from './timers.ts';
 
 export interface FirstState {
   /** A copy, so members in one process share nothing even if `state` returns a constant. */
@@ -31,7 +32,7 @@ export function checkState(name: string, state: unknown): object {
 /** Throws ERR_INVALID_OPTION if the state is no object, or cannot be saved. */
 export function copyFirstState(create: () => unknown): FirstState {
   const state = checkState('the result of state', create());
-  const contents = { state, version: 1, timers: new PendingTimers() };
+  const contents = { state, version: 1, timers: new PendingTimers(), messages: new MessageStore() };
   const snapshots = new MachineSnapshots();
   const loader = new SnapshotLoader({ supported: 1 });
   try {

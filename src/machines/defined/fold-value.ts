@@ -1,4 +1,4 @@
-// A quick hash of a wrapped input or result. It finds mistakes, not forgeries.
+// The size of a wrapped input or result, and a quick hash that finds mistakes, not forgeries.
 
 const DOUBLE = new DataView(new ArrayBuffer(8));
 
@@ -23,4 +23,15 @@ export function foldValue(seed: number, value: unknown): number {
 export function mix(hash: number, word: number): number {
   const product = Math.imul(hash ^ word, 0x9e3779b1) + 0x5f356495;
   return (product << 13) | (product >>> 19);
+}
+
+/** Estimates the memory of a wrapped value. Its encoding is at most 1.5 times as long. */
+export function bytesOf(value: unknown): number {
+  if (typeof value === 'string') return 24 + 2 * value.length;
+  if (typeof value !== 'object' || value === null) return 0;
+  if (value instanceof Uint8Array) return 200 + value.length;
+  let bytes = 56;
+  if (Array.isArray(value)) for (const item of value) bytes += 24 + bytesOf(item);
+  else for (const key in value) bytes += 24 + 2 * key.length + bytesOf(Reflect.get(value, key));
+  return bytes;
 }

@@ -9,7 +9,7 @@ import type {
 import { UnsupportedValue } from '../../encoding/msgpackr/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { HostMistakes, isThenable, silentLogger } from '../../host/index.ts';
-import type { CheckedDefinition, NamedFunction } from './check-definition.ts';
+import type { CheckedDefinition, CheckedMessage, NamedFunction } from './check-definition.ts';
 import {
   allCommandsOf,
   definitionFor,
@@ -43,18 +43,23 @@ import {
   storesIn,
 } from './machine-snapshot.ts';
 import { migrateOnce, requireNewFields } from './migration.ts';
+import type { StoredMessage } from './outbox/message-blocks.ts';
+import { exchange, type OutboxStats, outlookOf, statsOf, tendDead } from './outbox/outbox.ts';
+import { isOutboxRequest } from './outbox/outbox-calls.ts';
 import { SnapshotLoader } from './snapshot-loader.ts';
-import { Scheduler } from './timers/scheduler.ts';
-import type { PendingTimer } from './timers/timers.ts';
+import { StepEffects } from './step-effects.ts';
 
-export interface TimerFailure {
+export type FiredKind = 'timer' | 'message';
+
+export interface StepFailure {
   readonly error: unknown;
 }
 
 /** What `openCluster` gives a machine that it runs. */
 export interface MachineRunner {
   readonly name: string;
-  fired(timer: string, index: number, failure: TimerFailure | undefined): void;
+  /** A timer has run, or a function such as `charge.done` at the end of a message. */
+  fired(kind: FiredKind, name: string, index: number, failure: StepFailure | undefined): void;
   threw(kind: 'command' | 'query', name: string, error: unknown): void;
 }
 
@@ -82,7 +87,7 @@ export class FunctionMachine
   readonly #newest: CheckedDefinition;
   /** The definition that runs the version of the state. */
   #definition: CheckedDefinition;
-  readonly #scheduler: Scheduler;
+  readonly #effects: StepEffects;
   #mistakes = new HostMistakes(silentLogger);
   readonly #snapshots = new MachineSnapshots();
   /** Between two parts of a snapshot that is being restored: the maps of the first. */
@@ -98,9 +103,7 @@ export class FunctionMachine
   constructor(definition: CheckedDefinition) {
     this.#newest = definition;
     this.#definition = definitionFor(definition, 1);
-    this.#scheduler = new Scheduler(this.#definition.timers, (call) =>
-      subjectOf(this.runner?.name, call),
-    );
+    this.#effects = new StepEffects(this.#definition, (call) => subjectOf(this.runner?.name, call));
     this.version = definition.version;
     this.oldestVersion = oldestVersionOf(definition);
     this.#state = copyFirstState(this.#definition.state).state;
@@ -116,7 +119,12 @@ export class FunctionMachine
   }
 
   get pendingTimers(): number {
-    return this.#scheduler.timers.size;
+    return this.#effects.timers.size;
+  }
+
+  /** Has each name that the newest definition or a stored message has. */
+  get outbox(): readonly OutboxStats[] {
+    return statsOf(this.#effects.messages, this.#newest.outbox);
   }
 
   get code(): MachineCode {
@@ -142,7 +150,7 @@ export class FunctionMachine
 
   /** Migrates as an entry would, and also throws if the result lacks a field. For a copy. */
   tryMigration(entry: ApplyContext): void {
-    this.#migrate(entry, requireNewFields);
+    this.#migrate(entry, true);
   }
 
   /** With `keepsMessages`, a session also stores the message of a built-in error. */
@@ -153,7 +161,7 @@ export class FunctionMachine
     const [name, since, input] = call;
     // The simulator sends some reads through the log.
     if (since === QUERY) return this.query(call);
-    if (name === '') return [RETURNED, undefined];
+    if (name === '') return this.#serveOutbox(input, context);
     if (since > this.#stateVersion) return notInForce(since, this.#stateVersion);
     if (this.#stateVersion < this.oldestVersion) this.#standIn(name);
     const handler = this.#definition.commands.get(name);
@@ -163,11 +171,11 @@ export class FunctionMachine
     this.#fireTimers(context, TIMERS_PER_COMMAND);
     const { session } = context;
     try {
-      const given = this.#scheduler.begin(name, context, session);
+      const given = this.#effects.begin(name, context, session);
       const isStored = session !== undefined && !keepsMessages;
       return this.#run('command', name, handler, input, given, isStored);
     } finally {
-      this.#scheduler.end();
+      this.#effects.end();
     }
   }
 
@@ -176,6 +184,7 @@ export class FunctionMachine
     const [name, , input] = call;
     const machineVersion = this.#stateVersion;
     if (name === '') {
+      if (typeof input === 'string') return [RETURNED, outlookOf(this.#effects.messages, input)];
       const commands = allCommandsOf(this.#newest);
       const description: MachineDescription = {
         version: machineVersion,
@@ -195,7 +204,7 @@ export class FunctionMachine
   }
 
   nextDeadlineMs(): number | undefined {
-    return this.#scheduler.timers.first?.dueMs;
+    return this.#effects.timers.first?.dueMs;
   }
 
   tick(context: ApplyContext): void {
@@ -247,7 +256,8 @@ export class FunctionMachine
     this.#index = 0;
     this.#state = contents.state;
     this.#setVersion(contents.version);
-    this.#scheduler.timers = contents.timers;
+    this.#effects.timers = contents.timers;
+    this.#effects.messages = contents.messages;
   }
 
   digest(): string {
@@ -255,41 +265,70 @@ export class FunctionMachine
   }
 
   get #contents(): MachineContents {
-    return { version: this.#stateVersion, state: this.#state, timers: this.#scheduler.timers };
+    const { messages, timers } = this.#effects;
+    return { version: this.#stateVersion, state: this.#state, timers, messages };
   }
 
   /** A portion is a number of timers, because a time limit would differ between members. */
   #fireTimers(entry: ApplyContext, most: number): void {
-    const { timers } = this.#scheduler;
+    const { timers } = this.#effects;
     for (let left = most; left > 0; left--) {
       const timer = timers.first;
       if (timer === undefined || timer.dueMs > entry.timeMs) return;
       const handler = this.#definition.timers.get(timer.name);
-      if (handler === undefined) throw lacksTimer(timer.name);
+      if (handler === undefined) throw lacksPending('timer', timer.name);
       timers.delete(timer.id);
-      const failure = this.#fire(handler, timer, entry);
-      if (this.runner !== undefined) this.runner.fired(timer.name, entry.index, failure);
-      else if (failure !== undefined) {
-        const fields = { timer: timer.name };
-        this.#mistakes.tell('a timer threw, and is not repeated', failure.error, fields);
-      }
+      this.#fire('timer', timer.name, handler.run, () => unwrap(timer.input), entry);
     }
   }
 
+  /** Before the first message it changes nothing, as in releases that have no outbox. */
+  #serveOutbox(request: unknown, entry: ApplyContext): MachineReply {
+    const store = this.#effects.messages;
+    if (request === undefined || store.lastNumber === 0) return [RETURNED, undefined];
+    if (!isOutboxRequest(request)) return MALFORMED;
+    const kindOf = (name: string): CheckedMessage => {
+      const kind = this.#definition.outbox.get(name);
+      if (kind === undefined) throw lacksPending('message', name);
+      return kind;
+    };
+    const conclude = (how: 'done' | 'failed', message: StoredMessage, value: unknown) => {
+      const { id, input, key, name } = message;
+      const run = kindOf(name)[how];
+      const field = how === 'done' ? 'result' : 'error';
+      const given = () => ({ id, key, input: unwrap(input), [field]: unwrap(value) });
+      if (run !== undefined) this.#fire('message', `${name}.${how}`, run, given, entry);
+    };
+    const step = { store, entry, kindOf, conclude };
+    return [
+      RETURNED,
+      request.type === 'exchange' ? exchange(step, request) : tendDead(step, request),
+    ];
+  }
+
+  /** Runs a function that has no caller, so its error can only be logged. */
   #fire(
-    { run }: NamedFunction,
-    timer: PendingTimer,
+    kind: FiredKind,
+    name: string,
+    run: NamedFunction['run'],
+    input: () => unknown,
     entry: ApplyContext,
-  ): TimerFailure | undefined {
+  ): void {
+    let failure: StepFailure | undefined;
     try {
-      const context = this.#scheduler.begin(timer.name, entry, undefined);
-      if (!isPromised(run(this.#state, unwrap(timer.input), context))) return undefined;
-      return { error: new TypeError('it returned a promise; timers must be synchronous') };
+      if (isPromised(run(this.#state, input(), this.#effects.begin(name, entry, undefined)))) {
+        const what = kind === 'timer' ? 'timers' : 'done and failed';
+        failure = { error: new TypeError(`it returned a promise; ${what} must be synchronous`) };
+      }
     } catch (error) {
       if (isExhaustion(error)) throw error;
-      return { error };
+      failure = { error };
     } finally {
-      this.#scheduler.end();
+      this.#effects.end();
+    }
+    if (this.runner !== undefined) this.runner.fired(kind, name, entry.index, failure);
+    else if (failure !== undefined) {
+      this.#mistakes.tell(`a ${kind} threw, and is not repeated`, failure.error, { [kind]: name });
     }
   }
 
@@ -327,28 +366,29 @@ export class FunctionMachine
     }
   }
 
-  #migrate(entry: ApplyContext, check?: typeof requireNewFields): void {
+  /** `openCluster` checks the fields on each member, as the leader may have another `migrate`. */
+  #migrate(entry: ApplyContext, checksFields: boolean = this.runner !== undefined): void {
     try {
-      const context = this.#scheduler.begin('migrate', entry, undefined);
+      const context = this.#effects.begin('migrate', entry, undefined);
       for (let from = this.#stateVersion; from < entry.machineVersion; from++) {
         const next = definitionFor(this.#newest, from + 1);
-        this.#scheduler.names = next.timers;
+        this.#effects.names = next;
         // No command of a deleted version has run, so this is still the first state of a later one.
         if (!isDeleted(this.#newest, from)) {
           this.#state = migrateOnce(next, this.#state, from, context);
-          check?.(next, this.#state);
+          if (checksFields) requireNewFields(next, this.#state);
         }
         this.#setVersion(from + 1);
       }
     } finally {
-      this.#scheduler.end();
+      this.#effects.end();
     }
   }
 
   #setVersion(version: number): void {
     this.#stateVersion = version;
     this.#definition = definitionFor(this.#newest, version);
-    this.#scheduler.names = this.#definition.timers;
+    this.#effects.names = this.#definition;
   }
 
   /** A command is about to meet code that was written for a later version. */
@@ -386,11 +426,11 @@ function isPromised(result: unknown): boolean {
   return true;
 }
 
-/** The timer stays pending, because other members may have its function and run it. */
-function lacksTimer(name: string): CoxswainError {
+/** It stays pending, because other members may have its function and run it. */
+function lacksPending(kind: FiredKind, name: string): CoxswainError {
   const message =
-    `the timer '${name}' is due, but this code lacks it; start this member with code that has ` +
-    'it. A timer must not be removed or renamed while one is pending';
+    `the ${kind} '${name}' is due, but this code lacks it; start this member with code that has ` +
+    `it. A ${kind} must not be removed or renamed while one is pending`;
   return new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
 }
 

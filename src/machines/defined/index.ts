@@ -11,6 +11,7 @@ export type {
   GivenContext,
   MachineDefinition,
   MachineInstance,
+  MessageHandlers,
   PreviousMachine,
   QueryCalls,
   QueryContext,
@@ -19,7 +20,7 @@ export type {
   TimerHandlers,
   Versioned,
 } from './definition.ts';
-export { deletedTooEarly } from './definition-chain.ts';
+export { definitionFor, deletedTooEarly } from './definition-chain.ts';
 export {
   DESCRIBE,
   errorIn,
@@ -38,15 +39,57 @@ export {
   RETURNED,
   refusalIn,
   THREW,
+  unwrap,
   valueOfReply,
   withheld,
+  wrap,
 } from './envelopes.ts';
-export { foldValue, mix } from './fold-value.ts';
-export { FunctionMachine, type TimerFailure } from './function-machine.ts';
+export { bytesOf, foldValue, mix } from './fold-value.ts';
+export { type FiredKind, FunctionMachine, type StepFailure } from './function-machine.ts';
 export type { InferredDefinition } from './inference.ts';
+export { entriesIn } from './large-map/entry-codec.ts';
+export type {
+  IndexField,
+  IndexName,
+  IndexOptions,
+  LargeMapOptions,
+} from './large-map/index-options.ts';
+export type { MapRange } from './large-map/index-range.ts';
+export { type IndexBuild, type IndexScope, withIndexScope } from './large-map/index-scope.ts';
 export { LargeMap } from './large-map/large-map.ts';
+export { MapView } from './large-map/map-view.ts';
+export type { RangeOptions } from './large-map/range-bounds.ts';
+export type { IndexValue } from './large-map/sort-key.ts';
 export { MachineError, replyToError } from './machine-error.ts';
-export type { CapturedState, CapturePurpose } from './machine-snapshot.ts';
+export { type CapturedState, type CapturePurpose, storesIn } from './machine-snapshot.ts';
 export { openReply } from './open-reply.ts';
+export {
+  type DeadMessage,
+  type DeadMessages,
+  deadMessagesOf,
+} from './outbox/dead-messages.ts';
+export { FinalError, isFinal } from './outbox/final-error.ts';
+export type { OutboxStats } from './outbox/outbox.ts';
+export {
+  type AttemptEnd,
+  callOutbox,
+  type ExchangeReply,
+  type HandedMessage,
+  isOutboxCall,
+  isOutlookQuery,
+  MAX_CONCURRENCY,
+  type OutboxProposer,
+  type Outlook,
+} from './outbox/outbox-calls.ts';
+export type {
+  Enqueue,
+  EnqueueOptions,
+  MessageDone,
+  MessageError,
+  MessageFailed,
+  OutboxMessage,
+  RetryPolicy,
+} from './outbox/outbox-types.ts';
 export type { SnapshotLoader } from './snapshot-loader.ts';
 export { differencesOf, type StateDifference } from './state-differences.ts';
+export { MachineWatches } from './watches.ts';

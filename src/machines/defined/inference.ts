@@ -1,24 +1,27 @@
-// How `defineMachine` infers the types of inputs from schemas, and of `context.after` from timers.
+// How `defineMachine` infers the types of inputs from schemas, of `context.after` from timers, and
+// of `context.enqueue` from the outbox.
 //
 // The problem: TypeScript gives the functions of an object their parameters from top to bottom, and
 // then settles each type argument that those mention. Commands above `timers` would settle the
 // timers as unknown.
 //
 // The rules, which test/types/defined.test-d.ts holds:
-// - `after` has the type of a type parameter, whose constraint is resolved only when it is used.
+// - `after` and `enqueue` have the types of type parameters, whose constraints are resolved only
+//   when they are used.
 // - A function with a rest parameter of a generic type settles nothing. `None` is that type.
 // - Names are inferred from keys, and schemas from `input`, before any function is looked at.
-// - Until `C`, `Q` and `T` are known, `Once` hides them. TypeScript 5.2 finds no types for
+// - Until `C`, `Q`, `T` and `O` are known, `Once` hides them. TypeScript 5.2 finds no types for
 //   parameters in an intersection with a mapped type.
 //
-// One gap remains: a function whose result comes from `after` is checked at once. There the name of
-// a timer is checked, but not its input.
+// One gap remains: a function whose result comes from `after` or `enqueue` is checked at once.
+// There the name of a timer or a message is checked, but not always its input.
 import type { StandardSchema } from '../../host/index.ts';
 import type {
   ArgumentOf,
   CommandHandler,
   GivenContext,
   MachineDefinition,
+  MessageHandler,
   Migrated,
   PreviousMachine,
   QueryContext,
@@ -27,6 +30,7 @@ import type {
   Synchronous,
   Versioned,
 } from './definition.ts';
+import type { Enqueue } from './outbox/outbox-types.ts';
 
 /**
  * A {@link MachineDefinition} in the form from which all types are inferred.
@@ -45,16 +49,24 @@ export interface InferredDefinition<
   QSchemas,
   None extends [],
   Old = never,
+  O = unknown,
+  ONames extends string = never,
 > extends Pick<MachineDefinition<S, C, Q>, 'version'> {
   readonly previous?: PreviousMachine<Old> | undefined;
   /** TypeScript 5 learns nothing from a method here, and then tries the other signature. */
   readonly state: (() => S) & (object extends S ? never : unknown);
   readonly timers?:
     | (Once<T, T & Synchronous<NotInferred<T>>> &
-        Record<TNames, CommandRun<S, never, TNames, T, None>>)
+        Record<TNames, CommandRun<S, never, TNames, T, ONames, O, None>>)
+    | undefined;
+  readonly outbox?:
+    | (Once<O, O> &
+        Record<ONames, MessageHandler<CommandRun<S, never, TNames, T, ONames, O, None>>>)
     | undefined;
   readonly commands: {
-    readonly [N in CNames]: CommandHandler<CommandRun<S, OutputOf<CSchemas, N>, TNames, T, None>>;
+    readonly [N in CNames]: CommandHandler<
+      CommandRun<S, OutputOf<CSchemas, N>, TNames, T, ONames, O, None>
+    >;
   } & Once<C, C & Synchronous<NotInferred<C>> & WithSchemas<CSchemas>>;
   readonly queries?:
     | ({
@@ -62,7 +74,16 @@ export interface InferredDefinition<
       } & Once<Q, Q & Synchronous<NotInferred<Q>> & WithSchemas<QSchemas>>)
     | undefined;
   readonly migrate?:
-    | CommandRun<Before<NotInferred<Old>, NoInfer<S>>, number, TNames, T, None, After<Old, S>>
+    | CommandRun<
+        Before<NotInferred<Old>, NoInfer<S>>,
+        number,
+        TNames,
+        T,
+        ONames,
+        O,
+        None,
+        After<Old, S>
+      >
     | undefined;
 }
 
@@ -78,12 +99,19 @@ export type Signature<H> =
     ? (state: never, ...input: ArgumentOf<H>) => R
     : never;
 
-type CommandRun<S, In, TNames extends string, T, None extends [], R = unknown> = <
-  A extends SetTimer<TNames, T>,
->(
+type CommandRun<
+  S,
+  In,
+  TNames extends string,
+  T,
+  ONames extends string,
+  O,
+  None extends [],
+  R = unknown,
+> = <A extends SetTimer<TNames, T>, E extends Enqueue<ONames, O>>(
   state: S,
   input: In,
-  context: GivenContext<A>,
+  context: GivenContext<A, E>,
   ...none: None
 ) => R;
 

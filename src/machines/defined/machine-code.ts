@@ -11,9 +11,12 @@ export interface MachineCode {
   readonly state: string;
   readonly commands: readonly (readonly [name: string, since: number, fingerprint: string])[];
   readonly timers?: readonly (readonly [name: string, fingerprint: string])[];
+  /** The fingerprint of a message covers its retries, `done` and `failed`. */
+  readonly outbox?: readonly (readonly [name: string, fingerprint: string])[];
   /** What `fieldsOf` says about the first state, unless that is long. */
   readonly fields?: readonly string[];
-  readonly migrates?: true;
+  /** The fingerprint of `migrate`. */
+  readonly migration?: string;
   readonly previous?: MachineCode | number | 'self';
 }
 
@@ -34,28 +37,39 @@ const UNREPEATABLE: readonly (readonly [pattern: RegExp, advice: string])[] = [
 
 /** Throws ERR_INVALID_OPTION for a first state that is not accepted. */
 export function codeOf(definition: CheckedDefinition): MachineCode {
-  const { commands, migrate, previous, timers, version } = definition;
+  const { commands, migrate, outbox, previous, timers, version } = definition;
   const first = copyFirstState(definition.state);
   const fields = fieldsOf(first.state);
   const printOf = (run: unknown) => fingerprintOf(sourceOf(run).replace(/\s+/g, ' '));
+  const messages = [...outbox].map(([name, { attempts, delays, done, failed }]) => {
+    const parts = [attempts, delays, done && printOf(done), failed && printOf(failed)];
+    return [name, fingerprintOf(JSON.stringify(parts))] as const;
+  });
   return {
     version,
     state: fingerprintOf(first.print),
     commands: [...commands].map(([name, { run, since }]) => [name, since, printOf(run)]),
     ...(timers.size > 0 && { timers: [...timers].map(([name, { run }]) => [name, printOf(run)]) }),
+    ...(messages.length > 0 && { outbox: messages }),
     ...(fields.length <= MAX_FIELDS && { fields }),
-    ...(migrate !== undefined && { migrates: true }),
+    ...(migrate !== undefined && { migration: printOf(migrate) }),
     ...(previous && { previous: typeof previous === 'object' ? codeOf(previous) : previous }),
   };
 }
 
-/** Returns a warning if a command or a timer uses a clock or draws a random number by itself. */
-export function findUnrepeatable({ commands, timers }: CheckedDefinition): string | undefined {
-  const all = [...commands, ...timers];
+/** Returns a warning if a step uses a clock or draws a random number by itself. */
+export function findUnrepeatable(definition: CheckedDefinition): string | undefined {
+  const { commands, outbox, timers } = definition;
+  const all = [
+    ...[...commands].map(([name, { run }]) => [`the command '${name}'`, run] as const),
+    ...[...timers].map(([name, { run }]) => [`the timer '${name}'`, run] as const),
+    ...[...outbox].flatMap(([name, message]) =>
+      (['done', 'failed'] as const).map((how) => [`outbox.${name}.${how}`, message[how]] as const),
+    ),
+  ];
   const warnings = UNREPEATABLE.flatMap(([pattern, advice]) => {
-    const found = all.flatMap(([name, { run }], at) => {
-      const [call] = pattern.exec(sourceOf(run)) ?? [];
-      const what = `the ${at < commands.size ? 'command' : 'timer'} '${name}'`;
+    const found = all.flatMap(([what, run]) => {
+      const [call] = (run && pattern.exec(sourceOf(run))) ?? [];
       return call === undefined ? [] : [`${what} calls ${call.replace(/\)?\(.*/s, '()')}`];
     });
     return found.length === 0 ? [] : [`${found.join(', and ')}, ${advice}`];

@@ -5,7 +5,7 @@
 //
 //   1  the state as `msgpackr()` encodes it. A `RaftNode` writes it whenever it can hold the state.
 //   2  the state in slices. `openCluster` writes it once all members read it.
-//   3  frames with the timers and with each `LargeMap`, and then the state in slices.
+//   3  frames with the timers, the outbox and each `LargeMap`, and then the state in slices.
 //
 // Only the plain part of a state is encoded while commands wait. The frames come from views, and
 // are encoded when they are read. In a part of an incremental snapshot, a map may have only its
@@ -15,10 +15,11 @@ import { encodeValue, UnsupportedValue } from '../../encoding/msgpackr/index.ts'
 import type { EntryStore } from './large-map/entry-store.ts';
 import { LargeMap } from './large-map/large-map.ts';
 import { MapView } from './large-map/map-view.ts';
+import type { MessageStore } from './outbox/message-store.ts';
 import { ChunkPacker } from './slices/chunk-packer.ts';
 import { encodeSlices, type StateSummary } from './slices/encode-slices.ts';
-import { LENGTH_BYTES, SLICES_BEGIN, TIMERS } from './slices/tags.ts';
-import type { PendingTimers } from './timers/timers.ts';
+import { LENGTH_BYTES, OUTBOX, SLICES_BEGIN, TIMERS } from './slices/tags.ts';
+import type { PendingTimers } from './timers.ts';
 
 export const WHOLE_FORMAT = 1;
 export const SLICED_FORMAT = 2;
@@ -29,6 +30,7 @@ export interface MachineContents {
   readonly version: number;
   readonly state: unknown;
   readonly timers: PendingTimers;
+  readonly messages: MessageStore;
   /** The last entry that has changed it. Only `whole` and `changes` need it. */
   readonly index?: number | undefined;
 }
@@ -47,6 +49,8 @@ export interface CapturedState extends StateSummary {
 /** Yields between slices. The state must not change until it returns. */
 export type CaptureSteps = Generator<undefined, CapturedState & { isFramed: boolean }, undefined>;
 
+type TaggedStore = readonly [tag: number, store: MessageStore | PendingTimers];
+
 export class MachineSnapshots {
   /** Stands for the last snapshot, if that had a `LargeMap`. */
   #last: Pick<MachineContents, 'index'> | undefined;
@@ -54,7 +58,7 @@ export class MachineSnapshots {
   #wasFramed = false;
 
   *capture(contents: MachineContents, purpose: CapturePurpose): CaptureSteps {
-    const { index, state, timers, version } = contents;
+    const { index, state, version } = contents;
     // The host may have called `snapshot` itself since the last capture of `openCluster`.
     const isSameCaller = (index === undefined) === (this.#last?.index === undefined);
     const since = purpose === 'changes' && isSameCaller ? this.#last : undefined;
@@ -78,20 +82,24 @@ export class MachineSnapshots {
     }
     const [last, walked] = step.value;
     if (next !== undefined) this.#last = maps > 0 ? next : undefined;
-    const hasTimers = timers.lastId > 0;
-    const isFramed = maps > 0 || hasTimers || walked.hasReadOnly === true;
+    const effects = effectsIn(contents);
+    const effectBytes = effects.reduce((sum, [, { heapBytes }]) => sum + heapBytes, 0);
+    const isFramed = maps > 0 || effects.length > 0 || walked.hasReadOnly === true;
     const header = headerOf(isFramed ? FRAMED_FORMAT : SLICED_FORMAT, version);
     const summary = {
       ...walked,
-      digest: `${header.join('.')} ${walked.digest}${hasTimers ? ` ${timers.digest}` : ''}`,
-      heapBytes: walked.heapBytes + timers.heapBytes,
-      skippedBytes: (walked.skippedBytes ?? 0) + timers.heapBytes,
+      digest: [header.join('.'), walked.digest, ...effects.map(([, { digest }]) => digest)].join(
+        ' ',
+      ),
+      heapBytes: walked.heapBytes + effectBytes,
+      skippedBytes: (walked.skippedBytes ?? 0) + effectBytes,
       isFramed,
     };
     if (purpose === 'digest') return { ...summary, chunks: [] };
     slices.push(last);
     if (!isFramed) return { ...summary, chunks: [header, ...slices] };
-    return { ...summary, chunks: framed(header, hasTimers ? timers.view() : [], views, slices) };
+    const blocks = effects.map(([tag, store]) => [tag, store.view()] as const);
+    return { ...summary, chunks: framed(header, blocks, views, slices) };
   }
 
   /** In one go, and in format 1 if possible. Throws `UnsupportedValue`. */
@@ -127,7 +135,7 @@ export class MachineSnapshots {
     };
     let refusal: UnsupportedValue | undefined;
     try {
-      if (!this.#wasFramed && contents.timers.lastId === 0) return inFormat1();
+      if (!this.#wasFramed && effectsIn(contents).length === 0) return inFormat1();
     } catch (error) {
       if (!(error instanceof UnsupportedValue)) throw error;
       refusal = error;
@@ -152,6 +160,12 @@ export function storesIn(state: unknown): readonly EntryStore[] {
   return stores;
 }
 
+/** The timers and the outbox with the tags of their frames, if they were ever used. */
+function effectsIn({ messages, timers }: MachineContents): readonly TaggedStore[] {
+  const used: TaggedStore[] = timers.lastId > 0 ? [[TIMERS, timers]] : [];
+  return messages.lastNumber > 0 ? [...used, [OUTBOX, messages]] : used;
+}
+
 function finish(steps: CaptureSteps): CapturedState & { isFramed: boolean } {
   for (;;) {
     const { done, value } = steps.next();
@@ -163,16 +177,18 @@ function finish(steps: CaptureSteps): CapturedState & { isFramed: boolean } {
 
 function* framed(
   header: Uint8Array,
-  timers: Iterable<Uint8Array>,
+  effects: readonly (readonly [tag: number, blocks: Iterable<Uint8Array>])[],
   views: readonly MapView[],
   slices: readonly Uint8Array[],
 ): Generator<Uint8Array, void, undefined> {
   const writer = new ChunkPacker();
   writer.add(header);
-  for (const block of timers) {
-    writer.add(frameHead(TIMERS, block.length));
-    writer.add(block);
-    yield* writer.full();
+  for (const [tag, blocks] of effects) {
+    for (const block of blocks) {
+      writer.add(frameHead(tag, block.length));
+      writer.add(block);
+      yield* writer.full();
+    }
   }
   for (const view of views) yield* view.write(writer);
   writer.add(frameHead(SLICES_BEGIN, 0));

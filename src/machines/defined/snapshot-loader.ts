@@ -13,10 +13,11 @@ import {
   SLICED_FORMAT,
   WHOLE_FORMAT,
 } from './machine-snapshot.ts';
+import { MessageStore } from './outbox/message-store.ts';
 import { FrameSplitter } from './slices/frame-splitter.ts';
 import { SliceReader } from './slices/slice-reader.ts';
 import * as TAG from './slices/tags.ts';
-import { PendingTimers } from './timers/timers.ts';
+import { PendingTimers } from './timers.ts';
 
 export interface LoaderOptions {
   /** The newest version of the state that the code supports. */
@@ -31,6 +32,7 @@ export class SnapshotLoader {
   readonly stores: EntryStore[] = [];
   readonly #options: LoaderOptions;
   readonly #timers = new PendingTimers();
+  readonly #messages = new MessageStore();
   readonly #whole: Uint8Array[] = [];
   readonly #frames = new FrameSplitter((bytes, start, end) => this.#frame(bytes, start, end));
   readonly #slices = new SliceReader({ nextMap: () => this.#nextMap() });
@@ -43,7 +45,7 @@ export class SnapshotLoader {
     this.#options = options;
   }
 
-  /** True once the timers and the maps have been read. */
+  /** True once the timers, the outbox and the maps have been read. */
   get isAtSlices(): boolean {
     return this.#isAtSlices;
   }
@@ -69,7 +71,8 @@ export class SnapshotLoader {
       throw frameError('the state of a defined machine ends too soon');
     }
     const state = isWhole ? decodeValue(Buffer.concat(this.#whole)) : this.#state;
-    return { version: this.#header.readUInt32BE(1), state, timers: this.#timers };
+    const version = this.#header.readUInt32BE(1);
+    return { version, state, timers: this.#timers, messages: this.#messages };
   }
 
   /** Returns the format. */
@@ -96,7 +99,7 @@ export class SnapshotLoader {
     switch (bytes[first]) {
       case TAG.TEXT:
       case TAG.WIDE_TEXT:
-        return this.#store.set(bytes, start);
+        return this.#store.set(bytes, start, true);
       case TAG.DELETIONS:
         // A key is found behind the length of an entry, for which the bytes before it stand.
         for (let at = first + 1; at < end; at = keyEnd(bytes, at - TAG.LENGTH_BYTES)) {
@@ -105,9 +108,14 @@ export class SnapshotLoader {
         return;
       case TAG.MAP_BEGINS:
         return this.#beginMap(bytes.readUInt32BE(first + 1));
+      case TAG.INDEXES:
+        return this.#store.restoreIndexes(JSON.parse(bytes.toString('utf8', first + 1, end)));
       case TAG.TIMERS:
         // Inputs may keep the bytes from which they are read.
         if (hasMore !== true) this.#timers.load(new Uint8Array(bytes.subarray(first + 1, end)));
+        return;
+      case TAG.OUTBOX:
+        if (hasMore !== true) this.#messages.load(new Uint8Array(bytes.subarray(first + 1, end)));
         return;
       case TAG.SLICES_BEGIN:
         this.#isAtSlices = true;

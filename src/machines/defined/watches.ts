@@ -48,7 +48,7 @@ export class MachineWatches {
   watch(watched: WatchedQuery, input: unknown, options: WaitOptions = {}): QueryWatch<unknown> {
     const { name, schema, since } = watched;
     const { machineName } = this.#target;
-    const subject = `${subjectOf(machineName, name)}.watch`;
+    const subject = `${subjectOf(machineName, name || 'outbox')}.watch`;
     try {
       checkOptions(subject, options, WAIT);
       const feed = queryFeedOf(this.#target);

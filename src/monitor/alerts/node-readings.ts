@@ -37,6 +37,7 @@ export function nodeReadings(node: MonitoredNode): Readings {
         has_failed: Number(hasFailed),
         machine_differs: Number(health.reasons.includes('machine-differs')),
         machine_faulty: Number(health.reasons.some((reason) => MACHINE_FAULTS.includes(reason))),
+        messages_stuck: Number(health.reasons.includes('messages-stuck')),
         leader_changes_per_voter: changes.count(snapshot),
         store_write_p99_ms: recentP99(storeWrites, histograms.storeWriteMs, gauges.uptimeMs),
         loop_lateness_p99_ms: recentP99(lateness, histograms.turnLatenessMs, gauges.uptimeMs),

@@ -55,7 +55,8 @@ export function readyRules(call: string, options: AlertRulesOptions): readonly R
   return [
     ...quorumRules(timeoutMs),
     ...replicationRules(),
-    ...memberRules(timeoutMs),
+    ...memberRules(),
+    ...slownessRules(timeoutMs),
     ...capacityRules(minFreeBytes),
     BACKUP_RULE,
     ...SYNC_RULES,
@@ -151,14 +152,7 @@ function replicationRules(): readonly ReadyRule[] {
   ];
 }
 
-function memberRules(timeoutMs: number): readonly ReadyRule[] {
-  const slow: Pick<AlertRule, 'when' | 'threshold' | 'clear' | 'holdMs' | 'severity'> = {
-    when: '>',
-    threshold: timeoutMs / 4,
-    clear: timeoutMs / 10,
-    holdMs: 10 * MINUTE_MS,
-    severity: 'warning',
-  };
+function memberRules(): readonly ReadyRule[] {
   return [
     {
       rule: {
@@ -197,6 +191,29 @@ function memberRules(timeoutMs: number): readonly ReadyRule[] {
         'max by (cluster_name, member)' +
         ' (coxswain_health_reason{reason=~"machine-suspended|machine-unsaved"})',
     },
+    {
+      rule: {
+        name: 'messages-stuck',
+        metric: 'messages_stuck',
+        when: '>',
+        threshold: 0,
+        severity: 'warning',
+        advice: "An outbox has dead messages, or nobody consumes it: the leader's log says which.",
+      },
+      query: 'max by (cluster_name, member) (coxswain_health_reason{reason="messages-stuck"})',
+    },
+  ];
+}
+
+function slownessRules(timeoutMs: number): readonly ReadyRule[] {
+  const slow: Pick<AlertRule, 'when' | 'threshold' | 'clear' | 'holdMs' | 'severity'> = {
+    when: '>',
+    threshold: timeoutMs / 4,
+    clear: timeoutMs / 10,
+    holdMs: 10 * MINUTE_MS,
+    severity: 'warning',
+  };
+  return [
     {
       rule: {
         name: 'store-slow',

@@ -70,6 +70,8 @@ export interface RunPlan {
   readonly faultsPerRelease: number;
   readonly codeOf: (release: number, process: string) => OwnMachines;
   readonly workload: (machines: never, context: WorkloadContext) => unknown;
+  /** Is called whenever a process has started. */
+  readonly started?: ((cluster: Cluster<OwnMachines>, process: string) => void) | undefined;
 }
 
 const CALLERS = 3;
@@ -225,8 +227,11 @@ export class ClusterRun {
     let failure: unknown;
     for (const release of all.sort((one, other) => distance(one) - distance(other))) {
       try {
-        await this.world.start(id, this.#plan.codeOf(release, id));
+        const { cluster } = await this.world.start(id, this.#plan.codeOf(release, id));
+        // A member stops when it is sent a version that its code lacks.
+        cluster.closed.catch((error) => this.#note(id, 'error', { message: messageOf(error) }));
         this.releaseOf.set(id, release);
+        this.#plan.started?.(cluster, id);
         return this.#note(id, 'start', { release });
       } catch (error) {
         if (!(error instanceof CoxswainError && error.code === 'ERR_VERSION_UNSUPPORTED'))

@@ -7,6 +7,7 @@ import {
   type AnyDefinedMachine,
   type CheckedDefinition,
   DEFINITION,
+  definitionFor,
   differencesOf,
   FunctionMachine,
   isCall,
@@ -101,7 +102,10 @@ export function releaseSuite(
   return [
     {
       name: 'until the version rises, both codes have the same results and the same state',
-      run: () => agreeBefore(fixture),
+      async run() {
+        await agreeBefore(fixture);
+        expectSameCommands(earlier, later);
+      },
     },
     {
       name: 'after a migration at any index, answers are the same, and old calls and timers work',
@@ -129,14 +133,31 @@ function checkSamples(
   }
 }
 
+/** No sample can call a command that the earlier machine lacks, so the names are compared. */
+function expectSameCommands(earlier: AnyDefinedMachine, later: AnyDefinedMachine): void {
+  const { version } = earlier;
+  const namesIn = (machine: AnyDefinedMachine) => {
+    const definition = Reflect.get(machine, DEFINITION) as CheckedDefinition | undefined;
+    const commands = definition === undefined ? [] : definitionFor(definition, version).commands;
+    return [...commands].flatMap(([name, { since }]) => (since <= version ? name : []));
+  };
+  const [before, after] = [namesIn(earlier), namesIn(later)];
+  const added = after.find((name) => !before.includes(name));
+  const removed = before.find((name) => !after.includes(name));
+  const lacked = `the command '${added}' is new, but can be called in version ${version}`;
+  expectTrue(added === undefined, `${lacked}. ${BEFORE_ADVICE}`);
+  const lacks = `the new code lacks the command '${removed}' of version ${version}`;
+  expectTrue(removed === undefined, `${lacks}. ${BEFORE_ADVICE}`);
+}
+
 function watch(driven: DrivenMachine): ObservedRelease {
   const watched: ObservedRelease = { driven, ran: [], bugs: [] };
   const threw = (kind: string, name: string, error: unknown) => {
     if (isLikelyBug(error)) watched.bugs.push(`the ${kind} '${name}' throws ${String(error)}`);
   };
-  const fired = (name: string, _: number, failure?: { readonly error: unknown }) => {
+  const fired = (kind: string, name: string, _: number, failure?: { readonly error: unknown }) => {
     watched.ran.push(name);
-    if (failure !== undefined) threw('timer', name, failure.error);
+    if (failure !== undefined) threw(kind, name, failure.error);
   };
   if (driven.machine instanceof FunctionMachine)
     driven.machine.runner = { name: 'it', fired, threw };
@@ -147,8 +168,10 @@ async function agreeBefore({ commands, queries = [], start }: ReleaseFixture): P
   const [{ driven: earlier }, { driven: later }] = start();
   const expectSame = async (where: string) => {
     const [difference] = [...differencesOf(stateOf(earlier), stateOf(later))].filter(Boolean);
-    const { path = 'its timers, or the order of values', values = [] } = difference ?? {};
-    const detail = values.length === 0 ? '' : `: ${values[1]} in place of ${values[0]}`;
+    const { path = 'its timers, its messages, or the order of values', values = [] } =
+      difference ?? {};
+    const [before, after] = values.map((value) => value ?? 'nothing');
+    const detail = values.length === 0 ? '' : `: ${after} in place of ${before}`;
     const isEqual = (await earlier.state()).digest === (await later.state()).digest;
     expectTrue(isEqual, `${where}, the new code differs in ${path}${detail}. ${BEFORE_ADVICE}`);
     for (const query of queries) {

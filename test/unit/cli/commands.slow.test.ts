@@ -282,6 +282,7 @@ describe('rights', () => {
   it('are tested for every command that calls a member', () => {
     // resolve.slow.test.ts has the rights of resolve, which needs a machine.
     expect([...COMMANDS.keys()].filter((name) => !TABLE[name] && name !== 'serve')).toEqual([
+      'outbox',
       'resolve',
       'restore',
     ]);

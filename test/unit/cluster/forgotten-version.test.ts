@@ -46,6 +46,24 @@ test('if two codes have answered, the machine is suspended, also after a restart
   expect(await failureOf(box('c').owner('1A'))).toMatchObject(suspended);
 });
 
+test('a leader keeps the state that a snapshot from other code replaces', async () => {
+  const node = { snapshot: { keepEntries: 1, keepBytes: 1 } };
+  const cluster = await releasing(First, { node });
+  const { box, clock, deploy, heal, isolate, lead, member, run, said } = cluster;
+  await deploy('ab', Shouting);
+  await lead('c');
+  await clock.advance(1000);
+  await run(box('c').hold(1e9));
+  await run(box('c').book(['1A', 'Ann']));
+  isolate('c');
+  for (let count = 0; count < 20; count++) await run(member('a').keys('other').set('n', count));
+  for (const id of 'ab') await run(member(id).node.takeSnapshot());
+  heal();
+  await clock.advance(5000);
+  expect(await run(box('c').owner('1A'))).toBe('ANN');
+  expect(said(/a snapshot has replaced .* is in c.lost.box.first/)).toHaveLength(1);
+});
+
 test('other text in a command that reads a clock is repaired, and never suspended', async () => {
   let ticks = 0;
   const state = () => [];

@@ -7,6 +7,11 @@ import {
   findCodeChanges,
   findFirstDifference,
 } from '../../../src/cluster/rules/index.ts';
+import {
+  FIRST_PROVENANCE,
+  hasFailedAlone,
+  withThrows,
+} from '../../../src/cluster/rules/provenance.ts';
 
 /** One report for each of a to d. `-`: none yet; `!`: suspended; `x?`: unsaved; `x~`: outvoted. */
 function verdictOf(states: string, leader = 'a') {
@@ -117,4 +122,9 @@ test('defineMachine warns once about commands that read the clock, but not about
   expect(messages).toEqual([
     expect.stringContaining("'visit' calls Date.now(), and the command 'draw' calls Math.random()"),
   ]);
+});
+
+test('the provenance of a state shows a throw that another state has not had', () => {
+  const [once, twice] = [[7], [7, 9]].map((at) => [withThrows(FIRST_PROVENANCE, at)]);
+  expect([hasFailedAlone(twice, once), hasFailedAlone(once, twice)]).toEqual([true, false]);
 });

@@ -46,6 +46,35 @@ test.each([
   expect(await run(box('a').seatOf('Zoe'))).toBe('1A');
 });
 
+test('a folder whose migration changes only a unit is refused once that is deleted', async () => {
+  const till = (factor, more = {}) =>
+    defineMachine({
+      state: () => ({ sum: 0 }),
+      commands: {
+        pay(it, euros) {
+          it.sum += factor * euros;
+          return it.sum / factor;
+        },
+      },
+      ...more,
+    });
+  const Euros = till(1);
+  const Cents = till(100, { previous: Euros, migrate: ({ sum }) => ({ sum: 100 * sum }) });
+  const { box, deploy, run, startWith, stop } = await releasing(Euros);
+  await run(box('a').pay(5));
+  await deploy('ab', Cents);
+  await stop('a');
+  await expect(startWith('a', till(100, { version: 2 }))).rejects.toMatchObject({
+    code: 'ERR_VERSION_UNSUPPORTED',
+    message: expect.stringMatching(/has version 1.*the version 2 that had a migration/),
+  });
+  await startWith('a', Cents);
+  await deploy('c', Cents);
+  expect(await run(box('a').pay(1))).toBe(6);
+  await deploy('a', till(100, { version: 2 }));
+  expect(await run(box('a').pay(1))).toBe(7);
+});
+
 test('a member that meets a deleted version in the log is suspended, then repaired', async () => {
   const options = { replaceAfterMs: 1000 };
   const { box, clock, crash, deploy, run, said, start } = await releasing(First, options);

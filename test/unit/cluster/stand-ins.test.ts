@@ -1,6 +1,6 @@
 // Releases without `previous`, in whole clusters.
 import { defineMachine } from 'coxswain';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { releasing } from '../../support/cluster/releasing.ts';
 import { Careful, First, Hasty, Second } from '../../support/cluster/seats.ts';
 
@@ -108,22 +108,17 @@ test('results come from the old code while it runs, and from a stand-in otherwis
   expect(await run(box('b').expired())).toBe('1 by the new code');
 });
 
-test('a stand-in that leads logs no call while it hands over', async () => {
-  const { box, clock, deploy, heal, isolate, member, run } = await releasing(First);
+test('a stand-in that leads logs no call until it has handed over', async () => {
+  const { box, clock, deploy, lead, member, run } = await releasing(First);
   await deploy('ab', Hasty);
   await clock.advance(1000);
   const { node } = member('a');
-  const cutOff = () => node.status().role === 'leader' && isolate('c');
-  node.on('role', cutOff);
-  void member('c')
-    .node.transferLeadership('a')
-    .catch(() => undefined);
-  await clock.until(() => node.status().role === 'leader');
+  const handover = vi.spyOn(node, 'transferLeadership').mockRejectedValue(new Error('not now'));
+  await lead('a');
   const call = box('a').book(['1A', 'Ann']);
   await clock.advance(200);
   expect(node.status().role).toBe('leader');
-  node.off('role', cutOff);
-  heal();
+  handover.mockRestore();
   expect(await run(call)).toBe(1);
 });
 

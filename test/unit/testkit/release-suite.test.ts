@@ -8,6 +8,7 @@ import {
   Hasty,
   Second,
   Shouting,
+  Stripped,
   secondWith,
 } from '../../support/cluster/seats.ts';
 
@@ -37,12 +38,33 @@ test.each([
   [Hasty, /before the migration, 'book' throws TypeError.*but the earlier code gives 1.*previous/],
   [Shouting, /state.seats.get\('1A'\): 'ANN' in place of 'Ann'/],
   [Deleted, /Put it back as previous/],
+  [Stripped, /state.byName: Map\(0\) {} in place of nothing/],
   [secondWith({}), /has byName, but there is no migrate/],
   [secondWith({ migrate: () => Second.create().state }), /has byName, but migrate leaves it out/],
   [secondWith({ migrate: (box) => migrate({ ...box, seats: new Map() }) }), /behind 1 .*'owner'/],
   [secondWith({ migrate, timers: { expire: (box) => box.gone.n } }), /'expired'|timer 'expire'/],
 ])('mistake %# is found', async (Later, words) => {
   expect(await failuresOf(Later)).toMatch(words);
+});
+
+test('a command that is added without a version is found, though no sample calls it', async () => {
+  const counter = (commands = {}, more = {}) =>
+    defineMachine({
+      state: () => ({ n: 0 }),
+      commands: { add: (it) => ++it.n, ...commands },
+      ...more,
+    });
+  const Earlier = counter();
+  const before = (Later) =>
+    releaseSuite(Earlier, Later, { commands: [Earlier.call('add')] })[0].run();
+  const reset = (it) => (it.n = 0);
+  const words = "the command 'reset' is new, but can be called in version 1";
+  await expect(before(counter({ reset }))).rejects.toThrow(words);
+  await expect(before(counter({ reset }, { version: 2 }))).rejects.toThrow(words);
+  await before(counter({ reset: { since: 2, run: reset } }, { version: 2 }));
+  await before(counter({ reset }, { previous: Earlier }));
+  const removing = releaseSuite(counter({ reset }), Earlier, { commands: [Earlier.call('add')] });
+  await expect(removing[0].run()).rejects.toThrow("lacks the command 'reset' of version 1");
 });
 
 test('a difference that is listed passes, but a bug in that command does not', async () => {

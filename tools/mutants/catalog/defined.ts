@@ -30,7 +30,7 @@ export const DEFINED: readonly Mutant[] = fromRows('docs/guide/state-machines.md
     'restore-forgets-the-timers',
     'the timers that were pending in a snapshot never fire',
     MACHINE,
-    'this.#scheduler.timers = contents.timers;',
+    'this.#effects.timers = contents.timers;',
     '',
   ],
   [

@@ -23,6 +23,7 @@ import { MACHINES } from './machines.ts';
 import { MANY_KEYS } from './many-keys.ts';
 import { MEMBERSHIP } from './membership.ts';
 import { MERGES } from './merges.ts';
+import { OUTBOX } from './outbox.ts';
 import { READS_MUTANTS } from './reads.ts';
 import { RELEASES } from './releases.ts';
 import { REQUESTS_MUTANTS } from './requests.ts';
@@ -55,6 +56,7 @@ export const CATALOG: readonly Mutant[] = [
   ...SHARED_FOLDER,
   ...LIVE_QUERIES,
   ...TIMERS_AND_INPUTS,
+  ...OUTBOX,
   ...DRIVER,
   ...READS_MUTANTS,
   ...REQUESTS_MUTANTS,

@@ -25,6 +25,27 @@ const ROWS: readonly Row[] = [
     'isMarked || this.#options',
     'this.#options',
   ],
+  [
+    'index-keeps-a-deleted-entry',
+    'a range over an index meets an entry that was deleted',
+    'src/machines/defined/large-map/map-indexes.ts',
+    'if (follows(index)) index.remove(page, slot);',
+    'follows(index);',
+  ],
+  [
+    'unique-index-takes-a-duplicate',
+    'a seat is sold twice, although its index is unique',
+    'src/machines/defined/large-map/map-indexes.ts',
+    'index.check(source, start, own);',
+    '',
+  ],
+  [
+    'scan-begins-in-the-past',
+    'a scan on a member that lags behind lacks confirmed entries',
+    'src/cluster/scans/scan-views.ts',
+    "consistency: 'linearizable'",
+    "consistency: 'local'",
+  ],
 ];
 
 export const LARGE_MAP: readonly Mutant[] = fromRows(GUIDE, ROWS);

@@ -246,10 +246,10 @@ export const MEMBERSHIP: readonly Mutant[] = [
     edits: [
       {
         file: RECONFIGURING,
-        find: '  const { config, leading } = state;\n  if (leading',
+        find: '  const { config, leading } = state;\n  const isPlain',
         replace: `  const { config, leading } = state;
   if (leading !== undefined && !isVoter(config, state.id)) return resign(state);
-  if (leading`,
+  const isPlain`,
       },
     ],
   },

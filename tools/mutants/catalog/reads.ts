@@ -14,10 +14,8 @@ export const READS_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/raft/election.ts',
-        find: 'options, role, silentUntilMs }: RaftState): boolean {\n',
-        replace: `options, role, silentUntilMs, leader }: RaftState): boolean {
-  if (role !== 'leader' && now >= silentUntilMs && leader === undefined) return false;
-`,
+        find: 'if (hasGivenUpLeader(state)) return false;',
+        replace: 'if (hasGivenUpLeader(state) || state.leader === undefined) return false;',
       },
     ],
   },
@@ -149,6 +147,30 @@ export const READS_MUTANTS: readonly Mutant[] = [
         file: LEASE,
         find: 'Math.min(patienceMs, options.electionMaxMs)',
         replace: '(patienceMs > 0 ? options.electionMinMs : 0)',
+      },
+    ],
+  },
+  {
+    name: 'signal-clears-the-promise',
+    bug: 'a follower that is told that its leader is gone votes within its promise',
+    source: 'thesis §6.4.1',
+    edits: [
+      {
+        file: 'src/raft/quick-election.ts',
+        find: 'Math.max(now, silentUntilMs, following.promisedUntilMs)',
+        replace: 'Math.max(now, silentUntilMs)',
+      },
+    ],
+  },
+  {
+    name: 'waiver-answered-with-patience',
+    bug: 'a follower promises nothing to a leader that waives its lease, but says that it does',
+    source: 'thesis §6.4.1',
+    edits: [
+      {
+        file: 'src/raft/following.ts',
+        find: '    patienceMs,\n',
+        replace: '    patienceMs: state.options.electionMinMs,\n',
       },
     ],
   },

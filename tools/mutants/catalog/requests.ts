@@ -87,7 +87,8 @@ import { unreachable } from '../lib/assert.ts';
       {
         file: FORWARDING,
         find: `    for (const [request, ticket] of this.#outstanding.clear()) {
-      this.#orphans.set(request, { ticket, dueMs });
+      const dueMs = clock.now() + (request < this.#lostBelow ? 0 : graceMs);
+      this.#orphans.set(request, { ticket, leader, dueMs });
     }
 `,
         replace: `    for (const ticket of this.#outstanding.clear().values()) {

@@ -2,13 +2,13 @@
 import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
 const MACHINE = 'src/machines/defined/function-machine.ts';
-const TIMERS = 'src/machines/defined/timers/timers.ts';
+const TIMERS = 'src/machines/defined/timers.ts';
 
 const ROWS: readonly Row[] = [
   [
     'timers-fire-in-any-order',
     'timers with the same due time do not fire in the order of their creation',
-    TIMERS,
+    'src/machines/defined/due-heap.ts',
     ' || (one.dueMs === other.dueMs && one.id < other.id)',
     '',
   ],

@@ -67,6 +67,14 @@ export function decodeEntryValue(bytes: Buffer, start: number, isReadOnly: boole
   return new SliceReader({ isReadOnly }).read(bytes, keyEnd(bytes, start), end);
 }
 
+/** Decodes entries that follow each other, one at a time. The values can be changed. */
+export function* entriesIn(run: Uint8Array): Generator<[string, unknown], void, undefined> {
+  const bytes = Buffer.from(run.buffer, run.byteOffset, run.length);
+  for (let start = 0; start < bytes.length; start = entryEnd(bytes, start)) {
+    yield [decodeKey(bytes, start), decodeEntryValue(bytes, start, false)];
+  }
+}
+
 export function entryEnd(bytes: Buffer, start: number): number {
   return start + LENGTH_BYTES + bytes.readUInt32BE(start);
 }

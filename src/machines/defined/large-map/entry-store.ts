@@ -8,6 +8,8 @@
 import { LENGTH_BYTES } from '../slices/tags.ts';
 import { DeletedKeys } from './deleted-keys.ts';
 import { entryEnd, HASH_BYTES, hasSameKey, keyEnd } from './entry-codec.ts';
+import type { IndexDefinition } from './index-options.ts';
+import { MapIndexes } from './map-indexes.ts';
 import { PAGE_BYTES, Page, SLOT_BYTES, withRoom } from './page.ts';
 import { hashOfKey, SequenceIndex } from './sequence-index.ts';
 
@@ -36,6 +38,8 @@ export class EntryStore {
   size = 0;
   pages: Page[] = [];
   base: ChangeBase | undefined;
+  /** Undefined until the map is sorted or gets an index. */
+  indexes: MapIndexes | undefined;
   #index = new SequenceIndex();
   #nextSequence = 0;
   #liveBytes = 0;
@@ -43,17 +47,17 @@ export class EntryStore {
   #low = 0;
   #high = 0;
 
-  get digest(): readonly [size: number, low: number, high: number] {
-    return [this.size, this.#low, this.#high];
+  get digest(): readonly number[] {
+    return [this.size, this.#low, this.#high, ...(this.indexes?.digest ?? [])];
   }
 
   get heapBytes(): number {
-    return OVERHEAD.store + OVERHEAD.page * this.pages.length;
+    return OVERHEAD.store + OVERHEAD.page * this.pages.length + (this.indexes?.heapBytes ?? 0);
   }
 
   /** The keys that were deleted do not count, so deleting always makes room. */
   get externalBytes(): number {
-    return this.#pageBytes + OVERHEAD.cell * this.size;
+    return this.#pageBytes + OVERHEAD.cell * this.size + (this.indexes?.externalBytes ?? 0);
   }
 
   /** Looks for the key of the entry in `source`. */
@@ -78,12 +82,17 @@ export class EntryStore {
     return this.#placeAt(at, pages[at]?.slotOf(sequence) ?? 0);
   }
 
-  /** Copies the entry from `source`. */
-  set(source: Buffer, start: number): void {
+  /**
+   * Copies the entry from `source`. Throws ERR_CONDITION if it breaks a unique index, unless
+   * `isRestored`: the changes in a snapshot are not in the order in which they were made.
+   */
+  set(source: Buffer, start: number, isRestored: boolean = false): void {
     const hash = hashOfKey(source, start);
     const place = this.find(source, start, hash);
+    if (!isRestored) this.indexes?.check(source, start, place?.page.sequenceAt(place.slot));
     if (place === undefined) return this.#append(source, start, hash);
     const { page, slot } = place;
+    this.indexes?.replace(page, slot, source, start);
     const before = this.#before(place);
     const after = this.#placeAt(place.at, slot + 1);
     this.#unlink(before, place, after);
@@ -110,6 +119,7 @@ export class EntryStore {
     this.#unlink(before, place, after);
     this.#link(1, before, after);
     this.#index.remove(hash, sequence);
+    this.indexes?.remove(page, slot);
     this.#account(page, -1);
     page.remove(slot);
     this.#account(page, 1);
@@ -127,11 +137,32 @@ export class EntryStore {
     this.pages = [];
     this.base = undefined;
     this.#index = new SequenceIndex();
+    this.indexes?.clear();
     this.size = 0;
     this.#liveBytes = 0;
     this.#pageBytes = 0;
     this.#low = 0;
     this.#high = 0;
+  }
+
+  /** A part with changes has no definitions, so the next one gets the whole map. */
+  addIndex(definition: IndexDefinition): boolean {
+    this.indexes ??= new MapIndexes(this);
+    const isNew = this.indexes.create(definition);
+    if (isNew) this.base = undefined;
+    return isNew;
+  }
+
+  dropIndex(name: string | null): boolean {
+    const existed = this.indexes?.drop(name) === true;
+    if (existed) this.base = undefined;
+    return existed;
+  }
+
+  /** Call it before the first entry, so that the indexes grow with each chunk of a snapshot. */
+  restoreIndexes(definitions: readonly IndexDefinition[]): void {
+    this.indexes = new MapIndexes(this);
+    this.indexes.restore(definitions);
   }
 
   /** Changes are tracked from now on. */
@@ -151,6 +182,7 @@ export class EntryStore {
     if (isFull) pages.push(page);
     this.#liveBytes += page.liveBytes - liveBytes;
     this.#pageBytes += page.bytes.length - pageBytes;
+    this.indexes?.add(source, start, this.#nextSequence);
     this.#index.add(hash, this.#nextSequence++);
     this.size++;
     const place = { page, at: pages.length - 1, slot: page.count - 1 };

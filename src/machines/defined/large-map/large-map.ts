@@ -1,8 +1,19 @@
 // The public face of a `LargeMap`: the interface of `Map` over an `EntryStore`.
 import type { InspectOptionsStylized } from 'node:util';
 import { invalidOption, isThenable } from '../../../host/index.ts';
+import { BOOLEAN, checkArgument, TEXT } from '../../../lib/check-arguments.ts';
 import { decodeEntryValue, decodeKey, encodeEntry, encodeKey } from './entry-codec.ts';
 import { type EntryPlace, EntryStore } from './entry-store.ts';
+import {
+  BY_KEY,
+  definitionOf,
+  definitionsOf,
+  type IndexName,
+  type IndexOptions,
+  type LargeMapOptions,
+} from './index-options.ts';
+import { IndexRange, type MapRange } from './index-range.ts';
+import type { RangeOptions } from './range-bounds.ts';
 
 const INSPECT = Symbol.for('nodejs.util.inspect.custom');
 const CONTENTS = Symbol('contents');
@@ -31,17 +42,25 @@ const DIGEST: PropertyDescriptor = {
  * console.log(accounts.get('ann')); // { cents: 500n, tags: [ 'new', 'paid' ] }
  * ```
  *
+ * With `sorted` or `indexes`, `range` reads entries in order. An index is named after a field of
+ * `V`, unless `I` lists the names.
+ *
  * @category Defined machines
  */
-export class LargeMap<V> implements Iterable<[string, V]> {
+export class LargeMap<V, I extends string = never> implements Iterable<[string, V]> {
   #store = new EntryStore();
 
   static {
     Object.defineProperty(LargeMap.prototype, INSPECT, { value: inspectMap });
   }
 
-  constructor(entries?: Iterable<readonly [string, V]> | null) {
+  constructor(
+    entries?: Iterable<readonly [string, V]> | null,
+    options?: NoInfer<LargeMapOptions<V, I>>,
+  ) {
     Object.defineProperty(this, CONTENTS, DIGEST);
+    if (options !== undefined)
+      for (const index of definitionsOf(options)) this.#store.addIndex(index);
     if (entries === undefined || entries === null) return;
     const refuse = (name: string, value: unknown) =>
       invalidOption(`LargeMap: ${name}`, value, 'pairs of a key and a value, as for a Map');
@@ -92,7 +111,8 @@ export class LargeMap<V> implements Iterable<[string, V]> {
 
   /**
    * Stores a copy of the value. A key that exists keeps its place in the order. Throws
-   * ERR_COMMAND_ENCODING, and changes nothing, if a part of the value cannot be saved.
+   * ERR_COMMAND_ENCODING if a part of the value cannot be saved, and ERR_CONDITION if it breaks a
+   * unique index. The map is then unchanged.
    */
   set(key: string, value: V): this {
     this.#store.set(encodeEntry(checkKey(key), value), 0);
@@ -144,7 +164,7 @@ export class LargeMap<V> implements Iterable<[string, V]> {
 
   /** Iterates over the keys with read-only copies of their values. */
   entries(): IterableIterator<[string, V]> {
-    return iterate(this.#store, (place) => [keyAt(place), valueAt(place) as V]);
+    return iterate(this.#store, entryAt<V>);
   }
 
   [Symbol.iterator](): IterableIterator<[string, V]> {
@@ -155,6 +175,54 @@ export class LargeMap<V> implements Iterable<[string, V]> {
   forEach(visit: (value: V, key: string, map: this) => void, thisArg?: unknown): void {
     checkFunction('forEach: visit', visit);
     for (const [key, value] of this) visit.call(thisArg, value, key, this);
+  }
+
+  /**
+   * Iterates over entries in the order of their keys, or of an index. Entries that are equal in an
+   * index are ordered by key. Throws ERR_INVALID_OPTION for an unknown index, or for a cursor from
+   * another one.
+   *
+   * ```ts
+   * import { LargeMap } from 'coxswain';
+   *
+   * const users = new LargeMap<{ age: number }>([], { indexes: { age: 'age' } });
+   * users.set('ann', { age: 41 }).set('bob', { age: 17 });
+   * console.log([...users.range({ index: 'age', gte: 18 })]); // [ [ 'ann', { age: 41 } ] ]
+   * ```
+   */
+  range<W>(
+    this: LargeMap<W, I>,
+    options: NoInfer<RangeOptions<IndexName<W, I>>> = {},
+  ): MapRange<W> {
+    // With `V` in place of `W`, a `LargeMap<Booking>` would no longer be a `LargeMap<unknown>`.
+    return new IndexRange(this.#store, options, entryAt<W>);
+  }
+
+  /**
+   * Adds an index over the entries that exist. Returns false if the map has that index. Throws
+   * ERR_INVALID_OPTION if it has another one of this name, and ERR_CONDITION if two entries break a
+   * unique one. In `openCluster`, a large index is built in slices after the command has returned,
+   * and a duplicate then fails that command.
+   */
+  addIndex<W>(
+    this: LargeMap<W, I>,
+    name: NoInfer<IndexName<W, I>>,
+    index: NoInfer<IndexOptions<W>>,
+  ): boolean {
+    return this.#store.addIndex(definitionOf(name, index));
+  }
+
+  /** Returns true if the index existed. The name may be one that the type no longer has. */
+  dropIndex(name: string): boolean {
+    checkArgument('LargeMap: dropIndex: name', name, TEXT);
+    return this.#store.dropIndex(name);
+  }
+
+  /** Changes the option `sorted`. The order by key is built like an index. */
+  setSorted(sorted: boolean): void {
+    checkArgument('LargeMap: setSorted: sorted', sorted, BOOLEAN);
+    if (sorted) this.#store.addIndex(BY_KEY);
+    else this.#store.dropIndex(null);
   }
 
   #find(key: string): EntryPlace | undefined {
@@ -192,6 +260,10 @@ function iterate<T>(store: EntryStore, read: (place: EntryPlace) => T): Iterable
   }
   // Leaving a loop early does not end the iterator of a `Map` either.
   return Object.defineProperty(walk(), 'return', { value: undefined });
+}
+
+function entryAt<V>(place: EntryPlace): [string, V] {
+  return [keyAt(place), valueAt(place) as V];
 }
 
 function keyAt({ page, slot }: EntryPlace): string {

@@ -54,6 +54,11 @@ export class PageLoan {
       to = entryEnd(bytes, start);
     }
     copy(bytes.subarray(from, to));
+    this.release();
+  }
+
+  /** Gives the buffer back unread. */
+  release(): void {
     this.#buffer.readers--;
   }
 }
@@ -153,7 +158,7 @@ export class Page {
     this.#compact(withRoom(this.liveBytes));
   }
 
-  /** Each borrower must read the loan at most once. */
+  /** Each borrower must read or release the loan at most once. */
   lend(): PageLoan {
     this.#buffer.readers++;
     this.#loan ??= new PageLoan(this.#buffer, this.count);

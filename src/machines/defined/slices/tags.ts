@@ -44,6 +44,9 @@ export const MAP_BEGINS = 128;
 export const DELETIONS = 129;
 export const TIMERS = 130;
 export const SLICES_BEGIN = 131;
+export const OUTBOX = 132;
+/** Follows `MAP_BEGINS` of a whole map: the definitions of its indexes, as JSON. */
+export const INDEXES = 140;
 
 export const BINARIES: readonly string[] = [
   'ArrayBuffer',

@@ -332,7 +332,7 @@ export class KvState {
     };
     let version: Version;
     if (received !== undefined && copy !== undefined && received.take !== 'merged') {
-      version = mergeReceived(received.take, copy, place, this.machineVersion);
+      version = mergeReceived(write, copy, place, this.machineVersion);
     } else {
       const old = rollbackTo === undefined ? undefined : this.versionOf(name, rollbackTo);
       const { checksumAlgorithm } = this.settings;

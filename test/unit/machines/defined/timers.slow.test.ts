@@ -3,7 +3,7 @@ import { combineMachines, createMemoryCluster, defineMachine, partOf } from 'cox
 import { ManualClock, simulate, stateMachineSuite } from 'coxswain/testkit';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { createPrng, nextFloat } from '../../../../src/lib/prng.ts';
-import { PendingTimers } from '../../../../src/machines/defined/timers/timers.ts';
+import { PendingTimers } from '../../../../src/machines/defined/timers.ts';
 import type { Untyped } from '../../../support/defined/bank.ts';
 import {
   freeAddress,

@@ -142,6 +142,15 @@ const cases: readonly RulesTest[] = [
     alert_rule_test: expecting('machine-faulty', { '1m': { member: 'b' } }),
   },
   {
+    name: 'messages-stuck fires for its own reason alone',
+    interval: '15s',
+    input_series: [
+      series('health_reason', 'member="a",reason="machine-slow"', '1x9'),
+      series('health_reason', 'member="b",reason="messages-stuck"', '1x9'),
+    ],
+    alert_rule_test: expecting('messages-stuck', { '1m': { member: 'b' } }),
+  },
+  {
     name: 'store-slow fires when one write in fifty takes too long',
     interval: '15s',
     input_series: [

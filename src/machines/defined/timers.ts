@@ -7,9 +7,10 @@
 // A block of a snapshot is a list in MessagePack: the last id that was given out, and then the id,
 // due time, name and input of each of its timers.
 
-import { MsgpackReader, MsgpackWriter } from '../../../encoding/msgpack/index.ts';
-import { frameError } from '../../../lib/bytes.ts';
-import { foldValue } from '../fold-value.ts';
+import { MsgpackReader, MsgpackWriter } from '../../encoding/msgpack/index.ts';
+import { frameError } from '../../lib/bytes.ts';
+import { DueHeap, type HeapItem } from './due-heap.ts';
+import { bytesOf, foldValue } from './fold-value.ts';
 
 export interface PendingTimer {
   readonly id: number;
@@ -20,10 +21,7 @@ export interface PendingTimer {
   readonly input: unknown;
 }
 
-interface HeapNode extends PendingTimer {
-  /** Its place in the heap. */
-  at: number;
-}
+type TimerNode = PendingTimer & HeapItem;
 
 const FIELDS = 4;
 /** A block ends once its timers take this much memory. */
@@ -32,14 +30,14 @@ const BLOCK_BYTES = 512 * 1024;
 const NODE_BYTES = 150;
 
 export class PendingTimers {
-  readonly #heap: HeapNode[] = [];
-  readonly #byId = new Map<number, HeapNode>();
+  readonly #heap = new DueHeap<TimerNode>();
+  readonly #byId = new Map<number, TimerNode>();
   #lastId = 0;
   #hash = 0;
   #heapBytes = 0;
 
   get size(): number {
-    return this.#heap.length;
+    return this.#heap.size;
   }
 
   /** 0 if no timer was ever set. */
@@ -49,7 +47,7 @@ export class PendingTimers {
 
   /** The timer that fires next. */
   get first(): PendingTimer | undefined {
-    return this.#heap[0];
+    return this.#heap.first;
   }
 
   get digest(): string {
@@ -72,15 +70,14 @@ export class PendingTimers {
     if (node === undefined) return false;
     this.#byId.delete(id);
     this.#count(node, -1);
-    const last = this.#heap.pop() as HeapNode;
-    if (last !== node) this.#place(last, this.#sink(last, this.#rise(last, node.at)));
+    this.#heap.delete(node);
     return true;
   }
 
   /** The timers as they are now. Each block is encoded when it is read. */
   view(): Iterable<Uint8Array> {
     const lastId = this.#lastId;
-    const timers = this.#heap.slice();
+    const timers = this.#heap.copy();
     return { [Symbol.iterator]: () => blocksOf(lastId, timers) };
   }
 
@@ -99,10 +96,10 @@ export class PendingTimers {
     }
   }
 
-  #insert(node: HeapNode): void {
+  #insert(node: TimerNode): void {
     this.#byId.set(node.id, node);
     this.#count(node, 1);
-    this.#place(node, this.#rise(node, this.#heap.push(node) - 1));
+    this.#heap.add(node);
   }
 
   #count({ dueMs, id, input, name }: PendingTimer, sign: 1 | -1): void {
@@ -110,43 +107,6 @@ export class PendingTimers {
     this.#hash = (this.#hash + sign * Math.imul(hash, hash | 1)) | 0;
     this.#heapBytes += sign * (NODE_BYTES + bytesOf(input));
   }
-
-  /** Moves later parents down into the gap at `from`. Returns where the gap is then. */
-  #rise(node: HeapNode, from: number): number {
-    let at = from;
-    while (at > 0) {
-      const parent = this.#heap[(at - 1) >> 1] as HeapNode;
-      if (isBefore(parent, node)) break;
-      this.#place(parent, at);
-      at = (at - 1) >> 1;
-    }
-    return at;
-  }
-
-  /** Moves earlier children up into the gap at `from`. Returns where the gap is then. */
-  #sink(node: HeapNode, from: number): number {
-    const heap = this.#heap;
-    let at = from;
-    while (2 * at + 1 < heap.length) {
-      const left = heap[2 * at + 1] as HeapNode;
-      const right = heap[2 * at + 2] ?? left;
-      const child = isBefore(right, left) ? right : left;
-      if (isBefore(node, child)) break;
-      const next = child.at;
-      this.#place(child, at);
-      at = next;
-    }
-    return at;
-  }
-
-  #place(node: HeapNode, at: number): void {
-    this.#heap[at] = node;
-    node.at = at;
-  }
-}
-
-function isBefore(one: PendingTimer, other: PendingTimer): boolean {
-  return one.dueMs < other.dueMs || (one.dueMs === other.dueMs && one.id < other.id);
 }
 
 function* blocksOf(lastId: number, timers: readonly PendingTimer[]): Generator<Uint8Array, void> {
@@ -163,14 +123,4 @@ function* blocksOf(lastId: number, timers: readonly PendingTimer[]): Generator<U
     bytes += NODE_BYTES + bytesOf(input);
   }
   yield writer.write(list);
-}
-
-/** Estimates the memory of an input. */
-function bytesOf(value: unknown): number {
-  if (typeof value === 'string') return 24 + 2 * value.length;
-  if (typeof value !== 'object' || value === null) return 0;
-  if (value instanceof Uint8Array) return 200 + value.length;
-  let bytes = 56;
-  for (const item of Object.values(value)) bytes += 24 + bytesOf(item);
-  return bytes;
 }

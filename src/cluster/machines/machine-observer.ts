@@ -1,0 +1,22 @@
+// What a `SupervisedMachine`, here `M`, tells and asks the one who watches over it.
+import type { CoxswainError } from '../../errors.ts';
+import type { FiredStep } from './index-builds.ts';
+import type { CallKind } from './outcomes.ts';
+
+/** The methods are called while the node applies an entry, so they must not call the node. */
+export interface MachineObserver<M> {
+  /** The last term in which this member has led, so callers get the results of its entries. */
+  readonly ledTerm: number;
+  /** A command or a query is about to run, or a function without a caller has run. */
+  called(supervised: M, kind: CallKind | 'query', name: string, index: number): void;
+  /** A function without a caller has thrown. */
+  stepFailed(supervised: M, step: FiredStep, index: number, error: unknown): void;
+  threw(supervised: M, kind: 'command' | 'query', name: string, error: unknown): void;
+  suspended(supervised: M, error: CoxswainError): void;
+  /** The error for the calls of a suspended machine, if no other member can repair it. */
+  failureOf(supervised: M): CoxswainError | undefined;
+  /** Its state was encoded, and `measured` is new. */
+  measured(supervised: M): void;
+  /** The end of a message that says which members lack a version; or the empty string. */
+  whoLacks(machine: string, version: number): string;
+}

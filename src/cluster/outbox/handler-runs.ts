@@ -1,0 +1,209 @@
+// The attempts of one consumer: the handlers that run, and the ends that are not logged yet.
+import { isNativeError } from 'node:util/types';
+import type { Cancel, Clock } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { messageOf, reasonOf } from '../../lib/error-helpers.ts';
+import {
+  type AttemptEnd,
+  bytesOf,
+  errorIn,
+  type HandedMessage,
+  isFinal,
+  type MessageError,
+  replyToError,
+  unwrap,
+  wrap,
+} from '../../machines/defined/index.ts';
+import type { ConsumeHandler } from './consume-options.ts';
+
+export interface HandlerRunsParts {
+  readonly clock: Clock;
+  readonly handler: ConsumeHandler;
+  readonly timeoutMs: number | undefined;
+  /** The ends in one exchange take at most this much memory. */
+  readonly maxBytes: () => number;
+  /** An attempt has ended; with an error unless `how` is `done`. */
+  readonly ended: (how: AttemptEnd[2], id: string, error: unknown) => void;
+}
+
+interface RunningAttempt {
+  readonly message: HandedMessage;
+  readonly startMs: number;
+  /** It is created when it is needed, since most of the time of a short handler would go to it. */
+  controller: AbortController | undefined;
+  cancelTimeout: Cancel | undefined;
+}
+
+/** An error that does not fit into a command keeps this many characters. */
+const SHORT_TEXT = 200;
+
+export class HandlerRuns {
+  readonly #parts: HandlerRunsParts;
+  /** By the numbers of their messages, the oldest first. */
+  readonly #running = new Map<number, RunningAttempt>();
+  readonly #ends = new Map<number, AttemptEnd>();
+  /** A worker learns the limit of the members only from their refusals. */
+  #batchBytes = Number.POSITIVE_INFINITY;
+
+  constructor(parts: HandlerRunsParts) {
+    this.#parts = parts;
+  }
+
+  get running(): number {
+    return this.#running.size;
+  }
+
+  get unlogged(): number {
+    return this.#ends.size;
+  }
+
+  get oldest(): { readonly id: string; readonly startMs: number } | undefined {
+    for (const { message, startMs } of this.#running.values()) return { id: message[2], startMs };
+    return undefined;
+  }
+
+  /** The messages that this consumer believes it holds. */
+  numbers(): readonly number[] {
+    return [...this.#running.keys(), ...this.#ends.keys()];
+  }
+
+  start(message: HandedMessage): void {
+    const { clock, handler, timeoutMs } = this.#parts;
+    const [number, attempt, id, key, input] = message;
+    this.forget(number, () => lostLease('the message was handed out again'));
+    const run: RunningAttempt = {
+      message,
+      startMs: clock.now(),
+      controller: undefined,
+      cancelTimeout: timeoutMs === undefined ? undefined : clock.after(timeoutMs, () => late()),
+    };
+    const late = () => {
+      const error = new CoxswainError(
+        'ERR_TIMEOUT',
+        `the handler has not ended in ${timeoutMs} ms`,
+      );
+      this.#end(run, 'threw', error);
+      controllerOf(run).abort(error);
+    };
+    const context = {
+      id,
+      key,
+      attempt,
+      get signal() {
+        return controllerOf(run).signal;
+      },
+    };
+    this.#running.set(number, run);
+    new Promise((resolve) => resolve(handler(unwrap(input), context))).then(
+      (result) => (isNativeError(result) ? this.#threw(run, result) : this.#returned(run, result)),
+      (thrown) => this.#threw(run, thrown),
+    );
+  }
+
+  /** A result that follows still counts, unless another consumer has got the message by then. */
+  abortAll(reason: Error): void {
+    for (const run of [...this.#running.values()]) controllerOf(run).abort(reason);
+  }
+
+  /** Waits no longer for the handlers. */
+  abandonAll(reason: Error): void {
+    for (const run of [...this.#running.values()]) {
+      this.#end(run, 'aborted', reason);
+      controllerOf(run).abort(reason);
+    }
+  }
+
+  forget(number: number, reason: () => Error): void {
+    const run = this.#running.get(number);
+    this.#ends.delete(number);
+    if (run === undefined) return;
+    this.#running.delete(number);
+    run.cancelTimeout?.();
+    controllerOf(run).abort(reason());
+  }
+
+  /** The ends for the next exchange. They stay until `logged` is called. */
+  batch(): readonly AttemptEnd[] {
+    const batch: AttemptEnd[] = [];
+    let left = Math.min(this.#parts.maxBytes(), this.#batchBytes);
+    for (const end of this.#ends.values()) {
+      left -= bytesOf(end);
+      if (left < 0 && batch.length > 0) break;
+      batch.push(end);
+    }
+    return batch;
+  }
+
+  logged(batch: readonly AttemptEnd[]): void {
+    for (const [number] of batch) this.#ends.delete(number);
+  }
+
+  /** The members have refused this batch as too large, so the next one is smaller. */
+  shrink(batch: readonly AttemptEnd[], refusal: Error): void {
+    const [end] = batch;
+    if (batch.length > 1) this.#batchBytes = bytesOf(batch) / 2;
+    if (end === undefined || batch.length > 1) return;
+    const [number, attempt, how, value] = end;
+    const { code, message, name } = (
+      how === 'done' ? plainError(cannotBeSaved(refusal)) : value
+    ) as MessageError;
+    const error = plainError({ code, name, message: message.slice(0, SHORT_TEXT) });
+    this.#ends.set(number, [number, attempt, how === 'done' ? 'unsaved' : how, error]);
+  }
+
+  #threw(run: RunningAttempt, thrown: unknown): void {
+    const error = readable(thrown);
+    const isAborted = run.controller?.signal.aborted === true;
+    this.#end(run, isFinal(error) ? 'final' : isAborted ? 'aborted' : 'threw', error);
+  }
+
+  #returned(run: RunningAttempt, result: unknown): void {
+    try {
+      const wrapped = wrap(result, 'result');
+      const most = this.#parts.maxBytes();
+      if (bytesOf(wrapped) > most) throw new RangeError(`it takes more than ${most} bytes`);
+      this.#end(run, 'done', wrapped instanceof Uint8Array ? new Uint8Array(wrapped) : wrapped);
+    } catch (cause) {
+      this.#end(run, 'unsaved', cannotBeSaved(cause));
+    }
+  }
+
+  #end(run: RunningAttempt, how: AttemptEnd[2], value: unknown): void {
+    const [number, attempt, id] = run.message;
+    if (this.#running.get(number) !== run) return;
+    this.#running.delete(number);
+    run.cancelTimeout?.();
+    this.#ends.set(number, [number, attempt, how, how === 'done' ? value : plainError(value)]);
+    this.#parts.ended(how, id, value);
+  }
+}
+
+export function lostLease(why: string): CoxswainError {
+  return new CoxswainError('ERR_LEASE_LOST', `this attempt has ended, because ${why}`);
+}
+
+function controllerOf(run: RunningAttempt): AbortController {
+  run.controller ??= new AbortController();
+  return run.controller;
+}
+
+function cannotBeSaved(cause: unknown): CoxswainError {
+  const message = `the result of the handler cannot be saved: ${messageOf(cause)}`;
+  return new CoxswainError('ERR_COMMAND_ENCODING', message, { cause });
+}
+
+/** A handler may throw anything, even an object whose properties throw. */
+function readable(thrown: unknown): unknown {
+  try {
+    plainError(thrown);
+    return thrown;
+  } catch {
+    return new Error('the handler threw what cannot be read');
+  }
+}
+
+/** A connection that fails on several addresses gives an error without a message. */
+function plainError(thrown: unknown): unknown {
+  const error = errorIn(replyToError(thrown, false));
+  return errorIn(replyToError({ ...error, message: `${reasonOf(thrown)}` }, false));
+}

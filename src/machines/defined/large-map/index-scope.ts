@@ -1,0 +1,40 @@
+// Connects a `LargeMap` with the step of a machine in which it gets an index.
+//
+// The problem: a map does not know its machine, and a command is synchronous. But the runner of the
+// machine has to refuse an index that another member cannot read, and to build a large one after
+// the command, in slices.
+//
+// The rule: the runner opens a scope around each step. Without a scope, an index is built at once.
+// An index that is needed before the end of its step is built at that moment, so no result depends
+// on the slices.
+
+/** Each call builds for a few ms, and returns true at the end. It throws at a duplicate. */
+export type IndexBuild = () => boolean;
+
+export interface IndexScope {
+  /** Throws if some member could not read an index or a message. `what` names it. */
+  admit(what: string): void;
+  /** The build must be finished before the next step. */
+  defer(build: IndexBuild): void;
+}
+
+/** It is set only while a synchronous step runs. */
+let current: IndexScope | undefined;
+
+export function withIndexScope<A, R>(
+  scope: IndexScope | undefined,
+  step: (argument: A) => R,
+  argument: A,
+): R {
+  const outer = current;
+  current = scope;
+  try {
+    return step(argument);
+  } finally {
+    current = outer;
+  }
+}
+
+export function indexScope(): IndexScope | undefined {
+  return current;
+}

@@ -1,0 +1,115 @@
+// One order of the entries of a `LargeMap`. Each entry that has all its fields has one record:
+//
+//   the fields · the key · the sequence number, by which the store finds the entry
+//
+// Records follow from the entries, so snapshots and digests have only the definition.
+import { shownKey } from '../../../encoding/msgpackr/index.ts';
+import { CoxswainError } from '../../../errors.ts';
+import { decodeKey } from './entry-codec.ts';
+import { type FieldName, writeField, writeKey } from './field-reader.ts';
+import { type IndexDefinition, titleOf } from './index-options.ts';
+import type { Page } from './page.ts';
+import { RecordTree } from './record-tree.ts';
+import { compareBytes, SEQUENCE_BYTES, SortKey } from './sort-key.ts';
+
+/** What an index needs from its `EntryStore`. */
+export interface IndexedEntries {
+  readonly size: number;
+  readonly pages: readonly Page[];
+  from(sequence: number): { readonly page: Page; readonly slot: number } | undefined;
+}
+
+/** All indexes share these, since there may be many. */
+const OLD = /* @__PURE__ */ new SortKey();
+const NEW = /* @__PURE__ */ new SortKey();
+
+export class MapIndex {
+  readonly definition: IndexDefinition;
+  readonly name: string | null;
+  readonly isUnique: boolean;
+  readonly tree: RecordTree = new RecordTree();
+  /** The number of pages whose entries it has, or undefined once it is built. */
+  builtPages: number | undefined = 0;
+  readonly #fields: readonly FieldName[];
+  readonly #entries: IndexedEntries;
+
+  constructor(definition: IndexDefinition, entries: IndexedEntries) {
+    const [name, fields, isUnique] = definition;
+    this.definition = definition;
+    this.name = name;
+    this.isUnique = isUnique;
+    this.#fields = fields.map((text) => ({ text, bytes: Buffer.from(text) }));
+    this.#entries = entries;
+  }
+
+  /** Adds the entries of some more pages. Throws ERR_CONDITION at a duplicate. */
+  build(pageCount: number): void {
+    const { pages } = this.#entries;
+    const from = this.builtPages ?? pages.length;
+    const until = Math.min(pages.length, from + pageCount);
+    for (const page of pages.slice(from, until)) {
+      for (let slot = 0; slot < page.count; slot++) {
+        const start = page.startOf(slot);
+        if (this.isUnique) this.check(page.bytes, start, undefined);
+        this.add(page.bytes, start, page.sequenceAt(slot));
+      }
+    }
+    this.builtPages = until === pages.length ? undefined : until;
+  }
+
+  /** Throws ERR_CONDITION if another entry than `own` has the fields of the one in `source`. */
+  check(source: Buffer, start: number, own: number | undefined): void {
+    if (!this.#writeFields(NEW, source, start)) return;
+    const { leaf: at, slot } = this.tree.seek(NEW.bytes, NEW.length);
+    const leaf = this.tree.leaves[at];
+    if (leaf === undefined) return;
+    const from = leaf.startOf(slot);
+    const end = leaf.startOf(slot + 1);
+    const fieldsEnd = Math.min(end, from + NEW.length);
+    if (compareBytes(leaf.bytes, from, fieldsEnd, NEW.bytes, NEW.length) !== 0) return;
+    const sequence = leaf.bytes.readUIntBE(end - SEQUENCE_BYTES, SEQUENCE_BYTES);
+    if (sequence !== own) throw this.#duplicate(sequence, decodeKey(source, start));
+  }
+
+  add(source: Buffer, start: number, sequence: number): void {
+    if (!this.#writeFields(NEW, source, start)) return;
+    writeKey(NEW, source, start);
+    this.tree.insert(NEW.sequence(sequence).bytes, NEW.length);
+  }
+
+  remove(page: Page, slot: number): void {
+    if (this.#writeFields(OLD, page.bytes, page.startOf(slot))) this.#removeOld(page, slot);
+  }
+
+  /** Call it before the entry in this slot is replaced by the one in `source`. */
+  replace(page: Page, slot: number, source: Buffer, start: number): void {
+    if (this.name === null) return;
+    const had = this.#writeFields(OLD, page.bytes, page.startOf(slot));
+    const has = this.#writeFields(NEW, source, start);
+    if (had && has && OLD.equals(NEW)) return;
+    if (had) this.#removeOld(page, slot);
+    if (!has) return;
+    writeKey(NEW, source, start);
+    this.tree.insert(NEW.sequence(page.sequenceAt(slot)).bytes, NEW.length);
+  }
+
+  #removeOld(page: Page, slot: number): void {
+    writeKey(OLD, page.bytes, page.startOf(slot));
+    this.tree.remove(OLD.sequence(page.sequenceAt(slot)).bytes, OLD.length);
+  }
+
+  #writeFields(key: SortKey, source: Buffer, start: number): boolean {
+    key.reset();
+    for (const field of this.#fields) if (!writeField(key, source, start, field)) return false;
+    return true;
+  }
+
+  #duplicate(sequence: number, key: string): CoxswainError {
+    const place = this.#entries.from(sequence);
+    const other = place && decodeKey(place.page.bytes, place.page.startOf(place.slot));
+    const message =
+      `LargeMap: ${titleOf(this.name)} is unique, but the entry ${shownKey(key)} has the same ` +
+      `${this.definition[1].join(' and ')} as the entry ${shownKey(other)}`;
+    return new CoxswainError('ERR_CONDITION', message, { outcome: 'not-applied' });
+  }
+}

@@ -1,0 +1,75 @@
+// Lists, retries and drops the dead messages of one machine. Even a list is a logged call, so only
+// a caller who may write sees the inputs.
+import type { WaitOptions } from '../../../contracts/index.ts';
+import { checkArgument, checkOptions, TEXT, WAIT } from '../../../lib/check-arguments.ts';
+import { unwrap } from '../envelopes.ts';
+import {
+  callOutbox,
+  type DeadReply,
+  type DeadRequest,
+  MAX_DEAD_PER_CALL,
+  type OutboxProposer,
+} from './outbox-calls.ts';
+import type { MessageError } from './outbox-types.ts';
+
+/** A message that gets no further attempt until it is retried. */
+export interface DeadMessage {
+  readonly id: string;
+  readonly name: string;
+  /** Later messages with this key wait for it. */
+  readonly key: string | undefined;
+  readonly input: unknown;
+  /** How many attempts have begun, and how the last one ended. */
+  readonly attempts: number;
+  readonly error: MessageError | undefined;
+  /** When it died, in ms since 1970. */
+  readonly sinceMs: number;
+}
+
+/** The dead messages of a machine. All methods need `write`; `timeoutMs` is for each page. */
+export interface DeadMessages {
+  /** Yields them in the order in which they were enqueued, and reads a page at a time. */
+  list(options?: WaitOptions): AsyncIterableIterator<DeadMessage>;
+  /** Gives a message all its attempts again. Resolves with false if it is not dead. */
+  retry(id: string, options?: WaitOptions): Promise<boolean>;
+  /** Retries every dead message once, and resolves with their number. */
+  retryAll(options?: WaitOptions): Promise<number>;
+  /** Deletes a message; neither `done` nor `failed` runs. Resolves with false if it is not dead. */
+  drop(id: string, options?: WaitOptions): Promise<boolean>;
+}
+
+const LISTED_PER_CALL = 200;
+const NONE: DeadReply = { count: 0, messages: [], next: undefined };
+
+export function deadMessagesOf(proposer: OutboxProposer): DeadMessages {
+  const call = async (request: DeadRequest, options: WaitOptions) =>
+    ((await callOutbox(proposer, request, options)) as DeadReply | undefined) ?? NONE;
+  async function* pages(type: DeadRequest['type'], limit: number, options: WaitOptions) {
+    for (let after: number | undefined = 0; after !== undefined; ) {
+      const page = await call({ type, after, limit }, options);
+      yield page;
+      after = page.next;
+    }
+  }
+  const change = async (type: 'retry' | 'drop', id: string, options: WaitOptions = {}) => {
+    checkArgument(`${type}: id`, id, TEXT);
+    checkOptions(type, options, WAIT);
+    return (await call({ type, id, after: 0, limit: 1 }, options)).count > 0;
+  };
+  return {
+    async *list(options = {}) {
+      checkOptions('list', options, WAIT);
+      for await (const { messages } of pages('dead', LISTED_PER_CALL, options)) {
+        for (const message of messages) yield { ...message, input: unwrap(message.input) };
+      }
+    },
+    async retryAll(options = {}) {
+      checkOptions('retryAll', options, WAIT);
+      let total = 0;
+      for await (const { count } of pages('retry', MAX_DEAD_PER_CALL, options)) total += count;
+      return total;
+    },
+    retry: (id, options) => change('retry', id, options),
+    drop: (id, options) => change('drop', id, options),
+  };
+}

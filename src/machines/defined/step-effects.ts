@@ -1,0 +1,159 @@
+// Gives each step its context, with `after`, `cancel` and `enqueue`, and checks their arguments.
+import type { ApplyContext } from '../../contracts/index.ts';
+import { isSafeText, UnsupportedValue } from '../../encoding/msgpackr/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { invalidOption } from '../../host/index.ts';
+import { ANYTHING, checkOptions } from '../../lib/check-arguments.ts';
+import type { CheckedDefinition } from './check-definition.ts';
+import type { GivenContext } from './definition.ts';
+import { wrap } from './envelopes.ts';
+import { bytesOf } from './fold-value.ts';
+import { indexScope } from './large-map/index-scope.ts';
+import { MessageStore } from './outbox/message-store.ts';
+import { enqueue } from './outbox/outbox.ts';
+import type { EnqueueOptions } from './outbox/outbox-types.ts';
+import { PendingTimers } from './timers.ts';
+
+const DELAY = `a number of ms from 0 to ${Number.MAX_SAFE_INTEGER}`;
+/** The reply that hands out a message must fit into a frame and a session. */
+const MAX_INPUT_BYTES = 2 * 1024 * 1024;
+const MAX_KEY_LENGTH = 4096;
+const ENQUEUE = { key: ANYTHING };
+
+type DeclaredNames = Pick<CheckedDefinition, 'outbox' | 'timers'>;
+
+export class StepEffects {
+  timers: PendingTimers = new PendingTimers();
+  messages: MessageStore = new MessageStore();
+  /** The definition that runs. */
+  names: DeclaredNames;
+  readonly #subjectOf: (call: string) => string;
+  /** The function that is running, and its entry. */
+  #call: string | undefined;
+  #entry: ApplyContext | undefined;
+
+  /** `subjectOf` returns how an error about this call begins. */
+  constructor(names: DeclaredNames, subjectOf: (call: string) => string) {
+    this.names = names;
+    this.#subjectOf = subjectOf;
+  }
+
+  /** Returns the context for one function. It can have effects until `end` is called. */
+  begin(call: string, entry: ApplyContext, session: number | undefined): GivenContext {
+    this.#call = call;
+    this.#entry = entry;
+    return new StepContext(entry, session, this);
+  }
+
+  end(): void {
+    this.#entry = undefined;
+  }
+
+  readonly after = (delayMs: number, name: string, input?: unknown): number => {
+    const { timeMs } = this.#requireCall('after');
+    if (!(typeof delayMs === 'number' && delayMs >= 0 && delayMs <= Number.MAX_SAFE_INTEGER)) {
+      throw invalidOption(this.#named('context.after: delayMs'), delayMs, DELAY);
+    }
+    if (!this.names.timers.has(name)) {
+      const accepted =
+        [...this.names.timers.keys()].join(', ') || 'a name in timers, which is empty';
+      throw invalidOption(this.#named('context.after: name'), name, accepted);
+    }
+    return this.timers.add(Math.ceil(timeMs + delayMs), name, this.#kept('timer', name, input));
+  };
+
+  readonly cancel = (timer: number | undefined): boolean => {
+    this.#requireCall('cancel');
+    if (typeof timer === 'number') return this.timers.delete(timer);
+    if (timer === undefined || timer === null) return false;
+    throw invalidOption(this.#named('context.cancel: timer'), timer, 'a result of context.after');
+  };
+
+  readonly enqueue = (name: string, given?: unknown, options?: EnqueueOptions): string => {
+    const entry = this.#requireCall('enqueue');
+    const { outbox } = this.names;
+    if (!outbox.has(name)) {
+      const accepted = [...outbox.keys()].join(', ') || 'a name in outbox, which is empty';
+      throw invalidOption(this.#named('context.enqueue: name'), name, accepted);
+    }
+    const key = options === undefined ? undefined : this.#keyIn(options);
+    const input = this.#kept('message', name, given);
+    if (bytesOf(input) > MAX_INPUT_BYTES) {
+      const message = `the message '${name}' takes more than 2 MiB. Let its handler read the data`;
+      throw new CoxswainError('ERR_COMMAND_TOO_LARGE', this.#named(message));
+    }
+    if (this.messages.lastNumber === 0) indexScope()?.admit(this.#named(`the message '${name}'`));
+    return enqueue(this.messages, entry, { name, key, input });
+  };
+
+  #keyIn(options: EnqueueOptions): string | undefined {
+    checkOptions(this.#named('context.enqueue'), options, ENQUEUE);
+    const { key } = options;
+    if (key === undefined) return undefined;
+    if (typeof key === 'string' && key.length <= MAX_KEY_LENGTH && isSafeText(key)) return key;
+    const accepted = `well-formed text of up to ${MAX_KEY_LENGTH} characters`;
+    throw invalidOption(this.#named('context.enqueue: key'), key, accepted);
+  }
+
+  #kept(kind: 'message' | 'timer', name: string, input: unknown): unknown {
+    try {
+      const wrapped = wrap(input, 'input');
+      // The bytes may be a view of a buffer that is much longer.
+      return wrapped instanceof Uint8Array ? new Uint8Array(wrapped) : wrapped;
+    } catch (cause) {
+      if (!(cause instanceof UnsupportedValue)) throw cause;
+      const message = this.#named(`the ${kind} '${name}' cannot be saved: ${cause.message}`);
+      throw new CoxswainError('ERR_COMMAND_ENCODING', message, { cause });
+    }
+  }
+
+  /** Only this member would have the effect, because no entry of the log causes it. */
+  #requireCall(method: string): ApplyContext {
+    if (this.#entry !== undefined) return this.#entry;
+    const message = `${this.#subjectOf(`context.${method}`)} was called outside of its command`;
+    throw new CoxswainError('ERR_INVALID_OPTION', message);
+  }
+
+  #named(text: string): string {
+    return `${this.#subjectOf(this.#call ?? '')}: ${text}`;
+  }
+}
+
+/** The functions are getters, so they can be destructured, and a copy of the context is data. */
+class StepContext implements GivenContext {
+  readonly index: number;
+  readonly term: number;
+  readonly timeMs: number;
+  readonly wallMs: number;
+  readonly machineVersion: number;
+  readonly session: number | undefined;
+  readonly #entry: ApplyContext;
+  readonly #effects: StepEffects;
+
+  constructor(entry: ApplyContext, session: number | undefined, effects: StepEffects) {
+    this.index = entry.index;
+    this.term = entry.term;
+    this.timeMs = entry.timeMs;
+    this.wallMs = entry.wallMs ?? entry.timeMs;
+    this.machineVersion = entry.machineVersion;
+    this.session = session;
+    this.#entry = entry;
+    this.#effects = effects;
+  }
+
+  get random(): () => number {
+    return () => this.#entry.random();
+  }
+
+  get after(): GivenContext['after'] {
+    return this.#effects.after;
+  }
+
+  get cancel(): GivenContext['cancel'] {
+    return this.#effects.cancel;
+  }
+
+  get enqueue(): GivenContext['enqueue'] {
+    return this.#effects.enqueue;
+  }
+}

@@ -1,0 +1,26 @@
+// A LargeMap with indexes, as 0.3 stores and sends it.
+import { readFileSync } from 'node:fs';
+import { Readable } from 'node:stream';
+import type { SnapshotMeta } from 'coxswain';
+import { expect, test } from 'vitest';
+import { entriesIn } from '../../src/machines/defined/index.ts';
+import { Bookings, ORDERS, saveBookings } from './indexes.ts';
+
+const stored = JSON.parse(readFileSync(new URL('indexes-0.3.json', import.meta.url), 'utf8'));
+
+test('a defined machine restores the indexes of 0.3, and continues at its cursors', async () => {
+  const machine = Bookings.create();
+  const [whole, changes] = stored.parts.map((hex) => Readable.from([Buffer.from(hex, 'hex')]));
+  await machine.restore(whole, { hasMore: true } as SnapshotMeta);
+  await machine.restoreChanges?.(changes, {} as SnapshotMeta);
+  const rests = ORDERS.map((order, at) => {
+    const range = machine.state.range({ ...order, cursor: stored.cursors[at] });
+    return [...range].map(([key]) => key).join('');
+  });
+  expect([rests, machine.digest?.()]).toEqual([['bc', 'bc', 'ba'], stored.digest]);
+  expect([...entriesIn(Buffer.from(stored.scanned, 'hex'))]).toEqual([...machine.state]);
+});
+
+test('a defined machine writes indexes, cursors and the parts of a scan as 0.3 did', () => {
+  expect(saveBookings()).toEqual(stored);
+});

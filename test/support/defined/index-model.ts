@@ -1,0 +1,94 @@
+// What the indexes of a LargeMap must do, written with a Map, a filter and a sort.
+import type { Untyped } from './bank.ts';
+
+interface ModelIndex {
+  readonly fields: readonly string[];
+  readonly unique?: boolean;
+}
+
+const RANKS = ['boolean', 'number', 'bigint', 'object', 'string'];
+
+function order(one: Untyped, other: Untyped): number {
+  const byType = RANKS.indexOf(typeof one) - RANKS.indexOf(typeof other);
+  if (byType !== 0) return byType;
+  const [left, right] = [one.valueOf(), other.valueOf()];
+  const byNaN = Number(Number.isNaN(left)) - Number(Number.isNaN(right));
+  return byNaN || (left < right ? -1 : left > right ? 1 : 0);
+}
+
+function orderOfRows(one: Untyped[], other: Untyped[]): number {
+  return one.reduce((found, value, at) => found || order(value, other[at]), 0);
+}
+
+export class IndexModel {
+  readonly entries = new Map<string, Untyped>();
+  readonly indexes: Map<string | null, ModelIndex>;
+
+  constructor(indexes: Record<string, ModelIndex>) {
+    this.indexes = new Map([[null, { fields: [] }], ...Object.entries(indexes)]);
+  }
+
+  static accepts(value: unknown): boolean {
+    return value instanceof Date || (typeof value !== 'object' && value !== undefined);
+  }
+
+  set(key: string, value: unknown): void {
+    for (const index of this.indexes.values()) this.#check(index, key, value);
+    this.entries.set(key, value);
+  }
+
+  delete(key: string): void {
+    this.entries.delete(key);
+  }
+
+  clear(): void {
+    this.entries.clear();
+  }
+
+  setSorted(): void {}
+
+  addIndex(name: string, index: ModelIndex): void {
+    if (this.indexes.has(name)) return;
+    for (const [key, value] of this.entries) this.#check(index, key, value);
+    this.indexes.set(name, index);
+  }
+
+  dropIndex(name: string): void {
+    this.indexes.delete(name);
+  }
+
+  keysIn({ after, equals = [], gt, gte, index = null, lt, lte, prefix, reverse }: Untyped) {
+    const fixed = Array.isArray(equals) ? equals : [equals];
+    const { fields } = this.indexes.get(index) as ModelIndex;
+    const isWanted = (row: Untyped[]) => {
+      const next = row[fixed.length];
+      const holds = (bound: unknown, ...signs: number[]) =>
+        bound === undefined || signs.includes(Math.sign(order(next, bound)));
+      return (
+        row.every(IndexModel.accepts) &&
+        orderOfRows(fixed, row) === 0 &&
+        (prefix === undefined || (typeof next === 'string' && next.startsWith(prefix))) &&
+        holds(after, reverse ? -1 : 1) &&
+        [holds(gt, 1), holds(gte, 0, 1), holds(lt, -1), holds(lte, 0, -1)].every(Boolean)
+      );
+    };
+    const rows = [...this.entries].map(([key, value]) => [...fields.map((f) => value?.[f]), key]);
+    const keys = rows
+      .filter(isWanted)
+      .sort(orderOfRows)
+      .map((row) => row.at(-1));
+    return reverse ? keys.reverse() : keys;
+  }
+
+  #check({ fields, unique }: ModelIndex, key: string, value: Untyped): void {
+    const row = fields.map((name) => value?.[name]);
+    if (unique !== true || !row.every(IndexModel.accepts)) return;
+    for (const [otherKey, other] of this.entries) {
+      const isSame = (name: string, at: number) =>
+        IndexModel.accepts(other?.[name]) && order(other[name], row[at]) === 0;
+      if (otherKey !== key && fields.every(isSame)) {
+        throw Object.assign(new Error('duplicate'), { code: 'ERR_CONDITION' });
+      }
+    }
+  }
+}

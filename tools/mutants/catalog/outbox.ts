@@ -1,0 +1,66 @@
+// Bugs in the outbox of defined machines, and in its consumers.
+import { fromRows, type Mutant, type Row } from '../mutant.ts';
+
+const RULES = 'src/machines/defined/outbox/outbox.ts';
+const CONSUMER = 'src/cluster/outbox/consumer.ts';
+
+const ROWS: readonly Row[] = [
+  [
+    'late-result-ends-a-message',
+    'the result of an attempt whose lease has ended counts as that of the next one',
+    RULES,
+    ' || message.attempts !== attempt',
+    '',
+  ],
+  [
+    'election-ends-the-leases-of-consumers',
+    'handlers run twice, because no lease could be renewed during an election',
+    RULES,
+    'entry.term !== store.term',
+    'store.term === 0',
+  ],
+  [
+    'overtaken-exchange-takes-back',
+    'a request that was given up arrives late, and hands a running message to another consumer',
+    RULES,
+    'if (!isLate) {',
+    'if (!isLate || running) {',
+  ],
+  [
+    'messages-of-a-key-overtake',
+    'a message is handed out while an earlier one of its key waits for a retry',
+    'src/machines/defined/outbox/message-store.ts',
+    'if (key !== undefined) this.#lastOfKey.set(key, node);',
+    '',
+  ],
+  [
+    'restore-forgets-the-outbox',
+    'the messages that were pending in a snapshot are never handed out',
+    'src/machines/defined/function-machine.ts',
+    'this.#effects.messages = contents.messages;',
+    '',
+  ],
+  [
+    'twins-share-the-ids-of-messages',
+    'a twin of the cluster gives out the same idempotency key',
+    'src/cluster/machines/machine-context.ts',
+    'this.#birth = birth;',
+    '',
+  ],
+  [
+    'cut-off-handler-is-not-aborted',
+    'a handler goes on beside that of the next consumer',
+    CONSUMER,
+    'if (this.#cancelExpiry === undefined) this.#watchExpiry();',
+    '',
+  ],
+  [
+    'closing-drops-results',
+    'a member closes before its handlers have ended, so a release runs them twice',
+    'src/cluster/backed-cluster.ts',
+    'await this.#consumers.ended();',
+    '',
+  ],
+];
+
+export const OUTBOX: readonly Mutant[] = fromRows('docs/guide/outbox.md', ROWS);

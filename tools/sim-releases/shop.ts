@@ -1,0 +1,85 @@
+// A shop with an outbox and indexes, in two releases. The second adds an index.
+import {
+  type AnyDefinedMachine,
+  defineMachine,
+  type GivenContext,
+  LargeMap,
+  type MessageDone,
+  type MessageFailed,
+} from 'coxswain';
+
+export interface NewOrder {
+  readonly id: number;
+  readonly customer: string;
+  readonly key: string | undefined;
+}
+
+/** Each change of the state is a step. */
+export interface ShopOrder extends NewOrder {
+  readonly step: number;
+  readonly message: string;
+  /** Each run of `done` or `failed`: its step, and the result or the name of the error. */
+  readonly ends: readonly (readonly [step: number, outcome: string])[];
+}
+
+export interface FoundOrders {
+  readonly steps: number;
+  readonly keys: readonly string[];
+}
+
+export interface ShopCalls {
+  order(order: NewOrder): Promise<Pick<ShopOrder, 'message' | 'step'>>;
+  find(customer: string): Promise<FoundOrders>;
+  all(): Promise<readonly ShopOrder[]>;
+}
+
+interface ShopState {
+  steps: number;
+  noise: number;
+  orders: LargeMap<ShopOrder & { readonly padding: string }>;
+}
+
+export const ATTEMPTS = 3;
+/** With it, a scan has several parts. */
+const PADDING = 'x'.repeat(1000);
+
+const state = (): ShopState => ({
+  steps: 0,
+  noise: 0,
+  orders: new LargeMap([], { sorted: true, indexes: { customer: 'customer' } }),
+});
+
+function end(shop: ShopState, { id }: NewOrder, outcome: string): void {
+  const order = shop.orders.get(`o${id}`);
+  if (order === undefined) throw new TypeError(`a message has no order ${id}`);
+  shop.orders.set(`o${id}`, { ...order, ends: [...order.ends, [++shop.steps, outcome]] });
+}
+
+/** A member with `noise` differs now and then, in nothing that a caller sees, and is repaired. */
+export function shopOf(release: number, noise: number): AnyDefinedMachine {
+  const order = (shop: ShopState, given: NewOrder, { enqueue }: GivenContext) => {
+    const placed = { step: ++shop.steps, message: enqueue('charge', given, { key: given.key }) };
+    shop.orders.set(`o${given.id}`, { ...given, ...placed, ends: [], padding: PADDING });
+    if (given.id % 16 === 0) shop.noise += noise;
+    return placed;
+  };
+  const charge = {
+    attempts: ATTEMPTS,
+    retryDelayMs: 200,
+    done: (shop: ShopState, { input, result }: MessageDone<NewOrder, string>) =>
+      end(shop, input, result),
+    failed: (shop: ShopState, { error, input }: MessageFailed<NewOrder>) =>
+      end(shop, input, error.name),
+  };
+  const queries = {
+    find: ({ orders, steps }: ShopState, equals: string): FoundOrders => {
+      return { steps, keys: [...orders.range({ index: 'customer', equals })].map(([key]) => key) };
+    },
+    all: ({ orders }: ShopState) => [...orders.range()].map(([, { padding: _, ...rest }]) => rest),
+  };
+  const parts = { state, commands: { order }, outbox: { charge }, queries };
+  const first = defineMachine(parts);
+  const migrate = ({ orders }: ShopState) =>
+    void orders.addIndex('step', { fields: ['step'], unique: true });
+  return (release === 0 ? first : defineMachine({ ...parts, previous: first, migrate })) as never;
+}
