@@ -1,9 +1,11 @@
 // Compares a call of a machine from `defineMachine` with one of the same machine written by hand. A
 // second table has such calls through `openCluster`, in three processes.
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
+import { applications } from './machines/applications.ts';
 import { clusterCallsTable, measureClusterCalls } from './machines/cluster-calls.ts';
 import { largeStateTable, measureLargeStates } from './machines/large-state.ts';
 import { liveQueriesTable, measureLiveQueries } from './machines/live-queries.ts';
+import { machineBuilds } from './machines/machine-builds.ts';
 import { measureTimers, timersTable } from './machines/timers.ts';
 import { formatNumber } from './report/numbers.ts';
 import { median } from './report/statistics.ts';
@@ -15,7 +17,8 @@ export const machines: Bench = {
   name: 'machines',
   async run(context: BenchContext): Promise<BenchReport> {
     const { options, progress, runner } = context;
-    const { rounds, smoke } = options;
+    const { checkout, rounds, smoke } = options;
+    if (checkout !== undefined) return machineBuilds(context, checkout);
     const load = smoke
       ? { calls: 300, pairs: 1, warmPairs: 0 }
       : { calls: 2560, pairs: 61, warmPairs: 30 };
@@ -53,13 +56,21 @@ export const machines: Bench = {
     const watchers = await measureLiveQueries(context);
     const large = await measureLargeStates(context);
     const timers = await measureTimers(context);
+    const used = await applications(context);
     const tables = [
       table,
       clusterCallsTable(calls),
       liveQueriesTable(watchers),
       largeStateTable(large),
       timersTable(timers),
+      ...used.tables,
     ];
-    return { tables, records: [...records, ...calls, ...watchers, ...large, timers] };
+    return {
+      tables,
+      records: [...records, ...calls, ...watchers, ...large, timers, ...used.records],
+    };
   },
 };
+
+/** The last table of `machines`, alone. It runs only when it is named. */
+export const outbox: Bench = { name: 'outbox', run: applications };

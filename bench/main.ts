@@ -12,7 +12,7 @@ import { failover } from './failover.ts';
 import { idle } from './idle.ts';
 import { keys } from './keys.ts';
 import { locks } from './locks.ts';
-import { machines } from './machines.ts';
+import { machines, outbox } from './machines.ts';
 import { memory } from './memory.ts';
 import { monitor } from './monitor.ts';
 import { type BenchOptions, parseOptions, USAGE } from './options.ts';
@@ -97,12 +97,13 @@ function readOptions(): BenchOptions | undefined {
 }
 
 function chooseBenches(names: readonly string[]): readonly Bench[] | undefined {
-  const unknown = names.find((name) => !benches.some((bench) => bench.name === name));
+  const all = [...benches, outbox];
+  const unknown = names.find((name) => !all.some((bench) => bench.name === name));
   if (unknown !== undefined) {
     console.error(`there is no bench '${unknown}'`);
     return undefined;
   }
-  return names.length === 0 ? benches : benches.filter(({ name }) => names.includes(name));
+  return names.length === 0 ? benches : all.filter(({ name }) => names.includes(name));
 }
 
 /** What one has to know to read the numbers. The library is measured as it is installed. */

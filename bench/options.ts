@@ -17,7 +17,10 @@ export interface BenchOptions {
   readonly keys: readonly number[] | undefined;
   /** The rows of the bench clients. Undefined means all. */
   readonly rows: readonly RowName[] | undefined;
-  /** Another built checkout of coxswain, for the benches clients, overload and sync. */
+  /** How many leaders the bench failover kills in its first row, and in each other row. */
+  readonly kills: number;
+  readonly otherKills: number;
+  /** Another built checkout, for the benches clients, failover, machines, overload and sync. */
   readonly checkout: string | undefined;
   /** A checkout of github.com/hoytech/negentropy, to compare with. It is not on npm. */
   readonly negentropy: string | undefined;
@@ -28,8 +31,9 @@ export interface BenchOptions {
 export const USAGE =
   'npm run bench -- [keys] [clients] [memory] [reads] [snapshots] [core] [idle] [store] ' +
   '[versions] [sync] [reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] ' +
-  '[cluster] [failover] [overload] [restart] [shared] [--smoke] [--rounds N] [--keys N,…] ' +
-  '[--rows NAME,…] [--checkout PATH] [--negentropy PATH] [--json FILE]';
+  '[outbox] [cluster] [failover] [overload] [restart] [shared] [--smoke] [--rounds N] ' +
+  '[--keys N,…] [--rows NAME,…] [--kills N] [--other-kills N] [--checkout PATH] ' +
+  '[--negentropy PATH] [--json FILE]';
 
 const MIN_KEYS = 10;
 
@@ -43,15 +47,16 @@ export function parseOptions(args: readonly string[]): BenchOptions {
       rounds: { type: 'string' },
       keys: { type: 'string' },
       rows: { type: 'string' },
+      kills: { type: 'string', default: '40' },
+      'other-kills': { type: 'string' },
       checkout: { type: 'string' },
       negentropy: { type: 'string' },
       json: { type: 'string' },
     },
   });
-  const rounds = Number(values.rounds ?? (values.smoke ? 1 : 3));
-  if (!Number.isInteger(rounds) || rounds < 1) {
-    throw new RangeError(`--rounds is ${values.rounds}; accepted: a whole number of at least 1`);
-  }
+  const rounds = toCount('rounds', values.rounds ?? (values.smoke ? '1' : '3'));
+  const kills = toCount('kills', values.kills);
+  const otherKills = toCount('other-kills', values['other-kills'] ?? values.kills);
   const keys = values.keys?.split(',').map(Number);
   if (keys?.every((count) => Number.isInteger(count) && count >= MIN_KEYS) === false) {
     const accepted = `whole numbers from ${MIN_KEYS}, with commas between them`;
@@ -62,7 +67,24 @@ export function parseOptions(args: readonly string[]): BenchOptions {
   if (checkout !== undefined && !existsSync(join(checkout, 'dist/cli/main.js'))) {
     throw new RangeError(`--checkout is ${checkout}, which has no dist; run npm run build there`);
   }
-  return { names: positionals, smoke, rounds, keys, rows, checkout, negentropy, json };
+  return {
+    names: positionals,
+    smoke,
+    rounds,
+    keys,
+    rows,
+    kills,
+    otherKills,
+    checkout,
+    negentropy,
+    json,
+  };
+}
+
+function toCount(name: string, text: string): number {
+  const count = Number(text);
+  if (Number.isInteger(count) && count >= 1) return count;
+  throw new RangeError(`--${name} is ${text}; accepted: a whole number of at least 1`);
 }
 
 function toRowName(text: string): RowName {

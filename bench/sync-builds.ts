@@ -17,13 +17,14 @@ const WORKS = [
   ['backlog', 'a change that was written before'],
 ] as const;
 
-export async function syncBuilds(
-  context: BenchContext,
-  checkout: string,
-  counts: readonly number[],
-  load: Pick<SyncSpec, 'changes' | 'rounds' | 'warmKeys'>,
-): Promise<BenchReport> {
+/** Each row is a process for each build and round. Single changes are not shown, so one is made. */
+const LOAD = { keys: 30_000, changes: 2000, rounds: 1, warmKeys: 10_000 };
+const SMOKE_LOAD = { keys: 20, changes: 10, rounds: 1, warmKeys: 20 };
+
+export async function syncBuilds(context: BenchContext, checkout: string): Promise<BenchReport> {
   const { smoke } = context.options;
+  const { keys: usualKeys, ...load } = smoke ? SMOKE_LOAD : LOAD;
+  const counts = context.options.keys ?? [usualKeys];
   // Both builds load through the same hooks.
   const builds: Builds = [
     ['this build', new RowRunner(smoke, process.cwd())],
@@ -55,7 +56,7 @@ export async function syncBuilds(
 }
 
 export async function syncEdits(context: BenchContext, builds: Builds): Promise<BenchReport> {
-  const load = context.options.smoke ? { objects: 2, rounds: 2 } : { objects: 20, rounds: 40 };
+  const load = context.options.smoke ? { objects: 2, rounds: 2 } : { objects: 10, rounds: 20 };
   const results = await inTurns(context, builds, { kind: 'edits', ...load });
   const rows = results.map((own, at) => [
     builds[at]?.[0] ?? '',

@@ -35,11 +35,11 @@ export const sync: Bench = {
   async run(context: BenchContext): Promise<BenchReport> {
     const { options, progress, runner } = context;
     const { rounds, smoke } = options;
+    if (options.checkout !== undefined) return syncBuilds(context, options.checkout);
     const load = smoke
       ? { changes: 10, rounds: 2, warmKeys: 20 }
       : { changes: 5000, rounds: 100, warmKeys: 20_000 };
     const counts = options.keys ?? (smoke ? [20] : KEYS);
-    if (options.checkout !== undefined) return syncBuilds(context, options.checkout, counts, load);
     const missing = smoke ? 'a smoke run is without PouchDB' : whyNoPouchdb();
     const rows = (Object.keys(media) as SyncMedium[]).flatMap((medium) =>
       counts.map((keys): Row => ({ medium, keys, results: { coxswain: [], pouchdb: [] } })),

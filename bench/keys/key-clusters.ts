@@ -22,11 +22,12 @@ export async function startMembers(
   group: ProcessGroup,
   script: URL,
   root: string,
+  nodeFlags: readonly string[] = [],
 ): Promise<KeyCluster> {
   const folders = foldersIn(root);
   const addresses = await findAddresses(folders.length);
   const members = folders.map((folder, at) =>
-    startScript(group, script, [folder, addresses[at] ?? '', ...addresses]),
+    startScript(group, script, [folder, addresses[at] ?? '', ...addresses], nodeFlags),
   );
   const roles = await Promise.all(members.map((member) => member.ready()));
   const leader = members.find((_, at) => roles[at]?.isLeader === true);

@@ -5,8 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'coxswain/client';
 import { Locks } from 'coxswain/services';
 import { startServers } from '../clients/start-servers.ts';
-import { findAddresses, LOOPBACK } from '../processes/addresses.ts';
+import { LOOPBACK } from '../processes/addresses.ts';
 import { foldersIn } from '../processes/contenders.ts';
+import { startDurableRedis } from '../processes/durable-redis.ts';
 import { etcdMembers } from '../processes/etcd-members.ts';
 import type { ProcessGroup } from '../processes/process-group.ts';
 
@@ -53,22 +54,7 @@ interface Redlock {
 
 /** One Redis that syncs each write, as a lock has to be durable elsewhere, too. */
 export const startRedlock: StartLocks = async (group, folder) => {
-  const [address = ''] = await findAddresses(1);
-  const port = Number(address.split(':')[1]);
-  group.startGuarded('redis-server', [
-    '--port',
-    String(port),
-    '--bind',
-    LOOPBACK,
-    '--dir',
-    folder,
-    '--save',
-    '',
-    '--appendonly',
-    'yes',
-    '--appendfsync',
-    'always',
-  ]);
+  const port = await startDurableRedis(group, folder);
   const Client = peers('ioredis') as new (port: number, host: string) => Redis;
   const Redlock = peers('redlock') as new (clients: readonly Redis[], options: object) => Redlock;
   const client = new Client(port, LOOPBACK);

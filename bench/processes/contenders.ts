@@ -103,8 +103,10 @@ export function startScript(
   group: ProcessGroup,
   script: URL,
   args: readonly string[],
+  nodeFlags: readonly string[] = [],
 ): BenchProcess {
-  return group.start(process.execPath, [...process.execArgv, fileURLToPath(script), ...args]);
+  const flags = [...process.execArgv, ...nodeFlags];
+  return group.start(process.execPath, [...flags, fileURLToPath(script), ...args]);
 }
 
 function findLeader(members: readonly BenchProcess[]) {

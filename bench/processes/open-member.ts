@@ -1,6 +1,6 @@
 // Opens a member of a coxswain cluster. Its state machine always gives the same answer, and stores
 // nothing.
-import { type MachineCodec, RaftNode, type RaftNodeOptions } from 'coxswain';
+import { type MachineCodec, RaftNode } from 'coxswain';
 import { TcpTransport } from 'coxswain/tcp';
 import { type StorageName, storages } from './storages.ts';
 
@@ -12,16 +12,13 @@ export interface MemberSetting<C, R> {
   readonly storage: StorageName;
   readonly codec: MachineCodec<C, R>;
   readonly answer: R;
-  /** Default: those of the library. */
-  readonly timing?: Pick<RaftNodeOptions<C, R>, 'heartbeatMs' | 'electionTimeoutMs'>;
 }
 
 const NO_STATE = new Uint8Array(8);
 
 export async function openMember<C, R>(setting: MemberSetting<C, R>): Promise<RaftNode<C, R>> {
-  const { address, addresses, answer, codec, folder, storage, timing } = setting;
+  const { address, addresses, answer, codec, folder, storage } = setting;
   return RaftNode.open<C, R>({
-    ...timing,
     cluster: 'bench',
     id: address,
     address,

@@ -44,7 +44,7 @@ export async function findPeers(folder: string): Promise<Peers> {
 }
 
 /** Undefined if etcd is installed. */
-export function whyNoEtcd(): Promise<string | undefined> {
+function whyNoEtcd(): Promise<string | undefined> {
   return whyNot(run('etcd', ['--version']));
 }
 

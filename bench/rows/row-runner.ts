@@ -71,7 +71,7 @@ function startChild(largeYoungGeneration: boolean, checkout?: string): ChildProc
 }
 
 /** A module that makes `coxswain` and its entry points resolve to the build in a checkout. */
-function hookFor(checkout: string): string {
+export function hookFor(checkout: string): string {
   const hooks = JSON.stringify(new URL('./checkout-hooks.js', import.meta.url).href);
   const data = JSON.stringify(pathToFileURL(join(checkout, 'package.json')).href);
   const source = `import { register } from 'node:module'; register(${hooks}, { data: ${data} });`;

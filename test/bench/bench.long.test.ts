@@ -301,9 +301,9 @@ describe('npm run bench -- --smoke', () => {
 
   it('kills the leader of three processes, and waits until the next one answers', () => {
     const [table] = tablesOf('failover');
-    expect(table && column(table, 'leaders killed')).toEqual(['1']);
-    expect(table && Number(column(table, 'p50 ms')[0])).toBeGreaterThan(0);
-    expect(table?.notes).toContain('without etcd: this is a smoke run');
+    expect(table && column(table, 'times')).toEqual(['1']);
+    expect(table && column(table, 'worker p50')[0]).toMatch(/^\d/);
+    expect(table && column(table, 'failed writes')).toEqual(['0']);
   });
 
   it('prints every row of every table, aligned', () => {
