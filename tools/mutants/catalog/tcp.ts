@@ -144,7 +144,7 @@ export const TCP: readonly Mutant[] = [
     name: 'length-believed',
     bug: 'a message is given as much room as it announces',
     source: 'NATS CVE-2026-27889',
-    edits: [{ file: READER, find: 'Math.min(total, 2 * this.#heldBytes)', replace: 'total' }],
+    edits: [{ file: READER, find: 'Math.min(total, 2 * needed)', replace: 'total' }],
   },
   {
     name: 'length-unchecked',
