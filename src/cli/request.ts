@@ -39,8 +39,10 @@ export async function request(call: Invocation, sent: PathRequest): Promise<Inco
   throw new CoxswainError(failure.code, `${failure.message}. ${NO_LEADER_URL}`, details);
 }
 
+/** Bytes are sent as they are. */
 export async function requestJson<T>(call: Invocation, path: string, change?: object): Promise<T> {
-  const body = change && { type: JSON_TYPE, bytes: Buffer.from(JSON.stringify(change)) };
+  const bytes = change instanceof Uint8Array ? change : Buffer.from(JSON.stringify(change ?? {}));
+  const body = change && { type: JSON_TYPE, bytes };
   const response = await request(call, { path, body });
   try {
     return (await jsonIn(response)) as T;

@@ -13,6 +13,16 @@ import { exportFile, importFile } from './commands/files.ts';
 import { compact, namespaces, settings } from './commands/housekeeping.ts';
 import { jobs } from './commands/jobs.ts';
 import { get, history, list, remove, rollback, set, watch } from './commands/keys.ts';
+import {
+  machineCall,
+  machineExport,
+  machineGet,
+  machineMessages,
+  machinePatch,
+  machinePatches,
+  machineTimers,
+  machineUndo,
+} from './commands/machine.ts';
 import { addMember, locks, members, removeMember, status, transfer } from './commands/operators.ts';
 import { outbox } from './commands/outbox.ts';
 import { resolve } from './commands/resolve.ts';
@@ -39,6 +49,14 @@ export const COMMANDS: ReadonlyMap<string, CliCommand> = new Map([
   ['members add', addMember],
   ['members remove', removeMember],
   ['members transfer', transfer],
+  ['machine get', machineGet],
+  ['machine export', machineExport],
+  ['machine call', machineCall],
+  ['machine patch', machinePatch],
+  ['machine patches', machinePatches],
+  ['machine undo', machineUndo],
+  ['machine timers', machineTimers],
+  ['machine messages', machineMessages],
   ['outbox', outbox],
   ['resolve', resolve],
   ['backup', backup],

@@ -15,6 +15,7 @@ import {
   DESCRIBE,
   isCall,
   isOutboxCall,
+  isPatchCall,
   isWithheld,
   type MachineCall,
   type MachineDescription,
@@ -189,6 +190,7 @@ export class Gateway {
   ): Promise<void> | undefined {
     if (defined !== undefined) {
       requireRight(principal, 'write');
+      if (isPatchCall(defined.call)) throw denied('a patch goes to /v1/machine-data');
       return this.#isSafe(defined) ? undefined : this.#checkDefined(defined, wait);
     }
     const { keys } = this;

@@ -27,6 +27,7 @@ import { exportFile, importFile } from './paths/files.ts';
 import { compact, getNamespaces, getSettings, postSettings } from './paths/housekeeping.ts';
 import { getJobs } from './paths/jobs.ts';
 import { deleteKey, getHistory, getKeys, putKey, rollBack } from './paths/keys.ts';
+import { changeData, getData } from './paths/machine-data.ts';
 import { getStates, keepState } from './paths/machine-states.ts';
 import { callMachine, getMachines } from './paths/machines.ts';
 import {
@@ -84,6 +85,7 @@ const RESOURCES = [
   'rollback',
   'watch',
   'machines',
+  'machine-data',
   'machine-states',
   'status',
   'members',
@@ -193,6 +195,7 @@ class ApiRouter {
       ['rollback', { POST: rollBack }],
       ['watch', { GET: watchKeys }],
       ['machines', { GET: getMachines, POST: callMachine }],
+      ['machine-data', { GET: getData, POST: changeData }],
       ['machine-states', { GET: getStates, POST: keepState }],
       ['status', { GET: getStatus }],
       ['members', { GET: getMembers, POST: changeMembers }],

@@ -34,8 +34,10 @@ export { versionJson } from './paths/contents.ts';
 /** @internal */
 export type { ScanAnswer, ScanChannel, ScanQuestion } from './protocol/index.ts';
 export type {
+  DataPosition,
   DisputeDescription,
   DisputedSide,
+  ServedData,
   ServedDispute,
   ServedMachine,
   ServedMachines,

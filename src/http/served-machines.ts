@@ -1,6 +1,15 @@
 // What a handler knows about the named machines of `openCluster`.
 import type { ReadOptions, WaitOptions } from '../contracts/index.ts';
-import type { MachineCall, StateDifference } from '../machines/defined/index.ts';
+import type {
+  DataListPage,
+  ListRequest,
+  MachineCall,
+  PageRequest,
+  PatchOrder,
+  PatchRecord,
+  StateDifference,
+  StatePage,
+} from '../machines/defined/index.ts';
 import { denied } from './access/rights.ts';
 
 /** @internal */
@@ -11,12 +20,42 @@ export interface ServedMachine {
   readonly call: (name: string, input: unknown, options: ReadOptions) => Promise<unknown>;
   /** Undefined for a machine that is written by hand, and until the member has a node. */
   readonly dispute?: () => ServedDispute | undefined;
+  /** Undefined for a machine that is written by hand. */
+  readonly data?: ServedData | undefined;
   /** Undefined for a defined machine. */
   readonly handWritten?: {
     readonly hasSchema: boolean;
     /** Returns the call with the schema's output. Throws or rejects with ERR_INVALID_INPUT. */
     readonly check: (command: unknown) => MachineCall | PromiseLike<MachineCall>;
   };
+}
+
+/**
+ * The data of a defined machine, for an operator. Reads have all that was confirmed before them.
+ *
+ * @internal
+ */
+export interface ServedData {
+  read(request: PageRequest): Promise<DataPosition & StatePage>;
+  /** Yields JSON lines in chunks, some of which may be empty. */
+  export(): AsyncGenerator<string, void, undefined>;
+  timers(request: ListRequest): Promise<DataPosition & DataListPage>;
+  messages(
+    request: ListRequest,
+    state: 'pending' | 'running' | 'dead' | undefined,
+  ): Promise<DataPosition & DataListPage>;
+  /** Resolves with false if the message is not dead. */
+  retry(id: string): Promise<boolean>;
+  /** The latest comes first. */
+  patches(request: ListRequest): Promise<DataPosition & DataListPage<PatchRecord>>;
+  patch(order: PatchOrder): Promise<{ readonly id: number; readonly index: number }>;
+}
+
+/** @internal */
+export interface DataPosition {
+  readonly machine: string;
+  /** The version of the state. */
+  readonly version: number;
 }
 
 /**

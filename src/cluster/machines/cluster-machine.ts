@@ -110,6 +110,8 @@ export class ClusterMachine
   observer: ClusterObserver | undefined;
   /** When a state that is being encoded or decoded last made progress. */
   progressMs: number = Number.NEGATIVE_INFINITY;
+  /** How far the time of day was ahead of log time at the last command. */
+  wallOffsetMs = 0;
   /** The defined machines in force. */
   inForce: readonly SupervisedMachine[] = [];
   readonly #clock: Clock;
@@ -183,6 +185,7 @@ export class ClusterMachine
 
   apply(command: ClusterCommand, context: ApplyContext): unknown {
     this.#keysVersion = context.machineVersion;
+    this.wallOffsetMs = (context.wallMs ?? context.timeMs) - context.timeMs;
     if (command?.type === 'hold-timers' && context.machineVersion >= KV_SINCE.standIns) {
       return this.find(command.machine)?.timers.hold(command.isHeld === true);
     }

@@ -20,6 +20,7 @@ import {
   isBuiltIn,
   isOutboxCall,
   isOutlookQuery,
+  isPatchCall,
   kindOfReply,
   type MachineCall,
   type MachineDescription,
@@ -227,7 +228,7 @@ export class SupervisedMachine {
   }
 
   /** Runs `look` after all earlier steps. It must not change the state. */
-  betweenSteps<T>(look: () => T): T | Promise<T> {
+  betweenSteps<T>(look: () => T | Promise<T>): T | Promise<T> {
     return this.#mutex.run(look);
   }
 
@@ -324,11 +325,12 @@ export class SupervisedMachine {
     this.#parts.observer()?.called(this, 'command', name, context.index);
     const runsCode = name !== '' || isOutboxCall(call);
     const taken = this.#take((entry) => this.machine.apply(call, entry, true), context, runsCode);
-    if (!isThenable(taken)) return this.#answer(name, taken, context);
-    return taken.then((reply) => this.#answer(name, reply, context));
+    if (!isThenable(taken)) return this.#answer(call, taken, context);
+    return taken.then((reply) => this.#answer(call, reply, context));
   }
 
-  #answer(name: string, reply: MachineReply | undefined, context: MachineContext): MachineReply {
+  #answer(call: MachineCall, reply: Taken, context: MachineContext): MachineReply {
+    const name = nameOfCall(call);
     if (reply !== undefined) {
       this.outcomes.add(name, context.index, reply);
       this.counts.add('command', name, reply);
@@ -339,7 +341,7 @@ export class SupervisedMachine {
       return withheld(this.distrust().message);
     }
     const hasLed = context.term === this.#parts.observer()?.ledTerm;
-    if (name !== '' && hasLed) this.provenance.answered(context);
+    if (hasLed && (name !== '' || isPatchCall(call))) this.provenance.answered(context);
     return this.#explained(reply);
   }
 

@@ -15,6 +15,7 @@ import type { Backend } from '../backend.ts';
 import { Endpoints } from '../endpoints.ts';
 import { type CallerParts, handWrittenCalls, type UntypedCalls } from '../hand-written/calls.ts';
 import { SelfCallGuard } from '../hand-written/self-calls.ts';
+import { MachineData, type MachineDataParts } from '../inspection/machine-data.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
 import { stderrLogger } from '../options/stderr-logger.ts';
 import { ScanViews } from '../scans/scan-views.ts';
@@ -24,6 +25,8 @@ import type { MemberHost } from './member-host.ts';
 import type { MemberNode } from './member-proposer.ts';
 import { serveMachines } from './serve-machines.ts';
 import type { Sites } from './sites.ts';
+
+const DATA_TIMEOUT_MS = 10_000;
 
 export class MemberBackend implements Backend {
   readonly member: ClusterMember;
@@ -39,6 +42,8 @@ export class MemberBackend implements Backend {
   readonly endpoints: Endpoints;
   /** The calls of the machines that are written by hand. */
   readonly handWritten: readonly (readonly [name: string, calls: UntypedCalls])[];
+  /** By the name of a defined machine. */
+  readonly data: ReadonlyMap<string, MachineData>;
   readonly #settings: ClusterSettings;
   readonly #host: MemberHost;
   readonly #callers: CallerParts;
@@ -85,7 +90,16 @@ export class MemberBackend implements Backend {
     this.#host = host;
     this.#callers = { proposer, clock, defaultMs: settings.node.requestTimeoutMs };
     const applied = () => member.node?.relay.standing().applied ?? 0;
-    this.#scans = new ScanViews({ machine, proposer, applied, clock, signal: member.signal });
+    const looks = { machine, proposer, applied, clock, signal: member.signal };
+    this.#scans = new ScanViews(looks);
+    const parts: MachineDataParts = {
+      ...looks,
+      timeoutMs: settings.node.requestTimeoutMs ?? DATA_TIMEOUT_MS,
+      patchRefusalOf: (supervised) => member.supervisor?.patchRefusalOf(supervised),
+    };
+    this.data = new Map(
+      [...settings.machines].map(([name]) => [name, new MachineData(name, parts)]),
+    );
     this.handWritten = handWritten.map((part) => [
       part.name,
       handWrittenCalls(part.name, this.#callers, part),
@@ -199,7 +213,10 @@ export class MemberBackend implements Backend {
       this.#settings.machines,
       this.member.handWritten,
       this.#callers,
-      (name) => this.member.supervisor?.disputeOf(name),
+      (name) => ({
+        data: this.data.get(name),
+        dispute: () => this.member.supervisor?.disputeOf(name),
+      }),
     );
     const { feed: machine, logger } = this;
     return { node, machine, machines, scans: this.#scans, logger, clock: this.#host.apiClock };

@@ -1,6 +1,6 @@
 // Describes the machines of a member for its HTTP handler.
 import type { ReadOptions } from '../../contracts/index.ts';
-import type { ServedDispute, ServedMachine, ServedMachines } from '../../http/index.ts';
+import type { ServedMachine, ServedMachines } from '../../http/index.ts';
 import {
   type AnyDefinedMachine,
   DESCRIBE,
@@ -18,11 +18,11 @@ export function serveMachines(
   defined: ReadonlyMap<string, AnyDefinedMachine>,
   handWritten: readonly HandWrittenPart[],
   parts: CallerParts,
-  disputeOf: (name: string) => ServedDispute | undefined,
+  operatorOf: (name: string) => Pick<ServedMachine, 'data' | 'dispute'>,
 ): ServedMachines {
   const served = (name: string, machine: AnyDefinedMachine): ServedMachine => ({
     ...serveDefined(name, machine, parts),
-    dispute: () => disputeOf(name),
+    ...operatorOf(name),
   });
   return new Map([
     ...[...defined].map(([name, machine]) => [name, served(name, machine)] as const),

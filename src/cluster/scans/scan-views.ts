@@ -1,16 +1,14 @@
 // The open scans of one member. Each has a view of a `LargeMap`, which keeps the old bytes of every
 // page that changes before it is read. So their number and their age are limited.
 import { randomUUID } from 'node:crypto';
-import type { Cancel, Clock } from '../../contracts/index.ts';
+import type { Cancel } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { ScanAnswer, ScanChannel, ScanQuestion } from '../../http/index.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { clip } from '../../lib/clip.ts';
-import { invalidArgument, wasClosed } from '../../lib/error-helpers.ts';
-import { DESCRIBE, LargeMap, MapView } from '../../machines/defined/index.ts';
-import type { ClusterMachine } from '../machines/cluster-machine.ts';
-import type { ClusterProposer } from '../machines/commands.ts';
-import { CustomProposer } from '../machines/custom-proposer.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
+import { LargeMap, MapView } from '../../machines/defined/index.ts';
+import { type LookParts, lookAtMachine } from '../machines/look-at-machine.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 
 export const MAX_SCANS = 16;
@@ -22,16 +20,6 @@ const PART_BYTES = 48 * 1024;
 const MAX_EXPIRED = 256;
 const MAX_PATH = 200;
 const NO_ENTRIES = new Uint8Array(0);
-
-export interface ScanViewsParts {
-  readonly machine: ClusterMachine;
-  readonly proposer: ClusterProposer;
-  /** The last entry that this member has applied. */
-  readonly applied: () => number;
-  readonly clock: Clock;
-  /** Aborts when the member stops. */
-  readonly signal: AbortSignal;
-}
 
 interface OpenScan {
   readonly id: string;
@@ -47,11 +35,11 @@ interface OpenScan {
 }
 
 export class ScanViews implements ScanChannel {
-  readonly #parts: ScanViewsParts;
+  readonly #parts: LookParts;
   readonly #open = new Map<string, OpenScan>();
   readonly #expired = new Map<string, string>();
 
-  constructor(parts: ScanViewsParts) {
+  constructor(parts: LookParts) {
     this.#parts = parts;
     parts.signal.addEventListener('abort', () => {
       for (const scan of this.#open.values()) this.#end(scan);
@@ -69,28 +57,15 @@ export class ScanViews implements ScanChannel {
     return { scan: id, entries: NO_ENTRIES, isLast: step === 'close', isBusy: false };
   }
 
-  async #begin(name: string, path: readonly string[], timeoutMs: number): Promise<ScanAnswer> {
-    const { clock, machine, proposer } = this.#parts;
-    const dueMs = clock.now() + timeoutMs;
-    const reader = new CustomProposer(name, proposer, clock);
-    for (;;) {
-      const supervised = machine.find(name);
-      const leftMs = Math.max(1, Math.ceil(dueMs - clock.now()));
-      await reader.read(DESCRIBE, { consistency: 'linearizable', timeoutMs: leftMs });
-      // Otherwise a snapshot has replaced the instance, and may not be loaded yet.
-      if (supervised !== undefined && supervised === machine.find(name)) {
-        return supervised.betweenSteps(() => this.#read(this.#takeView(supervised, path), 0));
-      }
-    }
+  #begin(name: string, path: readonly string[], timeoutMs: number): Promise<ScanAnswer> {
+    const look = (supervised: SupervisedMachine) => this.#read(this.#takeView(supervised, path), 0);
+    return lookAtMachine(this.#parts, name, timeoutMs, look);
   }
 
   #takeView(supervised: SupervisedMachine, path: readonly string[]): OpenScan {
-    const { applied, clock, signal } = this.#parts;
-    const { isStandIn, machine, name, provenance, repairs } = supervised;
+    const { applied, clock } = this.#parts;
+    const { machine, name, repairs } = supervised;
     const title = `${clip(['state', ...path].join('.'), MAX_PATH)} of the machine '${name}'`;
-    if (signal.aborted) throw wasClosed('the member');
-    if (!supervised.isTrusted) throw supervised.distrust();
-    if (isStandIn && !provenance.isProven) throw unproven(supervised);
     const store = LargeMap.storeOf(Object(path.reduce(fieldOf, machine.state)));
     if (store === undefined) throw invalidArgument(`scan: ${title} is not a LargeMap`);
     if (this.#open.size >= MAX_SCANS) throw tooMany(title);
@@ -170,11 +145,4 @@ function tooMany(title: string): CoxswainError {
     `scan: ${title} cannot be read, because ${MAX_SCANS} scans are open on this member. Read ` +
     'each scan to its end, or leave its loop';
   return new CoxswainError('ERR_QUEUE_FULL', message, { outcome: 'not-applied', retryable: true });
-}
-
-function unproven({ name, version }: SupervisedMachine): CoxswainError {
-  const message =
-    `scan: this member has run version ${version} of the machine '${name}' with the code of a ` +
-    'later one. Finish the release, or give defineMachine the earlier definition as previous';
-  return new CoxswainError('ERR_DIVERGED', message, { outcome: 'not-applied', retryable: true });
 }

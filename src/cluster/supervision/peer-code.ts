@@ -97,6 +97,12 @@ export class PeerCode {
     return this.#othersIn(this.#parts.node.status()).every(hasIt);
   }
 
+  /** The members, this one included, whose code has a later version than the one in force. */
+  aheadOf({ name, version }: SupervisedMachine): readonly string[] {
+    const ids = [this.#parts.self, ...this.#othersIn(this.#parts.node.status())];
+    return ids.filter((id) => (this.#codeOf(id, name)?.version ?? 0) > version);
+  }
+
   /** True if another member runs the version in force with other text than this one. */
   runOtherCode({ name, version }: SupervisedMachine): boolean {
     const ids = [this.#parts.self, ...this.#othersIn(this.#parts.node.status())];

@@ -8,7 +8,13 @@ import type { ServedDispute } from '../../http/index.ts';
 import { KV_SINCE } from '../../kv/index.ts';
 import { isLikelyBug } from '../../lib/error-helpers.ts';
 import type { GuardReason, WaitingVersion } from '../../machines/abilities/index.ts';
-import { errorIn, isBuiltIn, isQuery, replyToError } from '../../machines/defined/index.ts';
+import {
+  errorIn,
+  isBuiltIn,
+  isPatchCall,
+  isQuery,
+  replyToError,
+} from '../../machines/defined/index.ts';
 import type { MachineStats } from '../../monitor/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { HandWrittenPart } from '../hand-written/hand-written-part.ts';
@@ -32,6 +38,7 @@ import { readThroughLog } from './logged-reads.ts';
 import { Notices } from './notices.ts';
 import { OutboxWatch } from './outbox-watch.ts';
 import { type MachineArchive, NEVER, type SupervisedNode, type SupervisionParts } from './parts.ts';
+import { patchRefusal } from './patch-refusal.ts';
 import { PeerCode } from './peer-code.ts';
 import { Repairs } from './repairs.ts';
 import { ReplacedStates } from './replaced-states.ts';
@@ -257,7 +264,13 @@ export class Supervisor implements ClusterObserver {
       return new CoxswainError('ERR_NOT_LEADER', 'the leader is closing, and hands over', details);
     }
     const refusal = supervised.isStandIn ? this.#standIns.refusalOf(supervised) : undefined;
+    if (refusal === undefined && isPatchCall(command.call)) return this.patchRefusalOf(supervised);
     return refusal ?? this.#peers.refusalOf(command);
+  }
+
+  patchRefusalOf(supervised: SupervisedMachine): CoxswainError | undefined {
+    const checks = { comparisons: this.#comparisons, peers: this.#peers, repairs: this.#repairs };
+    return patchRefusal({ ...this.#parts, ...checks }, supervised);
   }
 
   isBehind(): boolean {

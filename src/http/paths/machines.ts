@@ -4,7 +4,13 @@ import type { Consistency, Proposed } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { systemClock } from '../../host/index.ts';
 import { clip } from '../../lib/clip.ts';
-import { replyToError } from '../../machines/defined/index.ts';
+import {
+  NotWhole,
+  readTypedJson,
+  replyToError,
+  TypedJsonWriter,
+  titleOfPath,
+} from '../../machines/defined/index.ts';
 import { requireNamespace, requireRight } from '../access/rights.ts';
 import type { OutgoingResponse } from '../common/index.ts';
 import { badRequest, HttpError } from '../common/index.ts';
@@ -17,6 +23,9 @@ import { sizeOfJson } from './json-size.ts';
 import { nameIn, QueryParameters } from './request-parts.ts';
 
 const MAX_INPUT_BYTES = 4 * 1024 * 1024;
+/** Typed JSON is read and written several times as slowly. */
+const MAX_TYPED_INPUT_BYTES = 256 * 1024;
+const MAX_TYPED_LENGTH = 1024 * 1024;
 /** A million empty objects fit into a body, and would block the member for seconds. */
 const MAX_OBJECTS = 2 ** 18;
 /** So would the 400,000 entries of one dictionary. */
@@ -52,8 +61,10 @@ export async function getMachines(exchange: ApiExchange): Promise<OutgoingRespon
 export async function callMachine(exchange: ApiExchange): Promise<OutgoingResponse> {
   const named = callOf(exchange);
   const { call, isCommand, machine } = named;
-  const consistency = consistencyOf(exchange, isCommand);
-  const input = await readInput(exchange);
+  const query = new QueryParameters(exchange, isCommand ? ['typed'] : ['consistency', 'typed']);
+  const consistency = consistencyOf(query);
+  const isTyped = query.isOn('typed');
+  const input = await readInput(exchange, isTyped);
   let value: unknown;
   try {
     value = await machine.call(call, input, consistency === undefined ? {} : { consistency });
@@ -66,12 +77,19 @@ export async function callMachine(exchange: ApiExchange): Promise<OutgoingRespon
   const { result, ...position } = isProposed ? (value as Proposed<unknown>) : { result: value };
   try {
     const fields = Object.entries(position).map(([name, number]) => `"${name}":${number}`);
-    if (result !== undefined) fields.unshift(`"result":${exactJson(result, 'result')}`);
+    const write = isTyped ? typedJson : exactJson;
+    if (result !== undefined) fields.unshift(`"result":${write(result, 'result')}`);
     return jsonResponse(`{${fields.join(',')}}`);
   } catch (error) {
     if (!(error instanceof NotJson)) throw error;
     return notJsonResponse(named, error.message);
   }
+}
+
+function typedJson(value: unknown, root: string): string {
+  const json = new TypedJsonWriter({ maxLength: MAX_TYPED_LENGTH }).write(value, root);
+  if (json instanceof NotWhole) throw new NotJson(`${titleOfPath(json.path)} ${json.why}`);
+  return json;
 }
 
 function describe([name, { commands, handWritten, queries }]: readonly [string, ServedMachine]) {
@@ -109,23 +127,23 @@ function callOf(exchange: ApiExchange): NamedCall {
   return { machine, call, subject: `${name}.${call}`, isCommand };
 }
 
-function consistencyOf(exchange: ApiExchange, isCommand: boolean): Consistency | undefined {
-  const given = new QueryParameters(exchange, isCommand ? [] : ['consistency']).text('consistency');
+function consistencyOf(query: QueryParameters): Consistency | undefined {
+  const given = query.text('consistency');
   if (given === undefined || CONSISTENCIES.includes(given)) return given as Consistency | undefined;
   throw badRequest(`the parameter consistency must be one of ${CONSISTENCIES.join(', ')}`);
 }
 
-async function readInput(exchange: ApiExchange): Promise<unknown> {
-  const body = await readBody(exchange, MAX_INPUT_BYTES);
+async function readInput(exchange: ApiExchange, isTyped: boolean): Promise<unknown> {
+  const body = await readBody(exchange, isTyped ? MAX_TYPED_INPUT_BYTES : MAX_INPUT_BYTES);
   if (body.length === 0) return undefined;
   if (!isJsonType(exchange.request.headers['content-type'])) {
     const message = "the input of a call is JSON; send it with 'content-type: application/json'";
     throw new HttpError(415, 'ERR_INVALID_OPTION', message);
   }
-  if (body.length <= QUICK_BYTES) return parseInput(body);
+  if (body.length <= QUICK_BYTES) return parseInput(body, isTyped);
   return exchange.reservation.inTurn(async () => {
     requireSmall(body);
-    const input = parseInput(body);
+    const input = parseInput(body, isTyped);
     await new Promise<void>((resolve) => systemClock.soon(resolve));
     return input;
   });
@@ -141,13 +159,18 @@ function requireSmall(body: Uint8Array): void {
   throw new HttpError(413, 'ERR_COMMAND_TOO_LARGE', `the input has more than ${what}`);
 }
 
-function parseInput(body: Uint8Array): unknown {
+function parseInput(body: Uint8Array, isTyped: boolean): unknown {
   const json = parseJson(body);
   if (json === undefined) {
     throw badRequest('the body is not JSON in UTF-8; put a string in double quotes');
   }
-  const inexact = findInexactNumber(json.text);
-  if (inexact === undefined) return json.value;
+  requireExactNumbers(json.text);
+  return isTyped ? readTypedJson(json.text, 'input') : json.value;
+}
+
+export function requireExactNumbers(json: string): void {
+  const inexact = findInexactNumber(json);
+  if (inexact === undefined) return;
   throw badRequest(`JavaScript cannot hold the number ${inexact} exactly; send it as a string`);
 }
 

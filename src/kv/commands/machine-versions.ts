@@ -78,4 +78,6 @@ export const KV_SINCE = {
   indexes: 11,
   /** In `openCluster`: the outbox of a defined machine. */
   outbox: 11,
+  /** In `openCluster`: the patches of a defined machine. */
+  patches: 11,
 } as const;

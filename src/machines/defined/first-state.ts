@@ -4,6 +4,7 @@ import { UnsupportedValue } from '../../encoding/msgpackr/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { invalidOption, isThenable } from '../../host/index.ts';
 import { isObject, isPlainObject } from '../../lib/check-arguments.ts';
+import { PatchLog } from './inspection/patch-log.ts';
 import { type MachineContents, MachineSnapshots, WHOLE_FORMAT } from './machine-snapshot.ts';
 import { MessageStore } from './outbox/message-store.ts';
 import { SnapshotLoader } from './snapshot-loader.ts';
@@ -32,7 +33,13 @@ export function checkState(name: string, state: unknown): object {
 /** Throws ERR_INVALID_OPTION if the state is no object, or cannot be saved. */
 export function copyFirstState(create: () => unknown): FirstState {
   const state = checkState('the result of state', create());
-  const contents = { state, version: 1, timers: new PendingTimers(), messages: new MessageStore() };
+  const contents = {
+    state,
+    version: 1,
+    timers: new PendingTimers(),
+    messages: new MessageStore(),
+    patches: new PatchLog(),
+  };
   const snapshots = new MachineSnapshots();
   const loader = new SnapshotLoader({ supported: 1 });
   try {

@@ -32,7 +32,10 @@ import {
   unwrap,
 } from './envelopes.ts';
 import { copyFirstState } from './first-state.ts';
+import { applyPatch } from './inspection/apply-patch.ts';
+import { isPatchCall, isPatchRequest } from './inspection/patch-calls.ts';
 import type { EntryStore } from './large-map/entry-store.ts';
+import { indexScope } from './large-map/index-scope.ts';
 import { codeOf, type MachineCode } from './machine-code.ts';
 import { isExhaustion, replyToError } from './machine-error.ts';
 import {
@@ -161,7 +164,9 @@ export class FunctionMachine
     const [name, since, input] = call;
     // The simulator sends some reads through the log.
     if (since === QUERY) return this.query(call);
-    if (name === '') return this.#serveOutbox(input, context);
+    if (name === '') {
+      return isPatchCall(call) ? this.#patch(input, context) : this.#serveOutbox(input, context);
+    }
     if (since > this.#stateVersion) return notInForce(since, this.#stateVersion);
     if (this.#stateVersion < this.oldestVersion) this.#standIn(name);
     const handler = this.#definition.commands.get(name);
@@ -220,16 +225,16 @@ export class FunctionMachine
   }
 
   snapshot(): Iterable<Uint8Array> {
-    return this.#snapshots.whole({ ...this.#contents, index: this.#index }, 'snapshot');
+    return this.#snapshots.whole({ ...this.contents, index: this.#index }, 'snapshot');
   }
 
   changesSince(index: number): Iterable<Uint8Array> | undefined {
-    return this.#snapshots.changes({ ...this.#contents, index: this.#index }, index);
+    return this.#snapshots.changes({ ...this.contents, index: this.#index }, index);
   }
 
   /** Encodes the state in slices, and never in format 1. */
   capture(purpose: CapturePurpose): CaptureSteps {
-    return this.#snapshots.capture(this.#contents, purpose);
+    return this.#snapshots.capture(this.contents, purpose);
   }
 
   restore(chunks: AsyncIterable<Uint8Array>, meta?: SnapshotMeta): Promise<void> {
@@ -258,15 +263,16 @@ export class FunctionMachine
     this.#setVersion(contents.version);
     this.#effects.timers = contents.timers;
     this.#effects.messages = contents.messages;
+    this.#effects.patches = contents.patches;
   }
 
   digest(): string {
-    return this.#snapshots.digest(this.#contents);
+    return this.#snapshots.digest(this.contents);
   }
 
-  get #contents(): MachineContents {
-    const { messages, timers } = this.#effects;
-    return { version: this.#stateVersion, state: this.#state, timers, messages };
+  get contents(): MachineContents {
+    const { messages, patches, timers } = this.#effects;
+    return { version: this.#stateVersion, state: this.#state, timers, messages, patches };
   }
 
   /** A portion is a number of timers, because a time limit would differ between members. */
@@ -279,6 +285,19 @@ export class FunctionMachine
       if (handler === undefined) throw lacksPending('timer', timer.name);
       timers.delete(timer.id);
       this.#fire('timer', timer.name, handler.run, () => unwrap(timer.input), entry);
+    }
+  }
+
+  #patch(request: unknown, entry: ApplyContext): MachineReply {
+    if (!isPatchRequest(request)) return MALFORMED;
+    try {
+      indexScope()?.admit('a patch');
+      const { id, state } = applyPatch(this.contents, request, entry);
+      this.#state = state;
+      return [RETURNED, id];
+    } catch (error) {
+      if (!(error instanceof CoxswainError)) throw error;
+      return replyToError(error, false);
     }
   }
 

@@ -47,6 +47,25 @@ export {
 export { bytesOf, foldValue, mix } from './fold-value.ts';
 export { type FiredKind, FunctionMachine, type StepFailure } from './function-machine.ts';
 export type { InferredDefinition } from './inference.ts';
+export {
+  type DataListPage,
+  type ListRequest,
+  messagePage,
+  numbersIn,
+  timerPage,
+} from './inspection/effect-pages.ts';
+export { isPatchCall, type PatchOrder, patchCallOf } from './inspection/patch-calls.ts';
+export type { PatchRecord } from './inspection/patch-log.ts';
+export { StateExport } from './inspection/state-export.ts';
+export {
+  type PageRequest,
+  pageOf,
+  type ShownValue,
+  type StatePage,
+} from './inspection/state-page.ts';
+export { titleOfPath } from './inspection/state-path.ts';
+export { readTypedJson } from './inspection/typed-json-reader.ts';
+export { NotWhole, TypedJsonWriter } from './inspection/typed-json-writer.ts';
 export { entriesIn } from './large-map/entry-codec.ts';
 export type {
   IndexField,
@@ -61,7 +80,12 @@ export { MapView } from './large-map/map-view.ts';
 export type { RangeOptions } from './large-map/range-bounds.ts';
 export type { IndexValue } from './large-map/sort-key.ts';
 export { MachineError, replyToError } from './machine-error.ts';
-export { type CapturedState, type CapturePurpose, storesIn } from './machine-snapshot.ts';
+export {
+  type CapturedState,
+  type CapturePurpose,
+  type MachineContents,
+  storesIn,
+} from './machine-snapshot.ts';
 export { openReply } from './open-reply.ts';
 export {
   type DeadMessage,

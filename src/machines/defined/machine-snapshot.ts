@@ -5,20 +5,21 @@
 //
 //   1  the state as `msgpackr()` encodes it. A `RaftNode` writes it whenever it can hold the state.
 //   2  the state in slices. `openCluster` writes it once all members read it.
-//   3  frames with the timers, the outbox and each `LargeMap`, and then the state in slices.
+//   3  frames with timers, messages, patches and each `LargeMap`, and then the state in slices.
 //
 // Only the plain part of a state is encoded while commands wait. The frames come from views, and
 // are encoded when they are read. In a part of an incremental snapshot, a map may have only its
 // changes.
 import { createHash } from 'node:crypto';
 import { encodeValue, UnsupportedValue } from '../../encoding/msgpackr/index.ts';
+import type { PatchLog } from './inspection/patch-log.ts';
 import type { EntryStore } from './large-map/entry-store.ts';
 import { LargeMap } from './large-map/large-map.ts';
 import { MapView } from './large-map/map-view.ts';
 import type { MessageStore } from './outbox/message-store.ts';
 import { ChunkPacker } from './slices/chunk-packer.ts';
 import { encodeSlices, type StateSummary } from './slices/encode-slices.ts';
-import { LENGTH_BYTES, OUTBOX, SLICES_BEGIN, TIMERS } from './slices/tags.ts';
+import { LENGTH_BYTES, OUTBOX, PATCH, SLICES_BEGIN, TIMERS } from './slices/tags.ts';
 import type { PendingTimers } from './timers.ts';
 
 export const WHOLE_FORMAT = 1;
@@ -31,6 +32,7 @@ export interface MachineContents {
   readonly state: unknown;
   readonly timers: PendingTimers;
   readonly messages: MessageStore;
+  readonly patches: PatchLog;
   /** The last entry that has changed it. Only `whole` and `changes` need it. */
   readonly index?: number | undefined;
 }
@@ -49,7 +51,7 @@ export interface CapturedState extends StateSummary {
 /** Yields between slices. The state must not change until it returns. */
 export type CaptureSteps = Generator<undefined, CapturedState & { isFramed: boolean }, undefined>;
 
-type TaggedStore = readonly [tag: number, store: MessageStore | PendingTimers];
+type TaggedStore = readonly [tag: number, store: MessageStore | PatchLog | PendingTimers];
 
 export class MachineSnapshots {
   /** Stands for the last snapshot, if that had a `LargeMap`. */
@@ -160,10 +162,12 @@ export function storesIn(state: unknown): readonly EntryStore[] {
   return stores;
 }
 
-/** The timers and the outbox with the tags of their frames, if they were ever used. */
-function effectsIn({ messages, timers }: MachineContents): readonly TaggedStore[] {
+/** The timers, the outbox and the patches with the tags of their frames, if they were ever used. */
+function effectsIn({ messages, patches, timers }: MachineContents): readonly TaggedStore[] {
   const used: TaggedStore[] = timers.lastId > 0 ? [[TIMERS, timers]] : [];
-  return messages.lastNumber > 0 ? [...used, [OUTBOX, messages]] : used;
+  if (messages.lastNumber > 0) used.push([OUTBOX, messages]);
+  if (patches.lastId > 0) used.push([PATCH, patches]);
+  return used;
 }
 
 function finish(steps: CaptureSteps): CapturedState & { isFramed: boolean } {

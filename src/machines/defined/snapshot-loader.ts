@@ -3,6 +3,7 @@
 import { decodeValue } from '../../encoding/msgpackr/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { frameError } from '../../lib/bytes.ts';
+import { PatchLog } from './inspection/patch-log.ts';
 import { keyEnd } from './large-map/entry-codec.ts';
 import { EntryStore } from './large-map/entry-store.ts';
 import { LargeMap } from './large-map/large-map.ts';
@@ -33,6 +34,7 @@ export class SnapshotLoader {
   readonly #options: LoaderOptions;
   readonly #timers = new PendingTimers();
   readonly #messages = new MessageStore();
+  readonly #patches = new PatchLog();
   readonly #whole: Uint8Array[] = [];
   readonly #frames = new FrameSplitter((bytes, start, end) => this.#frame(bytes, start, end));
   readonly #slices = new SliceReader({ nextMap: () => this.#nextMap() });
@@ -72,7 +74,13 @@ export class SnapshotLoader {
     }
     const state = isWhole ? decodeValue(Buffer.concat(this.#whole)) : this.#state;
     const version = this.#header.readUInt32BE(1);
-    return { version, state, timers: this.#timers, messages: this.#messages };
+    return {
+      version,
+      state,
+      timers: this.#timers,
+      messages: this.#messages,
+      patches: this.#patches,
+    };
   }
 
   /** Returns the format. */
@@ -116,6 +124,9 @@ export class SnapshotLoader {
         return;
       case TAG.OUTBOX:
         if (hasMore !== true) this.#messages.load(new Uint8Array(bytes.subarray(first + 1, end)));
+        return;
+      case TAG.PATCH:
+        if (hasMore !== true) this.#patches.load(bytes.subarray(first + 1, end));
         return;
       case TAG.SLICES_BEGIN:
         this.#isAtSlices = true;

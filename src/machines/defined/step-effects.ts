@@ -8,6 +8,7 @@ import type { CheckedDefinition } from './check-definition.ts';
 import type { GivenContext } from './definition.ts';
 import { wrap } from './envelopes.ts';
 import { bytesOf } from './fold-value.ts';
+import { PatchLog } from './inspection/patch-log.ts';
 import { indexScope } from './large-map/index-scope.ts';
 import { MessageStore } from './outbox/message-store.ts';
 import { enqueue } from './outbox/outbox.ts';
@@ -25,6 +26,7 @@ type DeclaredNames = Pick<CheckedDefinition, 'outbox' | 'timers'>;
 export class StepEffects {
   timers: PendingTimers = new PendingTimers();
   messages: MessageStore = new MessageStore();
+  patches: PatchLog = new PatchLog();
   /** The definition that runs. */
   names: DeclaredNames;
   readonly #subjectOf: (call: string) => string;

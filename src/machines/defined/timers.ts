@@ -74,6 +74,11 @@ export class PendingTimers {
     return true;
   }
 
+  /** In no useful order. */
+  copy(): readonly PendingTimer[] {
+    return this.#heap.copy();
+  }
+
   /** The timers as they are now. Each block is encoded when it is read. */
   view(): Iterable<Uint8Array> {
     const lastId = this.#lastId;

@@ -132,13 +132,17 @@ export class MessageStore {
     else if (key !== undefined) this.#lastOfKey.delete(key);
   }
 
+  copy(): readonly StoredMessage[] {
+    return Array.from(this.#nodes.values(), ({ message }) => message);
+  }
+
   /** The outbox as it is now. Each block is encoded when it is read. */
   view(): Iterable<Uint8Array> {
     const all = {
       lastNumber: this.#lastNumber,
       term: this.term,
       leases: [...this.leases.values()],
-      messages: Array.from(this.#nodes.values(), ({ message }) => message),
+      messages: this.copy(),
     };
     return { [Symbol.iterator]: () => writeBlocks(all) };
   }

@@ -16,6 +16,8 @@ export interface StateSummary {
   readonly fault: string | undefined;
   /** The path of the first object whose keys take long to list. */
   readonly hugeObject?: string | undefined;
+  /** The objects whose keys must not be listed for an operator. */
+  readonly wideObjects?: ReadonlySet<object> | undefined;
   /** True if the state holds a read-only value from a `LargeMap`. */
   readonly hasReadOnly?: boolean;
 }
@@ -34,5 +36,6 @@ export function* encodeSlices(
   const { digest, externalBytes, hasReadOnly, heapBytes, hugeObject, items, skippedBytes } = walk;
   const sizes = { items, heapBytes, externalBytes, skippedBytes };
   const fault = walk.faultText(() => 'state');
-  return [walk.writer.take(), { ...sizes, digest: `${digest}`, fault, hugeObject, hasReadOnly }];
+  const found = { fault, hugeObject, wideObjects: walk.wideObjects, hasReadOnly };
+  return [walk.writer.take(), { ...sizes, ...found, digest: `${digest}` }];
 }

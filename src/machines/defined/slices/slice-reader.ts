@@ -22,6 +22,8 @@ export interface ReaderOptions {
   readonly isReadOnly?: boolean;
   /** Returns the next `LargeMap` of the state. */
   readonly nextMap?: () => object | undefined;
+  /** Receives the objects that occur more than once. */
+  readonly shared?: Set<unknown>;
 }
 
 export class SliceReader {
@@ -40,6 +42,11 @@ export class SliceReader {
   /** True if an object has been read to its end. */
   get isWhole(): boolean {
     return this.#objects.length > 0 && this.#stack.length === 0;
+  }
+
+  /** Where the last item has ended, which may be beyond the `end` that `read` was given. */
+  get position(): number {
+    return this.#at;
   }
 
   /** Decodes whole items, and returns the outermost value so far. Throws ERR_FRAME. */
@@ -81,8 +88,11 @@ export class SliceReader {
         return this.#names[this.#names.push(this.#text('utf8')) - 1];
       case TAG.NAME:
         return this.#names[this.#count()];
-      case TAG.KNOWN:
-        return this.#objects[this.#count()];
+      case TAG.KNOWN: {
+        const known = this.#objects[this.#count()];
+        this.#options?.shared?.add(known);
+        return known;
+      }
       default:
         return CONSTANTS[tag];
     }

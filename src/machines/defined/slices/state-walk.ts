@@ -49,6 +49,8 @@ const FAST_FIELDS = 16;
  * long. An object with more keys than this is not searched for them.
  */
 const MANY_KEYS = 100_000;
+/** Listing this many keys takes about 10 ms. */
+const WIDE_KEYS = 30_000;
 /** V8's `kMaxGap` and `kMaxUncheckedFastElementsLength`. */
 const MAX_GAP = 1024;
 const MAX_SLOTS = 5000;
@@ -76,6 +78,7 @@ export class StateWalk {
   skippedBytes = 0;
   hasReadOnly = false;
   hugeObject: string | undefined;
+  wideObjects: Set<object> | undefined;
   readonly #options: WalkOptions;
   readonly #stack: OpenObject[] = [];
   #names = new Map<string, number>();
@@ -128,6 +131,7 @@ export class StateWalk {
     if (this.#stack.length > 0) this.#stack.length = 0;
     this.#objects = 0;
     this.#listed = undefined;
+    this.wideObjects = undefined;
   }
 
   add(value: unknown): void {
@@ -256,6 +260,8 @@ export class StateWalk {
   #record(value: object, tag: number): void {
     const enumerable = Object.keys(value);
     const isHuge = enumerable.length > MANY_KEYS;
+    if (enumerable.length > WIDE_KEYS)
+      this.wideObjects = (this.wideObjects ?? new Set()).add(value);
     if (isHuge) {
       this.hugeObject ??= pathText('state', this.#stack.map(stepOf));
       this.#listed = { value, hasPaused: false };

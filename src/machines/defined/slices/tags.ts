@@ -45,6 +45,7 @@ export const DELETIONS = 129;
 export const TIMERS = 130;
 export const SLICES_BEGIN = 131;
 export const OUTBOX = 132;
+export const PATCH = 133;
 /** Follows `MAP_BEGINS` of a whole map: the definitions of its indexes, as JSON. */
 export const INDEXES = 140;
 

@@ -1,0 +1,170 @@
+// What an operator can do with the data of one defined machine, on one member.
+import { CoxswainError, type ErrorCode } from '../../errors.ts';
+import { andThen } from '../../host/index.ts';
+import type { DataPosition, ServedData } from '../../http/index.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
+import {
+  type DataListPage,
+  deadMessagesOf,
+  FunctionMachine,
+  type ListRequest,
+  type MachineContents,
+  MachineError,
+  messagePage,
+  numbersIn,
+  openReply,
+  type PageRequest,
+  type PatchOrder,
+  type PatchRecord,
+  pageOf,
+  patchCallOf,
+  StateExport,
+  type StatePage,
+  timerPage,
+} from '../../machines/defined/index.ts';
+import { CustomProposer } from '../machines/custom-proposer.ts';
+import { type LookParts, lookAtMachine } from '../machines/look-at-machine.ts';
+import type { SupervisedMachine } from '../machines/supervised-machine.ts';
+
+export interface MachineDataParts extends LookParts {
+  readonly timeoutMs: number;
+  /** Why this member would not log a patch. */
+  readonly patchRefusalOf: (supervised: SupervisedMachine) => CoxswainError | undefined;
+}
+
+/** Each export holds a copy of the state, apart from its `LargeMap`s. */
+export const MAX_EXPORTS = 2;
+/** A turn of the event loop writes this much of an export, and a page this much of the patches. */
+const CHUNK_LENGTH = 64 * 1024;
+
+export class MachineData implements ServedData {
+  readonly #name: string;
+  readonly #parts: MachineDataParts;
+  readonly #proposer: CustomProposer;
+  #exports = 0;
+
+  constructor(name: string, parts: MachineDataParts) {
+    this.#name = name;
+    this.#parts = parts;
+    this.#proposer = new CustomProposer(name, parts.proposer, parts.clock);
+  }
+
+  read(request: PageRequest): Promise<DataPosition & StatePage> {
+    return this.#look(({ state }, { measured }) => pageOf(state, request, measured?.wideObjects));
+  }
+
+  async timers(request: ListRequest): Promise<DataPosition & DataListPage> {
+    const { timers, ...position } = await this.#look(({ timers }) => ({ timers }));
+    const steps = timerPage(timers, request, this.#parts.machine.wallOffsetMs);
+    return { ...position, ...(await this.#inTurns(steps)) };
+  }
+
+  async messages(
+    request: ListRequest,
+    state: Parameters<ServedData['messages']>[1],
+  ): Promise<DataPosition & DataListPage> {
+    const { messages, ...position } = await this.#look(({ messages }) => ({ messages }));
+    return { ...position, ...(await this.#inTurns(messagePage(messages, request, state))) };
+  }
+
+  retry(id: string): Promise<boolean> {
+    return deadMessagesOf(this.#proposer).retry(id);
+  }
+
+  patches({ cursor, limit }: ListRequest): Promise<DataPosition & DataListPage<PatchRecord>> {
+    return this.#look(({ patches }) => {
+      const [first = patches.lastId] = numbersIn(cursor, 1);
+      const entries: PatchRecord[] = [];
+      let length = 0;
+      for (let patch = patches.get(first); patch; patch = patches.get(patch.id - 1)) {
+        const isFull = entries.length === limit || length > 8 * CHUNK_LENGTH;
+        if (isFull) return { entries, next: String(patch.id) };
+        entries.push(patch);
+        length += (patch.old?.length ?? 0) + (patch.value?.length ?? 0);
+      }
+      return { entries, next: undefined };
+    });
+  }
+
+  async patch(order: PatchOrder): Promise<{ readonly id: number; readonly index: number }> {
+    const { patchRefusalOf, timeoutMs } = this.#parts;
+    // The leader checks this too, but one of an earlier release would log the call.
+    const { refusal, version } = await this.#look((_, supervised) => ({
+      refusal: patchRefusalOf(supervised),
+    }));
+    if (refusal !== undefined) throw refusal;
+    const call = patchCallOf(order, version);
+    const { index, result } = await this.#proposer.propose(call, { timeoutMs });
+    try {
+      return { id: openReply('patch', result, index) as number, index };
+    } catch (error) {
+      if (!(error instanceof MachineError)) throw error;
+      throw new CoxswainError(error.code as ErrorCode, error.message, { outcome: 'not-applied' });
+    }
+  }
+
+  async *export(): AsyncGenerator<string, void, undefined> {
+    if (this.#exports >= MAX_EXPORTS) {
+      const message = `${MAX_EXPORTS} exports of '${this.#name}' are running on this member`;
+      throw new CoxswainError('ERR_QUEUE_FULL', message, { retryable: true });
+    }
+    const view = new StateExport();
+    this.#exports++;
+    try {
+      const { isSound, ...position } = await this.#look(async (contents, supervised) => {
+        const { repairs } = supervised;
+        await this.#inTurns(view.capture(contents), true);
+        return { isSound: () => supervised.isTrusted && supervised.repairs === repairs };
+      });
+      let chunk = '';
+      for (const piece of view.pieces(position, this.#parts.machine.wallOffsetMs)) {
+        chunk += piece;
+        if (piece !== '' && chunk.length < CHUNK_LENGTH) continue;
+        yield chunk;
+        chunk = '';
+        await this.#nextTurn();
+        if (!isSound()) throw differed(this.#name);
+      }
+      yield chunk;
+    } finally {
+      this.#exports--;
+      view.release();
+    }
+  }
+
+  #look<T extends object>(
+    look: (contents: MachineContents, supervised: SupervisedMachine) => T | Promise<T>,
+  ): Promise<DataPosition & T> {
+    const machine = this.#name;
+    return lookAtMachine(this.#parts, machine, this.#parts.timeoutMs, (supervised) => {
+      const instance = supervised.machine;
+      if (!(instance instanceof FunctionMachine)) {
+        const why = 'is wrapped, or is from another copy of coxswain';
+        throw invalidArgument(`the state of the machine '${machine}' cannot be read: it ${why}`);
+      }
+      const { contents } = instance;
+      const position = { machine, version: contents.version };
+      const found = andThen(look(contents, supervised), (seen) => ({ ...position, ...seen }));
+      return found as (DataPosition & T) | Promise<DataPosition & T>;
+    });
+  }
+
+  /** With `holdsLog`, entries wait meanwhile, which must not look like a stall. */
+  async #inTurns<T>(steps: Generator<undefined, T, undefined>, holdsLog = false): Promise<T> {
+    for (;;) {
+      const { done, value } = steps.next();
+      if (done === true) return value;
+      if (holdsLog) this.#parts.machine.progressMs = this.#parts.clock.now();
+      await this.#nextTurn();
+    }
+  }
+
+  #nextTurn(): Promise<void> {
+    return new Promise((resolve) => this.#parts.clock.soon(resolve));
+  }
+}
+
+function differed(name: string): CoxswainError {
+  const message = `the machine '${name}' may have differed on this member; export it again`;
+  return new CoxswainError('ERR_DIVERGED', message, { outcome: 'not-applied', retryable: true });
+}

@@ -1,0 +1,172 @@
+// Applies a patch. A refusal changes nothing, and is the same on every member.
+import type { ApplyContext } from '../../../contracts/index.ts';
+import { isReadOnly } from '../../../encoding/msgpackr/index.ts';
+import { invalidArgument } from '../../../lib/error-helpers.ts';
+import type { MachineContents } from '../machine-snapshot.ts';
+import { areEqual } from './compare-values.ts';
+import { conditionFailed, followPath, missingPath, type PathStep } from './follow-path.ts';
+import type { PatchRequest, ValueChange } from './patch-calls.ts';
+import type { PatchRecord } from './patch-log.ts';
+import { isPrimitive, stepsOf, textOfPath, titleOfPath } from './state-path.ts';
+import { readTypedJson, setField } from './typed-json-reader.ts';
+import { fieldOf, typeOf } from './value-types.ts';
+
+export interface AppliedPatch {
+  readonly id: number;
+  /** Another object only if the state was frozen. */
+  readonly state: unknown;
+}
+
+type Collection = Map<unknown, unknown> & Set<unknown>;
+
+/** A host may have added to `Object.prototype` on one member only. */
+const INHERITED: readonly unknown[] = [
+  '__proto__',
+  '__defineGetter__',
+  '__defineSetter__',
+  '__lookupGetter__',
+  '__lookupSetter__',
+  'constructor',
+  'hasOwnProperty',
+  'isPrototypeOf',
+  'propertyIsEnumerable',
+  'toLocaleString',
+  'toString',
+  'valueOf',
+];
+const ARRAY_INDEX = /^(0|[1-9]\d{0,8})$/;
+
+/** Throws ERR_CONDITION, or another `CoxswainError` that names the path. */
+export function applyPatch(
+  { patches, state, version }: MachineContents,
+  request: PatchRequest,
+  { index, timeMs, wallMs = timeMs }: ApplyContext,
+): AppliedPatch {
+  const { by, reason } = request;
+  if (request.version !== version) {
+    const message = `the patch is for version ${request.version}, but ${version} is in force`;
+    throw conditionFailed(message);
+  }
+  const undone = 'undo' in request ? toUndo(patches.get(request.undo), request) : undefined;
+  const change = undone ? { ...undone, old: undone.value, value: undone.old } : request;
+  const { old, path, value } = change as ValueChange;
+  const chain = followPath(state, path);
+  const last = chain.at(-1);
+  if (last === undefined) throw invalidArgument('a patch cannot replace the whole state');
+  checkPlace(chain, change as ValueChange);
+  if (old === undefined) checkAbsent(last, path, undone);
+  else if (!last.exists) throw missingPath(last);
+  else if (!areEqual(readTypedJson(old, path), last.value)) {
+    throw conditionFailed(`${titleOfPath(path)} does not have the old value; read it again`);
+  }
+  const next = value === undefined ? undefined : readTypedJson(value, path);
+  if (value !== undefined && typeOf(last.container) === 'Set' && !Object.is(next, last.key)) {
+    throw invalidArgument(`${titleOfPath(path)} is in a set, so its value must be its key`);
+  }
+  const container = unlocked(last);
+  if (value === undefined) remove(container, last.key);
+  else if (old === undefined && Array.isArray(container) && isIndex(last.key)) {
+    container.splice(Number(last.key), 0, next);
+  } else put(container, last.key, next);
+  const root = chain.slice(0, -1).reduceRight(writeBack, container);
+  const isShifted = value === undefined && Array.isArray(container) && isIndex(last.key);
+  const length = isShifted ? container.length : undefined;
+  const record = { index, atMs: wallMs, version, by, reason, old, value, length };
+  // An undo has to find a key with its type, also when no such key is left.
+  return {
+    state: root,
+    id: patches.add({ ...record, path: textOfPath(last), undoes: undone?.id }),
+  };
+}
+
+function toUndo(patch: PatchRecord | undefined, request: PatchRequest & { undo: number }) {
+  if (patch === undefined) throw conditionFailed(`the list has no patch ${request.undo}`);
+  if (patch.version === request.version) return patch;
+  throw conditionFailed(
+    `patch ${patch.id} is from version ${patch.version} of the machine, and its old value has ` +
+      'not been migrated; make a new patch',
+  );
+}
+
+function checkPlace(chain: readonly PathStep[], { old, path, value }: ValueChange): void {
+  const { container, key } = chain.at(-1) as PathStep;
+  const isReplaced = old !== undefined && value !== undefined && typeOf(container) === 'Map';
+  if (chain.some(({ isKey }) => isKey) || !(isPrimitive(key) || isReplaced)) {
+    const why = 'is a key that is an object, or has one; patch the collection that holds it';
+    throw invalidArgument(`${titleOfPath(path)} ${why}`);
+  }
+}
+
+/** An undo puts back what was there, so only its condition is checked. */
+function checkAbsent(step: PathStep, path: string, undone: PatchRecord | undefined): void {
+  const { container, exists, key, parent } = step;
+  const type = typeOf(container);
+  if (undone?.length !== undefined) {
+    if (Array.isArray(container) && container.length === undone.length) return;
+    throw conditionFailed(`the length of ${titleOfPath(parent)} has changed since that patch`);
+  }
+  if (exists) throw conditionFailed(`${titleOfPath(path)} exists`);
+  if (undone !== undefined && !Array.isArray(container)) return;
+  if (Array.isArray(container) && key !== String(container.length)) {
+    throw conditionFailed(`the next item of ${titleOfPath(parent)} is ${container.length}`);
+  }
+  if (type === 'object' && INHERITED.includes(key)) {
+    throw invalidArgument(`${titleOfPath(path)} is a property of a prototype`);
+  }
+  if ((type !== 'Map' && type !== 'Set') || stepsOf(path).at(-1)?.startsWith('~=')) return;
+  const { done, value: first } = (container as Collection).keys().next();
+  if (done === true || typeof first === 'string') return;
+  const advice = 'write the new one as ~= and typed JSON, such as ~=12';
+  throw invalidArgument(`${titleOfPath(parent)} has keys of the type ${typeOf(first)}; ${advice}`);
+}
+
+function writeBack(child: object, step: PathStep): object {
+  const type = typeOf(step.container);
+  if (child === step.value && type !== 'LargeMap') return step.container;
+  if (type === 'Set') {
+    return new Set(
+      Array.from(step.container as Collection & Set<unknown>, (item: unknown) =>
+        item === step.value ? child : item,
+      ),
+    );
+  }
+  const container = unlocked(step);
+  put(container, step.key, child);
+  return container;
+}
+
+/**
+ * Returns the container, or a copy if it cannot be changed. A snapshot does not say what is frozen,
+ * so a refusal would differ between members.
+ */
+function unlocked({ container, key }: PathStep): object {
+  const type = typeOf(container);
+  const { configurable = true, writable = true } =
+    (typeof key === 'string' && Object.getOwnPropertyDescriptor(container, key)) || {};
+  const isOpen = Object.isExtensible(container) && configurable && writable;
+  if (type === 'LargeMap' || (isOpen && !isReadOnly(container))) return container;
+  if (type === 'Map') return new Map(container as Map<unknown, unknown>);
+  if (type === 'Set') return new Set(container as Set<unknown>);
+  const copy = Array.isArray(container)
+    ? new Array(container.length)
+    : Object.create(Object.getPrototypeOf(container));
+  for (const name of Object.keys(container)) setField(copy, name, fieldOf(container, name));
+  return copy;
+}
+
+function put(container: object, key: unknown, value: unknown): void {
+  const type = typeOf(container);
+  if (type === 'Set') (container as Collection).add(key);
+  else if (type === 'Map' || type === 'LargeMap') (container as Collection).set(key, value);
+  else setField(container, key as string, value);
+}
+
+function remove(container: object, key: unknown): void {
+  if (Array.isArray(container) && isIndex(key)) container.splice(Number(key), 1);
+  else if (/Map$|^Set$/.test(typeOf(container))) (container as Collection).delete(key);
+  else Reflect.deleteProperty(container, key as string);
+}
+
+function isIndex(key: unknown): boolean {
+  return ARRAY_INDEX.test(key as string);
+}

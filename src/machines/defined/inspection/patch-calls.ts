@@ -1,0 +1,100 @@
+// The call with which an operator corrects one value. It has the empty name, like the calls of the
+// outbox, and a request as its input. Values in it are texts of typed JSON.
+import { CoxswainError } from '../../../errors.ts';
+import { isPlainObject } from '../../../lib/check-arguments.ts';
+import { invalidArgument } from '../../../lib/error-helpers.ts';
+import { inputOfCall, isBuiltIn, type MachineCall } from '../envelopes.ts';
+import { isWellFormed } from '../slices/slice-writer.ts';
+import { findTypeChange } from './compare-values.ts';
+import { stepsOf, titleOfPath } from './state-path.ts';
+import { readTypedJson } from './typed-json-reader.ts';
+
+/** @internal */
+export interface ValueChange {
+  readonly path: string;
+  /** Undefined: the path must not exist. */
+  readonly old?: string | undefined;
+  /** Undefined: the path is deleted. */
+  readonly value?: string | undefined;
+}
+
+/** @internal */
+export type PatchOrder = {
+  readonly by: string;
+  readonly reason: string;
+  /** The version of the machine whose state the operator has seen. */
+  readonly version?: number | undefined;
+} & ({ readonly undo: number } | (ValueChange & { readonly changesType?: boolean }));
+
+export type PatchRequest = {
+  readonly type: 'patch';
+  readonly by: string;
+  readonly reason: string;
+  readonly version: number;
+} & ({ readonly undo: number } | ValueChange);
+
+/** Every member parses and compares both values in one turn. */
+export const MAX_VALUE_LENGTH: number = 128 * 1024;
+const MAX_PATH_LENGTH = 8192;
+const MAX_REASON_LENGTH = 1000;
+
+export function isPatchCall(call: MachineCall): boolean {
+  const input = isBuiltIn(call) && inputOfCall(call);
+  return isPlainObject(input) && input['type'] === 'patch';
+}
+
+/** A request may come from any proposer, and be anything. */
+export function isPatchRequest(given: unknown): given is PatchRequest {
+  if (!isPlainObject(given) || !Number.isSafeInteger(given['version'])) return false;
+  const { by, old = '', path, reason, value = '' } = given;
+  if (!isText(by, MAX_REASON_LENGTH) || !isText(reason, MAX_REASON_LENGTH)) return false;
+  if ('undo' in given) return Number.isSafeInteger(given['undo']);
+  return isText(path, MAX_PATH_LENGTH) && [old, value].every((it) => isText(it, MAX_VALUE_LENGTH));
+}
+
+/** Checks all that does not depend on the state. Throws ERR_INVALID_OPTION, or a like error. */
+export function patchCallOf(order: PatchOrder, inForce: number): MachineCall {
+  const { by, reason, version = inForce } = order;
+  if (!isText(reason, MAX_REASON_LENGTH) || reason.trim() === '') {
+    throw invalidArgument(`a patch needs a reason of up to ${MAX_REASON_LENGTH} characters`);
+  }
+  const change = 'undo' in order ? { undo: order.undo } : checkChange(order);
+  const request: PatchRequest = { type: 'patch', by, reason, version, ...change };
+  return ['', 1, request];
+}
+
+function checkChange(change: ValueChange & { readonly changesType?: boolean }): ValueChange {
+  const { changesType, old, path, value } = change;
+  if (!isText(path, MAX_PATH_LENGTH) || stepsOf(path).length === 0) {
+    throw invalidArgument(
+      `a patch needs the path of a value, of up to ${MAX_PATH_LENGTH} characters`,
+    );
+  }
+  if (old === undefined && value === undefined) {
+    throw invalidArgument('a patch cannot delete a value that is new');
+  }
+  if ([old, value].some((text) => text !== undefined && text.length > MAX_VALUE_LENGTH)) {
+    const message = `${titleOfPath(path)} has over ${MAX_VALUE_LENGTH} characters; patch a part`;
+    throw new CoxswainError('ERR_COMMAND_TOO_LARGE', message, { outcome: 'not-applied' });
+  }
+  const at = stepsOf(path).join('/');
+  const [before, after] = [old, value].map((text) =>
+    text === undefined ? text : readTypedJson(text, at),
+  );
+  const isCompared = old !== undefined && value !== undefined && changesType !== true;
+  const found = isCompared ? findTypeChange(before, after, at) : undefined;
+  if (found === undefined) return { path: at, old, value };
+  const { from, to } = found;
+  const what = `the patch changes the type of ${titleOfPath(found.path)} from ${from} to ${to}`;
+  throw new CoxswainError(
+    'ERR_INVALID_INPUT',
+    `${what}; to allow that, set changeType or --change-type`,
+    {
+      outcome: 'not-applied',
+    },
+  );
+}
+
+function isText(given: unknown, most: number): boolean {
+  return typeof given === 'string' && given.length <= most && isWellFormed(given);
+}
