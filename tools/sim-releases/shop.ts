@@ -1,4 +1,5 @@
-// A shop with an outbox and indexes, in two releases. The second adds an index.
+// A shop with an outbox and indexes, in two releases. The second adds an index. Only an
+// operator changes the note of an order.
 import {
   type AnyDefinedMachine,
   defineMachine,
@@ -31,12 +32,14 @@ export interface ShopCalls {
   order(order: NewOrder): Promise<Pick<ShopOrder, 'message' | 'step'>>;
   find(customer: string): Promise<FoundOrders>;
   all(): Promise<readonly ShopOrder[]>;
+  /** The keys of the orders with their notes, in the order of that index. */
+  notes(): Promise<readonly (readonly [key: string, note: number])[]>;
 }
 
 interface ShopState {
   steps: number;
   noise: number;
-  orders: LargeMap<ShopOrder & { readonly padding: string }>;
+  orders: LargeMap<ShopOrder & { readonly padding: string; readonly note: number }>;
 }
 
 export const ATTEMPTS = 3;
@@ -46,7 +49,7 @@ const PADDING = 'x'.repeat(1000);
 const state = (): ShopState => ({
   steps: 0,
   noise: 0,
-  orders: new LargeMap([], { sorted: true, indexes: { customer: 'customer' } }),
+  orders: new LargeMap([], { sorted: true, indexes: { customer: 'customer', note: 'note' } }),
 });
 
 function end(shop: ShopState, { id }: NewOrder, outcome: string): void {
@@ -59,7 +62,7 @@ function end(shop: ShopState, { id }: NewOrder, outcome: string): void {
 export function shopOf(release: number, noise: number): AnyDefinedMachine {
   const order = (shop: ShopState, given: NewOrder, { enqueue }: GivenContext) => {
     const placed = { step: ++shop.steps, message: enqueue('charge', given, { key: given.key }) };
-    shop.orders.set(`o${given.id}`, { ...given, ...placed, ends: [], padding: PADDING });
+    shop.orders.set(`o${given.id}`, { ...given, ...placed, ends: [], padding: PADDING, note: 0 });
     if (given.id % 16 === 0) shop.noise += noise;
     return placed;
   };
@@ -75,7 +78,10 @@ export function shopOf(release: number, noise: number): AnyDefinedMachine {
     find: ({ orders, steps }: ShopState, equals: string): FoundOrders => {
       return { steps, keys: [...orders.range({ index: 'customer', equals })].map(([key]) => key) };
     },
-    all: ({ orders }: ShopState) => [...orders.range()].map(([, { padding: _, ...rest }]) => rest),
+    all: ({ orders }: ShopState) =>
+      [...orders.range()].map(([, { note: _, padding: __, ...rest }]) => rest),
+    notes: ({ orders }: ShopState) =>
+      [...orders.range({ index: 'note', gt: 0 })].map(([key, { note }]) => [key, note]),
   };
   const parts = { state, commands: { order }, outbox: { charge }, queries };
   const first = defineMachine(parts);

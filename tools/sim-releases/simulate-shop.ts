@@ -1,4 +1,5 @@
 // Takes the shop through a release and the faults of a plan. Every process consumes, and scans.
+// Operators patch.
 import { isDeepStrictEqual } from 'node:util';
 import { CoxswainError, FinalError } from 'coxswain';
 import type { Cluster, HandlerContext, OwnMachines } from 'coxswain/cluster';
@@ -7,6 +8,7 @@ import { ClusterRun, type WorkloadContext } from '../../src/testkit/cluster/clus
 import type { ReleasesPlan } from './plan.ts';
 import { type NewOrder, type ShopCalls, type ShopOrder, shopOf } from './shop.ts';
 import { type HandlerRecord, type ScanRecord, shopFindings } from './shop-model.ts';
+import { ShopOperator } from './shop-operator.ts';
 import { type ReleasesReport, reportOf } from './simulate-releases.ts';
 
 const CUSTOMERS = ['ann', 'Ann', 'ben', 'zoe', 'zoë'];
@@ -49,9 +51,12 @@ class ShopTrial {
   async judge(): Promise<string | undefined> {
     const { run } = this;
     const scanning = this.#scan();
+    const operator = new ShopOperator(run);
+    const patching = [operator.work(), operator.work()];
     await run.play();
     this.#isPlaying = false;
-    await scanning;
+    operator.isWorking = false;
+    await Promise.all([scanning, ...patching]);
     const [orders = [], ...others] = await this.#readAtTheEnd();
     if (!others.every((each) => isDeepStrictEqual(each, orders))) return 'the members differ';
     for (const handler of this.#handlers) {
@@ -74,7 +79,7 @@ class ShopTrial {
     const calls = run.calls.map((call) => ({ ...call, sent: this.#sent.get(call.id) as NewOrder }));
     const history = { calls, handlers: this.#handlers, scans: this.#scans, isCalm: this.#isCalm };
     const [finding] = shopFindings(history, orders);
-    return finding;
+    return finding ?? operator.judge(this.counts);
   }
 
   #call(shop: ShopCalls, { id, random }: WorkloadContext): Promise<unknown> {
@@ -124,7 +129,7 @@ class ShopTrial {
     const orders: ShopOrder[] = [];
     try {
       for await (const [, value] of cluster.scan('shop', 'orders' as never)) {
-        const { padding: _, ...order } = value as ShopOrder & { padding: string };
+        const { note: _, padding: __, ...order } = value as ShopOrder & Record<string, unknown>;
         if (orders.push(order) % 16 === 1) await this.run.wait(100);
       }
       this.#scans.push({ startMs, orders });

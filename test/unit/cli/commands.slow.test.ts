@@ -280,12 +280,10 @@ describe('rights', () => {
   };
 
   it('are tested for every command that calls a member', () => {
-    // resolve.slow.test.ts has the rights of resolve, which needs a machine.
-    expect([...COMMANDS.keys()].filter((name) => !TABLE[name] && name !== 'serve')).toEqual([
-      'outbox',
-      'resolve',
-      'restore',
-    ]);
+    // The commands that need a machine have their rights in their own test files.
+    expect(
+      [...COMMANDS.keys()].filter((name) => !TABLE[name] && !/^(serve|machine )/.test(name)),
+    ).toEqual(['outbox', 'resolve', 'restore']);
   });
 
   it.each(Object.entries(TABLE))('decide which tokens may run %s', async (name, [rest, may]) => {

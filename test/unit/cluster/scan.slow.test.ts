@@ -8,6 +8,8 @@ import { PageLoan } from '../../../src/machines/defined/large-map/page.ts';
 import { releasing } from '../../support/cluster/releasing.ts';
 import type { Untyped } from '../../support/defined/bank.ts';
 
+/** An hour has few heartbeats then. */
+const SLEEPY = { heartbeatMs: 10_000, electionTimeoutMs: [40_000, 50_000] };
 const SIZE = 400;
 const TEXT = 'x'.repeat(1000);
 const parts = (member = ''): Untyped => ({
@@ -137,7 +139,11 @@ test.each(['a', 'w1'])('%s gets only so many scans, and each end makes room', as
 });
 
 test('a slow loop keeps its scan, but not for over an hour', async () => {
-  const { clock, cluster, run } = await releasing(Notes, { size: 1, workers: 0 }).then((it) => ({
+  const { clock, cluster, run } = await releasing(Notes, {
+    size: 1,
+    workers: 0,
+    node: SLEEPY,
+  }).then((it) => ({
     ...it,
     cluster: it.member('a') as Untyped,
   }));

@@ -24,6 +24,7 @@ import { MANY_KEYS } from './many-keys.ts';
 import { MEMBERSHIP } from './membership.ts';
 import { MERGES } from './merges.ts';
 import { OUTBOX } from './outbox.ts';
+import { PATCHES } from './patches.ts';
 import { READS_MUTANTS } from './reads.ts';
 import { RELEASES } from './releases.ts';
 import { REQUESTS_MUTANTS } from './requests.ts';
@@ -57,6 +58,7 @@ export const CATALOG: readonly Mutant[] = [
   ...LIVE_QUERIES,
   ...TIMERS_AND_INPUTS,
   ...OUTBOX,
+  ...PATCHES,
   ...DRIVER,
   ...READS_MUTANTS,
   ...REQUESTS_MUTANTS,

@@ -1,0 +1,127 @@
+// The commands `machine …` and their paths, on a member with tokens.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { connect } from 'coxswain/client';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { patchOf } from '../../released/patches.ts';
+import { start } from '../../support/cli.ts';
+import { Office } from '../../support/cluster/office.ts';
+import type { Untyped } from '../../support/defined/bank.ts';
+import { open, PATIENTLY, tempFolder } from '../../support/front-door/members.ts';
+import { mounted } from '../../support/front-door/shared.ts';
+
+const tokens = (['admin', 'write', 'read'] as const).map((may) => {
+  return { name: `${may}-user`, token: may.repeat(4), may };
+});
+const PATCH = { path: 'count', old: 1, value: 2, reason: 'why' };
+
+async function served(options: object = { tokens }) {
+  const member: Untyped = await open({ data: ':memory:', machines: { shop: Office }, ...options });
+  const url = String(await mounted(member.handler)).replace(/\/$/, '');
+  await member.machines.shop.get('count');
+  const cli = (name, ...more) =>
+    start(['machine', name, 'shop', ...more, '--url', url, '--token', 'admin'.repeat(4)]).ended;
+  const send = (part, may, body?, headers = {}) =>
+    fetch(`${url}/v1/machine-data/shop/${part}`, {
+      method: body === undefined ? 'GET' : 'POST',
+      headers: { ...(may && { authorization: `Bearer ${may.repeat(4)}` }), ...headers },
+      body: typeof body === 'object' ? JSON.stringify(body) : body,
+    });
+  return { cli, member, send, shop: member.machines.shop, url };
+}
+
+test('an operator finds a booking, patches it, lists the patch and undoes it', async () => {
+  const { cli, shop } = await served();
+  expect((await cli('get')).out).toMatch(/bookings +LargeMap +\(size 1\)/);
+  const found = await cli('get', 'bookings', '--index', 'email', '--equals', '"ann"');
+  expect(found.out).toMatch(/bookings\/4711 +object +\{"email":"ann"/);
+  const { out: old } = await cli('get', 'bookings/4711/cents');
+  const patch = (value) =>
+    cli('patch', 'bookings/4711/cents', value, '--old', old, '--reason', 'a\u001bb');
+  expect(await patch('90')).toMatchObject({
+    code: 2,
+    complaint: expect.stringContaining('from bigint to number'),
+  });
+  expect((await patch('{"$bigint":"90"}')).out).toContain('patch 1 was applied');
+  expect((await patch('{"$bigint":"91"}')).code).toBe(1);
+  expect(await shop.find('ann')).toMatchObject([['4711', { cents: 90n }]]);
+  const { out: list } = await cli('patches');
+  expect(list).toMatch(/admin-user +bookings\/4711\/cents +\{"\$bigint":"900"\}/);
+  expect(list).not.toContain('\u001b');
+  expect((await cli('undo', '1', '--reason', 'back')).code).toBe(0);
+  expect(await shop.find('ann')).toMatchObject([['4711', { cents: 900n }]]);
+});
+
+test('a call takes and gives typed JSON, and a long number is not rounded', async () => {
+  const { cli, shop } = await served();
+  await cli('call', 'put', '["when",{"$set":[{"$date":"2030-01-31T00:00:00Z"}]}]');
+  expect(await shop.get('when')).toEqual(new Set([new Date('2030-01-31')]));
+  const { out } = await cli('call', 'get', '"seats"', '--json');
+  expect(JSON.parse(out)).toEqual({ result: { $map: [[12, 'ann']] } });
+  const long = await cli('patch', 'count', '9007199254740993', '--old', '1', '--reason', 'x');
+  expect(long.complaint).toContain('cannot hold the number');
+});
+
+test('timers and messages are listed in pages, exported, and a dead one is retried', async () => {
+  const { cli, member, send, shop } = await served();
+  for (const hours of [3, 1, 2]) await shop.remind(hours * 3_600_000);
+  const first = await (await send('timers?limit=2', 'admin')).json();
+  const second = await (await send(`timers?cursor=${first.next}`, 'admin')).json();
+  expect([first, second].map(({ entries }) => entries.map(({ id }) => id))).toEqual([[2, 3], [1]]);
+  expect(new Date(first.entries[0].dueMs).getUTCFullYear()).toBeGreaterThan(2020);
+  const id = await shop.send(5n);
+  const consumer = member.consume('shop', 'mail', () => Promise.reject(new Error('down')));
+  await vi.waitFor(async () => expect((await cli('messages')).out).toContain('dead'), PATIENTLY);
+  await consumer.stop();
+  const to = join(tempFolder(), 'shop.jsonl');
+  expect((await cli('export', '--to', to)).code).toBe(0);
+  expect(readFileSync(to, 'utf8')).toMatch(
+    /"path":"bookings\/4711".*"timer":.*"state":"dead".*"end":true/s,
+  );
+  expect((await send('messages', 'admin', { retry: id })).status).toBe(200);
+  expect((await send('messages', 'admin', { retry: id })).status).toBe(409);
+  expect((await (await send('messages?state=pending', 'admin')).json()).entries).toMatchObject([
+    { id, value: { $bigint: '5' } },
+  ]);
+});
+
+test('a token that is not an admin’s sees nothing, and cannot log a patch as a call', async () => {
+  const { send, shop, url } = await served();
+  for (const may of ['write', 'read']) {
+    for (const part of ['state', 'export', 'timers', 'messages', 'patches', 'unknown']) {
+      expect((await send(part, may)).status).toBe(403);
+    }
+    expect((await send('patches', may, PATCH)).status).toBe(403);
+  }
+  const client = await connect({ urls: [url], token: 'write'.repeat(4) });
+  onTestFinished(() => client.close());
+  const call = patchOf({ path: 'count', old: '1', value: '2' });
+  const smuggled = client.propose({ type: 'machine', machine: 'shop', call } as never);
+  await expect(smuggled).rejects.toMatchObject({ code: 'ERR_ACCESS_DENIED' });
+  expect(await shop.get('count')).toBe(1);
+});
+
+test('without tokens, a local program reads, and nobody patches', async () => {
+  const { send, shop } = await served({});
+  expect(await (await send('state?path=count', undefined)).json()).toMatchObject({ value: 1 });
+  expect((await send('patches', undefined, PATCH)).status).toBe(403);
+  const page = { origin: 'https://example.com' };
+  expect((await send('state', undefined, undefined, page)).status).toBe(403);
+  expect((await send('messages', undefined, { retry: 'x' }, page)).status).toBe(403);
+  expect(await shop.get('count')).toBe(1);
+});
+
+test.each([
+  { ...PATCH, old: undefined },
+  { ...PATCH, value: undefined },
+  { ...PATCH, delete: true },
+  { ...PATCH, by: 'somebody else' },
+  { ...PATCH, undo: 1 },
+  { ...PATCH, reason: undefined },
+  { ...PATCH, path: 7 },
+  `{"path":"count","old":1,"reason":"x","value":${'['.repeat(20_000)}${']'.repeat(20_000)}}`,
+])('the malformed patch %# is refused', async (body) => {
+  const { send, shop } = await served();
+  expect((await send('patches', 'admin', body)).status).toBe(400);
+  expect(await shop.get('count')).toBe(1);
+});
