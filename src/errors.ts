@@ -4,7 +4,7 @@
  * - `code` says why the call failed.
  * - `outcome` says what became of the command. `not-applied` is a promise that the command was not
  *   and never will be applied. `unknown` means that it may have been applied, or may be applied
- *   later. It is undefined when no command was involved.
+ *   later. Only ERR_RESULT_LOST has `applied`. It is undefined when no command was involved.
  * - `retryable` says that the same call may succeed later. With the outcome `unknown`, a second
  *   call of `propose` can apply the command twice; `Session.propose` applies it once.
  *
@@ -146,6 +146,15 @@ export type ErrorCode =
    *   ruled it out. Propose it again as a new command.
    */
   | 'ERR_SEQUENCE_REFUSED'
+  /**
+   * A session has repeated a command that was applied, but no member at hand has its result any
+   * more. A state machine with `lastApplied` keeps the effects of a command over a restart, but not
+   * its result.
+   *
+   * - `applied`: The command was applied once, at `index`. Do not send it again; read the state
+   *   instead.
+   */
+  | 'ERR_RESULT_LOST'
   /**
    * The state machine threw an error, or did not keep its contract. The node stops: with a part of
    * a command applied, its state can no longer be trusted.
@@ -370,7 +379,7 @@ export type ErrorCode =
  *
  * @category Requests and results
  */
-export type Outcome = 'not-applied' | 'unknown';
+export type Outcome = 'not-applied' | 'unknown' | 'applied';
 
 /**
  * The optional fields of a `CoxswainError`.

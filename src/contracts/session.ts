@@ -27,7 +27,7 @@ export interface Session<C, R> {
    *
    * It rejects like `Proposer.propose`, and with ERR_SESSION_EXPIRED. If the error's outcome is
    * `unknown`, pass its `sequence` to `outcome`. If the outcome is `not-applied`, the command is
-   * never applied.
+   * never applied. With ERR_RESULT_LOST it was applied, but a restart has lost its result.
    */
   propose(command: C, options?: WaitOptions): Promise<Proposed<R>>;
 

@@ -84,6 +84,7 @@ export { chainOf, readPart, withPrevious } from './snapshot-chain.ts';
 export type { ReceivedChunk } from './snapshot-chunk.ts';
 export { decodeContent, encodeContent, type SnapshotContent } from './snapshot-content.ts';
 export { decodeSnapshotHeader, encodeSnapshotHeader, headOf } from './snapshot-header.ts';
+export { lastEffectOf, snapshotId } from './snapshot-id.ts';
 export { nameMembers, readMembers, type StoredMembers } from './stored-members.ts';
 export { readSection, summarizeSection } from './stored-section.ts';
 export { loadState, type StoredState } from './stored-state.ts';

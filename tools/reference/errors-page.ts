@@ -12,13 +12,14 @@ const INTRODUCTION = [
     '- `unknown` means that it may have been applied, or may be applied later. A second `propose`',
     '  can apply it twice. Commands of a [session](../guide/sessions.md) are applied once, however',
     '  often they are sent.',
+    '- `applied` means that it was applied, and only its result is missing.',
   ].join('\n'),
   '`retryable` says that the same call may succeed later. For each code, this page says what ' +
     'happened, and for each outcome what to do.',
 ];
 
 /** What a comment says about one outcome: `- outcome, retryable: what to do`. */
-const CASE = /^- (`not-applied`|`unknown`|no command)(, retryable)?: \S/;
+const CASE = /^- (`not-applied`|`unknown`|`applied`|no command)(, retryable)?: \S/;
 
 export function writeErrors(sources: readonly Source[]): string {
   const source = sources.find(({ path }) => path === 'src/errors.ts');

@@ -45,7 +45,9 @@ export function decodeError(value: unknown): CoxswainError | undefined {
   if (typeof message !== 'string' || typeof retryable !== 'boolean') return undefined;
   return new CoxswainError(code as ErrorCode, message, {
     retryable,
-    ...((outcome === 'not-applied' || outcome === 'unknown') && { outcome }),
+    ...((outcome === 'not-applied' || outcome === 'unknown' || outcome === 'applied') && {
+      outcome,
+    }),
     ...(typeof index === 'number' && { index }),
     ...(typeof leader === 'string' && { leader }),
   });

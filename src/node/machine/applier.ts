@@ -271,7 +271,7 @@ export class Applier<C, R, Q, A> {
     const entry = this.#feed.entryAt(this.#point.index + 1);
     if (entry === undefined) return this.#load();
     try {
-      const batch = this.#feed.applyBatch(entry, stop);
+      const batch = this.#feed.applyBatch(entry, stop, this.slice);
       if (batch !== undefined) {
         if (isPending(batch)) return this.#suspend(batch, (settle) => settle(this.#settle));
         batch(this.#settle);
@@ -306,7 +306,9 @@ export class Applier<C, R, Q, A> {
       settle(value);
       this.#tellAdvanced();
       this.#askDue();
-      this.#resume('applying');
+      if (!this.#is('applying') || !this.slice.owesTurn()) return this.#resume('applying');
+      this.#yield();
+      this.#runQueries();
     };
     const refused = (cause: unknown) => {
       this.#work.end();

@@ -2,6 +2,7 @@
 // that is short of processor time may need seconds for a few hundred, and sends no heartbeat
 // meanwhile.
 import type { Clock } from '../../contracts/index.ts';
+import { BatchLimit } from './batch-limit.ts';
 
 const SLICE_MS = 20;
 /** Reading the clock costs as much as a short entry, so it is read after 1, 2, 4, … entries. */
@@ -11,6 +12,9 @@ export class ApplySlice {
   /** `clock.now()` when entries last had to wait because the slice was used up. */
   overrunMs: number = Number.NEGATIVE_INFINITY;
   readonly #clock: Pick<Clock, 'now'>;
+  readonly #batchLimit = new BatchLimit(SLICE_MS);
+  /** How long batches have blocked the event loop since the last turn that is known of. */
+  #batchesMs = 0;
   #endMs = 0;
   #entries = 0;
   #checkAt = 1;
@@ -23,6 +27,27 @@ export class ApplySlice {
     this.#endMs = this.#clock.now() + SLICE_MS;
     this.#entries = 0;
     this.#checkAt = 1;
+  }
+
+  /** Runs `apply` with the most entries that a batch may have, and learns from its duration. */
+  batch<T extends { readonly count: number }>(apply: (limit: number) => T): T {
+    const startMs = this.#clock.now();
+    const batch = apply(this.#batchLimit.limit);
+    const tookMs = this.#clock.now() - startMs;
+    this.#batchLimit.measured(batch.count, tookMs);
+    this.#batchesMs += tookMs;
+    this.#checkAt = this.#entries + 1;
+    return batch;
+  }
+
+  /**
+   * Is called after a promise of the state machine. An `async` method that never waits for I/O
+   * gives nobody else a turn, so true is returned whenever its batches have used up a slice.
+   */
+  owesTurn(): boolean {
+    if (this.#batchesMs < SLICE_MS) return false;
+    this.#batchesMs = 0;
+    return true;
   }
 
   /** Is called between two entries. True if the second one has to wait. */

@@ -31,6 +31,13 @@ interface BatchSlot {
 /** Settles the entries of a batch, once the state machine has answered. */
 export type SettleBatch = (settle: (entry: LogEntry, result: unknown) => void) => void;
 
+/** A batch that the state machine has been given. */
+export interface BegunBatch {
+  /** The number of its entries. */
+  readonly count: number;
+  readonly settle: SettleBatch | PromiseLike<SettleBatch>;
+}
+
 export function isCommand({ kind }: LogEntry): boolean {
   return kind === 'command' || kind === 'session-command';
 }
@@ -44,10 +51,9 @@ export class Batches<C, R> {
 
   /**
    * Applies commands from `from` on, before `until`, as long as they follow each other and are in
-   * memory, as the first one is. The returned function settles them in order. Throws what the state
-   * machine throws.
+   * memory, as the first one is. Throws what the state machine throws.
    */
-  apply(from: number, until: number, log: LogSays): SettleBatch | PromiseLike<SettleBatch> {
+  apply(from: number, until: number, log: LogSays): BegunBatch {
     const places: BatchSlot[] = [];
     const committed: Committed<C>[] = [];
     for (let index = from; index < until; index++) {
@@ -58,13 +64,13 @@ export class Batches<C, R> {
       places.push(place);
       if (!place.isReady) committed.push(this.#decode(place, log));
     }
-    if (committed.length === 0) return (settle) => this.#settle(places, [], settle);
-    const results = this.#parts.applyBatch(committed);
+    const results = committed.length === 0 ? [] : this.#parts.applyBatch(committed);
     const settleBy = (answers: readonly R[]): SettleBatch => {
       checkResults(answers, committed.length);
       return (settle) => this.#settle(places, answers, settle);
     };
-    return isThenable(results) ? results.then(settleBy) : settleBy(results);
+    const settle = isThenable(results) ? results.then(settleBy) : settleBy(results);
+    return { count: places.length, settle };
   }
 
   /** Undefined for a repeat of a command in this batch, whose result is not known yet. */

@@ -24,7 +24,7 @@ export interface MachineHostParts<C, R, Q, A> {
     CheckedOptions<C, R, Q, A>,
     'clock' | 'codec' | 'limits' | 'logger' | 'stateMachine' | 'storage'
   >;
-  readonly startup: Pick<Startup, 'identity' | 'keptUpTo' | 'snapshot'>;
+  readonly startup: Pick<Startup, 'identity' | 'keptUpTo' | 'lastApplied' | 'snapshot'>;
   readonly state: RaftState;
   readonly window: LogWindow;
   readonly point: AppliedPoint;
@@ -68,6 +68,7 @@ export class MachineHost<C, R, Q, A> {
       failed: parts.failed,
     });
     this.applier.keep(startup.keptUpTo);
+    machine.progress?.reset(startup.lastApplied);
     this.snapshotter = new Snapshotter({
       store: storage.snapshots,
       clock,

@@ -8,12 +8,13 @@ import type {
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { encodeSessions, readTable, type SnapshotContent } from '../../formats/index.ts';
-import { andThen, isOfStore, isThenable } from '../../host/index.ts';
+import { andThen, isOfStore } from '../../host/index.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import type { Sessions } from '../../raft/index.ts';
 import { checkPosition } from '../startup/restore-plan.ts';
 import { type AppliedAt, checkVersion } from './applied-point.ts';
 import type { Applier } from './applier.ts';
+import type { MachineProgress } from './machine-progress.ts';
 import type { SessionApplier } from './session-applier.ts';
 import { WatchedChunks } from './watched.ts';
 
@@ -21,7 +22,7 @@ export interface MachineStateParts {
   readonly machine: Pick<
     StateMachine<never, unknown>,
     'changesSince' | 'lastApplied' | 'restore' | 'restoreChanges' | 'snapshot' | 'version'
-  >;
+  > & { readonly progress?: MachineProgress | undefined };
   readonly applier: Pick<
     Applier<never, unknown, never, unknown>,
     'applied' | 'exclusive' | 'fail' | 'keep' | 'kept' | 'moveTo'
@@ -41,6 +42,8 @@ export interface Captured {
   readonly isDeclined?: boolean;
   /** How far a state machine that keeps its state itself has stored it. */
   readonly durable: LogPosition | undefined;
+  /** The last entry that has had an effect on such a machine. */
+  readonly lastEffect?: number;
 }
 
 /** A part of a chain of incremental snapshots. */
@@ -95,6 +98,7 @@ export class MachineState {
     at: AppliedAt,
     isRepair = false,
     earlier: readonly ChainPart[] = [],
+    lastEffect: number = at.index,
   ): Promise<boolean> {
     const { applier, sessions } = this.#parts;
     let begun = false;
@@ -105,7 +109,7 @@ export class MachineState {
           begun = true;
           if (isRepair) applier.keep(0);
           else if (at.index <= now.index) return undefined;
-          return this.#read({ open, at }, earlier);
+          return this.#read({ open, at }, earlier, lastEffect);
         },
         done: (table) => {
           if (table !== undefined) {
@@ -126,7 +130,11 @@ export class MachineState {
   }
 
   /** Restores the state machine, and returns the sessions of the snapshot. */
-  async #read(last: ChainPart, earlier: readonly ChainPart[]): Promise<Sessions> {
+  async #read(
+    last: ChainPart,
+    earlier: readonly ChainPart[],
+    lastEffect: number,
+  ): Promise<Sessions> {
     const { applier, machine } = this.#parts;
     const { at, open } = last;
     const { index } = at;
@@ -146,6 +154,7 @@ export class MachineState {
     const table = readTable(content.library, index);
     if (isKept) await content.machine.return();
     else await this.#feed(content, metaOf(at), earlier.length > 0);
+    if (!isKept) machine.progress?.reset(lastEffect);
     return table;
   }
 
@@ -161,10 +170,11 @@ export class MachineState {
   }
 
   #withDurable(taken: Omit<Captured, 'durable'>): Captured | PromiseLike<Captured> {
-    const durable = this.#parts.machine.lastApplied?.();
+    const { machine } = this.#parts;
+    const durable = machine.lastApplied?.();
     if (durable === undefined) return { ...taken, durable };
-    if (!isThenable(durable)) return { ...taken, durable: checkPosition(durable) };
-    return durable.then((position) => ({ ...taken, durable: checkPosition(position) }));
+    const effect = machine.progress && { lastEffect: machine.progress.lastEffect };
+    return andThen(durable, (given) => ({ ...taken, ...effect, durable: checkPosition(given) }));
   }
 
   #exclusive<T>(run: (at: AppliedAt) => T | PromiseLike<T>): Promise<T> {

@@ -194,9 +194,17 @@ function unencodable(index: number, cause: unknown): Refusal {
   return new Refusal(new CoxswainError('ERR_COMMAND_ENCODING', message, details));
 }
 
+/** All releases send this text with ERR_COMMAND_ENCODING, so the caller's member recognises it. */
+const NOT_KEPT = 'but its result was not kept';
+
+/** True for the answer to the repeat of a command that was applied, and whose result is gone. */
+export function isResultLost({ code, message }: CoxswainError): boolean {
+  return code === 'ERR_COMMAND_ENCODING' && message.endsWith(NOT_KEPT);
+}
+
 /** The result could not be encoded, or was lost in a restart while its effects were kept. */
 function unkept(index: number): Refusal {
-  const message = `applied at index ${index}, but its result was not kept`;
+  const message = `applied at index ${index}, ${NOT_KEPT}`;
   return new Refusal(
     new CoxswainError('ERR_COMMAND_ENCODING', message, { index, outcome: 'unknown' }),
   );

@@ -12,7 +12,9 @@ import {
   encodeMembers,
   encodeSnapshotHeader,
   headOf,
+  lastEffectOf,
   readPart,
+  snapshotId,
   withPrevious,
 } from '../../formats/index.ts';
 import { pause, storeError } from '../../host/index.ts';
@@ -26,6 +28,7 @@ import type { Roster } from '../peers/roster.ts';
 import type { MachineUpkeep } from '../upkeep/machine-upkeep.ts';
 import type { AppliedAt } from './applied-point.ts';
 import { IncomingSnapshot } from './incoming-snapshot.ts';
+import { LentSource } from './lent-source.ts';
 import type { Captured, ChainPart, MachineState } from './machine-state.ts';
 import { paced } from './paced.ts';
 import { WatchedChunks } from './watched.ts';
@@ -179,7 +182,8 @@ export class Snapshotter {
       });
       const last = { ...head, header };
       const { at, open } = partOf(last);
-      await machine.restore(open, at, isRepair, chainOf(last).slice(0, -1).map(partOf));
+      const earlier = chainOf(last).slice(0, -1).map(partOf);
+      await machine.restore(open, at, isRepair, earlier, lastEffectOf(head));
       if (this.#stopped) return;
       meter.restored(head.index);
       upkeep.restored(head.index);
@@ -221,7 +225,7 @@ export class Snapshotter {
     });
     const machineDurable = captured.durable?.index ?? Number.POSITIVE_INFINITY;
     const header = headerAt(captured.at, captured.isIncremental ? previous?.stored : undefined);
-    const head = signal.aborted ? undefined : await this.#save(captured, header, signal);
+    const head = await this.#save(captured, header, signal);
     if (head !== undefined) this.#pauseMs = SHORTEST_PAUSE_MS;
     return { head, machineDurable, ...(captured.isDeclined && { isDeclined: true }) };
   }
@@ -257,12 +261,15 @@ export class Snapshotter {
     header: Uint8Array,
     signal: AbortSignal,
   ): Promise<SnapshotHead | undefined> {
-    const { at, library, machine } = captured;
-    const { clock, origin, store } = this.#parts;
+    const { at, lastEffect, library } = captured;
+    const { clock, logger, origin, store } = this.#parts;
     const { index, term } = at;
-    const id = `${index}-${term}-${origin}-${++this.#taken}`;
-    const content = new WatchedChunks(paced(encodeContent(id, library, machine), clock));
+    const id = snapshotId(at, `${origin}-${++this.#taken}`, lastEffect);
+    const machine = new LentSource(captured.machine);
+    const chunks = paced(encodeContent(id, library, machine.source), clock);
+    const content = new WatchedChunks(chunks);
     try {
+      signal.throwIfAborted();
       const info = { id, index, term, header };
       const stored = await this.#afterPruning(() => store.save(info, content, signal));
       this.#headers.set(id, header);
@@ -271,6 +278,12 @@ export class Snapshotter {
     } catch (cause) {
       if (signal.aborted) return undefined;
       throw content.failure === undefined ? cause : machineError(content.failure.cause, index);
+    } finally {
+      // A source that hangs must not delay a restore, so nothing waits for its end.
+      void chunks
+        .return()
+        .then(() => machine.end())
+        .catch((err: unknown) => logger.warn({ err }, 'a snapshot threw when it was dropped'));
     }
   }
 

@@ -16,7 +16,7 @@ import type { NodeStatus } from '../observe/status.ts';
 import type { CheckedOptions } from '../options/options.ts';
 import { NodeSession } from './node-session.ts';
 import type { Requests, Wait } from './requests.ts';
-import { SessionCall, type SessionQuestion } from './session-call.ts';
+import { SessionCall, type SessionCallParts, type SessionQuestion } from './session-call.ts';
 
 /**
  * The sessions of clients in other processes. Such a client numbers its commands itself, and may
@@ -52,7 +52,8 @@ const NO_RESULT = new Uint8Array(0);
 
 export interface SessionRequestsParts<C, R> {
   readonly requests: Requests<C, R>;
-  readonly options: Pick<CheckedOptions<C, R, never, unknown>, 'codec' | 'sessions'>;
+  readonly options: Pick<CheckedOptions<C, R, never, unknown>, 'codec' | 'sessions'> &
+    SessionCallParts['options'];
   readonly state: Pick<RaftState, 'options'>;
   readonly sessions: { readonly table: Sessions };
 }

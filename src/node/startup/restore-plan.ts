@@ -7,6 +7,8 @@ import { messageOf } from '../../lib/error-helpers.ts';
 export interface FoundAtStartup {
   /** Position of the latest snapshot, if there is one. */
   readonly snapshot: LogPosition | undefined;
+  /** The last entry of that snapshot with an effect on the state machine, if it is known. */
+  readonly lastEffect?: number | undefined;
   readonly log: Pick<StoredLog, 'base' | 'last' | 'runs'>;
   /** What `lastApplied` of the state machine returns; undefined if it keeps no state. */
   readonly lastApplied: LogPosition | undefined;
@@ -25,7 +27,8 @@ const REMEDY =
   'then filled from the cluster or the snapshot. Otherwise open the folder that belongs to it';
 
 /** Throws ERR_STORE_CORRUPT when snapshot, log and state machine contradict each other. */
-export function planRestore({ lastApplied, log, snapshot }: FoundAtStartup): RestorePlan {
+export function planRestore(found: FoundAtStartup): RestorePlan {
+  const { lastApplied, lastEffect, log, snapshot } = found;
   const { base } = log;
   const from = snapshot?.index ?? 0;
   if (base.index > from) {
@@ -35,8 +38,9 @@ export function planRestore({ lastApplied, log, snapshot }: FoundAtStartup): Res
   if (lastApplied !== undefined) checkKept(lastApplied, log, snapshot);
   const kept = lastApplied?.index ?? 0;
   if (snapshot === undefined) return { restore: 'nothing', keptUpTo: kept };
-  if (kept < from) return { restore: 'all', keptUpTo: 0 };
-  return { restore: 'library', keptUpTo: kept };
+  // An empty machine is always restored: a snapshot without commands may hold its first state.
+  if (kept === 0 || kept < (lastEffect ?? from)) return { restore: 'all', keptUpTo: 0 };
+  return { restore: 'library', keptUpTo: Math.max(kept, from) };
 }
 
 /** Asks the state machine what it has applied. Throws ERR_STATE_MACHINE. */

@@ -13,6 +13,7 @@ import {
   isJoinerClusterId,
   isSameCluster,
   joinerClusterId,
+  lastEffectOf,
   loadState,
   newIncarnation,
   readMembers,
@@ -39,6 +40,8 @@ export interface Startup {
   readonly snapshot: StoredSnapshot | undefined;
   /** The state machine has kept the effects of all entries up to here. */
   readonly keptUpTo: number;
+  /** The index that `lastApplied` of the state machine has returned; 0 without that method. */
+  readonly lastApplied: number;
   /** The last entry that this member can apply without hearing from another one. */
   readonly replayTo: number;
   /** No other member can lead, so this one need not wait for an election timeout. */
@@ -85,7 +88,8 @@ export async function startUp(options: Options): Promise<Startup> {
     const opened = await open(await loadState(found, snapshots), options);
     const { identity, members, stored } = opened;
     const lastApplied = await readLastApplied(options.stateMachine);
-    const { keptUpTo } = planRestore({ ...stored, lastApplied });
+    const lastEffect = stored.snapshot && lastEffectOf(stored.snapshot);
+    const { keptUpTo } = planRestore({ ...stored, lastApplied, lastEffect });
     const init = initOf(options, opened);
     const { hardState, last } = stored.log;
     const committed = Math.min(hardState.commit, last.index);
@@ -98,6 +102,7 @@ export async function startUp(options: Options): Promise<Startup> {
       roster: members,
       snapshot: stored.snapshot,
       keptUpTo,
+      lastApplied: lastApplied?.index ?? 0,
       replayTo: identity.boot === 1 ? 0 : Math.max(committed, stored.snapshot?.index ?? 0),
       isLoneVoter,
       // A promise not to vote only binds towards a leader. One that has committed its own removal

@@ -42,9 +42,13 @@ export function codeOf(error: unknown): unknown {
   return fieldOf(error, 'code');
 }
 
-/** Returns the `outcome` of an error, or undefined if it has none. */
+/**
+ * Returns the `outcome` of an error, or undefined if it has none. A command that was applied must
+ * not be repeated either, so it counts as `unknown` here.
+ */
 export function outcomeOf(error: unknown): Outcome | undefined {
   const outcome = fieldOf(error, 'outcome');
+  if (outcome === 'applied') return 'unknown';
   return outcome === 'unknown' || outcome === 'not-applied' ? outcome : undefined;
 }
 
