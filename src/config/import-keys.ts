@@ -119,6 +119,26 @@ const RULES: Rules = {
  *   and the message counts their keys. Importing the file again writes the rest.
  */
 export async function importKeys(options: ImportOptions): Promise<ImportResult> {
+  const { batches, planned, result } = await review(options);
+  if (options.dryRun === true) return result;
+  options.onPlan?.(result);
+  const undoRevision = await writeAll(batches, planned.length, options);
+  return undoRevision === undefined ? result : { ...result, undoRevision };
+}
+
+/**
+ * A dry run that also returns the writes of the keys that would be changed or added.
+ *
+ * @internal
+ */
+export async function previewImport(
+  options: ImportOptions,
+): Promise<{ readonly result: ImportResult; readonly writes: readonly ContentWrite[] }> {
+  const { planned, result } = await review(options);
+  return { result, writes: planned.flatMap(({ write }) => write ?? []) };
+}
+
+async function review(options: ImportOptions) {
   checkConfigOptions('importKeys', options, RULES);
   const { deleteMissing = false, force = false, proposer } = options;
   if (force && !deleteMissing) throw invalidArgument('importKeys: force needs deleteMissing');
@@ -135,11 +155,7 @@ export async function importKeys(options: ImportOptions): Promise<ImportResult> 
     size.newBytes += write?.content.length ?? 0;
   }
   const shortages = (await undoShortages(proposer, size, options)) ?? [];
-  const result = { ...keys, atomic, undoShortages: shortages };
-  if (options.dryRun === true) return result;
-  options.onPlan?.(result);
-  const undoRevision = await writeAll(batches, planned.length, options);
-  return undoRevision === undefined ? result : { ...result, undoRevision };
+  return { batches, planned, result: { ...keys, atomic, undoShortages: shortages } };
 }
 
 async function prepare(

@@ -19,6 +19,6 @@
 
 export { type ExportOptions, exportKeys, exportPieces } from './export-keys.ts';
 export type { ConfigFormat } from './formats/format.ts';
-export { type ImportOptions, type ImportResult, importKeys } from './import-keys.ts';
+export { type ImportOptions, type ImportResult, importKeys, previewImport } from './import-keys.ts';
 export type { ConfigKeys } from './options.ts';
 export type { ConfigSource } from './read-writes.ts';

@@ -24,7 +24,13 @@ import { KeyReader } from './key-reader.ts';
 import { LongEvents } from './long-events.ts';
 import { type ApiHandlerOptions, checkHandlerOptions } from './options.ts';
 import { exportFile, importFile } from './paths/files.ts';
-import { compact, getNamespaces, getSettings, postSettings } from './paths/housekeeping.ts';
+import {
+  compact,
+  getChanges,
+  getNamespaces,
+  getSettings,
+  postSettings,
+} from './paths/housekeeping.ts';
 import { getJobs } from './paths/jobs.ts';
 import { deleteKey, getHistory, getKeys, putKey, rollBack } from './paths/keys.ts';
 import { changeData, getData } from './paths/machine-data.ts';
@@ -82,6 +88,7 @@ const RESOURCES = [
   'calls',
   'keys',
   'history',
+  'changes',
   'rollback',
   'watch',
   'machines',
@@ -192,6 +199,7 @@ class ApiRouter {
       ['calls', { POST: (exchange) => calls.answer(exchange) }],
       ['keys', { GET: getKeys, PUT: putKey, DELETE: deleteKey }],
       ['history', { GET: getHistory }],
+      ['changes', { GET: getChanges }],
       ['rollback', { POST: rollBack }],
       ['watch', { GET: watchKeys }],
       ['machines', { GET: getMachines, POST: callMachine }],

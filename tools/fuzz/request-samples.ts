@@ -82,6 +82,7 @@ const LINES: readonly (readonly [line: string, body: string, header?: string, va
   ['DELETE /v1/keys/shop/?prefix=a&atomic&dryRun=false', '', 'if-match', '"9999"'],
   ['POST /v1/rollback/shop/?prefix=a&reason=b', '{"revision":2}'],
   ['POST /v1/import/shop?prefix=i.&overwrite&deleteMissing&format=json', '{"a":{"b":1}}'],
+  ['GET /v1/changes/shop?prefix=k&revision=3&limit=2', ''],
   ['GET /v1/export/shop?format=yaml&revision=2&prefix=k', ''],
   ['POST /v1/settings', '{"keepVersions":9,"maxPins":999}'],
   ['POST /v1/compact', '{"revision":1}'],

@@ -75,7 +75,11 @@ export function versionsJson(versions: readonly Version[]): string {
   return `[${versions.map((version) => versionJson(version)).join(',')}]`;
 }
 
-function contentFields(content: Uint8Array, { contentType, labels }: Version): string {
+/** The fields `value`, `text` or `base64` of an object in JSON. */
+export function contentFields(
+  content: Uint8Array,
+  { contentType, labels }: Partial<Pick<Version, 'contentType' | 'labels'>>,
+): string {
   const type = mediaTypeOf(contentType);
   const json = type === JSON_TYPE ? jsonTextOf(content) : undefined;
   if (json !== undefined) {

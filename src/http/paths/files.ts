@@ -1,14 +1,20 @@
 // The paths that import and export configuration files. The member itself parses and prints them,
 // so they are limited to sizes that do not hold it up. The commands have no such limits.
-import type { ConfigFormat } from '../../config/index.ts';
+import type { ConfigFormat, ImportOptions } from '../../config/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { KvProposer } from '../../kv/index.ts';
 import { requireKey, requireRight } from '../access/rights.ts';
-import { badRequest, type OutgoingResponse } from '../common/index.ts';
+import { badRequest, HttpError, type OutgoingResponse } from '../common/index.ts';
 import { type ApiExchange, readBody } from '../exchange.ts';
 import { proposerOf } from '../request-proposer.ts';
 import { jsonResponse } from '../responses.ts';
-import { keyOrNamespaceOf, QueryParameters } from './request-parts.ts';
+import { contentFields } from './contents.ts';
+import {
+  ifRevisionOf,
+  keyOrNamespaceOf,
+  NAMESPACE_ONLY,
+  QueryParameters,
+} from './request-parts.ts';
 import { checkLineBreaks, refuseForm } from './uploads.ts';
 
 const MAX_FILE_BYTES = 128 * 1024;
@@ -17,16 +23,21 @@ const MAX_YAML_BYTES = 32 * 1024;
 const MAX_READ_BYTES = 16 * 1024 * 1024;
 /** Roughly what a key takes in memory besides its name and its content. */
 const KEY_BYTES = 256;
+/** A preview has the contents of this many keys, within this many bytes. */
+const PREVIEWED = { keys: 1000, bytes: 512 * 1024 };
 const SWITCHES = ['overwrite', 'deleteMissing', 'force', 'dryRun', 'keepVariables'] as const;
 
 export async function importFile(exchange: ApiExchange): Promise<OutgoingResponse> {
   const texts = ['format', 'prefix', 'document', 'reason'];
-  const parameters = new QueryParameters(exchange, [...texts, ...SWITCHES]);
+  const parameters = new QueryParameters(exchange, [...texts, ...SWITCHES, 'preview']);
   const switches = Object.fromEntries(SWITCHES.map((name) => [name, parameters.isOn(name)]));
+  const isPreview = parameters.isOn('preview');
+  if (isPreview && !switches['dryRun']) throw badRequest('preview needs dryRun');
   if (!switches['dryRun']) requireRight(exchange.principal, 'write');
   const keys = keysOf(exchange, parameters);
   const { headers } = exchange.request;
   refuseForm(headers);
+  const ifRevision = ifRevisionOf(headers);
   const content = await readBody(
     exchange,
     keys.format === 'yaml' ? MAX_YAML_BYTES : MAX_FILE_BYTES,
@@ -36,7 +47,7 @@ export async function importFile(exchange: ApiExchange): Promise<OutgoingRespons
   const warnings = checkLineBreaks(headers, content, { format: keys.format, deletes });
   const hungUp = new AbortController();
   void exchange.ended.then(() => hungUp.abort());
-  const result = await importKeys({
+  const options: ImportOptions = {
     ...keys,
     ...switches,
     content,
@@ -44,8 +55,48 @@ export async function importFile(exchange: ApiExchange): Promise<OutgoingRespons
     document: parameters.text('document'),
     reason: parameters.text('reason'),
     onWarning: (message) => void warnings.push(message),
-  });
+  };
+  const check = () => requireUnchanged(exchange, options, ifRevision);
+  if (isPreview) return preview(exchange, options, warnings, check);
+  // The writes are conditional on the keys that the plan has read, so no write slips in between.
+  const result = await importKeys({ ...options, onPlan: check });
+  if (options.dryRun === true) check();
   return jsonResponse(JSON.stringify({ ...result, warnings }));
+}
+
+async function preview(
+  { parts: { gateway } }: ApiExchange,
+  options: ImportOptions,
+  warnings: readonly string[],
+  check: () => void,
+): Promise<OutgoingResponse> {
+  const { previewImport } = await import('../../config/index.ts');
+  await gateway.catchUp({});
+  const { revision } = gateway;
+  const { result, writes } = await previewImport(options);
+  check();
+  let bytes = 0;
+  const contents = writes.slice(0, PREVIEWED.keys).flatMap((write) => {
+    const { content, contentType, key } = write;
+    if (bytes + content.length > PREVIEWED.bytes) return [];
+    bytes += content.length;
+    return `${JSON.stringify({ key, contentType }).slice(0, -1)},${contentFields(content, write)}}`;
+  });
+  const fields = JSON.stringify({ ...result, warnings, revision }).slice(0, -1);
+  return jsonResponse(`${fields},"contents":[${contents.join(',')}]}`);
+}
+
+function requireUnchanged(
+  { parts: { gateway } }: ApiExchange,
+  { namespace, prefix = '' }: ImportOptions,
+  revision: number | undefined,
+): void {
+  if (revision === undefined) return;
+  const name = `${namespace}/${prefix}`;
+  const change = gateway.keys.changeAfter(revision, { name, isPrefix: true });
+  if (change === undefined) return;
+  const written = `a key in ${name} was written at revision ${change.revision}`;
+  throw new HttpError(412, 'ERR_CONDITION', `${written}: read the keys again, and retry`);
 }
 
 export async function exportFile(exchange: ApiExchange): Promise<OutgoingResponse> {
@@ -72,8 +123,7 @@ function keysOf(
   parameters: QueryParameters,
 ): { proposer: KvProposer; namespace: string; prefix: string | undefined; format: ConfigFormat } {
   const { key, namespace } = keyOrNamespaceOf(exchange);
-  if (key !== '')
-    throw badRequest('the path must end with the namespace; for a prefix, add ?prefix=');
+  if (key !== '') throw badRequest(NAMESPACE_ONLY);
   requireKey(exchange.principal, namespace);
   const format = (parameters.text('format') ?? 'json') as ConfigFormat;
   const proposer = withReadLimit(proposerOf(exchange), exchange);

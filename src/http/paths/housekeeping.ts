@@ -14,9 +14,17 @@ import { badRequest, HttpError, type OutgoingResponse } from '../common/index.ts
 import { type ApiExchange, readFields } from '../exchange.ts';
 import { proposerOf } from '../request-proposer.ts';
 import { jsonResponse } from '../responses.ts';
-import { present, QueryParameters, requireBarePath, revisionIn } from './request-parts.ts';
+import {
+  ifRevisionOf,
+  keyOrNamespaceOf,
+  NAMESPACE_ONLY,
+  present,
+  QueryParameters,
+  requireBarePath,
+} from './request-parts.ts';
 
 const PREFIX_PARAMETERS = ['prefix', 'dryRun', 'atomic', 'reason'];
+const CHANGES = { usual: 20, most: 100 };
 const SETTINGS = [
   'keepRevisions',
   'keepVersions',
@@ -42,6 +50,24 @@ export async function getNamespaces(exchange: ApiExchange): Promise<OutgoingResp
     ...range,
   });
   return jsonResponse(JSON.stringify({ revision, namespaces, more }));
+}
+
+/** Lists the transactions that a rollback can undo, without their contents. */
+export async function getChanges(exchange: ApiExchange): Promise<OutgoingResponse> {
+  const { key, namespace } = keyOrNamespaceOf(exchange);
+  if (key !== '') throw badRequest(NAMESPACE_ONLY);
+  const parameters = new QueryParameters(exchange, ['prefix', 'revision', 'limit']);
+  const limit = parameters.number('limit') ?? CHANGES.usual;
+  if (limit < 1 || limit > CHANGES.most)
+    throw badRequest(`limit must be from 1 to ${CHANGES.most}`);
+  const wanted = parameters.number('revision') ?? Number.POSITIVE_INFINITY;
+  requireKey(exchange.principal, namespace);
+  const { gateway } = exchange.parts;
+  await gateway.catchUp({});
+  const revision = Math.min(wanted, gateway.revision);
+  const prefix = `${namespace}/${parameters.text('prefix') ?? ''}`;
+  const page = gateway.keys.overview.changes({ prefix, revision, limit });
+  return jsonResponse(JSON.stringify({ revision, ...page }));
 }
 
 export async function deletePrefix(
@@ -107,11 +133,7 @@ function optionsOf(
   const dryRun = parameters.isOn('dryRun');
   if (!dryRun) requireRight(principal, 'write');
   requireKey(principal, namespace);
-  const { 'if-match': wanted, 'if-none-match': unwanted } = request.headers;
-  const ifRevision = wanted === undefined ? undefined : revisionIn(wanted);
-  if (unwanted !== undefined || (wanted !== undefined && ifRevision === undefined)) {
-    throw badRequest('a prefix accepts only if-match, with one revision');
-  }
+  const ifRevision = ifRevisionOf(request.headers);
   return {
     dryRun,
     atomic: parameters.isOn('atomic'),

@@ -2,6 +2,7 @@
 //
 // A key comes from the raw path, and is decoded once. `new URL()` would resolve `%2e%2e`, and so
 // turn a path in one namespace into a path in another.
+import type { IncomingHttpHeaders } from 'node:http';
 import type { KeyName } from '../../kv/index.ts';
 import { parseDuration } from '../../lib/parse-duration.ts';
 import { badRequest } from '../common/index.ts';
@@ -10,10 +11,20 @@ import type { ApiExchange } from '../exchange.ts';
 /** A proxy that compresses a response makes its tag weak, and shells remove quotes. */
 const ENTITY_TAG = /^(?:W\/)?"?(?<revision>[1-9]\d{0,14})"?$/;
 
+export const NAMESPACE_ONLY = 'the path must end with the namespace; for a prefix, add ?prefix=';
+
 /** Returns the revision in an entity tag. */
 export function revisionIn(tag: string): number | undefined {
   const digits = ENTITY_TAG.exec(tag)?.groups?.['revision'];
   return digits === undefined ? undefined : Number(digits);
+}
+
+/** The precondition of a write to a prefix. It may be 0, the revision of a new cluster. */
+export function ifRevisionOf(headers: IncomingHttpHeaders): number | undefined {
+  const { 'if-match': wanted, 'if-none-match': unwanted } = headers;
+  const revision = wanted === '"0"' ? 0 : revisionIn(wanted ?? '');
+  if (unwanted === undefined && (wanted === undefined || revision !== undefined)) return revision;
+  throw badRequest('a prefix accepts only if-match, with one revision');
 }
 
 export function requireBarePath({ query, segments }: ApiExchange): void {

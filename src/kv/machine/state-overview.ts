@@ -2,6 +2,7 @@
 import type { KeyName } from '../commands/commands.ts';
 import { nameOf } from '../state/key-name.ts';
 import type { KvState } from '../state/kv-state.ts';
+import { type ChangeRange, type ChangeSummaries, recentChanges } from './recent-changes.ts';
 
 /** @internal */
 export interface StateOverview {
@@ -11,11 +12,18 @@ export interface StateOverview {
   waiters(lock: string): Iterable<{ readonly lease: number; readonly about: string }>;
   /** True if the key is deleted when its lease ends, or its `keepMs` is over. */
   expires(key: KeyName): boolean;
+  /** `range.revision` must not be later than the state's. */
+  changes(range: ChangeRange): ChangeSummaries;
 }
 
 /** @internal */
-export function overviewOf({ expiries, leases, locks, writer }: KvState): StateOverview {
+export function overviewOf({ expiries, leases, locks, log, writer }: KvState): StateOverview {
   const expires = (key: KeyName) =>
     leases.of(nameOf(key)) !== undefined || expiries.has(nameOf(key));
-  return { namespaces: writer.sizes, waiters: (lock) => locks.waiters(lock), expires };
+  return {
+    namespaces: writer.sizes,
+    waiters: (lock) => locks.waiters(lock),
+    expires,
+    changes: (range) => recentChanges(log, range),
+  };
 }

@@ -63,7 +63,7 @@ export class ChangeLog {
     hashes.cutAfter(revision);
     const first = Math.max(revision, hashes.first.revision) + 1;
     for (let at = first; at <= this.#last; at++) {
-      hashes.push(this.#rowAt(at));
+      hashes.push(this.rowAt(at));
     }
   }
 
@@ -124,7 +124,7 @@ export class ChangeLog {
     let first = revision + 1;
     while (this.endOf(first - 1) === end) first--;
     const versions: Version[] = [];
-    for (let at = first; at <= end; at++) versions.push(this.#rowAt(at).version());
+    for (let at = first; at <= end; at++) versions.push(this.rowAt(at).version());
     this.#read = { revision: end, versions };
     return this.#read;
   }
@@ -137,11 +137,18 @@ export class ChangeLog {
     return last;
   }
 
+  /** Tells whether a stored revision wrote a name with `prefix`. Valid until a key is looked up. */
+  matcherOf(prefix: string): (revision: number) => boolean {
+    const matches = this.#rows.matcherOf(prefix);
+    return (revision) => matches(this.#written.at(revision - this.#floor - 1) as number);
+  }
+
   get #last(): number {
     return this.#floor + this.#written.length;
   }
 
-  #rowAt(revision: number): RowCursor {
+  /** The row that a stored revision wrote. It is only valid until the next row is read. */
+  rowAt(revision: number): RowCursor {
     const id = this.#written.at(revision - this.#floor - 1) as number;
     return new KeyHistory(this.#rows, id).rowOf(revision);
   }
