@@ -14,7 +14,7 @@ const PLAYGROUND = join(ROOT, 'src/testkit/playground');
 const MAX_BYTES = {
   'page.js': 48 * 1024,
   'page.css': 4 * 1024,
-  'editor.css': 2 * 1024,
+  'editor.css': 3 * 1024,
   'playground.js': 34 * 1024,
 };
 /** Fields that never leave the script, so their names may be shortened. No message has them. */

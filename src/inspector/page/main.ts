@@ -253,11 +253,12 @@ class InspectorPage {
   #header(cluster: string, copy: () => void): TemplateResult {
     const { isLong } = this.#settings;
     return html`<header><h1>coxswain <span>${cluster}</span></h1>
-      <a href="playground.html">Playground</a>
+      <button class="more" popovertarget="menu" aria-label="Menu">☰</button>
+      <div id="menu" popover><a href="playground.html">Playground</a>
       <button @click=${() => this.#then(() => this.#settings.toggleSpan())}
         >Last ${isLong ? '15 min' : '2 min'}</button>
       <button @click=${copy}>${this.#isCopied ? 'Copied' : 'Copy report'}</button>
-      ${this.#account()}${this.#themeButton()}
+      ${this.#account()}</div>${this.#themeButton()}
     </header>`;
   }
 

@@ -182,6 +182,15 @@ export class Tab {
     await this.#call('Input.insertText', { text });
   }
 
+  /** Chooses a file in the field that has the focus. */
+  async chooseFile(path: string): Promise<void> {
+    const { result } = await this.#call('Runtime.evaluate', {
+      expression: 'document.activeElement',
+    });
+    const { objectId } = result as { readonly objectId: string };
+    await this.#call('DOM.setFileInputFiles', { objectId, files: [path] });
+  }
+
   async setTimeZone(timezoneId: string): Promise<void> {
     await this.#call('Emulation.setTimezoneOverride', { timezoneId });
   }

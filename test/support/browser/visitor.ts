@@ -35,6 +35,12 @@ export class Visitor {
     await this.enter();
   }
 
+  /** Toggles a checkbox. */
+  async check(name: string): Promise<void> {
+    await this.#tabTo(name);
+    await this.tab.press(' ', 32);
+  }
+
   /** Replaces the text of a field. */
   async fill(name: string, text: string): Promise<void> {
     await this.#tabTo(name);

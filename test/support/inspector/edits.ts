@@ -1,7 +1,9 @@
 // The edits of the page against a real member, without a browser.
+import { FileImport } from '../../../src/inspector/page/edit/file-import.ts';
 import { KeyEdit } from '../../../src/inspector/page/edit/key-edit.ts';
 import { KeysApi } from '../../../src/inspector/page/edit/keys-api.ts';
 import { NamespaceUndo } from '../../../src/inspector/page/edit/namespace-undo.ts';
+import { PrefixDeletion } from '../../../src/inspector/page/edit/prefix-deletion.ts';
 import { editable, secret } from './editing.ts';
 
 /** The page of ben, who may write in the namespace `shop`. */
@@ -33,5 +35,12 @@ export async function page(options = {}) {
     await edit.advance();
     return edit;
   };
-  return { ...member, api, begin, reviewed, undo };
+  const changes = (prefix = '') => opened(new NamespaceUndo(parts, 'shop', prefix));
+  const deletion = (prefix) => opened(new PrefixDeletion(parts, 'shop', prefix));
+  const preview = async (fields) => {
+    const edit = Object.assign(await opened(new FileImport(parts, 'shop', '')), fields);
+    await edit.advance();
+    return edit;
+  };
+  return { ...member, api, begin, changes, deletion, preview, reviewed, undo };
 }

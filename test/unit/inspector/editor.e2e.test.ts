@@ -1,19 +1,17 @@
 // The editor of keys in a real browser. Everything is done with the keyboard alone.
 import { execFileSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createHandler } from 'coxswain/http';
 import { createInspector } from 'coxswain/inspector';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { Browser, findBrowser } from '../../support/browser/browser.ts';
-import { Visitor } from '../../support/browser/visitor.ts';
+import { tempFolder } from '../../support/front-door/members.ts';
 import { ask, listen, served } from '../../support/http/served.ts';
 import { editable, loseRequest, loseResponse, secret } from '../../support/inspector/editing.ts';
+import { confirm, DESK, look, MARKUP, PHONE, signIn } from '../../support/inspector/visits.ts';
 
 const path = findBrowser();
-const DESK = { width: 1200, height: 760 };
-const PHONE = { width: 390, height: 800 };
-const MARKUP = '<img src=x onerror=alert(1)>';
 
 let browser: Browser;
 
@@ -25,31 +23,8 @@ beforeAll(() => {
 afterAll(() => browser?.[Symbol.asyncDispose]());
 beforeEach(({ skip }) => skip(path === undefined, 'there is no chromium on this machine'));
 
-async function visit(url: string, name: string, place = {}, size = DESK): Promise<Visitor> {
-  const fragment = new URLSearchParams({ tab: 'Keys', ...place });
-  const visitor = new Visitor(await browser.open(`${url}/inspector/#${fragment}`, size));
-  await visitor.sees(/Playground .*Token Sign in/);
-  await visitor.fill('Token', secret(name));
-  await visitor.enter();
-  return visitor;
-}
-
-/** Checks that the page fits its window. With SCREENSHOTS=FOLDER, it also saves a picture. */
-async function look({ tab }: Visitor, name: string): Promise<void> {
-  const fits = `[document.documentElement, ...document.querySelectorAll('dialog')]
-    .every((box) => box.scrollWidth <= box.clientWidth)`;
-  const folder = process.env['SCREENSHOTS'];
-  const file = `${name}-${await tab.read('screen.width < 600 ? "phone" : "desk"')}.png`;
-  if (folder) writeFileSync(join(folder, file), await tab.screenshot());
-  expect(await tab.read(fits), name).toBe(true);
-  expect(await tab.read('document.images.length'), name).toBe(0);
-}
-
-async function confirm(visitor: Visitor, reason: string): Promise<void> {
-  await visitor.isAt('Reason');
-  await visitor.fill('Reason', reason);
-  await visitor.enter();
-}
+const visit = (url: string, name: string, place = {}, size = DESK) =>
+  signIn(browser, url, name, place, size);
 
 test.each([DESK, PHONE])(
   'a key is created, changed, deleted and rolled back at $width px',
@@ -102,17 +77,18 @@ test.each([DESK, PHONE])(
   },
 );
 
-test.each([DESK, PHONE])('a namespace is undone to a revision at $width px', async (size) => {
+test.each([DESK, PHONE])('an undo is chosen from the recent changes at $width px', async (size) => {
   const { get, put, url } = await editable();
-  const { revision } = (await put('limits', '{"cart":50,"perMinute":600}')).json();
+  await put('limits', '{"cart":50,"perMinute":600}');
   await put('limits', '{"cart":5,"perMinute":600}');
   for (let at = 0; at < 7; at++) await put(`wrong/${at}`, `"value ${at}"`);
   const ben = await visit(url, 'ben', { namespace: 'shop' }, size);
   await ben.sees(/wrong\/6/);
   await look(ben, 'list');
-  await ben.press('Undo to a revision');
-  await ben.isAt('Revision');
-  await ben.fill('Revision', String(revision));
+  await ben.press('Undo');
+  await ben.sees(/Wrote wrong\/6 .* anna · by hand Wrote wrong\/5/);
+  await ben.tab.until(`document.activeElement.type === 'radio'`);
+  for (let presses = 0; presses < 7; presses++) await ben.tab.press('ArrowDown', 40);
   await look(ben, 'undo-input');
   await ben.enter();
   await ben.sees(/creates 0 keys, changes 1 and deletes 7.*- "cart": 5, \+ "cart": 50,/);
@@ -152,14 +128,61 @@ test.each([DESK, PHONE])('two editors do not overwrite each other at $width px',
   expect((await get('limits')).text).toBe('{"cart":80,"perMinute":900}');
 });
 
+test.each([DESK, PHONE])('keys are imported, exported and deleted at $width px', async (size) => {
+  const { cluster, get, put, url } = await editable();
+  await cluster.node.propose({ type: 'skip', to: 1_900_000_000_000 });
+  await put('limits.cart', '5');
+  await put('old', '1');
+  const folder = tempFolder();
+  await browser.call('Browser.setDownloadBehavior', { behavior: 'allow', downloadPath: folder });
+  writeFileSync(join(folder, 'in.yml'), `limits: { cart: 50, day: 9 }\n__proto__: "${MARKUP}"\n`);
+  const anna = await visit(url, 'anna', { namespace: 'shop' }, size);
+  await anna.press('Import');
+  await anna.isAt('File');
+  await look(anna, 'import-input');
+  await anna.tab.chooseFile(join(folder, 'in.yml'));
+  await anna.check('Delete keys that the file lacks');
+  await anna.press('Preview');
+  await anna.sees(/creates 2 keys, changes 1 and deletes 1.*- 5 \+ 50.*__proto__.*onerror/);
+  await look(anna, 'import');
+  expect((await get('limits.cart')).text).toBe('5');
+  await confirm(anna, 'new limits');
+  await anna.sees(/Imported: 2 keys created, 1 changed and 1 deleted.*1900000000\d{3}/);
+  await look(anna, 'imported');
+  const isWhole = `[...document.querySelectorAll('td[data-name=Revision]')].every((cell) =>
+    cell.scrollWidth <= cell.clientWidth && getComputedStyle(cell).whiteSpace === 'nowrap')`;
+  expect(await anna.tab.read(isWhole)).toBe(true);
+  expect(await anna.tab.read(`document.querySelector('header').offsetHeight`)).toBe(56);
+
+  await anna.fill('Prefix', 'limits.');
+  await anna.press('Export');
+  await look(anna, 'export');
+  await anna.press('Download');
+  await anna.sees(/Exported as shop\.json/);
+  await expect.poll(() => existsSync(join(folder, 'shop.json')), { timeout: 20_000 }).toBe(true);
+  expect(JSON.parse(readFileSync(join(folder, 'shop.json'), 'utf8'))).toEqual({ cart: 50, day: 9 });
+  await anna.press('Delete these keys');
+  await anna.sees(/Delete shop\/limits\.… This deletes 2 keys/);
+  await look(anna, 'delete-prefix');
+  await confirm(anna, 'unused');
+  await anna.sees(/2 keys are deleted.*__proto__/);
+  await anna.press('Delete namespace');
+  await confirm(anna, 'closed');
+  await anna.sees(/1 key is deleted.*No keys were found/);
+  if (size === PHONE) await anna.press('Menu');
+  await look(anna, 'menu');
+  await anna.press('Sign out');
+  await expect.poll(() => anna.text(), { timeout: 20_000 }).toMatch(/Token Sign in$/);
+});
+
 test('an undo says first that it takes several transactions', async () => {
   const { cluster, curl, put, url } = await editable();
   const { revision } = (await put('kept', '1')).json();
   const shop = cluster.keys('shop');
   await Promise.all(Array.from({ length: 1100 }, (_, at) => shop.set(`wrong/${at}`, at)));
   const ben = await visit(url, 'ben', { namespace: 'shop' });
-  await ben.press('Undo to a revision');
-  await ben.fill('Revision', String(revision));
+  await ben.press('Undo');
+  await ben.fill('Back to revision', String(revision));
   await ben.enter();
   await ben.sees(/deletes 1 100\. This is too much for one transaction.*And 100 more/);
   await confirm(ben, 'wrong import');

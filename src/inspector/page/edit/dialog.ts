@@ -7,22 +7,28 @@ import { live } from 'lit-html/directives/live.js';
 import { printable } from '../../../errors.ts';
 import { html, type TemplateResult } from '../html.ts';
 import type { DialogForm } from './dialog-form.ts';
+import type { Edit } from './edit.ts';
 import type { EditorAccount } from './editor-account.ts';
-import { KeyEdit } from './key-edit.ts';
-import { keyForm } from './key-form.ts';
-import type { NamespaceUndo } from './namespace-undo.ts';
 import { signInForm } from './sign-in-form.ts';
-import { undoForm } from './undo-form.ts';
 import { typedIn, ValueField } from './value-field.ts';
 
 /** A reason may have 1,024 bytes, and a UTF-16 code unit takes up to three. */
 const MAX_REASON = 340;
+const FIELDS = '.input :is(input, textarea)';
 const UNCERTAIN =
   'It is not known whether this was saved. It is safe to try again: the same write is never ' +
   'applied twice.';
 
+export interface DialogSubject {
+  readonly edit: Edit<unknown>;
+  readonly form: (field: ValueField) => DialogForm;
+  /** False makes the dialog ask for another token. */
+  readonly hasRight: () => boolean;
+}
+
 export class EditDialog {
-  readonly #edit: KeyEdit | NamespaceUndo;
+  readonly #subject: DialogSubject;
+  readonly #edit: Edit<unknown>;
   readonly #account: EditorAccount;
   readonly #onClosed: () => void;
   readonly #element = document.createElement('dialog');
@@ -30,8 +36,9 @@ export class EditDialog {
   readonly #closing = new AbortController();
   #isDiscarding = false;
 
-  constructor(edit: KeyEdit | NamespaceUndo, account: EditorAccount, onClosed: () => void) {
-    this.#edit = edit;
+  constructor(subject: DialogSubject, account: EditorAccount, onClosed: () => void) {
+    this.#subject = subject;
+    this.#edit = subject.edit;
     this.#account = account;
     this.#onClosed = onClosed;
     const element = this.#element;
@@ -65,16 +72,17 @@ export class EditDialog {
     const edit = this.#edit;
     if (this.#closing.signal.aborted) return;
     if (edit.result !== '') return this.#close();
-    const form = edit instanceof KeyEdit ? keyForm(edit, this.#field) : undoForm(edit);
+    const form = this.#subject.form(this.#field);
     const { isBusy, isUncertain, problem, step } = edit;
-    const warning = isUncertain && !isBusy ? html`<p class="warning">${UNCERTAIN}</p>` : '';
+    const { uncertainty = UNCERTAIN } = form;
+    const warning = isUncertain && !isBusy ? html`<p class="warning">${uncertainty}</p>` : '';
     const submit = (event: Event) => {
       event.preventDefault();
       void this.#advance();
     };
     const signIn = signInForm(this.#account, 'Another token', () => this.#afterSignIn());
     const account = this.#account;
-    const lacksRight = !account.mayWriteIn(problem === '' ? '' : edit.namespace);
+    const lacksRight = !this.#subject.hasRight();
     // The form for the token says why that was refused.
     const isShown = problem !== '' && problem !== account.problem;
     // The fields stay in the document during the review, and so keep their undo history.
@@ -95,6 +103,7 @@ export class EditDialog {
   #reason(): TemplateResult {
     const edit = this.#edit;
     if (edit.changesNothing) return html`<p>There is nothing to change.</p>`;
+    if (!edit.needsReason) return html``;
     const type = (event: Event) => {
       edit.reason = typedIn(event);
     };
@@ -102,10 +111,10 @@ export class EditDialog {
       autocomplete="off" .value=${live(edit.reason)} @input=${type}></label>`;
   }
 
-  #buttons({ action, input, isDestructive }: DialogForm): TemplateResult {
+  #buttons({ action, forward = 'Review', input, isDestructive }: DialogForm): TemplateResult {
     const edit = this.#edit;
     const isReview = edit.step === 'review';
-    const label = { loading: 'Try again', input: 'Review', review: action }[edit.step];
+    const label = { loading: 'Try again', input: forward, review: action }[edit.step];
     const back = () => {
       if (edit.isBusy) return;
       edit.step = 'input';
@@ -140,7 +149,7 @@ export class EditDialog {
     await edit.advance();
     if (this.#closing.signal.aborted || this.#isDiscarding) return;
     const isForward = edit.step !== step && step !== 'review';
-    const lacksReason = step === 'review' && edit.reason.trim() === '';
+    const lacksReason = step === 'review' && edit.lacksReason;
     // On a problem the focus leaves the form, so that a second Enter cannot overwrite anything.
     if (isForward || lacksReason) this.#focus();
     else if (this.#find('.problems p')) this.#find('.problems')?.focus();
@@ -154,12 +163,13 @@ export class EditDialog {
 
   /** Puts the focus on the first thing to fill in. */
   #focus(): void {
-    const fields = [
-      ...this.#element.querySelectorAll<HTMLInputElement>('.input :is(input, textarea)'),
-    ];
-    const first = fields.find(({ value }) => value === '') ?? this.#find('textarea') ?? fields[0];
+    const fields = [...this.#element.querySelectorAll<HTMLInputElement>(FIELDS)];
+    const empty = fields.find(({ value }) => value === '');
+    const first = this.#find('.input [data-first]') ?? empty ?? this.#find('textarea') ?? fields[0];
     const isInput = this.#edit.step === 'input';
-    ((isInput ? first : this.#find('[name=reason]')) ?? this.#find('.cancel'))?.focus();
+    (
+      (isInput ? first : this.#find('[name=consent], [name=reason]')) ?? this.#find('.cancel')
+    )?.focus();
   }
 
   #find(selector: string): HTMLElement | null {

@@ -2,14 +2,14 @@
 import type { KeysApi } from './keys-api.ts';
 import { ApiError } from './send-request.ts';
 
-export interface EditParts {
-  readonly api: KeysApi;
+export interface EditParts<A = KeysApi> {
+  readonly api: A;
   /** The name of the token, which is the author of its writes. */
   readonly author: () => string | undefined;
   readonly onChange: () => void;
 }
 
-export abstract class Edit {
+export abstract class Edit<A = KeysApi> {
   /** A person types, then reviews the difference, and only then can save. */
   step: 'loading' | 'input' | 'review' = 'loading';
   reason = '';
@@ -20,14 +20,34 @@ export abstract class Edit {
   isUncertain = false;
   /** What was done. The dialog closes once this is set. */
   result = '';
-  protected readonly parts: EditParts;
+  protected readonly parts: EditParts<A>;
 
-  constructor(parts: EditParts) {
+  constructor(parts: EditParts<A>) {
     this.parts = parts;
   }
 
   /** True if closing the dialog would lose what was typed. */
   abstract get isDirty(): boolean;
+
+  /** True if the review has found no difference. */
+  abstract get changesNothing(): boolean;
+
+  /** False if the member would not store a reason. */
+  get needsReason(): boolean {
+    return true;
+  }
+
+  get lacksReason(): boolean {
+    return this.needsReason && !this.changesNothing && this.reason.trim() === '';
+  }
+
+  /** Returns a listener for a field of the form, which stores its value and draws the dialog. */
+  setter<F extends keyof this>(field: F): (value: this[F]) => void {
+    return (value) => {
+      this[field] = value;
+      this.parts.onChange();
+    };
+  }
 
   /** Takes the next step, unless one is under way. A failure becomes `problem`. */
   async advance(): Promise<void> {
@@ -38,7 +58,7 @@ export abstract class Edit {
     try {
       if (this.step === 'loading') await this.load();
       else if (this.step === 'input') await this.review();
-      else if (this.reason.trim() === '') this.problem = 'Give a reason for the history.';
+      else if (this.lacksReason) this.problem = 'Give a reason for the history.';
       else await this.save(this.reason.trim());
     } catch (error) {
       this.problem = (error as Error).message;

@@ -8,13 +8,22 @@ import { fragment, type Settings } from '../settings.ts';
 import type { Tab } from '../tabs.ts';
 import { ViewLoader } from '../view-loader.ts';
 import { loadKeysView } from './api-views.ts';
-import { EditDialog } from './dialog.ts';
-import type { EditParts } from './edit.ts';
+import { deletionForm } from './deletion-form.ts';
+import { type DialogSubject, EditDialog } from './dialog.ts';
+import type { DialogForm } from './dialog-form.ts';
+import type { Edit, EditParts } from './edit.ts';
 import { EditorAccount } from './editor-account.ts';
+import { FileExport } from './file-export.ts';
+import { exportForm, importForm } from './file-forms.ts';
+import { FileImport } from './file-import.ts';
 import { KeyEdit, type KeyIntent } from './key-edit.ts';
+import { keyForm } from './key-form.ts';
+import type { KeyPrefix } from './keys-api.ts';
 import { NamespaceUndo } from './namespace-undo.ts';
+import { PrefixDeletion } from './prefix-deletion.ts';
 import type { ApiError } from './send-request.ts';
 import { signInForm } from './sign-in-form.ts';
+import { undoForm } from './undo-form.ts';
 
 const UNCERTAIN = 'It is not known whether your write was applied. The history will show it.';
 
@@ -43,7 +52,7 @@ export class Editor {
     this.#redraw = redraw;
     this.#loader = new ViewLoader(load, redraw);
     const author = () => account.owner?.name;
-    this.#parts = { api: account.api, author, onChange: () => this.#dialog?.draw() };
+    this.#parts = { api: account.api, author, onChange: () => this.drawDialog() };
     void account.signIn(settings.editToken);
   }
 
@@ -58,28 +67,64 @@ export class Editor {
     if (this.#notice.hash !== location.hash) this.#notice = { text: '', hash: '' };
     const place = fragment();
     const mayWrite = this.account.mayWriteIn(place.get('namespace') ?? '');
+    const tools = (view: KeysView | LocksView | undefined) => {
+      if (!place.has('key')) return this.#listTools(place, mayWrite);
+      return mayWrite ? this.#keyTools(view, place) : '';
+    };
     const body = browser('Keys', this.#loader, this.#redraw, {
-      tools: (view) => html`${mayWrite ? this.#tools(view, place) : ''}
+      tools: (view) => html`${tools(view)}
         <p class="notice" role="status" tabindex="-1">${this.#notice.text}</p>`,
       versionAction: mayWrite ? (version) => this.#rollBack(version, place) : undefined,
     });
     return { ...tab, body };
   }
 
-  #tools(view: KeysView | LocksView | undefined, place: URLSearchParams): TemplateResult {
-    const namespace = place.get('namespace');
-    const prefix = place.get('prefix') ?? '';
-    const open = (kind: 'create' | 'change' | 'delete') => () => this.#editKey({ kind }, place);
-    if (place.has('key')) {
-      const isLatest = view?.view === 'key' && !place.has('after');
-      const isGone = isLatest && view.items[0]?.bytes === undefined;
-      return html`<p class="tools"><button class="primary" @click=${open('change')}
-        >${isGone ? 'Create' : 'Edit'}</button>
-        <button ?hidden=${isGone} @click=${open('delete')}>Delete</button></p>`;
-    }
-    const undo = () => this.#open(new NamespaceUndo(this.#parts, namespace ?? '', prefix));
-    return html`<p class="tools"><button class="primary" @click=${open('create')}>New key</button>
-      <button ?hidden=${namespace === null} @click=${undo}>Undo to a revision</button></p>`;
+  /** Opens the dialog, unless one is open. `onClosed` is called however the edit ends. */
+  openDialog(subject: DialogSubject, onClosed: () => void): void {
+    this.#dialog ??= new EditDialog(subject, this.account, () => {
+      this.#dialog = undefined;
+      onClosed();
+    });
+  }
+
+  drawDialog(): void {
+    this.#dialog?.draw();
+  }
+
+  #keyTools(view: KeysView | LocksView | undefined, place: URLSearchParams): TemplateResult {
+    const open = (kind: 'change' | 'delete') => () => this.#editKey({ kind }, place);
+    const isLatest = view?.view === 'key' && !place.has('after');
+    const isGone = isLatest && view.items[0]?.bytes === undefined;
+    return html`<p class="tools"><button class="primary" @click=${open('change')}
+      >${isGone ? 'Create' : 'Edit'}</button>
+      <button ?hidden=${isGone} @click=${open('delete')}>Delete</button></p>`;
+  }
+
+  #listTools(place: URLSearchParams, mayWrite: boolean): TemplateResult {
+    const namespace = place.get('namespace') ?? '';
+    const isInside = namespace !== '';
+    // Outside a namespace, the prefix is one of namespaces.
+    const prefix = isInside ? (place.get('prefix') ?? '') : '';
+    const button = <E extends Edit & KeyPrefix>(
+      label: string,
+      isShown: boolean,
+      Kind: new (parts: EditParts, namespace: string, prefix: string) => E,
+      form: (edit: E) => DialogForm,
+    ) => {
+      const open = () => {
+        const edit = new Kind(this.#parts, namespace, prefix);
+        this.#open(edit, () => form(edit));
+      };
+      return isShown ? html`<button @click=${open}>${label}</button>` : '';
+    };
+    const deletion = prefix === '' ? 'Delete namespace' : 'Delete these keys';
+    return html`<p class="tools" ?hidden=${!mayWrite && !isInside}>
+      <button class="primary" ?hidden=${!mayWrite}
+        @click=${() => this.#editKey({ kind: 'create' }, place)}>New key</button>
+      ${button('Import', mayWrite, FileImport, importForm)}
+      ${button('Export', isInside, FileExport, exportForm)}
+      ${button('Undo', mayWrite && isInside, NamespaceUndo, undoForm)}
+      ${button(deletion, mayWrite && isInside, PrefixDeletion, deletionForm)}</p>`;
   }
 
   #rollBack({ version }: VersionSample, place: URLSearchParams): TemplateResult {
@@ -89,16 +134,22 @@ export class Editor {
 
   #editKey(intent: KeyIntent, place: URLSearchParams): void {
     const name = { namespace: place.get('namespace') ?? '', key: place.get('key') ?? '' };
-    this.#open(new KeyEdit(this.#parts, intent, name));
+    const edit = new KeyEdit(this.#parts, intent, name);
+    this.#open(edit, (field) => keyForm(edit, field));
   }
 
-  #open(edit: KeyEdit | NamespaceUndo): void {
-    this.#dialog ??= new EditDialog(edit, this.account, () => {
-      this.#dialog = undefined;
+  #open(edit: Edit & { readonly namespace: string }, form: DialogSubject['form']): void {
+    const { account } = this;
+    const isReading = edit instanceof FileExport;
+    const hasRight = () =>
+      isReading
+        ? account.owner !== undefined
+        : account.mayWriteIn(edit.problem === '' ? '' : edit.namespace);
+    this.openDialog({ edit, form, hasRight }, () => {
       const text = edit.result || (edit.isUncertain ? UNCERTAIN : '');
       if (text === '') return;
       const place = edit instanceof KeyEdit ? edit.name : { namespace: edit.namespace };
-      location.hash = `${new URLSearchParams({ tab: 'Keys', ...place })}`;
+      if (!isReading) location.hash = `${new URLSearchParams({ tab: 'Keys', ...place })}`;
       this.#notice = { text, hash: location.hash };
       this.#loader.forget();
       this.#redraw();

@@ -56,7 +56,7 @@ export class KeyEdit extends Edit {
     return this.draft.text !== this.#untouched;
   }
 
-  get changesNothing(): boolean {
+  override get changesNothing(): boolean {
     return isSameContent(this.base?.content, this.wanted);
   }
 

@@ -1,6 +1,6 @@
 // The requests of the editor. All go to `/v1/` with a bearer token, so its rights and name apply.
 import { base64Content, formatOf, type KeyContent, textContent } from './content.ts';
-import { ApiError, type ApiRequest, sendRequest } from './send-request.ts';
+import { ApiError, type ApiRequest, segment, sendRequest } from './send-request.ts';
 
 export interface KeyAddress {
   readonly namespace: string;
@@ -49,10 +49,48 @@ export interface RollbackPlan {
   readonly undoShortages: readonly { readonly setting: string }[];
 }
 
-export interface RollbackTarget {
+export interface KeyPrefix {
   readonly namespace: string;
   readonly prefix: string;
+}
+
+export interface RollbackTarget extends KeyPrefix {
   readonly revision: number;
+}
+
+/** One transaction, as far as it has written keys with a prefix. */
+export interface RecentChange {
+  readonly revision: number;
+  readonly undoRevision: number;
+  readonly createdAt: number;
+  readonly createdBy: string;
+  readonly reason?: string;
+  readonly written: number;
+  readonly deleted: number;
+  /** The first few. */
+  readonly keys: readonly string[];
+}
+
+export interface FileUpload extends KeyPrefix {
+  readonly body: string | Uint8Array;
+  /** The other parameters of the import. */
+  readonly query: Query;
+}
+
+export interface ImportOutcome
+  extends Pick<RollbackPlan, 'atomic' | 'undoRevision' | 'undoShortages'> {
+  readonly added: readonly string[];
+  readonly changed: readonly string[];
+  readonly deleted: readonly string[];
+  readonly kept: readonly string[];
+  readonly unchanged: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+export interface ImportPreview extends ImportOutcome {
+  readonly revision: number;
+  /** The new contents, by key. Long ones may be missing. */
+  readonly contents: ReadonlyMap<string, KeyContent | undefined>;
 }
 
 /** A write succeeds only if the key is still at `revision`. 0: the key does not exist. */
@@ -71,8 +109,8 @@ interface SentVersion extends Omit<KeyVersion, 'content'> {
 
 type Query = NonNullable<ApiRequest['query']>;
 
-/** A rollback of more keys than one transaction holds takes many. */
-const ROLLBACK_TIMEOUT_MS = 600_000;
+/** A write to more keys than one transaction holds takes many. */
+const BULK_TIMEOUT_MS = 600_000;
 
 export class KeysApi {
   readonly #url: string;
@@ -162,11 +200,48 @@ export class KeysApi {
   /** Without `terms` it only compares. */
   rollBackAll(target: RollbackTarget, terms?: WriteTerms): Promise<RollbackPlan> {
     const { namespace, prefix, revision } = target;
-    return this.#json(`rollback/${segment(namespace)}/`, {
-      ...posting({ revision }, terms && { 'if-match': `"${terms.revision}"` }),
-      query: { prefix, ...(terms === undefined ? { dryRun: '' } : { reason: terms.reason }) },
-      timeoutMs: ROLLBACK_TIMEOUT_MS,
-    });
+    const request = bulk({ ...posting({ revision }), query: { prefix } }, terms);
+    return this.#json(`rollback/${segment(namespace)}/`, request);
+  }
+
+  /** Without `terms` it only counts. */
+  deleteAll({ namespace, prefix }: KeyPrefix, terms?: WriteTerms): Promise<RollbackPlan> {
+    const request = bulk({ method: 'DELETE', query: { prefix } }, terms);
+    return this.#json(`keys/${segment(namespace)}/`, request);
+  }
+
+  /** The latest change comes first. `next` is the `revision` for the following page. */
+  changes(
+    { namespace, prefix }: KeyPrefix,
+    revision: number | undefined,
+  ): Promise<{ changes: RecentChange[]; next?: number }> {
+    return this.#json(`changes/${segment(namespace)}`, { query: { prefix, revision } });
+  }
+
+  async previewImport(file: FileUpload): Promise<ImportPreview> {
+    type Sent = Omit<ImportPreview, 'contents'> & { contents: SentVersion[] };
+    const sent = await this.#import<Sent>({ ...file, query: { ...file.query, preview: '' } });
+    const contents = new Map(sent.contents.map((one) => [one.key, versionOf(one).content]));
+    return { ...sent, contents };
+  }
+
+  importFile(file: FileUpload, terms: WriteTerms): Promise<ImportOutcome> {
+    return this.#import(file, terms);
+  }
+
+  async exportFile(
+    { namespace, prefix }: KeyPrefix,
+    query: Query,
+  ): Promise<{ text: string; warnings: string[] }> {
+    const request = { query: { ...query, prefix } };
+    const { headers, text } = await this.#send(`export/${segment(namespace)}`, request);
+    const warnings = headers.get('coxswain-warning')?.split(', ') ?? [];
+    return { text, warnings: warnings.map(decodeURIComponent) };
+  }
+
+  #import<T>({ body, namespace, prefix, query }: FileUpload, terms?: WriteTerms): Promise<T> {
+    const request = bulk({ method: 'POST', body, query: { ...query, prefix } }, terms);
+    return this.#json(`import/${segment(namespace)}`, request);
   }
 
   #write(path: string, request: ApiRequest, { reason, revision }: WriteTerms): Promise<unknown> {
@@ -189,21 +264,24 @@ export class KeysApi {
   }
 }
 
-function posting(fields: object, headers: ApiRequest['headers'] = {}): ApiRequest {
+function posting(fields: object): ApiRequest {
   const body = JSON.stringify(fields);
-  return { method: 'POST', body, headers: { ...headers, 'content-type': 'application/json' } };
+  return { method: 'POST', body, headers: { 'content-type': 'application/json' } };
+}
+
+/** A write to all keys with a prefix, or without `terms` its dry run. */
+function bulk(request: ApiRequest, terms: WriteTerms | undefined): ApiRequest {
+  const more = terms === undefined ? { dryRun: '' } : { reason: terms.reason };
+  return {
+    ...request,
+    headers: { ...request.headers, ...(terms && { 'if-match': `"${terms.revision}"` }) },
+    query: { ...request.query, ...more },
+    timeoutMs: BULK_TIMEOUT_MS,
+  };
 }
 
 function pathOf({ key, namespace }: KeyAddress): string {
   return `${segment(namespace)}/${segment(key)}`;
-}
-
-/** A browser resolves `.` and `..` however they are encoded, and would address something else. */
-function segment(name: string): string {
-  if (/^\.{0,2}$/.test(name) || /\p{Cs}/u.test(name)) {
-    throw new Error(`A URL cannot hold the name '${name}'. Use the library for it.`);
-  }
-  return encodeURIComponent(name);
 }
 
 /** A proxy that decodes `%2F` may also merge slashes, and resolve `..`. */

@@ -1,106 +1,101 @@
-// Brings a namespace, or the keys with a prefix, back to a revision. The write is conditional on
-// the revision of the comparison that the person has seen.
+// Brings a namespace, or the keys with a prefix, back to the time before one of its changes.
 import { amount } from '../format.ts';
+import { BulkEdit, type ReviewedPlan, sizeOf } from './bulk-edit.ts';
 import type { KeyContent } from './content.ts';
-import { Edit, type EditParts } from './edit.ts';
-import type { RollbackPlan, RollbackTarget } from './keys-api.ts';
+import type { RecentChange, RollbackTarget, WriteTerms } from './keys-api.ts';
 
-/** The two sides of one key's difference, or the reason why they could not be read. */
-export type UndoDifference =
-  | readonly [now: KeyContent | undefined, then: KeyContent | undefined]
-  | string;
+const PAGE_CHANGES = 20;
+/** A request searches a part of the log, which may have no change of these keys. */
+const MAX_REQUESTS = 50;
+/** An import, a deletion or an undo of more keys goes on in another transaction. */
+const FULL_TRANSACTION = 1024;
 
-export interface UndoReview {
-  readonly target: RollbackTarget;
-  readonly plan: RollbackPlan;
-  /** Only the keys that the person has asked for. Undefined while one is being read. */
-  readonly differences: Map<string, UndoDifference | undefined>;
-}
-
-/** The values of this many keys are shown without being asked for. */
-const SHOWN_AT_ONCE = 5;
-const OVERTAKEN =
-  'These keys were changed after the comparison. This is the new difference. If a program keeps ' +
-  'writing here, stop it, or choose a prefix.';
-
-export class NamespaceUndo extends Edit {
-  readonly namespace: string;
-  prefix: string;
-  /** As it was typed. */
+export class NamespaceUndo extends BulkEdit<RollbackTarget> {
+  /** The revision to go back to, as it was chosen or typed. */
   revision = '';
-  /** The revision of the cluster when the dialog was opened. */
-  latest = 0;
-  reviewed: UndoReview | undefined;
-  /** The revision before the first attempt that may have written a part of the keys. */
-  #before: number | undefined;
+  /** A page of changes, the latest first. Undefined until it has been read. */
+  changes: readonly RecentChange[] | undefined;
+  /** The revisions at which this page and the next one begin. Undefined: the log's ends. */
+  from: number | undefined;
+  next: number | undefined;
+  #lists = 0;
+  /** The revision before the latest change. It follows the prefix until another one is chosen. */
+  #suggested = '';
 
-  constructor(parts: EditParts, namespace: string, prefix: string) {
-    super(parts);
-    this.namespace = namespace;
-    this.prefix = prefix;
-  }
-
-  override get isDirty(): boolean {
-    return false;
-  }
-
-  get changesNothing(): boolean {
-    return this.reviewed === undefined || sizeOf(this.reviewed.plan) === 0;
-  }
-
-  /** Reads both sides of a key in the plan. */
-  async show(key: string): Promise<void> {
-    if (this.reviewed === undefined) return;
-    const { differences, plan, target } = this.reviewed;
-    if (differences.has(key) && typeof differences.get(key) !== 'string') return;
-    differences.set(key, undefined);
-    const at = async ({ revision }: { readonly revision: number }) =>
-      (await this.parts.api.get({ namespace: this.namespace, key }, { revision }))?.content;
-    const sides = Promise.all([at(plan), at(target)]);
-    differences.set(key, await sides.catch((error: Error) => error.message));
+  /** Lists the changes from a revision back. A failure becomes `problem`. */
+  async turnTo(from: number | undefined): Promise<void> {
+    this.problem = '';
+    await this.#list(from).catch((error: Error) => {
+      this.problem = error.message;
+    });
     this.parts.onChange();
   }
 
+  setPrefix(prefix: string): Promise<void> {
+    this.prefix = prefix;
+    if (this.revision === this.#suggested) this.revision = this.#suggested = '';
+    return this.turnTo(undefined);
+  }
+
   protected override async load(): Promise<void> {
-    this.latest = (await this.parts.api.list(this.namespace, { limit: 1 })).revision;
+    await this.#list(undefined);
     this.step = 'input';
   }
 
-  protected override async review(): Promise<void> {
+  protected override target(): RollbackTarget {
     // The page groups digits with spaces, and people copy them.
     const digits = this.revision.replace(/\s/g, '');
-    if (!/^\d{1,15}$/.test(digits)) throw new Error('A revision is a whole number.');
-    const { namespace, prefix } = this;
-    await this.#compare({ namespace, prefix, revision: Number(digits) });
-    this.step = 'review';
-  }
-
-  protected override async save(reason: string): Promise<void> {
-    if (this.reviewed === undefined || this.changesNothing) return;
-    const { plan, target } = this.reviewed;
-    const terms = { reason, revision: plan.revision };
-    const done = await this.attempt(() => this.parts.api.rollBackAll(target, terms));
-    if (this.isUncertain) this.#before ??= plan.revision;
-    if (done === undefined) await this.#compare(target);
-    if (done === undefined && !this.changesNothing) {
-      this.problem ||= OVERTAKEN;
-      return;
+    if (!/^\d{1,15}$/.test(digits)) {
+      throw new Error('Choose a change, or type a revision, which is a whole number.');
     }
-    this.isUncertain = false;
-    const { undoRevision = plan.revision, undoShortages } = done ?? plan;
-    const keys = amount(sizeOf(done ?? plan), 'key is', 'keys are');
-    const undo = ` To take that back, undo to revision ${this.#before ?? undoRevision}.`;
-    const isUndoable = undoShortages.length === 0;
-    this.result = `${keys} back at revision ${target.revision}.${isUndoable ? undo : ''}`;
+    return { namespace: this.namespace, prefix: this.prefix, revision: Number(digits) };
   }
 
-  async #compare(target: RollbackTarget): Promise<void> {
-    const plan = await this.parts.api.rollBackAll(target);
-    this.reviewed = { target, plan, differences: new Map() };
-    await Promise.all(plan.changes.slice(0, SHOWN_AT_ONCE).map(({ key }) => this.show(key)));
+  protected override send(target: RollbackTarget, terms?: WriteTerms): Promise<ReviewedPlan> {
+    return this.parts.api.rollBackAll(target, terms);
+  }
+
+  protected override wanted(target: RollbackTarget, key: string): Promise<KeyContent | undefined> {
+    return this.contentAt(target, key, target.revision);
+  }
+
+  protected override summary({ revision }: RollbackTarget, plan: ReviewedPlan): string {
+    return `${amount(sizeOf(plan), 'key is', 'keys are')} back at revision ${revision}.`;
+  }
+
+  /** It reads one change more than it shows, so that the last one has all its transactions. */
+  async #list(from: number | undefined): Promise<void> {
+    const list = ++this.#lists;
+    const { namespace, prefix } = this;
+    const changes: RecentChange[] = [];
+    let next = from;
+    for (let requests = 0; requests < MAX_REQUESTS; requests++) {
+      const page = await this.parts.api.changes({ namespace, prefix }, next);
+      if (list !== this.#lists) return;
+      for (const change of page.changes) addTo(changes, change);
+      next = page.next;
+      if (next === undefined || changes.length > PAGE_CHANGES) break;
+    }
+    this.changes = changes.slice(0, PAGE_CHANGES);
+    this.from = from;
+    this.next = changes[PAGE_CHANGES]?.revision ?? next;
+    if (from !== undefined || this.revision !== this.#suggested) return;
+    this.revision = this.#suggested = `${changes[0]?.undoRevision ?? ''}`;
   }
 }
 
-export function sizeOf({ changed, created, deleted }: RollbackPlan): number {
-  return created + changed + deleted;
+/** Joins the transactions of one write to many keys. */
+function addTo(changes: RecentChange[], earlier: RecentChange): void {
+  const later = changes.at(-1);
+  const isFull = earlier.revision - earlier.undoRevision >= FULL_TRANSACTION;
+  if (!isFull || later?.createdBy !== earlier.createdBy || later.reason !== earlier.reason) {
+    changes.push(earlier);
+    return;
+  }
+  changes[changes.length - 1] = {
+    ...earlier,
+    revision: later.revision,
+    written: earlier.written + later.written,
+    deleted: earlier.deleted + later.deleted,
+  };
 }

@@ -12,8 +12,9 @@ export interface ApiRequest {
 
 export interface ApiResponse {
   readonly text: string;
-  /** Parses the text, but leaves each field `value` as its source text, with all its digits. */
-  json<T>(): T;
+  readonly headers: Headers;
+  /** Parses the text, but leaves fields as their source text, with all digits. Default: `value`. */
+  json<T>(verbatim?: readonly string[]): T;
 }
 
 interface SentError {
@@ -31,6 +32,8 @@ const STRING = /"[^"\\]*(?:\\.[^"\\]*)*":?/g;
 export class ApiError extends Error {
   /** 0 if there was no usable response. */
   readonly status: number;
+  /** Undefined unless a member has sent one. */
+  readonly code: string | undefined;
   /** True if a write may have been applied, or may be applied later. */
   readonly isUnknown: boolean;
   /** True if the key or the version does not exist. The 404 of a proxy does not say that. */
@@ -40,6 +43,7 @@ export class ApiError extends Error {
   constructor(status: number, message: string, sent?: SentError) {
     super(message);
     this.status = status;
+    this.code = sent?.code;
     this.isUnknown = sent ? sent.outcome !== 'not-applied' : status === 0 || status >= 500;
     this.isMissing = status === 404 && sent?.code === 'ERR_CONDITION';
     this.isDenied = status === 401 || status === 403;
@@ -71,14 +75,22 @@ export async function sendRequest(
     throw new ApiError(0, NO_ANSWER);
   }
   if (!response.ok) throw errorOf(response.status, text);
-  const json = () => {
+  const json = (verbatim: readonly string[] = ['value']) => {
     try {
-      return JSON.parse(quoteValues(text));
+      return JSON.parse(quoteFields(text, verbatim));
     } catch {
       throw new ApiError(0, NOT_A_MEMBER);
     }
   };
-  return { text, json };
+  return { text, headers: response.headers, json };
+}
+
+/** A browser resolves `.` and `..` however they are encoded, and would address something else. */
+export function segment(name: string): string {
+  if (/^\.{0,2}$/.test(name) || /\p{Cs}/u.test(name)) {
+    throw new Error(`A URL cannot hold the name '${name}'. Use the library for it.`);
+  }
+  return encodeURIComponent(name);
 }
 
 function errorOf(status: number, text: string): ApiError {
@@ -94,12 +106,13 @@ function errorOf(status: number, text: string): ApiError {
   }
 }
 
-function quoteValues(json: string): string {
+function quoteFields(json: string, fields: readonly string[]): string {
+  const names = fields.map((name) => `"${name}":`);
   const strings = new RegExp(STRING);
   let quoted = '';
   let from = 0;
   for (let found = strings.exec(json); found !== null; found = strings.exec(json)) {
-    if (found[0] !== '"value":') continue;
+    if (!names.includes(found[0])) continue;
     const at = strings.lastIndex;
     const { end } = scanJson(json, at);
     quoted += json.slice(from, at) + JSON.stringify(json.slice(at, end));

@@ -1,65 +1,63 @@
-// What the dialog shows for the undo of a namespace.
+// What the dialog shows for the undo of a namespace: its recent changes, of which one is chosen.
 
+import { live } from 'lit-html/directives/live.js';
 import { printable } from '../../../errors.ts';
-import { amount, count, list } from '../format.ts';
+import { count, dateAndTime, list } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
+import { bulkReview, titleOfPrefix } from './bulk-review.ts';
 import type { DialogForm } from './dialog-form.ts';
-import { difference } from './difference.ts';
-import type { RollbackPlan } from './keys-api.ts';
-import { type NamespaceUndo, sizeOf, type UndoReview } from './namespace-undo.ts';
+import type { RecentChange } from './keys-api.ts';
+import type { NamespaceUndo } from './namespace-undo.ts';
 import { textField } from './text-field.ts';
 
-const NOT_ATOMIC =
-  'This is too much for one transaction, so readers will see a part of it before the rest. If it ' +
-  'is interrupted, undo to the same revision again.';
-
 export function undoForm(undo: NamespaceUndo): DialogForm {
-  const reviewed = undo.step === 'review' ? undo.reviewed : undefined;
-  const { prefix = '', revision } = reviewed?.target ?? {};
-  const subject = printable(prefix === '' ? undo.namespace : `${undo.namespace}/${prefix}…`);
-  const setRevision = (text: string) => {
-    undo.revision = text;
-  };
-  const setPrefix = (text: string) => {
-    undo.prefix = text;
-  };
+  const target = undo.step === 'review' ? undo.reviewed?.target : undefined;
+  const setPrefix = (text: string) => void undo.setPrefix(text);
   return {
-    title: `Undo ${subject} to ${revision === undefined ? 'a revision' : `revision ${revision}`}`,
+    title: target
+      ? `Undo ${titleOfPrefix(target)} to revision ${target.revision}`
+      : `Undo changes in ${printable(undo.namespace)}`,
     action: 'Undo',
     isDestructive: true,
-    input: html`<p>The keys become what they were at that revision, and newer keys are deleted.
-      The cluster is at revision ${undo.latest}. The history of a key has the revision of each
-      write.</p>
-      <div class="fields">${textField('Revision', undo.revision, setRevision, 'numeric')}
-      ${textField('Only keys with the prefix', undo.prefix, setPrefix)}</div>`,
-    review: reviewed && review(undo, reviewed),
+    input: html`<p>Choose the earliest change to undo. All later ones are undone with it.</p>
+      ${changeList(undo)}
+      <div class="fields">${textField('Only keys with the prefix', undo.prefix, setPrefix)}
+      ${textField('Back to revision', undo.revision, undo.setter('revision'), 'numeric')}</div>`,
+    review: bulkReview(undo),
   };
 }
 
-function review(undo: NamespaceUndo, { differences, plan }: UndoReview): TemplateResult {
-  const { changed, changes, created, deleted } = plan;
-  const unlisted = sizeOf(plan) - changes.length;
-  const item = ({ action, key }: (typeof changes)[number]) => {
-    const sides = differences.get(key) ?? 'Loading…';
-    const toggle = ({ target }: Event) => {
-      if ((target as HTMLDetailsElement).open) void undo.show(key);
-    };
-    return html`<details .open=${differences.has(key)} @toggle=${toggle}>
-      <summary><span class="action ${action}">${action}</span> ${printable(key)}</summary>
-      ${typeof sides === 'string' ? html`<p class="soft">${sides}</p>` : difference(...sides)}
-    </details>`;
+function changeList(undo: NamespaceUndo): TemplateResult {
+  const { changes, from, next, revision } = undo;
+  const chosen = Number(revision.replace(/\s/g, '') || Number.NaN);
+  const row = (change: RecentChange) => {
+    const { createdAt, createdBy, reason, undoRevision } = change;
+    const isChosen = undoRevision === chosen;
+    const origin = [dateAndTime(createdAt), createdBy, reason].filter(Boolean).join(' · ');
+    return html`<label class=${change.revision > chosen ? 'pick undone' : 'pick'}>
+      <input type="radio" name="change" .checked=${live(isChosen)} ?data-first=${isChosen}
+        @change=${() => undo.setter('revision')(`${undoRevision}`)}>
+      <span>${printable(describe(change))}<span class="soft">${printable(origin)}</span></span>
+    </label>`;
   };
-  return html`<p>This creates ${amount(created, 'key', 'keys')}, changes ${count(changed)} and
-    deletes ${count(deleted)}.</p>${warnings(plan)}
-    <div class="changes">${changes.map(item)}
-      ${unlisted > 0 ? html`<p>And ${count(unlisted)} more.</p>` : ''}</div>`;
+  // The button that was pressed may be gone afterwards.
+  const turn = (to: number | undefined) => async () => {
+    await undo.turnTo(to);
+    document.querySelector<HTMLElement>('dialog [type=radio]')?.focus();
+  };
+  const none = next === undefined ? 'The history has no change of these keys.' : 'None so far.';
+  return html`<div class="changes" role="radiogroup" aria-label="Recent changes">
+    ${changes?.map(row)}${changes?.length === 0 ? html`<p class="soft">${none}</p>` : ''}</div>
+    <p class="buttons" ?hidden=${from === undefined && next === undefined}>
+      <button type="button" ?hidden=${from === undefined} @click=${turn(undefined)}
+        >Latest changes</button>
+      <button type="button" ?hidden=${next === undefined} @click=${turn(next)}
+        >Earlier changes</button></p>`;
 }
 
-function warnings({ atomic, expired, undoShortages }: RollbackPlan): readonly TemplateResult[] {
-  const settings = list(undoShortages.map(({ setting }) => setting));
-  return [
-    !atomic && NOT_ATOMIC,
-    settings && `This cannot be taken back, unless an admin first raises ${settings}.`,
-    expired > 0 && `${amount(expired, 'key has', 'keys have')} expired, and will not come back.`,
-  ].flatMap((text) => (text ? html`<p class="warning">${text}</p>` : []));
+function describe({ deleted, keys, written }: RecentChange): string {
+  const others = written + deleted - keys.length;
+  const names = list(others > 0 ? [...keys, `${count(others)} more`] : keys);
+  if (deleted === 0 || written === 0) return `${written === 0 ? 'Deleted' : 'Wrote'} ${names}`;
+  return `Wrote ${count(written)} and deleted ${count(deleted)}: ${names}`;
 }

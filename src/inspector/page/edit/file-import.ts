@@ -1,0 +1,117 @@
+// Imports a configuration file. The member parses it, for the preview too.
+import { amount, count, list } from '../format.ts';
+import { BulkEdit, type ReviewedPlan } from './bulk-edit.ts';
+import type { KeyContent } from './content.ts';
+import type { FileUpload, ImportOutcome, ImportPreview, WriteTerms } from './keys-api.ts';
+
+export interface ChosenFile {
+  readonly name: string;
+  readonly size: number;
+  arrayBuffer(): Promise<ArrayBuffer>;
+}
+
+const MAX_LISTED = 1000;
+const NAMED_KEPT = 5;
+/** The member's limits. A proxy may break a longer upload off without saying why. */
+const MAX_KIB = { yaml: 32, other: 128 };
+const FORMATS: ReadonlyMap<string, string> = new Map([
+  ['json', 'json'],
+  ['jsonc', 'json'],
+  ['yaml', 'yaml'],
+  ['yml', 'yaml'],
+  ['env', 'env'],
+  ['properties', 'properties'],
+]);
+
+export class FileImport extends BulkEdit<FileUpload> {
+  format = 'json';
+  /** It counts only while no file is chosen. */
+  text = '';
+  file: ChosenFile | undefined;
+  overwrites = true;
+  deletesMissing = false;
+  keepsVariables = false;
+  profiles = '';
+  /** The file is sent as bytes, because it may not be UTF-8. */
+  #body: Uint8Array = new Uint8Array();
+  #contents: ImportPreview['contents'] = new Map();
+
+  override get isDirty(): boolean {
+    return this.text !== '';
+  }
+
+  get hasDocuments(): boolean {
+    return this.format === 'yaml' || this.format === 'properties';
+  }
+
+  /** The last known extension selects the format, as in `.env.local`. */
+  choose(file: ChosenFile | undefined): void {
+    const extensions = file?.name.toLowerCase().split('.').slice(1) ?? [];
+    this.file = file;
+    this.format = extensions.flatMap((each) => FORMATS.get(each) ?? []).at(-1) ?? this.format;
+    this.parts.onChange();
+  }
+
+  protected override async review(): Promise<void> {
+    const { file, format, text } = this;
+    if (this.namespace === '') throw new Error('Name a namespace.');
+    if (file === undefined && text.trim() === '') throw new Error('Choose a file, or paste one.');
+    const source = file ?? new Blob([text]);
+    const most = format === 'yaml' ? MAX_KIB.yaml : MAX_KIB.other;
+    if (source.size > most * 1024) {
+      throw new Error(`The page imports up to ${most} KiB in this format. Use coxswain import.`);
+    }
+    this.#body = new Uint8Array(await source.arrayBuffer());
+    await super.review();
+  }
+
+  protected override target(): FileUpload {
+    const { format, namespace, prefix } = this;
+    const query = {
+      format,
+      overwrite: `${this.overwrites}`,
+      deleteMissing: `${this.deletesMissing}`,
+      keepVariables: `${format === 'env' && this.keepsVariables}`,
+      document: (this.hasDocuments && this.profiles.trim()) || undefined,
+    };
+    return { namespace, prefix, query, body: this.#body };
+  }
+
+  protected override async send(file: FileUpload, terms?: WriteTerms): Promise<ReviewedPlan> {
+    const { api } = this.parts;
+    if (terms !== undefined) return planOf(await api.importFile(file, terms), terms.revision);
+    const preview = await api.previewImport(file);
+    this.#contents = preview.contents;
+    return planOf(preview, preview.revision);
+  }
+
+  protected override async wanted(_: FileUpload, key: string): Promise<KeyContent | undefined> {
+    const change = this.reviewed?.plan.changes.find((each) => each.key === key);
+    if (change?.action === 'delete' || this.#contents.has(key)) return this.#contents.get(key);
+    throw new Error('The preview has no room for this value. See the file.');
+  }
+
+  protected override summary(_: FileUpload, { changed, created, deleted }: ReviewedPlan): string {
+    const keys = amount(created, 'key', 'keys');
+    return `Imported: ${keys} created, ${count(changed)} changed and ${count(deleted)} deleted.`;
+  }
+}
+
+/** Keys that lose a value come first. */
+function planOf(outcome: ImportOutcome, revision: number): ReviewedPlan {
+  const { added, changed, deleted, kept, warnings } = outcome;
+  const as = (action: string, keys: readonly string[]) => keys.map((key) => ({ key, action }));
+  const changes = [...as('delete', deleted), ...as('change', changed), ...as('create', added)];
+  const named = kept.length > NAMED_KEPT ? [...kept.slice(0, NAMED_KEPT), 'others'] : kept;
+  const differ = `${amount(kept.length, 'key keeps', 'keys keep')} another value than the file's`;
+  return {
+    ...outcome,
+    revision,
+    created: added.length,
+    changed: changed.length,
+    deleted: deleted.length,
+    expired: 0,
+    changes: changes.slice(0, MAX_LISTED),
+    warnings: kept.length === 0 ? warnings : [...warnings, `${differ}: ${list(named)}.`],
+  };
+}
