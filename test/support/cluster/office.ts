@@ -22,6 +22,7 @@ export const officeParts = (member = ''): Untyped => ({
     },
     freeze(state) {
       state.rules = Object.freeze({ limits: Object.freeze([1, 2]) });
+      state.sameRules = state.rules;
     },
     remind: (_, delayMs: number, { after }) => after(delayMs, 'ring', BigInt(delayMs)),
     send: (_, input, { enqueue }) => enqueue('mail', input),

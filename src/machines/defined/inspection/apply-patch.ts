@@ -4,12 +4,19 @@ import { isReadOnly } from '../../../encoding/msgpackr/index.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
 import type { MachineContents } from '../machine-snapshot.ts';
 import { areEqual } from './compare-values.ts';
-import { conditionFailed, followPath, missingPath, type PathStep } from './follow-path.ts';
+import {
+  conditionFailed,
+  followPath,
+  MAX_DECODED_BYTES,
+  missingPath,
+  type PathStep,
+} from './follow-path.ts';
 import type { PatchRequest, ValueChange } from './patch-calls.ts';
-import type { PatchRecord } from './patch-log.ts';
+import type { PatchLog, PatchRecord } from './patch-log.ts';
 import { isPrimitive, stepsOf, textOfPath, titleOfPath } from './state-path.ts';
+import { copyFields, Thaw } from './thaw.ts';
 import { readTypedJson, setField } from './typed-json-reader.ts';
-import { fieldOf, typeOf } from './value-types.ts';
+import { typeOf } from './value-types.ts';
 
 export interface AppliedPatch {
   readonly id: number;
@@ -47,10 +54,11 @@ export function applyPatch(
     const message = `the patch is for version ${request.version}, but ${version} is in force`;
     throw conditionFailed(message);
   }
-  const undone = 'undo' in request ? toUndo(patches.get(request.undo), request) : undefined;
+  const undone = 'undo' in request ? toUndo(patches, request) : undefined;
   const change = undone ? { ...undone, old: undone.value, value: undone.old } : request;
   const { old, path, value } = change as ValueChange;
-  const chain = followPath(state, path);
+  // The patch that is undone may have made a value of a `LargeMap` longer than the limit.
+  const chain = followPath(state, path, (undone ? 2 : 1) * MAX_DECODED_BYTES);
   const last = chain.at(-1);
   if (last === undefined) throw invalidArgument('a patch cannot replace the whole state');
   checkPlace(chain, change as ValueChange);
@@ -63,24 +71,31 @@ export function applyPatch(
   if (value !== undefined && typeOf(last.container) === 'Set' && !Object.is(next, last.key)) {
     throw invalidArgument(`${titleOfPath(path)} is in a set, so its value must be its key`);
   }
-  const container = unlocked(last);
+  const thaw = new Thaw();
+  const container = unlocked(last, thaw);
   if (value === undefined) remove(container, last.key);
   else if (old === undefined && Array.isArray(container) && isIndex(last.key)) {
     container.splice(Number(last.key), 0, next);
   } else put(container, last.key, next);
-  const root = chain.slice(0, -1).reduceRight(writeBack, container);
+  const root = chain
+    .slice(0, -1)
+    .reduceRight((child, step) => writeBack(child, step, thaw), container);
   const isShifted = value === undefined && Array.isArray(container) && isIndex(last.key);
   const length = isShifted ? container.length : undefined;
   const record = { index, atMs: wallMs, version, by, reason, old, value, length };
   // An undo has to find a key with its type, also when no such key is left.
   return {
-    state: root,
+    state: thaw.finish(root),
     id: patches.add({ ...record, path: textOfPath(last), undoes: undone?.id }),
   };
 }
 
-function toUndo(patch: PatchRecord | undefined, request: PatchRequest & { undo: number }) {
+function toUndo(patches: PatchLog, request: PatchRequest & { undo: number }) {
+  const patch = patches.get(request.undo);
   if (patch === undefined) throw conditionFailed(`the list has no patch ${request.undo}`);
+  // A caller without an answer repeats its undo, and by then a command may have set the same value.
+  const undo = patches.undoOf(patch.id);
+  if (undo !== undefined) throw conditionFailed(`patch ${patch.id} was undone by patch ${undo}`);
   if (patch.version === request.version) return patch;
   throw conditionFailed(
     `patch ${patch.id} is from version ${patch.version} of the machine, and its old value has ` +
@@ -106,7 +121,7 @@ function checkAbsent(step: PathStep, path: string, undone: PatchRecord | undefin
     throw conditionFailed(`the length of ${titleOfPath(parent)} has changed since that patch`);
   }
   if (exists) throw conditionFailed(`${titleOfPath(path)} exists`);
-  if (undone !== undefined && !Array.isArray(container)) return;
+  if (undone !== undefined && !(Array.isArray(container) && isIndex(key))) return;
   if (Array.isArray(container) && key !== String(container.length)) {
     throw conditionFailed(`the next item of ${titleOfPath(parent)} is ${container.length}`);
   }
@@ -120,9 +135,10 @@ function checkAbsent(step: PathStep, path: string, undone: PatchRecord | undefin
   throw invalidArgument(`${titleOfPath(parent)} has keys of the type ${typeOf(first)}; ${advice}`);
 }
 
-function writeBack(child: object, step: PathStep): object {
+function writeBack(child: object, step: PathStep, thaw: Thaw): object {
   const type = typeOf(step.container);
-  if (child === step.value && type !== 'LargeMap') return step.container;
+  const isInPlace = child === step.value || thaw.isCopy(child, step.value);
+  if (isInPlace && type !== 'LargeMap') return step.container;
   if (type === 'Set') {
     return new Set(
       Array.from(step.container as Collection & Set<unknown>, (item: unknown) =>
@@ -130,7 +146,7 @@ function writeBack(child: object, step: PathStep): object {
       ),
     );
   }
-  const container = unlocked(step);
+  const container = unlocked(step, thaw);
   put(container, step.key, child);
   return container;
 }
@@ -139,19 +155,18 @@ function writeBack(child: object, step: PathStep): object {
  * Returns the container, or a copy if it cannot be changed. A snapshot does not say what is frozen,
  * so a refusal would differ between members.
  */
-function unlocked({ container, key }: PathStep): object {
+function unlocked({ container, key }: PathStep, thaw: Thaw): object {
   const type = typeOf(container);
+  if (type === 'LargeMap') return container;
+  if (isReadOnly(container)) {
+    if (type === 'Map') return new Map(container as Map<unknown, unknown>);
+    return type === 'Set' ? new Set(container as Set<unknown>) : copyFields(container);
+  }
+  if (type === 'Map' || type === 'Set') return container;
   const { configurable = true, writable = true } =
-    (typeof key === 'string' && Object.getOwnPropertyDescriptor(container, key)) || {};
+    Object.getOwnPropertyDescriptor(container, key as string) ?? {};
   const isOpen = Object.isExtensible(container) && configurable && writable;
-  if (type === 'LargeMap' || (isOpen && !isReadOnly(container))) return container;
-  if (type === 'Map') return new Map(container as Map<unknown, unknown>);
-  if (type === 'Set') return new Set(container as Set<unknown>);
-  const copy = Array.isArray(container)
-    ? new Array(container.length)
-    : Object.create(Object.getPrototypeOf(container));
-  for (const name of Object.keys(container)) setField(copy, name, fieldOf(container, name));
-  return copy;
+  return isOpen ? container : thaw.copyOf(container);
 }
 
 function put(container: object, key: unknown, value: unknown): void {

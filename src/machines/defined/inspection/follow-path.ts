@@ -25,7 +25,11 @@ const POSITION = /^~([#^])(\d{1,9})$/;
 const WHOLE_NUMBER = /^(0|-?[1-9]\d{0,99})$/;
 
 /** Only the last step may be missing. Throws ERR_CONDITION or ERR_INVALID_OPTION. */
-export function followPath(state: unknown, path: string): readonly PathStep[] {
+export function followPath(
+  state: unknown,
+  path: string,
+  maxBytes: number = MAX_DECODED_BYTES,
+): readonly PathStep[] {
   const steps = stepsOf(path);
   if (steps.length > MAX_PATH_STEPS) {
     throw invalidArgument(`${titleOfPath(path)} has more than ${MAX_PATH_STEPS} steps`);
@@ -40,7 +44,7 @@ export function followPath(state: unknown, path: string): readonly PathStep[] {
     if (!isContainer(type)) {
       throw conditionFailed(`${titleOfPath(parent)} has the type ${type}, and so no parts`);
     }
-    chain.push({ parent, container, ...find(container, step, parent) });
+    chain.push({ parent, container, ...find(container, step, parent, maxBytes) });
   }
   return chain;
 }
@@ -61,7 +65,12 @@ export function valueAt({ page, slot }: EntryPlace): unknown {
   return decodeEntryValue(page.bytes, page.startOf(slot), false);
 }
 
-function find(container: object, step: string, parent: PathNode | string): FoundEntry {
+function find(
+  container: object,
+  step: string,
+  parent: PathNode | string,
+  maxBytes: number,
+): FoundEntry {
   const type = typeOf(container);
   const isKeyed = type === 'Map' || type === 'Set';
   const [, mark, digits] = POSITION.exec(step) ?? [];
@@ -81,7 +90,7 @@ function find(container: object, step: string, parent: PathNode | string): Found
     return { key, position: 0, exists, value: exists ? fieldOf(container, name) : undefined };
   }
   const place = store.find(encodeKey(name), 0);
-  if (place !== undefined && lengthAt(place) > MAX_DECODED_BYTES) {
+  if (place !== undefined && lengthAt(place) > maxBytes) {
     const message = `${titleOfPath({ parent, key, position: 0 })} ${TOO_LONG}`;
     throw new CoxswainError('ERR_COMMAND_TOO_LARGE', message, { outcome: 'not-applied' });
   }

@@ -35,6 +35,8 @@ export type PatchRequest = {
 
 /** Every member parses and compares both values in one turn. */
 export const MAX_VALUE_LENGTH: number = 128 * 1024;
+/** That many characters can hold 40,000 objects, which would take over 200 ms. */
+export const MAX_VALUE_PARTS = 4000;
 const MAX_PATH_LENGTH = 8192;
 const MAX_REASON_LENGTH = 1000;
 
@@ -79,7 +81,7 @@ function checkChange(change: ValueChange & { readonly changesType?: boolean }): 
   }
   const at = stepsOf(path).join('/');
   const [before, after] = [old, value].map((text) =>
-    text === undefined ? text : readTypedJson(text, at),
+    text === undefined ? text : readTypedJson(text, at, MAX_VALUE_PARTS),
   );
   const isCompared = old !== undefined && value !== undefined && changesType !== true;
   const found = isCompared ? findTypeChange(before, after, at) : undefined;

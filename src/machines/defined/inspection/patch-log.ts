@@ -26,9 +26,16 @@ export interface PatchRecord {
 export const MAX_PATCHES = 1000;
 export const MAX_PATCH_LOG_BYTES: number = 8 * 1024 * 1024;
 
+interface PatchBlock {
+  readonly id: number;
+  readonly undoes: number | undefined;
+  readonly bytes: Buffer;
+  readonly hash: number;
+}
+
 export class PatchLog {
   /** The oldest comes first. */
-  readonly #blocks: { readonly id: number; readonly bytes: Buffer; readonly hash: number }[] = [];
+  readonly #blocks: PatchBlock[] = [];
   #hash = 0;
   #heapBytes = 0;
 
@@ -50,9 +57,14 @@ export class PatchLog {
     return block && JSON.parse(block.bytes.toString());
   }
 
-  add(patch: Omit<PatchRecord, 'id'>): number {
+  /** The id of the patch that has undone this one. It is later, so it is kept at least as long. */
+  undoOf(id: number): number | undefined {
+    return this.#blocks.find(({ undoes }) => undoes === id)?.id;
+  }
+
+  add({ undoes, ...patch }: Omit<PatchRecord, 'id'>): number {
     const id = this.lastId + 1;
-    this.#keep(id, Buffer.from(JSON.stringify({ id, ...patch })));
+    this.#keep(id, Buffer.from(JSON.stringify({ id, ...patch, undoes })));
     return id;
   }
 
@@ -71,7 +83,9 @@ export class PatchLog {
     // The block may be a view of a buffer that is much longer.
     const bytes = Buffer.from(new Uint8Array(block).buffer);
     const hash = foldValue(0, bytes);
-    this.#blocks.push({ id, bytes, hash });
+    // It is the last field. In a text, the quotes would be escaped.
+    const [, undone] = /,"undoes":(\d+)\}$/.exec(bytes.subarray(-32).toString('latin1')) ?? [];
+    this.#blocks.push({ id, undoes: undone === undefined ? undone : Number(undone), bytes, hash });
     this.#hash = (this.#hash + hash) | 0;
     this.#heapBytes += bytes.length;
     while (this.#blocks.length > MAX_PATCHES || this.#heapBytes > MAX_PATCH_LOG_BYTES) {

@@ -16,6 +16,7 @@ import { SliceReader } from '../slices/slice-reader.ts';
 import { LENGTH_BYTES } from '../slices/tags.ts';
 import type { PendingTimer } from '../timers.ts';
 import { MAX_PATH_STEPS } from './follow-path.ts';
+import { MAX_VALUE_PARTS } from './patch-calls.ts';
 import { isPrimitive, type LazyPath, type PathNode, textOfPath } from './state-path.ts';
 import { NotWhole, TypedJsonWriter } from './typed-json-writer.ts';
 import { bytesIn, fieldOf, isContainer, typeOf } from './value-types.ts';
@@ -27,6 +28,7 @@ type Pieces = Generator<string, void, undefined>;
 const LINE_LENGTH = 64 * 1024;
 /** A multiple of 3, so that the pieces in base64 can be joined. */
 const PIECE_LENGTH = 48 * 1024;
+const MESSAGES_PER_TURN = 20_000;
 const EMPTY: Readonly<Record<string, string>> = {
   object: '{}',
   dictionary: '{"$dictionary":{}}',
@@ -50,7 +52,7 @@ export class StateExport {
   readonly #slices: Uint8Array[] = [];
   readonly #maps: LentMap[] = [];
   #timers: readonly PendingTimer[] = [];
-  #messages: readonly StoredMessage[] = [];
+  readonly #messages: StoredMessage[] = [];
   #unsaved: string | undefined;
   #lines = 0;
   #omitted = 0;
@@ -72,7 +74,9 @@ export class StateExport {
     this.#unsaved = step.value[1].fault;
     this.#timers = timers.copy();
     yield;
-    this.#messages = messages.copy();
+    for (const message of messages.all()) {
+      if (this.#messages.push(message) % MESSAGES_PER_TURN === 0) yield;
+    }
   }
 
   /** It can be called once. `wallOffsetMs` turns log time into the time of day. */
@@ -91,8 +95,8 @@ export class StateExport {
     for (const { dueMs, id, input, name } of this.#timers) {
       yield this.#effect({ timer: id, name, dueMs: dueMs + wallOffsetMs }, input);
     }
-    for (const { attempts, error, id, input, key, name, state } of this.#messages) {
-      yield this.#effect({ message: id, name, key, state, attempts, error }, input);
+    for (const { attempts, error, id, input, key, name, state, wallMs } of this.#messages) {
+      yield this.#effect({ message: id, name, key, state, attempts, error, dueMs: wallMs }, input);
     }
     const [lines, unsaved] = [this.#lines, this.#unsaved];
     const omitted = this.#omitted + Number(unsaved !== undefined);
@@ -191,7 +195,12 @@ export class StateExport {
 }
 
 function writerFor(shared: ReadonlySet<unknown>): TypedJsonWriter {
-  return new TypedJsonWriter({ maxLength: LINE_LENGTH, shared, isAbsolute: true });
+  return new TypedJsonWriter({
+    maxLength: LINE_LENGTH,
+    maxParts: MAX_VALUE_PARTS,
+    shared,
+    isAbsolute: true,
+  });
 }
 
 function optionsOf({ definitions }: LentMap): object {

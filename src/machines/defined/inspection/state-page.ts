@@ -16,7 +16,7 @@ import {
   TOO_LONG,
   valueAt,
 } from './follow-path.ts';
-import { MAX_VALUE_LENGTH } from './patch-calls.ts';
+import { MAX_VALUE_LENGTH, MAX_VALUE_PARTS } from './patch-calls.ts';
 import {
   isPrimitive,
   type LazyPath,
@@ -119,7 +119,8 @@ class PageReader {
   show(value: unknown, at: LazyPath, maxLength: number): ShownValue {
     const type = typeOf(value);
     const size = this.#sizeOf(value, type);
-    const json = new TypedJsonWriter({ maxLength, keysOf: this.#keysOf }).write(value, at);
+    const options = { maxLength, maxParts: MAX_VALUE_PARTS, keysOf: this.#keysOf };
+    const json = new TypedJsonWriter(options).write(value, at);
     this.#work += (json instanceof NotWhole ? ENTRY_LENGTH : json.length) / 8;
     if (!(json instanceof NotWhole)) return { type, size, value: json };
     const start = typeof value === 'string' ? textStart(value, START_LENGTH) : undefined;

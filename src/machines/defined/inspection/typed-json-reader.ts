@@ -1,4 +1,5 @@
 // Reads what `typed-json-writer.ts` writes. It runs on every member, so its messages are its own.
+import { CoxswainError } from '../../../errors.ts';
 import { isPlainObject } from '../../../lib/check-arguments.ts';
 import { clip } from '../../../lib/clip.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
@@ -14,15 +15,19 @@ const BIGINT = /^-?\d{1,20000}$/;
 const MAX_ARRAY_LENGTH = 2 ** 32 - 1;
 const MAX_SHOWN = 80;
 
-/** `path` names the value in errors. Throws ERR_INVALID_OPTION. */
-export function readTypedJson(text: string, path: LazyPath): unknown {
+/** `path` names the value in errors. Throws ERR_INVALID_OPTION or ERR_COMMAND_TOO_LARGE. */
+export function readTypedJson(
+  text: string,
+  path: LazyPath,
+  maxParts: number = Number.POSITIVE_INFINITY,
+): unknown {
   let json: unknown;
   try {
     json = JSON.parse(text);
   } catch {
     throw invalidArgument(`${titleOfPath(path)}: this is not JSON; put a string in double quotes`);
   }
-  return new TypedJsonReader(path, text.includes('same"')).read(json, path, 0);
+  return new TypedJsonReader(path, text.includes('same"'), maxParts).read(json, path, 0);
 }
 
 /** An assignment to `__proto__` would set the prototype. */
@@ -40,13 +45,20 @@ class TypedJsonReader {
   readonly #objects: Map<string, object> | undefined;
 
   readonly #root: LazyPath;
+  readonly #maxParts: number;
+  #parts = 0;
 
-  constructor(root: LazyPath, hasReferences: boolean) {
+  constructor(root: LazyPath, hasReferences: boolean, maxParts: number) {
+    this.#maxParts = maxParts;
     this.#root = root;
     this.#objects = hasReferences ? new Map() : undefined;
   }
 
   read(json: unknown, path: LazyPath, depth: number): unknown {
+    if (this.#parts++ > this.#maxParts) {
+      const message = `${titleOfPath(this.#root)} has over ${this.#maxParts} parts; patch one`;
+      throw new CoxswainError('ERR_COMMAND_TOO_LARGE', message, { outcome: 'not-applied' });
+    }
     if (typeof json !== 'object' || json === null) return json;
     const keys = Array.isArray(json) ? [] : Object.keys(json);
     const tag = keys.length === 1 && keys[0]?.startsWith('$') === true ? keys[0] : undefined;

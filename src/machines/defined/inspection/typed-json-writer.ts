@@ -6,6 +6,8 @@ import { bytesIn, fieldOf, typeOf, UNSAVED } from './value-types.ts';
 
 export interface WriterOptions {
   readonly maxLength: number;
+  /** Items, fields, and the keys and values of maps, at all levels. Default: no limit. */
+  readonly maxParts?: number;
   /** Undefined for an object with too many keys to list them. */
   readonly keysOf?: (owner: object) => readonly string[] | undefined;
   /** If it is known which objects occur twice, only those are remembered. */
@@ -32,6 +34,7 @@ export class TypedJsonWriter {
   readonly #firstPaths = new Map<object, LazyPath>();
   #root: LazyPath = '';
   #left = 0;
+  #parts = 0;
 
   constructor(options: WriterOptions) {
     this.#options = options;
@@ -41,6 +44,7 @@ export class TypedJsonWriter {
   write(value: unknown, path: LazyPath): string | NotWhole {
     this.#root = path;
     this.#left = this.#options.maxLength;
+    this.#parts = 0;
     try {
       return this.#value(value, path, 0);
     } catch (thrown) {
@@ -83,10 +87,13 @@ export class TypedJsonWriter {
     parent: LazyPath,
     depth: number,
   ): readonly [tag: string | undefined, json: string] {
-    const child = (value: unknown, key: unknown, position: number, isKey = false) =>
-      this.#value(value, { parent, key, position, isKey }, depth);
+    const child = (value: unknown, key: unknown, position: number, isKey = false) => {
+      this.#countPart();
+      return this.#value(value, { parent, key, position, isKey }, depth);
+    };
     const fields = (keys: readonly string[]) => {
-      const field = (key: string) => `${child(key, key, 0)}:${child(fieldOf(owner, key), key, 0)}`;
+      const field = (key: string) =>
+        `${this.#value(key, parent, depth)}:${child(fieldOf(owner, key), key, 0)}`;
       return `${this.#counted('{')}${keys.map(field).join(',')}}`;
     };
     const list = <T>(items: Iterable<T>, size: number, item: (each: T, at: number) => string) => {
@@ -124,6 +131,11 @@ export class TypedJsonWriter {
     if (keys === undefined) throw new NotWhole(path, 'has too many keys');
     this.#need(4 * keys.length);
     return keys;
+  }
+
+  #countPart(): void {
+    const { maxParts = Number.POSITIVE_INFINITY } = this.#options;
+    if (++this.#parts > maxParts) throw new NotWhole(this.#root, `has over ${maxParts} parts`);
   }
 
   /** Each part is followed by a comma, a colon or a bracket. */

@@ -43,7 +43,7 @@ test.each([
   patch({ undo: id });
   expect(all()).toEqual(before);
   expect(machine.state.bookings.size).toBe(1);
-  expect(() => patch({ undo: id })).toThrow(/old value|exist|length/);
+  expect(() => patch({ undo: id })).toThrow('was undone');
 });
 
 test.each([
@@ -109,4 +109,58 @@ test('the list keeps 1,000 patches, and fewer long ones', () => {
   const long = JSON.stringify('x'.repeat(100_000));
   for (let at = 0; at < 45; at++) patch({ path: 'text', old: at ? long : '""', value: long });
   expect([patches.get(1005), patches.get(1006)?.id]).toEqual([undefined, 1006]);
+});
+
+test('a patch within a frozen object shows at all its paths, as after a restore', async () => {
+  const plan = Object.freeze({ limit: 1 });
+  const account = Object.freeze({ plan });
+  const names = Object.freeze(new Map([['a', 1]]));
+  const holders = { list: [account], keyed: new Map([[plan, account]]), set: new Set([1, plan]) };
+  const one = office({ plan, account, ...holders, again: { ...holders }, names, alias: names });
+  const other = office();
+  await other.machine.restore(one.machine.snapshot());
+  for (const { patch } of [one, other]) {
+    patch({ path: 'set/~#1/limit', old: '1', value: '2' });
+    patch({ path: 'list/0/paid', value: 'true' });
+    patch({ path: 'names/a', old: '1', value: '2' });
+  }
+  expect(one.get('account')).toBe('{"plan":{"limit":2},"paid":true}');
+  expect(one.machine.digest()).toBe(other.machine.digest());
+  expect(one.machine.state.keyed.get(one.machine.state.plan)).toBe(one.machine.state.account);
+});
+
+test('a repeated undo is refused, also after a restore, and if the value is back', async () => {
+  const [one, other] = [office({ queue: [1, 2, 3] }), office()];
+  const id = one.patch({ path: 'queue/1', old: '2' });
+  one.patch({ undo: id });
+  one.machine.state.queue.pop();
+  await other.machine.restore(one.machine.snapshot());
+  for (const { get, patch } of [one, other]) {
+    expect(() => patch({ undo: id })).toThrow('patch 1 was undone by patch 2');
+    expect(get('queue')).toBe('[1,2]');
+  }
+});
+
+test('a patch that makes a value of a LargeMap too long to read can be undone', () => {
+  const { get, machine, patch } = office();
+  machine.state.bookings.set('long', { text: 'x'.repeat(500_000) });
+  const id = patch({ path: 'bookings/long/more', value: JSON.stringify('€'.repeat(130_000)) });
+  expect(() => get('bookings/long/more')).toThrow('takes more than');
+  patch({ undo: id });
+  expect(Object.keys(machine.state.bookings.get('long'))).toEqual(['text']);
+});
+
+test("the deletion of an array's named property can be undone", () => {
+  const { get, patch } = office({ list: Object.assign([1], { total: 2 }) });
+  patch({ undo: patch({ path: 'list/total', old: '2' }) });
+  expect(get('list/total')).toBe('2');
+});
+
+test('a value is shown whole and can be patched with up to 4,000 parts', () => {
+  const rows = (count) => Array.from({ length: count }, () => ({ a: 1 }));
+  const { get, patch } = office({ most: rows(2000), more: [...rows(2000), 1] });
+  patch({ path: 'most', old: get('most') });
+  expect(get('more')).toBeUndefined();
+  const old = JSON.stringify([...rows(2000), 1]);
+  expect(() => patch({ path: 'more', old })).toThrow('more has over 4000 parts');
 });
