@@ -89,11 +89,13 @@ export class MachineData implements ServedData {
   async patch(order: PatchOrder): Promise<{ readonly id: number; readonly index: number }> {
     const { patchRefusalOf, timeoutMs } = this.#parts;
     // The leader checks this too, but one of an earlier release would log the call.
-    const { refusal, version } = await this.#look((_, supervised) => ({
-      refusal: patchRefusalOf(supervised),
-    }));
-    if (refusal !== undefined) throw refusal;
-    const call = patchCallOf(order, version);
+    const { call } = await this.#look(({ state, version }, supervised) => {
+      const refusal = patchRefusalOf(supervised);
+      if (refusal !== undefined) throw refusal;
+      const checked = patchCallOf(order, version);
+      requireComparable(state, order, supervised.measured?.wideObjects);
+      return { call: checked };
+    });
     const { index, result } = await this.#proposer.propose(call, { timeoutMs });
     try {
       return { id: openReply('patch', result, index) as number, index };
@@ -162,6 +164,19 @@ export class MachineData implements ServedData {
   #nextTurn(): Promise<void> {
     return new Promise((resolve) => this.#parts.clock.soon(resolve));
   }
+}
+
+/** To compare the old value with a wide object, every member would have to list its keys. */
+function requireComparable(
+  state: unknown,
+  order: PatchOrder,
+  wideObjects: ReadonlySet<object> | undefined,
+): void {
+  if (wideObjects === undefined || 'undo' in order || order.old === undefined) return;
+  const { partial } = pageOf(state, { path: order.path, limit: 1 }, wideObjects);
+  if (partial === undefined) return;
+  const message = `a patch can only replace a value that is shown whole, but ${partial}`;
+  throw new CoxswainError('ERR_CONDITION', message, { outcome: 'not-applied' });
 }
 
 function differed(name: string): CoxswainError {

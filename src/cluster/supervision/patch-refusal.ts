@@ -22,10 +22,12 @@ export function patchRefusal(
   const refusal = (code: 'ERR_CONDITION' | 'ERR_VERSION_UNSUPPORTED', why: string) =>
     new CoxswainError(code, `the machine '${name}' cannot be patched ${why}`, {
       outcome: 'not-applied',
+      retryable: code === 'ERR_VERSION_UNSUPPORTED',
     });
   if (node.status().machineVersion < KV_SINCE.patches) {
     const why = 'until every member runs a release of coxswain that has patches';
-    return refusal('ERR_VERSION_UNSUPPORTED', why);
+    const earlier = peers.earlierReleases().join(', ');
+    return refusal('ERR_VERSION_UNSUPPORTED', earlier === '' ? why : `${why}; upgrade ${earlier}`);
   }
   const ahead = peers.aheadOf(supervised);
   if (ahead.length > 0) {

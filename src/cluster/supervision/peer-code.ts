@@ -103,6 +103,12 @@ export class PeerCode {
     return ids.filter((id) => (this.#codeOf(id, name)?.version ?? 0) > version);
   }
 
+  /** The other members that have announced themselves with an earlier release of this library. */
+  earlierReleases(): readonly string[] {
+    const isEarlier = (id: string) => this.#heard.has(id) && !this.#heard.get(id)?.serves;
+    return this.#othersIn(this.#parts.node.status()).filter(isEarlier);
+  }
+
   /** True if another member runs the version in force with other text than this one. */
   runOtherCode({ name, version }: SupervisedMachine): boolean {
     const ids = [this.#parts.self, ...this.#othersIn(this.#parts.node.status())];

@@ -4,6 +4,8 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import type { MachineData } from '../../../src/cluster/inspection/machine-data.ts';
 import { MemberBackend } from '../../../src/cluster/member/member-backend.ts';
 import { Comparisons } from '../../../src/cluster/supervision/comparisons.ts';
+import { patchRefusal } from '../../../src/cluster/supervision/patch-refusal.ts';
+import { PeerCode } from '../../../src/cluster/supervision/peer-code.ts';
 import { Office, officeParts } from '../../support/cluster/office.ts';
 import { releasing } from '../../support/cluster/releasing.ts';
 
@@ -89,4 +91,57 @@ test('an export ends with an error if its member has differed meanwhile', async 
   await clock.advance(5000);
   expect(await failureOf(one.next())).toMatchObject({ code: 'ERR_DIVERGED' });
   expect(await failureOf(data('c').export().next())).toBeUndefined();
+});
+
+test('members stay equal after a patch of a frozen object that only one has restored', async () => {
+  const { box, clock, data, deploy, member, run, said } = await offices();
+  await run(box('a').freeze());
+  await run(box('c').get('count'));
+  await run(member('c').node.takeSnapshot());
+  await deploy('c', Office);
+  await run(data('a').patch({ ...COUNT, path: 'rules/limits/0' }));
+  await clock.advance(5000);
+  expect(said(/differs/)).toEqual([]);
+  for (const id of 'abc') expect(await run(box(id).get('sameRules'))).toEqual({ limits: [2, 2] });
+});
+
+test('a patch of an object with too many keys is refused before it is logged', async () => {
+  const { box, data, failureOf, member, run } = await offices();
+  const wide = Object.fromEntries(Array.from({ length: 30_001 }, (_, at) => [`k${at}`, 1]));
+  await run(box('a').put(['wide', wide]));
+  await run(member('a').node.takeSnapshot());
+  const refusal = await failureOf(
+    data('a').patch({ ...COUNT, path: 'wide', old: '{}', value: '{}' }),
+  );
+  expect(refusal.message).toContain('wide has too many keys');
+  await run(data('a').patch({ ...COUNT, path: 'wide/k1' }));
+});
+
+test('an export has the due time of each message, as the list has', async () => {
+  const { box, data, run } = await offices();
+  await run(box('a').send('hello'));
+  const [{ dueMs }] = (await run(data('a').messages({ limit: 1 }, undefined))).entries;
+  const read = async () => {
+    let text = '';
+    for await (const chunk of data('a').export()) text += chunk;
+    return text;
+  };
+  expect(JSON.parse((await run(read())).split('\n').at(-3))).toMatchObject({ name: 'mail', dueMs });
+});
+
+test('the refusal of a patch in a rolling upgrade names the members to upgrade', () => {
+  const heard = { onHeard: (_from, _announcement) => {} };
+  const node = { status: () => ({ machineVersion: 1, voters: [...'abcd'], learners: [] }) };
+  const machine = { supported: [], code: [] };
+  const peers = new PeerCode(
+    { node, machine, self: 'a', clock: { now: () => 0 }, wake() {} },
+    heard,
+  );
+  heard.onHeard('b', { phase: 'member', serves: [] });
+  heard.onHeard('c', { phase: 'member' });
+  expect(patchRefusal({ node, peers }, { name: 'box' })).toMatchObject({
+    code: 'ERR_VERSION_UNSUPPORTED',
+    message: expect.stringMatching(/; upgrade c$/),
+    retryable: true,
+  });
 });
