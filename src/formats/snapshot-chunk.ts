@@ -52,6 +52,7 @@ export function readChunk(reader: ByteReader): ReceivedChunk {
     throw frameError(`a snapshot of entry ${index}, term ${lastTerm}, in term ${term}`);
   }
   if (head.chain !== undefined) throw frameError('an incremental snapshot, which is never sent');
+  if (head.isShallow) throw frameError('a shallow snapshot, which is never sent');
   if (until < from || until > length) throw frameError(`bytes [${from}, ${until}) of ${length}`);
   const size = reader.u32();
   if (size !== until - from) throw frameError(`${size} bytes for [${from}, ${until})`);

@@ -1,6 +1,7 @@
 // The header of a snapshot: log time, versions and members at its last entry. That of an
-// incremental snapshot also lists the parts before it.
-import type { StoredSnapshot } from '../contracts/index.ts';
+// incremental snapshot also lists the parts before it, and that of a shallow one says how far the
+// state machine has stored its own state.
+import type { LogPosition, StoredSnapshot } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { ByteReader, ByteWriter, frameError, joinBytes } from '../lib/bytes.ts';
 import { readText, textBytes, writeText } from '../lib/text.ts';
@@ -11,6 +12,8 @@ import { decodeMembers, encodeMembers, type MembersEntry } from './members-entry
 const FORMAT = 2;
 /** Format 3 is never sent. A release that cannot read a chain refuses the store by this number. */
 const CHAINED_FORMAT = 3;
+/** Format 4 is never sent either. Earlier releases would take the machine's state to be empty. */
+const SHALLOW_FORMAT = 4;
 /** format u8 · timeMs u53 · machineVersion u32 · configIndex u53 · [features u32 · wallMs u53]. */
 const FIXED_BYTES = 1 + 8 + 4 + 8;
 const ADDED_BYTES = 4 + 8;
@@ -27,6 +30,8 @@ export interface SnapshotHeader {
   readonly added?: AddedFields;
   /** Exists only in format 3: the parts before this one, the oldest first. */
   readonly earlier?: readonly EarlierPart[];
+  /** Exists only in format 4: `lastApplied` of the machine, whose state the snapshot lacks. */
+  readonly synced?: LogPosition;
 }
 
 /** All parts of a chain have the same versions and members, so these are all that differs. */
@@ -42,9 +47,19 @@ export interface AddedFields {
   readonly wallMs: number;
 }
 
-/** Format 3 is: format u8 · number of earlier parts u32 · those · a header of format 1 or 2. */
+/**
+ * Format 3 is: format u8 · number of earlier parts u32 · those · a header of format 1 or 2.
+ * Format 4 is: format u8 · the machine's index u53 · its term u53 · a header of format 1 or 2.
+ */
 export function encodeSnapshotHeader(header: SnapshotHeader): Uint8Array {
-  const { earlier = [] } = header;
+  const { earlier = [], synced } = header;
+  if (synced !== undefined) {
+    const start = new ByteWriter(new Uint8Array(1 + 2 * 8));
+    start.u8(SHALLOW_FORMAT);
+    start.u53(synced.index);
+    start.u53(synced.term);
+    return joinBytes([start.block(), encodeOwn(header)]);
+  }
   if (earlier.length === 0) return encodeOwn(header);
   const length = earlier.reduce((sum, { id }) => sum + 5 * 8 + textBytes(id), 1 + 4);
   const writer = new ByteWriter(new Uint8Array(length));
@@ -79,9 +94,13 @@ function encodeOwn(header: SnapshotHeader): Uint8Array {
 export function decodeSnapshotHeader(bytes: Uint8Array): SnapshotHeader {
   const reader = new ByteReader(bytes);
   const format = reader.u8();
-  if (format > CHAINED_FORMAT) {
-    const message = `a snapshot of format ${format}; this build reads up to ${CHAINED_FORMAT}`;
+  if (format > SHALLOW_FORMAT) {
+    const message = `a snapshot of format ${format}; this build reads up to ${SHALLOW_FORMAT}`;
     throw new CoxswainError('ERR_STORE_FORMAT', message);
+  }
+  if (format === SHALLOW_FORMAT) {
+    const synced = { index: reader.u53(), term: reader.u53() };
+    return { ...readOwn(reader, reader.u8()), synced };
   }
   if (format !== CHAINED_FORMAT) return readOwn(reader, format);
   const earlier: EarlierPart[] = [];
@@ -118,9 +137,10 @@ function readAdded(reader: ByteReader): AddedFields {
 
 /** The description of a snapshot that the core uses. Throws like `decodeSnapshotHeader`. */
 export function headOf({ bytes, header, id, index, term }: StoredSnapshot): SnapshotHead {
-  const { configIndex, earlier = [], members, timeMs } = decodeSnapshotHeader(header);
+  const { configIndex, earlier = [], members, synced, timeMs } = decodeSnapshotHeader(header);
   const config = { index: configIndex, config: members.config };
   const head = { id, index, term, timeMs, bytes, config };
+  if (synced !== undefined) return { ...head, isShallow: true };
   const [base, ...changes] = earlier;
   if (base === undefined) return head;
   const changedBytes = changes.reduce((sum, part) => sum + part.bytes, bytes);

@@ -9,7 +9,7 @@ import { type MemberStore, sourceOf, targetOf } from './folder.ts';
  * folder is for the storage that has written the old one.
  *
  * `RaftNode.open` refuses a backup with ERR_IDENTITY_TAKEN. Use `recover` to begin a new cluster
- * with it.
+ * with it. A member whose snapshot is shallow is refused with ERR_INVALID_OPTION.
  */
 export async function backup(from: MemberStore, to: MemberStore): Promise<void> {
   const source = await sourceOf(from);

@@ -6,10 +6,12 @@ import { chainOf, encodeIdentity, type StoreIdentity } from '../formats/index.ts
 import { invalidArgument } from '../lib/error-helpers.ts';
 import { type Finding, Findings } from './findings.ts';
 import {
+  missingState,
   type OpenStorage,
   type OpenTarget,
   openMember,
   readEntries,
+  SHALLOW_ADVICE,
   type StoredMember,
 } from './stored-member.ts';
 import { inspect, verify } from './verify.ts';
@@ -101,6 +103,8 @@ async function write(
 }
 
 function checkOriginal(member: StoredMember | undefined): Original {
+  const missing = missingState(member);
+  if (missing !== undefined) throw invalidArgument(`${missing}. What to do: ${SHALLOW_ADVICE}`);
   const identity = member?.identity;
   if (member !== undefined && identity !== undefined && member.log.last.index > 0) {
     return { ...member, identity };

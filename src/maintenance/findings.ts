@@ -37,11 +37,11 @@ export class Findings {
     }
   }
 
-  add(cause: unknown): void {
+  add(cause: unknown, advice?: string): void {
     const problem = messageOf(cause);
     if (this.#found.size === MAX_FINDINGS) return;
     const code = cause instanceof CoxswainError ? cause.code : 'ERR_STORE_FAILED';
-    this.#found.set(problem, { code, problem, advice: adviceOn(code) });
+    this.#found.set(problem, { code, problem, advice: advice ?? adviceOn(code) });
   }
 }
 

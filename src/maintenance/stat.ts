@@ -64,6 +64,8 @@ export interface SnapshotSummary extends Omit<StoredSnapshot, 'header'> {
   readonly machineVersion: number;
   /** Exists if it is incremental: the number of parts. `bytes` is the length of all of them. */
   readonly parts?: number;
+  /** Exists if it is shallow: the last entry that the state machine's own data must have. */
+  readonly synced?: LogPosition;
 }
 
 /**
@@ -123,8 +125,8 @@ function membershipOf({ log, members }: StoredMember): Membership {
 }
 
 function snapshotOf({ header, ...snapshot }: StoredSnapshot): SnapshotSummary {
-  const { earlier, machineVersion, timeMs } = decodeSnapshotHeader(header);
-  const summary = { ...snapshot, timeMs, machineVersion };
+  const { earlier, machineVersion, synced, timeMs } = decodeSnapshotHeader(header);
+  const summary = { ...snapshot, timeMs, machineVersion, ...(synced && { synced }) };
   if (earlier === undefined) return summary;
   const bytes = earlier.reduce((sum, part) => sum + part.bytes, snapshot.bytes);
   return { ...summary, bytes, parts: earlier.length + 1 };

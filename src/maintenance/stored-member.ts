@@ -66,6 +66,22 @@ export function lastTimeOf({ log, snapshot }: StoredMember): number {
   return Math.max(log.lastTimeMs, snapshot ? decodeSnapshotHeader(snapshot.header).timeMs : 0);
 }
 
+/** Says why the store is not complete by itself. Undefined unless its snapshot is shallow. */
+export function missingState(member: StoredMember | undefined): string | undefined {
+  const snapshot = member?.snapshot;
+  const synced = snapshot && decodeSnapshotHeader(snapshot.header).synced;
+  if (synced === undefined) return undefined;
+  return (
+    `the store lacks the state up to entry ${synced.index}: its snapshot is shallow, and only ` +
+    "the state machine's own data has that state"
+  );
+}
+
+export const SHALLOW_ADVICE: string =
+  'use node.backup() of a running member. Or start this member once with a machine that has no ' +
+  'syncApplied(), await node.takeSnapshot(), and close it: that needs no majority, and puts the ' +
+  'whole state into the store';
+
 export function isLocked(cause: unknown): boolean {
   return cause instanceof CoxswainError && cause.code === 'ERR_STORE_LOCKED';
 }

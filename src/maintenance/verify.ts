@@ -9,10 +9,17 @@ import {
   readStored,
   readTable,
 } from '../formats/index.ts';
+import { invalidArgument } from '../lib/error-helpers.ts';
 import { decodeBody } from './entry-body.ts';
 import { type Finding, Findings } from './findings.ts';
 import { type MemberStore, sourceOf } from './folder.ts';
-import { readEntries, readMember, type StoredMember } from './stored-member.ts';
+import {
+  missingState,
+  readEntries,
+  readMember,
+  SHALLOW_ADVICE,
+  type StoredMember,
+} from './stored-member.ts';
 
 /** The result of `verify`. */
 export interface Verification {
@@ -28,12 +35,17 @@ export interface Verification {
  * Reads the whole log and the latest snapshot of a stopped member, and changes nothing. All
  * problems are findings, even if the store cannot be opened. Rejects with ERR_STORE_LOCKED while
  * the member is running.
+ *
+ * A shallow snapshot is a finding with ERR_INVALID_OPTION: the state is then in the machine's own
+ * data, which cannot be checked here.
  */
 export async function verify(from: MemberStore): Promise<Verification> {
   const open = await sourceOf(from);
   const findings = new Findings();
   const storage = await findings.of('open', open);
   const found = storage && (await inspect(storage, findings));
+  const missing = missingState(found?.member);
+  if (missing !== undefined) findings.add(invalidArgument(missing), SHALLOW_ADVICE);
   if (storage !== undefined) await findings.of('close', () => storage.close());
   return {
     findings: findings.list,

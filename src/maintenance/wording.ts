@@ -24,7 +24,10 @@ export function verificationText({ entries, findings, snapshotBytes }: Verificat
   const snapshot = snapshotBytes > 0 ? `a snapshot of ${snapshotBytes} bytes` : 'no snapshot';
   const read = `${entries} entries and ${snapshot}`;
   if (findings.length === 0) return `no damage found in ${read}\n`;
-  const damaged = findings.map(({ problem }) => `damaged: ${problem}`);
+  const damaged = findings.map(
+    ({ code, problem }) =>
+      `${code === 'ERR_INVALID_OPTION' ? 'not checked' : 'damaged'}: ${problem}`,
+  );
   const advice = new Set(findings.map((each) => `what to do: ${each.advice}`));
   return textOf([...damaged, ...advice, `readable: ${read}`]);
 }
@@ -49,6 +52,9 @@ export function summaryText(summary: StoreSummary): string {
     `snapshot  ${snapshot === undefined ? 'none' : `${nameOf(snapshot)}, ${snapshot.bytes} bytes`}`,
   ];
   if (snapshot?.parts !== undefined) lines.push(`parts     ${snapshot.parts}`);
+  if (snapshot?.synced !== undefined) {
+    lines.push(`shallow   the machine's own data must have entry ${nameOf(snapshot.synced)}`);
+  }
   if (isDiverged) lines.push('its state machine differs from those of a majority');
   return textOf(lines);
 }

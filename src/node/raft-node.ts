@@ -27,7 +27,12 @@ import {
 import { checkKnown, MAX_TIMER_MS } from '../lib/check-arguments.ts';
 import { claimMachine, type StateChanges } from '../machines/abilities/index.ts';
 import { Engine } from './engine.ts';
-import { type BackupTarget, runBackup, watchTarget } from './machine/backing-up.ts';
+import {
+  type BackupTarget,
+  runBackup,
+  type SnapshotHold,
+  watchTarget,
+} from './machine/backing-up.ts';
 import { closingGrace } from './machine/closing-grace.ts';
 import type { MetricsSnapshot } from './metrics/metrics-snapshot.ts';
 import type { NodeEvents } from './observe/events.ts';
@@ -286,12 +291,12 @@ export class RaftNode<C, R, Q = never, A = never>
    */
   async takeSnapshot(options: WaitOptions = {}): Promise<{ readonly index: number }> {
     const wait = this.#checkWait('takeSnapshot', options, ['signal', 'timeoutMs']);
-    return { index: await this.#takeSnapshot(wait, false) };
+    return { index: await this.#takeSnapshot(wait) };
   }
 
-  #takeSnapshot(wait: Wait, isWhole: boolean): Promise<number> {
+  #takeSnapshot(wait: Wait, hold?: SnapshotHold): Promise<number> {
     const begin = (signal: AbortSignal | undefined) =>
-      this.#engine.takeSnapshot({ ...wait, signal }, isWhole);
+      this.#engine.takeSnapshot({ ...wait, signal }, hold);
     return this.#options.stateMachine.calls.begin('takeSnapshot', wait.signal, begin);
   }
 
@@ -310,8 +315,10 @@ export class RaftNode<C, R, Q = never, A = never>
     checkObject('backup: options', options);
     const known = ['signal', 'timeoutMs'];
     const wait = this.#checkWait('backup', { timeoutMs: BACKUP_MS, ...options }, known);
-    const snapshot = (signal: AbortSignal) => this.#takeSnapshot({ ...wait, signal }, true);
-    return runBackup(failure, wait.signal, snapshot, (signal) => this.#engine.backUp(to, signal));
+    const hold: SnapshotHold = {};
+    const snapshot = (signal: AbortSignal) => this.#takeSnapshot({ ...wait, signal }, hold);
+    const copy = (signal: AbortSignal) => this.#engine.backUp(to, hold, signal);
+    return runBackup(failure, wait.signal, snapshot, copy).finally(() => hold.release?.());
   }
 
   /** Makes this member campaign now. While a leader is alive its followers refuse their votes. */
@@ -430,6 +437,7 @@ export class RaftNode<C, R, Q = never, A = never>
     const grace = running ? closingGrace(this.#options, graceMs, options.signal) : undefined;
     if (grace !== undefined) await grace;
     if (transfer) await this.#handOver(options.signal);
+    if (this.#options.stateMachine.syncApplied) await this.#engine.snapshotAtClose(options.signal);
     await this.#engine.close();
   }
 

@@ -116,6 +116,8 @@ export interface TakeSnapshotNow {
   readonly type: 'take-snapshot';
   /** It may be incremental, and build on the snapshot of this name. Undefined: it is whole. */
   readonly after?: string;
+  /** It may be shallow. */
+  readonly isShallow?: true;
 }
 
 /**

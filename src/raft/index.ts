@@ -160,6 +160,7 @@ export {
 export {
   baseOf,
   type Incoming,
+  isWholeSnapshot,
   NO_SNAPSHOTS,
   type Sending,
   type SnapshotChain,

@@ -4,11 +4,15 @@
 // An incremental snapshot never leaves its member. A follower or a backup gets a whole one, which
 // is taken for it. So members need not agree on `maxParts`, older releases can join at any time,
 // and nothing is sent that a later part replaces.
+//
+// The same holds for a shallow snapshot, which only says that the state machine has made its own
+// state durable (as in dragonboat). There a whole snapshot is a second copy of a large state, so
+// it is replaced by a shallow one as soon as it has served.
 import { membersOf, NO_CONFIGURATION, otherMembers } from './configuration.ts';
 import type { SnapshotTaken, TakeSnapshot, TrimLog } from './events.ts';
 import { bytesOf, compactLog, fitBytesBefore, termAt } from './log.ts';
 import { send } from './outbox.ts';
-import { AWAY_TIMEOUTS, baseOf, type SnapshotHead } from './snapshots.ts';
+import { AWAY_TIMEOUTS, baseOf, isWholeSnapshot, type SnapshotHead } from './snapshots.ts';
 import type { RaftState } from './state.ts';
 
 /** Shorter snapshots are not staggered, because they delay nobody. */
@@ -22,7 +26,8 @@ const KEPT_ALONE_BYTES = 1024 * 1024;
 export function wantSnapshot(state: RaftState, event: TakeSnapshot): void {
   const { snapshots } = state;
   snapshots.wanted = Math.max(snapshots.wanted, event.index);
-  if (event.isWhole) snapshots.wantedWhole = Math.max(snapshots.wantedWhole, event.index);
+  if (!event.isWhole || event.index <= (baseOf(snapshots.latest)?.index ?? 0)) return;
+  snapshots.wantedWhole = Math.max(snapshots.wantedWhole, event.index);
 }
 
 /** At the end of a step: takes a snapshot if it is time for one. */
@@ -31,6 +36,10 @@ export function advanceSnapshots(state: RaftState): void {
   if (snapshots.taking || snapshots.installing !== undefined) return;
   if (snapshots.restoring !== undefined || !isDue(state)) return;
   snapshots.taking = true;
+  if (mayBeShallow(state)) {
+    state.effects.push({ type: 'take-snapshot', isShallow: true });
+    return;
+  }
   const { latest } = snapshots;
   const isIncremental = latest !== undefined && hasRoom(state, latest) && !needsWhole(state);
   state.effects.push({ type: 'take-snapshot', ...(isIncremental && { after: latest.id }) });
@@ -54,9 +63,11 @@ export function keepSnapshot(state: RaftState, head: SnapshotHead): void {
   const { latest } = snapshots;
   const isNewer = latest === undefined || head.index > latest.index;
   const isBetter = latest?.id === snapshots.distrusted || latest?.chain !== undefined;
-  const isInPlace = head.index === latest?.index && isBetter;
+  const isInPlace =
+    head.index === latest?.index && (isBetter || head.isShallow !== latest.isShallow);
   if (isNewer || isInPlace) snapshots.latest = head;
   if (snapshots.wanted <= (snapshots.latest?.index ?? 0)) snapshots.wanted = 0;
+  if (snapshots.wantedWhole <= (baseOf(snapshots.latest)?.index ?? 0)) snapshots.wantedWhole = 0;
   compact(state, catchUpBase);
   pruneSnapshots(state);
 }
@@ -102,6 +113,12 @@ function isDue(state: RaftState): boolean {
   if (applied < Math.max(last, log.base.index) || snapshots.repairFrom > 0) return false;
   if (snapshots.latest !== undefined && snapshots.latest.id === snapshots.distrusted) return true;
   if (snapshots.latest?.chain !== undefined && needsWhole(state)) return true;
+  if (snapshots.latest?.isShallow && !mayBeShallow(state)) return true;
+  if (options.snapshot.isShallow && baseOf(snapshots.latest) !== undefined) {
+    // A follower that waits for this whole snapshot is offered it with its next heartbeat.
+    if (isWholeAwaited(state)) return false;
+    if (namesInUse(state).length === 0) return true;
+  }
   if (snapshots.wanted > last) return applied >= snapshots.wanted;
   if (applied === last) return false;
   const bytes = bytesOf(log, last + 1, applied + 1);
@@ -110,13 +127,26 @@ function isDue(state: RaftState): boolean {
   // The log has to grow to `expansionFactor` times the last snapshot first (thesis §5.1.2). So a
   // large state costs no more than a part of what the log costs. When only entries were counted, 16
   // MiB for every 100,000 commands took almost a third of a member's throughput.
-  const lastBytes = baseOf(snapshots.latest)?.bytes ?? 0;
+  const lastBytes = nextBytes(state);
   // The parts of a chain share that growth, so a full chain lasts as long as a whole snapshot.
   // A machine that has declined to give its changes may do so again, and must not be written whole
   // at the pace of parts.
   const dueBytes = (expansionFactor * lastBytes) / (snapshots.isDeclined ? 1 : maxParts);
   if (bytes < dueBytes) return false;
   return lastBytes < STAGGERED_BYTES || bytes >= dueBytes * staggerOf(state);
+}
+
+/** The expected length of the next snapshot, or of the next chain's first part. */
+function nextBytes({ options, snapshots: { latest } }: RaftState): number {
+  if (!options.snapshot.isShallow) return baseOf(latest)?.bytes ?? 0;
+  return latest?.isShallow ? latest.bytes : 0;
+}
+
+function mayBeShallow(state: RaftState): boolean {
+  const { options, snapshots } = state;
+  return (
+    options.snapshot.isShallow === true && snapshots.wantedWhole === 0 && !isWholeAwaited(state)
+  );
 }
 
 /** A chain ends when its changes are as long as its base, which limits disk space and restarts. */
@@ -126,14 +156,20 @@ function hasRoom({ options }: RaftState, { chain }: SnapshotHead): boolean {
 }
 
 /** True while an incremental snapshot is not enough. */
-function needsWhole({ leading, now, options, snapshots }: RaftState): boolean {
+function needsWhole(state: RaftState): boolean {
+  const { options, snapshots } = state;
   const base = baseOf(snapshots.latest);
   if (base === undefined || (options.snapshot.maxParts ?? 1) === 1) return true;
   if (base.id === snapshots.distrusted || base.index < snapshots.wantedWhole) return true;
+  return isWholeAwaited(state);
+}
+
+/** True while a follower waits until a whole snapshot has been taken. */
+function isWholeAwaited({ leading, now, options }: RaftState): boolean {
   for (const { contactMs, sending } of leading?.progress.values() ?? []) {
     // A follower that is down needs a snapshot again after each compaction, but cannot take one.
     const isAway = now - contactMs > AWAY_TIMEOUTS * options.electionMaxMs;
-    if (sending?.head.chain !== undefined && !isAway) return true;
+    if (sending !== undefined && !isWholeSnapshot(sending.head) && !isAway) return true;
   }
   return false;
 }
@@ -155,6 +191,8 @@ function staggerOf({ configs, id }: RaftState): number {
  */
 function catchUpBytes({ config, id, options, snapshots }: RaftState): number {
   if (otherMembers(config, id).length === 0) return 0;
+  // Only the state machine knows how long a whole snapshot would be.
+  if (options.snapshot.isShallow) return options.snapshot.keepBytes ?? 0;
   return Math.min(options.snapshot.keepBytes ?? 0, baseOf(snapshots.latest)?.bytes ?? 0);
 }
 

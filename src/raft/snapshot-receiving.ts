@@ -205,8 +205,9 @@ function commitUpTo(state: RaftState, index: number): void {
 
 function restore(state: RaftState, head: SnapshotHead): void {
   const { snapshots } = state;
-  const isRepair = snapshots.repairFrom > 0;
-  if (snapshots.repairFrom <= head.index) snapshots.repairFrom = 0;
+  // A shallow snapshot has no state with which a machine could be repaired.
+  const isRepair = snapshots.repairFrom > 0 && !head.isShallow;
+  if (isRepair && snapshots.repairFrom <= head.index) snapshots.repairFrom = 0;
   snapshots.restoring = head;
   state.effects.push({ type: 'restore', head, isRepair });
   state.applied = Math.min(state.applied, head.index);

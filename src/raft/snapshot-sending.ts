@@ -10,12 +10,12 @@ import type { MemberId } from './member-id.ts';
 import type { HeartbeatAck, SnapshotAck, SnapshotChunk, SnapshotRequest } from './messages.ts';
 import { send } from './outbox.ts';
 import { pruneSnapshots } from './snapshot-keeping.ts';
-import { AWAY_TIMEOUTS, type Sending, type SnapshotHead } from './snapshots.ts';
+import { AWAY_TIMEOUTS, isWholeSnapshot, type Sending, type SnapshotHead } from './snapshots.ts';
 import type { Leading, RaftState } from './state.ts';
 
 /**
  * Starts to send the latest snapshot. First the follower is asked how much of it it has already.
- * If the snapshot is incremental, nothing is sent: the follower waits for a whole one.
+ * If the snapshot is not whole, nothing is sent: the follower waits for a whole one.
  */
 export function startSending(state: RaftState, to: MemberId, progress: Progress): void {
   const { latest, repairFrom } = state.snapshots;
@@ -27,7 +27,7 @@ export function startSending(state: RaftState, to: MemberId, progress: Progress)
   progress.sending = { head: latest, ...begun, window: Number.POSITIVE_INFINITY };
   progress.heldFrom = latest.index;
   // No chunk leaves while a question is open, and this one is never answered.
-  if (latest.chain !== undefined) progress.sending.asked++;
+  if (!isWholeSnapshot(latest)) progress.sending.asked++;
   else askStored(state, to, progress, progress.sending);
 }
 
@@ -99,8 +99,8 @@ export function checkSending(
   const { sending } = progress;
   if (sending === undefined || ack.stream !== progress.stream) return;
   const { distrusted, latest } = state.snapshots;
-  if (sending.head.chain !== undefined) {
-    if (latest?.chain === undefined) startSending(state, from, progress);
+  if (!isWholeSnapshot(sending.head)) {
+    if (latest !== undefined && isWholeSnapshot(latest)) startSending(state, from, progress);
     return;
   }
   if (sending.head.id === distrusted) {

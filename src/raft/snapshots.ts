@@ -28,6 +28,8 @@ export interface SnapshotHead extends LogPosition {
   readonly bytes: number;
   /** Exists if the snapshot is incremental: it has only the changes since the one before it. */
   readonly chain?: SnapshotChain;
+  /** True if it lacks the state of the machine, which has made that state durable by itself. */
+  readonly isShallow?: true;
 }
 
 /** An incremental snapshot together with all parts before it. */
@@ -42,7 +44,12 @@ export interface SnapshotChain {
 
 /** The whole snapshot that a snapshot is, or builds on. @internal */
 export function baseOf(head: SnapshotHead | undefined): SnapshotChain['base'] | undefined {
-  return head?.chain?.base ?? head;
+  return head?.isShallow ? undefined : (head?.chain?.base ?? head);
+}
+
+/** Only a whole snapshot can leave its member. @internal */
+export function isWholeSnapshot({ chain, isShallow }: SnapshotHead): boolean {
+  return chain === undefined && isShallow === undefined;
 }
 
 /**
@@ -59,6 +66,8 @@ export interface SnapshotOptions {
   readonly expansionFactor: number;
   /** The most parts in a chain of incremental snapshots. Default 1: all snapshots are whole. */
   readonly maxParts?: number;
+  /** True if snapshots are shallow, unless somebody needs a whole one. */
+  readonly isShallow?: boolean;
   /**
    * The number of entries before the latest snapshot that are kept, for followers that are a little
    * behind.
@@ -106,7 +115,7 @@ export interface Snapshots {
   taking: boolean;
   /** Somebody needs a snapshot that covers at least this index; 0 for nobody. */
   wanted: number;
-  /** The highest index for which somebody has needed a whole snapshot. */
+  /** Somebody needs a whole snapshot that covers at least this index; 0 for nobody. */
   wantedWhole: number;
   /** The last snapshot is whole only because the state machine declined to give its changes. */
   isDeclined: boolean;

@@ -2,7 +2,7 @@
 // stream. A new cluster can begin with it, but no member can run on it.
 import { finished, Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import type { LogPosition, Storage, StoredSnapshot } from '../../contracts/index.ts';
+import type { LogPosition, SnapshotInfo, Storage, StoredSnapshot } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import {
   type BackupHead,
@@ -21,6 +21,8 @@ export interface BackupParts {
   readonly storage: Storage;
   readonly identity: StoreIdentity;
   readonly term: number;
+  /** A whole snapshot that stays in the store. Without it, the latest one is copied. */
+  readonly held?: SnapshotInfo | undefined;
 }
 
 /**
@@ -29,6 +31,12 @@ export interface BackupParts {
  * @category Requests and results
  */
 export type BackupTarget = string | Writable;
+
+/** Where `takeSnapshot` leaves a whole snapshot that a shallow one would soon replace. */
+export interface SnapshotHold {
+  snapshot?: SnapshotInfo;
+  release?: () => void;
+}
 
 /** Only a newer snapshot removes one, so few attempts are needed even while many are taken. */
 const ATTEMPTS = 5;
@@ -92,12 +100,9 @@ export async function backUp(
   target: BackupTarget,
   signal: AbortSignal | undefined,
 ): Promise<LogPosition> {
-  const { identity, storage, term } = parts;
+  const { held, identity, storage, term } = parts;
   for (let attempt = 1; ; attempt++) {
-    const latest = await storage.snapshots.latest();
-    if (latest === undefined) throw new Error('a snapshot was taken before');
-    // Incremental snapshots may have followed the whole one that was taken for this backup.
-    const [snapshot] = chainOf(latest);
+    const snapshot = held ?? (await latestWhole(storage));
     try {
       const head = backupOf(identity, term, snapshot);
       if (typeof target === 'string') await toFolder(storage, target, head, signal);
@@ -109,6 +114,13 @@ export async function backUp(
       if (!isGone || typeof target !== 'string' || attempt === ATTEMPTS) throw error;
     }
   }
+}
+
+async function latestWhole({ snapshots }: Storage): Promise<StoredSnapshot> {
+  const latest = await snapshots.latest();
+  if (latest === undefined) throw new Error('a snapshot was taken before');
+  // Incremental snapshots may have followed the whole one that was taken for this backup.
+  return chainOf(latest)[0];
 }
 
 async function toStream(

@@ -27,13 +27,23 @@ export function closingGrace(
   if (!isThenable(cleanup)) return undefined;
   const done = Promise.resolve(cleanup).then(() => undefined, failed);
   if (signal?.aborted === true) return undefined;
+  return waitAtMost(done, clock, limitMs, signal);
+}
+
+/** Resolves when `done` has, when the limit has passed, or when `signal` aborts. */
+export async function waitAtMost(
+  done: Promise<unknown>,
+  clock: Clock,
+  limitMs: number,
+  signal: AbortSignal | undefined,
+): Promise<void> {
   const over = new AbortController();
   const leave = whenAborted(signal, () => over.abort());
   // A test that closes a member may never move its manual clock again, so real time counts too.
   const limits = [...new Set([clock, systemClock])].map((each) =>
     pause(each, limitMs, over.signal),
   );
-  return Promise.race([done, ...limits]).finally(() => {
+  await Promise.race([done, ...limits]).finally(() => {
     leave();
     over.abort();
   });

@@ -74,6 +74,7 @@ export class MachineHost<C, R, Q, A> {
       clock,
       logger: options.logger,
       machine: new MachineState({ machine, applier: this.applier, sessions }),
+      canBeShallow: machine.syncApplied !== undefined,
       guard: machine.guard,
       origin: originOf(startup.identity),
       latest: startup.snapshot,

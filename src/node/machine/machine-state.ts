@@ -21,7 +21,13 @@ import { WatchedChunks } from './watched.ts';
 export interface MachineStateParts {
   readonly machine: Pick<
     StateMachine<never, unknown>,
-    'changesSince' | 'lastApplied' | 'restore' | 'restoreChanges' | 'snapshot' | 'version'
+    | 'changesSince'
+    | 'lastApplied'
+    | 'restore'
+    | 'restoreChanges'
+    | 'snapshot'
+    | 'syncApplied'
+    | 'version'
   > & { readonly progress?: MachineProgress | undefined };
   readonly applier: Pick<
     Applier<never, unknown, never, unknown>,
@@ -38,6 +44,8 @@ export interface Captured {
   readonly machine: SnapshotSource;
   /** True if `machine` has only the changes since the previous snapshot. */
   readonly isIncremental?: boolean;
+  /** Exists for a shallow snapshot, whose `machine` is empty: what the machine has synced. */
+  readonly synced?: LogPosition;
   /** True if the state machine was asked for its changes, and gave none. */
   readonly isDeclined?: boolean;
   /** How far a state machine that keeps its state itself has stored it. */
@@ -66,12 +74,14 @@ export class MachineState {
 
   /**
    * Captures the state at one entry. With `previous`, the position of the last capture, it may
-   * capture only the changes since then. Rejects with what the state machine throws.
+   * capture only the changes since then, and with `isShallow` nothing of the state machine. Rejects
+   * with what the state machine throws.
    */
-  capture(previous?: AppliedAt): Promise<Captured> {
+  capture(previous?: AppliedAt, isShallow = false): Promise<Captured> {
     return this.#exclusive((at) => {
       const { machine, sessions } = this.#parts;
       const library = encodeSessions(sessions.table);
+      if (machine.syncApplied !== undefined) return this.#captureSynced(at, library, isShallow);
       const whole = (why?: Pick<Captured, 'isDeclined'>) =>
         andThen(machine.snapshot(), (source) =>
           this.#withDurable({ at, library, machine: source, ...why }),
@@ -98,7 +108,7 @@ export class MachineState {
     at: AppliedAt,
     isRepair = false,
     earlier: readonly ChainPart[] = [],
-    lastEffect: number = at.index,
+    lastEffect?: number,
   ): Promise<boolean> {
     const { applier, sessions } = this.#parts;
     let begun = false;
@@ -133,7 +143,7 @@ export class MachineState {
   async #read(
     last: ChainPart,
     earlier: readonly ChainPart[],
-    lastEffect: number,
+    lastEffect: number | undefined,
   ): Promise<Sessions> {
     const { applier, machine } = this.#parts;
     const { at, open } = last;
@@ -154,8 +164,37 @@ export class MachineState {
     const table = readTable(content.library, index);
     if (isKept) await content.machine.return();
     else await this.#feed(content, metaOf(at), earlier.length > 0);
-    if (!isKept) machine.progress?.reset(lastEffect);
+    if (isKept) return table;
+    // The end of a repair is recorded next. A power cut must not bring back the wrong state then.
+    const synced = machine.syncApplied && (await this.#sync(lastEffect ?? 0, index));
+    machine.progress?.reset(synced?.index ?? lastEffect ?? index);
     return table;
+  }
+
+  /** Once the machine has synced, it needs none of the log up to `at`. */
+  async #captureSynced(
+    at: AppliedAt,
+    library: readonly Uint8Array[],
+    isShallow: boolean,
+  ): Promise<Captured> {
+    const { machine } = this.#parts;
+    const synced = await this.#sync(machine.progress?.lastEffect ?? 0, at.index);
+    const common = { at, library, durable: at, lastEffect: synced.index };
+    if (isShallow) return { ...common, machine: [], synced };
+    return { ...common, machine: await machine.snapshot() };
+  }
+
+  /** Has the machine sync its state, which must then be that of an entry in [least, most]. */
+  async #sync(least: number, most: number): Promise<LogPosition> {
+    const { machine } = this.#parts;
+    await machine.syncApplied?.();
+    const synced = checkPosition(await machine.lastApplied?.());
+    if (synced.index >= least && synced.index <= most) return synced;
+    const expected = least === most ? `entry ${most}` : `an entry from ${least} to ${most}`;
+    throw new TypeError(
+      `after syncApplied(), lastApplied() gave entry ${synced.index} instead of ${expected}. ` +
+        'Store the position with every command, tick and restore',
+    );
   }
 
   async #feed(content: SnapshotContent, meta: SnapshotMeta, isChanges: boolean): Promise<void> {

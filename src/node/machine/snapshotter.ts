@@ -1,7 +1,13 @@
 // Takes, receives, stores and restores snapshots when the core asks for it, and reports the
 // outcome. Much may change while one of these is under way; the core decides what the outcome still
 // means.
-import type { Clock, Logger, SnapshotStore, StoredSnapshot } from '../../contracts/index.ts';
+import type {
+  Cancel,
+  Clock,
+  Logger,
+  SnapshotStore,
+  StoredSnapshot,
+} from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import {
   chainOf,
@@ -35,7 +41,9 @@ import { WatchedChunks } from './watched.ts';
 
 export interface SnapshotterParts {
   readonly store: SnapshotStore;
-  readonly clock: Pick<Clock, 'after' | 'soon'>;
+  readonly clock: Pick<Clock, 'after' | 'now' | 'soon'>;
+  /** True if the state machine can sync its own state. */
+  readonly canBeShallow?: boolean;
   readonly machine: Pick<MachineState, 'applied' | 'capture' | 'restore'>;
   readonly guard?: Pick<MachineGuard, 'snapshotObstacle'> | undefined;
   /** Part of the ids of this run's snapshots, so that no two snapshots have the same id. */
@@ -84,6 +92,10 @@ export class Snapshotter {
   #incoming: IncomingSnapshot | undefined;
   #taken = 0;
   #pauseMs = SHORTEST_PAUSE_MS;
+  /** Until this time, a shallow snapshot is taken in place of a whole one, which had no room. */
+  #noRoomUntilMs = Number.NEGATIVE_INFINITY;
+  /** Snapshots that backups are reading. The core does not know of them. */
+  readonly #held = new Set<{ readonly id: string }>();
   #stopped = false;
   /** The store is removing old snapshots. It gets no new one before that is over. */
   #pruning: Promise<void> | undefined;
@@ -99,13 +111,23 @@ export class Snapshotter {
     return this.#headers.get(id);
   }
 
+  /** Keeps a snapshot in the store, even after a newer one has replaced it. */
+  hold(id: string): Cancel {
+    const hold = { id };
+    this.#held.add(hold);
+    return () => {
+      this.#held.delete(hold);
+      if (!this.#stopped) this.#parts.queue.push({ type: 'snapshot-released' });
+    };
+  }
+
   /** `after` is the snapshot on which the new one may build. */
-  take(after?: string): void {
+  take(after?: string, isShallow = false): void {
     const taking = new AbortController();
     const previous = this.#previous?.stored.id === after ? this.#previous : undefined;
     this.#taking = taking;
     this.#previous = undefined;
-    this.#run(() => this.#take(taking, previous));
+    this.#run(() => this.#take(taking, previous, isShallow));
   }
 
   /** Aborts the snapshot that is being taken, if any. */
@@ -148,7 +170,8 @@ export class Snapshotter {
   }
 
   /** Also keeps the parts on which the kept snapshots build. */
-  prune(keep: readonly string[]): void {
+  prune(wanted: readonly string[]): void {
+    const keep = [...wanted, ...[...this.#held].map(({ id }) => id)];
     const needed = new Set(keep.flatMap((id) => [...this.#earlierIds(id), id]));
     const earlier = [...this.#headers.keys()].flatMap((id) => this.#earlierIds(id));
     const unneeded = earlier.filter((id) => !needed.has(id));
@@ -205,12 +228,16 @@ export class Snapshotter {
     return (header && decodeSnapshotHeader(header).earlier?.map((part) => part.id)) ?? [];
   }
 
-  async #take(taking: AbortController, previous: LocalSnapshot | undefined): Promise<void> {
+  async #take(
+    taking: AbortController,
+    previous: LocalSnapshot | undefined,
+    isShallow: boolean,
+  ): Promise<void> {
     const { signal } = taking;
-    const taken = await this.#attempt(signal, previous).catch((cause) =>
+    const taken = await this.#attempt(signal, previous, isShallow).catch((cause) =>
       cause?.cause instanceof SnapshotDeferred
         ? this.#waitForMachine(signal)
-        : this.#waitForRoom(cause, signal),
+        : this.#waitForRoom(cause, signal, isShallow),
     );
     if (this.#taking === taking) this.#taking = undefined;
     if (!this.#stopped) this.#parts.queue.push({ type: 'snapshot-taken', ...taken });
@@ -219,14 +246,21 @@ export class Snapshotter {
   async #attempt(
     signal: AbortSignal,
     previous: LocalSnapshot | undefined,
+    mayBeShallow: boolean,
   ): Promise<SnapshotOutcome> {
-    const captured = await this.#parts.machine.capture(previous?.at).catch((cause: unknown) => {
+    const { canBeShallow, clock, machine } = this.#parts;
+    const isInstead = !mayBeShallow && canBeShallow === true && clock.now() < this.#noRoomUntilMs;
+    // The core asks for the whole one again at once.
+    if (isInstead) await pause(clock, SHORTEST_PAUSE_MS, signal);
+    if (isInstead && signal.aborted) return NOT_TAKEN;
+    const isShallow = mayBeShallow || isInstead;
+    const captured = await machine.capture(previous?.at, isShallow).catch((cause: unknown) => {
       throw machineError(cause);
     });
     const machineDurable = captured.durable?.index ?? Number.POSITIVE_INFINITY;
-    const header = headerAt(captured.at, captured.isIncremental ? previous?.stored : undefined);
+    const header = headerAt(captured, captured.isIncremental ? previous?.stored : undefined);
     const head = await this.#save(captured, header, signal);
-    if (head !== undefined) this.#pauseMs = SHORTEST_PAUSE_MS;
+    if (head !== undefined && !isInstead) this.#pauseMs = SHORTEST_PAUSE_MS;
     return { head, machineDurable, ...(captured.isDeclined && { isDeclined: true }) };
   }
 
@@ -240,14 +274,22 @@ export class Snapshotter {
 
   /**
    * A full disk is no reason to stop: the log has all that the snapshot would have had. Rejects
-   * with any other cause.
+   * with any other cause. Shallow snapshots go on compacting the log while a whole one has no room.
    */
-  async #waitForRoom(cause: unknown, signal: AbortSignal): Promise<SnapshotOutcome> {
+  async #waitForRoom(
+    cause: unknown,
+    signal: AbortSignal,
+    isShallow: boolean,
+  ): Promise<SnapshotOutcome> {
     if (!(cause instanceof CoxswainError) || cause.code !== 'ERR_DISK_FULL') throw cause;
     const { clock, logger } = this.#parts;
     const delayMs = this.#pauseMs;
     this.#pauseMs = Math.min(2 * delayMs, LONGEST_PAUSE_MS);
-    if (!signal.aborted) {
+    if (this.#parts.canBeShallow && !isShallow) {
+      const text = 'the disk has no room for the copy of the state that a follower or backup needs';
+      logger.warn({ err: cause, delayMs }, text);
+      this.#noRoomUntilMs = clock.now() + delayMs;
+    } else if (!signal.aborted) {
       const text = 'the disk has no room for a snapshot, so the log becomes longer';
       logger.warn({ err: cause, delayMs }, text);
       await pause(clock, delayMs, signal);
@@ -316,7 +358,7 @@ function machineError(cause: unknown, index?: number): CoxswainError {
   return new CoxswainError('ERR_STATE_MACHINE', message, details);
 }
 
-function headerAt(at: AppliedAt, previous: StoredSnapshot | undefined): Uint8Array {
+function headerAt({ at, synced }: Captured, previous: StoredSnapshot | undefined): Uint8Array {
   const { features, machineVersion, members, timeMs, wallMs } = at;
   assert(members !== undefined, 'the first entry of a log says who the members are');
   const { body, index: configIndex } = members;
@@ -326,6 +368,7 @@ function headerAt(at: AppliedAt, previous: StoredSnapshot | undefined): Uint8Arr
     configIndex,
     ...(features === 1 ? {} : { added: { features, wallMs } }),
     members: decodeMembers(body),
+    ...(synced && { synced }),
   };
   return encodeSnapshotHeader(previous === undefined ? header : withPrevious(header, previous));
 }

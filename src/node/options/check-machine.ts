@@ -23,6 +23,9 @@ export function checkMachine<C, R, Q, A>(
   if ((machine.changesSince ?? machine.restoreChanges) !== undefined) {
     checkFunctions(option, machine, ['changesSince', 'restoreChanges']);
   }
+  if (machine.syncApplied !== undefined) {
+    checkFunctions(option, machine, ['syncApplied', 'lastApplied']);
+  }
   if (machine.returnsCopies !== undefined) {
     checkBoolean(`${option}.returnsCopies`, machine.returnsCopies);
   }

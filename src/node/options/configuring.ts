@@ -17,11 +17,7 @@ import {
   type Limits,
   type RaftNodeOptions,
 } from './options.ts';
-import {
-  checkMaxParts,
-  checkSnapshotSettings,
-  defaultSnapshotSettings,
-} from './snapshot-settings.ts';
+import { checkMaxParts, checkSnapshotSettings, snapshotDefaults } from './snapshot-settings.ts';
 
 /**
  * Options that `configure` can change, with the same meaning as in `open`.
@@ -84,7 +80,7 @@ const checks: Checks = {
     // An explicit undefined removes the limit.
     const unlimited = 'maxBytesPerSec' in given ? { maxBytesPerSec: given.maxBytesPerSec } : {};
     // As in `open`, `keepEntries` replaces the default of `keepBytes`.
-    const isDefault = snapshot.keepBytes === defaultSnapshotSettings.keepBytes;
+    const isDefault = snapshot.keepBytes === snapshotDefaults(stateMachine).keepBytes;
     const exact = isDefault && given.keepEntries !== undefined ? { keepBytes: 0 } : {};
     const wanted = { ...snapshot, ...exact, ...defined(given), ...unlimited };
     return checkMaxParts(checkSnapshotSettings(wanted, maxFrameBytes), stateMachine);

@@ -330,7 +330,7 @@ export function checkNodeOptions<C, R, Q, A>(
     sessions: checkSessions(options.sessions ?? {}),
     lease: checkLease(options.lease ?? {}),
     snapshot: checkMaxParts(
-      checkSnapshotSettings(options.snapshot ?? {}, maxFrameBytes),
+      checkSnapshotSettings(options.snapshot ?? {}, maxFrameBytes, options.stateMachine),
       options.stateMachine,
     ),
     stall: checkStall(options.stall ?? {}, electionMinMs),

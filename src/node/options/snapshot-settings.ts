@@ -10,9 +10,15 @@ import type { SnapshotOptions } from '../../raft/index.ts';
  * @category Options
  */
 export interface SnapshotSettings {
-  /** A snapshot is taken after this many applied entries: a count, at least 1. Default 100 000. */
+  /**
+   * A snapshot is taken after this many applied entries: a count, at least 1. Default 100 000, or
+   * 10 000 for a machine with `syncApplied`.
+   */
   readonly everyEntries: number;
-  /** A snapshot is also taken after this many bytes of them, at least 1. Default 64 MiB. */
+  /**
+   * A snapshot is also taken after this many bytes of them, at least 1. Default 64 MiB, or 8 MiB
+   * for a machine with `syncApplied`.
+   */
   readonly everyBytes: number;
   /**
    * No snapshot is taken before the log since the latest one is this many times as long as that
@@ -39,7 +45,7 @@ export interface SnapshotSettings {
   /**
    * Older entries stay too, up to this many bytes, as long as they are cheaper to send than the
    * snapshot. None stay while the disk is low, or in a cluster of one. Bytes from 0. Default
-   * 256 MiB, or 0 if `keepEntries` is set.
+   * 256 MiB, 32 MiB for a machine with `syncApplied`, or 0 if `keepEntries` is set.
    */
   readonly keepBytes: number;
   /**
@@ -74,6 +80,24 @@ export const defaultSnapshotSettings: SnapshotSettings = {
   maxBytesPerSec: undefined,
 };
 
+/** Shallow snapshots are cheap, so the log can be short, and with it the work of a start. */
+const SHALLOW_DEFAULTS: SnapshotSettings = {
+  ...defaultSnapshotSettings,
+  everyEntries: 10_000,
+  everyBytes: 8 * 1024 * 1024,
+  keepBytes: 32 * 1024 * 1024,
+};
+
+/** The methods of a state machine that decide which kinds of snapshots it has. */
+interface SnapshotMethods {
+  readonly changesSince?: unknown;
+  readonly syncApplied?: unknown;
+}
+
+export function snapshotDefaults({ syncApplied }: SnapshotMethods = {}): SnapshotSettings {
+  return syncApplied === undefined ? defaultSnapshotSettings : SHALLOW_DEFAULTS;
+}
+
 const MAX_KEPT_BYTES = 32 * 1024 * 1024;
 
 /** A chunk starts with a header, which lists the members among other things. */
@@ -94,13 +118,14 @@ const MAY_BE_NONE: ReadonlySet<string> = new Set([
 export function checkSnapshotSettings(
   given: Partial<SnapshotSettings>,
   maxFrameBytes: number,
+  machine: SnapshotMethods = {},
 ): SnapshotSettings {
   checkObject('snapshot', given);
   checkKnown('snapshot.', given, Object.keys(defaultSnapshotSettings));
   const defined = Object.entries(given).filter(([, value]) => value !== undefined);
   // A host that sets only `keepEntries` has said how long its log may be.
   const exact = given.keepEntries === undefined ? {} : { keepBytes: 0 };
-  const settings = { ...defaultSnapshotSettings, ...exact, ...Object.fromEntries(defined) };
+  const settings = { ...snapshotDefaults(machine), ...exact, ...Object.fromEntries(defined) };
   for (const [name, value] of Object.entries(settings)) {
     const least = MAY_BE_NONE.has(name) ? 0 : 1;
     if (value === undefined) continue;
@@ -119,8 +144,12 @@ export function checkSnapshotSettings(
 /** Throws ERR_INVALID_OPTION if the settings ask for parts that the machine cannot give. */
 export function checkMaxParts(
   settings: SnapshotSettings,
-  machine: { readonly changesSince?: unknown },
+  machine: SnapshotMethods,
 ): SnapshotSettings {
+  if (settings.maxParts > 1 && machine.syncApplied !== undefined) {
+    const accepted = '1, because the snapshots of a machine with syncApplied() are shallow';
+    throw invalidOption('snapshot.maxParts', settings.maxParts, accepted);
+  }
   if (settings.maxParts === 1 || machine.changesSince !== undefined) return settings;
   const accepted = '1, because the state machine has no changesSince()';
   throw invalidOption('snapshot.maxParts', settings.maxParts, accepted);

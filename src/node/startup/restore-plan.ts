@@ -9,14 +9,19 @@ export interface FoundAtStartup {
   readonly snapshot: LogPosition | undefined;
   /** The last entry of that snapshot with an effect on the state machine, if it is known. */
   readonly lastEffect?: number | undefined;
+  /** Exists if that snapshot is shallow: what the state machine had synced by then. */
+  readonly synced?: LogPosition | undefined;
   readonly log: Pick<StoredLog, 'base' | 'last' | 'runs'>;
   /** What `lastApplied` of the state machine returns; undefined if it keeps no state. */
   readonly lastApplied: LogPosition | undefined;
 }
 
 export interface RestorePlan {
-  /** The parts of the snapshot to restore. `library`: only the sessions, not the state machine. */
-  readonly restore: 'nothing' | 'library' | 'all';
+  /**
+   * The parts of the snapshot to restore. `library`: only the sessions, not the state machine.
+   * `from-leader`: the same, but the state machine lacks what only another member can give it.
+   */
+  readonly restore: 'nothing' | 'library' | 'all' | 'from-leader';
   /** The state machine has the effects of entries up to here, so it does not get them again. */
   readonly keptUpTo: number;
 }
@@ -28,7 +33,7 @@ const REMEDY =
 
 /** Throws ERR_STORE_CORRUPT when snapshot, log and state machine contradict each other. */
 export function planRestore(found: FoundAtStartup): RestorePlan {
-  const { lastApplied, lastEffect, log, snapshot } = found;
+  const { lastApplied, lastEffect, log, snapshot, synced } = found;
   const { base } = log;
   const from = snapshot?.index ?? 0;
   if (base.index > from) {
@@ -38,9 +43,34 @@ export function planRestore(found: FoundAtStartup): RestorePlan {
   if (lastApplied !== undefined) checkKept(lastApplied, log, snapshot);
   const kept = lastApplied?.index ?? 0;
   if (snapshot === undefined) return { restore: 'nothing', keptUpTo: kept };
+  if (synced !== undefined) return planShallow(lastApplied, synced, from);
   // An empty machine is always restored: a snapshot without commands may hold its first state.
   if (kept === 0 || kept < (lastEffect ?? from)) return { restore: 'all', keptUpTo: 0 };
   return { restore: 'library', keptUpTo: Math.max(kept, from) };
+}
+
+function planShallow(
+  kept: LogPosition | undefined,
+  synced: LogPosition,
+  from: number,
+): RestorePlan {
+  // No entry may reach such a machine: its position would advance, and hide the gap at a restart.
+  if (kept === undefined || kept.index < synced.index) {
+    return { restore: 'from-leader', keptUpTo: Number.POSITIVE_INFINITY };
+  }
+  if (kept.index === synced.index && kept.term !== synced.term) {
+    const says = `the state machine has applied entry ${kept.index} of term ${kept.term}`;
+    throw corrupt(`${says}; the snapshot expects one of term ${synced.term} there. ${REMEDY}`);
+  }
+  return { restore: 'library', keptUpTo: Math.max(kept.index, from) };
+}
+
+/** Says what the state machine lacks, for the plan `from-leader`. */
+export function describeGap({ lastApplied, synced }: FoundAtStartup): string {
+  const index = lastApplied?.index ?? 0;
+  const found = index === 0 ? 'is missing or empty' : `ends at entry ${index}`;
+  const needed = `this member's snapshot relies on it up to entry ${synced?.index}`;
+  return `the state machine's own data ${found}, but ${needed}`;
 }
 
 /** Asks the state machine what it has applied. Throws ERR_STATE_MACHINE. */

@@ -6,6 +6,7 @@ import {
   BACKUP,
   clusterIdOf,
   decodeIdentity,
+  decodeSnapshotHeader,
   encodeIdentity,
   encodeMembers,
   firstMembers,
@@ -32,7 +33,7 @@ import {
 import type { CheckedOptions } from '../options/options.ts';
 import { snapshotOptions } from '../options/snapshot-settings.ts';
 import type { RosterEntry } from '../peers/roster.ts';
-import { planRestore, readLastApplied } from './restore-plan.ts';
+import { describeGap, type FoundAtStartup, planRestore, readLastApplied } from './restore-plan.ts';
 
 export interface Startup {
   readonly identity: StoreIdentity;
@@ -51,7 +52,7 @@ export interface Startup {
 
 type AllOptions = CheckedOptions<never, unknown, never, unknown>;
 type Options = Omit<AllOptions, 'stateMachine' | 'codec'> & {
-  readonly stateMachine: Pick<AllOptions['stateMachine'], 'lastApplied'>;
+  readonly stateMachine: Pick<AllOptions['stateMachine'], 'lastApplied' | 'syncApplied'>;
 };
 
 type CoreSource = Pick<
@@ -64,7 +65,7 @@ type CoreSource = Pick<
   | 'limits'
   | 'maxClockOffsetMs'
   | 'snapshot'
->;
+> & { readonly stateMachine?: { readonly syncApplied?: unknown } };
 
 /** An open store, with the configurations that can be in force. */
 interface OpenedStore {
@@ -88,15 +89,20 @@ export async function startUp(options: Options): Promise<Startup> {
     const opened = await open(await loadState(found, snapshots), options);
     const { identity, members, stored } = opened;
     const lastApplied = await readLastApplied(options.stateMachine);
-    const lastEffect = stored.snapshot && lastEffectOf(stored.snapshot);
-    const { keptUpTo } = planRestore({ ...stored, lastApplied, lastEffect });
-    const init = initOf(options, opened);
-    const { hardState, last } = stored.log;
+    const { snapshot } = stored;
+    const lastEffect = snapshot && lastEffectOf(snapshot);
+    const synced = snapshot && decodeSnapshotHeader(snapshot.header).synced;
+    const kept = { ...stored, lastApplied, lastEffect, synced };
+    const { keptUpTo, restore } = planRestore(kept);
+    const init = withOwnData(initOf(options, opened), kept, restore === 'from-leader');
+    const { hardState } = init;
+    const { last } = stored.log;
     const committed = Math.min(hardState.commit, last.index);
     const isLoneVoter = liveConfigurations(init.configs, hardState.commit).every(({ config }) => {
       const voters = [...config.voters, ...config.outgoing];
       return voters.length > 0 && voters.every((id) => id === options.id);
     });
+    if (restore === 'from-leader') reportGap(describeGap(kept), isLoneVoter, options);
     return {
       identity,
       roster: members,
@@ -114,6 +120,29 @@ export async function startUp(options: Options): Promise<Startup> {
     if (!isLocked) await Promise.allSettled([options.storage.close()]);
     throw cause;
   }
+}
+
+/** Adds what follows from a shallow snapshot, whose state is in the machine's own data. */
+function withOwnData(
+  init: Startup['init'],
+  { lastApplied, snapshot, synced }: FoundAtStartup,
+  hasGap: boolean,
+): Startup['init'] {
+  if (snapshot === undefined || synced === undefined) return init;
+  // An applied entry is committed. The stored commit index may be older, and then a member without
+  // a majority could take no whole snapshot, which a recovery needs.
+  const commit = Math.max(init.hardState.commit, lastApplied?.index ?? 0);
+  // A gap is not recorded in the store: the right data may be back at the next start.
+  const needsRepair = hasGap || init.repairFrom > 0;
+  const repairFrom = needsRepair ? Math.max(init.repairFrom, snapshot.index) : 0;
+  return { ...init, hardState: { ...init.hardState, commit }, repairFrom };
+}
+
+/** Throws ERR_STORE_CORRUPT if no other member can fill the gap in the machine's own data. */
+function reportGap(gap: string, isLoneVoter: boolean, { logger }: Options): void {
+  if (!isLoneVoter) return logger.error({}, `${gap}; the state is fetched from the leader`);
+  const advice = 'Put that data back, or begin a new cluster from a backup';
+  throw new CoxswainError('ERR_STORE_CORRUPT', `${gap}, and no other member votes. ${advice}`);
 }
 
 function open(stored: StoredState, options: Options): Promise<OpenedStore> {
@@ -306,6 +335,9 @@ export function coreOptions(options: CoreSource): RaftOptions {
     maxApplyLagBytes,
     maxClockDrift,
     maxClockOffsetMs,
-    snapshot: snapshotOptions(options.snapshot),
+    snapshot: {
+      ...snapshotOptions(options.snapshot),
+      ...(options.stateMachine?.syncApplied !== undefined && { isShallow: true }),
+    },
   };
 }

@@ -77,7 +77,8 @@ export class Divergence {
     this.#parts = parts;
     this.#historyUpTo = parts.state.log.last;
     const { repairFrom } = parts.record.identity;
-    this.#repairFrom = repairFrom;
+    // The core also waits for a repair if the machine's own data is missing or too old.
+    this.#repairFrom = Math.max(repairFrom, parts.state.snapshots.repairFrom);
     if (repairFrom === 0) return;
     parts.options.logger.error(
       { repairFrom },

@@ -122,6 +122,7 @@ const eventNames: Readonly<Record<Exclude<RaftEvent['type'], 'receive'>, string>
   clocks: 'Clocks',
   'take-snapshot': 'TakeSnapshot',
   'trim-log': 'TrimLog',
+  'snapshot-released': 'SnapshotReleased',
   'snapshot-taken': 'SnapshotTaken',
   'snapshot-progress': 'SnapshotProgress',
   'snapshot-received': 'SnapshotReceived',

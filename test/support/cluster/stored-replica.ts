@@ -59,3 +59,14 @@ export class StoredReplica implements StateMachine<string, number, void, readonl
     this.database.restores++;
   }
 }
+
+/** Asks for shallow snapshots. */
+export class SyncedReplica extends StoredReplica {
+  syncApplied(): void {
+    this.database.synced = this.database.written;
+  }
+
+  digest(): string {
+    return this.query().join();
+  }
+}

@@ -50,7 +50,7 @@ describe('the header of a snapshot', () => {
 
   it('of a newer format is told apart from a damaged one', () => {
     const bytes = encodeSnapshotHeader(header);
-    bytes[0] = 4;
+    bytes[0] = 5;
     expect(() => decodeSnapshotHeader(bytes)).toThrow(
       expect.objectContaining({ code: 'ERR_STORE_FORMAT' }),
     );
