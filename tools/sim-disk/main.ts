@@ -13,6 +13,7 @@ import {
   tryEndPoints,
 } from './nodes/index.ts';
 import { type FlaggedSimulation, replaySeed, searchSeeds } from './seed-search.ts';
+import { drawShallowPlan, simulateShallow } from './shallow/index.ts';
 
 const usage = `npm run sim:disk -- OPTIONS
   --seeds N [--from F]   searches N seeds (100), from F on (the time of day)
@@ -20,7 +21,8 @@ const usage = `npm run sim:disk -- OPTIONS
   --ends N [--from F]    lets processes end at N pairs of calls of the disk, and opens what is left
   --canary               with any of these: disks that confirm before they have stored
   --listed               with --seeds or --seed: growth by a list, lost stores, twins, duplicate ids
-  --authors              with --seeds or --seed: mistakes in the code of a custom machine`;
+  --authors              with --seeds or --seed: mistakes in the code of a custom machine
+  --shallow              with --seeds or --seed: a machine on a database, with shallow snapshots`;
 
 const options = {
   seeds: { type: 'string' },
@@ -30,13 +32,20 @@ const options = {
   canary: { type: 'boolean' },
   listed: { type: 'boolean' },
   authors: { type: 'boolean' },
+  shallow: { type: 'boolean' },
 } as const;
 
-const FLAGGED: Readonly<Record<'listed' | 'authors', FlaggedSimulation>> = {
+const FLAGS = ['listed', 'authors', 'shallow'] as const;
+
+const FLAGGED: Readonly<Record<(typeof FLAGS)[number], FlaggedSimulation>> = {
   listed: { flag: '--listed', run: (seed, trace) => simulateListed(drawListedPlan(seed), trace) },
   authors: {
     flag: '--authors',
     run: (seed, trace) => simulateAuthors(drawAuthorsPlan(seed), trace),
+  },
+  shallow: {
+    flag: '--shallow',
+    run: (seed, trace) => simulateShallow(drawShallowPlan(seed), trace),
   },
 };
 
@@ -57,7 +66,7 @@ async function main(): Promise<number> {
     throw new UsageError('--seed, --seeds and --ends exclude each other');
   }
   const first = from ?? Math.floor(Date.now() / 1000) * 1000;
-  const [flagged, other] = (['listed', 'authors'] as const).filter((name) => values[name]);
+  const [flagged, other] = FLAGS.filter((name) => values[name]);
   if (flagged !== undefined) {
     if (canary || ends !== undefined || other !== undefined) {
       throw new UsageError(`--${flagged} excludes --canary, --ends and another simulation`);

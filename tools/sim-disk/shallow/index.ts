@@ -1,0 +1,2 @@
+export { drawShallowPlan } from './plan.ts';
+export { simulateShallow } from './run.ts';
