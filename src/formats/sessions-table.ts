@@ -5,9 +5,11 @@ import { ByteReader, ByteWriter, frameError } from '../lib/bytes.ts';
 import {
   createSessions,
   type Kept,
+  keyOfSequence,
   SESSION_WINDOW,
   type SessionRecord,
   type Sessions,
+  sequenceOfKey,
 } from '../raft/index.ts';
 
 const FORMAT = 1;
@@ -36,9 +38,9 @@ export function encodeSessions(sessions: Sessions): Uint8Array[] {
     session.u53(record.lastTimeMs);
     session.u53(record.floor);
     session.u32(record.kept.size);
-    for (const [sequence, kept] of record.kept) {
+    for (const [key, kept] of record.kept) {
       const each = out.room(KEPT_BYTES);
-      each.u53(sequence);
+      each.u53(sequenceOfKey(key, record.floor));
       each.u53(kept.index);
       each.u53(kept.term);
       each.u53(kept.checksum);
@@ -80,10 +82,11 @@ function readSession(reader: ByteReader): SessionRecord {
   const kept = new Map<number, Kept>();
   for (let count = reader.count(KEPT_BYTES); count > 0; count--) {
     const sequence = reader.u53();
-    if (sequence <= floor || sequence > floor + SESSION_WINDOW || kept.has(sequence)) {
+    const key = keyOfSequence(sequence);
+    if (sequence <= floor || sequence > floor + SESSION_WINDOW || kept.has(key)) {
       throw frameError(`sequence ${sequence} above the floor ${floor}, or twice`);
     }
-    kept.set(sequence, readKept(reader));
+    kept.set(key, readKept(reader));
   }
   return { idleMs, lastTimeMs, floor, kept };
 }

@@ -145,7 +145,9 @@ export {
   fenceSequence,
   judgeCommand,
   type Kept,
+  keptIn,
   keptResult,
+  keyOfSequence,
   type LoggedAt,
   type Opening,
   ORDERED_FLOOR,
@@ -155,6 +157,7 @@ export {
   type SequenceName,
   type SessionRecord,
   type Sessions,
+  sequenceOfKey,
   type Verdict,
 } from './sessions.ts';
 export {

@@ -41,7 +41,7 @@ export interface SessionRecord {
    * applied any more.
    */
   floor: number;
-  /** By sequence, above the floor. */
+  /** By the `keyOfSequence` of each sequence above the floor. */
   kept: Map<number, Kept>;
 }
 
@@ -126,6 +126,29 @@ const EXPIRED: Refused = Object.freeze({ type: 'expired' });
 const STALE: Refused = Object.freeze({ type: 'stale' });
 const AHEAD: Refused = Object.freeze({ type: 'ahead' });
 
+/**
+ * The low 32 bits, which tell the sequences of one window apart. The sequences of an ordered
+ * session are floats, and a `Map` takes several times as long to find those.
+ *
+ * @internal
+ */
+export function keyOfSequence(sequence: number): number {
+  return sequence | 0;
+}
+
+/** @internal */
+export function sequenceOfKey(key: number, floor: number): number {
+  return floor + ((key - floor) | 0);
+}
+
+/** @internal */
+export function keptIn(record: SessionRecord | undefined, sequence: number): Kept | undefined {
+  if (record === undefined || sequence <= record.floor) return undefined;
+  return sequence > record.floor + SESSION_WINDOW
+    ? undefined
+    : record.kept.get(keyOfSequence(sequence));
+}
+
 /** @internal */
 export function createSessions(): Sessions {
   return { open: new Map(), calmUntilMs: Number.POSITIVE_INFINITY };
@@ -159,9 +182,10 @@ export function judgeCommand(
 ): Verdict {
   const found = find(sessions, name, timeMs);
   if ('type' in found) return found;
-  const kept = found.kept.get(name.sequence);
+  const key = keyOfSequence(name.sequence);
+  const kept = found.kept.get(key);
   if (kept === undefined) {
-    found.kept.set(name.sequence, { index, term, checksum, result: undefined });
+    found.kept.set(key, { index, term, checksum, result: undefined });
     return APPLY;
   }
   if (kept.index === 0) return CLOSED;
@@ -178,7 +202,7 @@ export function recordResult(
   { sequence, session }: Pick<SequenceName, 'session' | 'sequence'>,
   result: Uint8Array,
 ): void {
-  const kept = sessions.open.get(session)?.kept.get(sequence);
+  const kept = keptIn(sessions.open.get(session), sequence);
   if (kept !== undefined) kept.result = result;
 }
 
@@ -191,7 +215,7 @@ export function keptResult(
   sessions: Sessions,
   { sequence, session }: Pick<SequenceName, 'session' | 'sequence'>,
 ): { readonly index: number; readonly term: number; readonly result: Uint8Array } | undefined {
-  const kept = sessions.open.get(session)?.kept.get(sequence);
+  const kept = keptIn(sessions.open.get(session), sequence);
   return kept?.result && { index: kept.index, term: kept.term, result: kept.result };
 }
 
@@ -207,9 +231,10 @@ export function fenceSequence(
 ): FenceVerdict {
   const found = find(sessions, name, timeMs);
   if ('type' in found) return found;
-  const kept = found.kept.get(name.sequence);
+  const key = keyOfSequence(name.sequence);
+  const kept = found.kept.get(key);
   if (kept !== undefined && kept.index > 0) return { type: 'repeat', kept };
-  found.kept.set(name.sequence, { index: 0, term: 0, checksum: 0, result: undefined });
+  found.kept.set(key, { index: 0, term: 0, checksum: 0, result: undefined });
   return CLOSED;
 }
 
@@ -240,8 +265,9 @@ function find(sessions: Sessions, name: SequenceName, timeMs: number): SessionRe
 function raiseFloor(record: SessionRecord, floor: number): void {
   const last = Math.min(floor, record.floor + SESSION_WINDOW);
   for (let sequence = record.floor + 1; sequence <= last; sequence++) {
-    record.kept.delete(sequence);
-    if (sequence % DELETIONS_PER_COPY === 0) record.kept = new Map(record.kept);
+    const key = keyOfSequence(sequence);
+    record.kept.delete(key);
+    if (key % DELETIONS_PER_COPY === 0) record.kept = new Map(record.kept);
   }
   record.floor = Math.max(record.floor, floor);
 }

@@ -1,6 +1,12 @@
 // Counts the calls of one of the host's machines on this member, for the inspector and metrics.
 import type { Clock } from '../../contracts/index.ts';
-import { errorIn, type MachineReply, refusalIn } from '../../machines/defined/index.ts';
+import {
+  errorIn,
+  kindOfReply,
+  type MachineReply,
+  RETURNED,
+  refusalIn,
+} from '../../machines/defined/index.ts';
 import type { CallStats } from '../../monitor/index.ts';
 
 type CountedKind = CallStats['kind'];
@@ -26,7 +32,8 @@ export class CallCounts {
 
   /** Counts only functions that have run, so a client cannot add names. */
   add(kind: CountedKind, name: string, reply: MachineReply): void {
-    const refusal = refusalIn(reply);
+    const hasReturned = kindOfReply(reply) === RETURNED;
+    const refusal = hasReturned ? undefined : refusalIn(reply);
     if (name === '' || (refusal !== undefined && refusal.reason !== 'result')) return;
     let count = this.#counts[kind].get(name);
     if (count === undefined) {
@@ -34,6 +41,7 @@ export class CallCounts {
       this.#counts[kind].set(name, count);
     }
     count.calls++;
+    if (hasReturned) return;
     const error = errorIn(reply) ?? (refusal && { ...refusal, name: 'ERR_COMMAND_ENCODING' });
     if (error === undefined) return;
     count.errors++;

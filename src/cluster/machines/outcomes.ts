@@ -41,9 +41,10 @@ export class Outcomes {
   }
 
   add(name: string, index: number, reply: MachineReply, kind: CallKind = 'command'): void {
-    const hash = hashOf(reply);
+    const outcome = kindOfReply(reply) as number;
+    const hash = hashOf(outcome, reply);
     this.#hash = mix(this.#hash, hash);
-    if (kindOfReply(reply) === THREW) this.#failures++;
+    if (outcome === THREW) this.#failures++;
     const { length } = this.#commands;
     if (length === MAX_LISTED) return;
     this.#each.writeUInt16BE((hash ^ (hash >>> 16)) & 0xffff, 2 * length);
@@ -74,9 +75,8 @@ export class Outcomes {
   }
 }
 
-function hashOf(reply: MachineReply): number {
-  const thrown = errorIn(reply);
+function hashOf(kind: number, reply: MachineReply): number {
+  const thrown = kind === THREW ? errorIn(reply) : undefined;
   if (thrown !== undefined) return foldValue(foldValue(THREW, thrown.name), thrown.code);
-  const kind = kindOfReply(reply) as number;
   return foldValue(kind, kind === REFUSED ? undefined : valueOfReply(reply));
 }

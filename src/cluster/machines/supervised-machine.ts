@@ -325,12 +325,11 @@ export class SupervisedMachine {
     this.#parts.observer()?.called(this, 'command', name, context.index);
     const runsCode = name !== '' || isOutboxCall(call);
     const taken = this.#take((entry) => this.machine.apply(call, entry, true), context, runsCode);
-    if (!isThenable(taken)) return this.#answer(call, taken, context);
-    return taken.then((reply) => this.#answer(call, reply, context));
+    if (!(taken instanceof Promise)) return this.#answer(name, call, taken, context);
+    return taken.then((reply) => this.#answer(name, call, reply, context));
   }
 
-  #answer(call: MachineCall, reply: Taken, context: MachineContext): MachineReply {
-    const name = nameOfCall(call);
+  #answer(name: string, call: MachineCall, reply: Taken, context: MachineContext): MachineReply {
     if (reply !== undefined) {
       this.outcomes.add(name, context.index, reply);
       this.counts.add('command', name, reply);
@@ -358,8 +357,8 @@ export class SupervisedMachine {
   }
 
   #checkIfSmall(): void {
-    const isSmall = (this.measured?.items ?? 0) <= MAX_ITEMS_CHECKED_EACH;
-    if (this.#parts.checksEachCommand && isSmall) void this.capture('digest');
+    if (!this.#parts.checksEachCommand) return;
+    if ((this.measured?.items ?? 0) <= MAX_ITEMS_CHECKED_EACH) void this.capture('digest');
   }
 
   /**

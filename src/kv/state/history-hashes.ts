@@ -2,7 +2,7 @@
 // reveals a site that was restored from a backup, because its history diverges from the one that
 // other sites remember. Snapshots and messages call a history hash a `mark`.
 import type { SiteId, Version } from '../../versions/index.ts';
-import { hexDigitAt } from './mixer.ts';
+import { HEX_DIGITS } from './mixer.ts';
 import type { RowCursor } from './rows/row.ts';
 
 const HIGH = 0x9e3779b1;
@@ -112,12 +112,18 @@ function nextHash(
   low = mixed(low, dot, LOW);
   // A time has 16 digits, and a checksum has at least as many.
   for (let at = 0; at < (version?.checksum.length ?? 16); at++) {
-    const digits =
-      version === undefined
-        ? hexDigitAt(slab.bytes, checksumAt, at) | (hexDigitAt(slab.bytes, timeAt, at) << 16)
-        : version.checksum.charCodeAt(at) | (version.stamp.hlc.charCodeAt(at) << 16);
-    high = mixed(high, digits, HIGH);
-    low = mixed(low, digits, LOW);
+    let digits: number;
+    if (version === undefined) {
+      const shift = at & 1 ? 0 : 4;
+      const ofChecksum = ((slab.bytes[checksumAt + (at >> 1)] as number) >> shift) & 15;
+      const ofTime = ((slab.bytes[timeAt + (at >> 1)] as number) >> shift) & 15;
+      digits = (HEX_DIGITS[ofChecksum] as number) | ((HEX_DIGITS[ofTime] as number) << 16);
+    } else digits = version.checksum.charCodeAt(at) | (version.stamp.hlc.charCodeAt(at) << 16);
+    // This is `mixed` for both halves. A young process would pay for 32 calls in each write.
+    high = Math.imul(high ^ digits, HIGH);
+    high = (high << 13) | (high >>> 19);
+    low = Math.imul(low ^ digits, LOW);
+    low = (low << 13) | (low >>> 19);
   }
   high ^= low >>> 15;
   low = mixed(low, high, LOW);

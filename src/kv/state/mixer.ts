@@ -4,6 +4,11 @@
 const HIGH = 0x9e3779b1;
 const LOW = 0x5f356495;
 
+/** The character codes of the hex digits. */
+export const HEX_DIGITS: Uint8Array = /* @__PURE__ */ Uint8Array.from('0123456789abcdef', (digit) =>
+  digit.charCodeAt(0),
+);
+
 export class Mixer {
   high = 0;
   low = 0;
@@ -44,7 +49,8 @@ export class Mixer {
   digits(bytes: Uint8Array, from: number): void {
     let { high, low } = this;
     for (let at = 0; at < 16; at++) {
-      const unit = hexDigitAt(bytes, from, at);
+      const byte = bytes[from + (at >> 1)] as number;
+      const unit = HEX_DIGITS[at & 1 ? byte & 15 : byte >> 4] as number;
       high = Math.imul(high ^ unit, HIGH);
       low = Math.imul(low ^ unit, LOW);
     }
@@ -78,12 +84,6 @@ export class Mixer {
     this.high = Math.imul((high << 13) | (high >>> 19), HIGH);
     this.low = Math.imul((low << 15) | (low >>> 17), LOW);
   }
-}
-
-/** The character code of a hex digit of the bytes at `from`. A branch would be mispredicted. */
-export function hexDigitAt(bytes: Uint8Array, from: number, digit: number): number {
-  const value = ((bytes[from + (digit >> 1)] as number) >> ((~digit & 1) << 2)) & 15;
-  return value + 48 + (((9 - value) >> 31) & 39);
 }
 
 function mix(half: number): number {

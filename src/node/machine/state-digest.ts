@@ -1,7 +1,7 @@
 // The digest that members compare. It covers the state machine and the library's part of the state.
 import { createHash } from 'node:crypto';
 import { DIGEST_BYTES } from '../../formats/index.ts';
-import type { Sessions } from '../../raft/index.ts';
+import { type Sessions, sequenceOfKey } from '../../raft/index.ts';
 import type { AppliedAt } from './applied-point.ts';
 
 /**
@@ -20,7 +20,9 @@ export function stateDigest(machine: string, at: AppliedAt, { open }: Sessions):
   hash.update(members?.body ?? '');
   for (const [id, { floor, idleMs, kept, lastTimeMs }] of open) {
     add(id, idleMs, lastTimeMs, floor, kept.size);
-    for (const [sequence, each] of kept) add(sequence, each.index, each.term, each.checksum);
+    for (const [key, each] of kept) {
+      add(sequenceOfKey(key, floor), each.index, each.term, each.checksum);
+    }
   }
   return hash.digest('hex').slice(0, 2 * DIGEST_BYTES);
 }

@@ -7,10 +7,10 @@
 // The rule: a repeat gets the result from the session table, or waits for the entry that the log
 // already has. Only sequences up to the highest that this member has proposed are looked for, so
 // new commands need no search. A repeat that is not found is logged, which is always safe.
-import { checksumOfCommand, nameOfCommand } from '../../formats/index.ts';
-import type { SessionRecord, Sessions } from '../../raft/index.ts';
+import { checksumOfCommand } from '../../formats/index.ts';
+import { keptIn, type SessionRecord, type Sessions } from '../../raft/index.ts';
 import type { Proposals } from './proposals.ts';
-import type { Ticket } from './ticket.ts';
+import { nameOfTicket, type Ticket } from './ticket.ts';
 
 export interface RepeatedCommandsParts {
   readonly proposals: Pick<Proposals, 'join' | 'logged' | 'queued'>;
@@ -30,7 +30,7 @@ export class RepeatedCommands {
     const { open } = this.#parts.sessions.table;
     for (const ticket of tickets) {
       if (ticket.kind !== 'session-command') continue;
-      const { sequence, session } = nameOfCommand(placeOf(ticket));
+      const { sequence, session } = nameOfTicket(ticket);
       const record = open.get(session);
       if (record !== undefined && sequence > (this.#highest.get(record) ?? 0)) {
         this.#highest.set(record, sequence);
@@ -44,10 +44,10 @@ export class RepeatedCommands {
     const unapplied: Ticket[] = [];
     for (const ticket of proposals.queued()) {
       if (ticket.kind !== 'session-command') continue;
-      const { sequence, session } = nameOfCommand(placeOf(ticket));
+      const { sequence, session } = nameOfTicket(ticket);
       const record = sessions.table.open.get(session);
       if (record === undefined || sequence > (this.#highest.get(record) ?? 0)) continue;
-      const kept = record.kept.get(sequence);
+      const kept = keptIn(record, sequence);
       if (kept?.result === undefined) unapplied.push(ticket);
       else if (kept.checksum === checksumOf(ticket)) {
         const { index, result, term } = kept;
@@ -72,15 +72,11 @@ export class RepeatedCommands {
   }
 }
 
-function placeOf({ body: { at, block, length } }: Ticket) {
-  return { at, block, size: length };
-}
-
 function keyOf(ticket: Ticket): string {
-  const { sequence, session } = nameOfCommand(placeOf(ticket));
+  const { sequence, session } = nameOfTicket(ticket);
   return `${session}/${sequence}`;
 }
 
-function checksumOf(ticket: Ticket): number {
-  return checksumOfCommand(placeOf(ticket));
+function checksumOf({ body: { at, block, length } }: Ticket): number {
+  return checksumOfCommand({ at, block, size: length });
 }

@@ -13,14 +13,14 @@
 // A command that its caller has given up may never arrive. Its client sends a fence in its place,
 // which takes its turn like a command. Otherwise each such gap would cost one more round.
 import { CoxswainError } from '../../errors.ts';
-import { nameOfCommand } from '../../formats/index.ts';
 import {
+  keptIn,
   ORDERED_FLOOR,
   type RaftState,
   type SequenceName,
   type Sessions,
 } from '../../raft/index.ts';
-import type { Ticket } from './ticket.ts';
+import { nameOfTicket, type Ticket } from './ticket.ts';
 
 export interface SessionOrderParts {
   readonly state: Pick<RaftState, 'term'>;
@@ -48,7 +48,7 @@ export class SessionOrder {
     let hasRefused = false;
     for (const ticket of tickets) {
       if (ticket.kind !== 'session-command' && ticket.kind !== 'fence') continue;
-      const name = nameOf(ticket);
+      const name = nameOfTicket(ticket);
       const { floor, sequence, session } = name;
       const last = this.#last.get(session) ?? 0;
       if (floor < ORDERED_FLOOR || sequence <= last) continue;
@@ -66,7 +66,9 @@ export class SessionOrder {
   #followsSettled({ floor, sequence, session }: SequenceName): boolean {
     const record = this.#parts.sessions.table.open.get(session);
     const previous = sequence - 1;
-    return previous <= Math.max(floor, record?.floor ?? 0) || record?.kept.has(previous) === true;
+    return (
+      previous <= Math.max(floor, record?.floor ?? 0) || keptIn(record, previous) !== undefined
+    );
   }
 
   #forgetUnlogged(): void {
@@ -74,7 +76,7 @@ export class SessionOrder {
     if (state.term !== this.#term) this.#last.clear();
     this.#term = state.term;
     for (let ticket = this.#offered.pop(); ticket?.place === 'queued'; ) {
-      const { sequence, session } = nameOf(ticket);
+      const { sequence, session } = nameOfTicket(ticket);
       if (this.#last.has(session)) this.#last.set(session, sequence - 1);
       ticket = this.#offered.pop();
     }
@@ -89,8 +91,4 @@ function outOfOrder(): CoxswainError {
   const message = 'an earlier command of its session has not reached the leader';
   const details = { outcome: 'not-applied', retryable: true } as const;
   return new CoxswainError('ERR_SEQUENCE_REFUSED', message, details);
-}
-
-function nameOf({ body: { at, block, length } }: Ticket): SequenceName {
-  return nameOfCommand({ at, block, size: length });
 }

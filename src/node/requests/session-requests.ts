@@ -11,7 +11,7 @@ import {
   encodeSessionOpen,
   type SessionAnswer,
 } from '../../formats/index.ts';
-import type { RaftState, SequenceName, Sessions } from '../../raft/index.ts';
+import { keptIn, type RaftState, type SequenceName, type Sessions } from '../../raft/index.ts';
 import type { NodeStatus } from '../observe/status.ts';
 import type { CheckedOptions } from '../options/options.ts';
 import { NodeSession } from './node-session.ts';
@@ -106,7 +106,7 @@ export class SessionRequests<C, R> {
         await this.call(question, checkWait('fence', options));
       },
       recall: ({ sequence, session }) => {
-        const kept = sessions.table.open.get(session)?.kept.get(sequence);
+        const kept = keptIn(sessions.table.open.get(session), sequence);
         return kept?.result && proposedOf(kept);
       },
       replaceResults: (isWrong, replacement) => {

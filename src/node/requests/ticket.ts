@@ -2,8 +2,9 @@
 // settled.
 import type { Proposed } from '../../contracts/index.ts';
 import { CoxswainError, type ErrorCode } from '../../errors.ts';
-import type { Body, ForwardedKind } from '../../formats/index.ts';
+import { type Body, type ForwardedKind, nameOfCommand } from '../../formats/index.ts';
 import { whenAborted } from '../../host/index.ts';
+import type { SequenceName } from '../../raft/index.ts';
 import { Refusal } from '../machine/refusal.ts';
 import type { CallInit, GivenUp } from './call.ts';
 import type { Expiring } from './deadlines.ts';
@@ -29,10 +30,19 @@ export interface Ticket {
   term: number;
   /** Number of the request that was sent to the leader; 0 before. */
   request: number;
+  /** What `nameOfTicket` has read. */
+  name?: SequenceName | undefined;
   readonly settled: boolean;
   /** The entry was applied. A Refusal means that it was in the log but had no effect. */
   applied(result: unknown, index: number, term: number): void;
   fail(error: CoxswainError): void;
+}
+
+/** For a `session-command` or a `fence`. */
+export function nameOfTicket(ticket: Ticket): SequenceName {
+  const { at, block, length } = ticket.body;
+  ticket.name ??= nameOfCommand({ at, block, size: length });
+  return ticket.name;
 }
 
 /** The error for a proposal that nobody waits for any longer. */
@@ -95,6 +105,7 @@ export class LocalTicket<R> implements Ticket, Expiring {
   index = 0;
   term = 0;
   request = 0;
+  name: SequenceName | undefined = undefined;
   dueMs: number = Number.POSITIVE_INFINITY;
   settled = false;
   /** When the proposal was made, if it is timed; the owner's own note. */

@@ -42,7 +42,7 @@ const record: fc.Arbitrary<SessionRecord> = fc
   .map(({ floor, kept: list, ...rest }) => ({
     ...rest,
     floor,
-    kept: new Map(list.map(([above, each]) => [floor + above, each])),
+    kept: new Map(list.map(([above, each]) => [(floor + above) | 0, each])),
   }));
 const sessionsOf: fc.Arbitrary<Sessions> = fc.record({
   open: fc

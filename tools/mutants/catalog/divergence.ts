@@ -133,8 +133,8 @@ export const DIVERGENCE: readonly Mutant[] = [
     edits: [
       {
         file: 'src/node/machine/state-digest.ts',
-        find: 'add(sequence, each.index, each.term, each.checksum);\n',
-        replace: 'add(sequence, each.index, each.term, each.result?.length ?? -1);\n',
+        find: 'each.index, each.term, each.checksum);\n',
+        replace: 'each.index, each.term, each.result?.length ?? -1);\n',
       },
     ],
   },

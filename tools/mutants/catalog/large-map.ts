@@ -42,7 +42,7 @@ const ROWS: readonly Row[] = [
   [
     'scan-begins-in-the-past',
     'a scan on a member that lags behind lacks confirmed entries',
-    'src/cluster/scans/scan-views.ts',
+    'src/cluster/machines/look-at-machine.ts',
     "consistency: 'linearizable'",
     "consistency: 'local'",
   ],

@@ -97,7 +97,7 @@ export const SESSIONS: readonly Mutant[] = [
     edits: [
       {
         file: TABLE,
-        find: 'found.kept.set(name.sequence, { index: 0, term: 0, checksum: 0, result: undefined',
+        find: 'found.kept.set(key, { index: 0, term: 0, checksum: 0, result: undefined',
         replace: 'Object.freeze({ index: 0, term: 0, checksum: 0, result: undefined',
       },
     ],

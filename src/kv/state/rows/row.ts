@@ -157,7 +157,9 @@ export class RowCursor {
 
   /** Negative if the name of this row comes first. */
   compare(name: NameBytes): number {
-    return name.compare(this.slab.view, this.nameAt, this.nameBytes);
+    const { at, slab } = this;
+    const length = slab.view.getUint16(at + NAME_BYTES, true) & MAX_NAME_BYTES;
+    return name.compare(slab.view, at + HEAD_BYTES, length);
   }
 
   startsWith(prefix: NameBytes): boolean {
@@ -228,10 +230,10 @@ export class RowCursor {
 
   /** Writes a hybrid time from its parts. */
   writeTime(ms: number, counter: number): void {
-    const { view } = this.slab;
-    view.setUint32(this.timeAt, ms / 0x1_0000);
-    view.setUint16(this.timeAt + 4, ms % 0x1_0000);
-    view.setUint16(this.timeAt + 6, counter);
+    const { slab, timeAt } = this;
+    slab.view.setUint32(timeAt, ms / 0x1_0000);
+    slab.view.setUint16(timeAt + 4, ms % 0x1_0000);
+    slab.view.setUint16(timeAt + 6, counter);
   }
 
   /** Call it after the hybrid time was written. */
@@ -267,7 +269,7 @@ export class RowCursor {
 
   get #hybridMs(): number {
     const { view } = this.slab;
-    return view.getUint32(this.timeAt) * 0x1_0000 + view.getUint16(this.timeAt + 4);
+    return view.getUint32(this.at + TIME) * 0x1_0000 + view.getUint16(this.at + TIME + 4);
   }
 
   get #extrasBytes(): number {

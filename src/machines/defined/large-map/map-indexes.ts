@@ -8,7 +8,7 @@ import type { Page } from './page.ts';
 
 /** A larger map is indexed after the step. A count of pages would differ between members. */
 const MAX_BUILT_AT_ONCE = 4096;
-const PAGES_PER_SLICE = 12;
+const PAGES_PER_SLICE = 4;
 /** What V8 needs for the objects of an index. */
 const INDEX_HEAP_BYTES = 700;
 
