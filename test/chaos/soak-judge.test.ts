@@ -32,6 +32,8 @@ const CALLS = [
   ...call(40, 'fires', 'set-timer', 'confirmed'),
   ...call(50, 'cancelled', 'set-timer', 'confirmed'),
   ...call(60, 'cancel', 'cancel-timer', 'confirmed'),
+  ...call(65, 'letter', 'send', 'confirmed'),
+  line(66, { type: 'handled', id: 'letter', receipt: 'signed' }),
   ...call(70, 'run', 'job-run'),
   ...call(80, 'repeated-run', 'job-run'),
   ...call(90, 'timed-out', 'set', 'unknown'),
@@ -45,7 +47,7 @@ const CALLS = [
 ];
 
 type Write = Readonly<Record<string, Value>>;
-type Event = Omit<MachineEvent, 'number'>;
+type Event = Omit<MachineEvent, 'number' | 'version'> & { version?: number };
 
 const WRITES: readonly Write[] = [
   { key: { id: 'set' } },
@@ -60,6 +62,8 @@ const COMMANDS: readonly Event[] = [
   { kind: 'set-timer', id: 'fires', timeMs: 40, delayMs: 100 },
   { kind: 'set-timer', id: 'cancelled', timeMs: 50, delayMs: 100 },
   { kind: 'cancel-timer', id: 'cancel', timeMs: 60, cancelled: 'cancelled' },
+  { kind: 'send', id: 'letter', timeMs: 65 },
+  { kind: 'delivered', id: 'letter', timeMs: 67, receipt: 'signed' },
 ];
 
 /** The journals of two processes that have followed these writes and events without a mistake. */
@@ -72,8 +76,8 @@ function runOf(writes = WRITES, unnumbered = [...COMMANDS, FIRE]): readonly Jour
     });
     return { type: 'watched', versions };
   });
-  const events = unnumbered.map((event, at) => ({ ...event, number: at + 1 }));
-  const state = { keys: [...current.values()], events, pendingTimers: 0 };
+  const events = unnumbered.map((event, at) => ({ version: 1, ...event, number: at + 1 }));
+  const state = { keys: [...current.values()], events, pending: 0 };
   const live = Object.fromEntries(state.keys.map(({ key, value }) => [key, value]));
   const followed: Entry[] = [
     ...watched,
@@ -118,7 +122,7 @@ describe('the judge of a soak test', () => {
     [
       'a timer that fires at another time in the restored cluster',
       changed('restored', 'r', ({ events }) => ({
-        events: events.with(-1, { ...FIRE, number: 5, timeMs: 999 }),
+        events: events.with(-1, { ...FIRE, number: 7, timeMs: 999 }),
       })),
     ],
     [
@@ -220,16 +224,13 @@ describe('the judge of a soak test', () => {
       'b ends with another state of the machine',
       changed('state', 'b', ({ events }) => ({ events: events.slice(0, -1) })),
     ],
-    [
-      'b ends with another state of the machine',
-      changed('state', 'b', () => ({ pendingTimers: 1 })),
-    ],
+    ['b ends with another state of the machine', changed('state', 'b', () => ({ pending: 1 }))],
     [
       'the restored keys are not those of revision 4',
       changed('restored', 'r', ({ keys }) => ({ keys: keys.slice(1) })),
     ],
     [
-      'the restored machine is not that of event 4',
+      'the restored machine is not that of event 6',
       changed('restored', 'r', ({ events }) => ({ events: events.toSpliced(1, 1) })),
     ],
     [
@@ -245,5 +246,24 @@ describe('the judge of a soak test', () => {
     ['a: no set was applied for over 120 s', changed('end', 'a', () => ({ atMs: 121_000 }))],
   ])('reports "%s"', (finding, journal) => {
     expect(findingsOf(journal)).toContain(finding);
+  });
+});
+
+describe('the judge of messages and releases', () => {
+  const findings = (events, ...more) => judge(readHistory([...runOf(WRITES, events), ...more]));
+  const [sent, delivered] = [COMMANDS.slice(0, -1), COMMANDS.at(-1)];
+
+  it('finds a message that is lost, ends twice, or has a receipt from nowhere', () => {
+    expect(findings([...sent, FIRE])).toContain('message letter has the events send');
+    expect(findings([...COMMANDS, delivered, FIRE]).join()).toContain('delivered, delivered');
+    expect(findings([...sent, { ...delivered, receipt: 'x' }, FIRE]).join()).toContain(
+      'no handler',
+    );
+  });
+
+  it('finds a release that never ran, and a version that went back', () => {
+    const release = line(90, { type: 'release', version: 2 });
+    expect(findings([...COMMANDS, FIRE], release)).toEqual(['version 2 never ran']);
+    expect(findings([...COMMANDS, { ...FIRE, version: 0 }]).join()).toContain('earlier version');
   });
 });

@@ -1,6 +1,7 @@
 // The processes of a soak test. Each has a slot, in which a successor replaces it.
 //
 // A leak shows only in a process that lives long. So one of each kind is paused, but never ended.
+// It has the code of the last release from the start, and runs the earlier ones through `previous`.
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -15,6 +16,7 @@ export const SLOTS = ['a', 'b', ...SHARING, ...WORKERS] as const;
 export type Slot = (typeof SLOTS)[number];
 /** The newest process takes over a shared folder, so c2 is normally never its holder. */
 export const LONG_LIVED: readonly Slot[] = ['a', 'c2', 'w1'];
+export const LAST_VERSION = 6;
 export const BACKUPS = 'backups';
 
 export type SoakProcess = ServiceProcess<ProcessSettings, Request>;
@@ -45,6 +47,7 @@ export class Deployment {
   readonly #token = randomBytes(24).toString('hex');
   readonly #slots = new Map<Slot | 'restored', SoakProcess>();
   #started = 0;
+  #version = 1;
 
   /** It needs two addresses for each member. */
   constructor(program: string, folder: string, addresses: readonly string[], seed: number) {
@@ -70,6 +73,17 @@ export class Deployment {
   async restart(slot: Slot): Promise<void> {
     await this.#launch(slot);
     await this.in(slot).ask({ type: 'start-load' });
+  }
+
+  /** Gives the next version to all who lack it. b is last, so that it rises only then. */
+  async release(): Promise<number> {
+    this.#version++;
+    for (const slot of ['w2', 'c1', 'c3', 'b'] as const) {
+      await this.settle();
+      await this.in(slot).stop();
+      await this.restart(slot);
+    }
+    return this.#version;
   }
 
   /** Starts a cluster of one on a folder that `recover` has made. */
@@ -125,7 +139,15 @@ export class Deployment {
   #fork(slot: Slot | 'restored', options: ProcessSettings['options']): SoakProcess {
     const isLongLived = LONG_LIVED.includes(slot as Slot);
     const name = isLongLived ? slot : `${slot}-${++this.#started}`;
-    const settings = { name, journals: this.folder, seed: this.#seed, isLongLived, options };
+    const version = isLongLived ? LAST_VERSION : this.#version;
+    const settings = {
+      name,
+      journals: this.folder,
+      seed: this.#seed,
+      version,
+      isLongLived,
+      options,
+    };
     const flags = [...NODE_FLAGS, `--diagnostic-dir=${this.folder}`];
     const forked: SoakProcess = new ServiceProcess(this.#program, settings, flags);
     this.#slots.set(slot, forked);

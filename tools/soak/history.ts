@@ -45,7 +45,7 @@ export function readHistory(journal: readonly JournalLine[]): History {
     return [...ids].map((id) => ({ id, at: revisionOf(versions) }));
   });
   const ofMachine = events.flatMap(({ id, kind, number }) =>
-    kind === 'fire' ? [] : { id, at: number },
+    kind === 'fire' || kind === 'delivered' ? [] : { id, at: number },
   );
   const applied = groupBy([...ofKeys, ...ofMachine], ({ id }) => id);
   const endings = new Map(linesOf(journal, 'ending').map((ending) => [ending.id, ending]));

@@ -29,14 +29,18 @@ export interface KeyVersion {
 export interface MachineEvent {
   /** It counts the events of the machine. */
   readonly number: number;
-  readonly kind: 'command' | 'set-timer' | 'cancel-timer' | 'fire';
-  /** The call that has caused it. A timer that fires has the id of the call that has set it. */
+  readonly kind: 'command' | 'set-timer' | 'cancel-timer' | 'fire' | 'send' | 'delivered';
+  /** The version of the machine that has recorded it. */
+  readonly version: number;
+  /** The call that has caused it, or has set its timer or sent its message. */
   readonly id: string;
   readonly timeMs: number;
   /** For `set-timer`. */
   readonly delayMs?: number;
   /** For `cancel-timer`: the id of the call that has set the timer, if the timer was pending. */
   readonly cancelled?: string | undefined;
+  /** For `delivered`: what the handler has returned. */
+  readonly receipt?: string;
 }
 
 export const CALL_KINDS = [
@@ -49,6 +53,7 @@ export const CALL_KINDS = [
   'command',
   'set-timer',
   'cancel-timer',
+  'send',
 ] as const;
 
 export type CallKind = (typeof CALL_KINDS)[number];
@@ -59,7 +64,8 @@ export interface State {
   readonly keys: readonly KeyVersion[];
   /** The latest events of the machine. */
   readonly events: readonly MachineEvent[];
-  readonly pendingTimers: number;
+  /** The number of timers and messages that have not ended. */
+  readonly pending: number;
 }
 
 export type Measure =
@@ -113,6 +119,10 @@ export type Entry =
       readonly victim: string;
       readonly token?: number | undefined;
     }
+  /** A handler is about to return this receipt for the message of a call. */
+  | { readonly type: 'handled'; readonly id: string; readonly receipt: string }
+  /** Every process has been given code with this version of the machine. */
+  | { readonly type: 'release'; readonly version: number }
   /** The load has begun, or is about to stop. */
   | { readonly type: 'begin' | 'end' }
   /** Something has failed that must never fail, such as a watch. */

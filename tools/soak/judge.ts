@@ -15,6 +15,8 @@ const RULES: readonly Rule[] = [
   judgeCalls,
   judgeBalances,
   judgeTimers,
+  judgeMessages,
+  judgeReleases,
   judgeTokens,
   judgeFencing,
   judgeJob,
@@ -105,6 +107,28 @@ function* judgeTimers({ events }: History): Generator<string> {
   for (const id of endsByTimer.keys()) yield `timer ${id} has ended, and was never set`;
 }
 
+function* judgeMessages({ events, journal }: History): Generator<string> {
+  const receipts = new Set(
+    linesOf(journal, 'handled').map(({ id, receipt }) => `${id} ${receipt}`),
+  );
+  const ofMessages = events.filter(({ kind }) => kind === 'send' || kind === 'delivered');
+  for (const [id, own] of groupBy(ofMessages, (event) => event.id)) {
+    const kinds = own.map(({ kind }) => kind).join(', ');
+    if (kinds !== 'send, delivered') yield `message ${id} has the events ${kinds}`;
+    else if (!receipts.has(`${id} ${own[1]?.receipt}`)) {
+      yield `message ${id} has ended with a receipt that no handler gave`;
+    }
+  }
+}
+
+function* judgeReleases({ events, journal }: History): Generator<string> {
+  const back = events.find(({ version }, at) => version < (events[at - 1]?.version ?? 0));
+  if (back !== undefined) yield `event ${back.number} is from the earlier version ${back.version}`;
+  for (const { version } of linesOf(journal, 'release')) {
+    if (!events.some((event) => event.version === version)) yield `version ${version} never ran`;
+  }
+}
+
 function* judgeTokens({ journal, writes }: History): Generator<string> {
   const grants = linesOf(journal, 'grant').toSorted((a, b) => b.token - a.token);
   let firstLargerMs = Infinity;
@@ -177,10 +201,10 @@ function* judgeStates(history: History): Generator<string> {
   const values = Object.fromEntries([...expected].map(([key, { value }]) => [key, value]));
   const states = linesOf(history.journal, 'state');
   const kept = Math.max(1, ...states.map(({ events }) => events.length));
-  for (const { events, keys, live, pendingTimers, process } of states) {
+  for (const { events, keys, live, pending, process } of states) {
     if (!isDeepStrictEqual(byKey(keys), expected)) yield `${process} ends with other keys`;
     if (!isDeepStrictEqual(live, values)) yield `${process} ends with other values in live`;
-    if (pendingTimers > 0 || !isDeepStrictEqual(events, history.events.slice(-kept))) {
+    if (pending > 0 || !isDeepStrictEqual(events, history.events.slice(-kept))) {
       yield `${process} ends with another state of the machine`;
     }
   }
@@ -201,7 +225,7 @@ function* judgeRestore(history: History): Generator<string> {
     }
     for (const { appliedAt, endedMs, id, kind, outcome } of history.calls) {
       if (outcome !== 'confirmed' || endedMs >= backupMs) continue;
-      const last = kind === 'command' || kind.endsWith('-timer') ? number : revision;
+      const last = /^(command|send|.*-timer)$/.test(kind) ? number : revision;
       if (appliedAt.some((at) => at > last)) yield `the backup lacks ${id}, confirmed before it`;
     }
   }

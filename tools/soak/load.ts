@@ -12,6 +12,7 @@ import type { SoakCluster } from './recorder.ts';
 
 const STEP_PAUSE_MS = 400;
 const LOCK_PAUSE_MS = 4000;
+const SCAN_PAUSE_MS = 20_000;
 const JOB_PERIOD_MS = 3000;
 const JOB_RECORD_MS = 30_000;
 /** The lock and a run of the job take this long, so that some faults strike in their middle. */
@@ -49,13 +50,16 @@ export class Load {
       () => this.#transfer(),
       () => this.#setTimer(),
       () => this.#cancelTimer(),
+      () => this.#call('send', (id) => this.#cluster.machines.recorder.send(id)),
       () => this.#watchBriefly(),
     ];
     this.#running = Promise.all([
       this.#repeat(STEP_PAUSE_MS, () => this.#random.pick(steps)()),
       this.#repeat(LOCK_PAUSE_MS, () => this.#workUnderLock()),
       this.#repeat(JOB_RECORD_MS, () => this.#deleteJobRecords()),
+      this.#repeat(SCAN_PAUSE_MS, () => this.#scan()),
     ]);
+    this.#cluster.consume('recorder', 'letter', (id) => this.#deliver(id));
     this.#job = this.#cluster.every('job', JOB_PERIOD_MS, async (dueAt) => {
       const value: Value = { id: this.#begin('job-run'), dueMs: dueAt.getTime() };
       await setTimeout(WORK_MS);
@@ -127,6 +131,27 @@ export class Load {
   #cancelTimer(): Promise<unknown> {
     const { recorder } = this.#cluster.machines;
     return this.#call('cancel-timer', (id) => recorder.cancelTimer({ id, timer: this.#lastTimer }));
+  }
+
+  async #deliver(id: string): Promise<string> {
+    await setTimeout(WORK_MS);
+    if (this.#random.unit() < 0.2) throw new Error('the recipient is busy');
+    const receipt = `${this.#name}.${++this.#lastId}`;
+    this.#journal({ type: 'handled', id, receipt });
+    return receipt;
+  }
+
+  /** One view of the events has no gap, whatever is added and deleted meanwhile. */
+  async #scan(): Promise<void> {
+    let last: number | undefined;
+    try {
+      for await (const [, { number }] of this.#cluster.scan('recorder', 'events')) {
+        if (number !== (last ?? number - 1) + 1) throw new Error(`${number} follows ${last}`);
+        last = number;
+      }
+    } catch (error) {
+      this.#failUnlessTransient('a scan', error);
+    }
   }
 
   /** Opens a watch and a live query that no other is equal to. Both must free what they hold. */

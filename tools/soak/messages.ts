@@ -7,6 +7,8 @@ export interface ProcessSettings {
   readonly name: string;
   readonly journals: string;
   readonly seed: number;
+  /** The version of its machine. */
+  readonly version: number;
   /** True: it is never ended, so it measures its resources. */
   readonly isLongLived: boolean;
   readonly options: Omit<ClusterOptions, 'machines'>;
@@ -25,5 +27,5 @@ export type Request =
 export interface ProcessStatus {
   /** Undefined unless this process runs a member. */
   readonly role: string | undefined;
-  readonly pendingTimers: number;
+  readonly pending: number;
 }

@@ -25,7 +25,7 @@ export async function readState(
     keys.push(toKeyVersion(stored));
   }
   const events = await recorder.eventsAfter(0, { consistency });
-  return { keys, events, pendingTimers: await recorder.pendingTimers(undefined, { consistency }) };
+  return { keys, events, pending: await recorder.pending(undefined, { consistency }) };
 }
 
 export class Observer {

@@ -6,7 +6,7 @@ import { Load } from './load.ts';
 import { ProcessMeter, SAMPLE_PERIOD_MS } from './measure.ts';
 import type { ProcessSettings, ProcessStatus, Request } from './messages.ts';
 import { Observer, readState } from './observer.ts';
-import { Recorder } from './recorder.ts';
+import { recorderOf } from './recorder.ts';
 
 const settings: ProcessSettings = JSON.parse(process.argv[2] as string);
 const journal = openJournal(settings.journals, settings.name);
@@ -19,7 +19,7 @@ const log = (level: string) => (fields: object, text: string) => {
 const logger = { debug() {}, info: log('info'), warn: log('warn'), error: log('error') };
 const cluster = await openCluster({
   ...settings.options,
-  machines: { recorder: Recorder },
+  machines: { recorder: recorderOf(settings.version) },
   logger,
 });
 cluster.closed.catch(fail);
@@ -39,8 +39,8 @@ async function sample(own: ProcessMeter): Promise<void> {
 }
 
 async function readStatus(): Promise<ProcessStatus> {
-  const pendingTimers = await cluster.machines.recorder.pendingTimers();
-  return { role: cluster.node?.status().role, pendingTimers };
+  const pending = await cluster.machines.recorder.pending();
+  return { role: cluster.node?.status().role, pending };
 }
 
 async function answer(request: Request): Promise<unknown> {

@@ -7,13 +7,15 @@ import { findAddresses } from '../../bench/processes/addresses.ts';
 import { compileScript } from '../../bench/processes/compile-script.ts';
 import { recover } from '../../src/maintenance/index.ts';
 import { Random } from '../../src/testkit/index.ts';
-import { BACKUPS, Deployment, MEMBERS, SLOTS } from './deployment.ts';
+import { BACKUPS, Deployment, LAST_VERSION, MEMBERS, SLOTS } from './deployment.ts';
 import { drawFaults, strike } from './faults.ts';
 import { type Journal, openJournal } from './journal.ts';
 import { measureFolder, SAMPLE_PERIOD_MS } from './measure.ts';
 
 const FIRST_FAULT_MS = 5000;
 const FAULT_PERIOD_MS = 30_000;
+/** A short run has one release all the same. */
+const MIN_RELEASE_PERIOD_MS = 5 * 60_000;
 const BACKUP_TIME = /_(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\d\.\d{3}Z)\.backup$/;
 
 export async function soak(folder: string, minutes: number, seed: number): Promise<void> {
@@ -51,10 +53,15 @@ async function strikeFor(deployment: Deployment, journal: Journal, runMs: number
   const beginMs = performance.now();
   const elapsedMs = () => performance.now() - beginMs;
   const faults = drawFaults(new Random(seed, 'faults'));
-  for (let dueMs = FIRST_FAULT_MS; dueMs < runMs; ) {
+  const releasePeriodMs = Math.max(MIN_RELEASE_PERIOD_MS, runMs / (LAST_VERSION - 1));
+  for (let [dueMs, releaseMs] = [FIRST_FAULT_MS, 0]; dueMs < runMs; ) {
     await setTimeout(Math.max(0, dueMs - elapsedMs()));
     const struck = await strike(deployment, journal, faults.next().value);
     console.log(`${(dueMs / 60_000).toFixed(1).padStart(6)} min: ${struck}`);
+    if (dueMs >= releaseMs) {
+      journal({ type: 'release', version: await deployment.release() });
+      releaseMs += releasePeriodMs;
+    }
     dueMs = Math.max(dueMs + FAULT_PERIOD_MS, elapsedMs());
   }
   await setTimeout(Math.max(0, runMs - elapsedMs()));
@@ -87,9 +94,9 @@ function keepNewestBackup(deployment: Deployment): Promise<Backup> {
 
 async function recordStates(deployment: Deployment): Promise<void> {
   await deployment.askAll({ type: 'stop-load' });
-  await deployment.until('the timers did not fire', async () => {
-    const { pendingTimers } = await deployment.statusOf('a');
-    if (pendingTimers > 0) throw new Error(`${pendingTimers} are pending`);
+  await deployment.until('the timers and messages did not end', async () => {
+    const { pending } = await deployment.statusOf('a');
+    if (pending > 0) throw new Error(`${pending} are pending`);
   });
   await deployment.askAll({ type: 'record-state' });
   for (const slot of [...SLOTS].reverse()) await deployment.in(slot).stop();
