@@ -27,7 +27,7 @@ const STATES = ['pending', 'running', 'dead'] as const;
 /** Two values, each of whose characters may take three bytes. */
 const MAX_PATCH_BYTES = 1024 * 1024;
 const CHANGE = ['path', 'old', 'value', 'new', 'delete', 'changeType'];
-const COMMON = ['reason', 'version'];
+const COMMON = ['reason', 'version', 'after'];
 const NO_TOKENS = 'this member has no tokens, so it takes no patch; set its option token or tokens';
 
 export async function getData(exchange: ApiExchange): Promise<OutgoingResponse | undefined> {
@@ -104,11 +104,16 @@ async function readOrder(exchange: ApiExchange): Promise<PatchOrder> {
   }
   requireExactNumbers(text ?? '');
   const { changeType = false, delete: deletes = false, new: isNew = false } = body;
-  const { path, reason, undo, version } = body;
-  if (![undo, version].every((each) => each === undefined || Number.isSafeInteger(each))) {
-    throw badRequest('undo and version are whole numbers');
+  const { after, path, reason, undo, version } = body;
+  if (![undo, version, after].every((each) => each === undefined || Number.isSafeInteger(each))) {
+    throw badRequest('undo, version and after are whole numbers');
   }
-  const common = { by, reason: reason as string, version: version as number | undefined };
+  const common = {
+    by,
+    reason: reason as string,
+    version: version as number | undefined,
+    after: after as number | undefined,
+  };
   if (undo !== undefined) return { ...common, undo: undo as number };
   if (isNew !== !('old' in body) || deletes !== !('value' in body)) {
     throw badRequest('a patch has either old or "new":true, and either value or "delete":true');

@@ -54,6 +54,9 @@ export function applyPatch(
     const message = `the patch is for version ${request.version}, but ${version} is in force`;
     throw conditionFailed(message);
   }
+  if (request.after !== undefined && request.after !== patches.lastId) {
+    throw conditionFailed(`the latest patch is ${patches.lastId}, and not ${request.after}`);
+  }
   const undone = 'undo' in request ? toUndo(patches, request) : undefined;
   const change = undone ? { ...undone, old: undone.value, value: undone.old } : request;
   const { old, path, value } = change as ValueChange;

@@ -24,6 +24,8 @@ export type PatchOrder = {
   readonly reason: string;
   /** The version of the machine whose state the operator has seen. */
   readonly version?: number | undefined;
+  /** The id that the latest patch must have, or 0. It makes a patch safe to send again. */
+  readonly after?: number | undefined;
 } & ({ readonly undo: number } | (ValueChange & { readonly changesType?: boolean }));
 
 export type PatchRequest = {
@@ -31,6 +33,7 @@ export type PatchRequest = {
   readonly by: string;
   readonly reason: string;
   readonly version: number;
+  readonly after?: number;
 } & ({ readonly undo: number } | ValueChange);
 
 /** Every member parses and compares both values in one turn. */
@@ -48,7 +51,8 @@ export function isPatchCall(call: MachineCall): boolean {
 /** A request may come from any proposer, and be anything. */
 export function isPatchRequest(given: unknown): given is PatchRequest {
   if (!isPlainObject(given) || !Number.isSafeInteger(given['version'])) return false;
-  const { by, old = '', path, reason, value = '' } = given;
+  const { after = 0, by, old = '', path, reason, value = '' } = given;
+  if (!Number.isSafeInteger(after)) return false;
   if (!isText(by, MAX_REASON_LENGTH) || !isText(reason, MAX_REASON_LENGTH)) return false;
   if ('undo' in given) return Number.isSafeInteger(given['undo']);
   return isText(path, MAX_PATH_LENGTH) && [old, value].every((it) => isText(it, MAX_VALUE_LENGTH));
@@ -56,13 +60,13 @@ export function isPatchRequest(given: unknown): given is PatchRequest {
 
 /** Checks all that does not depend on the state. Throws ERR_INVALID_OPTION, or a like error. */
 export function patchCallOf(order: PatchOrder, inForce: number): MachineCall {
-  const { by, reason, version = inForce } = order;
+  const { after, by, reason, version = inForce } = order;
   if (!isText(reason, MAX_REASON_LENGTH) || reason.trim() === '') {
     throw invalidArgument(`a patch needs a reason of up to ${MAX_REASON_LENGTH} characters`);
   }
   const change = 'undo' in order ? { undo: order.undo } : checkChange(order);
   const request: PatchRequest = { type: 'patch', by, reason, version, ...change };
-  return ['', 1, request];
+  return ['', 1, after === undefined ? request : { ...request, after }];
 }
 
 function checkChange(change: ValueChange & { readonly changesType?: boolean }): ValueChange {

@@ -164,3 +164,12 @@ test('a value is shown whole and can be patched with up to 4,000 parts', () => {
   const old = JSON.stringify([...rows(2000), 1]);
   expect(() => patch({ path: 'more', old })).toThrow('more has over 4000 parts');
 });
+
+test('a patch that names the latest one is applied once, although its old value is back', () => {
+  const { get, patch } = office({ twins: [1, 1] });
+  const order = { path: 'twins/0', old: '1', after: 0 };
+  patch(order);
+  expect(() => patch(order)).toThrow('the latest patch is 1, and not 0');
+  expect(get('twins')).toBe('[1]');
+  expect(patch({ undo: 1, after: 1 })).toBe(2);
+});
