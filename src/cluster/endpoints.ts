@@ -66,7 +66,7 @@ export class Endpoints {
       access: tokens === undefined ? 'loopback' : isAdmin,
       sync: sites?.monitor,
       conflicts: sites?.conflicts,
-      machines: parts.machines,
+      machines: parts.machines && { ...parts.machines, hasTokens: tokens !== undefined },
       ...parts.inspected,
     });
   }

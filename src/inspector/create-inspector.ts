@@ -6,7 +6,12 @@ import { backgroundClock } from '../host/index.ts';
 import { createGuard } from './access.ts';
 import { Handler } from './handler.ts';
 import { Observer, type Publish } from './observer.ts';
-import { apiPathOf, checkInspectorOptions, type InspectorOptions } from './options.ts';
+import {
+  apiPathOf,
+  checkInspectorOptions,
+  type InspectorOptions,
+  machineDataAccessOf,
+} from './options.ts';
 import { PageFiles } from './page-files.ts';
 import { Reporter } from './reporter.ts';
 import { Streams } from './streams.ts';
@@ -70,7 +75,7 @@ export function createInspector(options: InspectorOptions): Inspector {
     publish: (report) => streams.send('report', report),
   });
   const guard = createGuard(access);
-  const files = new PageFiles(apiPathOf(options));
+  const files = new PageFiles({ api: apiPathOf(options), machines: machineDataAccessOf(options) });
   const nowMs = () => clock.wallMs();
   const parts = { actions, files, guard, members, observer, reporter, streams, nowMs };
   const handler = new Handler({ ...parts, keys, namespaces, showValues });

@@ -183,6 +183,9 @@ export interface ProcessReport {
   readonly machines?: TruncatedList<MachineSample> | undefined;
 }
 
+/** Whether the page reads the data of defined machines through `/v1/`, or why it does not. */
+export type MachineDataAccess = 'shown' | 'hidden' | 'no-tokens';
+
 /** A custom machine on one member. Unknown values are undefined. */
 export interface MachineSample extends Pick<CardSample, 'level' | 'text' | 'todo'> {
   readonly name: string;

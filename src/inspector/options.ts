@@ -16,6 +16,7 @@ import { checkKnown } from '../lib/check-arguments.ts';
 import type { AlertManager, MachineStats, SyncMonitor } from '../monitor/index.ts';
 import type { MetricsSnapshot, NodeEvents, NodeStatus } from '../node/index.ts';
 import type { ConflictStore } from '../sync/index.ts';
+import type { MachineDataAccess } from './messages.ts';
 
 /** The part of a `RaftNode` that the inspector reads. It changes nothing. */
 export interface InspectedNode extends Pick<EventEmitter<NodeEvents>, 'on' | 'off'> {
@@ -112,7 +113,9 @@ export interface InspectorOptions {
   /** An alert manager. The page then has a tab for alerts and their rules. */
   readonly alerts?: InspectedAlerts | undefined;
   /** @internal */
-  readonly machines?: { readonly member: string; read(): readonly MachineStats[] } | undefined;
+  readonly machines?:
+    | { readonly member: string; readonly hasTokens?: boolean; read(): readonly MachineStats[] }
+    | undefined;
   /** Buttons for the chosen member. Default: none. */
   readonly actions?: readonly InspectorAction[];
   /** Replaces the system clock in tests. */
@@ -171,6 +174,14 @@ export function apiPathOf({ edit = false }: InspectorOptions): string | undefine
   if (typeof edit === 'boolean') return edit ? '../v1/' : undefined;
   if (typeof edit === 'string' && API_PATH.test(edit)) return edit.replace(/\/?$/, '/');
   throw invalidOption('edit', '(not shown)', "true, false, or a path such as '/api/v1/'");
+}
+
+/** Undefined without machines. As for keys, `edit` shows values to a token that may read them. */
+export function machineDataAccessOf(options: InspectorOptions): MachineDataAccess | undefined {
+  const { edit = false, machines, showValues = false } = options;
+  if (machines === undefined) return undefined;
+  if (edit === false && !showValues) return 'hidden';
+  return machines.hasTokens === true ? 'shown' : 'no-tokens';
 }
 
 function checkKeyOptions({ keys, namespaces, showValues = false }: InspectorOptions): void {

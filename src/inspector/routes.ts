@@ -24,6 +24,7 @@ const FILES: readonly string[] = [
   'page.js',
   'page.css',
   'editor.css',
+  'machines.css',
   'playground.html',
   'playground.js',
 ];

@@ -14,7 +14,8 @@ const PLAYGROUND = join(ROOT, 'src/testkit/playground');
 const MAX_BYTES = {
   'page.js': 48 * 1024,
   'page.css': 4 * 1024,
-  'editor.css': 3 * 1024,
+  'editor.css': 2 * 1024,
+  'machines.css': 2 * 1024,
   'playground.js': 34 * 1024,
 };
 /** Fields that never leave the script, so their names may be shortened. No message has them. */
@@ -54,7 +55,11 @@ export async function bundlePage() {
     // The notice of lit-html stays in the bundle.
     legalComments: 'eof',
   });
-  const sheets = { page: `${PAGE}/page.css`, editor: `${PAGE}/edit/editor.css` };
+  const sheets = {
+    page: `${PAGE}/page.css`,
+    editor: `${PAGE}/edit/editor.css`,
+    machines: `${PAGE}/machines/machines.css`,
+  };
   const styles = await build({ ...common, entryPoints: sheets, outdir: PAGE });
   const files = new Map([
     ['index.html', readFileSync(`${PAGE}/index.html`, 'utf8')],

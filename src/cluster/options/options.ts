@@ -110,11 +110,15 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
    * once a second, so a renewed certificate needs no restart.
    */
   readonly https?: ServerCertificate | (() => ServerCertificate) | undefined;
-  /** True: the inspector shows the values of keys and conflicts. Default false. */
+  /**
+   * True: the inspector shows the values of keys and conflicts, and to an admin's token the data of
+   * machines. Default false.
+   */
   readonly showValues?: boolean | undefined;
   /**
    * True: visitors of the inspector can edit the keys that their tokens may write, and see the
-   * values that those may read. It needs `token` or `tokens`. Default false.
+   * values that those may read. Admins can also read and patch the data of machines. It needs
+   * `token` or `tokens`. Default false.
    */
   readonly edit?: boolean | undefined;
   /**

@@ -1,7 +1,7 @@
 // The page's entry point: reads the event streams, and renders one template.
 import { render } from 'lit-html';
 import { printable } from '../../errors.ts';
-import type { InspectorHello, JobsView } from '../messages.ts';
+import type { InspectorHello, JobsView, MachineDataAccess } from '../messages.ts';
 import { banner } from './banner.ts';
 import { charts } from './charts.ts';
 import { StreamConnection } from './connection.ts';
@@ -14,6 +14,7 @@ import { jobsTab } from './jobs-tab.ts';
 import { judge } from './judge.ts';
 import { keysTabs } from './keys-tabs.ts';
 import { lanes } from './lanes.ts';
+import { MachineBrowser, NEEDS_ADMIN } from './machines/machine-browser.ts';
 import { LONGEST_MS, PageModel } from './model.ts';
 import { reportOf } from './report.ts';
 import { ring } from './ring.ts';
@@ -33,6 +34,7 @@ const SHORT_MS = 120_000;
 const MAX_STORIES = 10;
 /** How long a button waits for the second, confirming press. */
 const CONFIRM_MS = 5000;
+const ADMINS_ONLY = "This page needs an admin's token.";
 
 class InspectorPage {
   readonly #app: HTMLElement;
@@ -53,6 +55,8 @@ class InspectorPage {
   );
   /** Undefined unless the host allows editing. */
   readonly #editor: Editor | undefined;
+  /** Undefined unless the member has custom machines. */
+  readonly #machines: MachineBrowser | undefined;
   #actions: readonly string[] = [];
   #hasKeys = false;
   #isRefused = false;
@@ -66,10 +70,14 @@ class InspectorPage {
   constructor(app: HTMLElement) {
     this.#app = app;
     app.replaceChildren();
-    const { api } = app.dataset;
-    if (api !== undefined) {
-      const { href } = new URL(decodeURIComponent(api), this.#home);
-      this.#editor = new Editor(href, this.#settings, () => this.#draw());
+    const { api, machines } = app.dataset;
+    const { href: url } = new URL(decodeURIComponent(api ?? '../v1/'), this.#home);
+    const settings = this.#settings;
+    const redraw = () => this.#draw();
+    if (api !== undefined) this.#editor = new Editor(url, settings, redraw);
+    if (machines !== undefined) {
+      const access = machines as MachineDataAccess;
+      this.#machines = new MachineBrowser({ url, access, settings, editor: this.#editor, redraw });
     }
     this.#tokenForm.addEventListener('submit', (event) => {
       event.preventDefault();
@@ -158,6 +166,7 @@ class InspectorPage {
   #draw(): void {
     const editor = this.#editor;
     const { editToken, token } = this.#settings;
+    if (this.#isRefused || this.#settings.tab !== 'Machines') this.#machines?.close();
     if (this.#isRefused && editor?.account.owner !== undefined) {
       // The editor has been given a newer token, which the inspector may accept too.
       if (token !== editToken) {
@@ -172,7 +181,7 @@ class InspectorPage {
     const isWrong = token !== '' && token === this.#wrongToken && !isChecking && !owner;
     this.#tokenForm.classList.toggle('wrong', isWrong);
     // `/v1/` also refuses a good token that has come without TLS, and says so.
-    const cause = printable(editor?.account.problem ?? '');
+    const cause = printable(editor?.account.problem ?? (this.#machines ? ADMINS_ONLY : ''));
     if (this.#cause.textContent !== cause) this.#cause.textContent = cause;
     this.#drawCluster();
   }
@@ -181,7 +190,9 @@ class InspectorPage {
   #drawKeysOnly(editor: Editor): void {
     document.title = 'coxswain – Keys';
     const header = html`<header><h1>coxswain</h1>${this.#account()}${this.#themeButton()}</header>`;
-    render(html`${header}${editor.tab(true, undefined).body}`, this.#app);
+    const isDenied = this.#machines !== undefined && this.#settings.tab === 'Machines';
+    const why = isDenied ? html`<p class="warning">${NEEDS_ADMIN}</p>` : '';
+    render(html`${header}${why}${editor.tab(true, undefined).body}`, this.#app);
   }
 
   #drawCluster(): void {
@@ -212,7 +223,7 @@ class InspectorPage {
     const tab = tabs.find(({ title }) => title === this.#settings.tab);
     render(
       html`${this.#header(cluster, copy)}${tabs.length === 0 ? '' : tabBar(tabs, tab, mark)}
-      ${this.#isRefused ? this.#tokenForm : (tab?.body ?? banner(verdict))}
+      ${this.#isRefused ? this.#tokenForm : (this.#bodyOf(tab) ?? banner(verdict))}
       ${
         view.members.length === 0 || tab !== undefined
           ? ''
@@ -222,6 +233,10 @@ class InspectorPage {
       }`,
       this.#app,
     );
+  }
+
+  #bodyOf(tab: Tab | undefined): TemplateResult | undefined {
+    return tab?.title === 'Machines' && this.#machines ? this.#machines.around(tab) : tab?.body;
   }
 
   #keysTabs(): readonly Tab[] {

@@ -41,6 +41,12 @@ export class Visitor {
     await this.tab.press(' ', 32);
   }
 
+  /** Moves down in a list of options. */
+  async choose(name: string, steps: number): Promise<void> {
+    await this.#tabTo(name);
+    for (let step = 0; step < steps; step++) await this.tab.press('ArrowDown', 40);
+  }
+
   /** Replaces the text of a field. */
   async fill(name: string, text: string): Promise<void> {
     await this.#tabTo(name);

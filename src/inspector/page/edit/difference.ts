@@ -2,7 +2,7 @@
 
 import { guard } from 'lit-html/directives/guard.js';
 import { printable } from '../../../errors.ts';
-import { diffLines, jsonLines } from '../diff.ts';
+import { type DiffLine, diffLines, jsonLines } from '../diff.ts';
 import { amount } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
 import { diffLine } from '../key-page.ts';
@@ -20,8 +20,11 @@ function render(before: KeyContent | undefined, after: KeyContent | undefined): 
   const indented = compare(true);
   // If only the white space of JSON differs, indenting both sides would hide that.
   const lines = indented.some(([mark]) => mark !== ' ') ? indented : compare(false);
-  return html`<div class="diff" tabindex="0" role="group" aria-label="Difference">
-    <code class="soft">${describe(before)} → ${describe(after)}</code>
+  return hunkList(lines, html`<code class="soft">${describe(before)} → ${describe(after)}</code>`);
+}
+
+export function hunkList(lines: readonly DiffLine[], heading?: TemplateResult): TemplateResult {
+  return html`<div class="diff" tabindex="0" role="group" aria-label="Difference">${heading}
     ${hunksOf(lines).map((line) =>
       typeof line === 'string' ? html`<code class="soft">⋯ ${line}</code>` : diffLine(line),
     )}</div>`;

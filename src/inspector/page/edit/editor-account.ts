@@ -21,7 +21,7 @@ export class EditorAccount {
     this.api = new KeysApi(
       url,
       () => settings.editToken,
-      () => void this.#check(),
+      () => this.check(),
     );
     this.#settings = settings;
     this.#onChange = onChange;
@@ -31,6 +31,11 @@ export class EditorAccount {
   mayWriteIn(namespace = ''): boolean {
     const { may = 'read', namespaces } = this.owner ?? {};
     return may !== 'read' && (namespace === '' || namespaces?.includes(namespace) !== false);
+  }
+
+  /** Asks again what the token may do, because a request was refused. */
+  check(): void {
+    void this.#check();
   }
 
   /** An empty token signs out. */

@@ -35,6 +35,19 @@ export class ValueField {
   }
 
   render(draft: ValueDraft, onEdit: (draft: ValueDraft) => void): TemplateResult {
+    const choose = (event: Event) => {
+      onEdit({ ...draft, format: typedIn(event) as DraftFormat });
+      this.#redraw();
+    };
+    return html`<label class="format">Format <select name="format" @change=${choose}>
+        ${Object.entries(FORMATS).map(
+          ([value, name]) =>
+            html`<option value=${value} .selected=${value === draft.format}>${name}</option>`,
+        )}</select></label>${this.area(draft, onEdit)}`;
+  }
+
+  /** The text area alone, for a value whose format is fixed. */
+  area(draft: ValueDraft, onEdit: (draft: ValueDraft) => void): TemplateResult {
     const { format, text } = draft;
     if (draft !== this.#checked.draft) {
       this.#checked = { draft, fault: faultOf(draft), lines: lineAt(text, text.length) };
@@ -50,13 +63,7 @@ export class ValueField {
       this.#scrolledPx = (target as HTMLElement).scrollTop;
       this.#redraw();
     };
-    return html`<label class="format">Format <select name="format"
-        @change=${(event: Event) => edit({ format: typedIn(event) as DraftFormat })}>
-        ${Object.entries(FORMATS).map(
-          ([value, name]) =>
-            html`<option value=${value} .selected=${value === format}>${name}</option>`,
-        )}</select></label>
-      <div class="code">${format === 'text' ? '' : this.#numbers(line)}
+    return html`<div class="code">${format === 'text' ? '' : this.#numbers(line)}
         <textarea name="value" aria-label="Value" aria-describedby="fault" aria-invalid=${line > 0}
           wrap=${format === 'text' ? 'soft' : 'off'} spellcheck="false" autocapitalize="off"
           autocomplete="off" autocorrect="off" .style=${`--line: ${line}`} .value=${live(text)}
