@@ -38,7 +38,7 @@ export interface ChangeRange {
 const NAMED_KEYS = 3;
 /** In revisions that are skipped. One that matches counts as `MATCH_WORK`. */
 const MAX_WORK = 50_000;
-const MATCH_WORK = 5;
+const MATCH_WORK = 20;
 
 export function recentChanges(log: ChangeLog, range: ChangeRange): ChangeSummaries {
   const matches = log.matcherOf(range.prefix);

@@ -6,9 +6,8 @@ import { Browser, findBrowser } from '../../support/browser/browser.ts';
 import { open } from '../../support/front-door/members.ts';
 import { listen } from '../../support/http/served.ts';
 import { secret } from '../../support/inspector/editing.ts';
-import { tourMachines } from '../../support/inspector/machine-tour.ts';
 import { editableOffice } from '../../support/inspector/office.ts';
-import { DESK, look, MARKUP, signIn } from '../../support/inspector/visits.ts';
+import { look, MARKUP, signIn } from '../../support/inspector/visits.ts';
 
 const path = findBrowser();
 let browser: Browser;
@@ -47,8 +46,6 @@ test('the tab for machines shows their figures on a telephone, and markup as tex
   expect(await tab.read('document.documentElement.scrollWidth')).toBeLessThanOrEqual(390);
   expect(tab.complaints).toEqual([]);
 });
-
-test('the data of a machine is browsed, searched and corrected', () => tourMachines(browser, DESK));
 
 test('without edit, an admin reads the data only with showValues, and has no buttons', async () => {
   const hidden = await editableOffice({ edit: false });

@@ -6,7 +6,7 @@ import type { RecentChange, RollbackTarget, WriteTerms } from './keys-api.ts';
 
 const PAGE_CHANGES = 20;
 /** A request searches a part of the log, which may have no change of these keys. */
-const MAX_REQUESTS = 50;
+const MAX_REQUESTS = 100;
 /** An import, a deletion or an undo of more keys goes on in another transaction. */
 const FULL_TRANSACTION = 1024;
 

@@ -42,7 +42,7 @@ export function messagesPanel({ actions, api, place, redraw }: PanelParts): Mach
       >Retry</button>`;
     const due = state === 'pending' && dueMs > 0 ? `, due ${dateAndTime(dueMs)}` : '';
     return [
-      html`${text(name)} <span class="soft">${text(id)}</span>`,
+      html`${text(name)} <small class="soft">${text(id)}</small>`,
       key ? text(key) : '',
       html`<span class=${state === 'dead' ? 'alarm' : ''}>${state}</span>${due}`,
       count(attempts),

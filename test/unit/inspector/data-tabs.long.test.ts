@@ -1,4 +1,4 @@
-// The machines tab in a real browser: on a phone, with a million entries, and with odd data.
+// The tabs for machines and keys in a real browser: on a phone, with a million entries, and with odd data.
 import { execFileSync } from 'node:child_process';
 import { defineMachine, LargeMap } from 'coxswain';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
@@ -7,6 +7,7 @@ import { Visitor } from '../../support/browser/visitor.ts';
 import { Office, officeParts } from '../../support/cluster/office.ts';
 import { listen } from '../../support/http/served.ts';
 import { loseRequest, loseResponse, secret } from '../../support/inspector/editing.ts';
+import { tourKeys } from '../../support/inspector/key-tour.ts';
 import { tourMachines } from '../../support/inspector/machine-tour.ts';
 import { editableOffice } from '../../support/inspector/office.ts';
 import { confirm, DESK, look, MARKUP, PHONE, signIn } from '../../support/inspector/visits.ts';
@@ -36,8 +37,11 @@ async function grown(grow: (state) => void) {
   return member;
 }
 
-test('the data of a machine is browsed, searched and corrected on a phone', () =>
-  tourMachines(browser, PHONE));
+test.each([DESK, PHONE])('a machine is browsed, searched and corrected at $width px', (size) =>
+  tourMachines(browser, size),
+);
+
+test('keys are imported, exported and deleted on a phone', () => tourKeys(browser, PHONE));
 
 test('of a million entries, the page holds one page, and finds any of them', async () => {
   const { read, url } = await grown((state) => {
