@@ -57,7 +57,7 @@ export async function tourMachines(browser: Browser, size): Promise<void> {
   await anna.press('Undo patch 1');
   await anna.sees(/Undo patch 1: bookings\/4711\/cents - 90 \+ \{/);
   await confirm(anna, 'wrong booking');
-  await anna.sees(/Patch 1 is undone.*4 \(undoes 1\)/);
+  await anna.sees(/Patch 1 is undone.*4 \(undoes 1\).*ticket 88 undone/);
   await look(anna, 'patches');
   expect(await read('bookings/4711/cents')).toBe('{"$bigint":"900"}');
 

@@ -1,4 +1,4 @@
-// The tabs for machines and keys in a real browser: on a phone, with a million entries, and with odd data.
+// The tabs for machines and keys in a real browser, also with a million entries and with odd data.
 import { execFileSync } from 'node:child_process';
 import { defineMachine, LargeMap } from 'coxswain';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';

@@ -13,7 +13,7 @@ import { jsonLine, pagerButtons, pagerStatus, typeText, valueLine } from './valu
 interface ListKind<E> {
   readonly read: (query: DataQuery) => Promise<DataPage<E>>;
   readonly head: readonly string[];
-  readonly row: (entry: E) => readonly (string | TemplateResult)[];
+  readonly row: (entry: E, page: readonly E[]) => readonly (string | TemplateResult)[];
   readonly empty: string;
   readonly above?: TemplateResult;
 }
@@ -63,7 +63,8 @@ export function messagesPanel({ actions, api, place, redraw }: PanelParts): Mach
 export function patchesPanel({ actions, api, redraw }: PanelParts): MachinePanel {
   const side = (json: string | undefined) =>
     json === undefined ? html`<span class="soft">no value</span>` : jsonLine(json);
-  const row = (patch: SeenPatch) => {
+  const row = (patch: SeenPatch, page: readonly SeenPatch[]) => {
+    const isUndone = page.some(({ undoes }) => undoes === patch.id);
     const { atMs, by, id, old, path, reason, undoes, value } = patch;
     const undo = html`<button aria-label="Undo patch ${id}"
       @click=${() => actions?.patch({ kind: 'undo', path, patch })}>Undo</button>`;
@@ -76,7 +77,7 @@ export function patchesPanel({ actions, api, redraw }: PanelParts): MachinePanel
       dateAndTime(atMs),
       text(by),
       text(reason),
-      ...(actions ? [undo] : []),
+      ...(actions ? [isUndone ? html`<span class="soft">undone</span>` : undo] : []),
     ];
   };
   const head = ['Patch', 'Path', 'Before', 'After', 'Written', 'By', 'Reason'];
@@ -91,7 +92,12 @@ export function patchesPanel({ actions, api, redraw }: PanelParts): MachinePanel
 function listPanel<E>(redraw: () => void, kind: ListKind<E>): MachinePanel {
   const pager = new Pager((cursor) => kind.read({ cursor, limit: PAGE_ROWS }), redraw);
   const rows = ({ entries = [] }: DataPage<E>) =>
-    entries.length === 0 ? html`<p>${kind.empty}</p>` : table(kind.head, entries.map(kind.row));
+    entries.length === 0
+      ? html`<p>${kind.empty}</p>`
+      : table(
+          kind.head,
+          entries.map((entry) => kind.row(entry, entries)),
+        );
   const render = () =>
     html`${kind.above}${pagerStatus(pager)}${pager.page && rows(pager.page)}${pagerButtons(pager)}`;
   return { pager, render };

@@ -5,7 +5,7 @@
 import type { ApiError } from '../edit/send-request.ts';
 
 /** `isWanted` becomes false once another read has begun, or the list is closed. */
-export type ReadPage<P> = (cursor: string | undefined, isWanted: () => boolean) => Promise<P>;
+export type PagerSource<P> = (cursor: string | undefined, isWanted: () => boolean) => Promise<P>;
 
 export class Pager<P extends { readonly next?: string | undefined }> {
   page: P | undefined;
@@ -13,13 +13,13 @@ export class Pager<P extends { readonly next?: string | undefined }> {
   problem = '';
   isLoading = false;
   readAtMs = 0;
-  readonly #read: ReadPage<P>;
+  readonly #read: PagerSource<P>;
   readonly #onChange: () => void;
   /** The cursors of the pages up to this one. The first page has none. */
   #cursors: readonly string[] = [];
   #reads = 0;
 
-  constructor(read: ReadPage<P>, onChange: () => void) {
+  constructor(read: PagerSource<P>, onChange: () => void) {
     this.#read = read;
     this.#onChange = onChange;
   }

@@ -5,7 +5,7 @@ import type { DataQuery, MachineApi, SeenEntry, SeenPage } from './machine-api.t
 import { Pager } from './pager.ts';
 import { pathTo, stepOfText } from './typed-values.ts';
 
-export interface StateSearch {
+export interface TreeSearch {
   readonly text: string;
   /** The name of an index. Empty: the keys are searched. */
   readonly index: string;
@@ -14,7 +14,7 @@ export interface StateSearch {
   readonly isReversed: boolean;
 }
 
-export const NO_SEARCH: StateSearch = { text: '', index: '', match: 'prefix', isReversed: false };
+export const NO_SEARCH: TreeSearch = { text: '', index: '', match: 'prefix', isReversed: false };
 const PAGE_ENTRIES = 25;
 /** A request searches up to 20,000 keys. */
 const MAX_REQUESTS = 100;
@@ -25,7 +25,7 @@ export class StateBranch extends Pager<SeenPage> {
   readonly unfolded: Map<string, StateBranch> = new Map();
   readonly #branchAt: (path: string) => StateBranch;
 
-  constructor(api: MachineApi, path: string, search: StateSearch, onChange: () => void) {
+  constructor(api: MachineApi, path: string, search: TreeSearch, onChange: () => void) {
     super((cursor, isWanted) => readPage(api, path, search, cursor, isWanted), onChange);
     this.path = path;
     this.#branchAt = (part) => new StateBranch(api, part, NO_SEARCH, onChange);
@@ -63,7 +63,7 @@ export class StateBranch extends Pager<SeenPage> {
 async function readPage(
   api: MachineApi,
   path: string,
-  search: StateSearch,
+  search: TreeSearch,
   cursor: string | undefined,
   isWanted: () => boolean,
 ): Promise<SeenPage> {
@@ -84,7 +84,7 @@ async function readPage(
   return { ...page, entries };
 }
 
-function queryOf({ index, isReversed, match, text }: StateSearch): DataQuery & { prefix?: string } {
+function queryOf({ index, isReversed, match, text }: TreeSearch): DataQuery & { prefix?: string } {
   const order = { index: index || undefined, reverse: isReversed ? '' : undefined };
   if (text === '') return order;
   if (match === 'prefix') return { ...order, prefix: text };

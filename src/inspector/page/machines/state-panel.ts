@@ -9,7 +9,7 @@ import { typedIn } from '../edit/value-field.ts';
 import { html, type TemplateResult } from '../html.ts';
 import type { SeenEntry, SeenPage } from './machine-api.ts';
 import { type MachinePanel, machineLink, type PanelParts } from './machine-panel.ts';
-import { StateBranch, type StateSearch } from './state-branch.ts';
+import { StateBranch, type TreeSearch } from './state-branch.ts';
 import { hasParts, keyOfStep } from './typed-values.ts';
 import { pagerButtons, pagerStatus, typeText, valueBlock, valueLine } from './value-views.ts';
 
@@ -29,9 +29,9 @@ const AS_JSON =
 export class StatePanel implements MachinePanel {
   readonly pager: StateBranch;
   readonly #parts: PanelParts;
-  readonly #search: StateSearch;
+  readonly #search: TreeSearch;
   /** The search that is being typed. */
-  #draft: StateSearch;
+  #draft: TreeSearch;
   /** The last page that was read, which keeps the form in view while the next search runs. */
   #shape: SeenPage | undefined;
 
@@ -99,7 +99,7 @@ export class StatePanel implements MachinePanel {
     const matches = MATCHES.filter(([name]) => name !== 'equals' || index !== '');
     const isOffered = isOrdered && matches.some(([name]) => name === this.#draft.match);
     const match = isOffered ? this.#draft.match : 'prefix';
-    const set = (change: Partial<StateSearch>) => {
+    const set = (change: Partial<TreeSearch>) => {
       this.#draft = { ...this.#draft, ...change };
       this.#parts.redraw();
     };
@@ -111,8 +111,9 @@ export class StatePanel implements MachinePanel {
       if (location.hash === before) void this.pager.reload();
     };
     const fields = [['', 'key'] as const, ...indexes.map(({ name }) => [name, name] as const)];
+    const searchBy = selectField('Search by', fields, index, (index) => set({ index }));
     return html`<form class="search" role="search" @submit=${submit}>
-      ${indexes.length > 0 ? selectField('Search by', fields, index, (index) => set({ index })) : ''}
+      ${indexes.length > 0 ? searchBy : ''}
       ${isOrdered ? selectField('Match', matches, match, (match) => set({ match })) : ''}
       <input type="search" aria-label="Search for" spellcheck="false" autocapitalize="off"
         placeholder=${index === '' ? 'A key, or its beginning' : 'A value'} .value=${live(text)}
@@ -166,7 +167,7 @@ export class StatePanel implements MachinePanel {
         <span class="soft">${typeText(entry)}</span></span>
       <span class="value">${branch ? '' : valueLine(entry)}</span>
       ${isReachable ? this.#rowTools(path, type, parent) : ''}</div>
-      ${branch && html`${pagerStatus(branch)}${branch.page && this.#tree(branch, level + 1)}`}</li>`;
+      ${branch && pagerStatus(branch)}${branch?.page && this.#tree(branch, level + 1)}</li>`;
   }
 
   #rowTools(path: string, type: string, parent: StateBranch): TemplateResult | '' {

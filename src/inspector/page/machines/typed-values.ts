@@ -1,7 +1,7 @@
 // What the page knows about typed JSON and paths. docs/reference/machine-data.md defines both.
 import { clip } from '../../../lib/clip.ts';
 
-type JsonFields = Readonly<Record<string, unknown>>;
+type TaggedJson = Readonly<Record<string, unknown>>;
 
 const CONTAINERS = ['object', 'dictionary', 'array', 'Map', 'Set', 'LargeMap'];
 const TYPES_OF_TAGS: ReadonlyMap<string, string> = new Map([
@@ -64,7 +64,7 @@ function open(json: unknown): readonly [string, ReadonlyMap<string, unknown>] {
   const [tag = '', ...others] = Object.keys(json);
   if (others.length > 0 || !tag.startsWith('$')) return ['object', fieldsOf(json)];
   const type = TYPES_OF_TAGS.get(tag) ?? tag.slice(1);
-  const body = (json as JsonFields)[tag];
+  const body = (json as TaggedJson)[tag];
   if (type === 'object' || type === 'dictionary') return [type, fieldsOf(body)];
   if (type !== 'Map' || !Array.isArray(body)) return [type, new Map()];
   const pairs = body.filter(Array.isArray);

@@ -59,6 +59,17 @@ test('a value that a command has changed is shown again, and the typed text stay
   expect(await read('count')).toBe('7');
 });
 
+test('an undo of a value that has changed since is refused, and says why', async () => {
+  const { api, begin, office, read } = await editableOffice();
+  await (await begin({ kind: 'set', path: 'count' }, '2')).advance();
+  await office.put(['count', 7]);
+  const [patch] = (await api.patches({})).entries;
+  const edit = await begin({ kind: 'undo', path: 'count', patch });
+  await edit.advance();
+  expect([edit.result, edit.isUncertain, await read('count')]).toEqual(['', false, '7']);
+  expect(edit.problem).toMatch(/does not have the old value/);
+});
+
 test('a change of type needs consent, which does not outlast another review', async () => {
   const { begin, read } = await editableOffice();
   const edit = await begin({ kind: 'set', path: 'bookings/4711/cents' }, '90');
