@@ -33,7 +33,7 @@ export interface MachineDataParts extends LookParts {
 }
 
 /** Each export holds a copy of the state, apart from its `LargeMap`s. */
-export const MAX_EXPORTS = 2;
+const MAX_EXPORTS = 2;
 /** A turn of the event loop writes this much of an export, and a page this much of the patches. */
 const CHUNK_LENGTH = 64 * 1024;
 

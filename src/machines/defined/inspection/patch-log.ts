@@ -23,8 +23,8 @@ export interface PatchRecord {
   readonly length?: number | undefined;
 }
 
-export const MAX_PATCHES = 1000;
-export const MAX_PATCH_LOG_BYTES: number = 8 * 1024 * 1024;
+const MAX_PATCHES = 1000;
+const MAX_PATCH_LOG_BYTES = 8 * 1024 * 1024;
 
 interface PatchBlock {
   readonly id: number;
