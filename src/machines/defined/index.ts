@@ -60,7 +60,6 @@ export { StateExport } from './inspection/state-export.ts';
 export {
   type PageRequest,
   pageOf,
-  type ShownValue,
   type StatePage,
 } from './inspection/state-page.ts';
 export { titleOfPath } from './inspection/state-path.ts';
