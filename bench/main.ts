@@ -15,6 +15,7 @@ import { locks } from './locks.ts';
 import { machines, outbox } from './machines.ts';
 import { memory } from './memory.ts';
 import { monitor } from './monitor.ts';
+import { onDisk } from './on-disk.ts';
 import { type BenchOptions, parseOptions, USAGE } from './options.ts';
 import { overload } from './overload.ts';
 import { reads } from './reads.ts';
@@ -97,7 +98,7 @@ function readOptions(): BenchOptions | undefined {
 }
 
 function chooseBenches(names: readonly string[]): readonly Bench[] | undefined {
-  const all = [...benches, outbox];
+  const all = [...benches, outbox, onDisk];
   const unknown = names.find((name) => !all.some((bench) => bench.name === name));
   if (unknown !== undefined) {
     console.error(`there is no bench '${unknown}'`);

@@ -15,6 +15,8 @@ export interface BenchOptions {
   readonly rounds: number;
   /** The numbers of keys for the benches keys, clients, sync, reconcile and shared. */
   readonly keys: readonly number[] | undefined;
+  /** The size of the database in the bench on-disk. */
+  readonly megabytes: number | undefined;
   /** The rows of the bench clients. Undefined means all. */
   readonly rows: readonly RowName[] | undefined;
   /** How many leaders the bench failover kills in its first row, and in each other row. */
@@ -31,8 +33,8 @@ export interface BenchOptions {
 export const USAGE =
   'npm run bench -- [keys] [clients] [memory] [reads] [snapshots] [core] [idle] [store] ' +
   '[versions] [sync] [reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] ' +
-  '[outbox] [cluster] [failover] [overload] [restart] [shared] [--smoke] [--rounds N] ' +
-  '[--keys N,…] [--rows NAME,…] [--kills N] [--other-kills N] [--checkout PATH] ' +
+  '[outbox] [cluster] [failover] [overload] [restart] [shared] [on-disk] [--smoke] [--rounds N] ' +
+  '[--megabytes N] [--keys N,…] [--rows NAME,…] [--kills N] [--other-kills N] [--checkout PATH] ' +
   '[--negentropy PATH] [--json FILE]';
 
 const MIN_KEYS = 10;
@@ -46,6 +48,7 @@ export function parseOptions(args: readonly string[]): BenchOptions {
       smoke: { type: 'boolean', default: false },
       rounds: { type: 'string' },
       keys: { type: 'string' },
+      megabytes: { type: 'string' },
       rows: { type: 'string' },
       kills: { type: 'string', default: '40' },
       'other-kills': { type: 'string' },
@@ -72,6 +75,7 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     smoke,
     rounds,
     keys,
+    megabytes: values.megabytes === undefined ? undefined : toCount('megabytes', values.megabytes),
     rows,
     kills,
     otherKills,

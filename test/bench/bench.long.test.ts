@@ -1,9 +1,18 @@
 // Runs every bench for a moment, in a copy of the repository so that the build of the copy is what
 // is measured. Only the shape of what is printed is looked at: a number here means nothing.
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { findSqlite } from '../../examples/22-sqlite-ledger/sqlite.ts';
 import { type Outcome, REPOSITORY, run, runTool } from '../support/gates/temp-package.ts';
 
 interface Table {
@@ -24,6 +33,9 @@ let output: Output;
 
 beforeAll(async () => {
   const copied = readdirSync(REPOSITORY).filter((name) => /\.json$|^(src|bench|tools)$/.test(name));
+  // The on-disk bench runs the machine of this example.
+  copied.push('examples/22-sqlite-ledger');
+  const drivers = 'test/databases/node_modules';
   for (const name of copied) {
     cpSync(join(REPOSITORY, name), join(folder, name), { recursive: true });
   }
@@ -31,6 +43,8 @@ beforeAll(async () => {
   const helpers = 'test/support/databases';
   cpSync(join(REPOSITORY, helpers), join(folder, helpers), { recursive: true });
   symlinkSync(join(REPOSITORY, 'node_modules'), join(folder, 'node_modules'));
+  mkdirSync(join(folder, 'test/databases'));
+  symlinkSync(join(REPOSITORY, drivers), join(folder, drivers));
   const args = ['run', '-s', 'bench', '--', '--smoke', '--json', 'bench.json'];
   outcome = await run('npm', args, folder);
   if (outcome.code !== 0) throw new Error(outcome.output);
@@ -326,3 +340,16 @@ describe('npm run bench -- --smoke', () => {
     expect(text).toMatch(/there is no bench 'nothing'\nusage: npm run bench/);
   });
 });
+
+it.skipIf(findSqlite() === undefined)(
+  'npm run bench -- on-disk --smoke measures two sizes of a database, and a new member',
+  async () => {
+    const args = ['bench/main.ts', 'on-disk', '--smoke', '--json', 'on-disk.json'];
+    expect(await run('npx', ['tsx', ...args], folder)).toMatchObject({ code: 0 });
+    const { reports }: Output = JSON.parse(readFileSync(join(folder, 'on-disk.json'), 'utf8'));
+    const [sizes, catchUp] = reports['on-disk'].tables;
+    expect(sizes.rows).toHaveLength(2);
+    expect(column(catchUp, 'member')).toEqual(['leader', 'new']);
+  },
+  300_000,
+);
