@@ -66,6 +66,19 @@ describe('shallow snapshots', () => {
     expect(node('a').status().sessions).toBe(1);
   });
 
+  test('no snapshot is stored before the sync of the machine has ended', async () => {
+    class Slow extends SyncedReplica {
+      override syncApplied(): Promise<void> {
+        return new Promise((resolve) => void fleet.world.clock.after(1000, resolve));
+      }
+    }
+    await start('a', { machine: () => new Slow(new TestDatabase()) });
+    const taken = node('a').takeSnapshot();
+    await fleet.world.clock.advance(500);
+    expect(node('a').status().snapshot).toBeUndefined();
+    await fleet.world.value(taken);
+  });
+
   test('a start after a close reads no command from the log', async () => {
     await start('a');
     const { last } = node('a').status();

@@ -70,6 +70,7 @@ const cases: readonly (readonly [string, (trial: MachineFixture) => Promise<void
   ],
   ['different states have different digests', tellsApart],
   ['tick expires everything that is due', fallsDue],
+  ['after syncApplied, lastApplied names the last command, also after a restore', syncsPosition],
 ];
 
 async function isDeterministic({ last, start }: MachineFixture): Promise<void> {
@@ -319,6 +320,23 @@ async function fallsDue({ last, start }: MachineFixture): Promise<void> {
     }
     expectTrue(isLater, 'after a tick, nextDeadlineMs still returns the deadline that has passed');
   }
+}
+
+async function syncsPosition({ last, samples, start }: MachineFixture): Promise<void> {
+  const first = await start();
+  if (first.machine.syncApplied === undefined) return;
+  const expectSynced = async ({ index, machine }: DrivenMachine, after: string) => {
+    await machine.syncApplied?.();
+    const position = await machine.lastApplied?.();
+    const found = { index: position?.index, term: position?.term };
+    expectEqual(found, { index, term: 1 }, `lastApplied is wrong after ${after}`);
+  };
+  for (const command of [...samples.commands, ...(samples.refused ?? [])]) {
+    await first.apply(command);
+    await expectSynced(first, `the command at index ${first.index}`);
+  }
+  if (last === 0) return;
+  await expectSynced(await restored(await start(), await first.snapshot(), first), 'a restore');
 }
 
 async function restored(

@@ -2,6 +2,7 @@
 import type { Mutant } from '../mutant.ts';
 import { CLIENT } from './client.ts';
 import { COMMIT } from './commit.ts';
+import { DATABASE_STATE } from './database-state.ts';
 import { DATABASES } from './databases.ts';
 import { DEFINED } from './defined.ts';
 import { DIVERGENCE } from './divergence.ts';
@@ -68,6 +69,7 @@ export const CATALOG: readonly Mutant[] = [
   ...DIVERGENCE,
   ...SNAPSHOTS,
   ...SNAPSHOTS_DRIVER,
+  ...DATABASE_STATE,
   ...STORAGE,
   ...FILES,
   ...TCP,

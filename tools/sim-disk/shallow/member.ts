@@ -12,6 +12,9 @@ import { ELECTION_MS, HEARTBEAT_MS, type ShallowPlan } from './plan.ts';
 
 export type ListNode = RaftNode<string, number, void, readonly string[]>;
 
+/** With little free space, the segments of a log are short, and so cheap to simulate. */
+const FREE_BYTES = 2 * 1024 * 1024;
+
 /** What the members of a run share. */
 export interface ShallowWorld {
   readonly plan: ShallowPlan;
@@ -116,6 +119,7 @@ export class DatabaseMember {
       electionTimeoutMs: [ELECTION_MS, 2 * ELECTION_MS],
       requestTimeoutMs: 16 * ELECTION_MS,
       snapshot: plan.snapshot,
+      minFreeBytes: 0,
       seed: (plan.seed % 1e6) * 4000 + ++this.#starts * 10 + ids.indexOf(id),
     });
   }
@@ -130,6 +134,7 @@ export class DatabaseMember {
 
   #called({ name, path }: DiskCall): undefined {
     const { isCalm, plan } = this.#world;
+    this.disk.freeBytes = FREE_BYTES;
     const isOfSnapshot = path.includes('snapshots');
     this.#mayEnd(plan.diskEnds * (isOfSnapshot ? 2 : 1), `at ${name}`);
     if (isCalm || !isOfSnapshot || name !== 'write' || !this.#draw.chance(plan.full)) return;
