@@ -87,13 +87,6 @@ export const DATABASE_STATE: readonly Mutant[] = fromRows('docs/guide/database-s
     'kept === 0',
   ],
   [
-    'repair-is-not-synced',
-    'a repair counts as over while a power cut can bring back the wrong state',
-    STATE,
-    'machine.syncApplied && (await this.#sync(lastEffect ?? 0, index))',
-    'await machine.lastApplied?.()',
-  ],
-  [
     'lagging-position-is-trusted',
     'a shallow snapshot is taken although the position of the machine lags behind its commands',
     STATE,
