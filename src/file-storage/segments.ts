@@ -2,7 +2,8 @@
 //
 // Room for records is made beforehand: a write into a file that does not grow takes half as long.
 // So while one segment is used, the next one is filled with zeros, as the file `spare`. It also
-// lets a member start on a full disk, vote, and compact its log.
+// lets a member start on a full disk, vote, and compact its log. While records are long, the zeros
+// would cost more than they save, so the segment grows instead.
 //
 // A process continues the segment of the one before it only if nothing but zeros follows its last
 // record. Records behind an unfinished write would be lost at the next start, so a new segment
@@ -42,6 +43,8 @@ const MAX_BYTES = 64 * 1024 * 1024;
 /** The part of the free space that a segment may take, and its length where there is little. */
 const FREE_PART = 1 / 32;
 const SMALL_BYTES = 64 * 1024;
+/** The average length from which records count as long. */
+const LONG_RECORD_BYTES = 16 * 1024;
 /** Zeros are written so many at a time, so that no other write has to wait for long. */
 const PIECE_BYTES = 1024 * 1024;
 
@@ -57,6 +60,10 @@ export class Segments {
   /** The length of the spare file. Undefined while there is none. */
   #spareBytes: number | undefined;
   #nextBytes = MIN_BYTES;
+  /** The length of a segment that the free space allows. */
+  #mostBytes = MAX_BYTES;
+  /** The average length of the last few dozen records. */
+  #recordBytes = 0;
   /** There was no room for a spare file when the current segment ended here. */
   #failedAt: number | undefined;
   #isDone = false;
@@ -98,14 +105,16 @@ export class Segments {
     if (this.#current === undefined) return true;
     const { end, room } = this.#current;
     if (end === HEADER_BYTES) return false;
-    const isFull = end + bytes > room;
+    const mayGrow = this.#recordBytes >= LONG_RECORD_BYTES && end + bytes <= this.#mostBytes;
+    const isFull = end + bytes > room && !mayGrow;
     if (!isFull && !this.#isDone) return false;
     // Until the next segment is ready, this one grows. So no write ever waits for it.
     if (this.#spareBytes === undefined) {
       if (end - (this.#failedAt ?? 0) >= MIN_BYTES) void this.#makeSpare();
       return false;
     }
-    if (isFull) this.#nextBytes = Math.min(MAX_BYTES, 2 * this.#nextBytes);
+    if (isFull && this.#recordBytes < LONG_RECORD_BYTES)
+      this.#nextBytes = Math.min(MAX_BYTES, 2 * this.#nextBytes);
     return true;
   }
 
@@ -187,6 +196,7 @@ export class Segments {
     const at = current.end;
     await current.file.write(at, record);
     current.end = at + record.length;
+    this.#recordBytes += (record.length - this.#recordBytes) / 32;
     return { segment: current.number, at };
   }
 
@@ -278,7 +288,8 @@ export class Segments {
   async #fill(): Promise<void> {
     const { files, folder } = this.#parts;
     const free = await files.freeBytes(folder).catch(() => Number.POSITIVE_INFINITY);
-    const bytes = Math.max(SMALL_BYTES, Math.min(this.#nextBytes, Math.floor(free * FREE_PART)));
+    this.#mostBytes = Math.min(MAX_BYTES, Math.floor(free * FREE_PART));
+    const bytes = Math.max(SMALL_BYTES, Math.min(this.#nextBytes, this.#mostBytes));
     this.#spareBytes = await fillSpare(files, folder, bytes, () => this.#isClosed);
   }
 

@@ -56,6 +56,25 @@ describe('segments', () => {
     );
   });
 
+  test('grow while records are long, and get their zeros again for short ones', async () => {
+    const disk = diskOf(1);
+    disk.freeBytes = 1e9;
+    const { log } = await open(disk);
+    await log.load();
+    for (let index = 1; index <= 100; index++) await log.write({ entries: [entry(index, 80_000)] });
+    expect(segmentsOf(disk).length).toBeLessThanOrEqual(2);
+    expect(1e9 - disk.freeBytes).toBeLessThan(11e6);
+    const before = segmentsOf(disk).length;
+    for (let index = 101; index <= 200; index++) await log.write({ entries: [entry(index)] });
+    expect(segmentsOf(disk)).toHaveLength(before + 1);
+    await log.close();
+    const again = await open(disk);
+    await again.log.load();
+    expect((await again.log.read(1, 201, 1e9)).map(({ body }) => body[0])).toEqual(
+      Array.from({ length: 200 }, (_, at) => at + 1),
+    );
+  });
+
   test('keep the identity of the member when the first one has gone', async () => {
     const disk = diskOf(1);
     const { log } = await open(disk);
