@@ -17,6 +17,8 @@ export interface Terminal extends Output {
   readonly print: (output: string | Uint8Array) => Promise<void>;
   readonly stdin: () => AsyncIterable<Uint8Array>;
   readonly env: Readonly<Record<string, string | undefined>>;
+  /** True if the process runs nothing but this command. */
+  readonly ownsProcess?: boolean;
   /** True if stdout is a terminal. */
   readonly isInteractive: boolean;
   /** Replaces the line of progress, if stderr is a terminal. */

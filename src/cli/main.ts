@@ -42,6 +42,7 @@ process.exitCode = await runCli(process.argv.slice(2), {
   complain: to(process.stderr),
   stdin: () => process.stdin,
   env: process.env,
+  ownsProcess: true,
   isInteractive: process.stdout.isTTY === true,
   progress,
   catchSignals,

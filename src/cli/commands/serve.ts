@@ -11,6 +11,7 @@ import { printable } from '../../errors.ts';
 import { isLoopback, parseAddress } from '../../host/index.ts';
 import { shellWord } from '../../lib/shell-word.ts';
 import { DEFAULT_HTTP } from '../connection.ts';
+import { tuneHeapGrowth } from '../heap-growth.ts';
 import { loadMachines } from '../load-machines.ts';
 
 /** Each is the option of `openCluster` with the same name, in camel case. */
@@ -79,6 +80,8 @@ export const serve: CliCommand = {
     const tls = pemFiles(call, 'member-', ['cert', 'key', 'ca']);
     const backups = backupsOf(call);
     const machines = await machinesOf(call);
+    // The quota of custom machines goes by the memory that is in use, garbage included.
+    if (call.terminal.ownsProcess === true && machines === undefined) tuneHeapGrowth();
     const stop = catchSignals();
     const options = { ...optionsOf(call), data, http, https, tls, backups, machines };
     const token = canEdit(call) && !hasTokens(call) ? randomBytes(24).toString('hex') : undefined;

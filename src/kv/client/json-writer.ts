@@ -10,6 +10,8 @@ const MAX_DEPTH = 32;
 /** Native code is faster for longer strings, and for sorting more keys. */
 const MAX_SHORT_STRING = 64;
 const MAX_FEW_KEYS = 16;
+/** A search is several times as fast as `JSON.stringify`. It also finds whole surrogate pairs. */
+const NEEDS_ESCAPE = /[^ !#-[\]-\ud7ff\ue000-\uffff]/;
 const [QUOTE, BACKSLASH, COMMA, COLON] = [0x22, 0x5c, 0x2c, 0x3a];
 const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
 
@@ -74,9 +76,14 @@ export class JsonWriter {
 
   #string(text: string): boolean {
     if (this.#at + text.length > MAX_BYTES) return false;
-    if (text.length > MAX_SHORT_STRING || !this.#plainString(text)) {
+    if (text.length <= MAX_SHORT_STRING && this.#plainString(text)) return true;
+    if (NEEDS_ESCAPE.test(text)) {
       this.#at += this.#buffer.write(JSON.stringify(text), this.#at);
+      return true;
     }
+    this.#buffer[this.#at++] = QUOTE;
+    this.#at += this.#buffer.write(text, this.#at);
+    this.#buffer[this.#at++] = QUOTE;
     return true;
   }
 

@@ -32,6 +32,12 @@ test.each(['x', '😀', '\n'])('JsonWriter cuts nothing off at the end of its bu
   }
 });
 
+test('JsonWriter writes each code unit in a long string as canonicalJson does', () => {
+  const long = (unit) => 'x'.repeat(70) + String.fromCharCode(unit);
+  const all = Array.from({ length: 0x1_0000 }, (_, unit) => long(unit));
+  expect(all.filter((text) => written(text) !== canonicalJson(text))).toEqual([]);
+});
+
 test('JsonWriter names the part that JSON cannot hold', () => {
   expect(() => writer.write({ a: [new Date(0)] })).toThrow('value.a[0] is an instance of Date');
 });
