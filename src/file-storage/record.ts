@@ -85,10 +85,7 @@ export function writeRecord(
   checksum: Checksum,
 ): bigint {
   const { base, count, from, hardState, isJoined, previous, sequence, termBefore } = head;
-  const writer = new ByteWriter(target);
-  writer.u32(MAGIC);
-  writer.u32(0);
-  writer.u64(0n);
+  const writer = new ByteWriter(target, PREFIX_BYTES);
   writer.u53(sequence);
   writer.u64(previous);
   writer.u32(0);

@@ -1,4 +1,5 @@
 // Encodes and decodes whole frames. No other part of a node handles the bytes of a frame.
+import { Buffer } from 'node:buffer';
 import type { LogEntry } from '../contracts/index.ts';
 import { unreachable } from '../lib/assert.ts';
 import { ByteReader, ByteWriter, frameError, SlabAllocator } from '../lib/bytes.ts';

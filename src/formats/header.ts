@@ -57,10 +57,7 @@ export interface FrameHeader extends FrameOrigin {
 
 /** magic u16 · version u8 · kind u8 · group u32 · cluster u64 · incarnation u53 · boot u53. */
 export function writeHeader(writer: ByteWriter, kind: FrameKind, origin: FrameOrigin): void {
-  writer.u8(MAGIC >> 8);
-  writer.u8(MAGIC & 0xff);
-  writer.u8(PROTOCOL_VERSION);
-  writer.u8(frameKinds[kind]);
+  writer.u32((MAGIC << 16) | (PROTOCOL_VERSION << 8) | frameKinds[kind]);
   writer.u32(SINGLE_GROUP);
   writer.bytes(origin.cluster);
   writer.u53(origin.incarnation);
@@ -79,13 +76,13 @@ export function incarnationInFrame(frame: Uint8Array): number {
 
 /** The caller checks the cluster. */
 export function readHeader(reader: ByteReader): FrameHeader {
-  const magic = (reader.u8() << 8) | reader.u8();
-  if (magic !== MAGIC) throw frameError('it does not start with the magic number');
-  const version = reader.u8();
+  const start = reader.u32();
+  if (start >>> 16 !== MAGIC) throw frameError('it does not start with the magic number');
+  const version = (start >>> 8) & 0xff;
   if (version !== PROTOCOL_VERSION) {
     throw frameError(`format version ${version}; this build reads ${PROTOCOL_VERSION}`);
   }
-  const number = reader.u8();
+  const number = start & 0xff;
   const group = reader.u32();
   if (group !== SINGLE_GROUP) throw frameError(`unknown group ${group}`);
   const cluster = reader.bytes(8);

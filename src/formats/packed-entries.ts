@@ -27,32 +27,23 @@ interface Pack {
 
 export class PackedEntries {
   readonly #packs = new Deque<Pack>();
-  #first: number;
-  #next: number;
+  /** The indexes of the first entry, and of the one after the last. Only this class sets them. */
+  first: number;
+  next: number;
   /** The pack in which an entry was found last: the next one is probably there, too. */
   #recent: Pack | undefined;
 
   /** `next` is the index of the first entry that will be appended. */
   constructor(next: number) {
-    this.#first = next;
-    this.#next = next;
-  }
-
-  /** Index of the first entry; without entries, that of the next one. */
-  get first(): number {
-    return this.#first;
-  }
-
-  /** Index of the entry that would be appended next. */
-  get next(): number {
-    return this.#next;
+    this.first = next;
+    this.next = next;
   }
 
   /** The caller has checked that the index of `entry` is `next`. */
   append(entry: LogEntry): void {
     const { at, block, index, run, size } = PlacedEntry.of(entry);
     const last = this.#packs.at(this.#packs.length - 1);
-    this.#next = index + 1;
+    this.next = index + 1;
     if (last !== undefined && last.block === block && isNext(last, run, at)) {
       if (last.count % STRIDE === 0) last.marks.push(at);
       last.count++;
@@ -81,8 +72,8 @@ export class PackedEntries {
   /** The entries [from, until), as far as they are here. */
   slice(from: number, until: number): PlacedEntry[] {
     const entries: PlacedEntry[] = [];
-    const end = Math.min(until, this.#next);
-    for (let index = Math.max(from, this.#first); index < end; ) {
+    const end = Math.min(until, this.next);
+    for (let index = Math.max(from, this.first); index < end; ) {
       const pack = this.#packs.at(this.#placeOf(index));
       if (pack === undefined) break;
       const stop = Math.min(end - pack.first, pack.count);
@@ -103,8 +94,8 @@ export class PackedEntries {
    */
   free(bytes: number, extra: number, until: number): number {
     let freed = 0;
-    let index = this.#first;
-    const end = Math.min(until, this.#next);
+    let index = this.first;
+    const end = Math.min(until, this.next);
     for (let at = 0; freed < bytes && index < end; at++) {
       const pack = this.#packs.at(at);
       if (pack === undefined) break;
@@ -120,28 +111,28 @@ export class PackedEntries {
 
   /** Removes the entries from `from` on. Without entries, the next one may have any lower index. */
   truncate(from: number): void {
-    if (from >= this.#next) return;
+    if (from >= this.next) return;
     this.#recent = undefined;
-    this.#next = Math.max(from, this.#first);
+    this.next = Math.max(from, this.first);
     const packs = this.#packs;
-    packs.cut(this.#next === this.#first ? 0 : this.#placeOf(this.#next - 1) + 1);
+    packs.cut(this.next === this.first ? 0 : this.#placeOf(this.next - 1) + 1);
     const last = packs.at(packs.length - 1);
-    const kept = last === undefined ? 0 : this.#next - last.first;
+    const kept = last === undefined ? 0 : this.next - last.first;
     if (last !== undefined && kept < last.count) {
       const at = startOf(last, kept - 1);
       last.end = at + sizeOf(last, kept - 1, at);
       last.count = kept;
       last.marks.length = Math.ceil(kept / STRIDE);
     }
-    if (this.#next === this.#first) this.reset(Math.min(this.#first, from));
+    if (this.next === this.first) this.reset(Math.min(this.first, from));
   }
 
   /** Removes the entries before `until`. */
   drop(until: number): void {
-    this.#first = Math.min(Math.max(until, this.#first), this.#next);
+    this.first = Math.min(Math.max(until, this.first), this.next);
     let count = 0;
     for (let pack = this.#packs.at(0); pack !== undefined; pack = this.#packs.at(count)) {
-      if (pack.first + pack.count > this.#first) break;
+      if (pack.first + pack.count > this.first) break;
       count++;
     }
     if (count === 0) return;
@@ -153,12 +144,12 @@ export class PackedEntries {
   reset(next: number): void {
     this.#packs.drop(this.#packs.length);
     this.#recent = undefined;
-    this.#first = next;
-    this.#next = next;
+    this.first = next;
+    this.next = next;
   }
 
   #packOf(index: number): Pack | undefined {
-    if (index < this.#first || index >= this.#next) return undefined;
+    if (index < this.first || index >= this.next) return undefined;
     const recent = this.#recent;
     if (recent !== undefined && index >= recent.first) {
       if (index < recent.first + recent.count) return recent;

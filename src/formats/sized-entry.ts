@@ -24,6 +24,9 @@ export interface SizedEntry extends LogEntry {
 export class PlacedEntry implements SizedEntry {
   readonly index: number;
   readonly run: EntryRun;
+  readonly term: number;
+  readonly timeMs: number;
+  readonly kind: EntryKind;
   readonly block: Block;
   /** Where the body is in the block. */
   readonly at: number;
@@ -32,6 +35,9 @@ export class PlacedEntry implements SizedEntry {
   constructor(index: number, run: EntryRun, block: Block, at: number, size: number) {
     this.index = index;
     this.run = run;
+    this.term = run.term;
+    this.timeMs = run.timeMs;
+    this.kind = run.kind;
     this.block = block;
     this.at = at;
     this.size = size;
@@ -42,18 +48,6 @@ export class PlacedEntry implements SizedEntry {
     if (entry instanceof PlacedEntry) return entry;
     const { index, kind, term, timeMs } = entry;
     return placeEntry(index, { term, timeMs, kind }, Body.of(entry.body));
-  }
-
-  get term(): number {
-    return this.run.term;
-  }
-
-  get timeMs(): number {
-    return this.run.timeMs;
-  }
-
-  get kind(): EntryKind {
-    return this.run.kind;
   }
 
   /** Throws ERR_FRAME. */

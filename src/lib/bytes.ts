@@ -173,7 +173,7 @@ export class ByteReader {
   }
 
   end(): void {
-    if (this.remaining > 0) throw frameError(`${this.remaining} bytes too many`);
+    if (this.#at < this.#source.length) throw frameError(`${this.remaining} bytes too many`);
   }
 
   #missing(count: number): CoxswainError {

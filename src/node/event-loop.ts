@@ -4,6 +4,7 @@ import type { Cancel, Clock } from '../contracts/index.ts';
 import {
   checkState,
   checkStep,
+  needsClocks,
   nextDeadline,
   type RaftEvent,
   type RaftState,
@@ -38,7 +39,7 @@ export class EventLoop {
     this.#parts = parts;
     this.#state = parts.state;
     this.#clock = parts.options.clock;
-    parts.queue.serve((nowMs, lateMs) => this.#turn(nowMs, lateMs));
+    parts.queue.serve(this.#turn.bind(this));
   }
 
   stop(): void {
@@ -54,19 +55,30 @@ export class EventLoop {
     const { failed, proposals, queue, reads, runner, turns } = this.#parts;
     try {
       turns.beginTurn(lateMs);
-      this.#step({ type: 'clocks', wallMs: this.#clock.wallMs() }, begunMs);
-      const due = nextDeadline(this.#state) <= this.#clock.now();
-      for (const event of queue.take()) this.#step(event);
+      const events = queue.take();
+      const wallMs = this.#clock.wallMs();
+      // Any step tells the core the time, so a turn with events usually saves this one.
+      if (events.length === 0 || needsClocks(this.#state, begunMs, wallMs)) {
+        this.#step({ type: 'clocks', wallMs }, begunMs);
+      }
+      const due = nextDeadline(this.#state) <= begunMs;
+      // Nothing has taken time before the first event.
+      let eventMs: number | undefined = begunMs;
+      for (const event of events) {
+        this.#step(event, eventMs);
+        eventMs = undefined;
+      }
       const proposed = proposals.take();
       if (proposed !== undefined) this.#step(proposed);
       const asked = reads.take();
       if (asked !== undefined) this.#step(asked);
       if (due && nextDeadline(this.#state) <= this.#clock.now()) this.#step({ type: 'timeout' });
-      turns.expire(this.#clock.now());
+      const nowMs = this.#clock.now();
+      turns.expire(nowMs);
       // The disk takes longest, so its write begins before anything else is looked at.
       runner.flush();
       turns.endTurn();
-      this.#arm();
+      this.#arm(nowMs);
     } catch (cause) {
       failed(cause);
     }
@@ -87,14 +99,15 @@ export class EventLoop {
   }
 
   /** There is one timer. An earlier one may fire in vain: that is cheaper than to move it often. */
-  #arm(): void {
+  #arm(expiredMs: number): void {
     const { queue, turns } = this.#parts;
     if (queue.isStopped) return;
-    const now = this.#clock.now();
     const dueMs = Math.min(nextDeadline(this.#state), turns.nextExpiry());
-    if (dueMs <= now) return queue.wake();
+    if (dueMs <= expiredMs) return queue.wake();
     if (dueMs === Number.POSITIVE_INFINITY) return;
     if (this.#timer !== undefined && this.#timer.dueMs <= dueMs) return;
+    const now = this.#clock.now();
+    if (dueMs <= now) return queue.wake();
     this.#timer?.cancel();
     const cancel = this.#clock.after(dueMs - now, () => {
       this.#timer = undefined;

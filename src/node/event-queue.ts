@@ -6,21 +6,18 @@ import type { RaftEvent } from '../raft/index.ts';
 export type TakeTurn = (nowMs: number, lateMs: number) => void;
 
 export class EventQueue {
+  /** Only `stop` sets it. */
+  isStopped = false;
   readonly #clock: Pick<Clock, 'now' | 'soon'>;
   /** `EventLoop.#turn`. The loop is made last, when everything that it calls exists. */
   #takeTurn: TakeTurn = () => undefined;
   #events: RaftEvent[] = [];
   #isScheduled = false;
-  #isStopped = false;
   /** When the next turn was asked for, or its timer was due; Infinity while none is wanted. */
   #wantedMs = Number.POSITIVE_INFINITY;
 
   constructor(clock: Pick<Clock, 'now' | 'soon'>) {
     this.#clock = clock;
-  }
-
-  get isStopped(): boolean {
-    return this.#isStopped;
   }
 
   /** The core is handed `event` in the next turn. */
@@ -37,9 +34,9 @@ export class EventQueue {
   /** Asks for a turn that has been due since `wantedMs`. */
   schedule(wantedMs: number): void {
     this.#wantedMs = Math.min(this.#wantedMs, wantedMs);
-    if (this.#isScheduled || this.#isStopped) return;
+    if (this.#isScheduled || this.isStopped) return;
     this.#isScheduled = true;
-    this.#clock.soon(() => this.#begin());
+    this.#clock.soon(this.#begin);
   }
 
   /** `takeTurn` is called for each turn from now on. */
@@ -56,16 +53,16 @@ export class EventQueue {
 
   /** There will be no further turn. */
   stop(): void {
-    this.#isStopped = true;
+    this.isStopped = true;
     this.#events = [];
   }
 
-  #begin(): void {
+  readonly #begin = (): void => {
     this.#isScheduled = false;
-    if (this.#isStopped) return;
+    if (this.isStopped) return;
     const nowMs = this.#clock.now();
     const lateMs = nowMs - this.#wantedMs;
     this.#wantedMs = Number.POSITIVE_INFINITY;
     this.#takeTurn(nowMs, lateMs);
-  }
+  };
 }

@@ -99,6 +99,18 @@ export function wallAt(clocks: ClockReading, nowMs: number): number {
 }
 
 /** Gives up the lease: no round that was sent until now extends it any more. */
+/**
+ * False if the event `clocks` would change nothing that the next proposal or heartbeat does not.
+ *
+ * @internal
+ */
+export function needsClocks(state: RaftState, nowMs: number, wallMs: number): boolean {
+  const { clocks, leading, options } = state;
+  if (clocks === undefined || nowMs - clocks.nowMs > options.electionMaxMs) return true;
+  if (leading !== undefined && leading.time === undefined) return true;
+  return Math.abs(wallMs - wallAt(clocks, nowMs)) > CLOCK_TOLERANCE_MS;
+}
+
 function forgetRounds(leading: Leading): void {
   leading.roundsSentMs.length = 0;
   for (const progress of leading.progress.values()) {

@@ -17,7 +17,7 @@
 
 export type { Prng } from '../lib/prng.ts';
 export { changed, type MembersChange } from './changes.ts';
-export { doClocksAgree, isPlausibleClock } from './clocks.ts';
+export { doClocksAgree, isPlausibleClock, needsClocks } from './clocks.ts';
 export { cloneState, hashState } from './clone.ts';
 export {
   type Configuration,

@@ -59,8 +59,11 @@ export function isFresh({ applied, reading }: RaftState, maxMs: number, nowMs: n
 /** At the end of a step: asks the leader about waiting reads, or as the leader answers them. */
 export function advanceReads(state: RaftState): void {
   const { leading } = state;
-  if (leading === undefined) return askLeader(state);
   const { reading } = state;
+  if (leading === undefined) {
+    if (reading.wanted > reading.granted) askLeader(state);
+    return;
+  }
   const { reads } = leading;
   if (reads.batch === undefined && reading.wanted > reading.granted) addOwn(state, leading);
   if (reads.batch === undefined && reads.waiting.size > 0) startBatch(state, leading);
@@ -69,7 +72,7 @@ export function advanceReads(state: RaftState): void {
 
 function askLeader(state: RaftState): void {
   const { leader, now, reading, term } = state;
-  if (leader === undefined || reading.wanted <= reading.granted) return;
+  if (leader === undefined) return;
   if (reading.asked?.term === term) return;
   reading.asked = { term, upTo: reading.wanted, atMs: now };
   const { boot } = state;

@@ -54,7 +54,7 @@ export const IMPORT_TABLE: ImportTable = {
     filePackages: { 'checksum.ts': ['xxhash-wasm'] },
   },
   'encoding/framing': { imports: LEAVES, packages: [] },
-  'encoding/msgpack': { imports: LEAVES, packages: ['node:util'] },
+  'encoding/msgpack': { imports: LEAVES, packages: ['node:buffer', 'node:util'] },
   raft: { pure: true, imports: LEAVES, packages: [] },
   versions: { pure: true, imports: LEAVES, packages: [] },
   conflicts: {
@@ -142,7 +142,7 @@ export const IMPORT_TABLE: ImportTable = {
   },
   tcp: {
     imports: ['encoding/framing', 'formats', 'contracts', 'host', ...LEAVES],
-    packages: ['node:crypto', 'node:events', 'node:net', 'node:tls', 'node:zlib'],
+    packages: ['node:buffer', 'node:crypto', 'node:events', 'node:net', 'node:tls', 'node:zlib'],
   },
   kv: {
     imports: [

@@ -1,6 +1,8 @@
 // Many small values in one block of memory. A view of a value takes more memory than the value
 // itself, so a value is known by its place, and a view is made only for those who ask for one.
 
+import { Buffer } from 'node:buffer';
+
 /** Length of the number that is in front of each body, if the block has such numbers. */
 export const LENGTH_BYTES = 4;
 
@@ -61,9 +63,10 @@ export class Block {
 
 /** Bytes that nothing changes, at a place in a block. */
 export class Body {
-  readonly block: Block;
-  readonly at: number;
-  readonly length: number;
+  // Without `declare`, each new body would call a function that sets these to undefined first.
+  declare readonly block: Block;
+  declare readonly at: number;
+  declare readonly length: number;
 
   constructor(block: Block, at: number, length: number) {
     this.block = block;

@@ -10,6 +10,7 @@ const SHORT_BYTES = 16;
 const KEYS = 512;
 
 const NOTHING = new Block(Buffer.alloc(0), false);
+const NO_SOURCE = NOTHING.buffer;
 const fromUnits = String.fromCharCode;
 
 export class MsgpackReader {
@@ -19,7 +20,7 @@ export class MsgpackReader {
   readonly #keys: string[] = new Array<string>(KEYS).fill('');
   #block = NOTHING;
   /** The bytes of the block. */
-  #source: Buffer = NOTHING.buffer;
+  #source: Buffer = NO_SOURCE;
   #at = 0;
   /** Where the value must end. */
   #end = 0;
@@ -59,7 +60,7 @@ export class MsgpackReader {
       return value;
     } finally {
       this.#block = NOTHING;
-      this.#source = NOTHING.buffer;
+      this.#source = NO_SOURCE;
     }
   }
 
@@ -204,8 +205,10 @@ export class MsgpackReader {
 
   #text(bytes: number): string {
     const source = this.#source;
-    const from = this.#skip(bytes);
-    const end = this.#at;
+    const from = this.#at;
+    const end = from + bytes;
+    if (end > this.#end) throw cutShort();
+    this.#at = end;
     if (bytes > SHORT_BYTES) return source.toString(undefined, from, end);
     if (bytes === 0) return '';
     let all = 0;
@@ -247,11 +250,14 @@ export class MsgpackReader {
   }
 
   #u16(): number {
-    return this.#source.readUInt16BE(this.#skip(2));
+    const at = this.#at;
+    if (at + 2 > this.#end) throw cutShort();
+    this.#at = at + 2;
+    return ((this.#source[at] ?? 0) << 8) | (this.#source[at + 1] ?? 0);
   }
 
   #u32(): number {
-    return this.#source.readUInt32BE(this.#skip(4));
+    return this.#u16() * 0x1_0000 + this.#u16();
   }
 
   /** Moves past the next `bytes`, and returns where they begin. */

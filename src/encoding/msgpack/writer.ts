@@ -1,6 +1,7 @@
 // Writes plain values as MessagePack. The bytes are the same as those of msgpackr 2, which members
 // with earlier releases use, except for the values that msgpackr refuses or changes: objects with
 // many keys, and -0.
+import { Buffer } from 'node:buffer';
 import { isDate, isUint8Array } from 'node:util/types';
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { Block, Body, LENGTH_BYTES } from './block.ts';
@@ -72,7 +73,8 @@ export class MsgpackWriter {
         this.#text(value);
         return;
       case 'number':
-        this.#number(value);
+        if (value > 0 && (value & 0x7f) === value) this.#target[this.#at++] = value;
+        else this.#number(value);
         return;
       case 'boolean':
         this.#target[this.#at++] = value ? 0xc3 : 0xc2;
@@ -93,12 +95,13 @@ export class MsgpackWriter {
   #object(value: object, depth: number): void {
     if (depth === MAX_DEPTH) throw new RangeError(`it is nested deeper than ${MAX_DEPTH}`);
     if (Array.isArray(value)) {
-      this.#count(value.length, 0x90, 0xdc);
+      if (value.length < 0x10) this.#target[this.#at++] = 0x90 | value.length;
+      else this.#count(value.length, 0xdc);
       // By index: a hole is written as undefined.
       for (let at = 0; at < value.length; at++) this.#value(value[at], depth + 1);
     } else if (isPlainObject(value)) {
       const keys = Object.keys(value);
-      this.#count(keys.length, undefined, 0xde);
+      this.#count(keys.length, 0xde);
       for (const key of keys) {
         if (key === '__proto__') throw new TypeError('a key is named __proto__');
         this.#text(key);
@@ -175,13 +178,13 @@ export class MsgpackWriter {
   #textHead(bytes: number): void {
     if (bytes < 0x20) this.#target[this.#at++] = 0xa0 | bytes;
     else if (bytes < 0x100) this.#head(0xd9, bytes, 1);
-    else this.#count(bytes, undefined, 0xda);
+    else this.#count(bytes, 0xda);
   }
 
   #bytes(bytes: Uint8Array): void {
     this.#need(bytes.length + SMALL_BYTES);
     if (bytes.length < 0x100) this.#head(0xc4, bytes.length, 1);
-    else this.#count(bytes.length, undefined, 0xc5);
+    else this.#count(bytes.length, 0xc5);
     this.#target.set(bytes, this.#at);
     this.#at += bytes.length;
   }
@@ -213,9 +216,8 @@ export class MsgpackWriter {
    * `short` is the token for up to 15 items, if there is one. `long` is for 16 bits, `long + 1` for
    * 32.
    */
-  #count(count: number, short: number | undefined, long: number): void {
-    if (short !== undefined && count < 0x10) this.#target[this.#at++] = short | count;
-    else if (count < 0x1_0000) this.#head(long, count, 2);
+  #count(count: number, long: number): void {
+    if (count < 0x1_0000) this.#head(long, count, 2);
     else this.#head(long + 1, count, 4);
   }
 

@@ -27,9 +27,8 @@ export class Mixer {
       high = Math.imul(high ^ unit, HIGH);
       low = Math.imul(low ^ unit, LOW);
     }
-    this.high = high;
-    this.low = low;
-    this.#word(text.length);
+    this.high = Math.imul(((high ^ text.length) << 13) | ((high ^ text.length) >>> 19), HIGH);
+    this.low = Math.imul(((low ^ text.length) << 15) | ((low ^ text.length) >>> 17), LOW);
   }
 
   /** Like `text`, for ASCII characters that are given as bytes. */
@@ -61,8 +60,15 @@ export class Mixer {
 
   /** Accepts whole numbers, negative ones too. */
   number(number: number): void {
-    this.#word(number | 0);
-    this.#word(Math.floor(number / 0x1_0000_0000) | 0);
+    let { high, low } = this;
+    // Like `#word`, for the low half and then the high one.
+    for (let half = 0; half < 2; half++) {
+      const word = half === 0 ? number | 0 : Math.floor(number / 0x1_0000_0000) | 0;
+      high = Math.imul(((high ^ word) << 13) | ((high ^ word) >>> 19), HIGH);
+      low = Math.imul(((low ^ word) << 15) | ((low ^ word) >>> 17), LOW);
+    }
+    this.high = high;
+    this.low = low;
   }
 
   /**

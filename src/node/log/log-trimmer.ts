@@ -38,7 +38,7 @@ export class LogTrimmer {
     const covered = latest?.index ?? 0;
     // Nothing can be removed before the snapshot is restored, as after a start.
     if (Math.min(applied, log.durable) < covered) return;
-    const keptBytes = bytesOf(log, 1, covered + 1);
+    const keptBytes = covered > log.base.index ? bytesOf(log, 1, covered + 1) : 0;
     const newBytes = bytesOf(log, covered + 1, applied + 1);
     if (keptBytes === 0 && newBytes < MIN_FREED_BYTES) return;
     const { freeBytes = Number.POSITIVE_INFINITY, isLow } = diskOf(options);

@@ -73,7 +73,8 @@ export class LogWindow {
   /** The entries up to `index` are written and applied. Few will ask for them from now on. */
   settle(index: number): void {
     const fresh = this.#fresh;
-    const settled = index + 1 - this.#freshFrom;
+    if (fresh.length === 0) return;
+    const settled = index + 1 - (this.#entries.next - fresh.length);
     if (settled >= fresh.length || fresh.length > MAX_FRESH) this.#fresh = [];
     else if (settled > fresh.length / 2) fresh.splice(0, settled);
   }

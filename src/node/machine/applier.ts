@@ -133,7 +133,7 @@ export class Applier<C, R, Q, A> {
 
   /** The same, but Infinity while no entry waits. */
   get lateSinceMs(): number {
-    return this.backlog > 0 ? this.busySinceMs : Number.POSITIVE_INFINITY;
+    return this.#target > this.#point.index ? this.busySinceMs : Number.POSITIVE_INFINITY;
   }
 
   /** Entries up to `upTo` are committed and durable. */

@@ -35,7 +35,7 @@ export class JobQueue {
   }
 
   hasReady(inStep: boolean): boolean {
-    return this.length > 0 && (this.#round.length > 0 || this.#asked.some(isReady(inStep)));
+    return this.#round.length > 0 || (this.#asked.length > 0 && this.#asked.some(isReady(inStep)));
   }
 
   /** Begins a round with all jobs that are ready, unless entries or queries are to go first. */

@@ -57,7 +57,7 @@ export class CoreMeter {
   }
 
   /** After each step, before its effects are run. */
-  look(event: RaftEvent, effects: readonly Effect[]): void {
+  stepped(event: RaftEvent, effects: readonly Effect[]): void {
     const { candidacy, commit, leader, role, term } = this.#state;
     const isStanding = role === this.#role && candidacy === this.#candidacy;
     // First: what a new leader appends and sends is its own.

@@ -3,7 +3,7 @@
 import type { Clock, LogWrite, MemberId } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import { isOfStore } from '../../host/index.ts';
-import { bytesOf, type Effect, type RaftEvent, type RaftState } from '../../raft/index.ts';
+import { bytesOf, type RaftState } from '../../raft/index.ts';
 import { type Disk, type DiskOptions, diskOf } from '../log/disk.ts';
 import {
   type MessageOrigin,
@@ -54,18 +54,9 @@ export class Meter {
     this.#applicable = state.applied;
   }
 
-  /** After each step, before its effects are run. */
-  stepped(event: RaftEvent, effects: readonly Effect[]): void {
-    this.core.look(event, effects);
-  }
-
   beginTurn(lateMs: number): void {
     this.counting.turns++;
     this.turnLatenessMs.record(lateMs);
-  }
-
-  endTurn(): void {
-    this.requests.endTurn();
   }
 
   received(from: MemberId, bytes: number): void {
@@ -75,7 +66,7 @@ export class Meter {
   }
 
   /** One write is in flight at a time. */
-  writeBegun({ entries = [] }: LogWrite): void {
+  writeBegun({ entries = [] }: LogWrite, nowMs: number): void {
     const { log } = this.#state;
     const from = entries[0]?.index ?? 0;
     this.#writeEntries = entries.length;
@@ -83,7 +74,7 @@ export class Meter {
     this.counting.storeWrites++;
     this.counting.storeWrittenEntries += this.#writeEntries;
     this.counting.storeWrittenBytes += this.#writeBytes;
-    this.#writeBegunMs = this.#clock.now();
+    this.#writeBegunMs = nowMs;
   }
 
   writeEnded(): void {
@@ -104,7 +95,7 @@ export class Meter {
 
   /** Entries up to `upTo` may be applied from now on. */
   applicable(upTo: number): void {
-    if (this.#applied === this.#applicable) this.#applyBegunMs = this.#clock.now();
+    if (this.#applied === this.#applicable) this.#applyBegunMs = this.#state.now;
     this.#applicable = Math.max(this.#applicable, upTo);
   }
 

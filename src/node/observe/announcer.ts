@@ -56,12 +56,12 @@ export class Announcer {
   }
 
   endTurn(): void {
-    this.#announceKept();
+    if (this.#stalls.length + this.#divergences.length > 0) this.#announceKept();
     if (this.#membersChanged) {
       this.#membersChanged = false;
       this.announce('members', membershipOf(this.#state, this.#parts.roster));
     }
-    this.#announceSnapshot();
+    if (this.#state.snapshots.latest !== this.#snapshot) this.#announceSnapshot();
     const heardMs = this.#heardMs;
     this.#noteContact();
     const told = this.#told;
@@ -99,7 +99,7 @@ export class Announcer {
 
   #announceSnapshot(): void {
     const { latest } = this.#state.snapshots;
-    if (latest === undefined || latest === this.#snapshot) return;
+    if (latest === undefined) return;
     this.#snapshot = latest;
     const { identity, logger } = this.#parts;
     const { bytes, id, index, term } = latest;

@@ -23,6 +23,8 @@ export class Reach {
   /** When the next message is due; Infinity while a leader is known. */
   #dueMs = Number.POSITIVE_INFINITY;
   #pauseMs = FIRST_PAUSE_MS;
+  /** A configuration in which this member is known not to be passive. */
+  #activeIn: object | undefined;
 
   constructor(parts: ReachParts) {
     this.#parts = parts;
@@ -47,7 +49,8 @@ export class Reach {
 
   expire(nowMs: number): void {
     const { logger, state } = this.#parts;
-    if (state.leader !== undefined && !isPassive(state)) {
+    if (state.leader !== undefined && (state.config === this.#activeIn || !isPassive(state))) {
+      this.#activeIn = state.config;
       this.#dueMs = Number.POSITIVE_INFINITY;
       this.#pauseMs = FIRST_PAUSE_MS;
     } else if (this.#dueMs === Number.POSITIVE_INFINITY) {

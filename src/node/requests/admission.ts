@@ -214,7 +214,12 @@ function shareOf({ limitBytes, usedBytes }: Quota): number {
 
 function fullestOf(quotas: readonly Quota[]): Quota | undefined {
   let fullest = quotas[0];
-  for (const quota of quotas) if (shareOf(quota) > shareOf(fullest ?? quota)) fullest = quota;
+  let most = Number.NEGATIVE_INFINITY;
+  for (const quota of quotas) {
+    const share = shareOf(quota);
+    if (share > most) fullest = quota;
+    most = Math.max(most, share);
+  }
   return fullest;
 }
 

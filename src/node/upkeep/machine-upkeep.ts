@@ -80,6 +80,8 @@ export class MachineUpkeep {
   readonly #moving: Moving;
   readonly #timeOfDay: TimeOfDay;
   readonly #evictor: SessionEvictor;
+  /** The last result of `nextExpiry`. */
+  #dueMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: MachineUpkeepParts) {
     const { applied, options, peers, proposals, queue, roster, state } = parts;
@@ -195,7 +197,9 @@ export class MachineUpkeep {
     this.#outcomes?.leaderChanged();
   }
 
+  /** What has become due within this turn gets another one at once. */
   expire(nowMs: number): void {
+    if (nowMs < this.#dueMs) return;
     this.#ticker.expire(nowMs);
     if (nowMs >= this.#upgrades.nextExpiry()) {
       this.#waiting.warn();
@@ -208,7 +212,7 @@ export class MachineUpkeep {
   }
 
   nextExpiry(): number {
-    return Math.min(
+    this.#dueMs = Math.min(
       this.#ticker.nextExpiry(),
       this.#upgrades.nextExpiry(),
       this.#ownCommands.nextExpiry(),
@@ -216,5 +220,6 @@ export class MachineUpkeep {
       this.#verifier.nextExpiry(),
       this.#moving.nextExpiry(),
     );
+    return this.#dueMs;
   }
 }

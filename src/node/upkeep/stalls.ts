@@ -65,6 +65,8 @@ export class Stalls {
   #lateMs = 0;
   /** The core was told of a stall, and not of its end. */
   #isKnown = false;
+  /** The last result of `nextExpiry`. A limit that is exceeded sooner gets another turn. */
+  #nextMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: StallsParts) {
     const { applier, writer } = parts;
@@ -104,6 +106,8 @@ export class Stalls {
     const forMs = this.#lateMs;
     this.#lateMs = 0;
     const isOverloaded = nowMs - this.#parts.applier.slice.overrunMs < OVERLOAD_MS;
+    const isCalm = !this.#isKnown && nowMs < this.#nextMs && forMs < this.#parts.limits.loopMs;
+    if (isCalm && !isOverloaded) return;
     let isStalled = false;
     for (const watch of this.#watches) {
       if (isOverloaded) excuse(watch, forMs, nowMs);
@@ -122,8 +126,10 @@ export class Stalls {
   nextExpiry(): number {
     let next = Number.POSITIVE_INFINITY;
     for (const watch of this.#watches) {
-      if (watch.begunMs === undefined) next = Math.min(next, this.#dueMs(watch));
+      if (watch.begunMs !== undefined || watch.sinceMs() === Number.POSITIVE_INFINITY) continue;
+      next = Math.min(next, this.#dueMs(watch));
     }
+    this.#nextMs = next;
     return next;
   }
 

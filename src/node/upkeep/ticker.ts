@@ -50,8 +50,8 @@ export class Ticker {
 
   nextExpiry(): number {
     const { clock, state } = this.#parts;
-    const isIdle = this.#ticks.isUnderWay || state.role !== 'leader';
-    if (isIdle || this.#dueMs === Number.POSITIVE_INFINITY) return Number.POSITIVE_INFINITY;
+    if (this.#dueMs === Number.POSITIVE_INFINITY) return this.#dueMs;
+    if (this.#ticks.isUnderWay || state.role !== 'leader') return Number.POSITIVE_INFINITY;
     const nowMs = clock.now();
     const delayMs = Math.max(this.#dueMs - logTimeAt(state, nowMs), 0);
     return Math.max(nowMs + delayMs, this.#restedMs);

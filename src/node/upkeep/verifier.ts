@@ -102,7 +102,11 @@ export class Verifier {
   }
 
   nextExpiry(): number {
-    if (this.#unequalMs === undefined) return this.#continuousDueMs();
+    if (this.#unequalMs === undefined) {
+      return this.#parts.options.verifyContinuously
+        ? this.#continuousDueMs()
+        : Number.POSITIVE_INFINITY;
+    }
     return this.#unequalMs + this.#parts.state.options.heartbeatMs;
   }
 

@@ -217,10 +217,9 @@ export const DRIVER: readonly Mutant[] = [
     edits: [
       {
         file: 'src/node/event-loop.ts',
-        find: '      for (const event of queue.take()) this.#step(event);\n',
-        replace: `      if (due) this.#step({ type: 'timeout' });
-      for (const event of queue.take()) this.#step(event);
-`,
+        find: '      for (const event of events) {',
+        replace:
+          "      if (due) this.#step({ type: 'timeout' });\n      for (const event of events) {",
       },
     ],
   },

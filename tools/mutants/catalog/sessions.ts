@@ -268,8 +268,8 @@ export const SESSIONS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/node/upkeep/ticker.ts',
-        find: '    if (isIdle || this.#dueMs',
-        replace: '    if (this.#ticks.isUnderWay || this.#dueMs',
+        find: " || state.role !== 'leader') return Number.POSITIVE_INFINITY;",
+        replace: ') return Number.POSITIVE_INFINITY;',
       },
       {
         file: 'src/node/upkeep/ticker.ts',

@@ -21,10 +21,11 @@ export class HashIndex {
 
   /** Returns the id, or NO_KEY. */
   find(name: NameBytes): number {
-    for (let at = this.#homeOf(name.hash); ; at = this.#after(at)) {
-      const id = this.#idAt(at);
+    const slots = this.#slots;
+    for (let at = this.#homeOf(name.hash); ; at = (at + SLOT_WORDS) & (slots.length - 1)) {
+      const id = (slots[at + ID] as number) - 1;
       if (id === NO_KEY) return NO_KEY;
-      if (this.#slots[at + HASH] === name.hash && this.#compare(id, name) === 0) return id;
+      if (slots[at + HASH] === name.hash && this.#compare(id, name) === 0) return id;
     }
   }
 
@@ -60,7 +61,7 @@ export class HashIndex {
 
   #occupy(hash: number, id: number): void {
     let at = this.#homeOf(hash);
-    while (this.#idAt(at) !== NO_KEY) at = this.#after(at);
+    while (this.#slots[at + ID] !== 0) at = this.#after(at);
     this.#slots[at + HASH] = hash;
     this.#slots[at + ID] = id + 1;
   }

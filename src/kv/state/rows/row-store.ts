@@ -43,7 +43,8 @@ export class RowStore {
   /** The indexes have their own cursor, so that a lookup does not move that of the caller. */
   readonly #probe = new RowCursor(this.#memory);
   readonly #name = new NameBytes();
-  readonly #compare = (id: number, name: NameBytes) => this.#probeKey(id).compare(name);
+  readonly #compare = (id: number, name: NameBytes) =>
+    this.#probe.compare(this.table.latest(id), name);
   readonly #byHash = new HashIndex(this.#compare);
   readonly #inOrder = new SortedIndex(this.#compare, (id) => {
     const { nameAt, nameBytes, slab } = this.#probeKey(id);

@@ -7,7 +7,7 @@ import type { Version } from '../../../versions/index.ts';
 import type { Attributes } from './attributes.ts';
 import { decodeName, MAX_NAME_BYTES, type NameBytes } from './name-bytes.ts';
 import { lengthOf } from './parted-version.ts';
-import { LENGTH, OWNER, offsetOf, type Slab, slabOf } from './slabs.ts';
+import { ALIGNMENT, LENGTH, OFFSET_BITS, OFFSET_MASK, OWNER, type Slab } from './slabs.ts';
 
 /** A version with a longer content stays an object: compaction would copy much, to save little. */
 export const MAX_ROW_CONTENT_BYTES: number = 4 * 1024;
@@ -57,18 +57,18 @@ export class RowCursor {
   }
 
   moveTo(address: number): this {
-    this.slab = this.#memory.slabs[slabOf(address)] as Slab;
-    this.at = offsetOf(address);
+    this.slab = this.#memory.slabs[address >>> OFFSET_BITS] as Slab;
+    this.at = (address & OFFSET_MASK) * ALIGNMENT;
     return this;
   }
 
   /** True if the head, the name and the content are the whole version. */
   get isPlain(): boolean {
-    return this.#flags < HAS_EXTRAS;
+    return this.slab.view.getUint16(this.at + NAME_BYTES, true) < HAS_EXTRAS;
   }
 
   get isObject(): boolean {
-    return this.#flags >= IS_OBJECT;
+    return this.slab.view.getUint16(this.at + NAME_BYTES, true) >= IS_OBJECT;
   }
 
   get isAscii(): boolean {
@@ -84,7 +84,8 @@ export class RowCursor {
   }
 
   get attributes(): Attributes {
-    return this.#memory.attributes[this.attributesNumber] as Attributes;
+    const number = this.slab.view.getUint32(this.at + ATTRIBUTES, true);
+    return this.#memory.attributes[number] as Attributes;
   }
 
   get revision(): number {
@@ -146,7 +147,7 @@ export class RowCursor {
 
   get contentBytes(): number {
     if (this.isObject) return lengthOf(this.version()) ?? 0;
-    return this.#end - this.nameAt - this.nameBytes - this.#extrasBytes;
+    return this.length - HEAD_BYTES - this.nameBytes - this.#extrasBytes;
   }
 
   /** True if the content of a plain row has the checksum that the row stores. */
@@ -155,11 +156,12 @@ export class RowCursor {
     return checksum(this.#content(false), 0n) === this.slab.view.getBigUint64(this.checksumAt);
   }
 
-  /** Negative if the name of this row comes first. */
-  compare(name: NameBytes): number {
-    const { at, slab } = this;
-    const length = slab.view.getUint16(at + NAME_BYTES, true) & MAX_NAME_BYTES;
-    return name.compare(slab.view, at + HEAD_BYTES, length);
+  /** Negative if the name of the row at `address` comes first. The cursor stays where it is. */
+  compare(address: number, name: NameBytes): number {
+    const { view } = this.#memory.slabs[address >>> OFFSET_BITS] as Slab;
+    const at = (address & OFFSET_MASK) * ALIGNMENT;
+    const length = view.getUint16(at + NAME_BYTES, true) & MAX_NAME_BYTES;
+    return name.compare(view, at + HEAD_BYTES, length);
   }
 
   startsWith(prefix: NameBytes): boolean {
@@ -218,7 +220,8 @@ export class RowCursor {
     view.setUint16(this.at + NAME_BYTES, length | flags | (isAscii ? 0 : IS_WIDE), true);
     view.setUint32(this.at + ATTRIBUTES, attributes, true);
     // For a few bytes, a loop is faster than a view and `set`.
-    for (let at = 0, to = this.nameAt; at < length; at++) target[to + at] = bytes[at] as number;
+    for (let at = 0, to = this.at + HEAD_BYTES; at < length; at++)
+      target[to + at] = bytes[at] as number;
   }
 
   writeCounts(revision: number, number: number, dot: number, parent: number): void {
@@ -250,7 +253,7 @@ export class RowCursor {
   }
 
   writeContent(content: Uint8Array): void {
-    this.slab.bytes.set(content, this.nameAt + this.nameBytes);
+    this.slab.bytes.set(content, this.at + HEAD_BYTES + this.nameBytes);
   }
 
   writeExtras(extras: Uint8Array): void {

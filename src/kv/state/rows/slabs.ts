@@ -6,7 +6,9 @@ import { assert } from '../../../lib/assert.ts';
 const MIN_SLAB_BYTES = 8 * 1024;
 const MAX_SLAB_BYTES = 256 * 1024;
 /** An address has 16 bits for the slab, and 16 for the offset in multiples of this. */
-const ALIGNMENT = 4;
+export const ALIGNMENT = 4;
+export const OFFSET_BITS = 16;
+export const OFFSET_MASK = 0xffff;
 const MAX_SLABS = 0x1_0000;
 /** Compaction starts when the garbage exceeds this share of the live bytes. */
 const MAX_GARBAGE_SHARE = 1 / 8;
@@ -33,12 +35,12 @@ export class Slab {
   }
 }
 
-export function slabOf(address: number): number {
-  return address >>> 16;
+function slabOf(address: number): number {
+  return address >>> OFFSET_BITS;
 }
 
-export function offsetOf(address: number): number {
-  return (address & 0xffff) * ALIGNMENT;
+function offsetOf(address: number): number {
+  return (address & OFFSET_MASK) * ALIGNMENT;
 }
 
 export class Slabs {
