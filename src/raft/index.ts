@@ -75,6 +75,7 @@ export type {
   SnapshotProgress,
   SnapshotReceived,
   SnapshotRefused,
+  SnapshotReleased,
   SnapshotTaken,
   Stall,
   Start,
