@@ -54,6 +54,10 @@ export class Meter {
     this.#applicable = state.applied;
   }
 
+  get turnTakers(): readonly [Meter, CoreMeter, RequestMeter] {
+    return [this, this.core, this.requests];
+  }
+
   beginTurn(lateMs: number): void {
     this.counting.turns++;
     this.turnLatenessMs.record(lateMs);
