@@ -157,7 +157,7 @@ function leadingOf(state: RaftState): readonly unknown[] {
     [each.match, each.next, each.stream, each.sent, each.sentAtHeartbeat, each.commitSent],
     [Math.abs(each.wallOffsetMs) <= state.options.maxClockOffsetMs],
     each.heardRound >= (reads.batch?.round ?? 0),
-    [each.missing, each.patience, absenceOf(state, each)],
+    [each.receivedAtHeartbeat, each.missing, each.patience, absenceOf(state, each)],
     [each.stranger, timeLeft(state, each.dropAtMs)],
     each.catchUp && [each.catchUp.target, each.catchUp.done, ageOf(state, each.catchUp.startMs)],
     each.inflight,

@@ -37,6 +37,8 @@ export interface Progress {
   sent: number;
   /** `sent` as it was at the last heartbeat. */
   sentAtHeartbeat: number;
+  /** How far the follower had received the stream when it answered the last heartbeat. */
+  receivedAtHeartbeat: number;
   /**
    * The number of heartbeats in a row that found something missing, and how many it takes to send
    * it again.
@@ -95,6 +97,7 @@ export function createProgress(next: number, now: number, stream: number): Progr
     stream,
     sent: 0,
     sentAtHeartbeat: 0,
+    receivedAtHeartbeat: 0,
     missing: 0,
     patience: 1,
     commitSent: 0,

@@ -65,6 +65,8 @@ export class Sender {
     }
     const cold = this.#cold.get(to);
     if (cold !== undefined) {
+      // The core has gone back, and will ask for all later entries again. The first is being read.
+      while (cold.length > 1 && (cold.at(-1)?.from ?? 0) >= message.from) cold.pop();
       cold.push(message);
       return;
     }
@@ -110,13 +112,13 @@ export class Sender {
   async #read(to: MemberId, append: Append): Promise<readonly LogEntry[]> {
     const { from, until } = append;
     const { limits, store, window } = this.#parts;
-    const entries: LogEntry[] = [];
+    let entries: readonly LogEntry[] = [];
     for (let next = from; next < until; next = from + entries.length) {
       const recent = window.slice(next, until);
       // Entries that are in memory may not be in the store yet.
       const stored = Math.min(until, window.first);
       try {
-        entries.push(...(recent ?? (await store.read(next, stored, limits.maxAppendBytes))));
+        entries = entries.concat(recent ?? (await store.read(next, stored, limits.maxAppendBytes)));
       } catch (cause) {
         if (this.#isCurrent(to, append)) throw storeError('read', cause);
         return entries;

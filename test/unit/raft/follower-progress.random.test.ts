@@ -27,6 +27,7 @@ describe('the progress of a follower', () => {
       stream: 1,
       sent: 0,
       sentAtHeartbeat: 0,
+      receivedAtHeartbeat: 0,
       missing: 0,
       patience: 1,
       commitSent: 0,

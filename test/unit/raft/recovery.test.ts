@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { termAt } from '../../../src/raft/index.ts';
-import { exchange, type Letter } from '../../support/raft/exchange.ts';
+import { exchange, type Letter, lettersOf } from '../../support/raft/exchange.ts';
 import {
   ack,
   makeLeader,
@@ -110,6 +110,24 @@ describe('a lost append', () => {
     expect(count(letters, 'append-reject')).toBe(1);
     expect(follower.state.log.last).toBe(3);
     expect(progress(leader, 'b').match).toBe(3);
+  });
+});
+
+describe('appends that are late', () => {
+  it('are not sent again while one arrives between two heartbeats', () => {
+    const [leader, follower] = pair();
+    const late = [1, 2, 3, 4].flatMap(() => {
+      leader.propose(1);
+      return lettersOf(leader).filter(({ to }) => to === 'b');
+    });
+    expect(count(late, 'append')).toBe(4);
+    for (const { entries, message } of late) {
+      beat(leader);
+      expect(count(exchange([leader, follower], leader), 'append')).toBe(0);
+      follower.receive('a', message, entries);
+      exchange([leader, follower], follower);
+    }
+    expect(progress(leader, 'b')).toMatchObject({ match: 5, mode: 'replicate' });
   });
 });
 

@@ -198,6 +198,25 @@ describe('entries', () => {
     expect(bench.sent.at(-1)).toBe('b entries append [9@1]');
   });
 
+  it('that the core sends again while the store is read are read once', async () => {
+    const bench = new Bench(7, 10);
+    for (const from of [1, 3, 5, 3, 5]) bench.append(from, from + 2);
+    for (const at of [0, 1, 2]) await bench.answer(at, entriesOf(2 * at + 1, 2 * at + 3));
+    expect(bench.store.reads).toHaveLength(3);
+    expect(bench.sent).toEqual([
+      'b entries append [1@1 2@1]',
+      'b entries append [3@1 4@1]',
+      'b entries append [5@1 6@1]',
+    ]);
+  });
+
+  it('may be more than a call takes as arguments', async () => {
+    const bench = new Bench(200_001, 200_001);
+    bench.append(1, 200_001);
+    await bench.answer(0, entriesOf(1, 200_001));
+    expect([bench.failed, bench.frames.length]).toEqual([[], 1]);
+  });
+
   it('are not sent when their stream ended while they were read', async () => {
     const bench = new Bench(7, 10);
     bench.append(5, 7);

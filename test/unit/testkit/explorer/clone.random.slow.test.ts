@@ -142,6 +142,7 @@ const numbers = [
   'stream',
   'sent',
   'sentAtHeartbeat',
+  'receivedAtHeartbeat',
   'missing',
   'patience',
   'commitSent',
