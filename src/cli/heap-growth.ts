@@ -32,8 +32,7 @@ export function tuneHeapGrowth(): void {
   }).observe({ entryTypes: ['gc'] });
 }
 
-function isFullCollection({ detail }: { readonly detail?: unknown }): boolean {
-  return (
-    (detail as { readonly kind?: number } | undefined)?.kind === constants.NODE_PERFORMANCE_GC_MAJOR
-  );
+function isFullCollection(entry: object): boolean {
+  const { detail } = entry as { readonly detail?: { readonly kind?: number } };
+  return detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR;
 }

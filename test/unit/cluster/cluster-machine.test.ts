@@ -183,8 +183,8 @@ test('every optional method of a StateMachine reaches keys and custom machines',
   const contract = readFileSync('src/contracts/state-machine.ts', 'utf8');
   const [body] = /export interface StateMachine<.*?\n}/s.exec(contract);
   const optional = [...body.matchAll(/^ {2}(?:readonly )?(\w+)\?/gm)].map(([, name]) => name);
-  // Neither kind of machine has the first two, which cannot be passed on for one part of a log.
-  const absent = ['applyBatch', 'lastApplied', 'input'];
+  // Neither kind of machine has the first three, which cannot be passed on for one part of a log.
+  const absent = ['applyBatch', 'lastApplied', 'syncApplied', 'input'];
   const fields = ['version', 'returnsCopies'];
   // The tests of `snapshotParts` and of `LargeMap` cover these.
   const incremental = ['changesSince', 'restoreChanges'];

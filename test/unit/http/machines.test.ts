@@ -67,7 +67,7 @@ test('a refused call over HTTP names its cause, and changes nothing', async () =
     [post('/shop/order', `"${'x'.repeat(3_000_000)}"`), 413, /bytes/],
     [post('/shop/order', `[${'{},'.repeat(300_000)}0]`), 413, /objects and arrays/],
     [post('/shop/order', JSON.stringify({ ...Array(70_000).fill(0) })), 413, /dictionaries/],
-    [post('/shop/order?consistency=local'), 400, /accepted: none/],
+    [post('/shop/order?consistency=local'), 400, /accepted: typed/],
     [post('/shop/counted', '{"count":"1"}'), 400, /shop.counted: input.count/],
     [post('/total/propose', '"1"'), 400, /total.propose: command/],
     [post('/private/propose', '1'), 403, /property input/],
