@@ -122,15 +122,17 @@ export class FrameCodec {
   /** Throws ERR_FRAME, and no other error, for bytes that this version does not write. */
   decode(bytes: Uint8Array): ReceivedFrame {
     const reader = new ByteReader(bytes);
-    const { boot, cluster, incarnation, kind } = readHeader(reader);
+    const { boot, clusterAt, incarnation, kind } = readHeader(reader);
     for (let at = 0; at < this.#known; at++) {
-      if (cluster[at] !== this.#origin.cluster[at]) {
+      if (bytes[clusterAt + at] !== this.#origin.cluster[at]) {
         throw frameError('it belongs to another cluster');
       }
     }
     const frame = decodeKind(reader, kind);
     reader.end();
-    if (this.#known < CLUSTER_BYTES) this.#join(cluster, kind);
+    if (this.#known < CLUSTER_BYTES) {
+      this.#join(bytes.subarray(clusterAt, clusterAt + CLUSTER_BYTES), kind);
+    }
     return { boot, incarnation, frame };
   }
 

@@ -51,8 +51,10 @@ export interface FrameOrigin {
   readonly boot: number;
 }
 
-export interface FrameHeader extends FrameOrigin {
+export interface FrameHeader extends Omit<FrameOrigin, 'cluster'> {
   readonly kind: FrameKind;
+  /** Where the bytes of the cluster begin in the frame. */
+  readonly clusterAt: number;
 }
 
 /** magic u16 · version u8 · kind u8 · group u32 · cluster u64 · incarnation u53 · boot u53. */
@@ -85,10 +87,10 @@ export function readHeader(reader: ByteReader): FrameHeader {
   const number = start & 0xff;
   const group = reader.u32();
   if (group !== SINGLE_GROUP) throw frameError(`unknown group ${group}`);
-  const cluster = reader.bytes(8);
+  const clusterAt = reader.skip(8);
   const kind = kindsByNumber.get(number);
   if (kind === undefined) throw frameError(`unknown frame kind ${number}`);
   const incarnation = reader.u53();
   if (incarnation === 0) throw frameError('it comes from no store');
-  return { kind, cluster, incarnation, boot: reader.u53() };
+  return { kind, clusterAt, incarnation, boot: reader.u53() };
 }

@@ -129,7 +129,7 @@ export function sendChunks(state: RaftState): void {
 /** When the rate allows the next chunk; Infinity when no follower waits for one. */
 export function chunksDueMs(state: RaftState, leading: Leading): number {
   for (const progress of leading.progress.values()) {
-    if (hasRoom(state, progress)) return leading.chunksDueMs;
+    if (progress.sending !== undefined && hasRoom(state, progress)) return leading.chunksDueMs;
   }
   return Number.POSITIVE_INFINITY;
 }

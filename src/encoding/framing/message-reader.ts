@@ -38,6 +38,7 @@ export class MessageReader {
         rest = this.#hold(rest, take);
       } else {
         if (!take(kindOf(rest), rest.subarray(HEADER_BYTES, total))) return;
+        if (total === rest.length) return;
         rest = rest.subarray(total);
       }
     }

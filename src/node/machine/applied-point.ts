@@ -39,25 +39,17 @@ export const FEATURES = 2;
 
 export class AppliedPoint {
   index = 0;
+  features = 1;
+  machineVersion = 1;
   #term = 0;
   #timeMs = 0;
   /** How far the time of day is ahead of log time, in the entries of one term; 0 in all others. */
   #aheadMs = 0;
   #aheadTerm = 0;
-  #features = 1;
-  #machineVersion = 1;
   #members: AppliedAt['members'];
 
   constructor(at: AppliedAt) {
     this.moveTo(at);
-  }
-
-  get machineVersion(): number {
-    return this.#machineVersion;
-  }
-
-  get features(): number {
-    return this.#features;
   }
 
   /** The time of day when the leader appended the entry, in ms. */
@@ -71,8 +63,8 @@ export class AppliedPoint {
       index: this.index,
       ...last,
       wallMs: this.wallMsOf(last),
-      features: this.#features,
-      machineVersion: this.#machineVersion,
+      features: this.features,
+      machineVersion: this.machineVersion,
       members: this.#members,
     };
   }
@@ -81,10 +73,10 @@ export class AppliedPoint {
     this.index = index;
     this.#aheadMs = wallMs - timeMs;
     this.#aheadTerm = term;
-    this.#features = features;
+    this.features = features;
     this.#term = term;
     this.#timeMs = timeMs;
-    this.#machineVersion = machineVersion;
+    this.machineVersion = machineVersion;
     this.#members = members;
   }
 
@@ -106,8 +98,8 @@ export class AppliedPoint {
       this.#aheadMs = wanted.wallMs - timeMs;
       this.#aheadTerm = term;
     }
-    this.#features = Math.max(this.#features, wanted.features);
-    this.#machineVersion = Math.max(this.#machineVersion, wanted.machineVersion);
+    this.features = Math.max(this.features, wanted.features);
+    this.machineVersion = Math.max(this.machineVersion, wanted.machineVersion);
   }
 }
 

@@ -60,7 +60,7 @@ export class StoreRecord {
     const { clock, electionMinMs } = this.#options;
     const { silentUntilMs, snapshots } = this.#state;
     // Once the promises of earlier runs have expired, only the promise of this run is left.
-    if (clock.now() >= silentUntilMs && this.#identity.patienceMs !== electionMinMs) {
+    if (this.#identity.patienceMs !== electionMinMs && clock.now() >= silentUntilMs) {
       this.#identity = { ...this.#identity, patienceMs: electionMinMs };
       this.#isUnwritten = true;
     }
