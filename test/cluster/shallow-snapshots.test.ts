@@ -254,6 +254,19 @@ describe('a database that is older than its shallow snapshot', () => {
   });
 });
 
+describe('a database whose folder is lost', () => {
+  test('the refused start leaves the new folder empty, so the member can still join', async () => {
+    const { c } = await start('abc');
+    await fleet.stop('c');
+    const storage = new MemoryStorage();
+    const refused = fleet.start('c', { storage });
+    await expect(refused).rejects.toThrow(/belongs to another folder/);
+    c.replace(EMPTY);
+    await fleet.world.value(fleet.start('c', { storage, bootstrap: undefined, join: true }));
+    expect(node('c').status()).toMatchObject({ waitsToBeAdded: true, voters: [] });
+  });
+});
+
 describe('offline tools and shallow snapshots', () => {
   const first = { cluster: 'again', id: 'a', address: 'a' };
 

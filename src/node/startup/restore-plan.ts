@@ -49,6 +49,17 @@ export function planRestore(found: FoundAtStartup): RestorePlan {
   return { restore: 'library', keptUpTo: Math.max(kept, from) };
 }
 
+/**
+ * Throws ERR_STORE_CORRUPT if the machine has data that an empty store cannot explain. The store is
+ * not set up before this check, or the next start would ignore `bootstrap` and `join`.
+ */
+export function checkFitsEmptyStore(kept: LogPosition | undefined): void {
+  // `bootstrap` writes entry 1, and `planRestore` compares that one.
+  if (kept === undefined || kept.index <= 1) return;
+  const says = `the state machine has applied entry ${kept.index} of term ${kept.term}`;
+  throw corrupt(`${says}; the store is empty. ${REMEDY}`);
+}
+
 function planShallow(
   kept: LogPosition | undefined,
   synced: LogPosition,

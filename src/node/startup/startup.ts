@@ -33,7 +33,13 @@ import {
 import type { CheckedOptions } from '../options/options.ts';
 import { snapshotOptions } from '../options/snapshot-settings.ts';
 import type { RosterEntry } from '../peers/roster.ts';
-import { describeGap, type FoundAtStartup, planRestore, readLastApplied } from './restore-plan.ts';
+import {
+  checkFitsEmptyStore,
+  describeGap,
+  type FoundAtStartup,
+  planRestore,
+  readLastApplied,
+} from './restore-plan.ts';
 
 export interface Startup {
   readonly identity: StoreIdentity;
@@ -86,9 +92,11 @@ export async function startUp(options: Options): Promise<Startup> {
   await loadChecksum();
   try {
     const found = await storeCall('load', () => log.load());
-    const opened = await open(await loadState(found, snapshots), options);
-    const { identity, members, stored } = opened;
+    const loaded = await loadState(found, snapshots);
     const lastApplied = await readLastApplied(options.stateMachine);
+    if (found.meta === undefined) checkFitsEmptyStore(lastApplied);
+    const opened = await open(loaded, options);
+    const { identity, members, stored } = opened;
     const { snapshot } = stored;
     const lastEffect = snapshot && lastEffectOf(snapshot);
     const synced = snapshot && decodeSnapshotHeader(snapshot.header).synced;
