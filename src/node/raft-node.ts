@@ -318,7 +318,8 @@ export class RaftNode<C, R, Q = never, A = never>
     const hold: SnapshotHold = {};
     const snapshot = (signal: AbortSignal) => this.#takeSnapshot({ ...wait, signal }, hold);
     const copy = (signal: AbortSignal) => this.#engine.backUp(to, hold, signal);
-    return runBackup(failure, wait.signal, snapshot, copy).finally(() => hold.release?.());
+    const done = runBackup(failure, wait.signal, snapshot, copy, () => this.#engine.checkOpen());
+    return done.finally(() => hold.release?.());
   }
 
   /** Makes this member campaign now. While a leader is alive its followers refuse their votes. */

@@ -176,6 +176,22 @@ describe('whole copies of a machine with shallow snapshots', () => {
     expect(String(Buffer.concat(chunks))).toContain('["c0","c1"]');
     expect([a.copies, kept()?.length]).toEqual([1, 1]);
   });
+
+  test('a backup that the close of its node interrupts rejects with ERR_CLOSED', async () => {
+    await start('a');
+    const { snapshots } = diskOf('a');
+    let fail: (() => void) | undefined;
+    vi.spyOn(snapshots, 'read').mockImplementation(async function* () {
+      yield await new Promise<never>((_, reject) => {
+        fail = () => reject(new CoxswainError('ERR_STORE_FAILED', 'the snapshot store is closed'));
+      });
+    });
+    const done = node('a').backup(new Writable({ write: (_chunk, _, next) => next() }));
+    await fleet.world.clock.until(() => fail !== undefined);
+    await fleet.stop('a');
+    fail?.();
+    await expect(done).rejects.toMatchObject({ code: 'ERR_CLOSED' });
+  });
 });
 
 describe('a database that is older than its shallow snapshot', () => {

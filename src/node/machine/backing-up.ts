@@ -66,13 +66,15 @@ export function watchTarget(target: BackupTarget): AbortSignal {
 
 /**
  * Takes a snapshot, and copies it. Both end when the target has failed, which rejects with the
- * target's error, or when the caller's signal aborts, which rejects with ERR_ABORTED.
+ * target's error, or when the caller's signal aborts, which rejects with ERR_ABORTED. `checkOpen`
+ * throws if the node has ended.
  */
 export async function runBackup(
   failure: AbortSignal,
   signal: AbortSignal | undefined,
   takeSnapshot: (signal: AbortSignal) => Promise<unknown>,
   copy: (signal: AbortSignal) => Promise<LogPosition>,
+  checkOpen: () => void,
 ): Promise<LogPosition> {
   failure.throwIfAborted();
   const stop = new AbortController();
@@ -88,7 +90,10 @@ export async function runBackup(
     await takeSnapshot(stop.signal);
     return await copy(stop.signal);
   } catch (error) {
-    throw stop.signal.aborted ? stop.signal.reason : error;
+    const cause: unknown = stop.signal.aborted ? stop.signal.reason : error;
+    // A node that ends closes its store, so the snapshot cannot be read any more.
+    if (cause instanceof CoxswainError && cause.code === 'ERR_STORE_FAILED') checkOpen();
+    throw cause;
   } finally {
     for (const cancel of cancels) cancel();
   }
