@@ -18,6 +18,8 @@ export interface BulkReview<T> {
 
 export interface ReviewedPlan extends RollbackPlan {
   readonly warnings?: readonly string[];
+  /** The keys that an import leaves with another value than the file's. */
+  readonly kept?: readonly string[];
 }
 
 /** The values of this many keys are shown without being asked for. */
@@ -25,6 +27,7 @@ const SHOWN_AT_ONCE = 5;
 const OVERTAKEN =
   'These keys were changed after the comparison. This is the new difference. If a program keeps ' +
   'writing here, stop it, or choose a prefix.';
+const NOTHING_LEFT = 'These keys were changed after the comparison, and nothing is left to do.';
 
 export abstract class BulkEdit<T extends KeyPrefix = KeyPrefix> extends Edit {
   namespace: string;
@@ -91,10 +94,14 @@ export abstract class BulkEdit<T extends KeyPrefix = KeyPrefix> extends Edit {
     const { plan, target } = this.reviewed;
     const done = await this.attempt(() => this.send(target, { reason, revision: plan.revision }));
     if (this.isUncertain) this.#before ??= plan.revision;
-    if (done === undefined) await this.#compare(target);
-    if (done === undefined && !this.changesNothing) {
-      this.problem ||= OVERTAKEN;
-      return;
+    if (done === undefined) {
+      const { kept = [] } = await this.#compare(target);
+      // Somebody else may have left nothing to change, also by creating a key that is then kept.
+      const mayBeOurs = this.isUncertain && kept.length <= (plan.kept?.length ?? 0);
+      if (!this.changesNothing || !mayBeOurs) {
+        this.problem ||= this.changesNothing ? NOTHING_LEFT : OVERTAKEN;
+        return;
+      }
     }
     this.isUncertain = false;
     const { undoRevision = plan.revision, undoShortages } = done ?? plan;
@@ -103,10 +110,11 @@ export abstract class BulkEdit<T extends KeyPrefix = KeyPrefix> extends Edit {
     this.result = `${this.summary(target, done ?? plan)}${undoShortages.length === 0 ? undo : ''}`;
   }
 
-  async #compare(target: T): Promise<void> {
+  async #compare(target: T): Promise<ReviewedPlan> {
     const plan = await this.send(target);
     this.reviewed = { target, plan, differences: new Map() };
     await Promise.all(plan.changes.slice(0, SHOWN_AT_ONCE).map(({ key }) => this.show(key)));
+    return plan;
   }
 }
 

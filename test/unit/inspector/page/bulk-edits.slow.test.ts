@@ -68,6 +68,19 @@ describe('an import', () => {
     expect([(await get('a')).status, (await get('late')).status]).toEqual([200, 404]);
   });
 
+  test.each([
+    ['refused', []],
+    ['lost', [loseRequest]],
+  ])('that was %s does not claim a key that somebody else has created', async (_, losses) => {
+    const { get, interceptors, preview, put } = await page();
+    const edit = await preview({ text: '{"a":1}', overwrites: false });
+    await put('a', '99');
+    interceptors.push(...losses);
+    await edit.advance();
+    expect([edit.result, (await get('a')).text]).toEqual(['', '99']);
+    expect(edit.reviewed.plan.warnings).toEqual([expect.stringMatching(/1 key keeps.*: a\./)]);
+  });
+
   test('previews the values that it would write, and names those that it keeps', async () => {
     const { preview, put } = await page();
     await put('a', '1');
@@ -108,4 +121,14 @@ test('a deletion spares other prefixes, and a key that its review did not show',
   await edit.advance();
   expect(edit.result).toMatch(/^2 keys are deleted/);
   expect([(await get('a/1')).status, (await get('b/1')).status]).toEqual([404, 200]);
+});
+
+test('a deletion that somebody else has done first does not offer to undo their work', async () => {
+  const { curl, deletion, put } = await page();
+  await put('a/1', '1');
+  const edit = await deletion('a/');
+  await curl('DELETE /v1/keys/shop/a/1');
+  await edit.advance();
+  expect(edit).toMatchObject({ result: '', changesNothing: true, isUncertain: false });
+  expect(edit.problem).toMatch(/changed after the comparison/);
 });
