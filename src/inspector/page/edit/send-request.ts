@@ -8,6 +8,8 @@ export interface ApiRequest {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array;
   readonly timeoutMs?: number;
+  /** A path in a machine's state. An error message that begins with it keeps its case. */
+  readonly subject?: string | undefined;
 }
 
 export interface ApiResponse {
@@ -54,7 +56,7 @@ export class ApiError extends Error {
 export async function sendRequest(
   url: string,
   token: string,
-  { body, headers, method = 'GET', query = {}, timeoutMs = TIMEOUT_MS }: ApiRequest,
+  { body, headers, method = 'GET', query = {}, subject, timeoutMs = TIMEOUT_MS }: ApiRequest,
 ): Promise<ApiResponse> {
   const pairs = Object.entries(query).filter(([, value]) => value !== undefined);
   const search = new URLSearchParams(pairs.map(([name, value]) => [name, String(value)]));
@@ -74,7 +76,7 @@ export async function sendRequest(
   } catch {
     throw new ApiError(0, NO_ANSWER);
   }
-  if (!response.ok) throw errorOf(response.status, text);
+  if (!response.ok) throw errorOf(response.status, text, subject);
   const json = (verbatim: readonly string[] = ['value']) => {
     try {
       return JSON.parse(quoteFields(text, verbatim));
@@ -93,10 +95,13 @@ export function segment(name: string): string {
   return encodeURIComponent(name);
 }
 
-function errorOf(status: number, text: string): ApiError {
+function errorOf(status: number, text: string, subject = ''): ApiError {
   try {
     const sent: SentError = JSON.parse(text).error;
-    const sentence = sent.message.replace(/^./, (first) => first.toUpperCase());
+    const { message } = sent;
+    const [field] = subject.split('/');
+    const isPath = message.startsWith(`${field} `) || message.startsWith(`${field}/`);
+    const sentence = isPath ? message : message.replace(/^./, (first) => first.toUpperCase());
     return new ApiError(status, sentence.replace(/\.?$/, '.'), sent);
   } catch {
     if (status >= 500) return new ApiError(status, `${NO_ANSWER} The status is ${status}.`);

@@ -94,7 +94,7 @@ export class MachineApi {
   }
 
   state(query: DataQuery): Promise<SeenPage> {
-    return this.#data('state', { query });
+    return this.#data('state', { query, subject: `${query['path'] ?? ''}` });
   }
 
   timers(query: DataQuery): Promise<DataPage<SeenTimer>> {
@@ -114,11 +114,12 @@ export class MachineApi {
   }
 
   /** `old` and `value` must be valid JSON. They are not parsed, which would round a long number. */
-  patch({ old, value, ...fields }: PatchBody): Promise<{ id: number }> {
+  patch({ old, value, ...fields }: PatchBody, subject?: string): Promise<{ id: number }> {
     const before = old === undefined ? '"new":true' : `"old":${old}`;
     const after = value === undefined ? '"delete":true' : `"value":${value}`;
     const change = fields.undo === undefined ? `,${before},${after}` : '';
-    return this.#data('patches', posting(`${JSON.stringify(fields).slice(0, -1)}${change}}`));
+    const request = posting(`${JSON.stringify(fields).slice(0, -1)}${change}}`);
+    return this.#data('patches', { ...request, subject });
   }
 
   /** A member refuses `consistency` for a command, which a release may have made of this name. */

@@ -3,6 +3,7 @@
 // A patch names the old value, the machine's version, and the latest patch that the page has seen.
 // The old value alone would not make it safe to repeat: deleting the first item of `[1, 1]` would
 // succeed twice. With the latest patch, only the very next one in the list can be ours.
+import { clip } from '../../../lib/clip.ts';
 import { compactJson } from '../diff.ts';
 import { draftOf, faultOf, textContent, type ValueDraft } from '../edit/content.ts';
 import { Edit, type EditParts } from '../edit/edit.ts';
@@ -23,6 +24,7 @@ export type PatchIntent =
   | { readonly kind: 'set' | 'delete' | 'add'; readonly path: string }
   | { readonly kind: 'undo'; readonly path: string; readonly patch: SeenPatch };
 
+const MAX_SHOWN = 200;
 const OVERTAKEN = 'Another patch came first, and nothing of yours was saved. Try again.';
 
 export class PatchEdit extends Edit<MachineApi> {
@@ -108,7 +110,7 @@ export class PatchEdit extends Edit<MachineApi> {
     const body = { ...change, old, value, reason, version: this.#version, after: this.#latest };
     this.#sent.push(body);
     try {
-      const answer = await this.attempt(() => this.parts.api.patch(body));
+      const answer = await this.attempt(() => this.parts.api.patch(body, path));
       if (answer !== undefined) return this.#finish(answer.id);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
@@ -121,9 +123,20 @@ export class PatchEdit extends Edit<MachineApi> {
     }
     const outcome = await this.#readAgain();
     if (outcome === 'overtaken') this.problem = OVERTAKEN;
+    if (outcome === 'same') await this.#explainUndo();
     if (outcome !== 'changed') return;
     this.problem = '';
     if (this.hasDraft) this.step = 'input';
+  }
+
+  /** The member's advice to read the value again does not help an undo, whose old value is fixed. */
+  async #explainUndo(): Promise<void> {
+    const { intent, path, problem } = this;
+    if (intent.kind !== 'undo' || !problem.endsWith('read it again.')) return;
+    const { value } = await this.parts.api.state({ path, limit: 1 });
+    const now = value === undefined ? '' : ` It is now ${clip(value, MAX_SHOWN)}.`;
+    const why = `The value has changed since patch ${intent.patch.id}, so nothing was undone.`;
+    this.problem = `${why}${now} To replace it, edit it under State.`;
   }
 
   /** Reads the latest patch and then the value, and tells what has happened since the last time. */

@@ -67,7 +67,15 @@ test('an undo of a value that has changed since is refused, and says why', async
   const edit = await begin({ kind: 'undo', path: 'count', patch });
   await edit.advance();
   expect([edit.result, edit.isUncertain, await read('count')]).toEqual(['', false, '7']);
-  expect(edit.problem).toMatch(/does not have the old value/);
+  expect(edit.problem).toMatch(/changed since patch 1.*It is now 7\./);
+});
+
+test('a refusal that begins with a path does not change its case', async () => {
+  const { begin } = await editableOffice();
+  const twice = await begin({ kind: 'add', path: 'seats' }, '"ben"', { key: '12' });
+  await twice.advance();
+  expect(twice.problem).toBe('seats/~=12 exists.');
+  expect((await begin({ kind: 'set', path: 'gone/x' })).problem).toMatch(/^gone does not exist/);
 });
 
 test('a change of type needs consent, which does not outlast another review', async () => {
