@@ -1,10 +1,13 @@
 // The tabs for machines and keys in a real browser, also with a million entries and with odd data.
 import { execFileSync } from 'node:child_process';
+import { utimesSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { defineMachine, LargeMap } from 'coxswain';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { Browser, findBrowser } from '../../support/browser/browser.ts';
 import { Visitor } from '../../support/browser/visitor.ts';
 import { Office, officeParts } from '../../support/cluster/office.ts';
+import { tempFolder } from '../../support/front-door/members.ts';
 import { listen } from '../../support/http/served.ts';
 import { loseRequest, loseResponse, secret } from '../../support/inspector/editing.ts';
 import { tourKeys } from '../../support/inspector/key-tour.ts';
@@ -162,6 +165,57 @@ test('a patch outlasts a conflict and a lost request, and says when it is not kn
   await anna.press('Save');
   await anna.sees(/Saved as patch 1/);
   expect(await read('count')).toBe('2');
+});
+
+test('an import outlasts a cancelled file picker, and reads a corrected file', async () => {
+  const { url } = await editableOffice();
+  const file = join(tempFolder(), 'in.json');
+  writeFileSync(file, '{"a":,}');
+  utimesSync(file, 1, 1);
+  const anna = await signIn(browser, url, 'anna', { namespace: 'shop' });
+  const field = `document.querySelector('[type=file]')`;
+  await anna.press('Import');
+  await anna.isAt('File');
+  await anna.tab.read(`${field}.dispatchEvent(new Event('cancel', { bubbles: true }))`);
+  expect(await anna.text()).toMatch(/Import a file/);
+  await anna.tab.chooseFile(file);
+  await anna.press('Preview');
+  await anna.sees(/invalid JSON/);
+  writeFileSync(file, '{"a":1}');
+  await anna.press('Preview');
+  await anna.sees(/Choose it again/);
+  await anna.tab.read(`${field}.focus()`);
+  await anna.tab.chooseFile(file);
+  await anna.press('Preview');
+  await anna.sees(/creates 1 key/);
+});
+
+test('the second click of a double click does not confirm a new difference', async () => {
+  const { office, read, url } = await editableOffice();
+  await office.put(['queue', ['a', 'b']]);
+  const anna = await visit(url, 'anna', { path: 'queue' });
+  const button = `document.querySelector('dialog .primary')`;
+  const click = (detail: number) =>
+    anna.tab.read(`${button}.dispatchEvent(new MouseEvent('click', {
+      detail: ${detail}, bubbles: true, cancelable: true })), ${button}.innerText`);
+  await anna.press('Delete queue/0');
+  await anna.fill('Reason', 'why');
+  await office.put(['queue', ['b']]);
+  expect(await click(1)).toBe('Wait…');
+  await anna.sees(/The value has changed.*Reason Delete Cancel/);
+  expect(await click(2)).toBe('Delete');
+  expect(await read('queue')).toBe('["b"]');
+});
+
+test('a search for the beginning of a number in an index says how to find it', async () => {
+  const { url } = await grown((state) => {
+    state.rows = new LargeMap([['r', { seat: 12 }]], { indexes: { seat: { fields: ['seat'] } } });
+  });
+  const anna = await visit(url, 'anna', { path: 'rows', index: 'seat', find: '12' });
+  await anna.sees(/Nothing was found\. Only a text has a beginning/);
+  await anna.choose('Match', 1);
+  await anna.press('Search');
+  await anna.sees(/r object \(1\)/);
 });
 
 test('a page from another origin changes nothing, even with the token', async () => {

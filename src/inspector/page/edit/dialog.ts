@@ -52,7 +52,9 @@ export class EditDialog {
       if (event.key === 'Escape' && !event.isComposing) dismiss(event);
     };
     addEventListener('keydown', press, { signal });
-    element.addEventListener('cancel', dismiss, { signal });
+    // The `cancel` of a file picker bubbles up to the dialog.
+    const cancel = (event: Event) => event.target === element && dismiss(event);
+    element.addEventListener('cancel', cancel, { signal });
     element.addEventListener('close', () => element.showModal(), { signal });
     addEventListener('beforeunload', (event) => this.#isAtRisk && event.preventDefault(), {
       signal,
@@ -122,10 +124,14 @@ export class EditDialog {
       this.draw();
       this.#focus();
     };
+    // Between the clicks of a double click, a conflict may have put another difference in view.
+    const ignoreRepeat = (event: MouseEvent) => {
+      if (event.detail > 1) event.preventDefault();
+    };
     // A disabled button would lose the focus.
     return html`<p class="buttons">
       <button class=${isReview && isDestructive ? 'primary destructive' : 'primary'}
-        ?hidden=${isReview && edit.changesNothing} aria-disabled=${edit.isBusy}
+        ?hidden=${isReview && edit.changesNothing} aria-disabled=${edit.isBusy} @click=${ignoreRepeat}
         >${edit.isBusy ? 'Wait…' : label}</button>
       <button type="button" ?hidden=${!isReview || input === undefined} @click=${back}>Back</button>
       <button type="button" class="cancel" @click=${() => this.#dismiss()}>Cancel</button></p>`;

@@ -30,6 +30,7 @@ export function importForm(edit: FileImport): DialogForm {
 }
 
 function importInput(edit: FileImport): TemplateResult {
+  // Choosing the same file again gives its new content, but fires `cancel` in place of `change`.
   const choose = ({ target }: Event) => edit.choose((target as HTMLInputElement).files?.[0]);
   const profiles = textField('Profiles, if it has any', edit.profiles, edit.setter('profiles'));
   const variables = checkbox(
@@ -41,7 +42,7 @@ function importInput(edit: FileImport): TemplateResult {
       ${textField('Namespace', edit.namespace, edit.setter('namespace'))}
       ${textField('Prefix to add to each name', edit.prefix, edit.setter('prefix'))}</div>
     <div class="fields"><label>File<input type="file" ?data-first=${edit.namespace !== ''}
-        @change=${choose}></label>
+        @change=${choose} @cancel=${choose}></label>
       ${selectField('Format', FORMATS, edit.format, edit.setter('format'))}</div>
     <div ?hidden=${edit.file !== undefined}><label>Or paste its text<textarea class="file"
       aria-label="Or paste its text" wrap="off" spellcheck="false" autocapitalize="off"

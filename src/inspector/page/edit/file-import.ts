@@ -14,6 +14,7 @@ const MAX_LISTED = 1000;
 const NAMED_KEPT = 5;
 /** The member's limits. A proxy may break a longer upload off without saying why. */
 const MAX_KIB = { yaml: 32, other: 128 };
+const UNREADABLE = 'The file has changed since it was chosen, or cannot be read. Choose it again.';
 const FORMATS: ReadonlyMap<string, string> = new Map([
   ['json', 'json'],
   ['jsonc', 'json'],
@@ -46,6 +47,7 @@ export class FileImport extends BulkEdit<FileUpload> {
 
   /** The last known extension selects the format, as in `.env.local`. */
   choose(file: ChosenFile | undefined): void {
+    if (file === this.file) return;
     const extensions = file?.name.toLowerCase().split('.').slice(1) ?? [];
     this.file = file;
     this.format = extensions.flatMap((each) => FORMATS.get(each) ?? []).at(-1) ?? this.format;
@@ -61,7 +63,9 @@ export class FileImport extends BulkEdit<FileUpload> {
     if (source.size > most * 1024) {
       throw new Error(`The page imports up to ${most} KiB in this format. Use coxswain import.`);
     }
-    this.#body = new Uint8Array(await source.arrayBuffer());
+    const bytes = await source.arrayBuffer().catch(() => undefined);
+    if (bytes === undefined) throw new Error(UNREADABLE);
+    this.#body = new Uint8Array(bytes);
     await super.review();
   }
 

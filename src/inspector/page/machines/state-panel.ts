@@ -25,6 +25,7 @@ const MATCHES = [
 ] as const;
 const AS_JSON =
   'A number or other JSON is searched as that. To search for a text, put it in quotes.';
+const ONLY_TEXTS = 'Only a text has a beginning. For a number, choose "equals".';
 
 export class StatePanel implements MachinePanel {
   readonly pager: StateBranch;
@@ -143,10 +144,12 @@ export class StatePanel implements MachinePanel {
     const none = next === undefined ? 'Nothing was found.' : 'Nothing was found so far.';
     const unlisted = level === 1 ? '' : printable(partial ?? '');
     const empty = isSearch || next ? none : size === undefined ? unlisted : 'It is empty.';
+    const { index, match, text } = this.#search;
+    const hint = isSearch && index !== '' && text !== '' && match === 'prefix' ? ONLY_TEXTS : '';
     const row = (entry: SeenEntry) => this.#row(branch, entry, level);
     return html`<ul class="tree" aria-busy=${branch.isLoading}
       >${repeat(entries, ({ path }, at) => path ?? at, row)}</ul>
-      ${entries.length === 0 ? html`<p class="soft">${empty}</p>` : ''}
+      ${entries.length === 0 ? html`<p class="soft">${empty} ${hint}</p>` : ''}
       ${pagerButtons(branch, level === 1 ? '' : branch.path)}`;
   }
 
