@@ -131,8 +131,8 @@ export class EditDialog {
     // A disabled button would lose the focus.
     return html`<p class="buttons">
       <button class=${isReview && isDestructive ? 'primary destructive' : 'primary'}
-        ?hidden=${isReview && edit.changesNothing} aria-disabled=${edit.isBusy} @click=${ignoreRepeat}
-        >${edit.isBusy ? 'Wait…' : label}</button>
+        ?hidden=${isReview && edit.changesNothing} aria-disabled=${edit.isBusy}
+        @click=${ignoreRepeat}>${edit.isBusy ? 'Wait…' : label}</button>
       <button type="button" ?hidden=${!isReview || input === undefined} @click=${back}>Back</button>
       <button type="button" class="cancel" @click=${() => this.#dismiss()}>Cancel</button></p>`;
   }

@@ -129,7 +129,7 @@ export class PatchEdit extends Edit<MachineApi> {
     if (this.hasDraft) this.step = 'input';
   }
 
-  /** The member's advice to read the value again does not help an undo, whose old value is fixed. */
+  /** The member advises reading the value again, which does not help an undo. */
   async #explainUndo(): Promise<void> {
     const { intent, path, problem } = this;
     if (intent.kind !== 'undo' || !problem.endsWith('read it again.')) return;
