@@ -155,7 +155,8 @@ export class FileLogStore implements LogStore {
     const content = { meta: isEmpty ? meta : batch.meta, entries: section };
     const record = logFiles.room(recordBytes(head, content));
     const sum = writeRecord(record, head, content, seed, checksum);
-    const startedMs = clock.now();
+    // Files that time their own syncs do so from their first write on.
+    const startedMs = logFiles.lastSyncMs === undefined ? clock.now() : 0;
     const place = await this.#segments.write(record);
     const tookMs = logFiles.lastSyncMs ?? clock.now() - startedMs;
     this.#map.add(change, place, termRuns(entries), isNear(this.#map.lastPlace, place));

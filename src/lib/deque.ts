@@ -68,8 +68,11 @@ export class Deque<T> {
   }
 
   #grow(): void {
-    const bigger = new Array<T | undefined>(this.#ring.length * 2);
-    for (let place = 0; place < this.length; place++) bigger[place] = this.at(place);
+    const ring = this.#ring;
+    const bigger = new Array<T | undefined>(ring.length * 2);
+    for (let place = 0; place < ring.length; place++) {
+      bigger[place] = ring[(this.#head + place) & (ring.length - 1)];
+    }
     this.#ring = bigger;
     this.#head = 0;
   }

@@ -63,9 +63,10 @@ export class Announcer {
     }
     if (this.#state.snapshots.latest !== this.#snapshot) this.#announceSnapshot();
     const heardMs = this.#heardMs;
-    this.#noteContact();
     const told = this.#told;
-    const { commit, leader, role, term } = this.#state;
+    const { commit, following, leader, now, role, term } = this.#state;
+    // A campaign forgets when the old leader was heard, so the time is kept here.
+    this.#heardMs = Math.max(heardMs, role === 'leader' ? now : following.contactMs);
     const changedRole = role !== told.role || term !== told.term;
     const changedLeader = leader !== told.leader;
     const changedCommit = commit !== told.commit;
@@ -77,12 +78,6 @@ export class Announcer {
       this.announce('leader', { leader, term, silentMs });
     }
     if (changedCommit) this.announce('committed', { index: commit });
-  }
-
-  /** A campaign forgets when the old leader was heard, so the time is kept here. */
-  #noteContact(): void {
-    const { following, now, role } = this.#state;
-    this.#heardMs = Math.max(this.#heardMs, role === 'leader' ? now : following.contactMs);
   }
 
   #announceKept(): void {

@@ -48,8 +48,9 @@ export class LostLeader {
   }
 
   expire(nowMs: number): void {
-    if (nowMs < this.nextExpiry()) return;
     const { queue, state, transport } = this.#parts;
+    const silentMs = nowMs - state.following.contactMs;
+    if (silentMs < state.options.electionMinMs || nowMs < this.nextExpiry()) return;
     this.#judgedMs = state.following.contactMs;
     this.#heartbeats = this.#draw();
     const peers = transport.reachability?.() ?? [];
