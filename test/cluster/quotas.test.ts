@@ -91,6 +91,7 @@ test('a follower warns once near a quota and once at it, and has metrics for it'
   const follower = world.node('b');
   const write = async (command) => {
     await world.value(leader.propose(command));
+    await world.clock.advance(100);
     await world.value(follower.read(undefined));
     return warnings.filter((line) => line.startsWith('b: '));
   };

@@ -186,6 +186,7 @@ export class ClusterMachine
   apply(command: ClusterCommand, context: ApplyContext): unknown {
     this.#keysVersion = context.machineVersion;
     this.wallOffsetMs = (context.wallMs ?? context.timeMs) - context.timeMs;
+    if (command?.type === 'machine') return this.#partOf(command).apply(command, context);
     if (command?.type === 'hold-timers' && context.machineVersion >= KV_SINCE.standIns) {
       return this.find(command.machine)?.timers.hold(command.isHeld === true);
     }
@@ -195,7 +196,7 @@ export class ClusterMachine
     if (isSupervision(command) && context.machineVersion >= KV_SINCE.supervision) {
       return this.observer?.apply(command, context);
     }
-    return this.#partOf(command).apply(command, context);
+    return this.#keys.apply(command, context);
   }
 
   query(query: ClusterQuery): unknown {

@@ -1,6 +1,5 @@
 // Runs tasks one at a time, in order. While no task is pending, a task runs at once, and its result
 // needs no promise.
-import { isThenable } from '../../host/index.ts';
 
 export class Mutex {
   #pending = 0;
@@ -12,7 +11,8 @@ export class Mutex {
 
   run<T>(task: () => T | Promise<T>): T | Promise<T> {
     const result = this.isBusy ? this.#last.then(task) : task();
-    if (!isThenable(result)) return result;
+    // Not `isThenable`: it sees values of so many shapes that V8 looks each one up slowly.
+    if (typeof (result as Partial<Promise<T>> | undefined)?.then !== 'function') return result;
     this.#pending++;
     const ended = (result as Promise<T>).finally(() => this.#pending--);
     this.#last = ended.catch(() => undefined);

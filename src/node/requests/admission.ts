@@ -23,7 +23,7 @@ import type { Proposals } from './proposals.ts';
 import type { Ticket } from './ticket.ts';
 
 export interface AdmissionParts<C> {
-  readonly state: Pick<RaftState, 'log' | 'snapshots'>;
+  readonly state: Pick<RaftState, 'log' | 'now' | 'role' | 'snapshots'>;
   readonly options: {
     readonly id: MemberId;
     readonly codec: { readonly command: Pick<Codec<C>, 'decode'> };
@@ -43,6 +43,8 @@ const MIN_UNAPPLIED_BYTES = 128 * 1024;
 /** A member warns at the first share of a quota, and again only after it was below the second. */
 const WARNING_SHARE = 0.8;
 const CLEAR_SHARE = 0.7;
+/** The time between two looks of a follower whose quotas were all below that share. */
+const CALM_LOOK_MS = 100;
 
 const MALFORMED = Symbol('malformed');
 
@@ -56,6 +58,7 @@ interface GuardedCommand {
 export class Admission<C> {
   readonly #parts: AdmissionParts<C>;
   #lookedAt = 0;
+  #lookedMs = 0;
   /** The quotas at that index, if all were far from their limits. */
   #roomy: readonly Quota[] | undefined;
   #warned: 'near' | 'reached' | undefined;
@@ -112,8 +115,12 @@ export class Admission<C> {
 
   /** Every member warns, because each has its own memory and may become the leader. */
   endTurn(): void {
-    const { applied, logger } = this.#parts;
+    const { applied, logger, state } = this.#parts;
     if (applied.index === this.#lookedAt) return;
+    // A follower only warns, so it can wait while all quotas are far from their limits.
+    const isCalm = this.#roomy !== undefined && state.role === 'follower';
+    if (isCalm && state.now < this.#lookedMs + CALM_LOOK_MS) return;
+    this.#lookedMs = state.now;
     this.#lookedAt = applied.index;
     const quotas = this.#quotas();
     const quota = fullestOf(quotas);
