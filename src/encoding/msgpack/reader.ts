@@ -1,6 +1,7 @@
 // A MessagePack reader in plain JavaScript. It has no optional native part, so every installation
 // reads the same value from the same bytes.
 import { Block, Body } from './block.ts';
+import { asciiText, ShortTexts } from './short-texts.ts';
 
 /** The writer stops at 64 levels. The limit is fixed because stacks differ between processes. */
 const MAX_DEPTH = 1000;
@@ -11,7 +12,8 @@ const KEYS = 512;
 
 const NOTHING = new Block(Buffer.alloc(0), false);
 const NO_SOURCE = NOTHING.buffer;
-const fromUnits = String.fromCharCode;
+/** All readers share it, since some read only one value. */
+const SHORT_TEXTS = /* @__PURE__ */ new ShortTexts();
 
 export class MsgpackReader {
   /**
@@ -211,10 +213,10 @@ export class MsgpackReader {
     this.#at = end;
     if (bytes > SHORT_BYTES) return source.toString(undefined, from, end);
     if (bytes === 0) return '';
+    if (bytes <= 8) return SHORT_TEXTS.read(source, from, end);
     let all = 0;
     for (let at = from; at < end; at++) all |= source[at] ?? 0;
     if (all >= 0x80) return source.toString(undefined, from, end);
-    if (bytes <= 8) return asciiText(source, from, bytes);
     return asciiText(source, from, 8) + asciiText(source, from + 8, bytes - 8);
   }
 
@@ -267,25 +269,6 @@ export class MsgpackReader {
     this.#at = from + bytes;
     return from;
   }
-}
-
-/** One to eight bytes of ASCII. One call with all of them makes one string, not one for each. */
-function asciiText(source: Buffer, at: number, bytes: number): string {
-  const a = source[at] ?? 0;
-  if (bytes === 1) return fromUnits(a);
-  const b = source[at + 1] ?? 0;
-  if (bytes === 2) return fromUnits(a, b);
-  const c = source[at + 2] ?? 0;
-  if (bytes === 3) return fromUnits(a, b, c);
-  const d = source[at + 3] ?? 0;
-  if (bytes === 4) return fromUnits(a, b, c, d);
-  const e = source[at + 4] ?? 0;
-  if (bytes === 5) return fromUnits(a, b, c, d, e);
-  const f = source[at + 5] ?? 0;
-  if (bytes === 6) return fromUnits(a, b, c, d, e, f);
-  const g = source[at + 6] ?? 0;
-  if (bytes === 7) return fromUnits(a, b, c, d, e, f, g);
-  return fromUnits(a, b, c, d, e, f, g, source[at + 7] ?? 0);
 }
 
 function dateOf(seconds: number, nanoseconds: number): Date {
