@@ -74,6 +74,6 @@ test('the log for followers is removed when the disk has no room for a snapshot'
   await fleet.world.clock.advance(200);
   expect(kept()).toBe(9);
   freeBytes = MIN_FREE_BYTES + STATE_BYTES / 2;
-  await fleet.world.clock.advance(2200);
+  await fleet.world.clock.advance(200);
   expect(kept()).toBe(0);
 });

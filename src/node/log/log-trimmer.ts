@@ -11,7 +11,7 @@ import type { EventQueue } from '../event-queue.ts';
 import { type DiskOptions, diskOf } from './disk.ts';
 
 export interface LogTrimmerParts {
-  readonly state: Pick<RaftState, 'applied' | 'log' | 'now' | 'snapshots'>;
+  readonly state: Pick<RaftState, 'applied' | 'log' | 'now' | 'role' | 'snapshots'>;
   readonly options: DiskOptions;
   readonly queue: Pick<EventQueue, 'push'>;
 }
@@ -21,7 +21,7 @@ const MIN_FREED_BYTES = 1024 * 1024;
 /** A snapshot has to free this share of its own length, or less while commands are refused. */
 const FREED_SHARE = 1 / 4;
 const FREED_SHARE_IF_LOW = 1 / 16;
-/** With this much room beyond the log, the disk is looked at once in `CALM_MS`. */
+/** With this much room beyond the log, a follower looks at its disk once in `CALM_MS`. */
 const CALM_SPARE_BYTES = 1024 ** 3;
 const CALM_MS = 2000;
 
@@ -61,11 +61,15 @@ export class LogTrimmer {
     queue.push({ type: 'take-snapshot', index: applied, isWhole: false });
   }
 
-  /** Asking for the free space starts a system call, so a disk with much room is asked seldom. */
+  /**
+   * Asking for the free space starts a system call, so a disk with much room is asked seldom. A
+   * leader always asks, because it refuses commands as soon as something else has filled its disk.
+   */
   #isDue(covered: number, newBytes: number): boolean {
+    const { now, role } = this.#parts.state;
     const calm = this.#calm;
-    if (calm === undefined || calm.covered !== covered) return true;
-    return newBytes >= calm.untilBytes || this.#parts.state.now >= calm.untilMs;
+    if (role === 'leader' || calm === undefined || calm.covered !== covered) return true;
+    return newBytes >= calm.untilBytes || now >= calm.untilMs;
   }
 
   #trim(snapshot: string, isLow: boolean): void {
