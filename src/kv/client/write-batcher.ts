@@ -17,9 +17,9 @@ import {
   type WriteBatch,
 } from '../commands/write-batch.ts';
 
-/** Longer batches gain little, and the log keeps a fixed number of entries after a snapshot. */
+/** Longer batches gain little. */
 const MAX_WRITES = 128;
-const MAX_BYTES = 32 * 1024;
+const MAX_BYTES = 128 * 1024;
 /** For the namespace, the content type, the author and the field names. */
 const ENVELOPE_BYTES = 4096;
 const WRITE_FIELDS: ReadonlySet<string> = new Set(['namespace', 'key', 'content', 'contentType']);
@@ -117,7 +117,7 @@ export class WriteBatcher {
     const maxBytes = Math.min(MAX_BYTES, this.#parts.maxBytes() - ENVELOPE_BYTES);
     if (bytes > maxBytes) return undefined;
     if (!fits) {
-      this.#buffer = Buffer.allocUnsafeSlow(8 * MAX_BYTES);
+      this.#buffer = Buffer.allocUnsafeSlow(4 * MAX_BYTES);
       this.#start = 0;
       this.#end = 0;
     }
