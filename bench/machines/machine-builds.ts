@@ -66,9 +66,10 @@ async function measureInMemory(
   { options, progress }: BenchContext,
   folders: readonly string[],
 ): Promise<BuildSamples> {
+  // V8's compiler threads are busy for the first 50 pairs, and their time would count.
   const load = options.smoke
     ? { calls: 300, pairs: 1, warmPairs: 0 }
-    : { calls: 2560, pairs: 31, warmPairs: 20 };
+    : { calls: 2560, pairs: 61, warmPairs: 60 };
   const samples: BuildSamples = [[], []];
   for (let round = 0; round < options.rounds; round++) {
     progress(`machines, round ${round + 1}: one process on both builds`);
