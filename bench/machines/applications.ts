@@ -128,17 +128,18 @@ async function measureMaps(members: Members, smoke: boolean, sample: Sample): Pr
 }
 
 function tableOf(samples: Samples, hasPeer: boolean): Table {
-  const text = (value: number) => (Number.isNaN(value) ? '' : formatNumber(value));
+  const text = (value: number) => (Number.isNaN(value) ? '–' : formatNumber(value));
   const rows = Object.entries(ROWS).map(([name, [other, least, most]]) => {
     const all = samples.get(name as RowName) ?? [];
     const figures = all.map(([figure]) => figure);
     const figure = name === 'elections' ? Math.max(...figures) : median(figures);
     const ratio = median(all.map(([own, against]) => own / against));
     const judged = other === '' ? figure : ratio;
-    const target = least > 0 ? `at least ${least}` : most < Infinity ? `at most ${most}` : '';
+    const target = least > 0 ? `at least ${least}` : most < Infinity ? `at most ${most}` : '–';
     const tone = judged >= least && judged <= most ? 'good' : 'bad';
     const against = text(median(all.map(([, value]) => value)));
-    return [name, text(figure), other, against, text(ratio), { text: target, tone } as const];
+    const cells = [name, text(figure), other || '–', against, text(ratio)];
+    return [...cells, { text: target, tone } as const];
   });
   const missing = 'without BullMQ: it needs redis-server, and npm ci --prefix bench/peers/clients';
   return {
