@@ -111,3 +111,20 @@ test('the error of a command or a query that needs the version names the old mem
   await clock.advance(100);
   await closing;
 });
+
+test('a call that has spent its time waiting for a version is refused without a proposal', async () => {
+  const clock = new ManualClock();
+  const commands = { cancel: { since: 2, run: () => true } };
+  const Orders = defineMachine({ version: 2, state: () => ({}), commands });
+  const machine = Orders.create();
+  const proposed = [];
+  const read = async (query) => machine.query(query);
+  const orders = Orders.on({ clock, read, propose: async (call) => void proposed.push(call) });
+  await expect(clock.run(orders.cancel(undefined, { timeoutMs: 1000 }))).rejects.toMatchObject({
+    code: 'ERR_VERSION_UNSUPPORTED',
+    outcome: 'not-applied',
+    retryable: true,
+    message: expect.stringContaining('needs version 2'),
+  });
+  expect(proposed).toEqual([]);
+});

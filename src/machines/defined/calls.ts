@@ -17,6 +17,7 @@ import {
   type MachineDescription,
   type MachineReply,
   nameOfCall,
+  notInForce,
   QUERY,
   REFUSED,
   refusalIn,
@@ -119,7 +120,12 @@ class MachineCaller {
       if (!this.#commands.has(name)) await this.#checkCommand(name, given);
       await (isBlocked ? inTime(name, earlier, left(), clock) : awaitVersion(earlier));
     };
-    const send = () => this.#send(call, left());
+    const send = async () => {
+      const hasWaitedLong = clock.now() - startMs > (given?.timeoutMs ?? Infinity) / 2;
+      if (since <= this.#version || !hasWaitedLong) return this.#send(call, left());
+      // The same refusal from the cluster might come too late, and leave the outcome unknown.
+      return openReply(name, this.#withLacking(notInForce(since, this.#version)));
+    };
     const isLate = () => isBlocked || (since > 1 && this.#blocked.isBusy);
     return this.#order.send(prepare, () =>
       isLate() ? this.#blocked.send(awaitVersion, send) : send(),

@@ -165,3 +165,11 @@ function copyTree(value: unknown): unknown {
 export function subjectOf(machine: string | undefined, call: string): string {
   return machine === undefined ? call : `${machine}.${call}`;
 }
+
+/** The reply is the same on a member that does not know the name. */
+export function notInForce(since: number, inForce: number): MachineReply {
+  const message =
+    `it needs version ${since} of the state machine, and version ${inForce} is in force; ` +
+    'the version rises once every member runs code that has it';
+  return [REFUSED, 'version', message];
+}

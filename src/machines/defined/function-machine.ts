@@ -24,6 +24,7 @@ import {
   type MachineDescription,
   type MachineReply,
   MIGRATE,
+  notInForce,
   QUERY,
   REFUSED,
   RETURNED,
@@ -456,12 +457,4 @@ function lacksPending(kind: FiredKind, name: string): CoxswainError {
 function outdated(how: 'changed' | 'removed', version: number): MachineReply {
   const message = `version ${version} of the state machine has ${how} it; upgrade this caller`;
   return [REFUSED, 'unknown', message];
-}
-
-/** The reply is the same on a member that does not know the name. */
-function notInForce(since: number, inForce: number): MachineReply {
-  const message =
-    `it needs version ${since} of the state machine, and version ${inForce} is in force; ` +
-    'the version rises once every member runs code that has it';
-  return [REFUSED, 'version', message];
 }
