@@ -57,10 +57,13 @@ test('every exported name has a summary, or is marked as internal', () => {
   const paths = entryPoints.map((path) => join(root, path));
   const program = ts.createProgram(paths, options);
   const checker = program.getTypeChecker();
+  const isMarked = ({ declarations: [specifier] }) =>
+    ts.getJSDocTags(specifier.parent.parent).some(({ tagName }) => tagName.text === 'internal');
   const exported = paths
     .flatMap((path) =>
       checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(path))),
     )
+    .filter((alias) => !isMarked(alias))
     .map((alias) => checker.getAliasedSymbol(alias));
   const undocumented = exported.filter(
     (symbol) =>

@@ -37,7 +37,7 @@ describe('an exploration', () => {
       replacement,
       { states: 19_887, transitions: 59_717, depth: 52 },
     ],
-    ['hands over', handover, { states: 19_596, transitions: 54_089, depth: 30 }],
+    ['hands over', handover, { states: 21_196, transitions: 58_375, depth: 30 }],
   ])('of changes %s, and finds nothing', (_, scope, figures) => {
     expect(explore(scope)).toEqual({ ...figures, complete: true });
   });
