@@ -12,12 +12,17 @@ import {
   hasFailedAlone,
   withThrows,
 } from '../../../src/cluster/rules/provenance.ts';
+import { Comparisons } from '../../../src/cluster/supervision/comparisons.ts';
 
-/** One report for each of a to d. `-`: none yet; `!`: suspended; `x?`: unsaved; `x~`: outvoted. */
+/**
+ * One report for each of a to d. `-`: none yet; `!`: suspended; `x?`: unsaved; `x~`: outvoted;
+ * `x^`: a command has thrown only there.
+ */
 function verdictOf(states: string, leader = 'a') {
   const reports = states.split(' ').flatMap((state, at) => {
     const [digest, mark] = state;
-    const more = { isUnsaved: mark === '?', isOutvoted: mark === '~' };
+    const provenance = mark === '^' ? { ...FIRST_PROVENANCE, hasFailedAlone: true } : undefined;
+    const more = { isUnsaved: mark === '?', isOutvoted: mark === '~', provenance };
     const report = digest === '!' ? { isSuspended: true } : { digest, ...more };
     return digest === '-' ? [] : [['abcd'[at], report]];
   });
@@ -34,6 +39,7 @@ test.each([
   ['x y - y', 'a', 'nobody repairs nobody'],
   ['x y z', 'b', 'b repairs ac'],
   ['x~ y z', 'a', 'b repairs ac'],
+  ['x^ y z', 'a', 'b repairs ac'],
   ['x? y? z', 'a', 'c repairs ab'],
   ['! ! x', 'a', 'c repairs ab'],
   ['! ! !', 'a', 'nobody repairs nobody'],
@@ -41,6 +47,27 @@ test.each([
 ])('with the states %s and the leader %s, %s', (states, leader, expected) => {
   expect(verdictOf(states, leader)).toBe(expected);
 });
+
+test.each(['isOutvoted', 'isSuspended'])(
+  'a member that reports %s is no longer a successor, even before the next verdict',
+  (trouble) => {
+    const box = { name: 'box', provenance: { ...FIRST_PROVENANCE, update() {} } };
+    const parts = { self: 'a', clock: { now: () => 0 }, isHistory: () => false };
+    const comparisons = new Comparisons(
+      { ...parts, machine: { find: () => box } },
+      { complete: (_, report) => report },
+    );
+    const report = (check, member, more) =>
+      comparisons.reported({ check, member, machines: [{ name: 'box', ...more }] });
+    const round = { voters: [...'abc'], leader: 'a' };
+    comparisons.checked({ ...round, digests: ['box'] }, 10, []);
+    for (const member of 'abc') report(10, member, { digest: 'x' });
+    expect(comparisons.soundPeers('box')).toEqual(['b', 'c']);
+    comparisons.checked({ ...round, digests: [] }, 20, []);
+    report(20, 'b', { [trouble]: true });
+    expect(comparisons.soundPeers('box')).toEqual(['c']);
+  },
+);
 
 function windowOf(replies, from = 5) {
   const outcomes = new Outcomes(from);
