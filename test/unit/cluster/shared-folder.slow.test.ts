@@ -17,6 +17,7 @@ import { changeSettings } from 'coxswain/kv';
 import { expect, onTestFinished, test } from 'vitest';
 import { checkShared } from '../../../src/cluster/options/check-shared.ts';
 import { ShortLog } from '../../../src/cluster/shared/short-log.ts';
+import { SocketFolder } from '../../../src/cluster/shared/socket-folder.ts';
 import { CheckedTotal, totalWith } from '../../support/front-door/hand-written.ts';
 import {
   allReady,
@@ -277,7 +278,8 @@ test("only the folder's owner can reach the sockets", async () => {
   const sockets = joinPath(options.data, 'processes');
   mkdirSync(sockets, { recursive: true });
   chmodSync(sockets, 0o777);
-  await join();
+  // A connection would put the mode right too, so this opens the folder without one.
+  await (await SocketFolder.open(options.data)).close();
   expect(statSync(sockets).mode & 0o777).toBe(0o700);
   const linked = tempFolder();
   symlinkSync(tempFolder(), joinPath(linked, 'processes'));
