@@ -6,10 +6,10 @@ import { invalidArgument } from '../../lib/error-helpers.ts';
 import {
   type DataListPage,
   deadMessagesOf,
-  FunctionMachine,
   type ListRequest,
   type MachineContents,
   MachineError,
+  MessageStore,
   messagePage,
   numbersIn,
   openReply,
@@ -139,12 +139,12 @@ export class MachineData implements ServedData {
   ): Promise<DataPosition & T> {
     const machine = this.#name;
     return lookAtMachine(this.#parts, machine, this.#parts.timeoutMs, (supervised) => {
-      const instance = supervised.machine;
-      if (!(instance instanceof FunctionMachine)) {
+      const { contents } = supervised.machine;
+      // A test for `FunctionMachine` would make members without machines load its code.
+      if (contents === undefined || !(contents.messages instanceof MessageStore)) {
         const why = 'is wrapped, or is from another copy of coxswain';
         throw invalidArgument(`the state of the machine '${machine}' cannot be read: it ${why}`);
       }
-      const { contents } = instance;
       const position = { machine, version: contents.version };
       const found = andThen(look(contents, supervised), (seen) => ({ ...position, ...seen }));
       return found as (DataPosition & T) | Promise<DataPosition & T>;

@@ -21,6 +21,7 @@ export type Instance = Omit<ReturnType<AnyDefinedMachine['create']>, 'apply'> &
       | 'beginAt'
       | 'capture'
       | 'code'
+      | 'contents'
       | 'load'
       | 'loader'
       | 'outbox'

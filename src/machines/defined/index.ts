@@ -92,6 +92,7 @@ export {
   deadMessagesOf,
 } from './outbox/dead-messages.ts';
 export { FinalError, isFinal } from './outbox/final-error.ts';
+export { MessageStore } from './outbox/message-store.ts';
 export type { OutboxStats } from './outbox/outbox.ts';
 export {
   type AttemptEnd,
