@@ -86,7 +86,7 @@ export const SNAPSHOTS_CORE: readonly Mutant[] = [
       {
         file: KEEPING,
         find: 'snapshots.machineDurable, log.durable, applied);',
-        replace: 'snapshots.machineDurable, log.durable, applied + latest.index);',
+        replace: 'snapshots.machineDurable, log.durable);',
       },
     ],
   },

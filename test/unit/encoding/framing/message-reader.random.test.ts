@@ -72,7 +72,10 @@ test('a long message takes no more memory than the part that has arrived', () =>
   const header = new Uint8Array(100);
   writeHeader(header, 6, 2 ** 32 - 2);
   const { arrayBuffers } = process.memoryUsage();
-  for (const reader of readers) reader.push(header, () => true);
+  // A reader keeps the first part as it is, and makes room only for the second.
+  for (const part of [header, new Uint8Array(100)]) {
+    for (const reader of readers) reader.push(part, () => true);
+  }
   expect(process.memoryUsage().arrayBuffers - arrayBuffers).toBeLessThan(10_000_000);
   expect(readers.every((reader) => reader.isAmidst)).toBe(true);
 });
