@@ -112,7 +112,7 @@ test('the error of a command or a query that needs the version names the old mem
   await closing;
 });
 
-test('a call that has spent its time waiting for a version is refused without a proposal', async () => {
+test('a call that has waited in vain for its version is refused without a proposal', async () => {
   const clock = new ManualClock();
   const commands = { cancel: { since: 2, run: () => true } };
   const Orders = defineMachine({ version: 2, state: () => ({}), commands });
