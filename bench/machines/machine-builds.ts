@@ -66,7 +66,7 @@ async function measureInMemory(
   { options, progress }: BenchContext,
   folders: readonly string[],
 ): Promise<BuildSamples> {
-  // V8's compiler threads are busy for the first 50 pairs, and their time would count.
+  // The processor time of a call keeps falling for about the first 50 pairs.
   const load = options.smoke
     ? { calls: 300, pairs: 1, warmPairs: 0 }
     : { calls: 2560, pairs: 61, warmPairs: 60 };

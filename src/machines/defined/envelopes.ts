@@ -166,7 +166,7 @@ export function subjectOf(machine: string | undefined, call: string): string {
   return machine === undefined ? call : `${machine}.${call}`;
 }
 
-/** The reply is the same on a member that does not know the name. */
+/** Refuses a call whose version is not in force. A member that lacks the call says the same. */
 export function notInForce(since: number, inForce: number): MachineReply {
   const message =
     `it needs version ${since} of the state machine, and version ${inForce} is in force; ` +
