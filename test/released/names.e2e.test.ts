@@ -6,7 +6,7 @@ import ts from 'typescript';
 import { expect, test } from 'vitest';
 import { REPOSITORY } from '../support/gates/temp-package.ts';
 
-const RELEASES = ['5c687ee', '4f8cccd', 'd436425'];
+const RELEASES = ['5c687ee', '4f8cccd', 'd436425', '905ca93'];
 
 const namesOf = (release: string) =>
   readFileSync(new URL(`${release}-names.txt`, import.meta.url), 'utf8')
