@@ -1,6 +1,7 @@
 // Unpacks an archive from this folder for one test.
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import { type Clock, systemClock } from 'coxswain';
 import { tempFolder } from '../support/front-door/members.ts';
 
 /** Returns a folder that is removed after the test. Without `paths`, it has the whole archive. */
@@ -9,4 +10,10 @@ export function unpack(name: string, ...paths: readonly string[]): string {
   const archive = fileURLToPath(new URL(`${name}.tar.gz`, import.meta.url));
   execFileSync('tar', ['-xzf', archive, '-C', root, ...paths]);
   return root;
+}
+
+/** Returns a clock that begins a minute after the data was written, so that nothing is due. */
+export function clockAfter(madeMs: number): Clock {
+  const startMs = madeMs + 60_000 - systemClock.now();
+  return { ...systemClock, wallMs: () => startMs + systemClock.now() };
 }
