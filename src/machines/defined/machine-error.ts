@@ -24,7 +24,14 @@ export class MachineError extends Error {
 /** Longer texts are cut, so that a reply always fits into a message and a session. */
 const MAX_TEXT_LENGTH = 4096;
 const MAX_CAUSES = 8;
-const EXHAUSTED = /call stack size exceeded|stack overflow|allocation failed|not allocate memory/i;
+/** The engine's whole messages, because any other error may quote what a customer has typed. */
+const EXHAUSTED: readonly RegExp[] = [
+  /^Maximum call stack size exceeded\.?$/,
+  /^Array buffer allocation failed$/,
+  /^WebAssembly\.\w+\(\): could not allocate memory$/,
+];
+const REGEXP_OVERFLOW =
+  /^Invalid regular expression: \/.*: (?:Stack overflow|Maximum call stack size exceeded)$/s;
 /** JavaScript and Node.js throw errors with these names, and reword them in some releases. */
 const BUILT_IN = /^(Type|Range|Syntax|Reference|URI|Eval|Aggregate|Assertion|DataClone)Error$/;
 const NOT_STORED = 'a session does not store the message of a built-in error; throw an Error';
@@ -37,8 +44,9 @@ export function isExhaustion(thrown: unknown): boolean {
   let error = thrown;
   for (let count = 0; count < MAX_CAUSES && isNativeError(error); count++) {
     if (Reflect.get(error, 'code') === 'ERR_MEMORY_ALLOCATION_FAILED') return true;
-    const isFromEngine = error.name === 'RangeError' || error.name === 'SyntaxError';
-    if (isFromEngine && EXHAUSTED.test(error.message)) return true;
+    const { message, name } = error;
+    if (name === 'RangeError' && EXHAUSTED.some((text) => text.test(message))) return true;
+    if (name === 'SyntaxError' && REGEXP_OVERFLOW.test(message)) return true;
     error = error.cause;
   }
   return false;

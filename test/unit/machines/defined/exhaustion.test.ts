@@ -1,0 +1,41 @@
+// Which errors suspend a machine, because other members may not have met them.
+import { expect, test } from 'vitest';
+import { isExhaustion } from '../../../../src/machines/defined/machine-error.ts';
+
+function thrownBy(run) {
+  try {
+    run();
+  } catch (error) {
+    return error;
+  }
+  throw new Error('nothing was thrown');
+}
+const recurse = () => recurse() + 1;
+
+test('a stack overflow and a failed allocation count as exhaustion, also as a cause', () => {
+  const overflow = thrownBy(recurse);
+  expect(isExhaustion(overflow)).toBe(true);
+  expect(isExhaustion(new Error('wrapped', { cause: overflow }))).toBe(true);
+  expect(isExhaustion(thrownBy(() => new ArrayBuffer(2 ** 52)))).toBe(true);
+  expect(isExhaustion(new SyntaxError('Invalid regular expression: /(a)/: Stack overflow'))).toBe(
+    true,
+  );
+});
+
+test.each([
+  'Stack Overflow',
+  'Stack overflow',
+  'Maximum call stack size exceeded',
+  'Array buffer allocation failed',
+  'could not allocate memory',
+])('an error that quotes the input "%s" is an ordinary error', (text) => {
+  const errors = [
+    new RangeError(`unknown source: ${text}`),
+    new RangeError(`${text} is no source`),
+    thrownBy(() => JSON.parse(text)),
+    thrownBy(() => BigInt(text)),
+    thrownBy(() => new RegExp(`(/: ${text}`)),
+    thrownBy(() => new Intl.DateTimeFormat('en', { timeZone: text })),
+  ];
+  expect(errors.filter(isExhaustion)).toEqual([]);
+});
