@@ -6,6 +6,7 @@ import {
   type FiredKind,
   type IndexBuild,
   type IndexScope,
+  type StepRule,
   storesIn,
   withIndexScope,
 } from '../../machines/defined/index.ts';
@@ -39,6 +40,10 @@ export class IndexBuilds implements IndexScope {
   run<C, R>(keysVersion: number, step: (context: C) => R, context: C): R {
     this.#keysVersion = keysVersion;
     return withIndexScope(this, step, context);
+  }
+
+  supports(rule: StepRule): boolean {
+    return this.#keysVersion >= KV_SINCE[rule];
   }
 
   admit(what: string): void {

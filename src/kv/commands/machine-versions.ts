@@ -5,7 +5,7 @@
 // snapshot needs a new version here, and a row in docs/reference/formats.md.
 
 /** The version that this code supports. */
-export const NEWEST_KV_VERSION = 11;
+export const NEWEST_KV_VERSION = 12;
 
 /** The first version of `KvMachine` with each feature. */
 export const KV_SINCE = {
@@ -80,4 +80,9 @@ export const KV_SINCE = {
   outbox: 11,
   /** In `openCluster`: the patches of a defined machine. */
   patches: 11,
+
+  /** In `openCluster`: `LargeMap.update` overwrites no write that its own callback has made. */
+  nestedWrites: 12,
+  /** In `openCluster`: a migration fails if its result lacks a field or an index of `state`. */
+  declaredShape: 12,
 } as const;

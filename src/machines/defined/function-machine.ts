@@ -9,6 +9,7 @@ import type {
 import { UnsupportedValue } from '../../encoding/msgpackr/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { HostMistakes, isThenable, silentLogger } from '../../host/index.ts';
+import { bareScope } from './bare-scope.ts';
 import type { CheckedDefinition, CheckedMessage, NamedFunction } from './check-definition.ts';
 import {
   allCommandsOf,
@@ -36,7 +37,7 @@ import { copyFirstState } from './first-state.ts';
 import { applyPatch } from './inspection/apply-patch.ts';
 import { isPatchCall, isPatchRequest } from './inspection/patch-calls.ts';
 import type { EntryStore } from './large-map/entry-store.ts';
-import { indexScope } from './large-map/index-scope.ts';
+import { indexScope, withIndexScope } from './large-map/index-scope.ts';
 import { codeOf, type MachineCode } from './machine-code.ts';
 import { isExhaustion, replyToError } from './machine-error.ts';
 import {
@@ -46,7 +47,7 @@ import {
   MachineSnapshots,
   storesIn,
 } from './machine-snapshot.ts';
-import { migrateOnce, requireNewFields } from './migration.ts';
+import { checkOfMigration, migrateOnce, requireNewFields } from './migration.ts';
 import type { StoredMessage } from './outbox/message-blocks.ts';
 import { exchange, type OutboxStats, outlookOf, statsOf, tendDead } from './outbox/outbox.ts';
 import { isOutboxRequest } from './outbox/outbox-calls.ts';
@@ -93,6 +94,7 @@ export class FunctionMachine
   #definition: CheckedDefinition;
   readonly #effects: StepEffects;
   #mistakes = new HostMistakes(silentLogger);
+  readonly #bareScope = bareScope((kind, message) => this.#mistakes.warn(kind, message));
   readonly #snapshots = new MachineSnapshots();
   /** Between two parts of a snapshot that is being restored: the maps of the first. */
   #restoring: readonly EntryStore[] | undefined;
@@ -152,13 +154,24 @@ export class FunctionMachine
     this.#setVersion(version);
   }
 
-  /** Migrates as an entry would, and also throws if the result lacks a field. For a copy. */
+  /** Migrates a copy as an entry would. Throws unless the result is like a new cluster's state. */
   tryMigration(entry: ApplyContext): void {
+    const fresh = new FunctionMachine(this.#newest);
+    const declared = () => {
+      fresh.beginAt(entry.machineVersion);
+      fresh.#migrate(entry, false);
+      return fresh.#state;
+    };
+    const check = checkOfMigration(this.#newest, this.contents, entry.machineVersion, declared);
     this.#migrate(entry, true);
+    check(this.#state);
   }
 
   /** With `keepsMessages`, a session also stores the message of a built-in error. */
   apply(call: MachineCall, context: ApplyContext, keepsMessages: boolean = false): MachineReply {
+    if (indexScope() === undefined) {
+      return withIndexScope(this.#bareScope, () => this.apply(call, context, keepsMessages), 0);
+    }
     this.#index = context.index;
     if (context.machineVersion > this.#stateVersion) this.#migrate(context);
     if (!isCall(call)) return MALFORMED;
@@ -216,6 +229,9 @@ export class FunctionMachine
   tick(context: ApplyContext): void {
     // Earlier releases ignore ticks, so one for another part of a combined machine changes nothing.
     if ((this.nextDeadlineMs() ?? Number.POSITIVE_INFINITY) > context.timeMs) return;
+    if (indexScope() === undefined) {
+      return withIndexScope(this.#bareScope, () => this.tick(context), 0);
+    }
     this.#index = context.index;
     if (context.machineVersion > this.#stateVersion) this.#migrate(context);
     this.#fireTimers(context, TIMERS_PER_TICK);
@@ -388,6 +404,8 @@ export class FunctionMachine
 
   /** `openCluster` checks the fields on each member, as the leader may have another `migrate`. */
   #migrate(entry: ApplyContext, checksFields: boolean = this.runner !== undefined): void {
+    const isStrict = checksFields && indexScope()?.supports('declaredShape') === true;
+    const check = isStrict && checkOfMigration(this.#newest, this.contents, entry.machineVersion);
     try {
       const context = this.#effects.begin('migrate', entry, undefined);
       for (let from = this.#stateVersion; from < entry.machineVersion; from++) {
@@ -400,6 +418,7 @@ export class FunctionMachine
         }
         this.#setVersion(from + 1);
       }
+      if (check) check(this.#state);
     } finally {
       this.#effects.end();
     }

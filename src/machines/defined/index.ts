@@ -73,7 +73,12 @@ export type {
   LargeMapOptions,
 } from './large-map/index-options.ts';
 export type { MapRange } from './large-map/index-range.ts';
-export { type IndexBuild, type IndexScope, withIndexScope } from './large-map/index-scope.ts';
+export {
+  type IndexBuild,
+  type IndexScope,
+  type StepRule,
+  withIndexScope,
+} from './large-map/index-scope.ts';
 export { LargeMap } from './large-map/large-map.ts';
 export { MapView } from './large-map/map-view.ts';
 export type { RangeOptions } from './large-map/range-bounds.ts';

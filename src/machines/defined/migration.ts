@@ -3,7 +3,10 @@ import { propertyStep } from '../../encoding/msgpackr/index.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { CheckedDefinition } from './check-definition.ts';
+import { shapeCheck } from './declared-shape.ts';
+import { definitionFor, hasItsOwnShape, isDeleted } from './definition-chain.ts';
 import { checkState, fieldsOf } from './first-state.ts';
+import { withIndexScope } from './large-map/index-scope.ts';
 
 /** Returns the next state. Throws what `migrate` throws, or ERR_INVALID_OPTION for its result. */
 export function migrateOnce(
@@ -21,7 +24,49 @@ export function migrateOnce(
   return next;
 }
 
-/** Throws ERR_INVALID_OPTION if the state lacks a field that this definition adds to `previous`. */
+/**
+ * Call it before the migration from `before` to the version `to`. The function that it returns
+ * throws ERR_INVALID_OPTION if the migrated state lacks what a new cluster has.
+ *
+ * A trial gives `migrateFirstState`, for a definition whose `state` is that of version 1.
+ */
+export function checkOfMigration(
+  newest: CheckedDefinition,
+  before: { readonly state: unknown; readonly version: number },
+  to: number,
+  migrateFirstState?: () => unknown,
+): (migrated: unknown) => void {
+  const target = definitionFor(newest, to);
+  const create = (state: () => unknown) => withIndexScope(undefined, state, undefined);
+  const isMigrated = to > before.version && !isDeleted(newest, before.version);
+  const later = !isMigrated
+    ? undefined
+    : hasItsOwnShape(target)
+      ? create(target.state)
+      : migrateFirstState && unlessItThrows(() => create(migrateFirstState));
+  if (later === undefined) return () => undefined;
+  const earlier = create(definitionFor(newest, before.version).state);
+  const isTrial = migrateFirstState !== undefined;
+  const faultOf = shapeCheck({ earlier, later, isTrial }, before.state);
+  return (migrated) => {
+    const fault = faultOf(migrated);
+    if (fault !== undefined) throw invalidArgument(`the state of version ${to} ${fault}`);
+  };
+}
+
+/** A `migrate` that fails on an empty state may still be right for the state that exists. */
+function unlessItThrows(create: () => unknown): unknown {
+  try {
+    return create();
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * Throws ERR_INVALID_OPTION if the state lacks a field that this definition adds to `previous`.
+ * Migrations in old logs have passed only this check, and must pass again when they are replayed.
+ */
 export function requireNewFields(definition: CheckedDefinition, migrated: unknown): void {
   const { migrate, previous, state, version } = definition;
   if (typeof previous !== 'object') return;

@@ -1,17 +1,22 @@
-// Connects a `LargeMap` with the step of a machine in which it gets an index.
+// Connects a `LargeMap` with the step of a machine that uses it.
 //
 // The problem: a map does not know its machine, and a command is synchronous. But the runner of the
 // machine has to refuse an index that another member cannot read, and to build a large one after
-// the command, in slices.
+// the command, in slices. And an old entry has to be replayed by the rules under which it ran.
 //
-// The rule: the runner opens a scope around each step. Without a scope, an index is built at once.
-// An index that is needed before the end of its step is built at that moment, so no result depends
-// on the slices.
+// The rule: the runner opens a scope around each step. Without a scope, the newest rules apply, and
+// an index is built at once. An index that is needed before the end of its step is built at that
+// moment, so no result depends on the slices.
 
 /** Each call builds for a few ms, and returns true at the end. It throws at a duplicate. */
 export type IndexBuild = () => boolean;
 
+/** A rule that changes what a logged step does. `KV_SINCE` describes each, and has its version. */
+export type StepRule = 'declaredShape' | 'nestedWrites';
+
 export interface IndexScope {
+  /** True if every member follows the rule at this entry. Ask only when it makes a difference. */
+  supports(rule: StepRule): boolean;
   /** Throws if some member could not read an index or a message. `what` names it. */
   admit(what: string): void;
   /** The build must be finished before the next step. */

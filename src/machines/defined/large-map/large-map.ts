@@ -1,5 +1,7 @@
 // The public face of a `LargeMap`: the interface of `Map` over an `EntryStore`.
 import type { InspectOptionsStylized } from 'node:util';
+import { shownKey } from '../../../encoding/msgpackr/index.ts';
+import { CoxswainError } from '../../../errors.ts';
 import { invalidOption, isThenable } from '../../../host/index.ts';
 import { BOOLEAN, checkArgument, TEXT } from '../../../lib/check-arguments.ts';
 import { decodeEntryValue, decodeKey, encodeEntry, encodeKey } from './entry-codec.ts';
@@ -13,6 +15,8 @@ import {
   type LargeMapOptions,
 } from './index-options.ts';
 import { IndexRange, type MapRange } from './index-range.ts';
+import { indexScope } from './index-scope.ts';
+import { areEqual, endOfUpdate, type OpenUpdate, type WrittenKey } from './open-update.ts';
 import type { RangeOptions } from './range-bounds.ts';
 
 const INSPECT = Symbol.for('nodejs.util.inspect.custom');
@@ -49,6 +53,8 @@ const DIGEST: PropertyDescriptor = {
  */
 export class LargeMap<V, I extends string = never> implements Iterable<[string, V]> {
   #store = new EntryStore();
+  /** The innermost call of `update` whose callback is running. */
+  #updating: OpenUpdate | undefined;
 
   static {
     Object.defineProperty(LargeMap.prototype, INSPECT, { value: inspectMap });
@@ -115,13 +121,17 @@ export class LargeMap<V, I extends string = never> implements Iterable<[string, 
    * unique index. The map is then unchanged.
    */
   set(key: string, value: V): this {
-    this.#store.set(encodeEntry(checkKey(key), value), 0);
+    if (this.#updating === undefined) this.#store.set(encodeEntry(checkKey(key), value), 0);
+    else this.#setInUpdate(checkKey(key), value, false);
     return this;
   }
 
   /**
    * Lets `change` modify an object in place, at any depth, and stores the result unless `change`
    * throws. The result of `change` is ignored. Returns false if the key does not exist.
+   *
+   * If `change` writes or deletes the same key through the map, that write stays. If it also
+   * modifies its object, `update` throws ERR_CONDITION and leaves the entry as it was.
    */
   update(key: string, change: (value: V & object) => unknown): boolean {
     checkFunction('update: change', change);
@@ -132,23 +142,34 @@ export class LargeMap<V, I extends string = never> implements Iterable<[string, 
       const accepted = 'an object, which is changed in place; replace other values with set';
       throw invalidOption('LargeMap: update: the value', value, accepted);
     }
-    const result = change(value as V & object);
+    const update: OpenUpdate = { key, draft: value, outer: this.#updating, written: undefined };
+    let result: unknown;
+    this.#updating = update;
+    try {
+      result = change(value as V & object);
+    } finally {
+      this.#updating = update.outer;
+    }
     if (isThenable(result)) {
       // An unhandled rejection would end the process of every member.
       Promise.resolve(result).catch(() => undefined);
       throw invalidOption('LargeMap: update: change', change, 'a synchronous function');
     }
-    this.set(key, value as V);
+    if (update.written !== undefined && !this.#storesDraft(update, update.written)) return true;
+    if (this.#updating === undefined) this.set(key, value as V);
+    else this.#setInUpdate(key, value, true);
     return true;
   }
 
   /** Returns true if the key existed. */
   delete(key: string): boolean {
+    if (this.#updating !== undefined) this.#noteWrite(checkKey(key));
     return this.#store.delete(encodeKey(checkKey(key)), 0);
   }
 
   /** Deletes all entries. */
   clear(): void {
+    for (let open = this.#updating; open; open = open.outer) this.#noteWrite(open.key);
     this.#store.clear();
   }
 
@@ -223,6 +244,43 @@ export class LargeMap<V, I extends string = never> implements Iterable<[string, 
     checkArgument('LargeMap: setSorted: sorted', sorted, BOOLEAN);
     if (sorted) this.#store.addIndex(BY_KEY);
     else this.#store.dropIndex(null);
+  }
+
+  /** Call it before a write. Returns the running updates of this key. */
+  #noteWrite(key: string): readonly OpenUpdate[] {
+    const updates: OpenUpdate[] = [];
+    for (let open = this.#updating; open !== undefined; open = open.outer) {
+      if (open.key !== key) continue;
+      const isIndependent = false;
+      open.written ??= { original: valueAt(this.#find(key) as EntryPlace, false), isIndependent };
+      updates.push(open);
+    }
+    return updates;
+  }
+
+  /** Two updates that each add 1 have equal drafts, so equality only counts for `set`. */
+  #setInUpdate(key: string, value: unknown, isUpdate: boolean): void {
+    const updates = this.#noteWrite(key);
+    this.#store.set(encodeEntry(key, value), 0);
+    for (const { draft, written } of updates) {
+      const { original } = written as WrittenKey;
+      if (areEqual(key, value, isUpdate ? original : draft)) continue;
+      (written as WrittenKey).isIndependent = true;
+    }
+  }
+
+  /** The callback of this update has written its key. Throws ERR_CONDITION. */
+  #storesDraft(update: OpenUpdate, written: WrittenKey): boolean {
+    const { key } = update;
+    const end = endOfUpdate(update, written, !this.has(key));
+    if (end === 'store-draft' || indexScope()?.supports('nestedWrites') === false) return true;
+    if (end === 'keep-write') return false;
+    this.#store.set(encodeEntry(key, written.original), 0);
+    const message =
+      `LargeMap: update(${shownKey(key)}) has changed its value, and its callback has also ` +
+      'written that key through the map. The entry is unchanged. Check for equal keys first, or ' +
+      'make the second write after update has returned';
+    throw new CoxswainError('ERR_CONDITION', message, { outcome: 'not-applied' });
   }
 
   #find(key: string): EntryPlace | undefined {

@@ -1,0 +1,159 @@
+// Compares a migrated state with the state that a new cluster has at that version.
+//
+// The problem: tests run on a new cluster, which begins with `state`. Production runs on the result
+// of `migrate`. If that result lacks a field or an index, only production loses data.
+//
+// The rule: the migrated state must have every field and every index of the new cluster's state.
+// Commands may delete fields, so a field may stay absent if it was absent before the migration and:
+//
+// - `migrate` has set it to undefined, or
+// - the earlier version declares it too, and it lies in a nested object, which may be a dictionary.
+//
+// At the top level, such a field may be new in a `state` function that both definitions share. A
+// trial refuses it, since that costs nothing. The real migration does not, since that would suspend
+// the machine.
+import { isMap } from 'node:util/types';
+import { propertyStep, shownKey } from '../../encoding/msgpackr/index.ts';
+import { isObject, isPlainObject } from '../../lib/check-arguments.ts';
+import { fieldsOf } from './first-state.ts';
+import { type IndexDefinition, titleOf } from './large-map/index-options.ts';
+import { LargeMap } from './large-map/large-map.ts';
+
+/** The first states of two versions. */
+export interface DeclaredStates {
+  readonly earlier: unknown;
+  readonly later: unknown;
+  readonly isTrial: boolean;
+}
+
+/** A value in a first state. `steps` are the keys and positions that lead to it. */
+interface DeclaredValue {
+  readonly steps: readonly unknown[];
+  readonly path: string;
+  readonly value: unknown;
+  /** False inside an array or a `Map`, whose items need not look like those of the first state. */
+  readonly isField: boolean;
+}
+
+const MAX_NAMED = 8;
+
+/**
+ * Call it before the migration, which may change `before` in place. The function that it returns
+ * takes the migrated state, and says what is wrong with it, if anything is.
+ */
+export function shapeCheck(
+  { earlier, isTrial, later }: DeclaredStates,
+  before: unknown,
+): (migrated: unknown) => string | undefined {
+  const declared = [...valuesIn(later)];
+  const fields = declared.filter(({ isField, steps }) => isField && steps.length > 0);
+  const absent = new Set(fields.filter(({ steps }) => valueAt(before, steps) === undefined));
+  return (migrated) => {
+    const isMissing = (field: DeclaredValue): boolean => {
+      const { steps } = field;
+      const parent = valueAt(migrated, steps.slice(0, -1));
+      if (!isPlainObject(parent) || valueAt(migrated, steps) !== undefined) return false;
+      if (!absent.has(field)) return true;
+      if (Object.hasOwn(parent, steps.at(-1) as string)) return false;
+      return valueAt(earlier, steps) === undefined || (isTrial && steps.length === 1);
+    };
+    const isAlike = isPlainObject(later)
+      ? isPlainObject(migrated)
+      : String(fieldsOf(later)) === String(fieldsOf(migrated));
+    if (!isAlike) return `is ${kindOf(later)}, but the migrated state is ${kindOf(migrated)}`;
+    const missing = fields.filter(isMissing);
+    if (missing.length > 0) return describeFields(missing, absent);
+    return declared.map((each) => indexFault(each, earlier, migrated)).find(Boolean);
+  };
+}
+
+function describeFields(
+  missing: readonly DeclaredValue[],
+  absent: ReadonlySet<DeclaredValue>,
+): string {
+  const paths = missing.slice(0, MAX_NAMED).map(({ path }) => path);
+  const list = paths.join(', ') + (missing.length > MAX_NAMED ? ' and more' : '');
+  const advice = missing.every((field) => absent.has(field))
+    ? 'Add it in migrate; if it is optional, set it to undefined there'
+    : 'Let migrate carry it over, or its data would be lost';
+  return `has ${list}, but the migrated state lacks that. ${advice}`;
+}
+
+function indexFault(
+  { path, steps, value }: DeclaredValue,
+  earlier: unknown,
+  migrated: unknown,
+): string | undefined {
+  const wanted = indexesOf(value);
+  const map = wanted && valueAt(migrated, steps);
+  if (wanted === undefined || map === undefined || map === null) return undefined;
+  const found = indexesOf(map) ?? [];
+  const lacked = wanted.find((index) => !includes(found, index));
+  if (lacked !== undefined) {
+    const remedy = indexesOf(map) ? `Call ${callsFor(lacked, found)}` : 'Make it a LargeMap';
+    const index = `${titleOf(lacked[0])} on ${path}`;
+    return `declares ${index}, but the migrated state lacks that. ${remedy} in migrate`;
+  }
+  // An index that a command has added is in neither first state, and stays.
+  const dropped = indexesOf(valueAt(earlier, steps))?.find(
+    (index) => index[2] && !includes(wanted, index) && includes(found, index),
+  );
+  if (dropped === undefined) return undefined;
+  return (
+    `no longer declares ${titleOf(dropped[0])} on ${path}, but the migrated state still has that ` +
+    'unique index. Declare it again, or call dropIndex in migrate'
+  );
+}
+
+function callsFor([name, fields, unique]: IndexDefinition, found: readonly IndexDefinition[]) {
+  if (name === null) return 'setSorted(true)';
+  const add = `addIndex(${shownKey(name)}, ${JSON.stringify({ fields, unique })})`;
+  return found.some(([other]) => other === name) ? `dropIndex(${shownKey(name)}) and ${add}` : add;
+}
+
+/** Undefined unless the value is a `LargeMap`. */
+function indexesOf(value: unknown): readonly IndexDefinition[] | undefined {
+  const store = isObject(value) ? LargeMap.storeOf(value) : undefined;
+  return store && (store.indexes?.definitions ?? []);
+}
+
+function includes(all: readonly IndexDefinition[], index: IndexDefinition): boolean {
+  return all.some((each) => JSON.stringify(each) === JSON.stringify(index));
+}
+
+function kindOf(state: unknown): string {
+  return isPlainObject(state)
+    ? 'a plain object'
+    : `of the type ${(state as object).constructor?.name}`;
+}
+
+/** Visits each object once, since a state may have cycles. */
+function* valuesIn(state: unknown): Generator<DeclaredValue> {
+  const seen = new Set<unknown>();
+  const queue: DeclaredValue[] = [{ steps: [], path: 'state', value: state, isField: true }];
+  for (const next of queue) {
+    yield next;
+    const { isField, path, steps, value } = next;
+    if (!isObject(value) || seen.has(value)) continue;
+    seen.add(value);
+    const add = (step: unknown, text: string, child: unknown, isOwnField: boolean) => {
+      if (child === undefined || !(isOwnField || isObject(child))) return;
+      queue.push({ steps: [...steps, step], path: path + text, value: child, isField: isOwnField });
+    };
+    if (isPlainObject(value)) {
+      for (const key of Object.keys(value)) add(key, propertyStep(key), value[key], isField);
+    } else if (Array.isArray(value)) {
+      for (const [at, item] of value.entries()) add(at, `[${at}]`, item, false);
+    } else if (isMap(value)) {
+      for (const [key, item] of value) add(key, `.get(${shownKey(key)})`, item, false);
+    }
+  }
+}
+
+function valueAt(state: unknown, steps: readonly unknown[]): unknown {
+  return steps.reduce((value, step) => {
+    if (isMap(value)) return value.get(step);
+    const isOwn = isObject(value) && Object.hasOwn(value, step as PropertyKey);
+    return isOwn ? Reflect.get(value, step as PropertyKey) : undefined;
+  }, state);
+}
