@@ -4,7 +4,7 @@ import type { Quota } from '../../contracts/index.ts';
 import type { MachineGuard } from '../../machines/abilities/index.ts';
 import { beginsCustomCall, headBytesOfCall, isCustomCall } from './commands.ts';
 
-type Answers = 'reasons' | 'refusalOf';
+type Answers = 'reasons' | 'recalled' | 'refusalOf';
 
 export interface GuardedParts extends Pick<MachineGuard, 'progressMs' | 'snapshotObstacle'> {
   readonly isComparable: boolean;
@@ -29,6 +29,7 @@ export function guardOf(machine: GuardedParts): MachineGuard {
     headBytes: headBytesOfCall,
     quotaOf: (command) => machine.reachedQuota(nameIn(command)),
     refusalOf: (command) => machine.observer?.refusalOf(command),
+    recalled: (kept, term) => machine.observer?.recalled(kept, term),
     maxUnapplied: (command) => machine.maxUnapplied(nameIn(command)),
   };
 }

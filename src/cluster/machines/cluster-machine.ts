@@ -68,6 +68,7 @@ export interface ClusterObserver extends MachineObserver<SupervisedMachine> {
   reasons(): readonly GuardReason[];
   waiting(): readonly WaitingVersion[];
   refusalOf(command: unknown): CoxswainError | undefined;
+  readonly recalled: MachineGuard['recalled'];
   /** True until this leader has applied the entries of its predecessors. */
   isBehind(): boolean;
   /** True for a moment before a migration or a handover, in which no timer should fire. */

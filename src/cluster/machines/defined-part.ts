@@ -170,7 +170,8 @@ export class DefinedPart implements MachinePart {
     const running = this.#running;
     const { machine, version: machineVersion } = running;
     const hasSlices = machine.capture !== undefined;
-    if (this.#isDeleted(machineVersion)) {
+    // An incremental snapshot may begin in a version that its later parts have left behind.
+    if (meta.hasMore !== true && this.#isDeleted(machineVersion)) {
       if (running.suspension !== undefined) return undefined;
       return running.suspend(deletedTooEarly('the snapshot', machineVersion), meta.index);
     }

@@ -5,8 +5,8 @@ import type { CallKind } from './outcomes.ts';
 
 /** The methods are called while the node applies an entry, so they must not call the node. */
 export interface MachineObserver<M> {
-  /** The last term in which this member has led, so callers get the results of its entries. */
-  readonly ledTerm: number;
+  /** True if callers get, or have got, the results that this code gives for entries of the term. */
+  answersIn(machine: string, term: number): boolean;
   /** A command or a query is about to run, or a function without a caller has run. */
   called(supervised: M, kind: CallKind | 'query', name: string, index: number): void;
   /** A function without a caller has thrown. */

@@ -69,6 +69,16 @@ export class ProvenanceRecord {
     this.#answerIndex = index;
   }
 
+  /** The result of the entry `index` is given later, in `term`. */
+  recalled(term: number, index: number): void {
+    const { answers, codes } = this.read();
+    const isCompared = codes.every(([, last]) => last < index);
+    if (isCompared || answers.some(([, , last]) => last >= index)) return;
+    this.update((before) =>
+      withAnswers(before, [[term, codeIdOf(this.#code, this.#version), index]]),
+    );
+  }
+
   /** Call it after `stepped`. */
   threw({ index }: MachineContext): void {
     if (this.#threwAt.push(index) >= MAX_MARKS) this.#fold();

@@ -339,7 +339,7 @@ export class SupervisedMachine {
       this.withheld++;
       return withheld(this.distrust().message);
     }
-    const hasLed = context.term === this.#parts.observer()?.ledTerm;
+    const hasLed = this.#parts.observer()?.answersIn(this.name, context.term) === true;
     if (hasLed && (name !== '' || isPatchCall(call))) this.provenance.answered(context);
     return this.#explained(reply);
   }

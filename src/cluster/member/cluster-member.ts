@@ -74,8 +74,6 @@ export class ClusterMember {
   #started: StartedMember<unknown> | undefined;
   #transport: ListedOptions['transport'] | undefined;
   #lastFailure: Error | undefined;
-  /** By machine: the commands that were edited since the last start. */
-  #edited: ReadonlyMap<string, readonly string[]> = new Map();
   #label: FolderLabel | undefined;
 
   /** It opens nothing. Rejects with ERR_INVALID_OPTION. */
@@ -154,7 +152,7 @@ export class ClusterMember {
   async start(events: MemberEvents): Promise<void> {
     const host = this.#host;
     this.#label = await host.readLabel?.();
-    this.#edited = (await this.#files?.checkCode()) ?? this.#edited;
+    await this.#files?.checkCode();
     await this.#birth.load();
     let caughtUp: () => void = () => undefined;
     const writable = new Promise<void>((resolve) => {
@@ -243,7 +241,7 @@ export class ClusterMember {
       logger,
       signal,
       archive: this.#files,
-      edited: this.#edited,
+      history: this.#files?.historyAt(node.status()) ?? new Map(),
       versionsChanged: () => this.#files?.record(),
     });
     void this.supervisor.run(caughtUp);

@@ -29,7 +29,7 @@ export function callLabel(kind: 'command' | 'timer' | 'message', name: string): 
 }
 
 /** The definition that runs this version. */
-function printsFor(code: CodePrints, version: number): CodePrints {
+export function printsFor(code: CodePrints, version: number): CodePrints {
   const { previous } = code;
   const isEarlier = typeof previous === 'object' && version < code.version;
   return isEarlier ? printsFor(previous, version) : code;

@@ -11,6 +11,7 @@ export {
   isOtherMachine,
   isStandInFor,
   migrationTo,
+  printsFor,
   textOf,
 } from './code-changes.ts';
 export { compareStates, type StateVerdict } from './comparison.ts';

@@ -293,7 +293,8 @@ export class Comparisons {
           ? describeUnproven(machine)
           : `${start} between ${ids.join(' and ')}, and no majority is equal. It is repaired ` +
             `once all voters have reported.${first} ${ADVICE}`;
-      if (ids.length > 1 || verdict.isWhole) this.#defer(machine, text);
+      // Suspended members have no state to compare, and have logged why.
+      if (ids.length > 1 || (basis === 'unproven' && verdict.isWhole)) this.#defer(machine, text);
       return;
     }
     const advice = verdict.hasStandInDiffered ? PREVIOUS_ADVICE : ADVICE;

@@ -6,9 +6,13 @@
 //
 // The rule: a member that learns of its difference withholds the results that it has kept. The
 // session table does not name their machines, so that includes those of other custom machines.
+//
+// A kept result that is given before the comparison counts as an answer from this member's state.
+// So a repair never discards it in favour of the state of an earlier leader with other code.
+import type { KeptAnswer } from '../../machines/abilities/index.ts';
 import { withheld } from '../../machines/defined/index.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
-import type { SupervisedNode } from './parts.ts';
+import type { SupervisedNode, SupervisionParts } from './parts.ts';
 
 /** A stand-in can have the right state, and still other results. */
 export function hasWrongResults({
@@ -25,4 +29,26 @@ export function withholdKeptResults(node: SupervisedNode, { name }: SupervisedMa
     'result is not known here. Read the state to find it';
   // The reply of a machine is an array, and a result of the keys never is.
   node.relay.replaceResults(Array.isArray, withheld(message));
+}
+
+/** The first bytes of the MessagePack arrays with up to 15 items. */
+const SHORT_ARRAY = 0x90;
+
+/** With `loggedTerm`, a retry was logged in that term, and only that term's leader answers it. */
+export function countAsAnswer(
+  { machine, node }: SupervisionParts,
+  { index, result }: KeptAnswer,
+  loggedTerm: number | undefined,
+  answersIn: (machine: string, term: number) => boolean,
+): void {
+  if (((result?.[0] ?? 0) & 0xf0) !== SHORT_ARRAY) return;
+  const ownTerm = () => {
+    const { role, term } = node.status();
+    // A term stands for the member that has answered, so a follower takes one between two terms.
+    return role === 'leader' ? term : term + 0.5;
+  };
+  for (const { isTrusted, name, provenance } of machine.inForce) {
+    const answers = loggedTerm === undefined || answersIn(name, loggedTerm);
+    if (isTrusted && answers) provenance.recalled(loggedTerm ?? ownTerm(), index);
+  }
 }

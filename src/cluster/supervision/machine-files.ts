@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto';
 import type { Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { deletedTooEarly } from '../../machines/defined/index.ts';
+import type { NodeStatus } from '../../node/index.ts';
 import type { ClusterMachine } from '../machines/cluster-machine.ts';
 import { Mutex } from '../machines/mutex.ts';
 import { requireMachines } from '../machines/require-machine.ts';
@@ -17,6 +18,8 @@ import {
   findLostMigration,
   isDeletedIn,
   isOtherMachine,
+  printsFor,
+  textOf,
 } from '../rules/index.ts';
 import type { SideFiles } from '../side-files.ts';
 import type { MachineArchive } from './parts.ts';
@@ -26,6 +29,15 @@ interface MachineRecord {
   readonly inForce: number;
   readonly isHandWritten?: true | undefined;
   readonly code?: CodePrints | undefined;
+  readonly otherCodeUpTo?: number | undefined;
+}
+
+/** How the code of one machine differs from that which has run on this store before. */
+export interface CodeHistory {
+  /** The commands and timers that were edited since the last start, without a version. */
+  readonly edited: readonly string[];
+  /** The last term in which other code may have run the active version, or 0. */
+  readonly otherCodeUpTo: number;
 }
 
 interface RecordFile {
@@ -42,6 +54,9 @@ export class MachineFiles implements MachineArchive {
   readonly #logger: Logger;
   readonly #writes = new Mutex();
   #records: readonly MachineRecord[] = [];
+  /** By machine: the edited commands. It has only the machines whose code has changed. */
+  readonly #changed = new Map<string, readonly string[]>();
+  #history: ReadonlyMap<string, CodeHistory> = new Map();
 
   constructor(files: SideFiles, machine: ClusterMachine, logger: Logger) {
     this.#files = files;
@@ -50,15 +65,14 @@ export class MachineFiles implements MachineArchive {
   }
 
   /**
-   * Compares this code with that of the last start, and resolves with the edited commands, by
-   * machine. It writes nothing. Rejects with ERR_VERSION_UNSUPPORTED or ERR_STORE_CORRUPT.
+   * Compares this code with that of the last start. It writes nothing. Rejects with
+   * ERR_VERSION_UNSUPPORTED or ERR_STORE_CORRUPT.
    */
-  async checkCode(): Promise<ReadonlyMap<string, readonly string[]>> {
+  async checkCode(): Promise<void> {
     const files = this.#files;
     const path = files.pathOf(RECORDS);
     const stored = files.hasStore ? await files.readJson(RECORDS, FORMAT, isRecordFile) : undefined;
     this.#records = stored?.machines ?? [];
-    const edited = new Map<string, readonly string[]>();
     for (const { code: earlier, inForce, isHandWritten, name } of this.#records) {
       requireMachines(this.#machine.supported, [
         isHandWritten ? [name, inForce, { hasDigest: false }] : [name, inForce],
@@ -70,16 +84,33 @@ export class MachineFiles implements MachineArchive {
       if (earlier === undefined || later === undefined) continue;
       const lost = findLostMigration(earlier, later, inForce);
       if (lost !== undefined) throw lostMigration(name, inForce, lost);
-      if (isOtherMachine(earlier, later)) throw otherMachine(name, earlier, path);
-      const changes = findCodeChanges(earlier, later);
-      edited.set(name, changes.edited);
+      // A definition that is not active yet may be corrected or taken back.
+      const [before, after] = [printsFor(earlier, inForce), printsFor(later, inForce)];
+      if (isOtherMachine(before, later)) throw otherMachine(name, before, path);
+      const changes = findCodeChanges(before, after);
+      if (textOf(before, inForce) !== textOf(after, inForce))
+        this.#changed.set(name, changes.edited);
       if (changes.phrases.length === 0) continue;
       const message =
         `the code of the machine '${name}' has changed since the last start: ` +
         `${changes.phrases.join(', ')}. If that changes what it does, it needs a new version`;
       this.#logger.warn({ machine: name }, message);
     }
-    return edited;
+  }
+
+  /**
+   * Call it when the node is open. The result is recorded too, because a member that
+   * crashes again replays the same log, and then finds its own code in the record.
+   */
+  historyAt({ role, term: current }: NodeStatus): ReadonlyMap<string, CodeHistory> {
+    // A single voter has begun a term of its own by now.
+    const term = role === 'follower' ? current : current - 1;
+    const historyOf = ({ name, otherCodeUpTo = 0 }: MachineRecord): CodeHistory => {
+      const edited = this.#changed.get(name);
+      return edited === undefined ? { edited: [], otherCodeUpTo } : { edited, otherCodeUpTo: term };
+    };
+    this.#history = new Map(this.#records.map((record) => [record.name, historyOf(record)]));
+    return this.#history;
   }
 
   /** Records the machines in force, with this code. A replay passes through earlier versions. */
@@ -97,7 +128,8 @@ export class MachineFiles implements MachineArchive {
       const isHandWritten =
         this.#machine.supported.some(([each, , kind]) => each === name && kind !== undefined) ||
         undefined;
-      return { name, inForce, isHandWritten, code: this.#codeOf(name) };
+      const otherCodeUpTo = this.#history.get(name)?.otherCodeUpTo || undefined;
+      return { name, inForce, isHandWritten, code: this.#codeOf(name), otherCodeUpTo };
     });
     if (JSON.stringify(records) === JSON.stringify(this.#records)) return;
     this.#records = records;

@@ -7,7 +7,7 @@ import { Wakeup } from '../../host/index.ts';
 import type { ServedDispute } from '../../http/index.ts';
 import { KV_SINCE } from '../../kv/index.ts';
 import { isLikelyBug } from '../../lib/error-helpers.ts';
-import type { GuardReason, WaitingVersion } from '../../machines/abilities/index.ts';
+import type { GuardReason, KeptAnswer, WaitingVersion } from '../../machines/abilities/index.ts';
 import {
   errorIn,
   isBuiltIn,
@@ -33,8 +33,10 @@ import { isWorthALook, MachineChecks, nextWalkMs } from './checks.ts';
 import { Comparisons } from './comparisons.ts';
 import { Disputes } from './disputes.ts';
 import { EarlySnapshots } from './early-snapshots.ts';
+import { countAsAnswer } from './kept-results.ts';
 import { compareBeforeClosing } from './last-comparison.ts';
 import { readThroughLog } from './logged-reads.ts';
+import type { CodeHistory } from './machine-files.ts';
 import { Notices } from './notices.ts';
 import { OutboxWatch } from './outbox-watch.ts';
 import { type MachineArchive, NEVER, type SupervisedNode, type SupervisionParts } from './parts.ts';
@@ -52,8 +54,8 @@ export interface SupervisorOptions {
   readonly machine: ClusterMachine;
   readonly transport: Pick<AnnouncingTransport, 'ask' | 'onHeard'>;
   readonly archive: MachineArchive | undefined;
-  /** By machine: the commands and timers edited since the last start, without a version. */
-  readonly edited: ReadonlyMap<string, readonly string[]>;
+  /** By machine: how this code differs from that which has run on this store before. */
+  readonly history: ReadonlyMap<string, CodeHistory>;
   /** Is called when the versions in force may have changed. */
   readonly versionsChanged: () => void;
   readonly maxCommandBytes: number;
@@ -70,7 +72,6 @@ const PATIENCE_MS = 1000;
 const MAX_CHUNK_BYTES = 256 * 1024;
 
 export class Supervisor implements ClusterObserver {
-  ledTerm = 0;
   readonly #options: SupervisorOptions;
   readonly #parts: SupervisionParts;
   readonly #wakeup: Wakeup;
@@ -92,6 +93,8 @@ export class Supervisor implements ClusterObserver {
   /** By machine: its latest measurement. */
   readonly #measured = new WeakMap<SupervisedMachine, SupervisedMachine['measured']>();
   #historyUpTo: number;
+  /** The last term in which this member has led, in this process or in the log that it replays. */
+  #ledTerm = 0;
   /** The end of the log when this member became the leader, until it has applied that. */
   #electedAt = 0;
   #lookMs = NEVER;
@@ -273,6 +276,17 @@ export class Supervisor implements ClusterObserver {
     return patchRefusal({ ...this.#parts, ...checks }, supervised);
   }
 
+  /** Only a replay with the same code comes to the state from which an earlier process answered. */
+  answersIn(machine: string, term: number): boolean {
+    return (
+      term === this.#ledTerm && term > (this.#options.history.get(machine)?.otherCodeUpTo ?? 0)
+    );
+  }
+
+  recalled(kept: KeptAnswer, loggedTerm?: number): void {
+    countAsAnswer(this.#parts, kept, loggedTerm, (name, term) => this.answersIn(name, term));
+  }
+
   isBehind(): boolean {
     if (this.#electedAt > 0 && this.#parts.node.status().applied >= this.#electedAt)
       this.#electedAt = 0;
@@ -306,7 +320,7 @@ export class Supervisor implements ClusterObserver {
     this.#snapshots.commanded(index);
     if (index > this.#historyUpTo) return;
     const label = callLabel(kind, name);
-    if (this.#options.edited.get(supervised.name)?.includes(label) !== true) return;
+    if (this.#options.history.get(supervised.name)?.edited.includes(label) !== true) return;
     this.#snapshots.replayed(supervised.name, `has run the edited ${label} at entry ${index}`);
   }
 
@@ -398,10 +412,8 @@ export class Supervisor implements ClusterObserver {
   apply(command: SupervisionCommand, context: ApplyContext): void {
     const { index } = context;
     if (command.type === 'check-machines') {
-      // A replay with the same code comes to the state from which an earlier process has answered.
-      const isEdited = [...this.#options.edited.values()].some(({ length }) => length > 0);
       const hasLed = command.leader === this.#parts.self && index <= this.#historyUpTo;
-      if (hasLed && !isEdited) this.ledTerm = Math.max(this.ledTerm, context.term);
+      if (hasLed) this.#ledTerm = Math.max(this.#ledTerm, context.term);
       this.#comparisons.checked(command, index, this.#checks.apply(command, index));
     } else if (command.type === 'report-machines') this.#comparisons.reported(command);
     else if (command.type === 'repair-machine') {
@@ -416,7 +428,7 @@ export class Supervisor implements ClusterObserver {
   #noteRole(): void {
     const { last, role, term } = this.#parts.node.status();
     if (role !== 'leader') return;
-    this.ledTerm = term;
+    this.#ledTerm = term;
     this.#electedAt = last;
     this.#checks.elected();
     this.#wakeup.wake();

@@ -3,6 +3,7 @@
 export {
   type GuardedMachine,
   type GuardReason,
+  type KeptAnswer,
   type MachineGuard,
   SnapshotDeferred,
   type WaitingVersion,

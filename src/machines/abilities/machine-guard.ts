@@ -22,6 +22,12 @@ export interface WaitingVersion {
   readonly lacking: readonly string[];
 }
 
+/** The encoded result of the command at an entry. */
+export interface KeptAnswer {
+  readonly index: number;
+  readonly result: Uint8Array | undefined;
+}
+
 export interface MachineGuard {
   /** When long work last made progress, by the node's clock. Such work is no stall. */
   readonly progressMs: number;
@@ -42,6 +48,11 @@ export interface MachineGuard {
   quotaOf(command: unknown): Quota | undefined;
   /** Why the leader must not log such a command. */
   refusalOf(command: unknown): CoxswainError | undefined;
+  /**
+   * A caller is answered with a result that the session table has kept. `term` is that of the entry
+   * which has asked for it, whose leader answers. Without `term`, this member answers.
+   */
+  recalled(kept: KeptAnswer, term?: number): void;
 }
 
 /** A guarded machine throws this for a snapshot. The node tries again after the obstacle. */

@@ -78,6 +78,8 @@ class MachineCaller {
   #commands: ReadonlySet<string> = new Set();
   #version = 1;
   #hasWaitedInVain = false;
+  /** The version that was active when a wait last failed. Only later commands can be blocked. */
+  #blockedAbove = 1;
 
   constructor(target: CallTarget) {
     this.#target = target;
@@ -89,7 +91,7 @@ class MachineCaller {
   readonly command = (call: MachineCall, options?: WaitOptions): Promise<unknown> => {
     const [name, since] = call;
     const isKnown = !this.#canRead || (since <= this.#version && this.#commands.has(name));
-    const mustWait = this.#order.isBusy || (since > 1 && this.#blocked.isBusy);
+    const mustWait = this.#order.isBusy || this.#isBehindBlocked(since);
     return isKnown && !mustWait ? this.#send(call, options) : this.#sendInOrder(call, options);
   };
 
@@ -102,8 +104,8 @@ class MachineCaller {
 
   /**
    * Later commands wait while this one is looked up, and while it waits for its version. Once such
-   * a wait has been in vain, a release is under way. From then on only the commands that have a
-   * `since` wait for each other, so that the old ones go on.
+   * a wait has been in vain, a release is under way. From then on only the commands of that
+   * release wait for each other, so that the old ones go on.
    */
   async #sendInOrder(call: MachineCall, given: WaitOptions | undefined): Promise<unknown> {
     const [name, since] = call;
@@ -112,10 +114,10 @@ class MachineCaller {
     const startMs = clock.now();
     const left = () => remaining(given, startMs, clock);
     const awaitVersion = async (earlier: Promise<unknown>) => {
-      if (!(await this.#awaitVersion(name, since, left()))) this.#hasWaitedInVain = true;
+      if (!(await this.#awaitVersion(name, since, left()))) this.#block();
       await inTime(name, earlier, left(), clock);
     };
-    const isBlocked = since > 1 && this.#hasWaitedInVain;
+    const isBlocked = since > this.#version && this.#hasWaitedInVain;
     const prepare = async (earlier: Promise<unknown>) => {
       if (!this.#commands.has(name)) await this.#checkCommand(name, given);
       await (isBlocked ? inTime(name, earlier, left(), clock) : awaitVersion(earlier));
@@ -126,10 +128,20 @@ class MachineCaller {
       // The same refusal from the cluster might come too late, and leave the outcome unknown.
       return openReply(name, this.#withLacking(notInForce(since, this.#version)));
     };
-    const isLate = () => isBlocked || (since > 1 && this.#blocked.isBusy);
+    const isLate = () => isBlocked || this.#isBehindBlocked(since);
     return this.#order.send(prepare, () =>
       isLate() ? this.#blocked.send(awaitVersion, send) : send(),
     );
+  }
+
+  #block(): void {
+    // Calls that still wait from the release before must not be overtaken.
+    if (!this.#blocked.isBusy) this.#blockedAbove = this.#version;
+    this.#hasWaitedInVain = true;
+  }
+
+  #isBehindBlocked(since: number): boolean {
+    return since > this.#blockedAbove && this.#blocked.isBusy;
   }
 
   async query(name: string, since: number, input: unknown, given?: ReadOptions) {

@@ -14,6 +14,7 @@ import {
   readStored,
   type SessionAnswer,
 } from '../../formats/index.ts';
+import type { KeptAnswer, MachineGuard } from '../../machines/abilities/index.ts';
 import {
   closeSession,
   createSessions,
@@ -30,7 +31,10 @@ import type { OutcomeLog } from './outcome-log.ts';
 import { Refusal } from './refusal.ts';
 
 export interface SessionApplierParts<C, R> {
-  readonly machine: Pick<StateMachine<C, R>, 'apply'> & { readonly shorten?: unknown };
+  readonly machine: Pick<StateMachine<C, R>, 'apply'> & {
+    readonly shorten?: unknown;
+    readonly guard?: Pick<MachineGuard, 'recalled'> | undefined;
+  };
   readonly command: Pick<Codec<C>, 'decode'>;
   readonly result: Pick<Codec<R>, 'encode'>;
   readonly outcomes?: Pick<OutcomeLog, 'add'> | undefined;
@@ -60,6 +64,11 @@ export class SessionApplier<C, R> {
   /** The current table. It goes on changing, so copy it to keep it. */
   get table(): Sessions {
     return this.#sessions;
+  }
+
+  /** Call it when this member gives a caller a result from the table, without a new entry. */
+  recalled(kept: KeptAnswer): void {
+    this.#parts.machine.guard?.recalled(kept);
   }
 
   /** Continues with another table, and takes it over. */
@@ -104,6 +113,7 @@ export class SessionApplier<C, R> {
     if (verdict.type === 'apply') return { command };
     if (verdict.type !== 'repeat') return settledAs(refusals[verdict.type](at));
     const { index, result, term } = verdict.kept;
+    this.#parts.machine.guard?.recalled(verdict.kept, entry.term);
     if (result !== undefined) return settledAs({ applied: true, index, term, result });
     return index >= pendingFrom ? undefined : settledAs(unkept(index));
   }
@@ -143,12 +153,13 @@ export class SessionApplier<C, R> {
     }
   }
 
-  #fence({ body, index, timeMs }: LogEntry): Settled {
+  #fence({ body, index, term, timeMs }: LogEntry): Settled {
     const name = readStored('session', index, () => decodeFence(body));
     const verdict = fenceSequence(this.#sessions, name, timeMs);
     if (verdict.type === 'closed') return { applied: false, index: 0, term: 0, result: undefined };
     if (verdict.type !== 'repeat') return refusals[verdict.type](index);
     const { kept } = verdict;
+    this.#parts.machine.guard?.recalled(kept, term);
     return { applied: true, index: kept.index, term: kept.term, result: kept.result };
   }
 }

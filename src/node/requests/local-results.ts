@@ -11,6 +11,7 @@ import type { Codec, LogEntry } from '../../contracts/index.ts';
 import { decodeSessionCommand, encodeAlone, PlacedEntry } from '../../formats/index.ts';
 import { Deque } from '../../lib/deque.ts';
 import { fingerprint } from '../../lib/fingerprint.ts';
+import type { KeptAnswer } from '../../machines/abilities/index.ts';
 import { keptResult, type RaftState, type Sessions } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { Ticket } from './ticket.ts';
@@ -19,7 +20,7 @@ export interface LocalResultsParts {
   readonly state: Pick<RaftState, 'applied' | 'snapshots'>;
   readonly results: Pick<Codec<unknown>, 'encode'>;
   readonly queue: Pick<EventQueue, 'wake'>;
-  readonly sessions: { readonly table: Sessions };
+  readonly sessions: { readonly table: Sessions; recalled(kept: KeptAnswer): void };
 }
 
 /** The encoded result of an entry. */
@@ -122,7 +123,10 @@ export class LocalResults {
 
   #find({ body, kind }: Ticket, index: number): LocalResult | undefined {
     if (kind !== 'command') {
-      return keptResult(this.#parts.sessions.table, decodeSessionCommand(body.bytes));
+      const { sessions } = this.#parts;
+      const kept = keptResult(sessions.table, decodeSessionCommand(body.bytes));
+      if (kept !== undefined) sessions.recalled(kept);
+      return kept;
     }
     return this.#kept.slice(0, this.#kept.length).find((each) => each.index === index);
   }

@@ -8,13 +8,14 @@
 // already has. Only sequences up to the highest that this member has proposed are looked for, so
 // new commands need no search. A repeat that is not found is logged, which is always safe.
 import { checksumOfCommand } from '../../formats/index.ts';
+import type { KeptAnswer } from '../../machines/abilities/index.ts';
 import { keptIn, type SessionRecord, type Sessions } from '../../raft/index.ts';
 import type { Proposals } from './proposals.ts';
 import { nameOfTicket, type Ticket } from './ticket.ts';
 
 export interface RepeatedCommandsParts {
   readonly proposals: Pick<Proposals, 'join' | 'logged' | 'queued'>;
-  readonly sessions: { readonly table: Sessions };
+  readonly sessions: { readonly table: Sessions; recalled(kept: KeptAnswer): void };
 }
 
 export class RepeatedCommands {
@@ -51,6 +52,7 @@ export class RepeatedCommands {
       if (kept?.result === undefined) unapplied.push(ticket);
       else if (kept.checksum === checksumOf(ticket)) {
         const { index, result, term } = kept;
+        sessions.recalled(kept);
         ticket.applied({ applied: true, index, term, result }, index, term);
       }
     }

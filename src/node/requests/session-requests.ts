@@ -11,6 +11,7 @@ import {
   encodeSessionOpen,
   type SessionAnswer,
 } from '../../formats/index.ts';
+import type { KeptAnswer } from '../../machines/abilities/index.ts';
 import { keptIn, type RaftState, type SequenceName, type Sessions } from '../../raft/index.ts';
 import type { NodeStatus } from '../observe/status.ts';
 import type { CheckedOptions } from '../options/options.ts';
@@ -55,7 +56,7 @@ export interface SessionRequestsParts<C, R> {
   readonly options: Pick<CheckedOptions<C, R, never, unknown>, 'codec' | 'sessions'> &
     SessionCallParts['options'];
   readonly state: Pick<RaftState, 'options'>;
-  readonly sessions: { readonly table: Sessions };
+  readonly sessions: { readonly table: Sessions; recalled(kept: KeptAnswer): void };
 }
 
 type CheckWait = (call: string, options: WaitOptions | undefined) => Wait;
@@ -107,7 +108,9 @@ export class SessionRequests<C, R> {
       },
       recall: ({ sequence, session }) => {
         const kept = keptIn(sessions.table.open.get(session), sequence);
-        return kept?.result && proposedOf(kept);
+        if (kept?.result === undefined) return undefined;
+        sessions.recalled(kept);
+        return proposedOf(kept);
       },
       replaceResults: (isWrong, replacement) => {
         const bytes = encodeAlone(codec.result, replacement);

@@ -40,7 +40,7 @@ const ROWS: readonly Row[] = [
     'other-program-takes-the-folder',
     'a machine with none of the recorded commands is started on their state',
     'src/cluster/supervision/machine-files.ts',
-    'if (isOtherMachine(earlier, later))',
+    'if (isOtherMachine(before, later))',
     'if (false)',
   ],
   [

@@ -3,6 +3,62 @@ import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
 const ROWS: readonly Row[] = [
   [
+    'trial-ignores-declared-shape',
+    'a migration that drops a field or an index passes its trial',
+    'src/machines/defined/function-machine.ts',
+    'this.#migrate(entry, true);\n    check(this.#state);',
+    'this.#migrate(entry, true);',
+  ],
+  [
+    'old-migration-fails-in-replay',
+    'a migration that an earlier release has logged fails when it is replayed',
+    'src/machines/defined/function-machine.ts',
+    "indexScope()?.supports('declaredShape') === true",
+    'true',
+  ],
+  [
+    'old-update-changes-in-replay',
+    'an old entry is replayed with the corrected rule of update',
+    'src/machines/defined/large-map/large-map.ts',
+    "indexScope()?.supports('nestedWrites') === false",
+    'false',
+  ],
+  [
+    'replay-with-other-code-has-answered',
+    "one member's replay with a wrong release replaces the majority's state",
+    'src/cluster/supervision/machine-files.ts',
+    '{ edited, otherCodeUpTo: term }',
+    '{ edited, otherCodeUpTo }',
+  ],
+  [
+    'second-replay-has-answered',
+    'a member that crashes twice forgets that other code has answered',
+    'src/cluster/supervision/machine-files.ts',
+    'this.#history.get(name)?.otherCodeUpTo || undefined',
+    'undefined',
+  ],
+  [
+    'kept-result-is-no-answer',
+    'a repair discards the result that a new leader has confirmed to a retry',
+    'src/node/machine/session-applier.ts',
+    'this.#parts.machine.guard?.recalled(verdict.kept, entry.term);',
+    '',
+  ],
+  [
+    'old-commands-wait-in-later-releases',
+    'from the second release on, old commands wait behind a new one',
+    'src/machines/defined/calls.ts',
+    'since > this.#blockedAbove &&',
+    'since > 1 &&',
+  ],
+  [
+    'deleted-version-breaks-a-chain',
+    'the first part of an incremental snapshot needs a deleted definition',
+    'src/cluster/machines/defined-part.ts',
+    'meta.hasMore !== true && this.#isDeleted',
+    'this.#isDeleted',
+  ],
+  [
     'previous-is-ignored',
     'the newest definition runs on the state of an earlier version',
     'src/machines/defined/definition-chain.ts',
