@@ -13,15 +13,16 @@ import {
 import { isPlainObject } from '../lib/check-arguments.ts';
 import {
   DESCRIBE,
+  inputOfCall,
   isCall,
-  isOutboxCall,
-  isPatchCall,
   isWithheld,
+  kindOfCall,
   type MachineCall,
   type MachineDescription,
   nameOfCall,
   refusalIn,
   replyToError,
+  sinceOfCall,
 } from '../machines/defined/index.ts';
 import { type QueryWait, queryFeedOf } from '../machines/live-queries/index.ts';
 import type { SequenceName } from '../raft/index.ts';
@@ -143,15 +144,15 @@ export class Gateway {
   /** Only the output of the schema is logged, in an envelope that nothing else has touched. */
   #proposeChecked(
     principal: Principal,
-    { call: [what, , command], handWritten, machine = '' }: DefinedCall,
+    { call, handWritten, machine = '' }: DefinedCall,
     wait: WaitOptions,
     name: SequenceName | undefined,
   ): Promise<Proposed<unknown>> {
     requireRight(principal, 'write');
-    if (what !== 'propose' || name === undefined || handWritten === undefined) {
+    if (nameOfCall(call) !== 'propose' || name === undefined || handWritten === undefined) {
       throw badRequest(`the machine '${machine}' is written by hand: its only command is propose`);
     }
-    return this.#checked.propose(name, machine, () => handWritten.check(command), wait);
+    return this.#checked.propose(name, machine, () => handWritten.check(inputOfCall(call)), wait);
   }
 
   /** Throws unless this is a query of a defined machine that the token may read. */
@@ -190,7 +191,7 @@ export class Gateway {
   ): Promise<void> | undefined {
     if (defined !== undefined) {
       requireRight(principal, 'write');
-      if (isPatchCall(defined.call)) throw denied('a patch goes to /v1/machine-data');
+      if (kindOfCall(defined.call) === 'patch') throw denied('a patch goes to /v1/machine-data');
       return this.#isSafe(defined) ? undefined : this.#checkDefined(defined, wait);
     }
     const { keys } = this;
@@ -223,9 +224,9 @@ export class Gateway {
    * call says so. Neither may enter the log.
    */
   #isSafe({ call, machine }: DefinedCall): boolean {
-    const [name, since] = call;
-    if (isOutboxCall(call)) return this.#commands.has(machine);
-    return since >= (this.#commands.get(machine)?.get(name) ?? Number.POSITIVE_INFINITY);
+    if (kindOfCall(call) === 'outbox') return this.#commands.has(machine);
+    const since = this.#commands.get(machine)?.get(nameOfCall(call));
+    return sinceOfCall(call) >= (since ?? Number.POSITIVE_INFINITY);
   }
 
   async #checkDefined({ call, machine }: DefinedCall, wait: WaitOptions): Promise<void> {

@@ -18,11 +18,10 @@ import {
   type CapturePurpose,
   type FiredKind,
   isBuiltIn,
-  isOutboxCall,
-  isOutlookQuery,
-  isPatchCall,
+  kindOfCall,
   kindOfReply,
   type MachineCall,
+  type MachineCallKind,
   type MachineDescription,
   type MachineReply,
   nameOfCall,
@@ -88,6 +87,7 @@ type LoggedStep = readonly [step: Step, context: MachineContext, runsCode: boole
 
 const MAX_ITEMS_CHECKED_EACH = 2000;
 const STEPS_PER_TURN = 1000;
+const RUN_NO_CODE: readonly MachineCallKind[] = ['migrate', 'describe', 'outlook'];
 const FIRED: MachineReply = [RETURNED, undefined];
 
 export class SupervisedMachine {
@@ -200,7 +200,7 @@ export class SupervisedMachine {
 
   /** Throws ERR_DIVERGED or ERR_STATE_MACHINE unless the machine is trusted. */
   query(call: MachineCall): MachineReply | Promise<MachineReply> {
-    if (isBuiltIn(call) && !isOutlookQuery(call)) return this.#describe(call);
+    if (isBuiltIn(call) && kindOfCall(call) !== 'outlook') return this.#describe(call);
     return this.#mutex.run(() => {
       if (!this.isTrusted) throw this.#parts.observer()?.failureOf(this) ?? this.distrust();
       if (isBuiltIn(call)) return this.machine.query(call);
@@ -323,7 +323,7 @@ export class SupervisedMachine {
   #apply(call: MachineCall, context: MachineContext): MachineReply | Promise<MachineReply> {
     const name = nameOfCall(call);
     this.#parts.observer()?.called(this, 'command', name, context.index);
-    const runsCode = name !== '' || isOutboxCall(call);
+    const runsCode = !RUN_NO_CODE.includes(kindOfCall(call));
     const taken = this.#take((entry) => this.machine.apply(call, entry, true), context, runsCode);
     if (!(taken instanceof Promise)) return this.#answer(name, call, taken, context);
     return taken.then((reply) => this.#answer(name, call, reply, context));
@@ -340,7 +340,8 @@ export class SupervisedMachine {
       return withheld(this.distrust().message);
     }
     const hasLed = this.#parts.observer()?.answersIn(this.name, context.term) === true;
-    if (hasLed && (name !== '' || isPatchCall(call))) this.provenance.answered(context);
+    if (hasLed && (!isBuiltIn(call) || kindOfCall(call) === 'patch'))
+      this.provenance.answered(context);
     return this.#explained(reply);
   }
 

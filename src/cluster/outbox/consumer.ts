@@ -13,6 +13,7 @@ import {
   callOutbox,
   type ExchangeReply,
   MachineWatches,
+  OUTLOOK,
   type Outlook,
 } from '../../machines/defined/index.ts';
 import type { CustomProposer } from '../machines/custom-proposer.ts';
@@ -120,7 +121,7 @@ export class Consumer {
     const { clock, name, proposer } = this.#parts;
     const { signal } = this.#stopping;
     const watches = new MachineWatches(proposer);
-    const query = { name: '', since: 1, schema: undefined };
+    const query = { name: OUTLOOK, since: 1, schema: undefined };
     for (let failures = 1; !signal.aborted; failures++) {
       try {
         const outlooks: AsyncIterable<unknown> = watches.watch(query, name, { signal });

@@ -2,6 +2,7 @@
 // command, and whose code differs under the same version.
 import { CoxswainError } from '../../errors.ts';
 import type { WaitingVersion } from '../../machines/abilities/index.ts';
+import { kindOfCall, nameOfCall, sinceOfCall } from '../../machines/defined/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { CustomCall } from '../machines/commands.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
@@ -57,12 +58,13 @@ export class PeerCode {
   }
 
   /** A member that is down, or runs an earlier release of this library, holds up nothing. */
-  refusalOf({ call: [name, since], machine }: CustomCall): CoxswainError | undefined {
+  refusalOf({ call, machine }: CustomCall): CoxswainError | undefined {
+    const name = nameOfCall(call);
     const known = this.#known.get(machine) ?? [];
     if (this.#havers.get(machine)?.get(name) === known.length) return undefined;
     // Such a call is a query or a migration, or is refused by every member alike.
     const inForce = this.#parts.machine.find(machine)?.version ?? 0;
-    if (name === '' || since === 0 || since > inForce) return undefined;
+    if (kindOfCall(call) !== 'command' || sinceOfCall(call) > inForce) return undefined;
     const { electionTimeoutMs, followers } = this.#parts.node.status();
     const isRunning = (id: string) =>
       id === this.#parts.self ||

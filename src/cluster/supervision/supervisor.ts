@@ -8,13 +8,7 @@ import type { ServedDispute } from '../../http/index.ts';
 import { KV_SINCE } from '../../kv/index.ts';
 import { isLikelyBug } from '../../lib/error-helpers.ts';
 import type { GuardReason, KeptAnswer, WaitingVersion } from '../../machines/abilities/index.ts';
-import {
-  errorIn,
-  isBuiltIn,
-  isPatchCall,
-  isQuery,
-  replyToError,
-} from '../../machines/defined/index.ts';
+import { errorIn, kindOfCall, replyToError } from '../../machines/defined/index.ts';
 import type { MachineStats } from '../../monitor/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { HandWrittenPart } from '../hand-written/hand-written-part.ts';
@@ -210,7 +204,7 @@ export class Supervisor implements ClusterObserver {
     options: ReadOptions & { readonly timeoutMs: number },
     readHere: (options: ReadOptions) => Promise<unknown>,
   ): Promise<unknown> | undefined {
-    if (!isCustomCall(query) || !isQuery(query.call) || isBuiltIn(query.call)) return undefined;
+    if (!isCustomCall(query) || kindOfCall(query.call) !== 'query') return undefined;
     const mustAsk = () => {
       const supervised = this.#parts.machine.find(query.machine);
       return supervised !== undefined && this.#standIns.mustAsk(supervised);
@@ -267,7 +261,8 @@ export class Supervisor implements ClusterObserver {
       return new CoxswainError('ERR_NOT_LEADER', 'the leader is closing, and hands over', details);
     }
     const refusal = supervised.isStandIn ? this.#standIns.refusalOf(supervised) : undefined;
-    if (refusal === undefined && isPatchCall(command.call)) return this.patchRefusalOf(supervised);
+    if (refusal === undefined && kindOfCall(command.call) === 'patch')
+      return this.patchRefusalOf(supervised);
     return refusal ?? this.#peers.refusalOf(command);
   }
 

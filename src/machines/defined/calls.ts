@@ -21,6 +21,7 @@ import {
   QUERY,
   REFUSED,
   refusalIn,
+  sinceOfCall,
 } from './envelopes.ts';
 import { type CallMethod, InputChecks, inTime, remaining } from './input-checks.ts';
 import { openReply } from './open-reply.ts';
@@ -89,7 +90,8 @@ class MachineCaller {
 
   /** The usual call is no async function, which would add a tenth to its cost. */
   readonly command = (call: MachineCall, options?: WaitOptions): Promise<unknown> => {
-    const [name, since] = call;
+    const name = nameOfCall(call);
+    const since = sinceOfCall(call);
     const isKnown = !this.#canRead || (since <= this.#version && this.#commands.has(name));
     const mustWait = this.#order.isBusy || this.#isBehindBlocked(since);
     return isKnown && !mustWait ? this.#send(call, options) : this.#sendInOrder(call, options);
@@ -108,7 +110,8 @@ class MachineCaller {
    * release wait for each other, so that the old ones go on.
    */
   async #sendInOrder(call: MachineCall, given: WaitOptions | undefined): Promise<unknown> {
-    const [name, since] = call;
+    const name = nameOfCall(call);
+    const since = sinceOfCall(call);
     if (given !== undefined) checkOptions(name, given, WAIT);
     const clock = this.#clock;
     const startMs = clock.now();

@@ -42,10 +42,29 @@ const SMALL_BIGINT = 2n ** 64n;
 
 /** Stands in a query where a command has `since`. */
 export const QUERY = 0;
-/** No function has the empty name. This command only lets the state migrate. */
-export const MIGRATE: MachineCall = ['', 1, undefined];
-/** The query whose answer is a `MachineDescription`. */
-export const DESCRIBE: MachineCall = ['', QUERY, undefined];
+/** No function has the empty name, so the calls of the library take it. `kindOfCall` lists them. */
+const LIBRARY = '';
+export const MIGRATE: MachineCall = [LIBRARY, 1, undefined];
+export const DESCRIBE: MachineCall = [LIBRARY, QUERY, undefined];
+/** The name with which a consumer watches the outlook. */
+export const OUTLOOK: string = LIBRARY;
+
+/**
+ * - `command`, `query`: runs a function of the definition.
+ * - `migrate`: a command that only lets the state migrate.
+ * - `patch`: a command with an operator's change of the state.
+ * - `outbox`: a command from a consumer, or about dead letters.
+ * - `describe`: the query whose answer is a `MachineDescription`.
+ * - `outlook`: the query for the next message. Its input is the name of the message.
+ */
+export type MachineCallKind =
+  | 'command'
+  | 'query'
+  | 'migrate'
+  | 'patch'
+  | 'outbox'
+  | 'describe'
+  | 'outlook';
 
 export interface ThrownError {
   readonly name: string;
@@ -80,6 +99,10 @@ export function callOf(name: string, since: number, input: unknown, machine?: st
   }
 }
 
+export function libraryCommand(input: unknown): MachineCall {
+  return [LIBRARY, 1, input];
+}
+
 /** Throws `UnsupportedValue`. */
 export function replyOf(result: unknown): MachineReply {
   const isSmall = typeof result === 'bigint' && result < SMALL_BIGINT && result > -SMALL_BIGINT;
@@ -108,9 +131,22 @@ export function inputOfCall(call: MachineCall): unknown {
   return call[2];
 }
 
-/** True for `DESCRIBE` and `MIGRATE`, which name no function. */
+/** The version that added the command. */
+export function sinceOfCall(call: MachineCall): number {
+  return call[1];
+}
+
+export function kindOfCall(call: MachineCall): MachineCallKind {
+  if (nameOfCall(call) !== LIBRARY) return isQuery(call) ? 'query' : 'command';
+  const input = inputOfCall(call);
+  if (isQuery(call)) return typeof input === 'string' ? 'outlook' : 'describe';
+  if (input === undefined) return 'migrate';
+  return isPlainObject(input) && input['type'] === 'patch' ? 'patch' : 'outbox';
+}
+
+/** True for the calls that name no function of the definition. */
 export function isBuiltIn(call: MachineCall): boolean {
-  return nameOfCall(call) === '';
+  return nameOfCall(call) === LIBRARY;
 }
 
 export function isQuery(call: MachineCall): boolean {

@@ -20,22 +20,27 @@ import {
   oldestVersionOf,
 } from './definition-chain.ts';
 import {
+  inputOfCall,
+  isBuiltIn,
   isCall,
+  isQuery,
+  kindOfCall,
   type MachineCall,
   type MachineDescription,
   type MachineReply,
   MIGRATE,
+  nameOfCall,
   notInForce,
-  QUERY,
   REFUSED,
   RETURNED,
   replyOf,
+  sinceOfCall,
   subjectOf,
   unwrap,
 } from './envelopes.ts';
 import { copyFirstState } from './first-state.ts';
 import { applyPatch } from './inspection/apply-patch.ts';
-import { isPatchCall, isPatchRequest } from './inspection/patch-calls.ts';
+import { isPatchRequest } from './inspection/patch-calls.ts';
 import type { EntryStore } from './large-map/entry-store.ts';
 import { indexScope, withIndexScope } from './large-map/index-scope.ts';
 import { codeOf, type MachineCode } from './machine-code.ts';
@@ -175,12 +180,15 @@ export class FunctionMachine
     this.#index = context.index;
     if (context.machineVersion > this.#stateVersion) this.#migrate(context);
     if (!isCall(call)) return MALFORMED;
-    const [name, since, input] = call;
+    const kind = kindOfCall(call);
+    const input = inputOfCall(call);
     // The simulator sends some reads through the log.
-    if (since === QUERY) return this.query(call);
-    if (name === '') {
-      return isPatchCall(call) ? this.#patch(input, context) : this.#serveOutbox(input, context);
-    }
+    if (isQuery(call)) return this.query(call);
+    if (kind === 'migrate') return [RETURNED, undefined];
+    if (kind === 'patch') return this.#patch(input, context);
+    if (kind === 'outbox') return this.#serveOutbox(input, context);
+    const name = nameOfCall(call);
+    const since = sinceOfCall(call);
     if (since > this.#stateVersion) return notInForce(since, this.#stateVersion);
     if (this.#stateVersion < this.oldestVersion) this.#standIn(name);
     const handler = this.#definition.commands.get(name);
@@ -200,10 +208,13 @@ export class FunctionMachine
 
   query(call: MachineCall): MachineReply {
     if (!isCall(call)) return MALFORMED;
-    const [name, , input] = call;
+    const name = nameOfCall(call);
+    const input = inputOfCall(call);
     const machineVersion = this.#stateVersion;
-    if (name === '') {
-      if (typeof input === 'string') return [RETURNED, outlookOf(this.#effects.messages, input)];
+    if (kindOfCall(call) === 'outlook') {
+      return [RETURNED, outlookOf(this.#effects.messages, input as string)];
+    }
+    if (isBuiltIn(call)) {
       const commands = allCommandsOf(this.#newest);
       const description: MachineDescription = {
         version: machineVersion,
@@ -321,7 +332,7 @@ export class FunctionMachine
   /** Before the first message it changes nothing, as in releases that have no outbox. */
   #serveOutbox(request: unknown, entry: ApplyContext): MachineReply {
     const store = this.#effects.messages;
-    if (request === undefined || store.lastNumber === 0) return [RETURNED, undefined];
+    if (store.lastNumber === 0) return [RETURNED, undefined];
     if (!isOutboxRequest(request)) return MALFORMED;
     const kindOf = (name: string): CheckedMessage => {
       const kind = this.#definition.outbox.get(name);

@@ -29,15 +29,19 @@ export {
   isCall,
   isQuery,
   isWithheld,
+  kindOfCall,
   kindOfReply,
   type MachineCall,
+  type MachineCallKind,
   type MachineDescription,
   type MachineReply,
   MIGRATE,
   nameOfCall,
+  OUTLOOK,
   REFUSED,
   RETURNED,
   refusalIn,
+  sinceOfCall,
   THREW,
   unwrap,
   valueOfReply,
@@ -54,7 +58,7 @@ export {
   numbersIn,
   timerPage,
 } from './inspection/effect-pages.ts';
-export { isPatchCall, type PatchOrder, patchCallOf } from './inspection/patch-calls.ts';
+export { type PatchOrder, patchCallOf } from './inspection/patch-calls.ts';
 export type { PatchRecord } from './inspection/patch-log.ts';
 export { StateExport } from './inspection/state-export.ts';
 export {
@@ -104,8 +108,6 @@ export {
   callOutbox,
   type ExchangeReply,
   type HandedMessage,
-  isOutboxCall,
-  isOutlookQuery,
   MAX_CONCURRENCY,
   type OutboxProposer,
   type Outlook,

@@ -43,8 +43,8 @@ const ROWS: readonly Row[] = [
     'writer-logs-a-patch',
     'a token that may only write sends a patch as an ordinary call, under any name',
     'src/http/gateway.ts',
-    'if (isPatchCall(defined.call))',
-    'if (isPatchCall(defined.call) && !principal)',
+    "if (kindOfCall(defined.call) === 'patch')",
+    "if (kindOfCall(defined.call) === 'patch' && !principal)",
   ],
 ];
 

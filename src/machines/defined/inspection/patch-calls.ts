@@ -3,7 +3,7 @@
 import { CoxswainError } from '../../../errors.ts';
 import { isPlainObject } from '../../../lib/check-arguments.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
-import { inputOfCall, isBuiltIn, type MachineCall } from '../envelopes.ts';
+import { libraryCommand, type MachineCall } from '../envelopes.ts';
 import { isWellFormed } from '../slices/slice-writer.ts';
 import { findTypeChange } from './compare-values.ts';
 import { stepsOf, titleOfPath } from './state-path.ts';
@@ -43,11 +43,6 @@ export const MAX_VALUE_PARTS = 4000;
 const MAX_PATH_LENGTH = 8192;
 const MAX_REASON_LENGTH = 1000;
 
-export function isPatchCall(call: MachineCall): boolean {
-  const input = isBuiltIn(call) && inputOfCall(call);
-  return isPlainObject(input) && input['type'] === 'patch';
-}
-
 /** A request may come from any proposer, and be anything. */
 export function isPatchRequest(given: unknown): given is PatchRequest {
   if (!isPlainObject(given) || !Number.isSafeInteger(given['version'])) return false;
@@ -66,7 +61,7 @@ export function patchCallOf(order: PatchOrder, inForce: number): MachineCall {
   }
   const change = 'undo' in order ? { undo: order.undo } : checkChange(order);
   const request: PatchRequest = { type: 'patch', by, reason, version, ...change };
-  return ['', 1, after === undefined ? request : { ...request, after }];
+  return libraryCommand(after === undefined ? request : { ...request, after });
 }
 
 function checkChange(change: ValueChange & { readonly changesType?: boolean }): ValueChange {

@@ -2,13 +2,7 @@
 // migration, and a request as their input. Inputs and results in them are wrapped.
 import type { Proposer, WaitOptions } from '../../../contracts/index.ts';
 import { isPlainObject } from '../../../lib/check-arguments.ts';
-import {
-  inputOfCall,
-  isBuiltIn,
-  isQuery,
-  type MachineCall,
-  type MachineReply,
-} from '../envelopes.ts';
+import { libraryCommand, type MachineCall, type MachineReply } from '../envelopes.ts';
 import { openReply } from '../open-reply.ts';
 import type { MessageError } from './outbox-types.ts';
 
@@ -106,17 +100,8 @@ export async function callOutbox(
   request: OutboxRequest,
   options?: WaitOptions,
 ): Promise<unknown> {
-  const { index, result } = await proposer.propose(['', 1, request], options);
+  const { index, result } = await proposer.propose(libraryCommand(request), options);
   return openReply('outbox', result, index);
-}
-
-export function isOutboxCall(call: MachineCall): boolean {
-  return isBuiltIn(call) && !isQuery(call) && inputOfCall(call) !== undefined;
-}
-
-/** Its input is the name of a message. */
-export function isOutlookQuery(call: MachineCall): boolean {
-  return isBuiltIn(call) && isQuery(call) && typeof inputOfCall(call) === 'string';
 }
 
 /** A request may come from any proposer, and be anything. */
