@@ -1,54 +1,135 @@
-// Runs a Standard Schema without leaving a promise behind that nobody awaits.
+// Runs a Standard Schema once, and without the two ways in which `validate` can end the process.
 //
-// The `validate` of zod first tries a schema synchronously. If a check returns a promise, it drops
-// that and starts again. If the dropped promise rejects, Node.js ends the process. `safeParseAsync`
-// makes no such attempt, but callers need a synchronous result from a synchronous schema.
+// Unhandled rejections: the `validate` of zod first tries a schema synchronously. If a check
+// returns a promise, zod drops it and starts again, and Node.js exits if that promise rejects.
+// `safeParseAsync` makes no such attempt, but callers need a synchronous result from a synchronous
+// schema. So this file calls the `run` that both are built on.
+//
+// Memory: a schema reports an issue of some hundred bytes for each wrong item and each missing
+// field. For a large value, zod and valibot are therefore told to stop at the first issue.
 import type { SchemaIssue, SchemaResult, StandardSchema } from '../contracts/index.ts';
-import { isThenable } from './thenable.ts';
+import { isObject } from '../lib/check-arguments.ts';
+import { hasMoreValues } from '../lib/count-values.ts';
+import { type Eventually, isThenable } from './thenable.ts';
+
+type Validation<Out = unknown> = SchemaResult<Out> | Promise<SchemaResult<Out>>;
 
 interface ZodPayload {
   readonly value: unknown;
   readonly issues: readonly unknown[];
 }
 
-interface ZodSchema {
-  /** From zod 4 on. It returns a promise only if a check does. */
-  readonly _zod?: {
-    readonly run?: (payload: ZodPayload, mode: { async: true }) => ZodPayload | Promise<ZodPayload>;
+/** A schema of zod 4 or zod/mini. */
+interface ZodSchema extends StandardSchema {
+  readonly _zod: {
+    readonly def: { readonly type: string; readonly transform?: object };
+    run(payload: ZodPayload, mode: object): Eventually<ZodPayload>;
   };
+  clone(): ZodSchema;
+}
+
+interface Zod3Schema extends StandardSchema {
   safeParseAsync(value: unknown): Promise<{ data?: unknown; error?: { issues: SchemaIssue[] } }>;
 }
 
-type Validation<Out> = SchemaResult<Out> | Promise<SchemaResult<Out>>;
+interface ValibotSchema extends StandardSchema {
+  '~run'(dataset: { value: unknown }, config: { abortEarly: true }): Validation;
+}
 
-/** The schemas from zod that have returned a promise before. */
-const asynchronous = new WeakSet<object>();
+/** A value with more parts is large. No more issues of zod than this get a message. */
+const MANY = 1000;
+/** A recursive schema may create new parts without end. */
+const MAX_SEARCHED = 10_000;
+const NEEDS_ASYNC = /Promise during synchronous parse/;
+
+/** Whether each schema from zod is known to need promises. */
+const asynchronous = new WeakMap<object, boolean>();
 
 export function validateOnce<Out>(
   schema: StandardSchema<unknown, Out>,
   value: unknown,
 ): Validation<Out> {
+  return validate(schema, value) as Validation<Out>;
+}
+
+function validate(schema: StandardSchema, value: unknown): Validation {
   const standard = schema['~standard'];
-  const zod = schema as Partial<ZodSchema>;
-  if (Reflect.get(standard, 'vendor') !== 'zod' || typeof zod.safeParseAsync !== 'function') {
-    return standard.validate(value);
+  const vendor: unknown = Reflect.get(standard, 'vendor');
+  if (vendor === 'zod' && isZod(schema)) return runZod(schema, value);
+  if (vendor === 'zod' && 'safeParseAsync' in schema) return runZod3(schema as Zod3Schema, value);
+  if (vendor === 'valibot' && '~run' in schema && hasMoreValues(value, MANY)) {
+    return (schema as ValibotSchema)['~run']({ value }, { abortEarly: true });
   }
-  const parseAsync = async (): Promise<SchemaResult<Out>> => {
-    const { data, error } = await (zod as ZodSchema).safeParseAsync(value);
-    return error === undefined ? { value: data as Out } : { issues: error.issues };
-  };
-  if (typeof zod._zod?.run !== 'function') {
-    if (asynchronous.has(schema)) return parseAsync();
-    const result = standard.validate(value);
-    if (isThenable(result)) asynchronous.add(schema);
-    return result;
+  return standard.validate(value);
+}
+
+function isZod(value: object): value is ZodSchema {
+  const { _zod, clone } = value as Partial<ZodSchema>;
+  return typeof _zod?.run === 'function' && typeof clone === 'function';
+}
+
+/**
+ * With `async: true`, every transformation of zod/mini returns a promise. With `false`, an
+ * asynchronous check throws. With neither, only an asynchronous transformation of zod/mini throws.
+ */
+function runZod(schema: ZodSchema, value: unknown): Validation {
+  const isAsync = asynchronous.get(schema) ?? hasAsyncTransform(schema);
+  asynchronous.set(schema, isAsync);
+  const mode = { async: isAsync || undefined, abortEarly: hasMoreValues(value, MANY) };
+  let ran: Eventually<ZodPayload>;
+  try {
+    ran = schema._zod.run({ value, issues: [] }, mode);
+  } catch (error) {
+    if (isAsync || !needsAsync(schema, error)) throw error;
+    return runZod(schema, value);
   }
-  // The issues of `run` have no messages yet, so a value that fails is checked again.
-  const ran = zod._zod.run({ value, issues: [] }, { async: true });
-  if (!isThenable(ran)) {
-    return ran.issues.length === 0 ? { value: ran.value as Out } : standard.validate(value);
+  const finish = (payload: ZodPayload) => resultOf(schema, payload);
+  if (!isThenable(ran)) return finish(ran);
+  return (ran as Promise<ZodPayload>).then(finish, (error) => {
+    if (isAsync || !needsAsync(schema, error)) throw error;
+    return runZod(schema, value);
+  });
+}
+
+/** Remembers a schema whose transformation is an ordinary function that returns a promise. */
+function needsAsync(schema: ZodSchema, error: unknown): boolean {
+  const isNeeded = error instanceof Error && NEEDS_ASYNC.test(error.message);
+  if (isNeeded) asynchronous.set(schema, true);
+  return isNeeded;
+}
+
+function hasAsyncTransform(schema: ZodSchema): boolean {
+  const found = new Set<object>([schema]);
+  for (const part of found) {
+    if (found.size > MAX_SEARCHED) break;
+    const def = isZod(part) ? part._zod.def : undefined;
+    if (def?.transform?.constructor.name === 'AsyncFunction') return true;
+    // The definition of a default has a getter, which would call the user's function.
+    for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(def ?? part))) {
+      const inner: unknown = name === 'shape' ? Reflect.get(def ?? part, name) : value;
+      if (isObject(inner)) found.add(inner);
+    }
   }
-  return (ran as Promise<ZodPayload>).then((payload) =>
-    payload.issues.length === 0 ? { value: payload.value as Out } : parseAsync(),
-  );
+  return false;
+}
+
+/** The issues of `run` have no messages. A copy of the schema adds them, and checks nothing. */
+function resultOf(schema: ZodSchema, { issues, value }: ZodPayload): Validation {
+  if (issues.length === 0) return { value };
+  const copy = schema.clone();
+  copy._zod.run = () => ({ value, issues: issues.slice(0, MANY) });
+  return copy['~standard'].validate(value);
+}
+
+function runZod3(schema: Zod3Schema, value: unknown): Validation {
+  if (asynchronous.has(schema)) {
+    return schema
+      .safeParseAsync(value)
+      .then(({ data, error }) =>
+        error === undefined ? { value: data } : { issues: error.issues },
+      );
+  }
+  const result = schema['~standard'].validate(value);
+  if (isThenable(result)) asynchronous.set(schema, true);
+  return result;
 }
