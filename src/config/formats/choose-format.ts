@@ -25,9 +25,9 @@ export const FORMAT: Rule = {
   accepts: (value) => typeof value === 'string' && Object.hasOwn(LOADERS, value),
 };
 
-/** The last known extension counts, as in `.env.local` and `flags.json.txt`. */
+/** The last known part of the name counts, as in `env`, `.env.local` and `flags.json.txt`. */
 export function formatOf(file: string): ConfigFormat {
-  const extensions = basename(file).toLowerCase().split('.').slice(1);
+  const extensions = basename(file).toLowerCase().split('.');
   const format = extensions.flatMap((extension) => EXTENSIONS.get(extension) ?? []).at(-1);
   if (format !== undefined) return format;
   throw invalidArgument(`the format of ${file} is unknown: set format to ${FORMAT.accepted}`);

@@ -53,6 +53,10 @@ const TOKEN_BYTES = 60;
 const PIECE_BYTES = 32;
 /** A value with more parts is printed as JSON, on one line. */
 const MAX_BLOCK_NODES = 16_384;
+/** Readers of YAML 1.1 refuse these characters, or take them for line breaks. */
+const UNPRINTABLE = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g;
+/** YAML looks 1,024 characters ahead for the colon after a name. */
+const MAX_IMPLICIT_NAME = 1000;
 
 export function* parse(text: string, heap: HeapGuard): Steps<FileDocument[]> {
   const lineCounter = new LineCounter();
@@ -122,12 +126,12 @@ function isEmpty({ contents }: Document.Parsed): boolean {
   return contents === null || (isScalar(contents) && contents.value === null);
 }
 
-/** JSON is YAML too, and `JSON.stringify` is far faster than the printer of YAML. */
+/** JSON is nearly YAML, and `JSON.stringify` is far faster than the printer of YAML. */
 export function print(values: ReadonlyMap<string, JsonValue>): string {
   if (![...values.values()].some(isLarge)) return printBlocks(values);
   const lines = [...values].map(([name, value]) => {
     if (!isLarge(value)) return printBlocks(new Map([[name, value]]));
-    return printBlocks(new Map([[name, 0]])).slice(0, -1) + JSON.stringify(value);
+    return printBlocks(new Map([[name, 0]])).slice(0, -1) + printFlow(value);
   });
   return lines.join('\n');
 }
@@ -143,11 +147,44 @@ function isLarge(value: JsonValue): boolean {
 
 function printBlocks(values: ReadonlyMap<string, JsonValue>): string {
   // Quoted strings mean the same in every version of YAML.
-  return stringify(values, {
+  const text = stringify(values, {
     defaultStringType: 'QUOTE_DOUBLE',
     doubleQuotedAsJSON: true,
     lineWidth: 0,
-  }).slice(0, -1);
+  });
+  return portable(text.slice(0, -1), false);
+}
+
+function printFlow(value: JsonValue): string {
+  return portable(JSON.stringify(value), true);
+}
+
+/**
+ * Rewrites what JSON allows and YAML 1.1 misreads: some raw characters, an exponent without a
+ * point, and in flow style a long name without `?`. All strings must be in double quotes.
+ */
+function portable(printed: string, isFlow: boolean): string {
+  const text = printed.replace(UNPRINTABLE, (found) => {
+    return `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  });
+  const pieces: string[] = [];
+  let copied = 0;
+  let opened: number | undefined;
+  const insert = (at: number, added: string) => {
+    pieces.push(text.slice(copied, at), added);
+    copied = at;
+  };
+  for (const { 0: token, index } of text.matchAll(/\\.|"|(?<![.\d])\d(?=e[+-])/g)) {
+    if (opened === undefined) {
+      if (token === '"') opened = index;
+      else insert(index + 1, '.0');
+    } else if (token === '"') {
+      const isLongName = text[index + 1] === ':' && index - opened > MAX_IMPLICIT_NAME;
+      if (isFlow && isLongName) insert(opened, '? ');
+      opened = undefined;
+    }
+  }
+  return pieces.join('') + text.slice(copied);
 }
 
 /** A quoted name that every version of YAML also reads as text without its quotes. */

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { openCluster } from '../../../src/cluster/index.ts';
-import { importKeys } from '../../../src/config/index.ts';
+import { exportKeys, importKeys } from '../../../src/config/index.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'coxswain-config-'));
 const cluster = await openCluster({ data: ':memory:' });
@@ -167,4 +167,19 @@ describe('an import', () => {
       /absent.json cannot be read: ENOENT/,
     );
   });
+});
+
+it('a file that is called env is read as a .env file', async () => {
+  expect(await imported('env', 'host=db\n')).toEqual({ host: 'db' });
+});
+
+it.each([0, 17_000])('a YAML export with %i more items suits readers of YAML 1.1', async (more) => {
+  const long = 'n'.repeat(1100);
+  const odd = [1e-7, -2e21, 1.5e-9, '"1e-7\\', 'a\u0085\u0093\u2028b', { [long]: 1 }];
+  const list = [...odd, ...Array(more).fill(0)];
+  await cluster.keys(`yaml${more}`).set('list', list);
+  const text = await exportKeys({ proposer, namespace: `yaml${more}`, format: 'yaml' });
+  expect(text).toMatch(/\b1\.0e-7.*-2\.0e\+21.*\b1\.5e-9.*"a\\u0085\\u0093\\u2028b"/s);
+  expect(text).toMatch(/\? "?n{1100}/);
+  expect(await imported('back.yaml', text)).toEqual({ list });
 });

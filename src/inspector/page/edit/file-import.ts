@@ -45,10 +45,10 @@ export class FileImport extends BulkEdit<FileUpload> {
     return this.format === 'yaml' || this.format === 'properties';
   }
 
-  /** The last known extension selects the format, as in `.env.local`. */
+  /** The last known part of the name selects the format, as in `.env.local` and `env`. */
   choose(file: ChosenFile | undefined): void {
     if (file === this.file) return;
-    const extensions = file?.name.toLowerCase().split('.').slice(1) ?? [];
+    const extensions = file?.name.toLowerCase().split('.') ?? [];
     this.file = file;
     this.format = extensions.flatMap((each) => FORMATS.get(each) ?? []).at(-1) ?? this.format;
     this.parts.onChange();
