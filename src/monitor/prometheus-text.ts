@@ -1,4 +1,5 @@
 // Renders metrics in the Prometheus text exposition format, which most other systems read too.
+import { printable } from '../errors.ts';
 import {
   checkSources,
   collectAll,
@@ -52,8 +53,12 @@ function numberText(value: number): string {
   return value > 0 ? '+Inf' : '-Inf';
 }
 
+/** The format has no escape for other control characters, so those are spelt out as in JSON. */
 function escapeHelp(text: string): string {
-  return text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n');
+  return text
+    .replace(/[^\n\t]+/g, printable)
+    .replaceAll('\\', '\\\\')
+    .replaceAll('\n', '\\n');
 }
 
 function escapeLabel(text: string): string {

@@ -84,6 +84,11 @@ test('a label value is escaped, whatever it contains', () => {
   expect(text).toBe('# HELP x one\\ntwo\n# TYPE x gauge\nx{peer="a\\"b\\\\c\\nd"} +Inf\n');
 });
 
+test('a control character in a label does not reach a terminal', () => {
+  const samples = [{ labels: { query: 'a\u001b[2J' }, value: 1 }];
+  expect(prometheusText([source({ ...gauge, samples })])).toContain('x{query="a\\\\u001b[2J"} 1');
+});
+
 test('a histogram counts each sample once, up to the bound that it does not exceed', async () => {
   const bucket = (upTo: number, count: number) => ({ upTo, count });
   const buckets = [bucket(0.064, 2), bucket(0.072, 1), bucket(0.128, 1), bucket(70_000, 1)];
