@@ -4,11 +4,13 @@ import type { Invocation } from '../argument-parser/index.ts';
 import { callsUrlOf, MemberEndpoint, type PathRequest } from '../client/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { parseHttpUrl, readStream } from '../http/common/index.ts';
-import { CALLS_TYPE, decodeResponse, encodeValue } from '../http/protocol/index.ts';
+import { CALLS_TYPE, decodeError, decodeResponse, encodeValue } from '../http/protocol/index.ts';
+import { isPlainObject } from '../lib/check-arguments.ts';
 import { type CliConnection, connectionOf } from './connection.ts';
 import { JSON_TYPE } from './output.ts';
 
 const ANSWER_LIMITS = { maxBytes: 64 * 1024 * 1024 };
+const THREW_STATUS = 422;
 const NO_CALLS = { cluster: '', index: 0, waitMs: 1000, session: 0, floor: 0, calls: [] };
 const NO_LEADER_URL =
   "Add the leader's URL to --url, or start the members with --http-urls or COXSWAIN_HTTP_URLS";
@@ -43,7 +45,36 @@ export async function request(call: Invocation, sent: PathRequest): Promise<Inco
 export async function requestJson<T>(call: Invocation, path: string, change?: object): Promise<T> {
   const bytes = change instanceof Uint8Array ? change : Buffer.from(JSON.stringify(change ?? {}));
   const body = change && { type: JSON_TYPE, bytes };
-  const response = await request(call, { path, body });
+  const sent = { path, body };
+  return readJson(await request(call, sent), sent);
+}
+
+/** Calls a command or a query of a machine. Rejects with what that has thrown. */
+export async function requestCall(
+  call: Invocation,
+  path: string,
+  input: string,
+): Promise<{ readonly result?: unknown }> {
+  const body = { type: JSON_TYPE, bytes: Buffer.from(input) };
+  const sent = { path, body, alsoStatus: THREW_STATUS };
+  const response = await request(call, sent);
+  const reply = await readJson<{ result?: unknown; error?: unknown } | null>(response, sent);
+  if (response.statusCode === THREW_STATUS) throw thrownError(reply?.error);
+  return reply ?? {};
+}
+
+function thrownError(error: unknown): Error {
+  const { code, message, name, outcome } = isPlainObject(error) ? error : ({} as never);
+  if (typeof name !== 'string' || typeof message !== 'string') {
+    const why = `the answer has the status ${THREW_STATUS}, and is not from a member; check --url`;
+    return new CoxswainError('ERR_TRANSPORT', why, { outcome: 'unknown' });
+  }
+  const what = outcome === 'applied' ? 'the command ran, and threw' : 'the query threw';
+  const title = code === undefined ? name : `${name} (${code})`;
+  return decodeError(error) ?? new Error(`${what} ${title}: ${message}`);
+}
+
+async function readJson<T>(response: IncomingMessage, { body, path }: PathRequest): Promise<T> {
   try {
     return (await jsonIn(response)) as T;
   } catch (cause) {

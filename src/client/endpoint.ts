@@ -22,6 +22,8 @@ const UNTRUSTED = /CERT|^ERR_(TLS|SSL)_|^UNABLE_TO_|^EPROTO$/;
 
 /** A request for another path than that of calls. */
 export interface PathRequest {
+  /** A status besides 200 whose response the caller reads itself. */
+  readonly alsoStatus?: number;
   /** What follows `/v1/`, percent-encoded. */
   readonly path: string;
   /** A request with a body is a POST. */
@@ -96,7 +98,10 @@ export class MemberEndpoint implements CallsEndpoint {
    * Requests another path under `/v1/`, on a connection of its own, and resolves with a response
    * that has the status 200. `silentMs` applies to each silence, as a backup may take much longer.
    */
-  fetch({ body, path, signal }: PathRequest, silentMs: number): Promise<IncomingMessage> {
+  fetch(
+    { alsoStatus, body, path, signal }: PathRequest,
+    silentMs: number,
+  ): Promise<IncomingMessage> {
     const content = body
       ? ['content-type', body.type, 'content-length', `${body.bytes.length}`]
       : [];
@@ -116,7 +121,7 @@ export class MemberEndpoint implements CallsEndpoint {
       request.on('error', (cause) => fail(this.#lost(cause)));
       request.on('timeout', () => request.destroy(new Error('it timed out')));
       request.on('response', (response) => {
-        if (response.statusCode === 200) resolve(response);
+        if (response.statusCode === 200 || response.statusCode === alsoStatus) resolve(response);
         else void this.#refusalIn(response).then(fail);
       });
       request.end(body?.bytes);

@@ -18,6 +18,8 @@ export interface ServedMachine {
   readonly queries: readonly string[];
   /** Calls a command or a query as this member's own code would, with the check of its input. */
   readonly call: (name: string, input: unknown, options: ReadOptions) => Promise<unknown>;
+  /** True if a schema checks the input of this call. */
+  readonly hasSchema?: (name: string) => boolean;
   /** Undefined for a machine that is written by hand, and until the member has a node. */
   readonly dispute?: () => ServedDispute | undefined;
   /** Undefined for a machine that is written by hand. */

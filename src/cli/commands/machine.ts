@@ -7,11 +7,12 @@ import {
 } from '../../argument-parser/index.ts';
 import { CoxswainError, printable } from '../../errors.ts';
 import { clip } from '../../lib/clip.ts';
+import { checkJson, explainJson } from '../../lib/json-syntax.ts';
 import { shellWord } from '../../lib/shell-word.ts';
 import type { DataListPage, PatchRecord, StatePage } from '../../machines/defined/index.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
-import { isJson, printableLines } from '../output.ts';
-import { request, requestJson } from '../request.ts';
+import { printableLines } from '../output.ts';
+import { request, requestCall, requestJson } from '../request.ts';
 import { writeNewFile } from '../write-new-file.ts';
 
 /** In a response, `value` and `old` are JSON themselves. */
@@ -44,6 +45,7 @@ const REASON = {
   help: 'why; it is listed with the patch',
   isRequired: true,
 } as const;
+const UNSHARE = { help: 'allows removing an object that another path also leads to' } as const;
 const TYPED = `Values are typed JSON, which also has {"$bigint":"12"}, {"$Buffer":"BASE64"},
 {"$date":"2030-01-31T00:00:00Z"}, {"$map":[[KEY,VALUE]]} and {"$set":[VALUE]}.`;
 
@@ -58,10 +60,13 @@ export const machineGet: CliCommand = {
     const page = await readPage<Parsed<StatePage>>(call, 'state', flags, path);
     const isListed = flags.some((flag) => call.has(flag)) && page.entries !== undefined;
     if ('value' in page && !isListed) {
-      return call.report(page, printableLines(JSON.stringify(page.value, undefined, 2)));
+      await call.report(page, printableLines(JSON.stringify(page.value, undefined, 2)));
+      // Scripts pass the output to --old, so it has only the value.
+      const isGuarded = page.guard !== undefined && !call.has('json');
+      if (isGuarded) await call.terminal.complain(`to patch it, add --guard ${page.guard}\n`);
+      return undefined;
     }
-    const rows = page.entries?.map((it) => [it.path ?? it.key, it.type, cellOf(it)]);
-    const rest = rows ? table([['PATH', 'TYPE', 'VALUE'], ...rows]) : (page.piece ?? page.partial);
+    const rest = page.entries ? entryTable(page.entries) : (page.piece ?? page.partial);
     return call.report(page, printableLines(rest ?? '') + moreAfter(page));
   },
 };
@@ -71,14 +76,14 @@ export const machineExport: CliCommand = {
   summary: "prints a machine's state at one moment, as JSON lines; needs an admin",
   flags: { to: { value: 'FILE', help: 'writes a new file instead' }, ...CONNECTION_FLAGS },
   async run(call) {
-    const { catchSignals, complain, isInteractive, print } = call.terminal;
+    const { catchSignals, complain, print } = call.terminal;
     const to = call.text('to') ?? '-';
     const signal = catchSignals();
     let omitted = 0;
     const save = async (write: (text: string) => Promise<unknown>) => {
-      omitted = await download(call, signal, write);
+      omitted = await download(call, signal, (text) => write(printableLines(text)));
     };
-    if (to === '-') await save((text) => print(isInteractive ? printableLines(text) : text));
+    if (to === '-') await save(print);
     else await writeNewFile(to, signal, (handle) => save((text) => handle.writeFile(text)));
     if (omitted > 0) {
       await complain(`the export lacks ${omitted} values; search it for "omitted"\n`);
@@ -96,8 +101,8 @@ export const machineCall: CliCommand = {
   async run(call) {
     const [machine = '', name = '', input] = call.args;
     const path = `machines/${encodeURIComponent(machine)}/${encodeURIComponent(name)}?typed`;
-    const body = input === undefined ? '' : jsonIn('INPUT', input);
-    const reply = await post<{ readonly result?: unknown }>(call, path, body);
+    const body = input === undefined ? '' : jsonIn('INPUT', intact('INPUT', input));
+    const reply = await requestCall(call, path, body);
     const text = 'result' in reply ? JSON.stringify(reply.result, undefined, 2) : 'done';
     return call.report(reply, printableLines(text));
   },
@@ -111,12 +116,14 @@ export const machinePatch: CliCommand = {
     new: { help: 'in place of --old: the path must not exist yet' },
     delete: { help: 'in place of VALUE: deletes the path' },
     reason: REASON,
-    'change-type': { help: 'allows a value, or a part of it, of another type than before' },
+    guard: { value: 'GUARD', help: 'from machine get; needed within an item of an array' },
+    'change-type': { help: 'allows another type than before, or the deletion of a field' },
+    unshare: UNSHARE,
     ...CONNECTION_FLAGS,
   },
   notes: TYPED,
   async run(call) {
-    const [, path, value] = call.args;
+    const [, path = '', value] = call.args;
     const old = call.text('old');
     if (call.has('new') === (old !== undefined)) {
       throw new CommandUsageError('give either --old with the present value, or --new');
@@ -124,11 +131,12 @@ export const machinePatch: CliCommand = {
     if (call.has('delete') === (value !== undefined)) {
       throw new CommandUsageError('give either VALUE or --delete');
     }
+    if (old === undefined) intact('PATH', path);
     const fields = [
-      JSON.stringify({ path, reason: call.required('reason') }).slice(1, -1),
+      JSON.stringify({ path, guard: call.text('guard'), ...commonFields(call) }).slice(1, -1),
       `"changeType":${call.has('change-type')}`,
       old === undefined ? '"new":true' : `"old":${jsonIn('--old', old)}`,
-      value === undefined ? '"delete":true' : `"value":${jsonIn('VALUE', value)}`,
+      value === undefined ? '"delete":true' : `"value":${jsonIn('VALUE', intact('VALUE', value))}`,
     ];
     return sendPatch(call, `{${fields.join(',')}}`);
   },
@@ -137,11 +145,11 @@ export const machinePatch: CliCommand = {
 export const machineUndo: CliCommand = {
   takes: 'MACHINE PATCH',
   summary: "undoes a patch whose value is unchanged; needs an admin's token",
-  flags: { reason: REASON, ...CONNECTION_FLAGS },
+  flags: { reason: REASON, unshare: UNSHARE, ...CONNECTION_FLAGS },
   async run(call) {
     const [, id = ''] = call.args;
     if (!/^\d{1,15}$/.test(id)) throw new CommandUsageError('PATCH is the number of a patch');
-    return sendPatch(call, JSON.stringify({ undo: Number(id), reason: call.required('reason') }));
+    return sendPatch(call, JSON.stringify({ undo: Number(id), ...commonFields(call) }));
   },
 };
 
@@ -157,7 +165,7 @@ export const machinePatches: CliCommand = {
     );
     const rows = page.entries.map(({ atMs, by, id, old, path, reason, value }) => {
       const values = [old, value].map((each) => clip(JSON.stringify(each) ?? '(none)', MAX_CELL));
-      return [String(id), dateOf(atMs), by, path, ...values, reason];
+      return [String(id), dateOf(atMs), by, shownPath(path), ...values, reason];
     });
     const head = ['PATCH', 'TIME', 'BY', 'PATH', 'OLD', 'NEW', 'REASON'];
     return call.report(page, table([head, ...rows]) + moreAfter(page));
@@ -194,20 +202,50 @@ function readPage<T>(call: Invocation, part: string, flags: readonly string[], p
   return requestJson<T>(call, `${pathOf(call, part)}?${query}`);
 }
 
+/** A member of an earlier release refuses the field `unshare`, even if it is false. */
+function commonFields(call: Invocation): object {
+  return { reason: call.required('reason'), unshare: call.has('unshare') || undefined };
+}
+
+/** Values are sent as they were typed, because `JSON.parse` would round a long number. */
 async function sendPatch(call: Invocation, body: string): Promise<undefined> {
-  const applied = await post<{ readonly id: number }>(call, pathOf(call, 'patches'), body);
+  const path = pathOf(call, 'patches');
+  const applied = await requestJson<{ readonly id: number }>(call, path, Buffer.from(body));
   const undo = `coxswain machine undo ${shellWord(call.args[0] ?? '')} ${applied.id} --reason TEXT`;
   return call.report(applied, printable(`patch ${applied.id} was applied. To undo it: ${undo}`));
 }
 
-/** The text is sent as it was typed, because `JSON.parse` would round a long number. */
-function post<T>(call: Invocation, path: string, json: string): Promise<T> {
-  return requestJson<T>(call, path, Buffer.from(json));
+/** Returns the JSON in an argument, which may be the contents of a file with a byte order mark. */
+function jsonIn(name: string, given: string): string {
+  const text = given.replace(/^\ufeff/, '');
+  const { duplicate, fault } = checkJson(text);
+  if (fault !== undefined) throw new CommandUsageError(`${name} is not JSON: ${whyNotJson(text)}`);
+  if (duplicate === undefined) return text;
+  throw new CommandUsageError(`${name} has the field ${duplicate} twice; remove one`);
 }
 
-function jsonIn(name: string, text: string): string {
-  if (isJson(text)) return text;
-  throw new CommandUsageError(`${name} is not JSON; put a string in double quotes, as in '"text"'`);
+function whyNotJson(text: string): string | undefined {
+  if (text.trim() === '') return 'it is empty';
+  if (text.startsWith('@')) return 'to pass the contents of a file, write "$(cat FILE)"';
+  if (text.startsWith('\ufffd')) return 'it is not UTF-8; save its file as UTF-8';
+  const isBareText = !/^\s*[[{"/#]/.test(text);
+  return isBareText ? `put a string in double quotes, as in '"text"'` : explainJson(text);
+}
+
+/** Node.js replaces the bytes of an argument that are not UTF-8, so the original is lost. */
+function intact(name: string, text: string): string {
+  if (!text.includes('\ufffd')) return text;
+  throw new CommandUsageError(
+    `${name} has bytes that are not UTF-8; convert it to UTF-8. If you mean the character ` +
+      'U+FFFD, write it in JSON as \\ufffd',
+  );
+}
+
+/** A table escapes control characters. An escape means the same key only within typed JSON. */
+function shownPath(path: string): string {
+  const isSafe = (step: string) => step.startsWith('~=') || printable(step) === step;
+  const steps = path.split('/');
+  return steps.map((step) => (isSafe(step) ? step : `~=${JSON.stringify(step)}`)).join('/');
 }
 
 /** Resolves with the number of values that the export lacks. */
@@ -234,6 +272,17 @@ async function download(
   const omitted = /\n\{"end":true,"lines":\d+,"omitted":(\d+)[^\n]*\n$/.exec(tail)?.[1];
   if (omitted === undefined) throw cut();
   return Number(omitted);
+}
+
+function entryTable(entries: readonly ShownEntry[]): string {
+  const hasGuards = entries.some(({ guard }) => guard !== undefined);
+  const rowOf = (path: string, type: string, guard: string, value: string) =>
+    hasGuards ? [path, type, guard, value] : [path, type, value];
+  const rows = entries.map((entry) => {
+    const { guard = '', key, path, type } = entry;
+    return rowOf(path === undefined ? key : shownPath(path), type, guard, cellOf(entry));
+  });
+  return table([rowOf('PATH', 'TYPE', 'GUARD', 'VALUE'), ...rows]);
 }
 
 function cellOf(entry: ShownEntry): string {

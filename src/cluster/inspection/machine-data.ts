@@ -4,6 +4,8 @@ import { andThen } from '../../host/index.ts';
 import type { DataPosition, ServedData } from '../../http/index.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import {
+  type AnyDefinedMachine,
+  checkPatch,
   type DataListPage,
   deadMessagesOf,
   type ListRequest,
@@ -22,6 +24,7 @@ import {
   type StatePage,
   timerPage,
 } from '../../machines/defined/index.ts';
+import type { Instance } from '../machines/capture-state.ts';
 import { CustomProposer } from '../machines/custom-proposer.ts';
 import { type LookParts, lookAtMachine } from '../machines/look-at-machine.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
@@ -30,6 +33,9 @@ export interface MachineDataParts extends LookParts {
   readonly timeoutMs: number;
   /** Why this member would not log a patch. */
   readonly patchRefusalOf: (supervised: SupervisedMachine) => CoxswainError | undefined;
+  readonly definitions: ReadonlyMap<string, AnyDefinedMachine>;
+  /** True once every member can check the guard of a logged patch. */
+  readonly logsGuards: () => boolean;
 }
 
 /** Each export holds a copy of the state, apart from its `LargeMap`s. */
@@ -87,14 +93,14 @@ export class MachineData implements ServedData {
   }
 
   async patch(order: PatchOrder): Promise<{ readonly id: number; readonly index: number }> {
-    const { patchRefusalOf, timeoutMs } = this.#parts;
+    const { logsGuards, patchRefusalOf, timeoutMs } = this.#parts;
     // The leader checks this too, but one of an earlier release would log the call.
-    const { call } = await this.#look(({ state, version }, supervised) => {
+    const { call } = await this.#look(async (contents, supervised) => {
       const refusal = patchRefusalOf(supervised);
       if (refusal !== undefined) throw refusal;
-      const checked = patchCallOf(order, version);
-      requireComparable(state, order, supervised.measured?.wideObjects);
-      return { call: checked };
+      requireComparable(contents.state, order, supervised.measured?.wideObjects);
+      const steps = checkPatch(contents, order, () => this.#firstState(contents.version));
+      return { call: patchCallOf(await this.#inTurns(steps, true), logsGuards()) };
     });
     const { index, result } = await this.#proposer.propose(call, { timeoutMs });
     try {
@@ -132,6 +138,13 @@ export class MachineData implements ServedData {
       this.#exports--;
       view.release();
     }
+  }
+
+  /** The state that the definition of this version declares. */
+  #firstState(version: number): unknown {
+    const machine = this.#parts.definitions.get(this.#name)?.create() as Instance;
+    machine.beginAt?.(version);
+    return machine.state;
   }
 
   #look<T extends object>(

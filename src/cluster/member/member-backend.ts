@@ -10,7 +10,7 @@ import {
   createHandler,
   type Lineage,
 } from '../../http/index.ts';
-import type { KvMachine } from '../../kv/index.ts';
+import { KV_SINCE, type KvMachine } from '../../kv/index.ts';
 import type { Backend } from '../backend.ts';
 import { Endpoints } from '../endpoints.ts';
 import { type CallerParts, handWrittenCalls, type UntypedCalls } from '../hand-written/calls.ts';
@@ -96,6 +96,8 @@ export class MemberBackend implements Backend {
       ...looks,
       timeoutMs: settings.node.requestTimeoutMs ?? DATA_TIMEOUT_MS,
       patchRefusalOf: (supervised) => member.supervisor?.patchRefusalOf(supervised),
+      definitions: settings.machines,
+      logsGuards: () => keys.versionInForce >= KV_SINCE.patchGuards,
     };
     this.data = new Map(
       [...settings.machines].map(([name]) => [name, new MachineData(name, parts)]),

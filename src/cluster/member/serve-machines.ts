@@ -43,6 +43,7 @@ function serveDefined(
     commands: names.filter((each) => commands.includes(each)),
     queries: names.filter((each) => !commands.includes(each)),
     call: (call, input, options) => (calls[call] as ServedCall)(input, options),
+    hasSchema: (call) => Reflect.get(calls[call] as ServedCall, 'hasSchema') === true,
   };
 }
 
@@ -52,6 +53,7 @@ function serveHandWritten(local: HandWrittenPart, parts: CallerParts): ServedMac
     commands: [PROPOSE],
     queries: local.machine.query === undefined ? [] : [READ],
     call: (call, input, options) => (call === PROPOSE ? propose : read)(input, options),
+    hasSchema: (call) => call === PROPOSE,
     handWritten: {
       hasSchema: local.machine.input !== undefined,
       check: (command) => local.check([PROPOSE, 1, command]),

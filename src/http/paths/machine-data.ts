@@ -2,21 +2,21 @@
 // machine's own queries and commands, so all of them need an admin.
 import { CoxswainError } from '../../errors.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
+import { checkJson } from '../../lib/json-syntax.ts';
 import {
   type ListRequest,
   type PageRequest,
   type PatchOrder,
   type RangeOptions,
-  readTypedJson,
+  readTypedInput,
 } from '../../machines/defined/index.ts';
 import { denied, requireRight } from '../access/rights.ts';
 import { badRequest, HttpError, type OutgoingResponse, wrongMethod } from '../common/index.ts';
 import { type ApiExchange, readBody, readFields } from '../exchange.ts';
 import { jsonResponse } from '../responses.ts';
 import type { ServedData } from '../served-machines.ts';
-import { parseJson } from './contents.ts';
 import { sendLines } from './json-lines.ts';
-import { machineOf, requireExactNumbers } from './machines.ts';
+import { machineOf, requireExactNumbers, requireJson } from './machines.ts';
 import { present, QueryParameters } from './request-parts.ts';
 
 const LIMITS = { usual: 100, most: 1000 };
@@ -26,8 +26,8 @@ const PARTS: readonly string[] = ['state', 'export', 'timers', 'messages', 'patc
 const STATES = ['pending', 'running', 'dead'] as const;
 /** Two values, each of whose characters may take three bytes. */
 const MAX_PATCH_BYTES = 1024 * 1024;
-const CHANGE = ['path', 'old', 'value', 'new', 'delete', 'changeType'];
-const COMMON = ['reason', 'version', 'after'];
+const CHANGE = ['path', 'old', 'value', 'new', 'delete', 'changeType', 'guard'];
+const COMMON = ['reason', 'version', 'after', 'unshare'];
 const NO_TOKENS = 'this member has no tokens, so it takes no patch; set its option token or tokens';
 
 export async function getData(exchange: ApiExchange): Promise<OutgoingResponse | undefined> {
@@ -73,7 +73,7 @@ function pageRequestOf(exchange: ApiExchange): PageRequest {
     const text = query.text(name);
     if (text === undefined) return [];
     requireExactNumbers(text);
-    return [[name, readTypedJson(text, `the parameter ${name}`)]];
+    return [[name, readTypedInput(text, `the parameter ${name}`)]];
   });
   const order = present({
     index: query.text('index'),
@@ -97,19 +97,22 @@ function pagingOf(query: QueryParameters): ListRequest {
 async function readOrder(exchange: ApiExchange): Promise<PatchOrder> {
   const by = exchange.principal.name;
   if (by === undefined) throw denied(NO_TOKENS);
-  const { text, value: body } = parseJson(await readBody(exchange, MAX_PATCH_BYTES)) ?? {};
+  const { text, value: body } = requireJson(await readBody(exchange, MAX_PATCH_BYTES));
   const known = [...(isPlainObject(body) && 'undo' in body ? ['undo'] : CHANGE), ...COMMON];
   if (!isPlainObject(body) || Object.keys(body).some((name) => !known.includes(name))) {
     throw badRequest(`the body must be a JSON object; its fields: ${known.join(', ')}`);
   }
-  requireExactNumbers(text ?? '');
+  const { duplicate } = checkJson(text);
+  if (duplicate !== undefined) throw badRequest(`the field ${duplicate} occurs twice; remove one`);
   const { changeType = false, delete: deletes = false, new: isNew = false } = body;
-  const { after, path, reason, undo, version } = body;
+  const { after, guard, path, reason, undo, unshare = false, version } = body;
   if (![undo, version, after].every((each) => each === undefined || Number.isSafeInteger(each))) {
     throw badRequest('undo, version and after are whole numbers');
   }
+  if (typeof unshare !== 'boolean') throw badRequest('unshare is true or false');
   const common = {
     by,
+    unshares: unshare,
     reason: reason as string,
     version: version as number | undefined,
     after: after as number | undefined,
@@ -120,7 +123,8 @@ async function readOrder(exchange: ApiExchange): Promise<PatchOrder> {
   }
   if (typeof changeType !== 'boolean') throw badRequest('changeType is true or false');
   const [old, value] = ['old', 'value'].map((name) => sourceOf(body, name));
-  return { ...common, path: path as string, old, value, changesType: changeType };
+  if (typeof path !== 'string') throw badRequest('a patch needs the path of a value, as text');
+  return { ...common, path, old, value, guard: guard as string, changesType: changeType };
 }
 
 function sourceOf(body: Readonly<Record<string, unknown>>, name: string): string | undefined {

@@ -1,12 +1,15 @@
 // The paths for the named machines of `openCluster`. A call is made through the member's own
 // methods, which check its input, wait for its version, and apply it exactly once.
+import { isUtf8 } from 'node:buffer';
 import type { Consistency, Proposed } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { systemClock } from '../../host/index.ts';
 import { clip } from '../../lib/clip.ts';
+import { hasMoreValues } from '../../lib/count-values.ts';
+import { explainJson } from '../../lib/json-syntax.ts';
 import {
   NotWhole,
-  readTypedJson,
+  readTypedInput,
   replyToError,
   TypedJsonWriter,
   titleOfPath,
@@ -17,7 +20,7 @@ import { badRequest, HttpError } from '../common/index.ts';
 import { type ApiExchange, readBody } from '../exchange.ts';
 import { jsonResponse } from '../responses.ts';
 import { requireSchema, type ServedMachine } from '../served-machines.ts';
-import { isJsonType, parseJson } from './contents.ts';
+import { isJsonType, type ParsedJson, parseJson } from './contents.ts';
 import { exactJson, findInexactNumber, NotJson } from './exact-json.ts';
 import { sizeOfJson } from './json-size.ts';
 import { nameIn, QueryParameters } from './request-parts.ts';
@@ -30,6 +33,8 @@ const MAX_TYPED_LENGTH = 1024 * 1024;
 const MAX_OBJECTS = 2 ** 18;
 /** So would the 400,000 entries of one dictionary. */
 const MAX_ENTRIES = 2 ** 16;
+/** A schema may report an issue for each value, and some hundred bytes for each issue. */
+const MAX_CHECKED_VALUES = 2 ** 18;
 /** A longer input is parsed in one turn of the event loop, and used in another. */
 const QUICK_BYTES = 64 * 1024;
 const CONSISTENCIES: readonly string[] = ['linearizable', 'lease', 'local'];
@@ -65,6 +70,7 @@ export async function callMachine(exchange: ApiExchange): Promise<OutgoingRespon
   const consistency = consistencyOf(query);
   const isTyped = query.isOn('typed');
   const input = await readInput(exchange, isTyped);
+  if (machine.hasSchema?.(call) === true) requireCheckable(input);
   let value: unknown;
   try {
     value = await machine.call(call, input, consistency === undefined ? {} : { consistency });
@@ -159,13 +165,30 @@ function requireSmall(body: Uint8Array): void {
   throw new HttpError(413, 'ERR_COMMAND_TOO_LARGE', `the input has more than ${what}`);
 }
 
+function requireCheckable(input: unknown): void {
+  if (!hasMoreValues(input, MAX_CHECKED_VALUES)) return;
+  const what = `the input has more than ${MAX_CHECKED_VALUES} values, or contains itself`;
+  const message = `${what}, which is too much for its schema; split the call`;
+  throw new HttpError(413, 'ERR_COMMAND_TOO_LARGE', message);
+}
+
 function parseInput(body: Uint8Array, isTyped: boolean): unknown {
+  const { text, value } = requireJson(body);
+  return isTyped ? readTypedInput(text, 'input') : value;
+}
+
+/** Refuses a body that is not JSON, or that has a number which JavaScript would round. */
+export function requireJson(body: Uint8Array): ParsedJson {
   const json = parseJson(body);
-  if (json === undefined) {
-    throw badRequest('the body is not JSON in UTF-8; put a string in double quotes');
-  }
+  if (json === undefined) throw badRequest(`the body is not JSON in UTF-8${faultIn(body)}`);
   requireExactNumbers(json.text);
-  return isTyped ? readTypedJson(json.text, 'input') : json.value;
+  return json;
+}
+
+/** The search for the fault is slower than parsing, so a long body is not searched. */
+function faultIn(body: Uint8Array): string {
+  if (!isUtf8(body) || body.includes(0)) return '; save it as UTF-8';
+  return body.length > QUICK_BYTES ? '' : `: ${explainJson(new TextDecoder().decode(body))}`;
 }
 
 export function requireExactNumbers(json: string): void {

@@ -85,4 +85,6 @@ export const KV_SINCE = {
   nestedWrites: 12,
   /** In `openCluster`: a migration fails if its result lacks a field or an index of `state`. */
   declaredShape: 12,
+  /** In `openCluster`: a logged patch may have a guard. */
+  patchGuards: 12,
 } as const;

@@ -59,6 +59,7 @@ export {
   timerPage,
 } from './inspection/effect-pages.ts';
 export { type PatchOrder, patchCallOf } from './inspection/patch-calls.ts';
+export { checkPatch } from './inspection/patch-hazards.ts';
 export type { PatchRecord } from './inspection/patch-log.ts';
 export { StateExport } from './inspection/state-export.ts';
 export {
@@ -67,7 +68,7 @@ export {
   type StatePage,
 } from './inspection/state-page.ts';
 export { titleOfPath } from './inspection/state-path.ts';
-export { readTypedJson } from './inspection/typed-json-reader.ts';
+export { readTypedInput } from './inspection/typed-json-reader.ts';
 export { NotWhole, TypedJsonWriter } from './inspection/typed-json-writer.ts';
 export { entriesIn } from './large-map/entry-codec.ts';
 export type {

@@ -37,7 +37,7 @@ export class InputChecks {
   command(name: string, { input: schema, since }: NamedFunction, send: SendCall): CallMethod {
     const subject = subjectOf(this.#machine, name);
     const toCall = (input: unknown) => callOf(name, since, input, this.#machine);
-    return (input, options) => {
+    return marked(schema, (input, options) => {
       try {
         if (isSecondInput(options)) throw secondInput(subject, options);
         // The call has a copy of the input, so the caller may change its own while this waits.
@@ -54,7 +54,7 @@ export class InputChecks {
       } catch (error) {
         return Promise.reject(error);
       }
-    };
+    });
   }
 
   query(name: string, schema: StandardSchema | undefined, send: CallMethod): CallMethod {
@@ -71,11 +71,17 @@ export class InputChecks {
               remaining(options, startMs, this.#clock),
             );
           };
-    return (input, options) =>
+    return marked(schema, (input, options) =>
       isSecondInput(options)
         ? Promise.reject(secondInput(subject, options))
-        : checkAndSend(input, options);
+        : checkAndSend(input, options),
+    );
   }
+}
+
+/** A member limits the input of a request that will meet a schema, and sees only these methods. */
+function marked(schema: StandardSchema | undefined, method: CallMethod): CallMethod {
+  return Object.defineProperty(method, 'hasSchema', { value: schema !== undefined });
 }
 
 function isSecondInput(options: unknown): boolean {

@@ -125,3 +125,57 @@ test.each([
   expect((await send('patches', 'admin', body)).status).toBe(400);
   expect(await shop.get('count')).toBe(1);
 });
+
+test('a call shows what its command or query has thrown', async () => {
+  const { cli } = await served();
+  const threw = (pattern) => ({ code: 2, complaint: expect.stringMatching(pattern) });
+  expect(await cli('call', 'put', '1')).toMatchObject(threw(/command ran, and threw TypeError: /));
+  const query = await cli('call', 'get', '{"$dictionary":{}}');
+  expect(query).toMatchObject(threw(/query threw TypeError: Cannot convert/));
+});
+
+test('an argument that is not intact JSON is refused with its own cause', async () => {
+  const { cli, send, shop } = await served();
+  for (const [value, cause] of [
+    ['word', 'put a string in double quotes'],
+    ['{"a":1,}', 'line 1, column 7: Remove the comma'],
+    ['{\n// why\n"a":1}', 'line 2, column 1: JSON has no comments'],
+    ['@value.json', '$(cat FILE)'],
+    ['"M\ufffdller"', 'not UTF-8'],
+    ['{"a":1,"\\u0061":2}', 'twice'],
+  ]) {
+    expect((await cli('patch', 'x', value, '--new', '--reason', 'x')).complaint).toContain(cause);
+  }
+  const twice = '{"path":"x","new":true,"reason":"x","value":{"a":1,"a":2}}';
+  expect(await (await send('patches', 'admin', twice)).text()).toContain('occurs twice');
+  await cli('call', 'put', '\ufeff["x","M\\ufffdller"]\r');
+  await cli('patch', 'x', '"Müller"', '--old', '"M\ufffdller"', '--reason', 'x');
+  expect(await shop.get('x')).toBe('Müller');
+});
+
+test('an operator passes the guard of an item, and separates a shared object', async () => {
+  const { cli, shop } = await served();
+  await shop.put(['orders', [{ id: 1, paid: false }]]);
+  const guard = /--guard (\w+)/.exec((await cli('get', 'orders/0')).complaint)?.[1];
+  expect((await cli('get', 'orders', '--limit', '1')).out).toContain(` ${guard} `);
+  const pay = ['patch', 'orders/0/paid', 'true', '--old', 'false', '--reason', 'x'] as const;
+  expect((await cli(...pay)).code).toBe(2);
+  await cli(...pay, '--guard', guard);
+  expect(await shop.get('orders')).toEqual([{ id: 1, paid: true }]);
+  await shop.freeze();
+  const reset = ['patch', 'rules/limits', '[]', '--old', '[1,2]', '--reason', 'x'] as const;
+  expect((await cli(...reset)).code).toBe(0);
+  const copy = ['patch', 'rules', '{"limits":[3]}', '--old', '{"limits":[]}'] as const;
+  expect((await cli(...copy, '--reason', 'x')).complaint).toContain('sameRules');
+  expect((await cli(...copy, '--reason', 'x', '--unshare')).code).toBe(0);
+});
+
+test('an export escapes control characters, and a listed path leads to its key', async () => {
+  const { cli, shop } = await served();
+  await shop.put(['odd', { 'a\u202e/b': '\u009b' }]);
+  const { out } = await cli('export');
+  expect(out).not.toMatch(/[\u202e\u009b]/);
+  expect(out).toContain('"odd/a\\u202e~1b","value":"\\u009b"');
+  const [path] = /^odd\/\S+/m.exec((await cli('get', 'odd', '--limit', '9')).out) ?? [];
+  expect((await cli('get', path)).out).toBe('"\\u009b"\n');
+});

@@ -2,6 +2,7 @@
 import { defineMachine } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { MachineData } from '../../../src/cluster/inspection/machine-data.ts';
+import { CustomProposer } from '../../../src/cluster/machines/custom-proposer.ts';
 import { MemberBackend } from '../../../src/cluster/member/member-backend.ts';
 import { Comparisons } from '../../../src/cluster/supervision/comparisons.ts';
 import { patchRefusal } from '../../../src/cluster/supervision/patch-refusal.ts';
@@ -127,6 +128,23 @@ test('an export has the due time of each message, as the list has', async () => 
     return text;
   };
   expect(JSON.parse((await run(read())).split('\n').at(-3))).toMatchObject({ name: 'mail', dueMs });
+});
+
+test('a patch is refused if a command moves its item just before it is logged', async () => {
+  const { box, data, failureOf, run } = await offices();
+  const orders = (...ids) => ['orders', ids.map((id) => ({ id, status: 'open' }))];
+  await run(box('a').put(orders(1, 2, 3)));
+  const { guard } = await run(data('b').read({ path: 'orders/1', limit: 1 }));
+  const { propose } = CustomProposer.prototype;
+  const spy = vi.spyOn(CustomProposer.prototype, 'propose');
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementationOnce(async function (this: CustomProposer, ...given) {
+    await box('a').put(orders(2, 3));
+    return propose.apply(this, given);
+  });
+  const refund = { ...COUNT, path: 'orders/1/status', old: '"open"', value: '"refunded"', guard };
+  expect((await failureOf(data('b').patch(refund))).message).toContain('orders/1 has moved');
+  expect(await run(box('c').get('orders'))).toEqual(orders(2, 3)[1]);
 });
 
 test('the refusal of a patch in a rolling upgrade names the members to upgrade', () => {

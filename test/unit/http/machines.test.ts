@@ -136,3 +136,15 @@ test('JSON keeps -0, an object that occurs twice, and every number that a double
   );
   expect(found).toEqual([undefined, '-1e999', '1e-999', '12345678901234567890']);
 });
+
+test('an input is limited by its values only if a schema will check it', async () => {
+  const { post } = await start();
+  const long = JSON.stringify(Array(300_000).fill(7));
+  const tooMany = refusal(413, /more than 262144 values/);
+  expect(await post('/shop/counted', long)).toMatchObject(tooMany);
+  expect(await post('/total/propose', long)).toMatchObject(tooMany);
+  expect(await post('/shop/counted?typed', '[{"$same":""}]')).toMatchObject(tooMany);
+  expect(await post('/shop/orders', long)).toEqual({ status: 200, result: [] });
+  const holes = await post('/shop/orders?typed', '{"$array":[300000,{}]}');
+  expect(holes).toMatchObject(refusal(413, /expands to over/));
+});

@@ -1,7 +1,8 @@
 // Converts between the content of a key and the text in the editor. JSON is never parsed, so
 // numbers keep their digits, and fields their order.
+
+import { checkJson, type JsonFault } from '../../../lib/json-syntax.ts';
 import { compactJson, jsonLines } from '../diff.ts';
-import { checkJson, type JsonFault } from './json-syntax.ts';
 
 export interface KeyContent {
   readonly type: string;

@@ -2,12 +2,12 @@
 
 import { guard } from 'lit-html/directives/guard.js';
 import { printable } from '../../../errors.ts';
+import { checkJson } from '../../../lib/json-syntax.ts';
 import { dateAndTime } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
 import { formatOf } from './content.ts';
 import type { DialogForm } from './dialog-form.ts';
 import { difference } from './difference.ts';
-import { checkJson } from './json-syntax.ts';
 import type { KeyEdit } from './key-edit.ts';
 import type { KeyAddress } from './keys-api.ts';
 import { textField } from './text-field.ts';

@@ -1,5 +1,5 @@
 // Sends one request to `/v1/`, and tells a refusal from a request whose outcome is unknown.
-import { scanJson } from './json-syntax.ts';
+import { scanJson } from '../../../lib/json-syntax.ts';
 
 export interface ApiRequest {
   readonly method?: string;

@@ -1,9 +1,9 @@
 // The text area for a value. It has line numbers, and marks the line of a syntax error.
 
 import { live } from 'lit-html/directives/live.js';
+import { type JsonFault, lineAt } from '../../../lib/json-syntax.ts';
 import { html, type TemplateResult } from '../html.ts';
 import { type DraftFormat, faultOf, type ValueDraft } from './content.ts';
-import { type JsonFault, lineAt } from './json-syntax.ts';
 
 /** As in editor.css. */
 const LINE_PX = 20;

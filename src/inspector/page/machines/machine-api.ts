@@ -16,6 +16,8 @@ export interface SeenValue {
   readonly value?: string;
   readonly partial?: string;
   readonly start?: string;
+  /** Identifies the item if the path has a position. */
+  readonly guard?: string;
 }
 
 export interface SeenEntry extends SeenValue {
@@ -70,6 +72,8 @@ export interface PatchBody {
   readonly old?: string | undefined;
   readonly value?: string | undefined;
   readonly changeType?: boolean;
+  readonly guard?: string | undefined;
+  readonly unshare?: true | undefined;
 }
 
 export interface ApiAccess {

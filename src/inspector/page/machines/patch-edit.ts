@@ -4,10 +4,10 @@
 // The old value alone would not make it safe to repeat: deleting the first item of `[1, 1]` would
 // succeed twice. With the latest patch, only the very next one in the list can be ours.
 import { clip } from '../../../lib/clip.ts';
+import { checkJson } from '../../../lib/json-syntax.ts';
 import { compactJson } from '../diff.ts';
 import { draftOf, faultOf, textContent, type ValueDraft } from '../edit/content.ts';
 import { Edit, type EditParts } from '../edit/edit.ts';
-import { checkJson } from '../edit/json-syntax.ts';
 import { ApiError } from '../edit/send-request.ts';
 import type { MachineApi, PatchBody, SeenPage, SeenPatch } from './machine-api.ts';
 import {
@@ -19,13 +19,19 @@ import {
   typeChanges,
 } from './typed-values.ts';
 
-/** The path of `add` is that of the container. */
+/** The path of `add` is that of the container. `guard` is from the read that the person saw. */
 export type PatchIntent =
-  | { readonly kind: 'set' | 'delete' | 'add'; readonly path: string }
+  | {
+      readonly kind: 'set' | 'delete' | 'add';
+      readonly path: string;
+      readonly guard?: string | undefined;
+    }
   | { readonly kind: 'undo'; readonly path: string; readonly patch: SeenPatch };
 
 const MAX_SHOWN = 200;
 const OVERTAKEN = 'Another patch came first, and nothing of yours was saved. Try again.';
+const MOVED = 'This item has moved or changed. Close this dialog, and find the item again.';
+const CONSENT = /; to allow that, set (\w+).*/s;
 
 export class PatchEdit extends Edit<MachineApi> {
   readonly intent: PatchIntent;
@@ -44,6 +50,10 @@ export class PatchEdit extends Edit<MachineApi> {
   changedTypes: readonly string[] = [];
   /** True if the person has agreed to `changedTypes`. */
   hasConsent = false;
+  /** The member's warning if another path leads to an object that the patch removes. */
+  sharing: string | undefined;
+  mayUnshare = false;
+  #guard: string | undefined;
   #version = 0;
   #latest = 0;
   #untouched = '';
@@ -54,6 +64,7 @@ export class PatchEdit extends Edit<MachineApi> {
     super(parts);
     this.intent = intent;
     this.path = intent.path;
+    this.#guard = intent.kind === 'undo' ? undefined : intent.guard;
   }
 
   get hasDraft(): boolean {
@@ -106,18 +117,18 @@ export class PatchEdit extends Edit<MachineApi> {
     const { intent, old, path, value } = this;
     const changeType = this.changedTypes.length > 0;
     if (changeType && !this.hasConsent) throw new Error('Agree to the change of type, or go back.');
-    const change = intent.kind === 'undo' ? { undo: intent.patch.id } : { path, changeType };
-    const body = { ...change, old, value, reason, version: this.#version, after: this.#latest };
+    const change =
+      intent.kind === 'undo' ? { undo: intent.patch.id } : { path, changeType, guard: this.#guard };
+    const conditions = { version: this.#version, after: this.#latest };
+    const unshare = this.mayUnshare || undefined;
+    const body: PatchBody = { ...change, old, value, reason, unshare, ...conditions };
     this.#sent.push(body);
     try {
       const answer = await this.attempt(() => this.parts.api.patch(body, path));
       if (answer !== undefined) return this.#finish(answer.id);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      if (error.code === 'ERR_INVALID_INPUT' && !changeType) {
-        this.changedTypes = [error.message.replace(/; if that is meant.*/s, '.')];
-        throw new Error('This changes a type. Agree to that, or go back.');
-      }
+      if (error.code === 'ERR_INVALID_INPUT') throw this.#askForConsent(error);
       if (error.code !== 'ERR_CONDITION') throw error;
       this.problem = error.message;
     }
@@ -127,6 +138,16 @@ export class PatchEdit extends Edit<MachineApi> {
     if (outcome !== 'changed') return;
     this.problem = '';
     if (this.hasDraft) this.step = 'input';
+  }
+
+  #askForConsent({ message }: ApiError): Error {
+    const warning = message.replace(CONSENT, '.');
+    if (CONSENT.exec(message)?.[1] === 'unshare') {
+      this.sharing = warning;
+      return new Error('This separates a shared object. Agree to that, or go back.');
+    }
+    this.changedTypes = [warning];
+    return new Error('This changes a type. Agree to that, or go back.');
   }
 
   /** The member advises reading the value again, which does not help an undo. */
@@ -161,6 +182,8 @@ export class PatchEdit extends Edit<MachineApi> {
   async #readValue(): Promise<number> {
     const { kind, path } = this.intent;
     const seen = await this.parts.api.state({ path, limit: 1 });
+    this.#guard ??= seen.guard;
+    if (seen.guard !== this.#guard) throw new Error(MOVED);
     if (kind !== 'add' && seen.value === undefined) {
       throw new Error(`A patch must name the whole old value, but ${seen.partial}.`);
     }

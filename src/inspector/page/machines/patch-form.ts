@@ -2,8 +2,8 @@
 
 import { printable } from '../../../errors.ts';
 import { clip } from '../../../lib/clip.ts';
+import { checkJson } from '../../../lib/json-syntax.ts';
 import type { DialogForm } from '../edit/dialog-form.ts';
-import { checkJson } from '../edit/json-syntax.ts';
 import { checkbox, textField } from '../edit/text-field.ts';
 import type { ValueField } from '../edit/value-field.ts';
 import { count } from '../format.ts';
@@ -50,7 +50,7 @@ function input(edit: PatchEdit, field: ValueField): TemplateResult {
 }
 
 function review(edit: PatchEdit): TemplateResult {
-  const { changedTypes, hasConsent, old, value } = edit;
+  const { changedTypes, hasConsent, mayUnshare, old, sharing, value } = edit;
   const doubt = value === undefined ? undefined : checkJson(value).doubt?.message;
   const warnings = [value?.includes('{"$same":') && SHARED, doubt];
   const unlisted = changedTypes.length - MAX_TYPES;
@@ -58,9 +58,11 @@ function review(edit: PatchEdit): TemplateResult {
     <ul>${changedTypes.slice(0, MAX_TYPES).map((text) => html`<li>${printable(text)}</li>`)}
       ${unlisted > 0 ? html`<li>and ${count(unlisted)} more</li>` : ''}</ul>
     ${checkbox('Change the type', hasConsent, edit.setter('hasConsent'), 'consent')}</div>`;
+  const unshare = html`<div class="warning"><p>${printable(sharing ?? '')}</p>
+    ${checkbox('Separate the paths', mayUnshare, edit.setter('mayUnshare'), 'consent')}</div>`;
   return html`${jsonDifference(old, value)}<p class="soft">${NO_CODE}</p>
     ${warnings.map((text) => (text ? html`<p class="warning">${printable(text)}</p>` : ''))}
-    ${changedTypes.length > 0 ? consent : ''}`;
+    ${changedTypes.length > 0 ? consent : ''}${sharing === undefined ? '' : unshare}`;
 }
 
 function news({ hasDraft, isUncertain, old, overtaken }: PatchEdit): DialogForm['news'] {

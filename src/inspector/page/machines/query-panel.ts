@@ -2,7 +2,7 @@
 
 import { live } from 'lit-html/directives/live.js';
 import { printable } from '../../../errors.ts';
-import { checkJson } from '../edit/json-syntax.ts';
+import { checkJson } from '../../../lib/json-syntax.ts';
 import { selectField } from '../edit/text-field.ts';
 import { typedIn } from '../edit/value-field.ts';
 import { html, type TemplateResult } from '../html.ts';

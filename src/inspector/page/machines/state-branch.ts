@@ -1,5 +1,5 @@
 // A value in the tree of a state: one page of its parts, and those of them that are unfolded.
-import { checkJson } from '../edit/json-syntax.ts';
+import { checkJson } from '../../../lib/json-syntax.ts';
 import type { ApiError } from '../edit/send-request.ts';
 import type { DataQuery, MachineApi, SeenEntry, SeenPage } from './machine-api.ts';
 import { Pager } from './pager.ts';

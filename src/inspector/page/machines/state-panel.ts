@@ -86,8 +86,8 @@ export class StatePanel implements MachinePanel {
     if (actions === undefined || page === undefined) return '';
     const isWhole = path !== '' && page.value !== undefined;
     const button = (label: string, kind: 'set' | 'delete' | 'add', isShown: boolean) =>
-      html`<button ?hidden=${!isShown} @click=${() => actions.patch({ kind, path })}
-        >${label}</button>`;
+      html`<button ?hidden=${!isShown}
+        @click=${() => actions.patch({ kind, path, guard: page.guard })}>${label}</button>`;
     return html`<span class="tools">${button('Add', 'add', hasParts(page.type))}
       ${button('Edit', 'set', isWhole)}${button('Delete', 'delete', isWhole)}</span>`;
   }
@@ -169,18 +169,19 @@ export class StatePanel implements MachinePanel {
       <span class="name">${isReachable ? html`<a href=${this.#linkTo(path)}>${name}</a>` : name}
         <span class="soft">${typeText(entry)}</span></span>
       <span class="value">${branch ? '' : valueLine(entry)}</span>
-      ${isReachable ? this.#rowTools(path, type, parent) : ''}</div>
+      ${isReachable ? this.#rowTools(path, entry, parent) : ''}</div>
       ${branch && pagerStatus(branch)}${branch?.page && this.#tree(branch, level + 1)}</li>`;
   }
 
-  #rowTools(path: string, type: string, parent: StateBranch): TemplateResult | '' {
+  #rowTools(path: string, { guard, type }: SeenEntry, parent: StateBranch): TemplateResult | '' {
     const { actions } = this.#parts;
     if (actions === undefined || type === 'LargeMap' || type === 'unsaved') return '';
     // The value of a set's item is its key, so it can only be deleted.
     return html`<span class="row-tools"><button aria-label="Edit ${path}"
-      ?hidden=${parent.page?.type === 'Set'} @click=${() => actions.patch({ kind: 'set', path })}
+      ?hidden=${parent.page?.type === 'Set'}
+      @click=${() => actions.patch({ kind: 'set', path, guard })}
       >Edit</button><button class="removal" aria-label="Delete ${path}"
-      @click=${() => actions.patch({ kind: 'delete', path })}>Delete</button></span>`;
+      @click=${() => actions.patch({ kind: 'delete', path, guard })}>Delete</button></span>`;
   }
 }
 

@@ -11,6 +11,7 @@ import {
   missingPath,
   type PathStep,
 } from './follow-path.ts';
+import { guardAround, guardedSteps, guardOf, isArrayItem, isPosition } from './item-guard.ts';
 import type { PatchRequest, ValueChange } from './patch-calls.ts';
 import type { PatchLog, PatchRecord } from './patch-log.ts';
 import { isPrimitive, stepsOf, textOfPath, titleOfPath } from './state-path.ts';
@@ -22,6 +23,14 @@ export interface AppliedPatch {
   readonly id: number;
   /** Another object only if the state was frozen. */
   readonly state: unknown;
+}
+
+/** Where a patch applies. For an undo, `change` is the reverse of the patch `undone`. */
+interface PatchPlace {
+  readonly chain: readonly PathStep[];
+  readonly last: PathStep;
+  readonly change: ValueChange;
+  readonly undone: PatchRecord | undefined;
 }
 
 type Collection = Map<unknown, unknown> & Set<unknown>;
@@ -41,15 +50,12 @@ const INHERITED: readonly unknown[] = [
   'toString',
   'valueOf',
 ];
-const ARRAY_INDEX = /^(0|[1-9]\d{0,8})$/;
 
-/** Throws ERR_CONDITION, or another `CoxswainError` that names the path. */
-export function applyPatch(
+/** Checks the conditions of a patch. Throws ERR_CONDITION, or another error that names the path. */
+export function locatePatch(
   { patches, state, version }: MachineContents,
   request: PatchRequest,
-  { index, timeMs, wallMs = timeMs }: ApplyContext,
-): AppliedPatch {
-  const { by, reason } = request;
+): PatchPlace {
   if (request.version !== version) {
     const message = `the patch is for version ${request.version}, but ${version} is in force`;
     throw conditionFailed(message);
@@ -58,18 +64,41 @@ export function applyPatch(
     throw conditionFailed(`the latest patch is ${patches.lastId}, and not ${request.after}`);
   }
   const undone = 'undo' in request ? toUndo(patches, request) : undefined;
-  const change = undone ? { ...undone, old: undone.value, value: undone.old } : request;
-  const { old, path, value } = change as ValueChange;
+  const change = undone
+    ? { path: undone.path, old: undone.value, value: undone.old }
+    : (request as ValueChange);
+  const { guard, old, path }: ValueChange = change;
   // The patch that is undone may have made a value of a `LargeMap` longer than the limit.
   const chain = followPath(state, path, (undone ? 2 : 1) * MAX_DECODED_BYTES);
   const last = chain.at(-1);
   if (last === undefined) throw invalidArgument('a patch cannot replace the whole state');
-  checkPlace(chain, change as ValueChange);
+  checkPlace(chain, change);
+  if (guard !== undefined) checkGuard(chain, guard);
+  if (undone?.around !== undefined && undone.around !== guardAround(chain)) {
+    const item = titleOfPath(chain.find(isPosition) ?? last);
+    throw conditionFailed(
+      `${item} has moved or changed since patch ${undone.id}; make a new patch`,
+    );
+  }
   if (old === undefined) checkAbsent(last, path, undone);
   else if (!last.exists) throw missingPath(last);
   else if (!areEqual(readTypedJson(old, path), last.value)) {
     throw conditionFailed(`${titleOfPath(path)} does not have the old value; read it again`);
   }
+  return { chain, last, change, undone };
+}
+
+/** Throws like `locatePatch`. */
+export function applyPatch(
+  contents: MachineContents,
+  request: PatchRequest,
+  { index, timeMs, wallMs = timeMs }: ApplyContext,
+): AppliedPatch {
+  const { patches, version } = contents;
+  const { by, reason } = request;
+  const { chain, change, last, undone } = locatePatch(contents, request);
+  const { guard, old, path, value } = change;
+  const around = guard === undefined ? undone?.around : guardAround(chain) || undefined;
   const next = value === undefined ? undefined : readTypedJson(value, path);
   if (value !== undefined && typeOf(last.container) === 'Set' && !Object.is(next, last.key)) {
     throw invalidArgument(`${titleOfPath(path)} is in a set, so its value must be its key`);
@@ -77,15 +106,15 @@ export function applyPatch(
   const thaw = new Thaw();
   const container = unlocked(last, thaw);
   if (value === undefined) remove(container, last.key);
-  else if (old === undefined && Array.isArray(container) && isIndex(last.key)) {
-    container.splice(Number(last.key), 0, next);
+  else if (old === undefined && isArrayItem(last)) {
+    (container as unknown[]).splice(Number(last.key), 0, next);
   } else put(container, last.key, next);
   const root = chain
     .slice(0, -1)
     .reduceRight((child, step) => writeBack(child, step, thaw), container);
-  const isShifted = value === undefined && Array.isArray(container) && isIndex(last.key);
-  const length = isShifted ? container.length : undefined;
-  const record = { index, atMs: wallMs, version, by, reason, old, value, length };
+  const isShifted = value === undefined && isArrayItem(last);
+  const length = isShifted ? (container as unknown[]).length : undefined;
+  const record = { index, atMs: wallMs, version, by, reason, old, value, length, around };
   // An undo has to find a key with its type, also when no such key is left.
   return {
     state: thaw.finish(root),
@@ -115,6 +144,15 @@ function checkPlace(chain: readonly PathStep[], { old, path, value }: ValueChang
   }
 }
 
+/** The guard of a whole item may be given too, although its old value makes that unnecessary. */
+function checkGuard(chain: readonly PathStep[], guard: string): void {
+  if (guard === guardOf(guardedSteps(chain)).text || guard === guardOf(chain).text) return;
+  const item = chain.find(isPosition);
+  if (item === undefined) throw conditionFailed('the path has no position, and so takes no guard');
+  const why = 'has moved or changed since it was read; find the item again';
+  throw conditionFailed(`${titleOfPath(item)} ${why}`);
+}
+
 /** An undo puts back what was there, so only its condition is checked. */
 function checkAbsent(step: PathStep, path: string, undone: PatchRecord | undefined): void {
   const { container, exists, key, parent } = step;
@@ -124,7 +162,7 @@ function checkAbsent(step: PathStep, path: string, undone: PatchRecord | undefin
     throw conditionFailed(`the length of ${titleOfPath(parent)} has changed since that patch`);
   }
   if (exists) throw conditionFailed(`${titleOfPath(path)} exists`);
-  if (undone !== undefined && !(Array.isArray(container) && isIndex(key))) return;
+  if (undone !== undefined && !isArrayItem(step)) return;
   if (Array.isArray(container) && key !== String(container.length)) {
     throw conditionFailed(`the next item of ${titleOfPath(parent)} is ${container.length}`);
   }
@@ -180,11 +218,7 @@ function put(container: object, key: unknown, value: unknown): void {
 }
 
 function remove(container: object, key: unknown): void {
-  if (Array.isArray(container) && isIndex(key)) container.splice(Number(key), 1);
+  if (isArrayItem({ container, key })) (container as unknown[]).splice(Number(key), 1);
   else if (/Map$|^Set$/.test(typeOf(container))) (container as Collection).delete(key);
   else Reflect.deleteProperty(container, key as string);
-}
-
-function isIndex(key: unknown): boolean {
-  return ARRAY_INDEX.test(key as string);
 }

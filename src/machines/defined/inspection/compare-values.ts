@@ -1,6 +1,6 @@
 // Compares a value from typed JSON with another one. Node.js has such functions, but their results
 // differ between its releases, and those of a patch must not.
-import type { LazyPath } from './state-path.ts';
+import type { LazyPath, PathNode } from './state-path.ts';
 import { bytesIn, fieldOf, hasField, isContainer, typeOf } from './value-types.ts';
 
 export interface TypeChange {
@@ -34,6 +34,19 @@ export function findTypeChange(old: unknown, value: unknown, at: LazyPath): Type
     if (from !== to) return { path, from, to };
   }
   return undefined;
+}
+
+/** For each object in `old`, the first field that its counterpart in `value` lacks. */
+export function droppedFields(old: unknown, value: unknown, at: LazyPath): readonly PathNode[] {
+  const dropped: PathNode[] = [];
+  const partsOf = (pair: ValuePair) => (typeOf(pair[1]) === typeOf(pair[2]) ? byKey(pair) : []);
+  for (const [parent, one, other] of pairsIn([at, old, value], partsOf)) {
+    if (typeOf(one) !== 'object' || typeOf(other) !== 'object') continue;
+    const isDropped = (key: string) => fieldOf(one, key) !== undefined && !hasField(other, key);
+    const key = Object.keys(one as object).find(isDropped);
+    if (key !== undefined) dropped.push({ parent, key, position: 0 });
+  }
+  return dropped;
 }
 
 /** The caller must stop at a pair of different types. */

@@ -6,8 +6,8 @@ import { invalidArgument } from '../../../lib/error-helpers.ts';
 import { libraryCommand, type MachineCall } from '../envelopes.ts';
 import { isWellFormed } from '../slices/slice-writer.ts';
 import { findTypeChange } from './compare-values.ts';
-import { stepsOf, titleOfPath } from './state-path.ts';
-import { readTypedJson } from './typed-json-reader.ts';
+import { emptyStep, requireSteps, stepsOf, titleOfPath } from './state-path.ts';
+import { readTypedInput } from './typed-json-reader.ts';
 
 /** @internal */
 export interface ValueChange {
@@ -16,6 +16,8 @@ export interface ValueChange {
   readonly old?: string | undefined;
   /** Undefined: the path is deleted. */
   readonly value?: string | undefined;
+  /** Identifies the item if the path has a position (`item-guard.ts`). */
+  readonly guard?: string | undefined;
 }
 
 /** @internal */
@@ -26,6 +28,8 @@ export type PatchOrder = {
   readonly version?: number | undefined;
   /** The id that the latest patch must have, or 0. It makes a patch safe to send again. */
   readonly after?: number | undefined;
+  /** Allows removing an object from one of several paths that lead to it. */
+  readonly unshares?: boolean;
 } & ({ readonly undo: number } | (ValueChange & { readonly changesType?: boolean }));
 
 export type PatchRequest = {
@@ -46,30 +50,50 @@ const MAX_REASON_LENGTH = 1000;
 /** A request may come from any proposer, and be anything. */
 export function isPatchRequest(given: unknown): given is PatchRequest {
   if (!isPlainObject(given) || !Number.isSafeInteger(given['version'])) return false;
-  const { after = 0, by, old = '', path, reason, value = '' } = given;
+  const { after = 0, by, guard = '', old = '', path, reason, value = '' } = given;
   if (!Number.isSafeInteger(after)) return false;
   if (!isText(by, MAX_REASON_LENGTH) || !isText(reason, MAX_REASON_LENGTH)) return false;
   if ('undo' in given) return Number.isSafeInteger(given['undo']);
+  if (!isText(guard, MAX_PATH_LENGTH)) return false;
   return isText(path, MAX_PATH_LENGTH) && [old, value].every((it) => isText(it, MAX_VALUE_LENGTH));
 }
 
+/** Until every member knows guards, only the member that is asked checks one. */
+export function patchCallOf(request: PatchRequest, logsGuard: boolean): MachineCall {
+  const { guard: _, ...unguarded } = request as PatchRequest & { readonly guard?: string };
+  return libraryCommand(logsGuard ? request : unguarded);
+}
+
+/** The error for a patch that the operator may send again with an option. */
+export function needsConsent(what: string, options: string): CoxswainError {
+  const message = `${what}; to allow that, set ${options}`;
+  return new CoxswainError('ERR_INVALID_INPUT', message, { outcome: 'not-applied' });
+}
+
 /** Checks all that does not depend on the state. Throws ERR_INVALID_OPTION, or a like error. */
-export function patchCallOf(order: PatchOrder, inForce: number): MachineCall {
+export function patchRequestOf(order: PatchOrder, inForce: number): PatchRequest {
   const { after, by, reason, version = inForce } = order;
   if (!isText(reason, MAX_REASON_LENGTH) || reason.trim() === '') {
     throw invalidArgument(`a patch needs a reason of up to ${MAX_REASON_LENGTH} characters`);
   }
   const change = 'undo' in order ? { undo: order.undo } : checkChange(order);
   const request: PatchRequest = { type: 'patch', by, reason, version, ...change };
-  return libraryCommand(after === undefined ? request : { ...request, after });
+  return after === undefined ? request : { ...request, after };
 }
 
 function checkChange(change: ValueChange & { readonly changesType?: boolean }): ValueChange {
-  const { changesType, old, path, value } = change;
+  const { changesType, guard, old, path, value } = change;
   if (!isText(path, MAX_PATH_LENGTH) || stepsOf(path).length === 0) {
     throw invalidArgument(
       `a patch needs the path of a value, of up to ${MAX_PATH_LENGTH} characters`,
     );
+  }
+  // An empty variable in a script must not turn `bookings/$ID` into all bookings, or `$ID/note`
+  // into a new entry. Otherwise a path may begin with a slash, as a JSON Pointer does.
+  if (path.endsWith('/') || (old === undefined && /^\/[^/]*$/.test(path))) throw emptyStep(path);
+  requireSteps(path);
+  if (guard !== undefined && !(isText(guard, MAX_PATH_LENGTH) && /^[\da-f]+$/.test(guard))) {
+    throw invalidArgument('a guard is the hexadecimal text that comes with a read of the item');
   }
   if (old === undefined && value === undefined) {
     throw invalidArgument('a patch cannot delete a value that is new');
@@ -79,21 +103,15 @@ function checkChange(change: ValueChange & { readonly changesType?: boolean }): 
     throw new CoxswainError('ERR_COMMAND_TOO_LARGE', message, { outcome: 'not-applied' });
   }
   const at = stepsOf(path).join('/');
-  const [before, after] = [old, value].map((text) =>
-    text === undefined ? text : readTypedJson(text, at, MAX_VALUE_PARTS),
-  );
+  const read = (text: string | undefined, isCompared: boolean) =>
+    text === undefined ? text : readTypedInput(text, at, { maxParts: MAX_VALUE_PARTS, isCompared });
+  const [before, after] = [read(old, true), read(value, false)];
   const isCompared = old !== undefined && value !== undefined && changesType !== true;
   const found = isCompared ? findTypeChange(before, after, at) : undefined;
-  if (found === undefined) return { path: at, old, value };
+  if (found === undefined) return { path: at, old, value, ...(guard !== undefined && { guard }) };
   const { from, to } = found;
   const what = `the patch changes the type of ${titleOfPath(found.path)} from ${from} to ${to}`;
-  throw new CoxswainError(
-    'ERR_INVALID_INPUT',
-    `${what}; to allow that, set changeType or --change-type`,
-    {
-      outcome: 'not-applied',
-    },
-  );
+  throw needsConsent(what, 'changeType or --change-type');
 }
 
 function isText(given: unknown, most: number): boolean {

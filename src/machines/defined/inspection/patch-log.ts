@@ -21,6 +21,8 @@ export interface PatchRecord {
   readonly undoes?: number | undefined;
   /** The length of the array from which it has deleted an item, afterwards. */
   readonly length?: number | undefined;
+  /** If the patch had a guard: the digest of the rest of its item, which an undo checks. */
+  readonly around?: string | undefined;
 }
 
 const MAX_PATCHES = 1000;

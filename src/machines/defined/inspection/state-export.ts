@@ -2,7 +2,6 @@
 //
 // Taking the view costs what a snapshot costs: each `LargeMap` lends its pages, and the rest of the
 // state is encoded in slices. That rest is then decoded into a copy, which no command changes.
-import { isDense } from '../../../encoding/msgpackr/index.ts';
 import { unwrap } from '../envelopes.ts';
 import { decodeKey, entryEnd, HASH_BYTES, keyEnd } from '../large-map/entry-codec.ts';
 import type { EntryStore } from '../large-map/entry-store.ts';
@@ -19,7 +18,7 @@ import { MAX_PATH_STEPS } from './follow-path.ts';
 import { MAX_VALUE_PARTS } from './patch-calls.ts';
 import { isPrimitive, type LazyPath, type PathNode, textOfPath } from './state-path.ts';
 import { NotWhole, TypedJsonWriter } from './typed-json-writer.ts';
-import { bytesIn, fieldOf, isContainer, typeOf } from './value-types.ts';
+import { bytesIn, fieldOf, isContainer, keysIn, typeOf } from './value-types.ts';
 
 /** Text in pieces. An empty one only lets the reader pause. */
 type Pieces = Generator<string, void, undefined>;
@@ -208,19 +207,6 @@ function optionsOf({ definitions }: LentMap): object {
     name === null ? [] : [[name, { fields, unique }]],
   );
   return { sorted: named.length < definitions.length, indexes: Object.fromEntries(named) };
-}
-
-/** An array gives a list only if it has holes or named properties. */
-function keysIn(container: object): Iterable<unknown> {
-  if (!Array.isArray(container)) {
-    const isKeyed = ['Map', 'Set'].includes(typeOf(container));
-    return isKeyed ? (container as Set<unknown>).keys() : Object.keys(container);
-  }
-  return isDense(container) ? indexesBelow(container.length) : Object.keys(container);
-}
-
-function* indexesBelow(length: number): Generator<string, void> {
-  for (let at = 0; at < length; at++) yield String(at);
 }
 
 /** `JSON.parse` joins a surrogate pair whose halves are in two pieces. */

@@ -16,12 +16,14 @@ import {
   TOO_LONG,
   valueAt,
 } from './follow-path.ts';
+import { guardOf, type ItemGuard } from './item-guard.ts';
 import { MAX_VALUE_LENGTH, MAX_VALUE_PARTS } from './patch-calls.ts';
 import {
   isPrimitive,
   type LazyPath,
   type PathNode,
   primitiveJson,
+  requireSteps,
   textOfPath,
   titleOfPath,
 } from './state-path.ts';
@@ -49,6 +51,8 @@ export interface ShownValue {
   readonly partial?: string | undefined;
   /** The first characters of a long string. */
   readonly start?: string | undefined;
+  /** If the path has a position: identifies the item there, for a patch. */
+  readonly guard?: string | undefined;
 }
 
 /** @internal */
@@ -80,30 +84,42 @@ export function pageOf(
   request: PageRequest,
   unlisted: ReadonlySet<object> | undefined,
 ): StatePage {
-  const last = followPath(state, request.path).at(-1);
+  requireSteps(request.path);
+  const chain = followPath(state, request.path);
+  const last = chain.at(-1);
   if (last?.exists === false) throw missingPath(last);
-  return new PageReader(request, unlisted).read(last ? last.value : state, last ?? '');
+  return new PageReader(request, unlisted, guardOf(chain)).read(
+    last ? last.value : state,
+    last ?? '',
+  );
 }
 
 /** Typed JSON for a list of timers or messages. */
 export function briefly(value: unknown): ShownValue {
-  return new PageReader({ path: '', limit: 0 }, undefined).show(value, '', ENTRY_LENGTH);
+  return new PageReader({ path: '', limit: 0 }, undefined, guardOf([])).show(
+    value,
+    '',
+    ENTRY_LENGTH,
+  );
 }
 
 class PageReader {
   readonly #request: PageRequest;
   readonly #unlisted: ReadonlySet<object> | undefined;
   readonly #keys = new Map<object, readonly string[]>();
+  readonly #guard: ItemGuard;
   #work = 0;
 
-  constructor(request: PageRequest, unlisted: ReadonlySet<object> | undefined) {
+  constructor(request: PageRequest, unlisted: ReadonlySet<object> | undefined, guard: ItemGuard) {
+    this.#guard = guard;
     this.#request = request;
     this.#unlisted = unlisted;
   }
 
   read(value: unknown, at: LazyPath): StatePage {
     const { cursor, prefix, range } = this.#request;
-    const shown = { ...this.show(value, at, MAX_VALUE_LENGTH), path: textOfPath(at) };
+    const guard = this.#guard.text || undefined;
+    const shown = { ...this.show(value, at, MAX_VALUE_LENGTH), path: textOfPath(at), guard };
     this.#work = 0;
     const store = shown.type === 'LargeMap' ? LargeMap.storeOf(value as object) : undefined;
     if (store !== undefined) return { ...shown, ...this.#ofLargeMap(store, at) };
@@ -113,7 +129,10 @@ class PageReader {
       return shown.value === undefined ? { ...shown, ...pieceOf(value, offsetIn(cursor)) } : shown;
     }
     if (shown.size === undefined) return { ...shown, partial: `${titleOfPath(at)} ${UNLISTED}` };
-    return { ...shown, ...this.#list(this.#partsOf(value as object, offsetIn(cursor)), at) };
+    return {
+      ...shown,
+      ...this.#list(this.#partsOf(value as object, offsetIn(cursor)), at, value as object),
+    };
   }
 
   show(value: unknown, at: LazyPath, maxLength: number): ShownValue {
@@ -135,7 +154,7 @@ class PageReader {
       name === null ? [] : { name, fields, unique },
     );
     if (!sorted && range === undefined) {
-      return { sorted, indexes, ...this.#list(placesFrom(store, offsetIn(cursor)), at) };
+      return { sorted, indexes, ...this.#list(placesFrom(store, offsetIn(cursor)), at, store) };
     }
     const found = new IndexRange(store, { ...range, prefix, cursor }, (place) => [
       keyAt(place),
@@ -143,13 +162,17 @@ class PageReader {
     ]);
     const entries = [];
     for (const [key, place] of found) {
-      entries.push(this.#entry([key, undefined, place], at, 0));
+      entries.push(this.#entry([key, undefined, place], at, 0, store));
       if (entries.length === this.#request.limit || this.#work > MAX_WORK) break;
     }
     return { sorted, indexes, entries, next: found.cursor };
   }
 
-  #list(parts: Iterable<Part>, at: LazyPath): Pick<StatePage, 'entries' | 'next'> {
+  #list(
+    parts: Iterable<Part>,
+    at: LazyPath,
+    container: object,
+  ): Pick<StatePage, 'entries' | 'next'> {
     const { cursor, limit, prefix = '' } = this.#request;
     const entries = [];
     const first = offsetIn(cursor);
@@ -159,16 +182,19 @@ class PageReader {
       if (isFull && position > first) return { entries, next: String(position) };
       const [key] = part;
       const isFound = prefix === '' || (isPrimitive(key) && String(key).startsWith(prefix));
-      if (isFound) entries.push(this.#entry(part, at, position));
+      if (isFound) entries.push(this.#entry(part, at, position, container));
       position++;
     }
     return { entries };
   }
 
-  #entry([key, given, place]: Part, parent: LazyPath, position: number) {
+  #entry([key, given, place]: Part, parent: LazyPath, position: number, container: object) {
     const isLong = typeof key === 'string' && key.length > MAX_KEY_LENGTH;
     const at: PathNode = { parent, key: isLong ? clip(key, START_LENGTH) : key, position };
-    const named = { key: this.#label(at.key), path: isLong ? undefined : textOfPath(at) };
+    const { text, work } = guardOf([{ container, key, value: given }], this.#guard);
+    this.#work += work;
+    const path = isLong ? undefined : textOfPath(at);
+    const named = { key: this.#label(at.key), path, guard: text || undefined };
     const bytes = place === undefined ? 0 : lengthAt(place);
     if (bytes > MAX_DECODED_BYTES) {
       return { ...named, type: 'unread', size: bytes, partial: `${titleOfPath(at)} ${TOO_LONG}` };

@@ -7,6 +7,7 @@
 //   ~#3    the value at this position, if its key is an object
 //   ~^3    that key
 import { clip } from '../../../lib/clip.ts';
+import { invalidArgument } from '../../../lib/error-helpers.ts';
 
 /** A path that is only turned into text when somebody needs it. */
 export interface PathNode {
@@ -26,6 +27,16 @@ export function stepsOf(path: string): readonly string[] {
   return path.split('/').filter((step) => step !== '');
 }
 
+/** Refuses a path from a request that lacks a key between two slashes. */
+export function requireSteps(path: string): void {
+  if (path.includes('//')) throw emptyStep(path);
+}
+
+export function emptyStep(path: string): Error {
+  const advice = 'is a key missing? The empty key is written as ~=""';
+  return invalidArgument(`the path ${titleOfPath(path)} has an empty step; ${advice}`);
+}
+
 export function unescapeStep(step: string): string {
   return step.replaceAll('~1', '/').replaceAll('~0', '~');
 }
@@ -34,7 +45,8 @@ export function unescapeStep(step: string): string {
 export function textOfPath(path: LazyPath, from: LazyPath = ''): string {
   const steps: string[] = [];
   let node = path;
-  for (; node !== from && typeof node !== 'string'; node = node.parent) steps.push(stepOf(node));
+  for (; node !== from && typeof node !== 'string'; node = node.parent)
+    steps.push(textOfStep(node));
   if (node !== from && node !== '') steps.push(node as string);
   return steps.reverse().join('/');
 }
@@ -57,7 +69,7 @@ export function isPrimitive(value: unknown): boolean {
   return value === null || !['object', 'function', 'symbol'].includes(typeof value);
 }
 
-function stepOf({ isKey, key, position }: PathNode): string {
+export function textOfStep({ isKey, key, position }: PathNode): string {
   if (!isPrimitive(key)) return `~${isKey === true ? '^' : '#'}${position}`;
   const isPlain = typeof key === 'string' && !NEEDS_QUOTES.test(key);
   const text = (isPlain ? key : primitiveJson(key)).replaceAll('~', '~0').replaceAll('/', '~1');

@@ -1,10 +1,11 @@
-// Reads what `typed-json-writer.ts` writes. It runs on every member, so its messages are its own.
+// Reads what `typed-json-writer.ts` writes.
 import { CoxswainError } from '../../../errors.ts';
 import { isPlainObject } from '../../../lib/check-arguments.ts';
 import { clip } from '../../../lib/clip.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
+import { explainJson } from '../../../lib/json-syntax.ts';
 import { BINARIES } from '../slices/tags.ts';
-import { type LazyPath, textOfPath, titleOfPath } from './state-path.ts';
+import { type LazyPath, type PathNode, textOfStep, titleOfPath } from './state-path.ts';
 import { MAX_JSON_DEPTH } from './typed-json-writer.ts';
 
 const NUMBERS: readonly unknown[] = ['NaN', 'Infinity', '-Infinity', '-0'];
@@ -14,20 +15,53 @@ const DATE = /^((?:\d{4}|[+-]\d{6})-\d\d-\d\d)T\d\d:\d\d:\d\d(?:\.\d{1,3})?(?:Z|
 const BIGINT = /^-?\d{1,20000}$/;
 const MAX_ARRAY_LENGTH = 2 ** 32 - 1;
 const MAX_SHOWN = 80;
+/** What a text may expand to: as many values as a client may send in one call. */
+const MAX_SIZE = 2 ** 18;
+/** This many characters or bytes count as one value, so that they are limited to 4 MiB. */
+const UNIT_LENGTH = 16;
+const ANY_TAG = 'an object with one such field of your own is written as {"$object":{…}}';
+const FORMS: ReadonlyMap<unknown, string> = new Map([
+  ['$undefined', 'true'],
+  ['$number', '"NaN", "Infinity", "-Infinity" or "-0"'],
+  ['$bigint', 'a whole number of up to 20,000 digits, in quotes, such as "12"'],
+  ['$date', 'a valid date with a time and a zone, such as "2030-01-31T00:00:00Z"'],
+  ['$map', 'a list of pairs with different keys, such as [["key",1]]'],
+  ['$set', 'a list of different values, such as [1,2]'],
+  ['$array', 'a length and the fields, such as [5,{"3":true}]'],
+  ['$object', 'an object'],
+  ['$dictionary', 'an object'],
+  ...BINARIES.map((name) => [`$${name}`, 'whole elements in padded base64'] as const),
+]);
 
-/** `path` names the value in errors. Throws ERR_INVALID_OPTION or ERR_COMMAND_TOO_LARGE. */
-export function readTypedJson(
-  text: string,
-  path: LazyPath,
-  maxParts: number = Number.POSITIVE_INFINITY,
-): unknown {
-  let json: unknown;
-  try {
-    json = JSON.parse(text);
-  } catch {
-    throw invalidArgument(`${titleOfPath(path)}: this is not JSON; put a string in double quotes`);
-  }
-  return new TypedJsonReader(path, text.includes('same"'), maxParts).read(json, path, 0);
+export interface InputLimits {
+  /** The parts that the text spells out. Default: no limit. */
+  readonly maxParts?: number;
+  /** True for a value that is only compared, and so is never expanded. */
+  readonly isCompared?: boolean;
+}
+
+/** An object of the value, with the objects within it by their steps. */
+interface ReadObject {
+  value?: object;
+  /** Its expanded size, once it has been read to its end. */
+  size?: number;
+  parts?: Map<string, ReadObject>;
+}
+
+/**
+ * Reads a text from the log. Its results and messages must stay as they are, because members of
+ * different releases apply the same entry. `path` names the value in errors.
+ */
+export function readTypedJson(text: string, path: LazyPath): unknown {
+  return new TypedJsonReader(path, undefined).parse(text);
+}
+
+/**
+ * Reads a text from a request. Holes and references stand for more than their bytes, and count at
+ * their full size. Throws ERR_INVALID_OPTION or ERR_COMMAND_TOO_LARGE.
+ */
+export function readTypedInput(text: string, path: LazyPath, limits: InputLimits = {}): unknown {
+  return new TypedJsonReader(path, limits).parse(text);
 }
 
 /** An assignment to `__proto__` would set the prototype. */
@@ -41,56 +75,103 @@ export function setField(owner: object, key: string, value: unknown): void {
 }
 
 class TypedJsonReader {
-  /** By path. Undefined if the text has no references. */
-  readonly #objects: Map<string, object> | undefined;
-
   readonly #root: LazyPath;
-  readonly #maxParts: number;
+  /** Undefined for a text from the log. */
+  readonly #limits: InputLimits | undefined;
+  /** Undefined if the text has no references. */
+  #objects: ReadObject | undefined;
   #parts = 0;
+  #size = 0;
 
-  constructor(root: LazyPath, hasReferences: boolean, maxParts: number) {
-    this.#maxParts = maxParts;
+  constructor(root: LazyPath, limits: InputLimits | undefined) {
     this.#root = root;
-    this.#objects = hasReferences ? new Map() : undefined;
+    this.#limits = limits;
   }
 
-  read(json: unknown, path: LazyPath, depth: number): unknown {
-    if (this.#parts++ > this.#maxParts) {
-      const message = `${titleOfPath(this.#root)} has over ${this.#maxParts} parts; patch one`;
-      throw new CoxswainError('ERR_COMMAND_TOO_LARGE', message, { outcome: 'not-applied' });
+  parse(text: string): unknown {
+    let json: unknown;
+    try {
+      json = JSON.parse(text);
+    } catch {
+      const why = this.#limits ? `: ${explainJson(text)}` : '; put a string in double quotes';
+      throw invalidArgument(`${titleOfPath(this.#root)}: this is not JSON${why}`);
     }
+    if (text.includes('same"')) this.#objects = {};
+    return this.#read(json, this.#root, 0, undefined);
+  }
+
+  #read(json: unknown, path: LazyPath, depth: number, outer: ReadObject | undefined): unknown {
+    const maxParts = this.#limits?.maxParts ?? Number.POSITIVE_INFINITY;
+    if (this.#parts++ > maxParts) throw this.#tooLarge(`has over ${maxParts} parts; patch one`);
+    this.#grow(1 + unitsOf(json));
     if (typeof json !== 'object' || json === null) return json;
     const keys = Array.isArray(json) ? [] : Object.keys(json);
     const tag = keys.length === 1 && keys[0]?.startsWith('$') === true ? keys[0] : undefined;
     const body = tag === undefined ? json : (json as Record<string, unknown>)[tag];
+    if (tag === '$same') return this.#referred(body) ?? this.#refuse(tag, path);
+    const start = this.#size;
+    this.#grow(unitsOf(body));
     if (tag === '$undefined' && body === true) return undefined;
     if (tag === '$number' && NUMBERS.includes(body)) return Number(body);
     if (tag === '$bigint' && typeof body === 'string' && BIGINT.test(body)) return BigInt(body);
-    if (depth === MAX_JSON_DEPTH && tag !== '$same') {
+    if (depth === MAX_JSON_DEPTH) {
       throw invalidArgument(`${titleOfPath(path)} is nested deeper than ${depth} levels`);
     }
-    const value =
-      tag === '$same'
-        ? this.#objects?.get(body as string)
-        : this.#object(tag, body, path, depth + 1);
-    if (value !== undefined) return value;
-    const advice =
-      tag === '$same'
-        ? 'it must name an earlier part of this value'
-        : 'an object with one such field of your own is written as {"$object":{…}}';
-    const shown = clip(JSON.stringify(tag), MAX_SHOWN);
-    throw invalidArgument(`${titleOfPath(path)}: ${shown} is unknown or malformed; ${advice}`);
+    const node = outer === undefined ? this.#objects : partOf(outer, textOfStep(path as PathNode));
+    const value = this.#object(tag, body, path, depth + 1, node) ?? this.#refuse(tag, path);
+    // A field can lengthen the array too.
+    if (tag === '$array') this.#grow((value as unknown[]).length);
+    if (node !== undefined) node.size = this.#size - start;
+    return value;
   }
 
-  #object(tag: string | undefined, body: unknown, parent: LazyPath, depth: number): unknown {
+  /** A reference to an object that is still being read is a cycle, and adds nothing. */
+  #referred(path: unknown): object | undefined {
+    if (typeof path !== 'string') return undefined;
+    let node = this.#objects;
+    for (const step of path === '' ? [] : path.split('/')) node = node?.parts?.get(step);
+    this.#grow(node?.size ?? 0);
+    return node?.value;
+  }
+
+  #grow(size: number): void {
+    this.#size += size;
+    if (this.#size <= MAX_SIZE || this.#limits === undefined || this.#limits.isCompared) return;
+    const counted = 'counting the holes of $array and each use of $same';
+    throw this.#tooLarge(`expands to over ${MAX_SIZE} values or 4 MiB, ${counted}`);
+  }
+
+  #tooLarge(what: string): CoxswainError {
+    const message = `${titleOfPath(this.#root)} ${what}`;
+    return new CoxswainError('ERR_COMMAND_TOO_LARGE', message, { outcome: 'not-applied' });
+  }
+
+  #refuse(tag: string | undefined, path: LazyPath): never {
+    const subject = `${titleOfPath(path)}: ${clip(JSON.stringify(tag), MAX_SHOWN)}`;
+    const form = this.#limits && FORMS.get(tag);
+    if (form !== undefined) throw invalidArgument(`${subject} is malformed; it takes ${form}`);
+    const advice = tag === '$same' ? 'it must name an earlier part of this value' : ANY_TAG;
+    throw invalidArgument(`${subject} is unknown or malformed; ${advice}`);
+  }
+
+  #object(
+    tag: string | undefined,
+    body: unknown,
+    parent: LazyPath,
+    depth: number,
+    node: ReadObject | undefined,
+  ): unknown {
     const child = (json: unknown, key: unknown, position: number, isKey = false) =>
-      this.read(json, { parent, key, position, isKey }, depth);
+      this.#read(json, { parent, key, position, isKey }, depth, node);
     const begin = <T extends object | undefined>(owner: T): T => {
-      if (owner !== undefined) this.#objects?.set(textOfPath(parent, this.#root), owner);
+      if (owner !== undefined && node !== undefined) node.value = owner;
       return owner;
     };
     const fill = (owner: object, fields: object) => {
-      for (const [key, json] of Object.entries(fields)) setField(owner, key, child(json, key, 0));
+      for (const [key, json] of Object.entries(fields)) {
+        this.#grow(unitsOf(key));
+        setField(owner, key, child(json, key, 0));
+      }
       return owner;
     };
     if (isPlainObject(body)) {
@@ -114,6 +195,17 @@ class TypedJsonReader {
     }
     return map.size === body.length ? map : undefined;
   }
+}
+
+function partOf(outer: ReadObject, step: string): ReadObject {
+  outer.parts ??= new Map();
+  const part = outer.parts.get(step) ?? {};
+  outer.parts.set(step, part);
+  return part;
+}
+
+function unitsOf(json: unknown): number {
+  return typeof json === 'string' ? Math.floor(json.length / UNIT_LENGTH) : 0;
 }
 
 function isSparse(body: readonly unknown[]): body is [number, object] {

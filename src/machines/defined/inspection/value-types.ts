@@ -1,5 +1,6 @@
 // Names the type of a value in a state, as operators see it.
 import { isArrayBuffer, isDate, isMap, isSet } from 'node:util/types';
+import { isDense } from '../../../encoding/msgpackr/index.ts';
 import { isPlainObject } from '../../../lib/check-arguments.ts';
 import { LargeMap } from '../large-map/large-map.ts';
 import { BINARIES } from '../slices/tags.ts';
@@ -33,6 +34,19 @@ export function bytesIn(value: unknown): Buffer | undefined {
   if (isArrayBuffer(value)) return Buffer.from(value);
   if (!ArrayBuffer.isView(value)) return undefined;
   return Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+}
+
+/** An array gives a list only if it has holes or named properties. */
+export function keysIn(container: object): Iterable<unknown> {
+  if (!Array.isArray(container)) {
+    const isKeyed = ['Map', 'Set'].includes(typeOf(container));
+    return isKeyed ? (container as Set<unknown>).keys() : Object.keys(container);
+  }
+  return isDense(container) ? indexesBelow(container.length) : Object.keys(container);
+}
+
+function* indexesBelow(length: number): Generator<string, void> {
+  for (let at = 0; at < length; at++) yield String(at);
 }
 
 /** Runs no getter. */

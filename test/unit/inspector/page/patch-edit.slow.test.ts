@@ -139,3 +139,32 @@ test('a search reads past empty pages, and the tree drops what it no longer show
   await notes.back();
   expect(notes.page.entries).toEqual(first);
 });
+
+test('a row is not edited once another item has taken its position', async () => {
+  const { api, begin, office, read } = await editableOffice();
+  const orders = (...ids) => office.put(['orders', ids.map((id) => ({ id, paid: false }))]);
+  await orders(1, 2);
+  const { guard } = await api.state({ path: 'orders/0' });
+  const intent = { kind: 'set', path: 'orders/0/paid', guard };
+  const open = await begin(intent, 'true');
+  await orders(2, 1);
+  await open.advance();
+  for (const edit of [open, await begin(intent)]) expect(edit.problem).toMatch(/has moved/);
+  await orders(1, 2);
+  await (await begin(intent, 'true')).advance();
+  expect(await read('orders')).toBe('[{"id":1,"paid":true},{"id":2,"paid":false}]');
+});
+
+test('the deletion of a field that holds a shared object needs consent to both', async () => {
+  const { begin, office } = await editableOffice();
+  await office.freeze();
+  const edit = await begin({ kind: 'delete', path: 'rules' });
+  await edit.advance();
+  expect(edit.changedTypes).toEqual([expect.stringMatching(/deletes the field rules.*type\.$/)]);
+  edit.hasConsent = true;
+  await edit.advance();
+  expect([edit.result, edit.sharing]).toEqual(['', expect.stringContaining('with sameRules')]);
+  edit.mayUnshare = true;
+  await edit.advance();
+  expect(edit.result).toBe('Saved as patch 1.');
+});

@@ -1,6 +1,7 @@
 // What a patch does to each kind of value, and when it is refused.
 import { expect, test } from 'vitest';
 import { pageOf, patchCallOf } from '../../../../src/machines/defined/index.ts';
+import { patchRequestOf } from '../../../../src/machines/defined/inspection/patch-calls.ts';
 import { entryAt } from '../../../released/outbox.ts';
 import { Office } from '../../../support/cluster/office.ts';
 
@@ -8,7 +9,7 @@ function office(fields = {}) {
   const machine = Office.create();
   Object.assign(machine.state, fields);
   const patch = (order) => {
-    const call = patchCallOf({ by: 'ann', reason: 'why', ...order }, 1);
+    const call = patchCallOf(patchRequestOf({ by: 'ann', reason: 'why', ...order }, 1), true);
     const [kind, id, message] = machine.apply(call, entryAt(1));
     if (kind !== 0) throw new Error(message);
     return id;

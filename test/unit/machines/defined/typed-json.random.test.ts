@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   NotWhole,
-  readTypedJson,
+  readTypedInput,
   TypedJsonWriter,
 } from '../../../../src/machines/defined/index.ts';
 import { areEqual } from '../../../../src/machines/defined/inspection/compare-values.ts';
@@ -30,7 +30,7 @@ const anything = fc.anything({
 test('a value comes back with the bytes that a snapshot would have', () => {
   const comesBack = fc.property(anything, (value) => {
     const twice = { value, again: new Map([[{ key: value }, new Set([value])]]) };
-    const back = readTypedJson(write(twice) as string, 'elsewhere');
+    const back = readTypedInput(write(twice) as string, 'elsewhere');
     expect(bytesOf(back)).toBe(bytesOf(twice));
     expect(areEqual(back, twice)).toBe(true);
   });
@@ -72,7 +72,7 @@ test('a cycle comes back, and is not equal to a long chain', () => {
   expect(write(ring)).toBe('{"next":{"$same":""}}');
   let chain = ring;
   for (let left = 400_000; left > 0; left--) chain = { next: chain };
-  expect(areEqual(readTypedJson('{"next":{"$same":""}}', ''), ring)).toBe(true);
+  expect(areEqual(readTypedInput('{"next":{"$same":""}}', ''), ring)).toBe(true);
   expect(areEqual(ring, chain)).toBe(false);
   expect(write(chain)).toBeInstanceOf(NotWhole);
 });
@@ -91,5 +91,33 @@ test.each([
   '{"$same":"nowhere"}',
   `${'['.repeat(101)}${']'.repeat(101)}`,
 ])('%s is refused with its path', (json) => {
-  expect(() => readTypedJson(`{"a":${json}}`, 'value')).toThrow(/^value\/a/);
+  expect(() => readTypedInput(`{"a":${json}}`, 'value')).toThrow(/^value\/a/);
+});
+
+const doubling = Array.from({ length: 40 }, (_, at) => Array(2).fill({ $same: `${at}` }));
+
+test.each([
+  ['holes', { $array: [300_000, {}] }],
+  ['an index beyond the length', { $array: [0, { 4000000000: 1 }] }],
+  ['many short arrays with holes', Array(300).fill({ $array: [1000, {}] })],
+  ['references to references', [[], ...doubling]],
+  ['references to a long text', [['x'.repeat(100_000)], ...Array(50).fill({ $same: '0' })]],
+])('an input that expands too far by %s is refused', (_, json) => {
+  expect(() => readTypedInput(JSON.stringify(json), 'input')).toThrow(/^input expands to over/);
+});
+
+test('a reference finds an object below a long key', () => {
+  const key = 'k'.repeat(100_000);
+  const json = { [key]: Array.from({ length: 50_000 }, () => []), last: { $same: `${key}/49999` } };
+  const value = readTypedInput(JSON.stringify(json), '') as Record<string, unknown[]>;
+  expect(value['last']).toBe(value[key]?.[49_999]);
+});
+
+test.each([
+  ['{"$date":"2030-01-31"}', 'with a time and a zone'],
+  [`{"$bigint":"${'1'.repeat(20_001)}"}`, 'up to 20,000 digits'],
+  ['{"$ref":1}', 'field of your own'],
+  ['[1,]', 'column 3: Remove the comma'],
+])('the refusal of malformed input %# names the form that is needed', (json, advice) => {
+  expect(() => readTypedInput(json, 'input')).toThrow(advice);
 });

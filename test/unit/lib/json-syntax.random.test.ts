@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { compactJson, jsonLines } from '../../../../src/inspector/page/diff.ts';
-import { checkJson, lineAt } from '../../../../src/inspector/page/edit/json-syntax.ts';
-import { howMany } from '../../../support/how-many.ts';
+import { compactJson, jsonLines } from '../../../src/inspector/page/diff.ts';
+import { checkJson, lineAt } from '../../../src/lib/json-syntax.ts';
+import { howMany } from '../../support/how-many.ts';
 
 function isJson(text: string): boolean {
   try {

@@ -1,6 +1,6 @@
 // Checks the syntax of JSON. `JSON.parse` cannot do this job: it rounds long numbers, and browsers
 // do not agree on whether its errors have a position.
-import { clip } from '../../../lib/clip.ts';
+import { clip } from './clip.ts';
 
 export interface JsonFault {
   /** The index of the character at which the text stops being JSON. */
@@ -14,6 +14,8 @@ export interface JsonScan {
   readonly fault?: JsonFault | undefined;
   /** The first valid part that readers may not read as it was meant. */
   readonly doubt?: JsonFault | undefined;
+  /** The first name, in its quotes, that occurs twice in one object. */
+  readonly duplicate?: string | undefined;
 }
 
 const SPACE = /[ \t\r\n]*/y;
@@ -41,6 +43,17 @@ export function lineAt(text: string, index: number): number {
   return line;
 }
 
+/** Says where a text stops being JSON, and why. Undefined for JSON. */
+export function explainJson(text: string): string | undefined {
+  const { fault } = checkJson(text);
+  if (fault === undefined) return undefined;
+  const { at, message } = fault;
+  const column = at - text.slice(0, at).lastIndexOf('\n');
+  const isComment = /^\s*(\/[/*]|#)/.test(text.slice(at));
+  const why = isComment ? 'JSON has no comments.' : message;
+  return `line ${lineAt(text, at)}, column ${column}: ${why}`;
+}
+
 /** The index after a match of a sticky pattern, or `at` if it does not match. */
 function endOf(pattern: RegExp, text: string, at: number): number {
   pattern.lastIndex = at;
@@ -54,6 +67,7 @@ class Scanner {
   #at: number;
   #fault: JsonFault | undefined;
   #doubt: JsonFault | undefined;
+  #duplicate: string | undefined;
 
   constructor(text: string, from: number) {
     this.#text = text;
@@ -66,7 +80,7 @@ class Scanner {
       const names = this.#open.at(-1);
       if (names !== undefined && this.#fault === undefined) this.#name(names);
     } while (this.#open.length > 0 && this.#fault === undefined);
-    return { end: this.#at, fault: this.#fault, doubt: this.#doubt };
+    return { end: this.#at, fault: this.#fault, doubt: this.#doubt, duplicate: this.#duplicate };
   }
 
   /** Returns false if it has only opened an object or an array. */
@@ -102,8 +116,13 @@ class Scanner {
     if (!this.#take('"')) return this.#fail('Expected a name in double quotes.', at);
     this.#string();
     const name = this.#text.slice(at, this.#at);
-    if (names.has(name)) this.#warn(at, name, 'occurs twice; most readers take the last one');
-    names.add(name);
+    const isEscaped = this.#fault === undefined && name.includes('\\');
+    const key: string = isEscaped ? JSON.parse(name) : name.slice(1, -1);
+    if (names.has(key)) {
+      this.#warn(at, name, 'occurs twice; most readers take the last one');
+      this.#duplicate ??= clip(name, MAX_QUOTED);
+    }
+    names.add(key);
     if (!this.#take(':')) this.#fail('Expected a colon after the name.', this.#at);
   }
 
