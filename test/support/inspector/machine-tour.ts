@@ -51,6 +51,9 @@ export async function tourMachines(browser: Browser, size): Promise<void> {
   await anna.sees(/4712 \/ note/);
   await anna.press('Delete');
   await confirm(anna, 'unused');
+  await anna.sees(/deletes the field bookings\/4712\/note/);
+  await anna.check('Change the type');
+  await anna.press('Delete');
   await anna.sees(/Saved as patch 3\. office \/ bookings \/ 4712 object \(4\)/);
 
   await anna.press('Patches');
@@ -77,5 +80,6 @@ export async function tourMachines(browser: Browser, size): Promise<void> {
   expect(await dead()).toEqual([]);
   const { complaints, requests } = anna.tab;
   expect(requests.filter((one) => one.includes('0123456789abcdef'))).toEqual([]);
-  expect(complaints.filter((one) => !/status of 401|^\[DOM\] Password/.test(one))).toEqual([]);
+  const expected = /status of 401|status of 400.*\/patches$|^\[DOM\] Password/;
+  expect(complaints.filter((one) => !expected.test(one))).toEqual([]);
 }

@@ -192,19 +192,19 @@ test('an import outlasts a cancelled file picker, and reads a corrected file', a
 
 test('the second click of a double click does not confirm a new difference', async () => {
   const { office, read, url } = await editableOffice();
-  await office.put(['queue', ['a', 'b']]);
+  await office.put(['queue', new Map([['next', 'a']])]);
   const anna = await visit(url, 'anna', { path: 'queue' });
   const button = `document.querySelector('dialog .primary')`;
   const click = (detail: number) =>
     anna.tab.read(`${button}.dispatchEvent(new MouseEvent('click', {
       detail: ${detail}, bubbles: true, cancelable: true })), ${button}.innerText`);
-  await anna.press('Delete queue/0');
+  await anna.press('Delete queue/next');
   await anna.fill('Reason', 'why');
-  await office.put(['queue', ['b']]);
+  await office.put(['queue', new Map([['next', 'b']])]);
   expect(await click(1)).toBe('Wait…');
   await anna.sees(/The value has changed.*Reason Delete Cancel/);
   expect(await click(2)).toBe('Delete');
-  expect(await read('queue')).toBe('["b"]');
+  expect(await read('queue/next')).toBe('"b"');
 });
 
 test('a search for the beginning of a number in an index says how to find it', async () => {
