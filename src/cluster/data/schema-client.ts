@@ -86,7 +86,8 @@ export class SchemaClient<In, Out> extends KvClient<Out, In> {
       if (earlier?.deleted === false) await this.#schema.check('rollback', key, earlier.content);
     };
     // The write itself refuses what is no version number.
-    const checked = Number.isSafeInteger(version) && version > 0 ? check() : undefined;
+    const checked =
+      Number.isSafeInteger(version) && version > 0 ? this.#order.check(check) : undefined;
     const send = (_: unknown, left?: WriteOptions) => this.#stored.rollback(key, version, left);
     return this.#send('rollback', checked, options, send);
   }
@@ -120,7 +121,7 @@ export class SchemaClient<In, Out> extends KvClient<Out, In> {
     options: WriteOptions | undefined,
   ): Promise<Written> {
     checkArgument(`${call}: key`, key, TEXT);
-    const checked = this.#schema.encode(call, key, value, this.#codec);
+    const checked = this.#order.check(() => this.#schema.encode(call, key, value, this.#codec));
     return this.#send(call, checked, options, (bytes, left) => this.#bytes[call](key, bytes, left));
   }
 

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { join } from 'node:path';
 import { byteValues, KeyIndex, proposeWrites } from 'coxswain/kv';
 import * as v from 'valibot';
@@ -124,6 +125,59 @@ test('writes keep their order and their values while an asynchronous schema chec
   list.push(3);
   await settled(written);
   expect((await settled(lists.get('b'))).content).toEqual([2]);
+});
+
+test('a check may await writes to its own namespace, with and without a schema', async () => {
+  const { cluster, settled } = await onManualClock();
+  const plain = cluster.keys('n');
+  const schema = z.number().refine(async (value) => {
+    await plain.get('seen');
+    await plain.set('seen', value);
+    if (value > 1) await checked.set('half', value / 2);
+    return true;
+  });
+  const checked = cluster.keys('n', { schema });
+  await settled(checked.set('a', 2));
+  const read = async (key: string) => (await settled(plain.get(key)))?.content;
+  expect([await read('a'), await read('half'), await read('seen')]).toEqual([2, 1, 1]);
+});
+
+test('the checks of two namespaces may await writes to each other', async () => {
+  const { cluster, settled } = await onManualClock();
+  const writingTo = (other: string) =>
+    z.number().refine(async (value) => {
+      await cluster.keys(other).get('seen');
+      return (await cluster.keys(other).set('seen', value)).version > 0;
+    });
+  const left = cluster.keys('left', { schema: writingTo('right') }).set('a', 1);
+  const right = cluster.keys('right', { schema: writingTo('left') }).set('a', 2);
+  expect(await settled(Promise.all([left, right]))).toMatchObject([{ version: 1 }, { version: 1 }]);
+});
+
+test('a plain write from outside a running check waits for that check', async () => {
+  const { clock, cluster, settled } = await onManualClock();
+  const { gates, open, schema } = gated();
+  const [plain, later] = [cluster.keys('n'), new AbortController()];
+  let leftOver: Promise<unknown> | undefined;
+  const leaving = z.number().refine(async () => {
+    leftOver ??= once(later.signal, 'abort').then(() =>
+      plain.set('a', 'left over by an ended check'),
+    );
+    return true;
+  });
+  await settled(cluster.keys('n', { schema: leaving }).set('b', 1));
+  const writes = [cluster.keys('n', { schema }).set('a', 100), plain.set('a', 'plain'), leftOver];
+  later.abort();
+  await clock.until(() => gates.size === 1);
+  await clock.advance(100);
+  open(100);
+  await settled(Promise.all(writes));
+  const history = await settled(plain.history('a'));
+  expect(history.map(({ content }) => content)).toEqual([
+    'left over by an ended check',
+    'plain',
+    100,
+  ]);
 });
 
 test('a check that never ends times out, and the next write is sent', async () => {
