@@ -1,5 +1,6 @@
 /**
- * Every error of this library. An error is a `CoxswainError`:
+ * The code of a `CoxswainError`. A release may add codes, so give a `switch` over them a `default`.
+ * Each `CoxswainError` has these fields:
  *
  * - `code` says why the call failed.
  * - `outcome` says what became of the command. `not-applied` is a promise that the command was not
@@ -375,7 +376,8 @@ export type ErrorCode =
   | 'ERR_FENCED';
 
 /**
- * What is known about the command of a call that failed: see the top of this file.
+ * What is known about the command of a call that failed. With `applied`, only the result was lost.
+ * To ask whether a command may have taken effect, test `outcome !== 'not-applied'`.
  *
  * @category Requests and results
  */

@@ -47,6 +47,8 @@ export interface KeysSchemaOptions<In, Out = In> extends KeysOptions<NoInfer<In>
 /**
  * A cluster as one process uses it. `openCluster` creates it, and `M` are its custom machines.
  *
+ * Hosts implement this interface for test doubles, so later releases add no required member to it.
+ *
  * @category Getting started
  */
 export interface Cluster<M extends OwnMachines = Record<never, never>> extends AsyncDisposable {

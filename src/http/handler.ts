@@ -73,10 +73,11 @@ export interface ApiHandler extends NodeHandler {
   /**
    * Answers the body of a `POST /v1/calls` from this process, which has the rights of a local
    * request without tokens. `ended` resolves when the caller has the response, or has given up.
+   * A handler from `createHandler` always has this method. A test double may omit it.
    *
    * @internal
    */
-  respond(body: Uint8Array, ended: Promise<void>): Promise<Uint8Array>;
+  respond?(body: Uint8Array, ended: Promise<void>): Promise<Uint8Array>;
 }
 
 /** Resolves with undefined if it has written the response itself. */
@@ -113,7 +114,9 @@ const PATHS = new RegExp(`^/v1/(${RESOURCES.join('|')})(?![^/?])`);
  * Creates the handler for the paths under `/v1/`. Requests for other paths go to `next`, if the
  * framework passes it. Mount it before any body parser. Throws ERR_INVALID_OPTION.
  */
-export function createHandler(options: ApiHandlerOptions): ApiHandler {
+export function createHandler(
+  options: ApiHandlerOptions,
+): ApiHandler & Required<Pick<ApiHandler, 'respond'>> {
   checkHandlerOptions(options);
   const { clock = backgroundClock, logger, maxWatchers, urls = [] } = options;
   const closing = new AbortController();

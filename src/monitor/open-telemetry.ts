@@ -26,7 +26,7 @@ export interface EmptyResource {
 }
 
 /** @inline */
-interface Data<Type, Value> {
+type Data<Type, Value> = {
   readonly descriptor: {
     readonly name: string;
     readonly description: string;
@@ -42,16 +42,16 @@ interface Data<Type, Value> {
     readonly attributes: Readonly<Record<string, string>>;
     readonly value: Value;
   }[];
-}
+};
 
 /** @inline */
-interface HistogramValue {
+type HistogramValue = {
   readonly count: number;
   readonly sum: number;
   readonly min: number;
   readonly max: number;
   readonly buckets: { readonly boundaries: number[]; readonly counts: number[] };
-}
+};
 
 /**
  * A histogram, a gauge or a counter.

@@ -1,6 +1,7 @@
 // The package as a host gets it: what is in the tarball, what can be imported, what compiles.
 import { execFileSync } from 'node:child_process';
 import {
+  copyFileSync,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -261,6 +262,28 @@ describe('a host', () => {
     const files = [...HOSTS, ...unpackReleasedExamples()];
     writeFileSync(join(packed.host, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }));
     expect(compileHost()).toBe('');
+  });
+
+  it('exports machines, clusters and clients with `declaration: true`', () => {
+    const files = ['exported', 'released-0.2', 'released-0.3'].map((name) => {
+      const source = join(REPOSITORY, `test/types/${name}.test-d.ts`);
+      copyFileSync(source, join(packed.host, `${name}.mts`));
+      return `${name}.mts`;
+    });
+    const compilerOptions = {
+      target: 'es2022',
+      module: 'nodenext',
+      types: ['node'],
+      strict: true,
+      skipLibCheck: true,
+      declaration: true,
+      emitDeclarationOnly: true,
+      outDir: 'declarations',
+    };
+    writeFileSync(join(packed.host, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }));
+    expect(compileHost()).toBe('');
+    const written = readFileSync(join(packed.host, 'declarations/exported.d.mts'), 'utf8');
+    expect(written).toContain('const Theatre: import("coxswain").DefinedMachine<');
   });
 
   it('finds the same types with `moduleResolution: node`, which does not know `exports`', () => {

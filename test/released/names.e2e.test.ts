@@ -1,10 +1,9 @@
 // Programs that were written against a release keep compiling. Each line of the list has an entry
 // point, a name that it exported, and the public members of that name.
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import ts from 'typescript';
 import { expect, test } from 'vitest';
-import { REPOSITORY } from '../support/gates/temp-package.ts';
+import { checker, exportsOf, isPublic, resolved } from '../support/package/public-api.ts';
 
 const RELEASES = ['5c687ee', '4f8cccd', 'd436425', '905ca93'];
 
@@ -14,26 +13,38 @@ const namesOf = (release: string) =>
     .split('\n')
     .map((line) => line.split(' '));
 
-const fileOf = (entry: string) => join(REPOSITORY, 'src', entry, 'index.ts');
-const files = new Set(RELEASES.flatMap(namesOf).map(([entry = '']) => fileOf(entry)));
-const program = ts.createProgram([...files], {
-  module: ts.ModuleKind.NodeNext,
-  target: ts.ScriptTarget.ESNext,
-  allowImportingTsExtensions: true,
-  noEmit: true,
-});
-const checker = program.getTypeChecker();
-const { exports } = JSON.parse(readFileSync(join(REPOSITORY, 'package.json'), 'utf8'));
+const exportOf = (entry: string, name: string) =>
+  exportsOf(entry).find((exported) => exported.name === name);
 
 function missingOf([entry = '', name = '', ...members]: readonly string[]): readonly string[] {
-  const module = checker.getSymbolAtLocation(program.getSourceFile(fileOf(entry)) as ts.Node);
-  const alias = module && checker.tryGetMemberInModuleExports(name, module);
-  if (alias === undefined || !(entry in exports)) return [`${entry} ${name}`];
-  const symbol = alias.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(alias) : alias;
+  const exported = exportOf(entry, name);
+  if (exported === undefined) return [`${entry} ${name}`];
+  const symbol = resolved(exported);
   const types = [checker.getDeclaredTypeOfSymbol(symbol), checker.getTypeOfSymbol(symbol)];
   const known = types.flatMap((type) => checker.getPropertiesOfType(type)).map((each) => each.name);
   const gone = members.filter((member) => !known.includes(member));
   return gone.map((member) => `${entry} ${name}.${member}`);
+}
+
+/** The lists omit symbols, and the members that an interface inherits from another package. */
+const isOwn = ({ declarations = [], name }: ts.Symbol) =>
+  !name.startsWith('__@') && declarations.some((node) => !node.getSourceFile().isDeclarationFile);
+
+/** Returns the members that a test double of a released interface would now lack. */
+function newlyRequiredOf([
+  entry = '',
+  name = '',
+  ...members
+]: readonly string[]): readonly string[] {
+  const exported = exportOf(entry, name);
+  if (exported === undefined || !isPublic(exported)) return [];
+  const symbol = resolved(exported);
+  if (!(symbol.flags & ts.SymbolFlags.Interface) || symbol.flags & ts.SymbolFlags.Class) return [];
+  return checker
+    .getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol))
+    .filter(({ flags }) => !(flags & ts.SymbolFlags.Optional))
+    .filter((member) => isOwn(member) && !members.includes(member.name))
+    .map((member) => `${entry} ${name}.${member.name}`);
 }
 
 test.each(RELEASES)('every name and member that %s exported is still exported', (release) => {
@@ -48,4 +59,17 @@ test('a name or a member that is gone is noticed', () => {
     ['./kv', 'KvMachine', 'create', 'apply', 'gone'],
   ];
   expect(lines.flatMap(missingOf)).toEqual(['./kv Gone', './kv KvMachine.gone']);
+});
+
+test('no interface that 0.3.0 exported has a new required member', () => {
+  expect(namesOf('905ca93').flatMap(newlyRequiredOf)).toEqual([]);
+});
+
+test('the required members that 0.3.0 added to Cluster are noticed', () => {
+  const lines = namesOf('d436425').filter(
+    ([, name]) => name === 'Cluster' || name === 'ApiHandler',
+  );
+  expect(lines.flatMap(newlyRequiredOf)).toEqual(
+    ['consume', 'deadMessages', 'scan'].map((member) => `./cluster Cluster.${member}`),
+  );
 });

@@ -5,7 +5,9 @@ import { readUnion } from './comments.ts';
 import { code, GENERATED } from './markdown.ts';
 
 const INTRODUCTION = [
-  'Every error is a `CoxswainError`. Its `code` says why the call failed, and its `outcome` says ' +
+  'An error that your own command or query throws reaches the caller as a `MachineError`, which ' +
+    'has no `outcome`. Every other error is a `CoxswainError`. ' +
+    'Its `code` says why the call failed, and its `outcome` says ' +
     'what became of the command:',
   [
     '- `not-applied` is a promise that the command was not and never will be applied.',

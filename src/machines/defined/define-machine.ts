@@ -15,6 +15,12 @@ import type { InferredDefinition, Signature } from './inference.ts';
 import { checkAtOnce } from './input-checks.ts';
 import { findUnrepeatable } from './machine-code.ts';
 import type { MessageTypes } from './outbox/outbox-types.ts';
+import type {
+  MigrationCheck,
+  SchemaCheck,
+  StateDiffersFromPrevious,
+  StateFitsPrevious,
+} from './type-checks.ts';
 
 /**
  * Defines a state machine by a state and plain functions. Snapshots, digests and the types of the
@@ -83,7 +89,8 @@ export function defineMachine<
     Old,
     O,
     ONames
-  >,
+  > &
+    MigrationCheck<Old, S>,
 ): DefinedMachine<
   { [N in keyof C]: Signature<C[N]> },
   { [N in keyof Q]: Signature<Q[N]> },
@@ -91,13 +98,17 @@ export function defineMachine<
   MessageTypes<O>
 >;
 /** This signature takes explicit type arguments. It checks neither names nor inputs of effects. */
-// With a default for any type parameter, TypeScript 5 would not infer `S` from a method `state`.
+// With a default for any type parameter, or with one for the state of `previous`, TypeScript 5
+// would not infer `S` from a method `state`.
 export function defineMachine<
   S extends object,
   C extends CommandHandlers<S>,
   Q extends QueryHandlers<S>,
 >(
-  definition: MachineDefinition<S, C, Q>,
+  definition: MachineDefinition<S, C, Q> & {
+    readonly commands: SchemaCheck<C>;
+    readonly queries?: SchemaCheck<Q> | undefined;
+  } & (StateDiffersFromPrevious | StateFitsPrevious<S>),
 ): DefinedMachine<C, string extends keyof Q ? Record<never, never> : Q, S>;
 /**
  * Makes a replicated state machine from plain functions. TypeScript infers all type parameters, so

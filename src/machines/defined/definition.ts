@@ -26,28 +26,49 @@ export type Versioned<F> =
  *
  * @category Defined machines
  */
-export type CommandHandlers<S> = Readonly<
-  Record<string, CommandHandler<(state: S, input: never, context: GivenContext) => unknown>>
->;
+export type CommandHandlers<S> = Readonly<Record<string, CommandHandler<MachineFunction<S>>>>;
 
 /**
  * The timers of a defined machine, by name. Each changes the state `S` in place, as a command does.
  *
  * @category Defined machines
  */
-export type TimerHandlers<S> = Readonly<
-  Record<string, (state: S, input: never, context: GivenContext) => unknown>
->;
+export type TimerHandlers<S> = Readonly<Record<string, MachineFunction<S>>>;
 
 /**
  * The messages of a defined machine, by name. Each is an {@link OutboxMessage} for the state `S`.
  *
  * @category Defined machines
  */
-export type MessageHandlers<S> = Readonly<
-  Record<string, MessageHandler<(state: S, message: never, context: GivenContext) => unknown>>
->;
+export type MessageHandlers<S> = Readonly<Record<string, MessageHandler<MachineFunction<S>>>>;
 
+/**
+ * A command, a timer or a migration. The function itself gets a {@link GivenContext}. A test that
+ * calls it may pass a {@link CommandContext}, which needs neither `wallMs` nor `enqueue`.
+ *
+ * @category Inferred types
+ */
+export type MachineFunction<S, In = never, R = unknown> = <Side extends string = 'caller'>(
+  state: S,
+  input: In,
+  context: ContextBySide[Side],
+) => R;
+
+/**
+ * The context of a {@link MachineFunction}. Inside the function, `Side` stands for any string. A
+ * call has nothing to infer `Side` from, and so takes the default `'caller'`.
+ *
+ * @category Inferred types
+ */
+export type ContextBySide = Record<string, GivenContext> & {
+  readonly caller: CommandContext | GivenContext;
+};
+
+/**
+ * An entry of `outbox`, whose `done` and `failed` have the type `F`.
+ *
+ * @category Inferred types
+ */
 export interface MessageHandler<F> extends RetryPolicy {
   readonly done?: F | undefined;
   readonly failed?: F | undefined;
@@ -96,7 +117,9 @@ export interface GivenContext<A = SetTimer, E = Enqueue> extends CommandContext<
  *
  * @category Defined machines
  */
-export type SetTimer<N extends string = string, T = unknown> = <K extends N>(
+export type SetTimer<N extends string = string, T = unknown> = <
+  K extends N | ([N] extends [never] ? 'declare this timer in the timers of the machine' : never),
+>(
   delayMs: number,
   name: K,
   ...input: K extends keyof T ? InputOf<T[K]> : [input?: unknown]
@@ -184,9 +207,7 @@ export interface MachineDefinition<S, C, Q> {
    * changes the state in place or returns a new one. `openCluster` first tries it on a copy, and
    * keeps the version in force if it throws there. On a `RaftNode`, a throw stops the member.
    */
-  readonly migrate?:
-    | ((state: NoInfer<S>, from: number, context: GivenContext) => Migrated<S>)
-    | undefined;
+  readonly migrate?: MachineFunction<NoInfer<S>, number, Migrated<S>> | undefined;
 }
 
 /**
@@ -261,9 +282,19 @@ export type QueryCalls<Q> = {
   readonly [N in keyof Q]: CallOf<Q[N], ReadOptions> & { readonly watch: WatchOf<Q[N]> };
 };
 
+/**
+ * What `migrate` returns: a new state, or nothing if it has changed the state in place.
+ *
+ * @category Inferred types
+ */
 // biome-ignore lint/suspicious/noConfusingVoidType: a function without `return` must fit
 export type Migrated<S> = NoInfer<S> | void;
 
+/**
+ * The function of a command or a query, which may stand alone or beside settings.
+ *
+ * @category Inferred types
+ */
 export type RunOf<H> = H extends { readonly run: infer F } ? F : H;
 
 type InputOf<F> = F extends (state: never, ...rest: infer P) => unknown
@@ -276,7 +307,11 @@ type InputOf<F> = F extends (state: never, ...rest: infer P) => unknown
         : [input: P[0]]
   : never;
 
-/** A caller passes what the schema accepts, if there is one. */
+/**
+ * The input of a call, as a list of arguments. With a schema, it is what the schema accepts.
+ *
+ * @category Inferred types
+ */
 export type ArgumentOf<H> = H extends { readonly input: StandardSchema<infer In, unknown> }
   ? InputOf<(state: never, input: In) => unknown>
   : InputOf<RunOf<H>>;
@@ -291,6 +326,11 @@ type WatchOf<H> =
     ? (...args: [...ArgumentOf<H>, options?: WaitOptions]) => AsyncGenerator<R, void, undefined>
     : never;
 
+/**
+ * Refuses each function in `H` that returns a promise.
+ *
+ * @category Inferred types
+ */
 export type Synchronous<H> = {
   readonly [N in keyof H]: RunOf<H[N]> extends (...args: never) => infer R
     ? 0 extends 1 & R

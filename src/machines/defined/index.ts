@@ -2,21 +2,28 @@ export { type CheckedDefinition, DEFINITION } from './check-definition.ts';
 export { defineMachine } from './define-machine.ts';
 export type {
   AnyDefinedMachine,
+  ArgumentOf,
   CallsOf,
   CommandCalls,
   CommandContext,
   CommandHandler,
   CommandHandlers,
+  ContextBySide,
   DefinedMachine,
   GivenContext,
   MachineDefinition,
+  MachineFunction,
   MachineInstance,
+  MessageHandler,
   MessageHandlers,
+  Migrated,
   PreviousMachine,
   QueryCalls,
   QueryContext,
   QueryHandlers,
+  RunOf,
   SetTimer,
+  Synchronous,
   TimerHandlers,
   Versioned,
 } from './definition.ts';
@@ -50,7 +57,7 @@ export {
 } from './envelopes.ts';
 export { bytesOf, foldValue, mix } from './fold-value.ts';
 export { type FiredKind, FunctionMachine, type StepFailure } from './function-machine.ts';
-export type { InferredDefinition } from './inference.ts';
+export type { InferredDefinition, Signature } from './inference.ts';
 export {
   type DataListPage,
   type ListRequest,
@@ -116,12 +123,21 @@ export {
 export type {
   Enqueue,
   EnqueueOptions,
+  InputOfMessage,
   MessageDone,
   MessageError,
   MessageFailed,
+  MessageTypes,
   OutboxMessage,
   RetryPolicy,
 } from './outbox/outbox-types.ts';
 export type { SnapshotLoader } from './snapshot-loader.ts';
 export { differencesOf, type StateDifference } from './state-differences.ts';
+export type {
+  InputCheck,
+  MigrationCheck,
+  SchemaCheck,
+  StateDiffersFromPrevious,
+  StateFitsPrevious,
+} from './type-checks.ts';
 export { MachineWatches } from './watches.ts';

@@ -31,6 +31,7 @@ import type {
   Versioned,
 } from './definition.ts';
 import type { Enqueue } from './outbox/outbox-types.ts';
+import type { InputCheck, SchemaCheck } from './type-checks.ts';
 
 /**
  * A {@link MachineDefinition} in the form from which all types are inferred.
@@ -63,15 +64,21 @@ export interface InferredDefinition<
     | (Once<O, O> &
         Record<ONames, MessageHandler<CommandRun<S, never, TNames, T, ONames, O, None>>>)
     | undefined;
-  readonly commands: {
+  readonly commands: Once<
+    C,
+    InputCheck<NotInferred<C>> & SchemaCheck<NotInferred<C>> & Synchronous<NotInferred<C>>
+  > & {
     readonly [N in CNames]: CommandHandler<
       CommandRun<S, OutputOf<CSchemas, N>, TNames, T, ONames, O, None>
     >;
-  } & Once<C, C & Synchronous<NotInferred<C>> & WithSchemas<CSchemas>>;
+  } & Once<C, C & WithSchemas<CSchemas>>;
   readonly queries?:
-    | ({
+    | (Once<
+        Q,
+        InputCheck<NotInferred<Q>> & SchemaCheck<NotInferred<Q>> & Synchronous<NotInferred<Q>>
+      > & {
         readonly [N in QNames]: Versioned<QueryRun<S, OutputOf<QSchemas, N>, None>>;
-      } & Once<Q, Q & Synchronous<NotInferred<Q>> & WithSchemas<QSchemas>>)
+      } & Once<Q, Q & WithSchemas<QSchemas>>)
     | undefined;
   readonly migrate?:
     | CommandRun<
@@ -93,7 +100,11 @@ type Before<Old, S> = [Old] extends [never] ? S : Old;
 /** `migrate` may return nothing only if the state has the new shape already. */
 type After<Old, S> = [NotInferred<Old>] extends [NoInfer<S>] ? Migrated<S> : NoInfer<S>;
 
-/** A handler as its callers see it, without the types above. */
+/**
+ * A command or a query as its callers see it: only its input and its result.
+ *
+ * @category Inferred types
+ */
 export type Signature<H> =
   RunOf<H> extends (...args: never) => infer R
     ? (state: never, ...input: ArgumentOf<H>) => R

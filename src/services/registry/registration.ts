@@ -81,7 +81,11 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
   #wake: () => void = () => undefined;
   #revoked: Promise<void> | undefined;
 
-  /** Use `ServiceRegistry.register` instead. */
+  /**
+   * Use `ServiceRegistry.register` instead.
+   *
+   * @internal
+   */
   static async open(
     parts: RegistrationParts,
     node: NodeRegistration,

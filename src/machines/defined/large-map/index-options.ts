@@ -55,9 +55,14 @@ export type IndexOptions<V> =
 export interface LargeMapOptions<V, I extends string = never> {
   /** Lets `range` read the entries in the order of their keys. Default: false. */
   readonly sorted?: boolean | undefined;
-  /** The indexes, by name. */
-  readonly indexes?: { readonly [N in IndexName<V, I>]?: IndexOptions<V> } | undefined;
+  /** The indexes, by name. List other names than those of fields: `LargeMap<V, 'byEmail'>`. */
+  readonly indexes?: IndexesNamedByFieldOrSecondTypeArgument<V, I> | undefined;
 }
+
+/** The compiler prints this type's name when it refuses an index, so the name states the rule. */
+type IndexesNamedByFieldOrSecondTypeArgument<V, I extends string> = {
+  readonly [N in IndexName<V, I>]?: IndexOptions<V>;
+};
 
 /** An index as snapshots hold it. The order by key has null as its name, and no fields. */
 export type IndexDefinition = readonly [

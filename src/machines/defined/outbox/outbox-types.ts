@@ -81,7 +81,9 @@ export interface EnqueueOptions {
  *
  * @category Defined machines
  */
-export type Enqueue<N extends string = string, O = unknown> = <K extends N>(
+export type Enqueue<N extends string = string, O = unknown> = <
+  K extends N | ([N] extends [never] ? 'declare this message in the outbox of the machine' : never),
+>(
   name: K,
   ...rest: EnqueueArguments<K extends keyof O ? InputOfMessage<O[K]> : unknown>
 ) => string;
@@ -101,10 +103,19 @@ type GivenTo<M, F extends string> = F extends keyof M
 
 type FieldOf<G, F extends string> = F extends keyof G ? G[F] : unknown;
 
+/**
+ * The input of a message, from the parameters of its `done` and `failed`.
+ *
+ * @category Inferred types
+ */
 export type InputOfMessage<M> = FieldOf<GivenTo<M, 'done'>, 'input'> &
   FieldOf<GivenTo<M, 'failed'>, 'input'>;
 
-/** The input and the result of each message, as a consumer sees them. */
+/**
+ * The input and the result of each message, as a consumer sees them.
+ *
+ * @category Inferred types
+ */
 export type MessageTypes<O> = {
   readonly [N in keyof O]: {
     readonly input: InputOfMessage<O[N]>;

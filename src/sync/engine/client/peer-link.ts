@@ -3,6 +3,7 @@ import type { SyncCarrier } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
 import { FailureDetector, SiteConnection } from '../../connection/index.ts';
+import type { Reception } from '../../receiver/version-planner.ts';
 import {
   type BatchLimits,
   type Checkpoint,
@@ -16,7 +17,7 @@ import {
   type SyncResponse,
   type SyncStrategy,
 } from '../../stream/index.ts';
-import type { BatchApplier, PlannedVersion } from '../site/batch-applier.ts';
+import type { BatchApplier } from '../site/batch-applier.ts';
 import type { SyncPeer } from '../site/engine-options.ts';
 import { whyFull } from '../site/full-site.ts';
 import type { LocalSite } from '../site/local-site.ts';
@@ -46,7 +47,7 @@ export interface SyncPreview {
      * - `resolved`, `open`: it conflicts with a local change.
      * - `refused`: it would become a dead letter.
      */
-    readonly outcome: PlannedVersion['outcome'];
+    readonly outcome: Reception['type'] | 'refused';
   }[];
   /** More changes follow these. */
   readonly isMore: boolean;
