@@ -163,7 +163,7 @@ function leadingOf(state: RaftState): readonly unknown[] {
     each.inflight,
     [each.heldFrom, each.sending?.head.id, each.sending?.stored, each.sending?.next],
     [each.sending?.asked, each.sending?.answered, each.sending?.window],
-    each.sending?.storedBefore,
+    [each.sending?.storedBefore, each.skipTo],
   ]);
   return [
     [round, lastStream, timeLeft(state, heartbeatDueMs)],
@@ -192,12 +192,13 @@ function cloneSnapshots(snapshots: Snapshots): Snapshots {
   return { ...snapshots, incoming: snapshots.incoming && { ...snapshots.incoming } };
 }
 
-function snapshotsOf({ snapshots, writes }: RaftState): readonly unknown[] {
+function snapshotsOf({ options, snapshots, writes }: RaftState): readonly unknown[] {
   const { distrusted, incoming, installing, latest, machineDurable } = snapshots;
   const { repairFrom, restoring, taking, wanted, wantedWhole } = snapshots;
   return [
     [latest?.id, latest?.index, taking, wanted, distrusted, machineDurable, repairFrom],
     [restoring?.id, restoring?.index, wantedWhole, snapshots.isDeclined],
+    [snapshots.isDeferred, options.snapshot.skipsEarlierRuns && snapshots.startIndex],
     incoming && [incoming.head.id, incoming.term, incoming.stream, incoming.taken],
     incoming && [incoming.stored, incoming.storing, incoming.isWhole, incoming.ask],
     installing && [installing.head.id, Math.max(installing.write - writes.completed, 0)],

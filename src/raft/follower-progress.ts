@@ -73,6 +73,8 @@ export interface Progress {
    * Infinity for all others.
    */
   heldFrom: number;
+  /** The follower was found empty, and begins with a snapshot that covers at least this index. */
+  skipTo?: number | undefined;
   /** The last index of each append that is on its way, oldest first. */
   readonly inflight: number[];
 }
@@ -110,6 +112,7 @@ export function createProgress(next: number, now: number, stream: number): Progr
     wallOffsetMs: 0,
     sending: undefined,
     heldFrom: Number.POSITIVE_INFINITY,
+    skipTo: undefined,
     inflight: [],
   };
 }

@@ -49,6 +49,7 @@ export function advanceSnapshots(state: RaftState): void {
 export function snapshotTaken(state: RaftState, event: SnapshotTaken): void {
   const { snapshots } = state;
   snapshots.taking = false;
+  snapshots.isDeferred = event.isDeferred === true;
   if (event.head === undefined) return pruneSnapshots(state);
   snapshots.machineDurable = event.machineDurable;
   snapshots.isDeclined = event.isDeclined === true;

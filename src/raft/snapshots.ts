@@ -80,6 +80,13 @@ export interface SnapshotOptions {
    * Default 0.
    */
   readonly keepBytes?: number;
+  /**
+   * The snapshot with which an empty follower begins: the `latest` one if any exists, or a `fresh`
+   * one that is taken for it. Default: it gets the log while that is complete.
+   */
+  readonly forEmptyFollowers?: 'latest' | 'fresh';
+  /** True: a follower gets no entries that the snapshot at this member's start had covered. */
+  readonly skipsEarlierRuns?: boolean;
   /** The most bytes of the log that are kept for followers that are being sent a snapshot. */
   readonly maxHeldBytes: number;
   readonly chunkBytes: number;
@@ -119,6 +126,10 @@ export interface Snapshots {
   wantedWhole: number;
   /** The last snapshot is whole only because the state machine declined to give its changes. */
   isDeclined: boolean;
+  /** True from an attempt that the state machine or a full disk has put off until one succeeds. */
+  isDeferred?: boolean;
+  /** The index of the latest snapshot when this member started. */
+  readonly startIndex?: number;
   /**
    * The name of a snapshot that arrived damaged on another member. The next snapshot replaces it,
    * even if it is no newer.
@@ -201,6 +212,8 @@ export function createSnapshots(stored: {
     wanted: 0,
     wantedWhole: 0,
     isDeclined: false,
+    isDeferred: false,
+    startIndex: latest?.index ?? 0,
     distrusted: undefined,
     machineDurable: Number.POSITIVE_INFINITY,
     incoming: undefined,

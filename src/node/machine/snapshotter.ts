@@ -74,6 +74,7 @@ const LONGEST_PAUSE_MS = 3_600_000;
 /** How often a machine that has deferred a snapshot is asked again. */
 const OBSTACLE_POLL_MS = 200;
 const NOT_TAKEN: SnapshotOutcome = { head: undefined, machineDurable: Number.POSITIVE_INFINITY };
+const DEFERRED: SnapshotOutcome = { ...NOT_TAKEN, isDeferred: true };
 
 /** The reason for aborting a snapshot that is no longer needed. */
 const GIVEN_UP = Symbol('given up');
@@ -91,6 +92,8 @@ export class Snapshotter {
   #previous: LocalSnapshot | undefined;
   #incoming: IncomingSnapshot | undefined;
   #taken = 0;
+  /** True if the last attempt was put off. */
+  #wasDeferred = false;
   #pauseMs = SHORTEST_PAUSE_MS;
   /** Until this time, a shallow snapshot is taken in place of a whole one, which had no room. */
   #noRoomUntilMs = Number.NEGATIVE_INFINITY;
@@ -240,6 +243,7 @@ export class Snapshotter {
         : this.#waitForRoom(cause, signal, isShallow),
     );
     if (this.#taking === taking) this.#taking = undefined;
+    this.#wasDeferred = taken.isDeferred === true;
     if (!this.#stopped) this.#parts.queue.push({ type: 'snapshot-taken', ...taken });
   }
 
@@ -267,6 +271,8 @@ export class Snapshotter {
   /** The machine has logged why it gives no snapshot. The log becomes longer meanwhile. */
   async #waitForMachine(signal: AbortSignal): Promise<SnapshotOutcome> {
     const { clock, guard } = this.#parts;
+    // The core hears of it at once, so that no follower waits for this snapshot.
+    if (!this.#wasDeferred) return DEFERRED;
     do await pause(clock, OBSTACLE_POLL_MS, signal);
     while (!signal.aborted && guard?.snapshotObstacle() !== undefined);
     return NOT_TAKEN;
@@ -294,7 +300,7 @@ export class Snapshotter {
       logger.warn({ err: cause, delayMs }, text);
       await pause(clock, delayMs, signal);
     }
-    return NOT_TAKEN;
+    return signal.aborted ? NOT_TAKEN : DEFERRED;
   }
 
   /** Undefined when the snapshot was aborted. */

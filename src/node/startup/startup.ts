@@ -71,7 +71,7 @@ type CoreSource = Pick<
   | 'limits'
   | 'maxClockOffsetMs'
   | 'snapshot'
-> & { readonly stateMachine?: { readonly syncApplied?: unknown } };
+> & { readonly stateMachine?: Partial<Record<'guard' | 'lastApplied' | 'syncApplied', unknown>> };
 
 /** An open store, with the configurations that can be in force. */
 interface OpenedStore {
@@ -219,7 +219,11 @@ function adviceOnOwner(known: StoreIdentity, { address, cluster, id }: Options):
   const member = `--id ${id} --address ${address}`;
   const command = `npx coxswain log recover FOLDER --to NEW --cluster ${name} ${member}`;
   if (known.id !== VERSION_STORE_ID) {
-    return `Check the options and the folder. To begin a new cluster with it, run: ${command}`;
+    return (
+      'Check the options and the data directory. To join a cluster that exists, even one just ' +
+      'recovered on another member, start this member with an empty data directory. Each ' +
+      `recovery begins a separate cluster, so run this on one member only, if at all: ${command}`
+    );
   }
   if (id === VERSION_STORE_ID) return 'Pass the name of that cluster as the option `cluster`';
   return `It is the folder of a VersionStore. To take its keys into a cluster, run: ${command}`;
@@ -247,7 +251,7 @@ function backupOf({ id }: StoreIdentity): CoxswainError {
   const message =
     `the store is a backup of member ${id}, which has forgotten what ${id} promised since. ` +
     `To replace ${id}, open it with join: true on an empty store, and add it again; ` +
-    'to begin a new cluster with this data, use `coxswain log recover`';
+    'to begin a new cluster with this data, use `coxswain log recover` on one member only';
   return new CoxswainError('ERR_IDENTITY_TAKEN', message, { outcome: 'not-applied' });
 }
 
@@ -331,6 +335,7 @@ export function coreOptions(options: CoreSource): RaftOptions {
   const { maxAppendBytes, maxInflightAppends, maxInflightBytes } = limits;
   const { maxApplyLagBytes, maxUncommittedBytes } = limits;
   const { maxClockDrift } = lease;
+  const { guard, lastApplied, syncApplied } = options.stateMachine ?? {};
   return {
     heartbeatMs,
     idleHeartbeatMs: options.idleHeartbeatMs,
@@ -345,7 +350,10 @@ export function coreOptions(options: CoreSource): RaftOptions {
     maxClockOffsetMs,
     snapshot: {
       ...snapshotOptions(options.snapshot),
-      ...(options.stateMachine?.syncApplied !== undefined && { isShallow: true }),
+      ...(syncApplied !== undefined && { isShallow: true }),
+      // Any other machine replays the entries after its latest snapshot at each start anyway.
+      forEmptyFollowers: (guard ?? lastApplied) === undefined ? 'latest' : 'fresh',
+      skipsEarlierRuns: guard !== undefined,
     },
   };
 }

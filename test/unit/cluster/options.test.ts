@@ -164,7 +164,7 @@ test('the folder of another cluster or member is refused, and left as it was', a
   for (const wrong of [{ name: 'other' }, asB]) {
     await expect(openCluster({ ...options, ...wrong })).rejects.toMatchObject({
       code: 'ERR_WRONG_CLUSTER',
-      message: expect.stringContaining('Check the options and the folder'),
+      message: expect.stringMatching(/an empty data directory.*on one member only.*log recover/),
     });
   }
   expect(contents().join() === before.join()).toBe(true);

@@ -75,7 +75,7 @@ test('a folder whose migration changes only a unit is refused once that is delet
   expect(await run(box('a').pay(1))).toBe(7);
 });
 
-test('a member that meets a deleted version in the log is suspended, then repaired', async () => {
+test('an empty member needs no definition of a version that only the log still has', async () => {
   const options = { replaceAfterMs: 1000 };
   const { box, clock, crash, deploy, run, said, start } = await releasing(First, options);
   await run(box('a').book(['1A', 'Zoe']));
@@ -84,7 +84,7 @@ test('a member that meets a deleted version in the log is suspended, then repair
   await crash('c');
   await start('c', { machines: { box: Deleted }, emptyDisk: true });
   await clock.advance(10_000);
-  expect(said(/suspended.*Put it back as previous/)).toHaveLength(1);
+  expect(said(/suspended/)).toEqual([]);
   expect(await run(box('c').seatOf('Zoe'))).toBe('1A');
 });
 

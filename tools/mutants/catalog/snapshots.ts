@@ -66,9 +66,9 @@ export const SNAPSHOTS: readonly Mutant[] = [
     source: 'Raft §7',
     edits: [
       {
-        file: 'src/raft/replication.ts',
-        find: '  if (progress.next <= state.log.base.index) return startSending(',
-        replace: '  if (progress.next < 0) return startSending(',
+        file: 'src/raft/snapshot-choice.ts',
+        find: '  const byLog = progress.next <= log.base.index ?',
+        replace: '  const byLog = progress.next < 0 ?',
       },
     ],
   },
