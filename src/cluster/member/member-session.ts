@@ -6,7 +6,7 @@ import { ClientSession, type NumberedCall, rewind } from '../../client/index.ts'
 import type { Cancel, Clock, Proposed, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError, type ErrorCode } from '../../errors.ts';
 import type { Body } from '../../formats/index.ts';
-import { pause, whenAborted } from '../../host/index.ts';
+import { pause, whenAborted, withDeadline } from '../../host/index.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import { Deque } from '../../lib/deque.ts';
 import { isOutOfOrder } from '../../lib/error-helpers.ts';
@@ -47,6 +47,8 @@ export class MemberSession {
   #inFlight = 0;
   #rewind: 'no' | 'due' | 'scheduled' = 'no';
   #isOpening = false;
+  /** The latest attempt to open a session. */
+  #opening: Promise<void> | undefined;
 
   constructor(node: SessionNode, clock: Clock, defaultMs: number) {
     this.#node = node;
@@ -75,11 +77,23 @@ export class MemberSession {
 
   /** A session that stays open expires by itself, so this never rejects. */
   async close(): Promise<void> {
+    await this.#finishOpening();
     const session = this.#session;
     const { leader, running } = this.#node.status();
     if (session === undefined || !session.isIdle || leader === undefined || !running) return;
     this.#session = undefined;
     await this.#node.relay.close(session.id, { timeoutMs: CLOSING_MS }).catch(() => undefined);
+  }
+
+  /** Gives the calls that wait for a session the chance that they would have had in an open one. */
+  async #finishOpening(): Promise<void> {
+    if (!this.#isOpening || this.#node.status().leader === undefined) return;
+    const late = () => new Error('no session was opened in time');
+    const deadline = { clock: this.#clock, ms: CLOSING_MS, late };
+    await withDeadline(deadline, async (signal) => {
+      await this.#opening;
+      while (this.#inFlight > 0 && !signal.aborted) await pause(this.#clock, REWIND_MS, signal);
+    }).catch(() => undefined);
   }
 
   get #hasQueue(): boolean {
@@ -186,7 +200,7 @@ export class MemberSession {
       if (call === undefined) return;
       if (call.resume !== undefined) {
         if (call.mayBeApplied && call.session !== session) call.resume(sessionEnded());
-        else if (session === undefined) return void this.#open();
+        else if (session === undefined) return this.#beginOpening();
         else if (call.session === session || session.hasRoom) call.resume(session);
         else return;
       }
@@ -205,17 +219,25 @@ export class MemberSession {
     });
   }
 
+  #beginOpening(): void {
+    if (!this.#isOpening) this.#opening = this.#open();
+  }
+
   async #open(): Promise<void> {
-    if (this.#isOpening) return;
     this.#isOpening = true;
     try {
       this.#session = new ClientSession([await this.#node.relay.open({}), '']);
       this.#session.keepOrder();
     } catch (thrown) {
-      const { code, message, retryable } = thrown as CoxswainError;
+      const cause = thrown as CoxswainError;
+      const { code, retryable } = cause;
       // Each call has its own timeout.
       if (code !== 'ERR_TIMEOUT' && code !== 'ERR_NO_LEADER') {
-        const error = new CoxswainError(code, message, { outcome: 'not-applied', retryable });
+        // A doubt about the outcome concerns the session. The calls were never sent.
+        const unsent = `the call was not sent, because no session could be opened (${code})`;
+        const message = cause.outcome === 'unknown' ? unsent : cause.message;
+        const details = { outcome: 'not-applied', retryable, cause } as const;
+        const error = new CoxswainError(code, message, details);
         for (const call of [...this.#repeats.clear(), ...this.#waiting.clear()])
           call.resume?.(error);
       }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { testCluster } from '../../support/cluster/test-cluster.ts';
 import { onManualClock } from '../../support/front-door/members.ts';
 
 test('a drain that does not settle is logged, and closing still waits for it', async () => {
@@ -26,3 +27,15 @@ test('ready rejects with ERR_CLOSED after the cluster was closed', async () => {
   await settled(cluster.close());
   await expect(cluster.ready()).rejects.toMatchObject({ code: 'ERR_CLOSED' });
 });
+
+test.each([1, 3])(
+  'a first write is stored although close follows at once, with %i members',
+  async (size) => {
+    const { members, run, start, stop } = await testCluster({ size, workers: 0 });
+    const written = members[size - 1].keys('service').set('state', 'stopped');
+    await stop(size - 1);
+    await expect(written).resolves.toMatchObject({ version: 1 });
+    const found = await run((await start(size - 1)).keys('service').get('state'));
+    expect(found.content).toBe('stopped');
+  },
+);

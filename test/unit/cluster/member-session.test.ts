@@ -1,3 +1,4 @@
+import { CoxswainError } from 'coxswain';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test, vi } from 'vitest';
 import { MemberSession } from '../../../src/cluster/member/member-session.ts';
@@ -21,4 +22,16 @@ test.each([
   const names = propose.mock.calls.map(([{ session, sequence }]) => `${session}/${sequence}`);
   expect(names.length).toBeGreaterThan(2);
   expect(new Set(names).size).toBe(1);
+});
+
+test('a call whose session could not be opened does not claim that it may be applied', async () => {
+  const details = { outcome: 'unknown' } as const;
+  const closed = new CoxswainError('ERR_CLOSED', 'closed; it may have been applied', details);
+  const relay = { open: () => Promise.reject(closed), encode: () => undefined };
+  const session = new MemberSession({ relay, status: () => ({}) }, new ManualClock(), 1000);
+  await expect(session.propose({}, undefined)).rejects.toMatchObject({
+    code: 'ERR_CLOSED',
+    outcome: 'not-applied',
+    message: expect.stringMatching(/^the call was not sent/),
+  });
 });
