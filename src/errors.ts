@@ -57,7 +57,8 @@ export type ErrorCode =
    * No leader was known before the call timed out.
    *
    * - `not-applied`, retryable: Send again. If it goes on, a majority of the voters is down or
-   *   cannot reach each other: look at `status()` and at the log messages of each member.
+   *   cannot reach each other: look at `status()` and at the log messages of each member. A member
+   *   that knows of a split brain refuses calls at once, and the message says what to do.
    */
   | 'ERR_NO_LEADER'
   /**
@@ -171,6 +172,8 @@ export type ErrorCode =
    *
    * - `not-applied`, retryable: A read came to the member that differs, which is being repaired.
    *   Read from another member, or again later.
+   * - `not-applied`: A membership change would remove the last member with a sound state. Repeat
+   *   the change when the remaining members are ready.
    * - `unknown`: The node stops, because no majority of the members agrees on a state, or because
    *   repairs did not help. Compare the machines, and look for a time, a random number or an
    *   iteration order in `apply`.

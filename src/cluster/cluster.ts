@@ -164,6 +164,7 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
 
   /**
    * Resolves when this process can write for the first time. Writes wait for that by themselves.
+   * A member also waits while one of its machines needs a repair, and during a split brain.
    * Without `timeoutMs` it waits for as long as it takes.
    */
   ready(options?: WaitOptions): Promise<void>;

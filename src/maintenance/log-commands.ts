@@ -104,7 +104,9 @@ const recoverCommand: CliCommand<Output> = {
     id: { value: 'ID', help: 'the id of its first member', isRequired: true },
     address: { value: 'ADDRESS', help: "that member's address", isRequired: true },
   },
-  notes: "FOLDER is a member's folder or a backup.",
+  notes:
+    "FOLDER is a member's folder or a backup. Run this for one member only: each run begins a " +
+    'separate cluster. The other members join with empty data directories.',
   async run(call) {
     const open = await folderOf(call);
     const begin = {

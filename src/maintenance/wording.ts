@@ -73,6 +73,7 @@ export function recoveryText(recovery: Recovery, begun: RecoverOptions): string 
     `Created the first member of cluster ${cluster} from the data of ${from}. Open it with`,
     ...`  ${inspect(options, { breakLength: 100 })}`.split('\n'),
     'and let other members join with join: true, on empty folders.',
+    'Do not recover them too: each recovery begins a separate cluster.',
     '',
     `Everything after entry ${nameOf(last)}, written ${timeText(lastTimeMs)}, is lost.`,
   ];

@@ -42,6 +42,7 @@ import { checkChange } from './options/change-checks.ts';
 import type { OptionChanges } from './options/configuring.ts';
 import { checkConsistency } from './options/consistency-checks.ts';
 import { type CheckedOptions, checkNodeOptions, type RaftNodeOptions } from './options/options.ts';
+import type { Fence } from './requests/fence.ts';
 import type { Successor } from './requests/handover-call.ts';
 import type { LeaderWork } from './requests/leaderships.ts';
 import type { Wait } from './requests/requests.ts';
@@ -57,6 +58,8 @@ import { type Startup, startUp } from './startup/startup.ts';
 export interface ChangeOptions extends WaitOptions {
   /** Make the change only if the membership still has this version. */
   readonly ifVersion?: number | undefined;
+  /** Make the change even if it leaves no live majority, or no sound state. Default false. */
+  readonly force?: boolean | undefined;
 }
 
 /**
@@ -124,6 +127,8 @@ export class RaftNode<C, R, Q = never, A = never>
   readonly id: MemberId;
   /** @internal */
   readonly stateChanges: StateChanges;
+  /** @internal */
+  readonly fence: Fence;
   readonly #engine: Engine<C, R, Q, A>;
   readonly #options: CheckedOptions<C, R, Q, A>;
   readonly #mistakes: HostMistakes;
@@ -140,6 +145,7 @@ export class RaftNode<C, R, Q = never, A = never>
       calls.outside(() => this.emit(event, ...args));
     });
     this.#defaultWait = { signal: undefined, timeoutMs: options.requestTimeoutMs };
+    this.fence = this.#engine.fence;
     this.stateChanges = nodeChanges(this, options.clock);
   }
 
@@ -338,16 +344,15 @@ export class RaftNode<C, R, Q = never, A = never>
    * the leadership ends before that, a change that is under way is still completed.
    *
    * Rejects with ERR_NOT_LEADER, ERR_MEMBERS_BUSY (another change is not committed yet),
-   * ERR_MEMBERS_CHANGED (the version is not `ifVersion`), ERR_LEADERSHIP_LOST, ERR_TIMEOUT or
-   * ERR_ABORTED.
+   * ERR_MEMBERS_CHANGED (the version is not `ifVersion`), ERR_INVALID_OPTION (for example, no live
+   * majority would remain), ERR_DIVERGED (no member with a sound state would remain),
+   * ERR_LEADERSHIP_LOST, ERR_TIMEOUT or ERR_ABORTED.
    */
   async changeMembers(change: MembershipChange, options: ChangeOptions = {}): Promise<Membership> {
-    const wait = this.#checkWait('changeMembers', options, ['ifVersion', 'signal', 'timeoutMs']);
-    checkChange(change);
-    const { ifVersion } = options;
-    if (ifVersion !== undefined)
-      checkInteger('changeMembers: ifVersion', ifVersion, 0, 2 ** 53 - 1);
-    return this.#engine.operations.changeMembers(change, ifVersion, wait);
+    const known = ['force', 'ifVersion', 'signal', 'timeoutMs'];
+    const wait = this.#checkWait('changeMembers', options, known);
+    checkChange(change, options);
+    return this.#engine.operations.changeMembers(change, options, wait);
   }
 
   /** Adds a member that receives the log and serves reads, but has no vote. See `changeMembers`. */

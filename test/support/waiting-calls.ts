@@ -134,7 +134,7 @@ const TIMED_ON_A_MEMBER: Record<string, Call> = {
 
 const TIMED_ON_A_LEADER: Record<string, Call> = {
   'node.addLearner': ({ leader }, o) => leader.addLearner(member, o),
-  'node.removeMember': ({ leader, other }, o) => leader.removeMember(other, o),
+  'node.removeMember': ({ leader, other }, o) => leader.removeMember(other, { force: true, ...o }),
   'node.transferLeadership': ({ leader, other }, o) => leader.transferLeadership(other, o),
 };
 

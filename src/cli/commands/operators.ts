@@ -74,8 +74,13 @@ export const addMember: CliCommand = {
 export const removeMember: CliCommand = {
   takes: 'ID',
   summary: 'removes a member',
-  flags: CONNECTION_FLAGS,
-  run: (call) => reportMembers(call, { remove: call.args }),
+  flags: {
+    force: { help: 'removes it even if no live majority, or no sound state, would remain' },
+    ...CONNECTION_FLAGS,
+  },
+  // Earlier releases refuse the field `force`, so it is sent only when it is needed.
+  run: (call) =>
+    reportMembers(call, { remove: call.args, ...(call.has('force') && { force: true }) }),
 };
 
 export const transfer: CliCommand = {

@@ -9,7 +9,10 @@ type Answers = 'reasons' | 'recalled' | 'refusalOf';
 export interface GuardedParts extends Pick<MachineGuard, 'progressMs' | 'snapshotObstacle'> {
   readonly isComparable: boolean;
   readonly observer:
-    | (Pick<MachineGuard, Answers> & { waiting: MachineGuard['waitingVersions'] })
+    | (Pick<MachineGuard, Answers> & {
+        waiting: MachineGuard['waitingVersions'];
+        readonly states: Pick<MachineGuard, 'removalObstacle'>;
+      })
     | undefined;
   reachedQuota(name: string | undefined): Quota | undefined;
   maxUnapplied(name: string | undefined): number;
@@ -30,6 +33,7 @@ export function guardOf(machine: GuardedParts): MachineGuard {
     quotaOf: (command) => machine.reachedQuota(nameIn(command)),
     refusalOf: (command) => machine.observer?.refusalOf(command),
     recalled: (kept, term) => machine.observer?.recalled(kept, term),
+    removalObstacle: (departure) => machine.observer?.states.removalObstacle(departure),
     maxUnapplied: (command) => machine.maxUnapplied(nameIn(command)),
   };
 }

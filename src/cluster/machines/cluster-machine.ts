@@ -65,6 +65,7 @@ export interface ClusterObserver extends MachineObserver<SupervisedMachine> {
   apply(command: SupervisionCommand, context: ApplyContext): void;
   /** Why no snapshot may replace the log, apart from the reasons of the parts. */
   readonly snapshotHold: CoxswainError | undefined;
+  readonly states: Pick<MachineGuard, 'removalObstacle'>;
   reasons(): readonly GuardReason[];
   waiting(): readonly WaitingVersion[];
   refusalOf(command: unknown): CoxswainError | undefined;

@@ -2,7 +2,7 @@
 // the process from its host, so `openCluster`, the testkit and the simulators run the same member.
 //
 //   create ── start: discovery, node ── prepare: caught up, birth id ── takes writes ── close
-import type { ReadOptions } from '../../contracts/index.ts';
+import type { ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import type { FolderLabel } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { Lineage } from '../../http/index.ts';
@@ -15,6 +15,7 @@ import { createMachines } from '../hand-written/create-machines.ts';
 import { HandWrittenPart } from '../hand-written/hand-written-part.ts';
 import { ClusterMachine } from '../machines/cluster-machine.ts';
 import type { ListedNode } from '../membership/reconciler.ts';
+import { SplitWatch } from '../membership/split-watch.ts';
 import { type ListedOptions, type StartedMember, startMember } from '../membership/start-member.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
 import { isStandInFor } from '../rules/index.ts';
@@ -73,6 +74,7 @@ export class ClusterMember {
   readonly #supervising = new AbortController();
   #started: StartedMember<unknown> | undefined;
   #transport: ListedOptions['transport'] | undefined;
+  #split: SplitWatch | undefined;
   #lastFailure: Error | undefined;
   #label: FolderLabel | undefined;
 
@@ -131,14 +133,18 @@ export class ClusterMember {
   /** Why it cannot serve. Undefined while it is ready. */
   get obstacle(): string | undefined {
     if (!this.proposer.isPrepared) return this.#explain();
-    const [other] = this.#transport?.inOtherClusters() ?? [];
-    // Of two clusters with one list, at most one has a majority of it, and only that one may serve.
-    const voters = other === undefined ? undefined : this.node?.status().voters;
-    if (voters !== undefined && voters.length * 2 <= this.#settings.listed.length) {
-      return `${other} is listed, but belongs to another cluster of this name`;
-    }
+    const split = this.#split?.reason ?? this.#twins();
+    if (split !== undefined) return split;
     const canCommit = this.node?.metrics().health.cluster.canCommit === true;
-    return this.#twins() ?? (canCommit ? undefined : 'no leader with a majority is known');
+    return canCommit ? this.supervisor?.states.obstacle : 'no leader with a majority is known';
+  }
+
+  /** Resolves once the member takes writes, and none of its machines waits for a repair. */
+  ready(options: WaitOptions): Promise<void> {
+    return this.proposer.ready(
+      options,
+      () => this.#split?.reason ?? this.supervisor?.states.obstacle,
+    );
   }
 
   /** Describes the custom machines, by name. */
@@ -220,7 +226,9 @@ export class ClusterMember {
     // Clients that watch through this node hear only of the machine that they ask.
     const watchable: WatchableProposer = { queryFeed: this.proposer.queryFeed as QueryFeed };
     this.node = Object.assign(node, watchable);
-    this.#transport = options.transport;
+    const { transport } = options;
+    this.#transport = transport;
+    this.#split = new SplitWatch({ node, transport, clock, listed, logger, signal: this.signal });
     node.on('fault', (error) => events.failed(error));
     return node;
   }
@@ -283,11 +291,13 @@ export class ClusterMember {
         lineage = settled;
         caughtUp();
       },
+      lookForSplit: async () => this.#split?.start(),
       failed: (error) => {
         this.#lastFailure = error;
       },
     });
     if (!isDone) return;
+    this.supervisor?.states.caughtUp();
     events.prepared?.(node, lineage);
     this.proposer.prepared();
   }
@@ -300,8 +310,8 @@ export class ClusterMember {
   #explain(): string {
     const { node } = this;
     if (node === undefined) return this.#started?.discovery?.explain() ?? 'it is starting';
-    const twins = this.#twins();
-    if (twins !== undefined) return twins;
+    const known = this.#twins() ?? this.#transport?.refusal;
+    if (known !== undefined) return known;
     if (this.#lastFailure === undefined) return 'it waits for a leader';
     return node.status().waitsToBeAdded ? NOT_ADDED : this.#lastFailure.message;
   }

@@ -150,7 +150,7 @@ export class MemberBackend implements Backend {
   }
 
   ready(options: WaitOptions): Promise<void> {
-    return this.member.proposer.ready(options);
+    return this.member.ready(options);
   }
 
   scanChannel(): ScanViews {

@@ -2,7 +2,7 @@
 // take writes before the member has been prepared. Until then calls wait, each for its own time.
 // Commands go through sessions, so each is applied exactly once, in the order of the calls.
 import { laneOf } from '../../client/index.ts';
-import type { Clock, Proposed, ReadOptions, WaitOptions } from '../../contracts/index.ts';
+import type { Cancel, Clock, Proposed, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { SendOrder, Waits } from '../../host/index.ts';
 import { type KvProposer, untilKeysExpire, WriteBatcher } from '../../kv/index.ts';
@@ -16,6 +16,8 @@ export type MemberNode = RaftNode<ClusterCommand, unknown, ClusterQuery, unknown
 
 /** The default of a node's `requestTimeoutMs`. */
 export const DEFAULT_MS = 10_000;
+const OBSTACLE_LOOK_MS = 20;
+const NOT_READY = 'this member did not become ready';
 const READ = { ...WAIT, consistency: ANYTHING };
 
 export class MemberProposer implements ClusterProposer, WatchableProposer {
@@ -78,11 +80,22 @@ export class MemberProposer implements ClusterProposer, WatchableProposer {
     return this.#readLater(query, options);
   }
 
-  /** Resolves once writes are taken. Without `timeoutMs` it waits for as long as that takes. */
-  async ready(options: WaitOptions): Promise<void> {
+  /**
+   * Resolves once writes are taken and `obstacle` names none. Without `timeoutMs` it waits for as
+   * long as that takes.
+   */
+  async ready(options: WaitOptions, obstacle: () => string | undefined): Promise<void> {
     checkOptions('ready', options, WAIT);
     const { signal, timeoutMs = Number.POSITIVE_INFINITY } = options;
-    await this.#waits.until(() => this.#writing, this.#why, { signal, timeoutMs });
+    let cancelLook: Cancel | undefined;
+    const find = () => {
+      if (this.#writing === undefined || obstacle() === undefined) return this.#writing;
+      cancelLook?.();
+      cancelLook = this.#clock.after(OBSTACLE_LOOK_MS, () => this.#waits.look());
+      return undefined;
+    };
+    const why = () => (this.isPrepared ? `${NOT_READY}: ${obstacle()}` : this.#why());
+    await this.#waits.until(find, why, { signal, timeoutMs }).finally(() => cancelLook?.());
   }
 
   /** Returns undefined if writes are taken. Otherwise it waits like one. */
@@ -99,7 +112,7 @@ export class MemberProposer implements ClusterProposer, WatchableProposer {
     return this.#writing?.status();
   }
 
-  readonly #why = (): string => `this member did not become ready: ${this.#explain()}`;
+  readonly #why = (): string => `${NOT_READY}: ${this.#explain()}`;
 
   /** The query `room` waits like a write: a new cluster has no `maxBytes` before it is prepared. */
   #readerOf(query: ClusterQuery): MemberNode | undefined {

@@ -5,7 +5,7 @@ import type { Logger } from '../../contracts/index.ts';
 export const NOT_ADDED: string =
   'it waits for the leader to add it, which needs a majority of the members, and this member in ' +
   "the leader's list. The leader logs why it refuses a member. If a majority has lost its " +
-  'disks, use `npx coxswain log recover`';
+  'disks, use `npx coxswain log recover` on one member only';
 
 interface NodeWarning {
   readonly hasEvenVoters?: boolean;

@@ -14,6 +14,8 @@ export interface PrepareParts extends LineageParts {
   readonly settleBirth: () => Promise<void>;
   /** Is called when only the site is not ready yet, which the repair of members need not await. */
   readonly caughtUp: (lineage: Lineage | undefined) => void;
+  /** Resolves when the member has looked for other clusters on its list. */
+  readonly lookForSplit: () => Promise<void>;
   /** Is called with the error of each attempt that has failed. */
   readonly failed: (error: Error) => void;
 }
@@ -35,6 +37,7 @@ export async function prepare(parts: PrepareParts): Promise<boolean> {
       const lineage = await settleLineage(parts);
       await parts.settleBirth();
       parts.caughtUp(lineage);
+      await parts.lookForSplit();
       await engine?.start();
       return !isOver();
     } catch (error) {

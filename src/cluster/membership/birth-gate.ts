@@ -8,6 +8,8 @@
 // The rule: a member that knows its birth id passes on the frames of a store only after that store
 // has announced itself, and drops them if it names another birth id. A bare `RaftNode` announces
 // nothing, so a store that goes on sending, and never answers, is let through in the end.
+//
+// A member that has started empty has no birth id yet. Until then, `join-gate.ts` decides.
 import type { Clock, MemberId } from '../../contracts/index.ts';
 import { incarnationInFrame } from '../../formats/index.ts';
 import type { Announcement } from '../rules/index.ts';
@@ -18,6 +20,8 @@ export interface BirthGateParts {
   readonly pollMs: number;
   /** This member's birth id, once it is sure of it. */
   readonly birth: () => string | undefined;
+  /** True while this member has started empty, and has no birth id yet. */
+  readonly isJoining: () => boolean;
   readonly ask: (id: MemberId) => void;
   readonly pass: (from: MemberId, frame: Uint8Array) => void;
 }
@@ -27,6 +31,8 @@ interface PeerStore {
   readonly incarnation: number;
   readonly metMs: number;
   birth: string | undefined;
+  /** What a joining member has made of its announcements. An admission lasts. */
+  isAdmitted: boolean | undefined;
   /** Undefined once it has announced itself, or has shown that it never will. */
   held: Uint8Array[] | undefined;
   asks: number;
@@ -51,22 +57,25 @@ export class BirthGate {
   }
 
   receive(from: MemberId, frame: Uint8Array): void {
-    const { birth, pass } = this.#parts;
+    const { birth, isJoining, pass } = this.#parts;
     const localBirth = birth();
-    if (localBirth === undefined) return pass(from, frame);
+    if (localBirth === undefined && !isJoining()) return pass(from, frame);
     const store = this.#storeOf(from, incarnationInFrame(frame));
-    if (store.birth === localBirth) return pass(from, frame);
+    const isOurs = localBirth === undefined ? store.isAdmitted : store.birth === localBirth;
+    if (isOurs === true) return pass(from, frame);
     if (store.held !== undefined) {
       // The transport may use the bytes again.
       if (store.held.length < MAX_HELD) store.held.push(Uint8Array.from(frame));
-    } else if (store.birth === undefined) pass(from, frame);
+    } else if (store.birth === undefined && store.isAdmitted !== false) pass(from, frame);
     this.#askIfDue(from, store);
   }
 
-  heard(from: MemberId, { birth, store: incarnation }: Announcement): void {
+  /** `isAdmitted` is false if a joining member refuses the sender. */
+  heard(from: MemberId, { birth, store: incarnation }: Announcement, isAdmitted: boolean): void {
     if (incarnation === undefined) return;
     const store = this.#storeOf(from, Number.parseInt(incarnation, 16));
     store.birth = birth;
+    store.isAdmitted ||= isAdmitted;
     this.#release(from, store);
   }
 
@@ -75,7 +84,8 @@ export class BirthGate {
     const { ask, clock, pollMs } = this.#parts;
     const nowMs = clock.now();
     const patienceMs = ANNOUNCEMENT_POLLS * pollMs;
-    if (nowMs < store.askedMs + (store.held === undefined ? patienceMs / 2 : pollMs)) return;
+    const isSettled = store.held === undefined && store.isAdmitted !== false;
+    if (nowMs < store.askedMs + (isSettled ? patienceMs / 2 : pollMs)) return;
     if (store.asks >= MIN_ASKS && nowMs >= store.metMs + patienceMs) this.#release(from, store);
     store.asks++;
     store.askedMs = nowMs;
@@ -85,7 +95,8 @@ export class BirthGate {
   #release(from: MemberId, store: PeerStore): void {
     const { birth, held = [] } = store;
     store.held = undefined;
-    if (!this.isTwin(birth)) for (const frame of held) this.#parts.pass(from, frame);
+    if (this.isTwin(birth) || store.isAdmitted === false) return;
+    for (const frame of held) this.#parts.pass(from, frame);
   }
 
   #storeOf(id: MemberId, incarnation: number): PeerStore {
@@ -94,7 +105,8 @@ export class BirthGate {
     if (this.#stores.size >= MAX_PEERS) this.#stores.clear();
     const metMs = this.#parts.clock.now();
     const askedMs = Number.NEGATIVE_INFINITY;
-    const store = { incarnation, metMs, birth: undefined, held: [], asks: 0, askedMs };
+    const unknown = { birth: undefined, isAdmitted: undefined };
+    const store = { incarnation, metMs, ...unknown, held: [], asks: 0, askedMs };
     this.#stores.set(id, store);
     return store;
   }

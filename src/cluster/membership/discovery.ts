@@ -6,6 +6,7 @@ import { joinerClusterId, PROTOCOL_VERSION } from '../../formats/index.ts';
 import { Wakeup } from '../../host/index.ts';
 import { decideBootstrap } from '../rules/index.ts';
 import { AnnouncingTransport } from './announcing-transport.ts';
+import { describeStranger } from './join-gate.ts';
 import { ANNOUNCEMENT_POLLS, type MemberList } from './member-list.ts';
 
 /** The first warning comes after this many times `pollMs`. Each later pause is twice as long. */
@@ -43,7 +44,7 @@ export class Discovery {
   async open(): Promise<void> {
     const { name, self } = this.#list;
     await this.#transport.open(identityWithoutStore(name, self), () => undefined);
-    this.#transport.callListed(true);
+    this.#transport.callListed('discovery', true);
   }
 
   /** Resolves with the decision, or with undefined when `signal` aborts. Closes the transport. */
@@ -79,7 +80,8 @@ export class Discovery {
     const silent = ({ address, id }: Member) =>
       `${id} at ${address} is silent (${this.#transport.faultOf(id) ?? 'no answer yet'})`;
     const disagrees = ({ address, id }: Member) => {
-      const { address: announced, founders = [] } = heard.get(id) ?? {};
+      const { address: announced, founders = [], phase } = heard.get(id) ?? {};
+      if (phase === 'member') return describeStranger(id, announced as string);
       if (announced !== address)
         return `${id} is at ${announced} in its own list, and at ${address} here`;
       return `${id} has another list of members (${founders.join(', ')})`;

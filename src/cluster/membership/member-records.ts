@@ -10,13 +10,15 @@ export interface StoredRecords {
   readonly revision: number;
 }
 
+export const RECORDS_PREFIX = 'members/';
+
 export class MemberRecords {
   readonly #keys: KvClient<{ readonly members: readonly MemberRecord[] }>;
   readonly #key: string;
 
   constructor(proposer: KvProposer, clusterId: string) {
     this.#keys = new KvClient({ proposer, namespace: CLUSTER_NAMESPACE });
-    this.#key = `members/${clusterId}`;
+    this.#key = RECORDS_PREFIX + clusterId;
   }
 
   async read(signal: AbortSignal): Promise<StoredRecords> {

@@ -59,7 +59,8 @@ export class Reconciler {
     while (!signal.aborted && node.status().running) {
       const isLeader = isWritable && node.status().role === 'leader';
       const hasTwins = this.#watchTwins();
-      transport.callListed(isLeader);
+      transport.callListed('leader', isLeader);
+      if (!isLeader) transport.refusals = new Map();
       const isBusy =
         isLeader && (await this.#reconcile(signal).catch((error) => this.#fail(error)));
       const idlePolls = isLeader || hasTwins ? IDLE_POLLS : FOLLOWER_POLLS;
@@ -91,8 +92,9 @@ export class Reconciler {
     if (status.role !== 'leader' || status.term !== term) return true;
     if (committed.version !== version || effective.outgoing.length > 0) return true;
     const { ask, refusals, step } = planMembers(this.#viewOf(status, effective, known));
+    transport.refusals = refusals;
     for (const id of ask) transport.ask(id);
-    for (const refusal of refusals) this.#warn(refusal);
+    for (const refusal of refusals.values()) this.#warn(refusal);
     for (const id of transport.inOtherClusters()) this.#warn(splitBrain(id));
     if (step === undefined) return (await this.#raiseMachines(effective, signal)) || ask.length > 0;
     if (step.records !== undefined) {

@@ -53,7 +53,7 @@ export async function startMember<N extends ListedNode>(
   };
   const stored = await storeCall('load', () => storage.log.load()).catch(closeAfter);
   const open = (how: 'bootstrap' | 'join') =>
-    openListed(options, preloaded(storage, stored), how).catch(closeAfter);
+    openListed(options, preloaded(storage, stored), how, stored.last.index === 0).catch(closeAfter);
   if (stored.meta !== undefined || listed.length === 1) {
     // On a store with data, `join` has no effect, while `bootstrap` refuses a longer list.
     const node = await open(stored.meta === undefined ? 'bootstrap' : 'join');
@@ -73,6 +73,7 @@ async function openListed<N extends ListedNode>(
   options: StartOptions<N>,
   storage: Storage,
   how: 'bootstrap' | 'join',
+  isEmpty: boolean,
 ): Promise<N> {
   const { birthOf, clock, createTransport, listed, name, openNode, pollMs, self, signal } = options;
   const wakeup = new Wakeup(clock);
@@ -85,6 +86,8 @@ async function openListed<N extends ListedNode>(
     listed,
     pollMs,
     birth,
+    startsEmpty: isEmpty && how === 'join',
+    refused: (reason) => options.logger.warn({}, `the leader refuses this member: ${reason}`),
     announce: (identity) => {
       const serves = options.supervision?.()?.served() ?? [];
       return node && { ...announcementOf(node, identity), birth: birth(), machines, code, serves };

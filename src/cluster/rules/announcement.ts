@@ -41,4 +41,15 @@ export interface Announcement {
    * force. Earlier releases do not announce it.
    */
   readonly serves?: readonly string[];
+  /** Why the sender, as the leader, does not admit the receiver. Earlier releases do not say. */
+  readonly refusal?: string | undefined;
+}
+
+/** True if the sender of the announcement is at the address that the list has for it. */
+export function isAsListed(
+  listed: readonly ListedMember[],
+  from: string,
+  announcement: Announcement,
+): boolean {
+  return listed.some(({ address, id }) => id === from && address === announcement.address);
 }

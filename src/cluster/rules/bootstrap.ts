@@ -7,9 +7,10 @@
 // The obvious answer is to bootstrap one when a majority of the list is empty. But four new members
 // of a list that grew from one to five are a majority, and the fifth has all the data.
 //
-// The rule: one member of an existing cluster is enough to join it. To found one, every listed
-// member must say that it has no cluster either, and that it has the same list.
-import type { Announcement, ListedMember } from './announcement.ts';
+// The rule: one member of an existing cluster is enough to join it. That member must be at the
+// address that the list has for it, because another cluster may call this process too. To found a
+// cluster, every listed member must say that it has no cluster either, and has the same list.
+import { type Announcement, isAsListed, type ListedMember } from './announcement.ts';
 
 export type BootstrapDecision =
   | { readonly type: 'bootstrap' }
@@ -27,8 +28,10 @@ export function decideBootstrap(
   listed: readonly ListedMember[],
   heard: ReadonlyMap<string, Announcement>,
 ): BootstrapDecision {
-  for (const [through, { phase }] of heard)
-    if (phase === 'member') return { type: 'join', through };
+  for (const [through, announcement] of heard) {
+    const isOurs = isAsListed(listed, through, announcement);
+    if (isOurs && announcement.phase === 'member') return { type: 'join', through };
+  }
   const others = listed.filter(({ id }) => id !== self);
   const silent = others.filter(({ id }) => !heard.has(id));
   const disagreeing = others.filter(({ address, id }) => {

@@ -65,8 +65,8 @@ export interface MembersPlan {
   readonly step: MembersStep | undefined;
   /** The ids whose announcements the next plan needs. */
   readonly ask: readonly string[];
-  /** Why processes that answer are not admitted, for the log. */
-  readonly refusals: readonly string[];
+  /** Why processes that answer are not admitted, by id. */
+  readonly refusals: ReadonlyMap<string, string>;
 }
 
 /** What one listed member needs. */
@@ -83,7 +83,8 @@ export function planMembers(view: LeaderView): MembersPlan {
   const ask = needs.filter(
     ({ member, need }) => need.type !== 'nothing' && member.id !== view.self,
   );
-  const refusals = needs.flatMap(({ need }) => (need.type === 'refuse' ? [need.why] : []));
+  const refusals = new Map<string, string>();
+  for (const { member, need } of needs) if ('why' in need) refusals.set(member.id, need.why);
   return { step: stepOf(view, needs), ask: ask.map(({ member }) => member.id), refusals };
 }
 

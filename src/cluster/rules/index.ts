@@ -1,4 +1,9 @@
-export type { Announcement, MachineVersion } from './announcement.ts';
+export {
+  type Announcement,
+  isAsListed,
+  type ListedMember,
+  type MachineVersion,
+} from './announcement.ts';
 export { decideBootstrap } from './bootstrap.ts';
 export {
   areCodePrints,

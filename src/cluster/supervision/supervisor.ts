@@ -38,6 +38,7 @@ import { patchRefusal } from './patch-refusal.ts';
 import { PeerCode } from './peer-code.ts';
 import { Repairs } from './repairs.ts';
 import { ReplacedStates } from './replaced-states.ts';
+import { SoundStates } from './sound-states.ts';
 import { StandIns } from './stand-ins.ts';
 import { VersionTrials } from './version-trials.ts';
 
@@ -66,6 +67,7 @@ const PATIENCE_MS = 1000;
 const MAX_CHUNK_BYTES = 256 * 1024;
 
 export class Supervisor implements ClusterObserver {
+  readonly states: SoundStates;
   readonly #options: SupervisorOptions;
   readonly #parts: SupervisionParts;
   readonly #wakeup: Wakeup;
@@ -132,6 +134,7 @@ export class Supervisor implements ClusterObserver {
       },
       complete: (member, report) => this.#peers.complete(member, report),
     });
+    this.states = new SoundStates(parts, this.#comparisons);
     this.#disputes = new Disputes(parts, this.#comparisons);
     this.#trials = new VersionTrials(parts, this.#checks, this.#comparisons);
     this.#standIns = new StandIns(parts, this.#peers, this.#trials);

@@ -2,6 +2,7 @@
 import { Writable } from 'node:stream';
 import type { MembershipChange } from '../../contracts/index.ts';
 import { type KvResult, refusalError } from '../../kv/index.ts';
+import type { ChangeOptions } from '../../node/index.ts';
 import { ownerIn } from '../access/lease-owners.ts';
 import { namespaceOfLock, requireRight } from '../access/rights.ts';
 import type { OutgoingResponse } from '../common/index.ts';
@@ -10,7 +11,7 @@ import type { ServedNode } from '../options.ts';
 import { jsonResponse } from '../responses.ts';
 import { nameIn, present, QueryParameters, requireBarePath } from './request-parts.ts';
 
-const CHANGES = ['add', 'learners', 'promote', 'demote', 'remove', 'move', 'replace', 'ifVersion'];
+const CHANGES = ['add', 'learners', 'promote', 'demote', 'remove', 'move', 'replace'];
 const MAX_LOCKS = 1000;
 const BACKUP_HEADERS = { 'content-type': 'application/octet-stream', 'cache-control': 'no-store' };
 
@@ -25,8 +26,9 @@ export async function getMembers(exchange: ApiExchange): Promise<OutgoingRespons
 
 export async function changeMembers(exchange: ApiExchange): Promise<OutgoingResponse> {
   const node = nodeFor(exchange);
-  const { ifVersion, ...change } = await readFields(exchange, CHANGES);
-  const options = { ifVersion: ifVersion as number | undefined };
+  const fields = await readFields(exchange, [...CHANGES, 'ifVersion', 'force']);
+  const { force, ifVersion, ...change } = fields;
+  const options = present({ force, ifVersion }) as ChangeOptions;
   const changed = await node.changeMembers(change as MembershipChange, options);
   return json({ ...changed, leader: node.status().leader ?? null });
 }

@@ -28,6 +28,16 @@ export interface KeptAnswer {
   readonly result: Uint8Array | undefined;
 }
 
+/** What a membership change does to the present members. */
+export interface Departure {
+  /** The members that are removed, and the voters that are demoted. */
+  readonly leaving: readonly string[];
+  /** The voters that leave once their replacements have caught up. */
+  readonly replaced: readonly string[];
+  /** The voters that remain and are running. */
+  readonly staying: readonly string[];
+}
+
 export interface MachineGuard {
   /** When long work last made progress, by the node's clock. Such work is no stall. */
   readonly progressMs: number;
@@ -53,6 +63,8 @@ export interface MachineGuard {
    * which has asked for it, whose leader answers. Without `term`, this member answers.
    */
   recalled(kept: KeptAnswer, term?: number): void;
+  /** Why the change could lose the state of a machine. */
+  removalObstacle(departure: Departure): string | undefined;
 }
 
 /** A guarded machine throws this for a snapshot. The node tries again after the obstacle. */

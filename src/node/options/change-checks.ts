@@ -1,12 +1,28 @@
 // Checks the shape of a membership change. The core decides whether the change is possible.
 import type { Member, MembershipChange } from '../../contracts/index.ts';
-import { checkMember, checkObject, checkText, invalidOption } from '../../host/index.ts';
+import {
+  checkBoolean,
+  checkInteger,
+  checkMember,
+  checkObject,
+  checkText,
+  invalidOption,
+} from '../../host/index.ts';
 import { checkKnown } from '../../lib/check-arguments.ts';
 
 const lists = ['move', 'add', 'learners', 'promote', 'demote', 'remove', 'replace'] as const;
 
+/** The options of `changeMembers` that decide whether the change is made. */
+export interface ChangeConditions {
+  readonly ifVersion?: number | undefined;
+  readonly force?: boolean | undefined;
+}
+
 /** Throws ERR_INVALID_OPTION. */
-export function checkChange(change: MembershipChange): void {
+export function checkChange(change: MembershipChange, conditions: ChangeConditions = {}): void {
+  const { force = false, ifVersion = 0 } = conditions;
+  checkBoolean('changeMembers: force', force);
+  checkInteger('changeMembers: ifVersion', ifVersion, 0, 2 ** 53 - 1);
   checkObject('changeMembers: change', change);
   checkKnown('changeMembers: ', change, lists);
   let named = 0;

@@ -18,6 +18,7 @@ import { decodePlaced, SESSION_COMMAND_BYTES } from '../../formats/index.ts';
 import type { MachineGuard } from '../../machines/abilities/index.ts';
 import { bytesOf, type RaftState } from '../../raft/index.ts';
 import type { AppliedPoint } from '../machine/applied-point.ts';
+import type { Fence } from './fence.ts';
 import { OwnTicket } from './own-ticket.ts';
 import type { Proposals } from './proposals.ts';
 import type { Ticket } from './ticket.ts';
@@ -32,6 +33,7 @@ export interface AdmissionParts<C> {
     };
   };
   readonly logger: Logger;
+  readonly fence: Fence;
   readonly proposals: Pick<Proposals, 'queued'>;
   readonly applied: Pick<AppliedPoint, 'index'>;
 }
@@ -74,7 +76,10 @@ export class Admission<C> {
 
   /** Refuses proposals that exceed a quota, and returns how many of the rest may be logged now. */
   admit(): number {
-    const { applied, proposals, state } = this.#parts;
+    const { applied, fence, proposals, state } = this.#parts;
+    for (const ticket of fence.rule === undefined ? [] : proposals.queued()) {
+      if (isHostCommand(ticket)) isRefused(fence.refusalOf(this.#commandOf(ticket)), ticket);
+    }
     const quotas = (applied.index === this.#lookedAt && this.#roomy) || this.#quotas();
     const fullest = fullestOf(quotas);
     if (fullest === undefined) return Number.POSITIVE_INFINITY;

@@ -23,16 +23,18 @@ import {
 import type { EventQueue } from '../event-queue.ts';
 import { membershipOf } from '../observe/known-members.ts';
 import type { Reach } from '../observe/reach.ts';
+import type { ChangeConditions } from '../options/change-checks.ts';
 import type { Limits } from '../options/options.ts';
 import type { Roster } from '../peers/roster.ts';
 import type { CallInit } from './call.ts';
+import { type HazardParts, hazardOf } from './change-hazards.ts';
 import { type AskNext, HandoverCall, type Successor } from './handover-call.ts';
 import { LeavingCall } from './leaving.ts';
 import { MembersCall } from './members-call.ts';
 import type { PendingOperation } from './operation.ts';
 import type { Requests, Wait } from './requests.ts';
 
-export interface OperationsParts {
+export interface OperationsParts extends HazardParts {
   readonly state: RaftState;
   readonly roster: Roster;
   readonly clock: Clock;
@@ -57,7 +59,7 @@ export class Operations {
 
   async changeMembers(
     change: MembershipChange,
-    ifVersion: number | undefined,
+    { force = false, ifVersion }: ChangeConditions,
     wait: Wait,
   ): Promise<Membership> {
     const { clock, requests, roster, state } = this.#parts;
@@ -66,9 +68,21 @@ export class Operations {
     const isBusy = () =>
       state.role === 'leader' && (!isEstablished(state) || isMoveUnderWay(state));
     if (isBusy()) await requests.waitFor(() => (isBusy() ? undefined : true), wait);
+    const plan = () => this.#plan(change, ifVersion);
+    const hazard = (config: Configuration) => (force ? undefined : hazardOf(this.#parts, config));
+    const isHazardous = () => {
+      try {
+        return hazard(plan()) !== undefined;
+      } catch {
+        // The same error is thrown below.
+        return false;
+      }
+    };
+    if (isHazardous()) await this.#waitBriefly(isHazardous, wait);
     return this.#start(wait, (init) => {
-      const plan = () => this.#plan(change, ifVersion);
       const config = plan();
+      const refusal = hazard(config);
+      if (refusal !== undefined) throw refusal;
       const { add = [], promote = [], replace = [] } = change;
       const joining = [...idsOf(add), ...promote, ...idsOf(replace.map(({ by }) => by))];
       roster.expect(config, comingOf(change));
@@ -78,6 +92,17 @@ export class Operations {
       const wallMs = Math.max(0, Math.floor(clock.wallMs()));
       return [{ type: 'change', config, version, wallMs }, call];
     });
+  }
+
+  /** Right after an election or a promotion, the leader may just not have heard from a member. */
+  async #waitBriefly(isHazardous: () => boolean, wait: Wait): Promise<void> {
+    const { requests, state } = this.#parts;
+    const timeoutMs = Math.min(wait.timeoutMs, state.options.electionMaxMs);
+    try {
+      await requests.waitFor(() => (isHazardous() ? undefined : true), { ...wait, timeoutMs });
+    } catch (error) {
+      if ((error as CoxswainError).code !== 'ERR_TIMEOUT') throw error;
+    }
   }
 
   transfer(to: MemberId | undefined, wait: Wait): Promise<Successor> {

@@ -20,6 +20,7 @@ import type { Announcer } from '../observe/announcer.ts';
 import type { CheckedOptions } from '../options/options.ts';
 import type { Roster } from '../peers/roster.ts';
 import type { Peers } from '../peers/transport-peers.ts';
+import type { Fence } from '../requests/fence.ts';
 import type { Proposals } from '../requests/proposals.ts';
 import type { StoreRecord } from '../startup/store-record.ts';
 import { Divergence, type MachineUsers } from './divergence.ts';
@@ -59,6 +60,7 @@ export interface MachineUpkeepParts {
   readonly peers: Pick<Peers, 'learn'>;
   readonly record: StoreRecord;
   readonly proposals: Proposals;
+  readonly fence: Fence;
   /** How far the state machine has come. */
   readonly applied: AppliedPoint;
   readonly sessions: Pick<SessionApplier<never, unknown>, 'table'>;
@@ -89,7 +91,7 @@ export class MachineUpkeep {
     const reports = new ReportSender(options.transport, parts.codec);
     const offset = new WallOffset(state, clock);
     this.#parts = parts;
-    this.#ticker = new Ticker({ state, clock, proposals, queue });
+    this.#ticker = new Ticker({ state, clock, proposals, queue, fence: parts.fence });
     this.#evictor = new SessionEvictor(parts);
     this.#moving = new Moving({ state, options, roster, peers, reports, queue });
     this.#upgrades = new Upgrades({

@@ -3,6 +3,7 @@
 import type { Clock } from '../../contracts/index.ts';
 import { logTimeAt, type RaftState } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
+import type { Fence } from '../requests/fence.ts';
 import type { Proposals } from '../requests/proposals.ts';
 import { OwnEntries } from './own-entries.ts';
 
@@ -10,6 +11,7 @@ export interface TickerParts {
   readonly state: RaftState;
   readonly clock: Clock;
   readonly proposals: Proposals;
+  readonly fence: Fence;
   readonly queue: Pick<EventQueue, 'wake'>;
 }
 
@@ -41,11 +43,12 @@ export class Ticker {
 
   expire(nowMs: number): void {
     if (this.#dueMs === Number.POSITIVE_INFINITY) return;
-    const { state } = this.#parts;
+    const { fence, state } = this.#parts;
     if (Math.floor(logTimeAt(state, nowMs)) < this.#dueMs || nowMs < this.#restedMs) return;
     if (this.#ticks.isUnderWay || state.role !== 'leader') return;
     this.#restedMs = nowMs + state.options.heartbeatMs;
-    this.#ticks.log(NO_BODY);
+    // A tick ends leases, which grants their locks to the next waiters.
+    if (fence.rule === undefined) this.#ticks.log(NO_BODY);
   }
 
   nextExpiry(): number {

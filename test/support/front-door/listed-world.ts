@@ -15,6 +15,7 @@ export class ListedWorld {
   readonly network = new MemoryNetwork({ clock: this.clock });
   readonly stores = new Map<string, MemoryStorage>();
   readonly nodes = new Map<string, Node>();
+  readonly members = new Map<string, ClusterMember>();
   readonly warnings: string[] = [];
   readonly #stops = new Map<string, () => Promise<void>>();
 
@@ -91,6 +92,7 @@ export class ListedWorld {
       openStorage: async () => storage,
       createTransport: () => network.transport(id),
     });
+    this.members.set(id, member);
     const opened = (node: unknown) => void this.nodes.set(id, node as Node);
     await this.settled(member.start({ opened, failed() {} }));
     this.#stops.set(id, async () => {

@@ -42,6 +42,7 @@ export class OperationsBench {
       state: this.leader.state,
       roster: this.roster,
       limits: { maxMembers },
+      guard: undefined,
       queue: { push: (event) => void this.queue.push(event) },
       clock: this.clock,
       requests: {
@@ -58,7 +59,7 @@ export class OperationsBench {
   /** Its promise may be rejected before the test looks at it. */
   change(change: MembershipChange, ifVersion?: number, signal?: AbortSignal): Promise<Membership> {
     const wait = { signal, timeoutMs: 1000 };
-    const promise = this.operations.changeMembers(change, ifVersion, wait);
+    const promise = this.operations.changeMembers(change, { ifVersion }, wait);
     promise.catch(() => undefined);
     return promise;
   }

@@ -189,6 +189,19 @@ describe('the commands for operators', () => {
     );
   });
 
+  it('remove a voter that the majority needs only with --force', async () => {
+    const { cluster, leader, members, run } = await centre({ size: 3 });
+    const [silent, running] = cluster.ids.filter((id) => id !== leader.id);
+    await cluster.stop(silent);
+    const line = ['members', 'remove', running, '--url', members[leader.id].url];
+    expect((await run(line)).complaint).toMatch(RegExp(`${silent} is silent.*--force`));
+    expect(leader.status().voters).toContain(running);
+    const forced = start([...line, '--force'], { env: {} });
+    await until(() => expect(leader.status().voters).not.toContain(running));
+    forced.interrupt();
+    await forced.ended;
+  });
+
   it('restore a backup into a new folder, and keep no backup that is damaged', async () => {
     const { out, run } = await centre();
     const folder = scratch();

@@ -57,5 +57,5 @@ test('a replaced store does not return, although another one had announced itsel
     heard: new Map([['e', { ...before.heard.get('e'), store: '5' }]]),
   });
   expect(later.step).toBeUndefined();
-  expect(later.refusals).toEqual([expect.stringContaining('a store that this cluster does not')]);
+  expect(later.refusals.get('e')).toContain('a store that this cluster does not');
 });

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { Consistency } from '../../../../src/contracts/index.ts';
 import { CoxswainError } from '../../../../src/errors.ts';
 import type { PendingCall } from '../../../../src/node/requests/call.ts';
+import { Fence } from '../../../../src/node/requests/fence.ts';
 import { Reads } from '../../../../src/node/requests/reads.ts';
 import { leaseUntil } from '../../../../src/raft/index.ts';
 import { fateOf, WAITS } from '../../../support/node/fate.ts';
@@ -32,6 +33,7 @@ class Bench {
     this.reads = new Reads<string, string>({
       state: member.state,
       replayTo: 0,
+      fence: new Fence(),
       clock: {
         now: () => member.now,
         wallMs: () => WALL_MS + member.now + this.wallAheadMs,
