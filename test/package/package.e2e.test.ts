@@ -23,6 +23,7 @@ import {
   runFirstExample,
   subpathsOf,
 } from '../support/package/packed.ts';
+import { unnameableTypes } from '../support/package/unnameable-types.ts';
 
 const REPOSITORY = fileURLToPath(new URL('../..', import.meta.url));
 /** A busy machine takes long to build. */
@@ -284,6 +285,12 @@ describe('a host', () => {
     expect(compileHost()).toBe('');
     const written = readFileSync(join(packed.host, 'declarations/exported.d.mts'), 'utf8');
     expect(written).toContain('const Theatre: import("coxswain").DefinedMachine<');
+  });
+
+  it('can name every type that it meets, whichever single entry point it imports', () => {
+    const dist = join(packed.root, 'dist');
+    expect(unnameableTypes(dist, subpathsOf(packed.manifest))).toEqual([]);
+    expect(unnameableTypes(dist, ['/cluster'])).toContain('/cluster RaftNode');
   });
 
   it('finds the same types with `moduleResolution: node`, which does not know `exports`', () => {

@@ -1,9 +1,11 @@
 // Programs that were written against a release keep compiling. Each line of the list has an entry
 // point, a name that it exported, and the public members of that name.
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import ts from 'typescript';
 import { expect, test } from 'vitest';
-import { checker, exportsOf, isPublic, resolved } from '../support/package/public-api.ts';
+import { REPOSITORY } from '../support/gates/temp-package.ts';
+import { isPublic, resolved } from '../support/package/exported-symbols.ts';
 
 const RELEASES = ['5c687ee', '4f8cccd', 'd436425', '905ca93'];
 
@@ -13,13 +15,26 @@ const namesOf = (release: string) =>
     .split('\n')
     .map((line) => line.split(' '));
 
-const exportOf = (entry: string, name: string) =>
-  exportsOf(entry).find((exported) => exported.name === name);
+const fileOf = (entry: string) => join(REPOSITORY, 'src', entry, 'index.ts');
+const files = new Set(RELEASES.flatMap(namesOf).map(([entry = '']) => fileOf(entry)));
+const program = ts.createProgram([...files], {
+  module: ts.ModuleKind.NodeNext,
+  target: ts.ScriptTarget.ESNext,
+  allowImportingTsExtensions: true,
+  noEmit: true,
+});
+const checker = program.getTypeChecker();
+const { exports } = JSON.parse(readFileSync(join(REPOSITORY, 'package.json'), 'utf8'));
+
+function exportOf(entry: string, name: string): ts.Symbol | undefined {
+  const module = checker.getSymbolAtLocation(program.getSourceFile(fileOf(entry)) as ts.Node);
+  return module && entry in exports ? checker.tryGetMemberInModuleExports(name, module) : undefined;
+}
 
 function missingOf([entry = '', name = '', ...members]: readonly string[]): readonly string[] {
   const exported = exportOf(entry, name);
   if (exported === undefined) return [`${entry} ${name}`];
-  const symbol = resolved(exported);
+  const symbol = resolved(checker, exported);
   const types = [checker.getDeclaredTypeOfSymbol(symbol), checker.getTypeOfSymbol(symbol)];
   const known = types.flatMap((type) => checker.getPropertiesOfType(type)).map((each) => each.name);
   const gone = members.filter((member) => !known.includes(member));
@@ -37,8 +52,8 @@ function newlyRequiredOf([
   ...members
 ]: readonly string[]): readonly string[] {
   const exported = exportOf(entry, name);
-  if (exported === undefined || !isPublic(exported)) return [];
-  const symbol = resolved(exported);
+  if (exported === undefined || !isPublic(checker, exported)) return [];
+  const symbol = resolved(checker, exported);
   if (!(symbol.flags & ts.SymbolFlags.Interface) || symbol.flags & ts.SymbolFlags.Class) return [];
   return checker
     .getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol))

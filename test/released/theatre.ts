@@ -54,7 +54,7 @@ export function versionsOf(library: Pick<typeof Coxswain, 'defineMachine' | 'Lar
 
 export type Theatre = Cluster<{ theatre: ReturnType<typeof versionsOf>['First' | 'Second'] }>;
 
-export const ORDERS = [{}, { index: 'email' }, { index: 'seat' }] as const;
+const ORDERS = [{}, { index: 'email' }, { index: 'seat' }] as const;
 
 /** Calls `/v1/machine-data/theatre/PATH`, with POST if there is a body. */
 export async function machineData(http: string, path: string, body?: object) {

@@ -54,7 +54,7 @@ export const timers = {
 } satisfies TimerHandlers<{ count: number }>;
 export const Tally = defineMachine({ state: () => ({ count: 0 }), commands, timers });
 
-export const queueOf = <T>(input: StandardSchema<T, T>) =>
+export const queueOf = <T extends object>(input: StandardSchema<T, T>) =>
   defineMachine({
     state: () => ({ items: [] as T[] }),
     commands: { push: { input, run: ({ items }, item: T) => items.push(item) } },

@@ -11,6 +11,7 @@ import { isAbsolute, join, resolve } from 'node:path';
 import { rolldown } from 'rolldown';
 import { bundlePage } from '../page/bundle.js';
 import { directImports } from './direct-imports.js';
+import { linkDeclarations } from './link-declarations.js';
 import { checkNoCycles, memberChunks } from './member-chunks.js';
 
 const DIST = 'dist';
@@ -48,6 +49,7 @@ const { status } = spawnSync(process.execPath, [tsc, '-p', 'tsconfig.build.json'
   stdio: 'inherit',
 });
 if (status !== 0) process.exit(1);
+linkDeclarations(exports);
 const compiled = readdirSync(DIST, { recursive: true }).filter((name) =>
   /\.js(\.map)?$/.test(name),
 );
