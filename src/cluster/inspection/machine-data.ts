@@ -26,10 +26,10 @@ import {
 } from '../../machines/defined/index.ts';
 import type { Instance } from '../machines/capture-state.ts';
 import { CustomProposer } from '../machines/custom-proposer.ts';
-import { type LookParts, lookAtMachine } from '../machines/look-at-machine.ts';
+import { type LookDeps, lookAtMachine } from '../machines/look-at-machine.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 
-export interface MachineDataParts extends LookParts {
+export interface MachineDataParts extends LookDeps {
   readonly timeoutMs: number;
   /** Why this member would not log a patch. */
   readonly patchRefusalOf: (supervised: SupervisedMachine) => CoxswainError | undefined;

@@ -35,7 +35,7 @@ export type Instance = Omit<ReturnType<AnyDefinedMachine['create']>, 'apply'> &
 
 export type { CapturedState };
 
-export interface CaptureParts {
+export interface CaptureDeps {
   readonly clock: Pick<Clock, 'soon'>;
   /** Is called after each slice. */
   readonly progressed: () => void;
@@ -45,7 +45,7 @@ export interface CaptureParts {
 export function captureState(
   machine: Instance,
   purpose: CapturePurpose,
-  { clock, progressed }: CaptureParts,
+  { clock, progressed }: CaptureDeps,
 ): CapturedState | Promise<CapturedState> {
   if (machine.capture === undefined) return captureWhole(machine);
   const steps = machine.capture(purpose);

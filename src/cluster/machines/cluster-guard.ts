@@ -6,7 +6,7 @@ import { beginsCustomCall, headBytesOfCall, isCustomCall } from './commands.ts';
 
 type Answers = 'reasons' | 'recalled' | 'refusalOf';
 
-export interface GuardedParts extends Pick<MachineGuard, 'progressMs' | 'snapshotObstacle'> {
+export interface GuardDeps extends Pick<MachineGuard, 'progressMs' | 'snapshotObstacle'> {
   readonly isComparable: boolean;
   readonly observer:
     | (Pick<MachineGuard, Answers> & {
@@ -18,7 +18,7 @@ export interface GuardedParts extends Pick<MachineGuard, 'progressMs' | 'snapsho
   maxUnapplied(name: string | undefined): number;
 }
 
-export function guardOf(machine: GuardedParts): MachineGuard {
+export function guardOf(machine: GuardDeps): MachineGuard {
   const nameIn = (command: unknown) => (isCustomCall(command) ? command.machine : undefined);
   return {
     get progressMs() {

@@ -48,7 +48,7 @@ import {
   type MachineVersions,
   type SupervisionCommand,
 } from './commands.ts';
-import { DefinedPart, type DefinedPartParts } from './defined-part.ts';
+import { DefinedPart, type DefinedPartDeps } from './defined-part.ts';
 import { KeysPart } from './keys-part.ts';
 import { MachineChanges } from './machine-changes.ts';
 import type { MachineObserver } from './machine-observer.ts';
@@ -137,7 +137,7 @@ export class ClusterMachine
     this.#keys = new KeysPart(keys);
     this.#parts = [this.#keys];
     this.#quota = new MachineQuota(options.gauge ?? processGauge(undefined), clock);
-    const shared: DefinedPartParts = {
+    const shared: DefinedPartDeps = {
       self: options.self ?? '',
       clock,
       checksEachCommand,

@@ -33,9 +33,9 @@ import type { CustomCall } from './commands.ts';
 import { beginState } from './index-builds.ts';
 import { MachineContext } from './machine-context.ts';
 import { sizeOf } from './machine-quota.ts';
-import { SupervisedMachine, type SupervisedMachineParts } from './supervised-machine.ts';
+import { SupervisedMachine, type SupervisedMachineDeps } from './supervised-machine.ts';
 
-export interface DefinedPartParts extends Omit<SupervisedMachineParts, 'code' | 'counts'> {
+export interface DefinedPartDeps extends Omit<SupervisedMachineDeps, 'code' | 'counts'> {
   /** The id of this member. */
   readonly self: string;
   readonly quotasOf: (supervised: SupervisedMachine) => readonly Quota[];
@@ -52,17 +52,17 @@ export class DefinedPart implements MachinePart {
   /** Undefined until it is in force. */
   supervised: SupervisedMachine | undefined;
   readonly #definition: AnyDefinedMachine;
-  readonly #parts: DefinedPartParts & SupervisedMachineParts;
+  readonly #deps: DefinedPartDeps & SupervisedMachineDeps;
 
   /** Throws ERR_INVALID_OPTION for a machine whose first state is not accepted. */
-  constructor(name: string, definition: AnyDefinedMachine, parts: DefinedPartParts) {
+  constructor(name: string, definition: AnyDefinedMachine, deps: DefinedPartDeps) {
     const sample = definition.create() as Instance;
     this.name = name;
     this.supported = [name, definition.version];
     this.code = sample.code;
     this.returnsCopies = sample.returnsCopies === true;
     this.#definition = definition;
-    this.#parts = { ...parts, code: this.code, counts: new CallCounts(parts.clock) };
+    this.#deps = { ...deps, code: this.code, counts: new CallCounts(deps.clock) };
   }
 
   get inForce(): MachineVersion | undefined {
@@ -101,7 +101,7 @@ export class DefinedPart implements MachinePart {
 
   quotas(): readonly Quota[] {
     const { machine } = this.#running;
-    const quotas = this.#parts.quotasOf(this.#running);
+    const quotas = this.#deps.quotasOf(this.#running);
     return machine.quotas === undefined ? quotas : [...quotas, ...machine.quotas()];
   }
 
@@ -132,7 +132,7 @@ export class DefinedPart implements MachinePart {
     const format = keysVersion >= KV_SINCE.supervision ? purpose : 'whole';
     const capture = this.#running.capture(format);
     const notes = {
-      member: this.#parts.self,
+      member: this.#deps.self,
       provenance: FIRST_PROVENANCE,
       timerTerm: this.#running.timers.term,
     };
@@ -146,7 +146,7 @@ export class DefinedPart implements MachinePart {
   }
 
   restoreNotes({ member, provenance, timerTerm }: MachineNotes): void {
-    const { self } = this.#parts;
+    const { self } = this.#deps;
     const copyOf = provenance.copyOf ?? (member === self ? undefined : member);
     this.#running.provenance.update(() => ({ ...provenance, copyOf }));
     this.#running.timers.term = timerTerm;
@@ -216,7 +216,7 @@ export class DefinedPart implements MachinePart {
       bytes: isMeasured ? this.bytes : undefined,
       pendingTimers: machine?.pendingTimers,
       outbox: machine?.outbox,
-      calls: this.#parts.counts.read(),
+      calls: this.#deps.counts.read(),
     };
   }
 
@@ -230,7 +230,7 @@ export class DefinedPart implements MachinePart {
 
   ended(fault: Error | undefined): void {
     this.supervised?.machine.memberEnded?.(fault);
-    this.#parts.changed(this.name);
+    this.#deps.changed(this.name);
   }
 
   get #running(): SupervisedMachine {
@@ -245,7 +245,7 @@ export class DefinedPart implements MachinePart {
   #create(from: number): SupervisedMachine {
     const machine = this.createCopy();
     machine.memberStarted?.();
-    return new SupervisedMachine(this.name, machine, from, this.#parts);
+    return new SupervisedMachine(this.name, machine, from, this.#deps);
   }
 }
 

@@ -8,7 +8,7 @@ import type { ClusterProposer } from './commands.ts';
 import { CustomProposer } from './custom-proposer.ts';
 import type { SupervisedMachine } from './supervised-machine.ts';
 
-export interface LookParts {
+export interface LookDeps {
   readonly machine: ClusterMachine;
   readonly proposer: ClusterProposer;
   /** The last entry that this member has applied. */
@@ -23,7 +23,7 @@ export interface LookParts {
  * wait until it has ended.
  */
 export async function lookAtMachine<T>(
-  { clock, machine, proposer, signal }: LookParts,
+  { clock, machine, proposer, signal }: LookDeps,
   name: string,
   timeoutMs: number,
   look: (supervised: SupervisedMachine) => T | Promise<T>,

@@ -52,7 +52,7 @@ import { ProvenanceRecord } from './provenance-record.ts';
 import type { ReceivedState } from './received-state.ts';
 import { TimerGate } from './timer-gate.ts';
 
-export interface SupervisedMachineParts {
+export interface SupervisedMachineDeps {
   readonly clock: Pick<Clock, 'now' | 'soon'>;
   readonly observer: () => MachineObserver<SupervisedMachine> | undefined;
   /** The birth id of the cluster at the entry that is being applied. */
@@ -110,7 +110,7 @@ export class SupervisedMachine {
   /** How often its state was replaced by that of another member. */
   repairs = 0;
   measured: Measurement | undefined;
-  readonly #parts: SupervisedMachineParts;
+  readonly #deps: SupervisedMachineDeps;
   readonly #mutex = new Mutex();
   readonly #builds = new IndexBuilds();
   #isOutvoted = false;
@@ -124,19 +124,19 @@ export class SupervisedMachine {
   #entry: MachineContext | undefined;
 
   /** `from` is the entry that brings it into force, or 0 if it will be restored. */
-  constructor(name: string, machine: Instance, from: number, parts: SupervisedMachineParts) {
+  constructor(name: string, machine: Instance, from: number, deps: SupervisedMachineDeps) {
     this.name = name;
     this.machine = machine;
     this.version = 0;
     this.outcomes = new Outcomes(from);
-    this.counts = parts.counts;
-    this.provenance = new ProvenanceRecord(parts.code);
-    this.#parts = parts;
+    this.counts = deps.counts;
+    this.provenance = new ProvenanceRecord(deps.code);
+    this.#deps = deps;
     if (!('runner' in machine)) return;
     machine.runner = {
       name,
       fired: this.#fired.bind(this),
-      threw: (kind, call, error) => parts.observer()?.threw(this, kind, call, error),
+      threw: (kind, call, error) => deps.observer()?.threw(this, kind, call, error),
     };
   }
 
@@ -145,7 +145,7 @@ export class SupervisedMachine {
   }
 
   get birth(): string | undefined {
-    return this.#parts.birth();
+    return this.#deps.birth();
   }
 
   get isStandIn(): boolean {
@@ -163,7 +163,7 @@ export class SupervisedMachine {
   }
 
   set isOutvoted(isOutvoted: boolean) {
-    if (isOutvoted !== this.#isOutvoted) this.#parts.changed(this.name);
+    if (isOutvoted !== this.#isOutvoted) this.#deps.changed(this.name);
     this.#isOutvoted = isOutvoted;
   }
 
@@ -172,14 +172,14 @@ export class SupervisedMachine {
   }
 
   apply(call: MachineCall, context: MachineContext): MachineReply | Promise<MachineReply> {
-    this.#parts.changed(this.name);
+    this.#deps.changed(this.name);
     this.timers.called(context.term);
     return this.#mutex.run(() => this.#apply(call, context));
   }
 
   /** Takes a step without a result, such as a migration. */
   change(step: (context: ApplyContext) => unknown, context: MachineContext): void {
-    this.#parts.changed(this.name);
+    this.#deps.changed(this.name);
     void this.#mutex.run(() => this.#take((entry) => void step(entry), context));
   }
 
@@ -187,12 +187,12 @@ export class SupervisedMachine {
   tick(context: MachineContext): void {
     if (this.machine.tick === undefined || !this.timers.admitsTick(context.term)) return;
     // The entry counts as applied before it gets the mutex, so no earlier result may be used again.
-    if (this.#mutex.isBusy) this.#parts.changed(this.name);
+    if (this.#mutex.isBusy) this.#deps.changed(this.name);
     void this.#mutex.run(() => {
       const dueMs = this.machine.nextDeadlineMs?.() ?? Number.POSITIVE_INFINITY;
       const isIdle = dueMs > context.timeMs && this.machine.pendingTimers !== undefined;
       if (isIdle && this.#missed === undefined) return;
-      this.#parts.changed(this.name);
+      this.#deps.changed(this.name);
       const taken = this.#take((entry) => void this.machine.tick?.(entry), context, false);
       return isThenable(taken) ? taken.then(() => this.#checkIfSmall()) : this.#checkIfSmall();
     });
@@ -202,10 +202,10 @@ export class SupervisedMachine {
   query(call: MachineCall): MachineReply | Promise<MachineReply> {
     if (isBuiltIn(call) && kindOfCall(call) !== 'outlook') return this.#describe(call);
     return this.#mutex.run(() => {
-      if (!this.isTrusted) throw this.#parts.observer()?.failureOf(this) ?? this.distrust();
+      if (!this.isTrusted) throw this.#deps.observer()?.failureOf(this) ?? this.distrust();
       if (isBuiltIn(call)) return this.machine.query(call);
       this.queries++;
-      this.#parts.observer()?.called(this, 'query', nameOfCall(call), 0);
+      this.#deps.observer()?.called(this, 'query', nameOfCall(call), 0);
       const reply = this.machine.query(call);
       this.counts.add('query', nameOfCall(call), reply);
       return this.#explained(reply);
@@ -261,7 +261,7 @@ export class SupervisedMachine {
     const text = messageOf(cause);
     const message = `the machine '${this.name}' is suspended since entry ${index}: ${text}`;
     this.suspension = new CoxswainError('ERR_STATE_MACHINE', message, { cause, index });
-    this.#parts.observer()?.suspended(this, this.suspension);
+    this.#deps.observer()?.suspended(this, this.suspension);
   }
 
   /** Its state was replaced by that of a snapshot. */
@@ -296,7 +296,7 @@ export class SupervisedMachine {
     const task = async () => {
       const missed = this.#missed ?? [];
       this.#missed = undefined;
-      lost(await captureState(this.machine, 'copy', this.#parts));
+      lost(await captureState(this.machine, 'copy', this.#deps));
       this.suspension = undefined;
       this.commands++;
       this.provenance.update((before) => afterRepair(origin, before));
@@ -316,13 +316,13 @@ export class SupervisedMachine {
     };
     this.outcomes.spoil();
     this.repairs++;
-    this.#parts.changed(this.name);
+    this.#deps.changed(this.name);
     return this.#mutex.run(task) as Promise<void>;
   }
 
   #apply(call: MachineCall, context: MachineContext): MachineReply | Promise<MachineReply> {
     const name = nameOfCall(call);
-    this.#parts.observer()?.called(this, 'command', name, context.index);
+    this.#deps.observer()?.called(this, 'command', name, context.index);
     const runsCode = !RUN_NO_CODE.includes(kindOfCall(call));
     const taken = this.#take((entry) => this.machine.apply(call, entry, true), context, runsCode);
     if (!(taken instanceof Promise)) return this.#answer(name, call, taken, context);
@@ -339,7 +339,7 @@ export class SupervisedMachine {
       this.withheld++;
       return withheld(this.distrust().message);
     }
-    const hasLed = this.#parts.observer()?.answersIn(this.name, context.term) === true;
+    const hasLed = this.#deps.observer()?.answersIn(this.name, context.term) === true;
     if (hasLed && (!isBuiltIn(call) || kindOfCall(call) === 'patch'))
       this.provenance.answered(context);
     return this.#explained(reply);
@@ -349,7 +349,7 @@ export class SupervisedMachine {
     this.#ranCode(this.#entry as MachineContext);
     this.#builds.fired(kind, name);
     if (this.#isRepeating) return;
-    const observer = this.#parts.observer();
+    const observer = this.#deps.observer();
     const reply = failure ? replyToError(failure.error, false) : FIRED;
     this.outcomes.add(name, index, reply, kind);
     this.counts.add(kind, name, reply);
@@ -358,7 +358,7 @@ export class SupervisedMachine {
   }
 
   #checkIfSmall(): void {
-    if (!this.#parts.checksEachCommand) return;
+    if (!this.#deps.checksEachCommand) return;
     if ((this.measured?.items ?? 0) <= MAX_ITEMS_CHECKED_EACH) void this.capture('digest');
   }
 
@@ -388,7 +388,7 @@ export class SupervisedMachine {
     try {
       const failures = await this.#builds.finish(() => this.#nextTurn());
       for (const { error, step } of this.#isRepeating ? [] : failures) {
-        if (step !== undefined) this.#parts.observer()?.stepFailed(this, step, index, error);
+        if (step !== undefined) this.#deps.observer()?.stepFailed(this, step, index, error);
       }
       const failure = failures.find(({ step }) => step === undefined);
       if (failure !== undefined && reply === undefined) throw failure.error;
@@ -405,7 +405,7 @@ export class SupervisedMachine {
 
   #isStandInFor(version: number): boolean {
     if (version !== this.#standsIn.version) {
-      const { code } = this.#parts;
+      const { code } = this.#deps;
       this.#standsIn = { version, isStandIn: code !== undefined && isStandInFor(code, version) };
     }
     return this.#standsIn.isStandIn;
@@ -421,7 +421,7 @@ export class SupervisedMachine {
   }
 
   #measure(purpose: CapturePurpose, known?: string): CapturedState | Promise<CapturedState> {
-    const { clock, observer } = this.#parts;
+    const { clock, observer } = this.#deps;
     const { commands, queries } = this;
     const startMs = clock.now();
     const record = (captured: CapturedState) => {
@@ -431,7 +431,7 @@ export class SupervisedMachine {
       observer()?.measured(this);
       return { ...summary, chunks };
     };
-    const captured = captureState(this.machine, purpose, this.#parts);
+    const captured = captureState(this.machine, purpose, this.#deps);
     return isThenable(captured) ? captured.then(record) : record(captured);
   }
 
@@ -445,13 +445,13 @@ export class SupervisedMachine {
   #explained(reply: MachineReply): MachineReply {
     const refusal = refusalIn(reply);
     if (refusal?.reason !== 'version') return reply;
-    const who = this.#parts.observer()?.whoLacks(this.name, this.version + 1) ?? '';
+    const who = this.#deps.observer()?.whoLacks(this.name, this.version + 1) ?? '';
     return [REFUSED, 'version', refusal.message + who];
   }
 
   #nextTurn(): Promise<void> {
-    this.#parts.progressed();
-    return new Promise((resolve) => this.#parts.clock.soon(resolve));
+    this.#deps.progressed();
+    return new Promise((resolve) => this.#deps.clock.soon(resolve));
   }
 }
 

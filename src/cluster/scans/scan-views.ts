@@ -8,7 +8,7 @@ import { isPlainObject } from '../../lib/check-arguments.ts';
 import { clip } from '../../lib/clip.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import { LargeMap, MapView } from '../../machines/defined/index.ts';
-import { type LookParts, lookAtMachine } from '../machines/look-at-machine.ts';
+import { type LookDeps, lookAtMachine } from '../machines/look-at-machine.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 
 export const MAX_SCANS = 16;
@@ -35,11 +35,11 @@ interface OpenScan {
 }
 
 export class ScanViews implements ScanChannel {
-  readonly #parts: LookParts;
+  readonly #parts: LookDeps;
   readonly #open = new Map<string, OpenScan>();
   readonly #expired = new Map<string, string>();
 
-  constructor(parts: LookParts) {
+  constructor(parts: LookDeps) {
     this.#parts = parts;
     parts.signal.addEventListener('abort', () => {
       for (const scan of this.#open.values()) this.#end(scan);

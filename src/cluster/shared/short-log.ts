@@ -5,7 +5,7 @@
 // multiple of the time that it took: a small state is saved often, and a large one seldom.
 import type { Clock, Logger } from '../../contracts/index.ts';
 import type { MemberNode } from '../member/member-proposer.ts';
-import { PAUSE_FACTOR } from '../supervision/parts.ts';
+import { PAUSE_FACTOR } from '../supervision/dependencies.ts';
 
 export type SnapshotNode = Pick<MemberNode, 'status' | 'takeSnapshot'>;
 

@@ -14,7 +14,7 @@ import { sizeOf } from '../machines/machine-quota.ts';
 import type { OutcomeWindow } from '../machines/outcomes.ts';
 import type { Measurement, SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { MachineReport } from '../rules/index.ts';
-import { NEVER, PAUSE_FACTOR, type SupervisionParts } from './parts.ts';
+import { NEVER, PAUSE_FACTOR, type SupervisionDeps } from './dependencies.ts';
 
 /** This member's report about one machine, with what it knows besides. */
 export interface LocalReport extends Pick<OutcomeWindow, 'commands' | 'from'> {
@@ -36,7 +36,7 @@ const SMALL_ITEMS = 100_000;
 const SMALL_BYTES = 16 * 1024 * 1024;
 
 export class MachineChecks {
-  readonly #parts: SupervisionParts;
+  readonly #deps: SupervisionDeps;
   /** The machines that have had commands since their last digest was asked for. */
   readonly #undigested = new Set<string>();
   /** The machines whose digest this member wants at once. */
@@ -49,24 +49,24 @@ export class MachineChecks {
   #latest = 0;
   #isProposing = false;
 
-  constructor(parts: SupervisionParts) {
-    this.#parts = parts;
+  constructor(deps: SupervisionDeps) {
+    this.#deps = deps;
   }
 
   commanded(name: string): void {
-    if (!this.#hasCommands) this.#parts.wake();
+    if (!this.#hasCommands) this.#deps.wake();
     this.#hasCommands = true;
     this.#undigested.add(name);
   }
 
   /** A new leader compares the members, but does not hurry the digest of a large state. */
   elected(): void {
-    for (const { name } of this.#parts.machine.inForce) this.commanded(name);
+    for (const { name } of this.#deps.machine.inForce) this.commanded(name);
   }
 
   hurry(name: string): void {
     this.#urgent.add(name);
-    this.#parts.wake();
+    this.#deps.wake();
   }
 
   /** Logs a check at once, which has a digest only of a small state. */
@@ -75,12 +75,12 @@ export class MachineChecks {
     this.#checkedMs = Number.NEGATIVE_INFINITY;
     this.#hasCommands = true;
     this.#undigested.delete(name);
-    this.#parts.wake();
+    this.#deps.wake();
   }
 
   /** Logs a check if one is due. Returns when the next step is. */
   step(status: NodeStatus, troubled: readonly string[]): number {
-    const { clock, machine } = this.#parts;
+    const { clock, machine } = this.#deps;
     if (troubled.length === 0) this.#recheckMs = FIRST_RECHECK_MS;
     const nowMs = clock.now();
     const dueOf = (supervised: SupervisedMachine) => {
@@ -113,8 +113,8 @@ export class MachineChecks {
 
   /** The check at this entry is applied. Returns this member's reports. */
   apply({ digests }: CheckMachines, index: number): readonly LocalReport[] {
-    const { clock, machine } = this.#parts;
-    const isHistory = this.#parts.isHistory(index);
+    const { clock, machine } = this.#deps;
+    const isHistory = this.#deps.isHistory(index);
     this.#latest = index;
     this.#hasCommands = false;
     if (!isHistory) this.#checkedMs = clock.now();
@@ -138,7 +138,7 @@ export class MachineChecks {
   }
 
   async #propose(check: CheckMachines): Promise<void> {
-    const { node, signal } = this.#parts;
+    const { node, signal } = this.#deps;
     this.#isProposing = true;
     // The check stays due until one is applied.
     await node.propose(check, { signal }).catch((error: unknown) => this.#failed(error));
@@ -147,7 +147,7 @@ export class MachineChecks {
 
   /** Ends when a later check has made the report useless. */
   async #send(check: number, reports: readonly LocalReport[]): Promise<void> {
-    const { clock, node, self: member, signal } = this.#parts;
+    const { clock, node, self: member, signal } = this.#deps;
     const machines = await Promise.all(reports.map(({ report }) => report));
     while (!signal.aborted) {
       try {
@@ -163,7 +163,7 @@ export class MachineChecks {
   /** Returns true if another attempt may succeed. The node itself reports a missing leader. */
   #failed(err: unknown): boolean {
     if (err instanceof CoxswainError && err.retryable) return true;
-    const { node, notices, signal } = this.#parts;
+    const { node, notices, signal } = this.#deps;
     if (signal.aborted || !node.status().running) return false;
     notices.tell('warn', 'check', { err }, 'the machines of the members could not be compared');
     return false;

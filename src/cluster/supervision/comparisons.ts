@@ -15,8 +15,8 @@ import {
 } from '../rules/index.ts';
 import { applyVerdict, standInHasDiffered } from './apply-verdict.ts';
 import type { LocalReport } from './checks.ts';
+import { NEVER, type SupervisionDeps } from './dependencies.ts';
 import { hasWrongResults, withholdKeptResults } from './kept-results.ts';
-import { NEVER, type SupervisionParts } from './parts.ts';
 import { ADVICE, describeUnproven, describeVerdict, PREVIOUS_ADVICE } from './verdict-messages.ts';
 
 export interface ComparisonEvents {
@@ -58,7 +58,7 @@ const UNDECIDED_MS = 500;
 const REMEMBERED_MS = 120_000;
 
 export class Comparisons {
-  readonly #parts: SupervisionParts;
+  readonly #deps: SupervisionDeps;
   readonly #events: ComparisonEvents;
   readonly #rounds = new Map<number, OpenRound>();
   readonly #findings = new Map<string, LatestVerdict>();
@@ -69,8 +69,8 @@ export class Comparisons {
   readonly #differedMs = new Map<string, number>();
   readonly #undecided = new Map<string, { readonly dueMs: number; readonly text: string }>();
 
-  constructor(parts: SupervisionParts, events: ComparisonEvents) {
-    this.#parts = parts;
+  constructor(deps: SupervisionDeps, events: ComparisonEvents) {
+    this.#deps = deps;
     this.#events = events;
   }
 
@@ -93,7 +93,7 @@ export class Comparisons {
   outranks(machine: string, other: string): boolean {
     const { index = 0, verdict } = this.#findings.get(machine) ?? {};
     if (verdict?.basis !== 'proven' || this.isOutdated(machine, index)) return false;
-    return verdict.winners.includes(this.#parts.self) && verdict.losers.includes(other);
+    return verdict.winners.includes(this.#deps.self) && verdict.losers.includes(other);
   }
 
   verdictOn(machine: string): LatestVerdict | undefined {
@@ -113,19 +113,19 @@ export class Comparisons {
     if (finding === undefined) return undefined;
     const { atMs, index, verdict } = finding;
     const differing = verdict.winners.length === 0 ? [] : verdict.losers;
-    const ageMs = this.#parts.clock.now() - atMs;
+    const ageMs = this.#deps.clock.now() - atMs;
     return { index, ageMs, isUnequal: verdict.isUnequal, differing };
   }
 
   /** True for a while after a difference, so that an alert sees one that was repaired at once. */
   hasDiffered(machine: string): boolean {
     const differedMs = this.#differedMs.get(machine) ?? Number.NEGATIVE_INFINITY;
-    return this.#parts.clock.now() < differedMs + REMEMBERED_MS;
+    return this.#deps.clock.now() < differedMs + REMEMBERED_MS;
   }
 
   /** The other members that had no trouble with this machine at the latest check. */
   soundPeers(machine: string): readonly string[] {
-    return this.#findings.get(machine)?.sound.filter((id) => id !== this.#parts.self) ?? [];
+    return this.#findings.get(machine)?.sound.filter((id) => id !== this.#deps.self) ?? [];
   }
 
   /** What was reported up to this entry says nothing about the machine any more. */
@@ -147,7 +147,7 @@ export class Comparisons {
   }
 
   reported({ check, machines, member }: ReportMachines): void {
-    const { isHistory, machine, node, self } = this.#parts;
+    const { isHistory, machine, node, self } = this.#deps;
     const round = this.#rounds.get(check);
     if (round === undefined) return;
     if (member === self && isHistory(check)) void this.#compareWithPast(round, machines);
@@ -170,7 +170,7 @@ export class Comparisons {
 
   /** Logs the differences about which no verdict has come. Returns when the next step is. */
   step(): number {
-    const { clock, notices } = this.#parts;
+    const { clock, notices } = this.#deps;
     let nextMs = NEVER;
     for (const [machine, { dueMs, text }] of this.#undecided) {
       if (dueMs > clock.now()) nextMs = Math.min(nextMs, dueMs);
@@ -208,7 +208,7 @@ export class Comparisons {
         `${command} of the machine '${machine}' had another outcome on ${member} than on ` +
         `${other}, ${where}. ${ADVICE}`;
       const subject = `outcome ${machine} ${command}`;
-      const isNew = this.#parts.notices.once('warn', { machine, index }, message, subject);
+      const isNew = this.#deps.notices.once('warn', { machine, index }, message, subject);
       if (isNew && report.digest === undefined) this.#events.suspect(machine);
       return;
     }
@@ -219,7 +219,7 @@ export class Comparisons {
     { provenance }: SupervisedMachine,
     reports: ReadonlyMap<string, MachineReport>,
   ): void {
-    const { failures = 0, from = 0 } = reports.get(this.#parts.self) ?? {};
+    const { failures = 0, from = 0 } = reports.get(this.#deps.self) ?? {};
     const hasFewer = (other: MachineReport) =>
       other.from === from && (other.failures ?? failures) < failures;
     if (from === 0 || ![...reports.values()].some(hasFewer)) return;
@@ -233,16 +233,16 @@ export class Comparisons {
   ): void {
     const { name: machine } = supervised;
     standInHasDiffered(supervised, [...reports.values()]);
-    if (this.#parts.isHistory(index)) return;
+    if (this.#deps.isHistory(index)) return;
     const message =
       `newer code of the machine '${machine}' has other results than the code of its version, ` +
       `before entry ${index}. ${PREVIOUS_ADVICE}`;
-    this.#parts.notices.once('error', { machine, index }, message, `other results ${machine}`);
-    this.#parts.wake();
+    this.#deps.notices.once('error', { machine, index }, message, `other results ${machine}`);
+    this.#deps.wake();
   }
 
   #compareStates(supervised: SupervisedMachine, index: number, round: OpenRound): void {
-    const { clock, self, wake } = this.#parts;
+    const { clock, self, wake } = this.#deps;
     const { dispute, name } = supervised;
     const reports = round.reports.get(name) ?? new Map<string, MachineReport>();
     const hasDigests = round.check.digests.includes(name);
@@ -253,7 +253,7 @@ export class Comparisons {
     for (const [later, { outvoted }] of this.#rounds) {
       if (later > index && winners.length > 0) outvoted.set(name, basis === 'leader' ? [] : losers);
     }
-    const isHistory = this.#parts.isHistory(index);
+    const isHistory = this.#deps.isHistory(index);
     // A member with a new disk finds the reports of its predecessor in the log.
     const { known } = round.local.find((each) => each.name === name) ?? {};
     const isOurs = !isHistory && known !== undefined && known.digest === reports.get(self)?.digest;
@@ -280,7 +280,7 @@ export class Comparisons {
     verdict: StateVerdict,
     reports: ReadonlyMap<string, MachineReport>,
   ): void {
-    const { clock, notices, self } = this.#parts;
+    const { clock, notices, self } = this.#deps;
     const { basis, losers, sides, winners } = verdict;
     const differing = losers.filter((id) => reports.get(id)?.isSuspended !== true);
     const culprit = this.#culprits.get(machine);
@@ -311,7 +311,7 @@ export class Comparisons {
 
   /** The text is logged unless the remaining reports come soon. */
   #defer(machine: string, text: string): void {
-    const dueMs = this.#undecided.get(machine)?.dueMs ?? this.#parts.clock.now() + UNDECIDED_MS;
+    const dueMs = this.#undecided.get(machine)?.dueMs ?? this.#deps.clock.now() + UNDECIDED_MS;
     this.#undecided.set(machine, { dueMs, text });
   }
 

@@ -10,7 +10,7 @@ import type { MachineChunk, RepairMachine } from '../machines/commands.ts';
 import { ReceivedState } from '../machines/received-state.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { Comparisons, LatestVerdict } from './comparisons.ts';
-import type { SupervisionParts } from './parts.ts';
+import type { SupervisionDeps } from './dependencies.ts';
 
 interface AwaitedState {
   readonly machine: string;
@@ -26,7 +26,7 @@ const PLACES_PER_TURN = 5000;
 const DEFAULT_MS = 60_000;
 
 export class Disputes {
-  readonly #parts: SupervisionParts;
+  readonly #deps: SupervisionDeps;
   readonly #comparisons: Comparisons;
   readonly #waits: Waits;
   /** The states that calls of `describe` wait for. */
@@ -35,19 +35,19 @@ export class Disputes {
   readonly #ended = new Map<string, { readonly index: number; readonly source: string }>();
   readonly #kept = new WeakSet<Error>();
 
-  constructor(parts: SupervisionParts, comparisons: Comparisons) {
-    this.#parts = parts;
+  constructor(deps: SupervisionDeps, comparisons: Comparisons) {
+    this.#deps = deps;
     this.#comparisons = comparisons;
-    this.#waits = new Waits(parts.clock);
+    this.#waits = new Waits(deps.clock);
     const closed = new CoxswainError('ERR_CLOSED', 'the cluster was closed', {
       outcome: 'unknown',
     });
-    parts.signal.addEventListener('abort', () => this.#waits.close(closed), { once: true });
+    deps.signal.addEventListener('abort', () => this.#waits.close(closed), { once: true });
   }
 
   /** Logs the dispute, and writes this member's state to its folder. */
   async announce(supervised: SupervisedMachine): Promise<void> {
-    const { archive, notices } = this.#parts;
+    const { archive, notices } = this.#deps;
     const { dispute, name: machine } = supervised;
     if (dispute === undefined) return;
     notices.tell('error', `disputed ${machine}`, { machine }, dispute.message);
@@ -62,7 +62,7 @@ export class Disputes {
   }
 
   begin({ machine, source, viewer }: RepairMachine, index: number): void {
-    if (viewer !== this.#parts.self || this.#parts.isHistory(index)) return;
+    if (viewer !== this.#deps.self || this.#deps.isHistory(index)) return;
     for (const view of this.#views) {
       if (view.machine === machine && view.source === source) view.repair ??= index;
     }
@@ -107,7 +107,7 @@ export class Disputes {
   }
 
   async #keep(machine: string, source: string, wait: WaitOptions): Promise<void> {
-    const { node } = this.#parts;
+    const { node } = this.#deps;
     const members = this.#openVerdict(machine).verdict.sides.flat();
     if (!members.includes(source)) throw invalidOption('keep', source, members.join(', '));
     const { learners, voters } = node.status();
@@ -127,7 +127,7 @@ export class Disputes {
   /** Throws ERR_CONDITION unless the machine waits for a choice. */
   #openVerdict(machine: string): LatestVerdict {
     const latest = this.#comparisons.verdictOn(machine);
-    const isDisputed = this.#parts.machine.find(machine)?.dispute !== undefined;
+    const isDisputed = this.#deps.machine.find(machine)?.dispute !== undefined;
     const isOpen = isDisputed || latest?.verdict.basis === 'unproven';
     if (latest !== undefined && isOpen && !this.#comparisons.isOutdated(machine, latest.index)) {
       return latest;
@@ -137,7 +137,7 @@ export class Disputes {
   }
 
   async #fetch(machine: string, source: string, wait: WaitOptions): Promise<Instance | undefined> {
-    const { clock, machine: cluster, node, self: viewer } = this.#parts;
+    const { clock, machine: cluster, node, self: viewer } = this.#deps;
     const view: AwaitedState = { machine, source, chunks: [] };
     const repair: RepairMachine = { type: 'repair-machine', machine, source, targets: [], viewer };
     this.#views.add(view);
@@ -168,7 +168,7 @@ export class Disputes {
     for (const difference of first === copy ? [] : differencesOf(first?.state, copy?.state)) {
       if (difference !== undefined && ++count <= MAX_LISTED) differences.push(difference);
       if (++places % PLACES_PER_TURN !== 0) continue;
-      await new Promise<void>((resolve) => this.#parts.clock.soon(resolve));
+      await new Promise<void>((resolve) => this.#deps.clock.soon(resolve));
     }
     return { count, differences };
   }

@@ -8,7 +8,7 @@
 // same, the member keeps a copy of its store before a snapshot replaces the log.
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
-import { NEVER, PAUSE_FACTOR, type SupervisionParts } from './parts.ts';
+import { NEVER, PAUSE_FACTOR, type SupervisionDeps } from './dependencies.ts';
 
 const MIB = 1024 * 1024;
 const AFTER_COMMANDS_MS = 2000;
@@ -24,7 +24,7 @@ const STUCK_POLL_MS = 500;
 export class EarlySnapshots {
   /** Is set while the store has to be kept as it is. */
   hold: CoxswainError | undefined;
-  readonly #parts: SupervisionParts;
+  readonly #deps: SupervisionDeps;
   /** The entry of the last command. */
   #commanded = 0;
   #dueMs = NEVER;
@@ -32,20 +32,20 @@ export class EarlySnapshots {
   #isBusy = false;
   #isKept = false;
 
-  constructor(parts: SupervisionParts) {
-    this.#parts = parts;
+  constructor(deps: SupervisionDeps) {
+    this.#deps = deps;
   }
 
   commanded(index: number): void {
     this.#commanded = index;
     if (this.#dueMs !== NEVER) return;
-    this.#dueMs = Math.max(this.#notBeforeMs, this.#parts.clock.now() + AFTER_COMMANDS_MS);
-    this.#parts.wake();
+    this.#dueMs = Math.max(this.#notBeforeMs, this.#deps.clock.now() + AFTER_COMMANDS_MS);
+    this.#deps.wake();
   }
 
   /** The replay of the log may not have given the state that the machine had before. */
   replayed(machine: string, how: string): void {
-    const { archive, notices, wake } = this.#parts;
+    const { archive, notices, wake } = this.#deps;
     const message =
       `the replay of the log into the machine '${machine}' ${how}. A command whose behaviour ` +
       'changes needs a new version, and none may read a clock or a setting';
@@ -58,7 +58,7 @@ export class EarlySnapshots {
 
   /** Takes a snapshot if one is due. Returns when the next step is. */
   step(): number {
-    const { clock, archive, machine } = this.#parts;
+    const { clock, archive, machine } = this.#deps;
     if (this.#isBusy || archive === undefined) return NEVER;
     if (this.hold !== undefined) return this.#run(() => this.#keepStore());
     if (clock.now() < this.#dueMs) return this.#dueMs;
@@ -68,7 +68,7 @@ export class EarlySnapshots {
     if (bytes > MAX_EARLY_BYTES || machine.snapshotObstacle() !== undefined) return NEVER;
     return this.#run(async () => {
       const startMs = clock.now();
-      await this.#take(this.#parts.signal).catch(() => undefined);
+      await this.#take(this.#deps.signal).catch(() => undefined);
       const pauseMs = Math.max(PAUSE_FACTOR * (clock.now() - startMs), bytes / BYTES_PER_MS);
       this.#notBeforeMs = clock.now() + pauseMs;
       this.#dueMs = Math.max(this.#dueMs, this.#notBeforeMs);
@@ -77,7 +77,7 @@ export class EarlySnapshots {
 
   /** Takes a last snapshot if commands would be replayed otherwise. It never rejects. */
   async close(): Promise<void> {
-    const { archive, logger, machine } = this.#parts;
+    const { archive, logger, machine } = this.#deps;
     if (archive === undefined) return;
     const closing = new AbortController();
     void this.#abortIfStuck(closing);
@@ -100,7 +100,7 @@ export class EarlySnapshots {
 
   /** A snapshot waits for every call of a machine that is written by hand, even a stuck one. */
   async #abortIfStuck(closing: AbortController): Promise<void> {
-    const { clock, handWritten: all } = this.#parts;
+    const { clock, handWritten: all } = this.#deps;
     let last = { ended: -1, atMs: 0 };
     while (all.length > 0 && !closing.signal.aborted) {
       const ended = all.reduce((sum, { watch }) => sum + watch.ended, 0);
@@ -116,16 +116,16 @@ export class EarlySnapshots {
   }
 
   #isUnsaved(): boolean {
-    const { running, snapshot } = this.#parts.node.status();
+    const { running, snapshot } = this.#deps.node.status();
     return running && this.#commanded > (snapshot?.index ?? 0);
   }
 
   async #take(signal: AbortSignal): Promise<void> {
-    if (this.#isUnsaved()) await this.#parts.node.takeSnapshot({ signal, timeoutMs: CLOSING_MS });
+    if (this.#isUnsaved()) await this.#deps.node.takeSnapshot({ signal, timeoutMs: CLOSING_MS });
   }
 
   async #keepStore(): Promise<void> {
-    const { archive, logger, node } = this.#parts;
+    const { archive, logger, node } = this.#deps;
     try {
       let folder: string | undefined;
       // A copy from two terms could have entries that are newer than its vote.
@@ -148,7 +148,7 @@ export class EarlySnapshots {
     this.#isBusy = true;
     void work().then(() => {
       this.#isBusy = false;
-      this.#parts.wake();
+      this.#deps.wake();
     });
     return NEVER;
   }

@@ -12,7 +12,7 @@
 import type { KeptAnswer } from '../../machines/abilities/index.ts';
 import { withheld } from '../../machines/defined/index.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
-import type { SupervisedNode, SupervisionParts } from './parts.ts';
+import type { SupervisedNode, SupervisionDeps } from './dependencies.ts';
 
 /** A stand-in can have the right state, and still other results. */
 export function hasWrongResults({
@@ -36,7 +36,7 @@ const SHORT_ARRAY = 0x90;
 
 /** With `loggedTerm`, a retry was logged in that term, and only that term's leader answers it. */
 export function countAsAnswer(
-  { machine, node }: SupervisionParts,
+  { machine, node }: SupervisionDeps,
   { index, result }: KeptAnswer,
   loggedTerm: number | undefined,
   answersIn: (machine: string, term: number) => boolean,

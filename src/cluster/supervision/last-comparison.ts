@@ -10,10 +10,10 @@ import { pause } from '../../host/index.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { MachineChecks } from './checks.ts';
 import type { Comparisons } from './comparisons.ts';
-import type { SupervisionParts } from './parts.ts';
+import type { SupervisionDeps } from './dependencies.ts';
 import type { Repairs } from './repairs.ts';
 
-export interface LastComparisonParts extends SupervisionParts {
+export interface LastComparisonDeps extends SupervisionDeps {
   readonly checks: MachineChecks;
   readonly comparisons: Comparisons;
   readonly repairs: Repairs;
@@ -26,19 +26,19 @@ const POLL_MS = 2;
 
 /** It never rejects. The caller has stopped the calls of this machine. */
 export async function compareBeforeClosing(
-  parts: LastComparisonParts,
+  deps: LastComparisonDeps,
   supervised: SupervisedMachine,
 ): Promise<void> {
   // A repair that was under way may have sent a state from before the last calls.
-  if (await compareOnce(parts, supervised)) await compareOnce(parts, supervised);
+  if (await compareOnce(deps, supervised)) await compareOnce(deps, supervised);
 }
 
 /** Resolves with true if it has waited for a repair. */
 async function compareOnce(
-  parts: LastComparisonParts,
+  deps: LastComparisonDeps,
   supervised: SupervisedMachine,
 ): Promise<boolean> {
-  const { checks, clock, comparisons, node, repairs, signal } = parts;
+  const { checks, clock, comparisons, node, repairs, signal } = deps;
   const { name } = supervised;
   const after = node.status().last;
   const until = async (withinMs: number, isDone: () => boolean) => {
@@ -49,7 +49,7 @@ async function compareOnce(
   await until(PATIENCE_MS, () => {
     // A check that was logged before this began counts as the one that was asked for.
     if (!comparisons.haveReported(name, [], after)) checks.hurryIfSmall(supervised);
-    return comparisons.haveReported(name, runningVoters(parts), after);
+    return comparisons.haveReported(name, runningVoters(deps), after);
   });
   const patienceMs = PATIENCE_MS + ENCODINGS * (supervised.measured?.tookMs ?? 0);
   const verdict = () => comparisons.verdictOn(name);
@@ -71,7 +71,7 @@ async function compareOnce(
   return true;
 }
 
-function runningVoters({ node, self }: SupervisionParts): readonly string[] {
+function runningVoters({ node, self }: SupervisionDeps): readonly string[] {
   const { electionTimeoutMs, followers, voters } = node.status();
   const isRunning = ({ id, silentMs, stranger }: (typeof followers)[number]) =>
     voters.includes(id) && !stranger && silentMs < electionTimeoutMs[0] / 2;

@@ -5,7 +5,7 @@ import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import { isWithheld, type MachineReply, refusalIn } from '../../machines/defined/index.ts';
 import type { CustomCall } from '../machines/commands.ts';
-import type { SupervisionParts } from './parts.ts';
+import type { SupervisionDeps } from './dependencies.ts';
 
 export interface LoggedRead {
   readonly query: CustomCall;
@@ -18,7 +18,7 @@ export interface LoggedRead {
 const RETRY_MS = 20;
 
 export async function readThroughLog(
-  { clock, node }: SupervisionParts,
+  { clock, node }: SupervisionDeps,
   { mustAsk, options, query, readHere }: LoggedRead,
 ): Promise<unknown> {
   const { signal } = options;

@@ -22,7 +22,7 @@ import {
   textOf,
 } from '../rules/index.ts';
 import type { SideFiles } from '../side-files.ts';
-import type { MachineArchive } from './parts.ts';
+import type { MachineArchive } from './dependencies.ts';
 
 interface MachineRecord {
   readonly name: string;

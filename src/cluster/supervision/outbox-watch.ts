@@ -1,20 +1,20 @@
 // Notices messages that are dead, that nobody consumes, or whose name the code lacks.
 import type { OutboxStats } from '../../machines/defined/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
-import { NEVER, type SupervisionParts } from './parts.ts';
+import { NEVER, type SupervisionDeps } from './dependencies.ts';
 
 const UNCONSUMED_MS = 60_000;
 const LOOK_MS = 5000;
 
 export class OutboxWatch {
-  readonly #parts: SupervisionParts;
+  readonly #deps: SupervisionDeps;
   /** After an outage, consumers get their minute too. */
   readonly #startMs: number;
   #lookMs = 0;
 
-  constructor(parts: SupervisionParts) {
-    this.#parts = parts;
-    this.#startMs = parts.clock.now();
+  constructor(deps: SupervisionDeps) {
+    this.#deps = deps;
+    this.#startMs = deps.clock.now();
   }
 
   isStuck(outbox: readonly OutboxStats[] = []): boolean {
@@ -25,7 +25,7 @@ export class OutboxWatch {
 
   /** Only the leader logs. Returns when the next step is due. */
   step({ role }: NodeStatus): number {
-    const { clock, machine } = this.#parts;
+    const { clock, machine } = this.#deps;
     if (role !== 'leader' || !machine.inForce.some((each) => each.machine.outbox?.length)) {
       return NEVER;
     }
@@ -41,7 +41,7 @@ export class OutboxWatch {
     const { dead, name, pending, running } = stats;
     const tell = (subject: string, message: string) => {
       const fields = { machine, outbox: name, pending, dead };
-      this.#parts.notices.tell('warn', `${subject} ${machine} ${name}`, fields, message);
+      this.#deps.notices.tell('warn', `${subject} ${machine} ${name}`, fields, message);
     };
     const which = `'${name}' in the machine '${machine}'`;
     if (dead > 0) {
@@ -60,7 +60,7 @@ export class OutboxWatch {
   }
 
   #isUnconsumed({ neededMs = NEVER }: OutboxStats): boolean {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     return Math.min(clock.wallMs() - neededMs, clock.now() - this.#startMs) >= UNCONSUMED_MS;
   }
 }

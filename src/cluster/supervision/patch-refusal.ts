@@ -4,11 +4,11 @@ import { CoxswainError } from '../../errors.ts';
 import { KV_SINCE } from '../../kv/index.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { Comparisons } from './comparisons.ts';
-import type { SupervisionParts } from './parts.ts';
+import type { SupervisionDeps } from './dependencies.ts';
 import type { PeerCode } from './peer-code.ts';
 import type { Repairs } from './repairs.ts';
 
-export interface PatchChecks extends Pick<SupervisionParts, 'node'> {
+export interface PatchChecks extends Pick<SupervisionDeps, 'node'> {
   readonly comparisons: Comparisons;
   readonly peers: PeerCode;
   readonly repairs: Repairs;

@@ -18,12 +18,12 @@ import {
   textOf,
   versionIn,
 } from '../rules/index.ts';
-import { NEVER, type SupervisionParts } from './parts.ts';
+import { NEVER, type SupervisionDeps } from './dependencies.ts';
 
 const ASK_MS = 1000;
 
 export class PeerCode {
-  readonly #parts: SupervisionParts;
+  readonly #deps: SupervisionDeps;
   readonly #transport: Pick<AnnouncingTransport, 'ask' | 'onHeard'>;
   readonly #heard = new Map<string, Announcement>();
   readonly #heardMs = new Map<string, number>();
@@ -35,8 +35,8 @@ export class PeerCode {
   /** The versions that were waiting at the last step. */
   #waited = '';
 
-  constructor(parts: SupervisionParts, transport: Pick<AnnouncingTransport, 'ask' | 'onHeard'>) {
-    this.#parts = parts;
+  constructor(deps: SupervisionDeps, transport: Pick<AnnouncingTransport, 'ask' | 'onHeard'>) {
+    this.#deps = deps;
     this.#transport = transport;
     this.#index();
     transport.onHeard = (from, announcement) => this.#hear(from, announcement);
@@ -44,7 +44,7 @@ export class PeerCode {
 
   /** The versions of this member's code that are not in force, with the members that lack them. */
   waiting(): readonly WaitingVersion[] {
-    const { machine } = this.#parts;
+    const { machine } = this.#deps;
     return machine.supported.flatMap((supported) => {
       const [name, version] = supported;
       if (version <= versionIn(machine.versions, supported)) return [];
@@ -63,11 +63,11 @@ export class PeerCode {
     const known = this.#known.get(machine) ?? [];
     if (this.#havers.get(machine)?.get(name) === known.length) return undefined;
     // Such a call is a query or a migration, or is refused by every member alike.
-    const inForce = this.#parts.machine.find(machine)?.version ?? 0;
+    const inForce = this.#deps.machine.find(machine)?.version ?? 0;
     if (kindOfCall(call) !== 'command' || sinceOfCall(call) > inForce) return undefined;
-    const { electionTimeoutMs, followers } = this.#parts.node.status();
+    const { electionTimeoutMs, followers } = this.#deps.node.status();
     const isRunning = (id: string) =>
-      id === this.#parts.self ||
+      id === this.#deps.self ||
       followers.some((each) => each.id === id && each.silentMs < electionTimeoutMs[0]);
     const lacks = (id: string) => !this.#commandsOf(id, machine).includes(name);
     const lacking = known.filter((id) => lacks(id) && isRunning(id));
@@ -80,13 +80,13 @@ export class PeerCode {
 
   /** How long ago the member has last announced itself. */
   silentMs(id: string): number {
-    return this.#parts.clock.now() - (this.#heardMs.get(id) ?? Number.NEGATIVE_INFINITY);
+    return this.#deps.clock.now() - (this.#heardMs.get(id) ?? Number.NEGATIVE_INFINITY);
   }
 
   /** The machines whose calls the member could answer with the code of their version. */
   servedBy(id: string): readonly string[] {
     const { code = [], phase, serves } = this.#heard.get(id) ?? {};
-    const { machine } = this.#parts;
+    const { machine } = this.#deps;
     const isInForce = ([name, { version }]: (typeof code)[number]) =>
       phase === 'member' && version === machine.find(name)?.version;
     return serves ?? code.filter(isInForce).map(([name]) => name);
@@ -96,24 +96,24 @@ export class PeerCode {
   haveLaterVersion({ name, version }: SupervisedMachine, withinMs: number): boolean {
     const hasIt = (id: string) =>
       this.silentMs(id) < withinMs && (this.#codeOf(id, name)?.version ?? 0) > version;
-    return this.#othersIn(this.#parts.node.status()).every(hasIt);
+    return this.#othersIn(this.#deps.node.status()).every(hasIt);
   }
 
   /** The members, this one included, whose code has a later version than the one in force. */
   aheadOf({ name, version }: SupervisedMachine): readonly string[] {
-    const ids = [this.#parts.self, ...this.#othersIn(this.#parts.node.status())];
+    const ids = [this.#deps.self, ...this.#othersIn(this.#deps.node.status())];
     return ids.filter((id) => (this.#codeOf(id, name)?.version ?? 0) > version);
   }
 
   /** The other members that have announced themselves with an earlier release of this library. */
   earlierReleases(): readonly string[] {
     const isEarlier = (id: string) => this.#heard.has(id) && !this.#heard.get(id)?.serves;
-    return this.#othersIn(this.#parts.node.status()).filter(isEarlier);
+    return this.#othersIn(this.#deps.node.status()).filter(isEarlier);
   }
 
   /** True if another member runs the version in force with other text than this one. */
   runOtherCode({ name, version }: SupervisedMachine): boolean {
-    const ids = [this.#parts.self, ...this.#othersIn(this.#parts.node.status())];
+    const ids = [this.#deps.self, ...this.#othersIn(this.#deps.node.status())];
     const codes = ids.flatMap((id) => this.#codeOf(id, name) ?? []);
     const kindOf = (code: CodePrints) => `${isStandInFor(code, version)} ${textOf(code, version)}`;
     return new Set(codes.map(kindOf)).size > 1;
@@ -123,7 +123,7 @@ export class PeerCode {
   complete(member: string, report: MachineReport): MachineReport {
     if (report.provenance !== undefined) return report;
     const code = this.#codeOf(member, report.name);
-    const version = this.#parts.machine.find(report.name)?.version ?? 0;
+    const version = this.#deps.machine.find(report.name)?.version ?? 0;
     const isEarlier = this.#heard.get(member)?.serves === undefined;
     if (code === undefined || !isEarlier || !isStandInFor(code, version)) return report;
     const provenance = { ...FIRST_PROVENANCE, unprovenAt: 1 };
@@ -132,12 +132,12 @@ export class PeerCode {
 
   /** Tells all members which code this one runs, and asks for theirs. */
   announce(): void {
-    for (const id of this.#othersIn(this.#parts.node.status())) this.#transport.ask(id);
+    for (const id of this.#othersIn(this.#deps.node.status())) this.#transport.ask(id);
   }
 
   /** Asks the members whose code is not known, or may be about to change. */
   step(status: NodeStatus): number {
-    const { clock, notices } = this.#parts;
+    const { clock, notices } = this.#deps;
     const waiting = this.waiting();
     const isUneven = [...this.#havers].some(([machine, counts]) =>
       [...counts.values()].some((count) => count < (this.#known.get(machine)?.length ?? 0)),
@@ -165,7 +165,7 @@ export class PeerCode {
 
   /** The members that have not announced the version, or that the leader does not hear. */
   #lacking(machine: string, version: number): readonly string[] {
-    const { machine: cluster, node, self } = this.#parts;
+    const { machine: cluster, node, self } = this.#deps;
     const status = node.status();
     const wanted = cluster.supported.find(([name]) => name === machine) ?? [machine, version];
     const has = (versions: Announcement['machines'] = []) => versionIn(versions, wanted) >= version;
@@ -180,16 +180,16 @@ export class PeerCode {
   }
 
   #othersIn({ learners, voters }: NodeStatus): readonly string[] {
-    return [...voters, ...learners].filter((id) => id !== this.#parts.self);
+    return [...voters, ...learners].filter((id) => id !== this.#deps.self);
   }
 
   #hear(from: string, announcement: Announcement): void {
     // A process that has no node yet does not say which code it has.
     if (announcement.phase === 'empty') return;
-    const { machine, notices, wake } = this.#parts;
+    const { machine, notices, wake } = this.#deps;
     const before = this.#heard.get(from);
     this.#heard.set(from, announcement);
-    this.#heardMs.set(from, this.#parts.clock.now());
+    this.#heardMs.set(from, this.#deps.clock.now());
     if (String(before?.serves) !== String(announcement.serves)) wake();
     if (JSON.stringify(before?.code) === JSON.stringify(announcement.code)) return;
     this.#index();
@@ -211,16 +211,16 @@ export class PeerCode {
   }
 
   #codeOf(id: string, machine: string): CodePrints | undefined {
-    const code = id === this.#parts.self ? this.#parts.machine.code : this.#heard.get(id)?.code;
+    const code = id === this.#deps.self ? this.#deps.machine.code : this.#heard.get(id)?.code;
     return code?.find(([name]) => name === machine)?.[1];
   }
 
   /** Makes the usual case of `refusalOf` two lookups. */
   #index(): void {
-    const ids = [this.#parts.self, ...this.#heard.keys()];
+    const ids = [this.#deps.self, ...this.#heard.keys()];
     this.#havers = new Map();
     this.#known = new Map();
-    for (const [machine] of this.#parts.machine.supported) {
+    for (const [machine] of this.#deps.machine.supported) {
       const known = ids.filter((id) => this.#codeOf(id, machine) !== undefined);
       const counts = new Map<string, number>();
       for (const name of known.flatMap((id) => this.#commandsOf(id, machine))) {

@@ -11,9 +11,9 @@ import type { MachineChunk, RepairMachine } from '../machines/commands.ts';
 import { ReceivedState } from '../machines/received-state.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import { FIRST_PROVENANCE, type Provenance, provenUpTo } from '../rules/index.ts';
-import { NEVER, PAUSE_FACTOR, type SupervisionParts } from './parts.ts';
+import { NEVER, PAUSE_FACTOR, type SupervisionDeps } from './dependencies.ts';
 
-export interface RepairParts extends SupervisionParts {
+export interface RepairDeps extends SupervisionDeps {
   readonly chunkBytes: number;
   /** False until this member has applied what the cluster had committed at its start. */
   readonly isCaughtUp: () => boolean;
@@ -30,7 +30,7 @@ interface StateTransfer {
   readonly received: ReceivedState | undefined;
   /** The unfinished repairs right before this one: a count. */
   readonly restarts: number;
-  parts: number;
+  chunks: number;
   /** How long it has taken so far, without outages. */
   workMs: number;
   heardMs: number;
@@ -52,7 +52,7 @@ const RESEND_MS = 100;
 const CHUNK_MS = 100;
 
 export class Repairs {
-  readonly #parts: RepairParts;
+  readonly #deps: RepairDeps;
   readonly #transfers = new Map<string, StateTransfer>();
   /** By machine: the members to which this one should send its state. */
   readonly #wanted = new Map<string, readonly string[]>();
@@ -60,8 +60,8 @@ export class Repairs {
   /** The machines whose state this process is sending. */
   readonly #sending = new Set<string>();
 
-  constructor(parts: RepairParts) {
-    this.#parts = parts;
+  constructor(deps: RepairDeps) {
+    this.#deps = deps;
   }
 
   want(machine: string, targets: readonly string[]): void {
@@ -70,7 +70,7 @@ export class Repairs {
 
   /** The next repair of this machine waits for no pause. */
   hurry(machine: string): void {
-    if (this.#notBeforeMs.delete(machine)) this.#parts.wake();
+    if (this.#notBeforeMs.delete(machine)) this.#deps.wake();
   }
 
   /** A snapshot has replaced all machines. */
@@ -81,7 +81,7 @@ export class Repairs {
 
   /** Begins the repairs that are due. Returns when the next step is. */
   step(): number {
-    const { clock, machine, node, self: source, signal } = this.#parts;
+    const { clock, machine, node, self: source, signal } = this.#deps;
     const nowMs = clock.now();
     let nextMs = NEVER;
     for (const [name, { heardMs }] of this.#transfers) {
@@ -110,14 +110,14 @@ export class Repairs {
    */
   isUnderWay(machine: string): boolean {
     const transfer = this.#transfers.get(machine);
-    const supervised = this.#parts.machine.find(machine);
-    if (transfer === undefined || this.#parts.isHistory(transfer.index)) return false;
+    const supervised = this.#deps.machine.find(machine);
+    if (transfer === undefined || this.#deps.isHistory(transfer.index)) return false;
     const firstMs = 2 * (REPAIR_MS + (supervised?.measured?.tookMs ?? 0));
-    return this.#parts.clock.now() < transfer.heardMs + firstMs * 2 ** transfer.restarts;
+    return this.#deps.clock.now() < transfer.heardMs + firstMs * 2 ** transfer.restarts;
   }
 
   begin(repair: RepairMachine, { index }: ApplyContext): void {
-    const { clock, isCaughtUp, isHistory, machine, outranks, self, wake } = this.#parts;
+    const { clock, isCaughtUp, isHistory, machine, outranks, self, wake } = this.#deps;
     const { isChosen, machine: name, source, targets, viewer } = repair;
     const supervised = machine.find(name);
     if (supervised === undefined) return;
@@ -142,7 +142,7 @@ export class Repairs {
       repair,
       received,
       restarts,
-      parts: 0,
+      chunks: 0,
       workMs: 0,
       heardMs: nowMs,
     });
@@ -158,14 +158,14 @@ export class Repairs {
   }
 
   chunk(chunk: MachineChunk, context: ApplyContext): void {
-    const { clock, ended, isHistory, machine, self } = this.#parts;
+    const { clock, ended, isHistory, machine, self } = this.#deps;
     const { bytes, isLast, machine: name, part, repair } = chunk;
     const transfer = this.#transfers.get(name);
     const supervised = machine.find(name);
-    if (supervised === undefined || transfer?.index !== repair || transfer.parts !== part) return;
+    if (supervised === undefined || transfer?.index !== repair || transfer.chunks !== part) return;
     const mostMs = CHUNK_MS + (part === 0 ? (supervised.measured?.tookMs ?? 0) : 0);
     transfer.workMs += Math.min(clock.now() - transfer.heardMs, mostMs);
-    transfer.parts++;
+    transfer.chunks++;
     transfer.heardMs = clock.now();
     transfer.received?.add(bytes);
     if (!isLast) return;
@@ -190,7 +190,7 @@ export class Repairs {
   }
 
   #abandon(name: string): void {
-    if (this.#transfers.get(name)?.received) this.#parts.machine.find(name)?.stopExpecting();
+    if (this.#transfers.get(name)?.received) this.#deps.machine.find(name)?.stopExpecting();
     this.#transfers.delete(name);
   }
 
@@ -200,7 +200,7 @@ export class Repairs {
     capture: ReturnType<SupervisedMachine['capture']>,
     isCurrent: () => boolean,
   ): Promise<void> {
-    const { chunkBytes, clock, node, notices, signal } = this.#parts;
+    const { chunkBytes, clock, node, notices, signal } = this.#deps;
     try {
       const captured = await capture;
       if (captured === undefined || captured.fault !== undefined) return;
@@ -237,9 +237,9 @@ export class Repairs {
     { origin, resume, source }: Replacement,
     context: ApplyContext,
   ): Promise<void> {
-    const { archive, notices, wake } = this.#parts;
+    const { archive, notices, wake } = this.#deps;
     const { name: machine } = supervised;
-    const isHistory = this.#parts.isHistory(context.index);
+    const isHistory = this.#deps.isHistory(context.index);
     let kept: Promise<string> | undefined;
     const keep = ({ chunks }: CapturedState) => {
       if (!isHistory) kept = archive?.keepLostState(machine, chunks);

@@ -6,7 +6,7 @@
 import { messageOf } from '../../lib/error-helpers.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import { lastAnswerRedone, type Provenance } from '../rules/index.ts';
-import type { SupervisionParts } from './parts.ts';
+import type { SupervisionDeps } from './dependencies.ts';
 import type { PeerCode } from './peer-code.ts';
 
 interface KeptState {
@@ -16,18 +16,18 @@ interface KeptState {
 }
 
 export class ReplacedStates {
-  readonly #parts: SupervisionParts;
+  readonly #deps: SupervisionDeps;
   readonly #peers: PeerCode;
   readonly #kept = new Map<string, KeptState>();
 
-  constructor(parts: SupervisionParts, peers: PeerCode) {
-    this.#parts = parts;
+  constructor(deps: SupervisionDeps, peers: PeerCode) {
+    this.#deps = deps;
     this.#peers = peers;
   }
 
   /** A snapshot is about to replace all states. It never rejects. */
   async keep(): Promise<void> {
-    for (const supervised of this.#parts.machine.inForce.filter(this.#isAtRisk)) {
+    for (const supervised of this.#deps.machine.inForce.filter(this.#isAtRisk)) {
       const provenance = supervised.provenance.read();
       const where = await this.#write(supervised).catch(
         (error) => ` The state that it had could not be kept: ${messageOf(error)}`,
@@ -38,7 +38,7 @@ export class ReplacedStates {
 
   /** The snapshot has replaced them. */
   report(): void {
-    const { machine: cluster, notices } = this.#parts;
+    const { machine: cluster, notices } = this.#deps;
     for (const [machine, { provenance, where }] of this.#kept) {
       const received = cluster.find(machine)?.provenance.read();
       const index = received === undefined ? 0 : lastAnswerRedone(provenance, received);
@@ -59,7 +59,7 @@ export class ReplacedStates {
   };
 
   async #write(supervised: SupervisedMachine): Promise<string> {
-    const { archive } = this.#parts;
+    const { archive } = this.#deps;
     const captured = archive && (await supervised.capture('copy'));
     if (archive === undefined || captured === undefined) return '';
     const file = await archive.keepLostState(supervised.name, captured.chunks);

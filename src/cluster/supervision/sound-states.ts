@@ -4,34 +4,34 @@ import { KV_SINCE } from '../../kv/index.ts';
 import type { Departure } from '../../machines/abilities/index.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { Comparisons } from './comparisons.ts';
-import type { SupervisionParts } from './parts.ts';
+import type { SupervisionDeps } from './dependencies.ts';
 
 /** A member that has started waits this long to be compared. Too few members may be running. */
 const FIRST_COMPARISON_MS = 5000;
 
 export class SoundStates {
-  readonly #parts: SupervisionParts;
+  readonly #deps: SupervisionDeps;
   readonly #comparisons: Pick<Comparisons, 'soundPeers' | 'verdictOn'>;
   /** The machines that have not been compared since this member caught up. */
   #uncompared: readonly string[] = [];
   #patienceEndMs = 0;
 
-  constructor(parts: SupervisionParts, comparisons: Pick<Comparisons, 'soundPeers' | 'verdictOn'>) {
-    this.#parts = parts;
+  constructor(deps: SupervisionDeps, comparisons: Pick<Comparisons, 'soundPeers' | 'verdictOn'>) {
+    this.#deps = deps;
     this.#comparisons = comparisons;
   }
 
   /** Call it when this member has caught up. Its replay of the log may have given a wrong state. */
   caughtUp(): void {
-    const { clock, machine } = this.#parts;
-    if (!this.#areCompared || this.#parts.node.status().voters.length === 1) return;
+    const { clock, machine } = this.#deps;
+    if (!this.#areCompared || this.#deps.node.status().voters.length === 1) return;
     this.#uncompared = machine.inForce.map(({ name }) => name);
     this.#patienceEndMs = clock.now() + FIRST_COMPARISON_MS;
   }
 
   /** Why this member is not ready, as far as its machines are concerned. */
   get obstacle(): string | undefined {
-    const { clock, machine } = this.#parts;
+    const { clock, machine } = this.#deps;
     const waiting = machine.inForce.find((supervised) => this.#waitsForRepair(supervised));
     if (waiting !== undefined) {
       return `the machine '${waiting.name}' has diverged on this member, and waits for its repair`;
@@ -45,7 +45,7 @@ export class SoundStates {
   /** Why these members must not leave now. */
   removalObstacle(departure: Departure): string | undefined {
     if (!this.#areCompared) return undefined;
-    for (const supervised of this.#parts.machine.inForce) {
+    for (const supervised of this.#deps.machine.inForce) {
       const holders = this.#lastHolders(supervised, departure);
       if (holders === undefined) continue;
       return (
@@ -59,7 +59,7 @@ export class SoundStates {
 
   /** False while a member runs a release that does not compare machines. */
   get #areCompared(): boolean {
-    return this.#parts.node.status().machineVersion >= KV_SINCE.supervision;
+    return this.#deps.node.status().machineVersion >= KV_SINCE.supervision;
   }
 
   /** The departing members that have a sound state, if no remaining voter has that state too. */
@@ -73,7 +73,7 @@ export class SoundStates {
       winners = [],
     } = this.#comparisons.verdictOn(name)?.verdict ?? {};
     // Until a comparison has a winner, any of the states may be the sound one.
-    const undecided = sides.length > 0 || !isTrusted ? sides : [[this.#parts.self]];
+    const undecided = sides.length > 0 || !isTrusted ? sides : [[this.#deps.self]];
     // A replacement begins with the leader's snapshot, so it can take over from a lone voter.
     const gone = isUnequal === true ? [...leaving, ...replaced] : leaving;
     const isLost = (ids: readonly string[]) =>
@@ -95,7 +95,7 @@ export class SoundStates {
   }
 
   #wasCompared(name: string): boolean {
-    const { isHistory, self } = this.#parts;
+    const { isHistory, self } = this.#deps;
     const latest = this.#comparisons.verdictOn(name);
     if (latest === undefined || isHistory(latest.index)) return false;
     const { isWhole, losers, winners } = latest.verdict;

@@ -15,7 +15,7 @@ import type { NodeStatus } from '../../node/index.ts';
 import type { ClusterCommand } from '../machines/commands.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import { findBetterLeader } from '../rules/index.ts';
-import { NEVER, type SupervisionParts } from './parts.ts';
+import { NEVER, type SupervisionDeps } from './dependencies.ts';
 import type { PeerCode } from './peer-code.ts';
 import type { VersionTrials } from './version-trials.ts';
 
@@ -30,7 +30,7 @@ const SILENT_SHARE = 0.75;
 export class StandIns {
   /** False before this member has caught up, and once it closes. */
   isServing = false;
-  readonly #parts: SupervisionParts;
+  readonly #deps: SupervisionDeps;
   readonly #peers: PeerCode;
   readonly #trials: VersionTrials;
   /** By machine: since when all members have had a later version. */
@@ -42,15 +42,15 @@ export class StandIns {
   #handoverMs = 0;
   #isProposing = false;
 
-  constructor(parts: SupervisionParts, peers: PeerCode, trials: VersionTrials) {
-    this.#parts = parts;
+  constructor(deps: SupervisionDeps, peers: PeerCode, trials: VersionTrials) {
+    this.#deps = deps;
     this.#peers = peers;
     this.#trials = trials;
   }
 
   /** The machines whose calls this member could answer with the code of their version. */
   served(): readonly string[] {
-    const all = this.isServing ? this.#parts.machine.inForce : [];
+    const all = this.isServing ? this.#deps.machine.inForce : [];
     return all.flatMap(({ isStandIn, isTrusted, name }) => (isTrusted && !isStandIn ? name : []));
   }
 
@@ -58,7 +58,7 @@ export class StandIns {
   refusalOf(supervised: SupervisedMachine): CoxswainError | undefined {
     const { name, needsItsCode, version } = supervised;
     if (needsItsCode) return supervised.distrust();
-    const better = this.#betterLeader(this.#parts.node.status());
+    const better = this.#betterLeader(this.#deps.node.status());
     const failure = this.#trials.failureOf(name);
     const why = better?.serves.includes(name)
       ? `${better.id} has that code, and is about to lead`
@@ -77,7 +77,7 @@ export class StandIns {
   defers(supervised: SupervisedMachine): boolean {
     const { name } = supervised;
     if (this.#answered.has(name)) return false;
-    const { clock, node } = this.#parts;
+    const { clock, node } = this.#deps;
     if (!this.#peers.haveLaterVersion(supervised, node.status().electionTimeoutMs[0])) {
       this.#risingMs.delete(name);
       return false;
@@ -91,17 +91,17 @@ export class StandIns {
   readonly defersTicks = (standIn: SupervisedMachine): boolean => {
     if (!standIn.isStandIn) return false;
     if (standIn.timers.term !== undefined || standIn.machine.pendingTimers === 0) return false;
-    const canHold = this.#parts.node.status().machineVersion >= KV_SINCE.standIns;
+    const canHold = this.#deps.node.status().machineVersion >= KV_SINCE.standIns;
     return this.#trials.failureOf(standIn.name) === undefined ? this.defers(standIn) : canHold;
   };
 
   /** True if a query on this stand-in has to be answered by the leader. */
   mustAsk(supervised: SupervisedMachine): boolean {
     if (!supervised.isStandIn || supervised.dispute !== undefined) return false;
-    const status = this.#parts.node.status();
+    const status = this.#deps.node.status();
     if (status.machineVersion < KV_SINCE.standIns) return false;
-    const { leader = this.#parts.self, role } = status;
-    const isUnknown = leader !== this.#parts.self && this.#peers.silentMs(leader) === NEVER;
+    const { leader = this.#deps.self, role } = status;
+    const isUnknown = leader !== this.#deps.self && this.#peers.silentMs(leader) === NEVER;
     const isServed = this.#voters(status).some(({ serves }) => serves.includes(supervised.name));
     const isRising = role === 'leader' && (this.#hasFailed(supervised) || this.defers(supervised));
     return supervised.needsItsCode || isUnknown || isServed || isRising;
@@ -109,7 +109,7 @@ export class StandIns {
 
   /** Returns when the next step is due. */
   step(status: NodeStatus): number {
-    const { clock, machine } = this.#parts;
+    const { clock, machine } = this.#deps;
     const served = JSON.stringify(this.served());
     const isStandIn = machine.inForce.some((supervised) => supervised.isStandIn);
     const askMs = isStandIn ? this.#askedMs + ASK_SHARE * status.electionTimeoutMs[0] : NEVER;
@@ -127,7 +127,7 @@ export class StandIns {
 
   /** The voter to which a leader that closes should hand over, if it matters. */
   successor(): string | undefined {
-    const { machine, node } = this.#parts;
+    const { machine, node } = this.#deps;
     const voters = this.#voters(node.status());
     const areAlike = voters.every(({ serves }) => serves.length === machine.inForce.length);
     return areAlike ? undefined : findBetterLeader([], voters, this.#stopped())?.id;
@@ -135,7 +135,7 @@ export class StandIns {
 
   /** A version that rises at once, as after the restart of a single member, needs no warning. */
   #warn(): void {
-    for (const { isStandIn, name: machine, provenance, version } of this.#parts.machine.inForce) {
+    for (const { isStandIn, name: machine, provenance, version } of this.#deps.machine.inForce) {
       const waits = this.#peers.whoLacks(machine, version + 1) !== '';
       if (!isStandIn || (!waits && provenance.isProven)) continue;
       const message =
@@ -143,7 +143,7 @@ export class StandIns {
         'definition for it. While no member with the earlier code runs, its commands run on the ' +
         'earlier state, and a mistake there can lose confirmed ones. Give defineMachine the ' +
         "earlier definition as previous, or previous: 'self' if this code is written for both";
-      this.#parts.notices.once('warn', { machine, version }, message);
+      this.#deps.notices.once('warn', { machine, version }, message);
     }
   }
 
@@ -156,7 +156,7 @@ export class StandIns {
   }
 
   #stopped(): readonly string[] {
-    return this.#parts.machine.inForce.flatMap(({ name, needsItsCode }) =>
+    return this.#deps.machine.inForce.flatMap(({ name, needsItsCode }) =>
       needsItsCode ? name : [],
     );
   }
@@ -171,12 +171,12 @@ export class StandIns {
       );
     };
     return voters
-      .filter((id) => id !== this.#parts.self && isRunning(id))
+      .filter((id) => id !== this.#deps.self && isRunning(id))
       .map((id) => ({ id, serves: this.#peers.servedBy(id) }));
   }
 
   #handOver(status: NodeStatus): void {
-    const { clock, node } = this.#parts;
+    const { clock, node } = this.#deps;
     const better = this.#betterLeader(status);
     if (better === undefined || clock.now() < this.#handoverMs) return;
     this.#handoverMs = clock.now() + HANDOVER_MS;
@@ -189,7 +189,7 @@ export class StandIns {
 
   /** Holds timers and lets them go (`../machines/timer-gate.ts`). */
   #tendTimers({ machineVersion, term }: NodeStatus): number {
-    const { clock, machine, node, signal, wake } = this.#parts;
+    const { clock, machine, node, signal, wake } = this.#deps;
     if (machineVersion < KV_SINCE.standIns) return NEVER;
     const served = this.served();
     const [command] = machine.inForce.flatMap((supervised): ClusterCommand[] => {

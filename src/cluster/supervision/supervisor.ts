@@ -25,6 +25,12 @@ import type { AnnouncingTransport } from '../membership/announcing-transport.ts'
 import { callLabel } from '../rules/index.ts';
 import { isWorthALook, MachineChecks, nextWalkMs } from './checks.ts';
 import { Comparisons } from './comparisons.ts';
+import {
+  type MachineArchive,
+  NEVER,
+  type SupervisedNode,
+  type SupervisionDeps,
+} from './dependencies.ts';
 import { Disputes } from './disputes.ts';
 import { EarlySnapshots } from './early-snapshots.ts';
 import { countAsAnswer } from './kept-results.ts';
@@ -33,7 +39,6 @@ import { readThroughLog } from './logged-reads.ts';
 import type { CodeHistory } from './machine-files.ts';
 import { Notices } from './notices.ts';
 import { OutboxWatch } from './outbox-watch.ts';
-import { type MachineArchive, NEVER, type SupervisedNode, type SupervisionParts } from './parts.ts';
 import { patchRefusal } from './patch-refusal.ts';
 import { PeerCode } from './peer-code.ts';
 import { Repairs } from './repairs.ts';
@@ -69,7 +74,7 @@ const MAX_CHUNK_BYTES = 256 * 1024;
 export class Supervisor implements ClusterObserver {
   readonly states: SoundStates;
   readonly #options: SupervisorOptions;
-  readonly #parts: SupervisionParts;
+  readonly #deps: SupervisionDeps;
   readonly #wakeup: Wakeup;
   readonly #checks: MachineChecks;
   readonly #comparisons: Comparisons;
@@ -106,25 +111,25 @@ export class Supervisor implements ClusterObserver {
     const notices = new Notices(logger, clock);
     this.#historyUpTo = node.status().last;
     const isHistory = (index: number) => index <= this.#historyUpTo;
-    const parts = { ...options, isHistory, notices, wake: this.#wakeup.wake };
-    this.#parts = parts;
-    this.#checks = new MachineChecks(parts);
-    this.#peers = new PeerCode(parts, transport);
-    this.#snapshots = new EarlySnapshots(parts);
+    const deps = { ...options, isHistory, notices, wake: this.#wakeup.wake };
+    this.#deps = deps;
+    this.#checks = new MachineChecks(deps);
+    this.#peers = new PeerCode(deps, transport);
+    this.#snapshots = new EarlySnapshots(deps);
     for (const part of handWritten) part.onChange = (index) => this.#snapshots.commanded(index);
     this.#repairs = new Repairs({
-      ...parts,
+      ...deps,
       chunkBytes: Math.min(MAX_CHUNK_BYTES, Math.ceil(options.maxCommandBytes / 2)),
       isCaughtUp: () => this.#isCaughtUp,
       ended: (name, index, source) => {
         this.#comparisons.outdate(name, index);
         this.#snapshots.commanded(index);
         this.#disputes.ended(name, index, source);
-        if (source === parts.self) this.#checks.hurry(name);
+        if (source === deps.self) this.#checks.hurry(name);
       },
       outranks: (name, source) => this.#comparisons.outranks(name, source),
     });
-    this.#comparisons = new Comparisons(parts, {
+    this.#comparisons = new Comparisons(deps, {
       suspect: (name) => this.#checks.hurry(name),
       repair: (name, targets) => this.#repairs.want(name, targets),
       replayed: (name, how) => this.#snapshots.replayed(name, how),
@@ -134,12 +139,12 @@ export class Supervisor implements ClusterObserver {
       },
       complete: (member, report) => this.#peers.complete(member, report),
     });
-    this.states = new SoundStates(parts, this.#comparisons);
-    this.#disputes = new Disputes(parts, this.#comparisons);
-    this.#trials = new VersionTrials(parts, this.#checks, this.#comparisons);
-    this.#standIns = new StandIns(parts, this.#peers, this.#trials);
-    this.#replaced = new ReplacedStates(parts, this.#peers);
-    this.#outboxes = new OutboxWatch(parts);
+    this.states = new SoundStates(deps, this.#comparisons);
+    this.#disputes = new Disputes(deps, this.#comparisons);
+    this.#trials = new VersionTrials(deps, this.#checks, this.#comparisons);
+    this.#standIns = new StandIns(deps, this.#peers, this.#trials);
+    this.#replaced = new ReplacedStates(deps, this.#peers);
+    this.#outboxes = new OutboxWatch(deps);
     machine.observer = this;
     node.on('role', () => this.#noteRole());
     this.#noteRole();
@@ -165,7 +170,7 @@ export class Supervisor implements ClusterObserver {
    * applied what the cluster had committed at its start.
    */
   async run(caughtUp: Promise<void>): Promise<void> {
-    const { clock, machine, node, signal } = this.#parts;
+    const { clock, machine, node, signal } = this.#deps;
     void caughtUp.then(() => {
       this.#isCaughtUp = true;
       // Later entries were not committed at the start, and a leader may have replaced them since.
@@ -209,17 +214,17 @@ export class Supervisor implements ClusterObserver {
   ): Promise<unknown> | undefined {
     if (!isCustomCall(query) || kindOfCall(query.call) !== 'query') return undefined;
     const mustAsk = () => {
-      const supervised = this.#parts.machine.find(query.machine);
+      const supervised = this.#deps.machine.find(query.machine);
       return supervised !== undefined && this.#standIns.mustAsk(supervised);
     };
     return mustAsk()
-      ? readThroughLog(this.#parts, { query, options, mustAsk, readHere })
+      ? readThroughLog(this.#deps, { query, options, mustAsk, readHere })
       : undefined;
   }
 
   /** Resolves with the member that should lead next, if that matters. It never rejects. */
   async prepareHandover(): Promise<string | undefined> {
-    const { machine, node } = this.#parts;
+    const { machine, node } = this.#deps;
     const { machineVersion, role } = node.status();
     const compares = role === 'leader' && machineVersion >= KV_SINCE.supervision;
     const mixed = machine.inForce.filter((each) => compares && this.#peers.runOtherCode(each));
@@ -228,10 +233,10 @@ export class Supervisor implements ClusterObserver {
       comparisons: this.#comparisons,
       repairs: this.#repairs,
     };
-    const parts = { ...this.#parts, ...helpers };
+    const deps = { ...this.#deps, ...helpers };
     this.#isClosing = true;
     for (const { name } of mixed) this.#closing.add(name);
-    await Promise.all(mixed.map((supervised) => compareBeforeClosing(parts, supervised)));
+    await Promise.all(mixed.map((supervised) => compareBeforeClosing(deps, supervised)));
     this.#standIns.isServing = false;
     this.#peers.announce();
     return this.#standIns.successor();
@@ -243,7 +248,7 @@ export class Supervisor implements ClusterObserver {
   }
 
   reasons(): readonly GuardReason[] {
-    return this.#parts.machine.inForce.flatMap((supervised): GuardReason[] => {
+    return this.#deps.machine.inForce.flatMap((supervised): GuardReason[] => {
       if (supervised.suspension ?? supervised.dispute) return ['machine-suspended'];
       const differs = supervised.isOutvoted || this.#comparisons.hasDiffered(supervised.name);
       const reasons: GuardReason[] = differs ? ['machine-differs'] : [];
@@ -256,7 +261,7 @@ export class Supervisor implements ClusterObserver {
   /** Why this leader does not log the command. */
   refusalOf(command: unknown): CoxswainError | undefined {
     if (!isCustomCall(command)) return undefined;
-    const supervised = this.#parts.machine.find(command.machine);
+    const supervised = this.#deps.machine.find(command.machine);
     if (supervised === undefined) return undefined;
     if (!supervised.isTrusted) return this.failureOf(supervised) ?? supervised.distrust();
     if (this.#closing.has(command.machine)) {
@@ -271,7 +276,7 @@ export class Supervisor implements ClusterObserver {
 
   patchRefusalOf(supervised: SupervisedMachine): CoxswainError | undefined {
     const checks = { comparisons: this.#comparisons, peers: this.#peers, repairs: this.#repairs };
-    return patchRefusal({ ...this.#parts, ...checks }, supervised);
+    return patchRefusal({ ...this.#deps, ...checks }, supervised);
   }
 
   /** Only a replay with the same code comes to the state from which an earlier process answered. */
@@ -282,21 +287,21 @@ export class Supervisor implements ClusterObserver {
   }
 
   recalled(kept: KeptAnswer, loggedTerm?: number): void {
-    countAsAnswer(this.#parts, kept, loggedTerm, (name, term) => this.answersIn(name, term));
+    countAsAnswer(this.#deps, kept, loggedTerm, (name, term) => this.answersIn(name, term));
   }
 
   isBehind(): boolean {
-    if (this.#electedAt > 0 && this.#parts.node.status().applied >= this.#electedAt)
+    if (this.#electedAt > 0 && this.#deps.node.status().applied >= this.#electedAt)
       this.#electedAt = 0;
     return this.#electedAt > 0;
   }
 
   defersTicks(): boolean {
-    return this.#closing.size > 0 || this.#parts.machine.inForce.some(this.#standIns.defersTicks);
+    return this.#closing.size > 0 || this.#deps.machine.inForce.some(this.#standIns.defersTicks);
   }
 
   failureOf({ name, suspension }: SupervisedMachine): CoxswainError | undefined {
-    const isRecent = this.#parts.clock.now() < (this.#suspendedMs.get(name) ?? 0) + PATIENCE_MS;
+    const isRecent = this.#deps.clock.now() < (this.#suspendedMs.get(name) ?? 0) + PATIENCE_MS;
     const hasSoundPeers = this.#comparisons.soundPeers(name).length > 0;
     if (suspension === undefined || isRecent || hasSoundPeers) return undefined;
     const message = `${suspension.message}. Start the members with corrected code`;
@@ -311,7 +316,7 @@ export class Supervisor implements ClusterObserver {
   ): void {
     if (kind === 'query') {
       if (this.#lookMs !== NEVER) return;
-      this.#lookMs = this.#parts.clock.now() + LOOK_MS;
+      this.#lookMs = this.#deps.clock.now() + LOOK_MS;
       return this.#wakeup.wake();
     }
     this.#checks.commanded(supervised.name);
@@ -333,7 +338,7 @@ export class Supervisor implements ClusterObserver {
       `${step} of the machine '${machine}' threw at entry ${index}, and is not ` +
       `repeated: ${errorIn(replyToError(err, false))?.message}`;
     const fields = { err, machine, [kind === 'timer' ? kind : 'outbox']: name, index };
-    this.#parts.notices.tell('error', `${kind} ${machine} ${name}`, fields, message);
+    this.#deps.notices.tell('error', `${kind} ${machine} ${name}`, fields, message);
   }
 
   /** The caller gets no stack, because it may be on another member. So the log has to show it. */
@@ -342,11 +347,11 @@ export class Supervisor implements ClusterObserver {
     const message =
       `the ${kind} '${name}' of the machine '${machine}' threw an error that looks like a bug. ` +
       'Its caller gets that error, and it is logged only once';
-    this.#parts.notices.once('warn', { err, machine }, message);
+    this.#deps.notices.once('warn', { err, machine }, message);
   }
 
   suspended({ name }: SupervisedMachine, err: CoxswainError): void {
-    const { clock, notices } = this.#parts;
+    const { clock, notices } = this.#deps;
     const message =
       `${err.message}. Keys and other machines go on. It is repaired if another member has its ` +
       'state; otherwise start the members with corrected code';
@@ -359,7 +364,7 @@ export class Supervisor implements ClusterObserver {
   measured(supervised: SupervisedMachine): void {
     const { measured, name: machine } = supervised;
     const before = this.#measured.get(supervised);
-    const { notices } = this.#parts;
+    const { notices } = this.#deps;
     this.#measured.set(supervised, measured);
     if (measured?.fault !== undefined) {
       const message =
@@ -398,7 +403,7 @@ export class Supervisor implements ClusterObserver {
     if (how === 'restored') this.#repairs.clear();
     else this.#snapshots.commanded(index);
     this.#wakeup.wake();
-    for (const { name } of this.#parts.machine.inForce) {
+    for (const { name } of this.#deps.machine.inForce) {
       if (how === 'raised') this.#checks.commanded(name);
       else {
         this.#comparisons.outdate(name, index);
@@ -410,7 +415,7 @@ export class Supervisor implements ClusterObserver {
   apply(command: SupervisionCommand, context: ApplyContext): void {
     const { index } = context;
     if (command.type === 'check-machines') {
-      const hasLed = command.leader === this.#parts.self && index <= this.#historyUpTo;
+      const hasLed = command.leader === this.#deps.self && index <= this.#historyUpTo;
       if (hasLed) this.#ledTerm = Math.max(this.#ledTerm, context.term);
       this.#comparisons.checked(command, index, this.#checks.apply(command, index));
     } else if (command.type === 'report-machines') this.#comparisons.reported(command);
@@ -424,7 +429,7 @@ export class Supervisor implements ClusterObserver {
   }
 
   #noteRole(): void {
-    const { last, role, term } = this.#parts.node.status();
+    const { last, role, term } = this.#deps.node.status();
     if (role !== 'leader') return;
     this.#ledTerm = term;
     this.#electedAt = last;
@@ -434,7 +439,7 @@ export class Supervisor implements ClusterObserver {
 
   /** Returns when the next step is due. */
   #step(status: NodeStatus): number {
-    const { clock, machine } = this.#parts;
+    const { clock, machine } = this.#deps;
     const always = Math.min(this.#snapshots.step(), this.#lookForChanges());
     if (status.machineVersion < KV_SINCE.supervision) return Math.min(always, clock.now() + 1000);
     const isTroubled = ({ isTrusted, name }: SupervisedMachine) =>
@@ -454,7 +459,7 @@ export class Supervisor implements ClusterObserver {
 
   /** Queries are not logged, so only the member that has run one can find what it has changed. */
   #lookForChanges(): number {
-    const { clock, machine } = this.#parts;
+    const { clock, machine } = this.#deps;
     if (clock.now() < this.#lookMs) return this.#lookMs;
     this.#lookMs = NEVER;
     for (const supervised of machine.inForce.filter(isWorthALook)) {
@@ -469,7 +474,7 @@ export class Supervisor implements ClusterObserver {
    * hands over even after its repair, since only another member can still give that result.
    */
   #handOver({ followers, role, voters, electionTimeoutMs }: NodeStatus): number {
-    const { clock, machine, node } = this.#parts;
+    const { clock, machine, node } = this.#deps;
     const { inForce } = machine;
     const owes = (supervised: SupervisedMachine) =>
       supervised.withheld > (this.#withheld.get(supervised.name) ?? 0);

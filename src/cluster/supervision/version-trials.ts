@@ -11,7 +11,7 @@ import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { MachineVersion } from '../rules/index.ts';
 import type { MachineChecks } from './checks.ts';
 import type { Comparisons } from './comparisons.ts';
-import { PAUSE_FACTOR, type SupervisionParts } from './parts.ts';
+import { PAUSE_FACTOR, type SupervisionDeps } from './dependencies.ts';
 
 interface FailedTrial {
   readonly message: string;
@@ -31,15 +31,15 @@ const RETRY_MS = 5000;
 const ASK_AGAIN_MS = 1000;
 
 export class VersionTrials {
-  readonly #parts: SupervisionParts;
+  readonly #deps: SupervisionDeps;
   readonly #checks: MachineChecks;
   readonly #comparisons: Comparisons;
   readonly #running = new Set<string>();
   readonly #failed = new Map<string, FailedTrial & { readonly from: number }>();
   readonly #wanted = new Map<string, WantedComparison>();
 
-  constructor(parts: SupervisionParts, checks: MachineChecks, comparisons: Comparisons) {
-    this.#parts = parts;
+  constructor(deps: SupervisionDeps, checks: MachineChecks, comparisons: Comparisons) {
+    this.#deps = deps;
     this.#checks = checks;
     this.#comparisons = comparisons;
   }
@@ -51,9 +51,7 @@ export class VersionTrials {
   /** Why the migration from the version in force has failed. */
   failureOf(machine: string): string | undefined {
     const failed = this.#failed.get(machine);
-    return failed?.from === this.#parts.machine.find(machine)?.version
-      ? failed?.message
-      : undefined;
+    return failed?.from === this.#deps.machine.find(machine)?.version ? failed?.message : undefined;
   }
 
   /** Resolves with those of the versions that may come into force now. It never rejects. */
@@ -61,18 +59,18 @@ export class VersionTrials {
     const passed: MachineVersion[] = [];
     for (const version of versions) {
       const [name, to] = version;
-      const supervised = this.#parts.machine.find(name);
+      const supervised = this.#deps.machine.find(name);
       if (this.#waitsForKeys(name, to)) continue;
       if (supervised === undefined || (await this.#passes(supervised, to))) passed.push(version);
     }
-    return passed.filter(([name]) => this.#parts.machine.find(name)?.isTrusted !== false);
+    return passed.filter(([name]) => this.#deps.machine.find(name)?.isTrusted !== false);
   }
 
   /** True while this version has indexes or an outbox, and some member cannot read them. */
   #waitsForKeys(machine: string, version: number): boolean {
-    const { machineUpgrade, machineVersion } = this.#parts.node.status();
+    const { machineUpgrade, machineVersion } = this.#deps.node.status();
     if (machineVersion >= Math.max(KV_SINCE.indexes, KV_SINCE.outbox)) return false;
-    const copy = this.#parts.machine.definedPart(machine)?.createCopy();
+    const copy = this.#deps.machine.definedPart(machine)?.createCopy();
     copy?.beginAt?.(version);
     const hasOutbox = version === copy?.version && (copy.outbox?.length ?? 0) > 0;
     if (!hasOutbox && !hasIndexes(copy?.state)) return false;
@@ -83,17 +81,17 @@ export class VersionTrials {
       `version ${version} of the machine '${machine}' waits, because ${why}. ` +
       `That ${NEEDS_UPGRADE}`;
     if (machineUpgrade !== 'pending')
-      this.#parts.notices.once('warn', { machine, version }, message);
+      this.#deps.notices.once('warn', { machine, version }, message);
     return true;
   }
 
   async #passes(supervised: SupervisedMachine, to: number): Promise<boolean> {
-    const { clock, notices } = this.#parts;
+    const { clock, notices } = this.#deps;
     const { commands, name: machine, version: from } = supervised;
     if (!supervised.isTrusted || !this.#isCompared(supervised)) return false;
     const failed = this.#failed.get(machine);
     const isSame = failed?.commands === commands || clock.now() < (failed?.notBeforeMs ?? 0);
-    const { machineVersion: keysVersion } = this.#parts.node.status();
+    const { machineVersion: keysVersion } = this.#deps.node.status();
     if (failed?.from === from && failed.keysVersion === keysVersion && isSame) return false;
     const startMs = clock.now();
     this.#running.add(machine);
@@ -108,7 +106,7 @@ export class VersionTrials {
         `version ${to} has failed on a copy: ${messageOf(err)}. Correct migrate, or go back`;
       const notBeforeMs = clock.now() + Math.max(RETRY_MS, PAUSE_FACTOR * (clock.now() - startMs));
       this.#failed.set(machine, { from, message, commands, notBeforeMs, keysVersion });
-      this.#parts.wake();
+      this.#deps.wake();
       notices.tell('error', `trial ${machine}`, { err, machine, version: to }, message);
       return false;
     } finally {
@@ -118,7 +116,7 @@ export class VersionTrials {
 
   /** A member that has just come back may have the only proven state, so all have to report. */
   #isCompared({ name, provenance }: SupervisedMachine): boolean {
-    const { clock, node } = this.#parts;
+    const { clock, node } = this.#deps;
     if (provenance.isProven) return true;
     const { applied } = node.status();
     const wanted = this.#wanted.get(name);
@@ -133,7 +131,7 @@ export class VersionTrials {
 
   /** Does nothing if there is no room for a copy, or if the state cannot be copied. */
   async #migrateCopy(supervised: SupervisedMachine, to: number): Promise<void> {
-    const { clock, machine, node } = this.#parts;
+    const { clock, machine, node } = this.#deps;
     const copy = machine.definedPart(supervised.name)?.createCopy();
     if (copy?.tryMigration === undefined || machine.reachedQuota(supervised.name)) return;
     const captured = await supervised.capture('copy');

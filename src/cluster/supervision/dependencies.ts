@@ -1,4 +1,4 @@
-// What all parts of the supervision share.
+// What all classes of the supervision depend on. In this layer, a part is a machine in the log.
 import type { Clock, Logger } from '../../contracts/index.ts';
 import type { RaftNode } from '../../node/index.ts';
 import type { HandWrittenPart } from '../hand-written/hand-written-part.ts';
@@ -19,7 +19,7 @@ export interface MachineArchive {
   keepStore(): Promise<string>;
 }
 
-export interface SupervisionParts {
+export interface SupervisionDeps {
   /** The id of this member. */
   readonly self: string;
   readonly node: SupervisedNode;
