@@ -1,5 +1,7 @@
 // Runs one plan on whole clusters of the testkit, acts as their operator, and judges the result.
+
 import { isDeepStrictEqual } from 'node:util';
+import { needsItsCode } from '../../src/cluster/rules/index.ts';
 import { loadChecksum } from '../../src/lib/checksum.ts';
 import { ClusterRun, type WorkloadContext } from '../../src/testkit/cluster/cluster-run.ts';
 import { RUN_LIMIT_MS } from '../../src/testkit/cluster/simulate-cluster.ts';
@@ -121,8 +123,8 @@ class ReleasesTrial {
       );
       for (const [name] of isWatched ? [] : wrong) {
         const machines = members.flatMap(({ member }) => member.machine.find(name) ?? []);
-        const isExposed = machines.some(({ isStandIn }) => isStandIn);
-        if (isExposed && !machines.some(({ needsItsCode }) => needsItsCode))
+        const isExposed = machines.some(({ condition }) => condition.isStandIn);
+        if (isExposed && !machines.some(({ condition }) => needsItsCode(condition)))
           this.#unwatched.add(name);
       }
     }
@@ -191,7 +193,7 @@ class ReleasesTrial {
     if (typeof read !== 'string' || !advises(/coxswain resolve/)) return read;
     this.#count(`operator: resolve for ${story}`);
     this.#chosen.add(name);
-    const dispute = run.world.running.get('a')?.backend?.member.supervisor?.disputeOf(name);
+    const dispute = run.world.running.get('a')?.backend?.member.supervisor?.guards?.disputeOf(name);
     const { sides = [] } = (await dispute?.describe({})) ?? {};
     const [member = ''] = sides[Math.floor(run.random() * sides.length)]?.members ?? [];
     await dispute?.keep(member, {});

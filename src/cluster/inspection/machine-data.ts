@@ -122,7 +122,7 @@ export class MachineData implements ServedData {
       const { isSound, ...position } = await this.#look(async (contents, supervised) => {
         const { repairs } = supervised;
         await this.#inTurns(view.capture(contents), true);
-        return { isSound: () => supervised.isTrusted && supervised.repairs === repairs };
+        return { isSound: () => supervised.may.answer && supervised.repairs === repairs };
       });
       let chunk = '';
       for (const piece of view.pieces(position, this.#parts.machine.wallOffsetMs)) {

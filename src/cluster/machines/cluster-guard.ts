@@ -4,13 +4,14 @@ import type { Quota } from '../../contracts/index.ts';
 import type { MachineGuard } from '../../machines/abilities/index.ts';
 import { beginsCustomCall, headBytesOfCall, isCustomCall } from './commands.ts';
 
-type Answers = 'reasons' | 'recalled' | 'refusalOf';
+type Answers = 'reasons' | 'refusalOf';
 
 export interface GuardDeps extends Pick<MachineGuard, 'progressMs' | 'snapshotObstacle'> {
   readonly isComparable: boolean;
   readonly observer:
     | (Pick<MachineGuard, Answers> & {
         waiting: MachineGuard['waitingVersions'];
+        readonly guards: Pick<MachineGuard, 'recalled'> | undefined;
         readonly states: Pick<MachineGuard, 'removalObstacle'>;
       })
     | undefined;
@@ -32,7 +33,7 @@ export function guardOf(machine: GuardDeps): MachineGuard {
     headBytes: headBytesOfCall,
     quotaOf: (command) => machine.reachedQuota(nameIn(command)),
     refusalOf: (command) => machine.observer?.refusalOf(command),
-    recalled: (kept, term) => machine.observer?.recalled(kept, term),
+    recalled: (kept, term) => machine.observer?.guards?.recalled(kept, term),
     removalObstacle: (departure) => machine.observer?.states.removalObstacle(departure),
     maxUnapplied: (command) => machine.maxUnapplied(nameIn(command)),
   };

@@ -57,23 +57,25 @@ import { processGauge } from './process-gauge.ts';
 import { requireMachines } from './require-machine.ts';
 import type { SupervisedMachine } from './supervised-machine.ts';
 
+/** What the state machine asks of the guards. `../rerun/rerun-guards.ts` describes each member. */
+export interface EntryGuards extends Pick<MachineGuard, 'recalled'> {
+  readonly snapshotHold: CoxswainError | undefined;
+  answersIn(machine: string, term: number): boolean;
+  defersTicks(): boolean;
+  restoring(): Promise<void>;
+}
+
 export interface ClusterObserver extends MachineObserver<SupervisedMachine> {
   /** Machines have come into force, were raised, or were restored from a snapshot. */
   changed(how: 'raised' | 'restored', index: number): void;
-  /** A snapshot replaces the states once this has resolved. */
-  restoring(): Promise<void>;
   apply(command: SupervisionCommand, context: ApplyContext): void;
-  /** Why no snapshot may replace the log, apart from the reasons of the parts. */
-  readonly snapshotHold: CoxswainError | undefined;
+  readonly guards: EntryGuards | undefined;
   readonly states: Pick<MachineGuard, 'removalObstacle'>;
   reasons(): readonly GuardReason[];
   waiting(): readonly WaitingVersion[];
   refusalOf(command: unknown): CoxswainError | undefined;
-  readonly recalled: MachineGuard['recalled'];
   /** True until this leader has applied the entries of its predecessors. */
   isBehind(): boolean;
-  /** True for a moment before a migration or a handover, in which no timer should fire. */
-  defersTicks(): boolean;
 }
 
 export interface ClusterMachineOptions {
@@ -190,7 +192,10 @@ export class ClusterMachine
     this.wallOffsetMs = (context.wallMs ?? context.timeMs) - context.timeMs;
     if (command?.type === 'machine') return this.#partOf(command).apply(command, context);
     if (command?.type === 'hold-timers' && context.machineVersion >= KV_SINCE.standIns) {
-      return this.find(command.machine)?.timers.hold(command.isHeld === true);
+      return this.find(command.machine)?.note({
+        type: 'timers-held',
+        isHeld: command.isHeld === true,
+      });
     }
     if (command?.type === 'raise-machines' && areVersions(command.versions)) {
       return this.#raise(command.versions, context);
@@ -218,7 +223,7 @@ export class ClusterMachine
       if (ms !== undefined && (first === undefined || ms < first)) first = ms;
     }
     // A tick goes to all parts, whichever has asked for it.
-    return first !== undefined && this.observer?.defersTicks() ? undefined : first;
+    return first !== undefined && this.observer?.guards?.defersTicks() ? undefined : first;
   }
 
   tick(context: ApplyContext): Eventually<void> {
@@ -279,7 +284,7 @@ export class ClusterMachine
       const obstacle = part.snapshotObstacle();
       if (obstacle !== undefined) return obstacle;
     }
-    return this.observer?.snapshotHold;
+    return this.observer?.guards?.snapshotHold;
   }
 
   snapshot(): Eventually<SnapshotSource> {
@@ -385,7 +390,7 @@ export class ClusterMachine
     meta: SnapshotMeta,
     isIncremental: boolean,
   ): Promise<void> {
-    if (!isIncremental) await this.observer?.restoring();
+    if (!isIncremental) await this.observer?.guards?.restoring();
     this.#keysVersion = meta.machineVersion;
     this.changes.reportAll();
     await readSnapshot(this.#progressing(all), {

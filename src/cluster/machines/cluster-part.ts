@@ -81,6 +81,8 @@ export interface MachinePart extends ClusterPart<CustomCall, CustomCall> {
   /** The newest version in this code. */
   readonly supported: MachineVersion;
   readonly inForce: MachineVersion | undefined;
+  /** True if every member runs the user's code on each entry, which needs `../rerun`. */
+  readonly rerunsCommands: boolean;
   /** The caller has checked that this code supports the version. A lower one has no effect. */
   raise(to: MachineVersion, context: ApplyContext): void;
   /** A snapshot with this version is about to be restored. Undefined if it lacks the machine. */

@@ -63,7 +63,7 @@ export interface MachineChunk {
   readonly provenance?: Provenance;
 }
 
-/** `timer-gate.ts` says what it does. */
+/** `../rules/machine-status.ts` says what it does. */
 export interface HoldTimers {
   readonly type: 'hold-timers';
   readonly machine: string;

@@ -35,7 +35,8 @@ import { MachineContext } from './machine-context.ts';
 import { sizeOf } from './machine-quota.ts';
 import { SupervisedMachine, type SupervisedMachineDeps } from './supervised-machine.ts';
 
-export interface DefinedPartDeps extends Omit<SupervisedMachineDeps, 'code' | 'counts'> {
+export interface DefinedPartDeps
+  extends Omit<SupervisedMachineDeps, 'code' | 'counts' | 'rerunsCommands'> {
   /** The id of this member. */
   readonly self: string;
   readonly quotasOf: (supervised: SupervisedMachine) => readonly Quota[];
@@ -52,7 +53,7 @@ export class DefinedPart implements MachinePart {
   /** Undefined until it is in force. */
   supervised: SupervisedMachine | undefined;
   readonly #definition: AnyDefinedMachine;
-  readonly #deps: DefinedPartDeps & SupervisedMachineDeps;
+  readonly #deps: DefinedPartDeps & Pick<SupervisedMachineDeps, 'code' | 'counts'>;
 
   /** Throws ERR_INVALID_OPTION for a machine whose first state is not accepted. */
   constructor(name: string, definition: AnyDefinedMachine, deps: DefinedPartDeps) {
@@ -63,6 +64,10 @@ export class DefinedPart implements MachinePart {
     this.returnsCopies = sample.returnsCopies === true;
     this.#definition = definition;
     this.#deps = { ...deps, code: this.code, counts: new CallCounts(deps.clock) };
+  }
+
+  get rerunsCommands(): boolean {
+    return true;
   }
 
   get inForce(): MachineVersion | undefined {
@@ -84,8 +89,8 @@ export class DefinedPart implements MachinePart {
   }
 
   nextDeadlineMs(): number | undefined {
-    const { machine, suspension, timers } = this.#running;
-    return suspension === undefined && !timers.isShut ? machine.nextDeadlineMs?.() : undefined;
+    const { condition, machine, may } = this.#running;
+    return may.fireTimers && !condition.refusesTicks ? machine.nextDeadlineMs?.() : undefined;
   }
 
   tick(context: ApplyContext): void {
@@ -93,8 +98,8 @@ export class DefinedPart implements MachinePart {
   }
 
   ownCommand({ members }: OwnCommandContext): CustomCall | undefined {
-    const { isBusy, isTrusted, machine, version } = this.#running;
-    if (isBusy || !isTrusted) return undefined;
+    const { isBusy, machine, may, version } = this.#running;
+    if (isBusy || !may.answer) return undefined;
     const call = machine.ownCommand?.({ machineVersion: version, members }) as MachineCall;
     return call === undefined ? undefined : { type: 'machine', machine: this.name, call };
   }
@@ -118,10 +123,10 @@ export class DefinedPart implements MachinePart {
   }
 
   snapshotObstacle(): CoxswainError | undefined {
-    const { dispute, isOutvoted, measured, name, suspension } = this.#running;
+    const { fault, may, measured, name } = this.#running;
     const unsaved = measured?.fault && `the machine '${name}' cannot be saved: ${measured.fault}`;
-    const why = (suspension ?? dispute)?.message ?? unsaved;
-    if (!why && !isOutvoted) return undefined;
+    const why = fault?.message ?? unsaved;
+    if (!why && may.snapshot) return undefined;
     const message = `no snapshot can be taken, because ${why || `the machine '${name}' differs`}`;
     const details = { outcome: 'not-applied', retryable: !why } as const;
     return new CoxswainError('ERR_STATE_MACHINE', message, details);
@@ -134,12 +139,12 @@ export class DefinedPart implements MachinePart {
     const notes = {
       member: this.#deps.self,
       provenance: FIRST_PROVENANCE,
-      timerTerm: this.#running.timers.term,
+      timerTerm: this.#running.condition.timerTerm,
     };
     async function* source(): AsyncIterable<Uint8Array> {
       const captured = await capture;
       if (captured === undefined || captured.fault !== undefined) throw new SnapshotDeferred();
-      notes.provenance = captured.provenance;
+      notes.provenance = captured.provenance ?? FIRST_PROVENANCE;
       yield* captured.chunks;
     }
     return { source: source(), notes: () => notes };
@@ -148,8 +153,8 @@ export class DefinedPart implements MachinePart {
   restoreNotes({ member, provenance, timerTerm }: MachineNotes): void {
     const { self } = this.#deps;
     const copyOf = provenance.copyOf ?? (member === self ? undefined : member);
-    this.#running.provenance.update(() => ({ ...provenance, copyOf }));
-    this.#running.timers.term = timerTerm;
+    this.#running.record?.provenance.update(() => ({ ...provenance, copyOf }));
+    this.#running.note({ type: 'timers-restored', term: timerTerm });
   }
 
   /** Creates another instance, which the cluster does not run. */
@@ -163,7 +168,7 @@ export class DefinedPart implements MachinePart {
     // The old state is dropped first, so that it need not fit beside the new one.
     if (version === 0) this.supervised = undefined;
     else if (!canAdd) this.supervised = this.#create(0);
-    if (this.supervised !== undefined) this.supervised.version = version;
+    this.supervised?.activate(version);
   }
 
   restore({ chunks, isIncremental, meta }: RestoredPart): unknown {
@@ -172,7 +177,7 @@ export class DefinedPart implements MachinePart {
     const hasSlices = machine.capture !== undefined;
     // An incremental snapshot may begin in a version that its later parts have left behind.
     if (meta.hasMore !== true && this.#isDeleted(machineVersion)) {
-      if (running.suspension !== undefined) return undefined;
+      if (running.status === 'suspended') return undefined;
       return running.suspend(deletedTooEarly('the snapshot', machineVersion), meta.index);
     }
     // Each part of a snapshot has the whole state of a machine without slices.
@@ -187,8 +192,8 @@ export class DefinedPart implements MachinePart {
     const isNew = this.supervised === undefined;
     this.supervised ??= this.#create(context.index);
     const running = this.supervised;
-    running.version = version;
-    running.timers.hold(false);
+    running.activate(version);
+    running.note({ type: 'timers-held', isHeld: false });
     const begin = () => {
       running.machine.beginAt?.(version);
       return running.machine.state;
@@ -204,13 +209,13 @@ export class DefinedPart implements MachinePart {
 
   stats(): MachineStats {
     const { name, supervised } = this;
-    const { dispute, machine, measured, suspension, version = 0 } = supervised ?? {};
+    const { fault, machine, measured, version = 0 } = supervised ?? {};
     const isMeasured = measured !== undefined && measured.digest !== 'failed';
     return {
       name,
       isHandWritten: false,
       state: stateOf(supervised),
-      fault: (suspension ?? dispute)?.message ?? measured?.fault,
+      fault: fault?.message ?? measured?.fault,
       version,
       codeVersion: this.#definition.version,
       bytes: isMeasured ? this.bytes : undefined,
@@ -245,13 +250,16 @@ export class DefinedPart implements MachinePart {
   #create(from: number): SupervisedMachine {
     const machine = this.createCopy();
     machine.memberStarted?.();
-    return new SupervisedMachine(this.name, machine, from, this.#deps);
+    return new SupervisedMachine(this.name, machine, from, {
+      ...this.#deps,
+      rerunsCommands: this.rerunsCommands,
+    });
   }
 }
 
 function stateOf(supervised: SupervisedMachine | undefined): MachineStats['state'] {
   if (supervised === undefined) return 'waiting';
-  if ((supervised.suspension ?? supervised.dispute) !== undefined) return 'suspended';
-  if (supervised.isOutvoted) return 'outvoted';
+  if (supervised.fault !== undefined) return 'suspended';
+  if (!supervised.may.answer) return 'outvoted';
   return supervised.measured?.fault === undefined ? 'ok' : 'unsaved';
 }

@@ -38,8 +38,8 @@ export async function lookAtMachine<T>(
     if (supervised === undefined || supervised !== machine.find(name)) continue;
     return supervised.betweenSteps(() => {
       if (signal.aborted) throw wasClosed('the member');
-      if (!supervised.isTrusted) throw supervised.distrust();
-      if (supervised.isStandIn && !supervised.provenance.isProven) throw unproven(supervised);
+      if (!supervised.may.answer) throw supervised.distrust();
+      if (!supervised.may.beRead) throw unproven(supervised);
       return look(supervised);
     });
   }

@@ -1,12 +1,12 @@
 // What a `SupervisedMachine`, here `M`, tells and asks the one who watches over it.
 import type { CoxswainError } from '../../errors.ts';
+import type { CallKind } from '../rerun/outcomes.ts';
 import type { FiredStep } from './index-builds.ts';
-import type { CallKind } from './outcomes.ts';
 
 /** The methods are called while the node applies an entry, so they must not call the node. */
 export interface MachineObserver<M> {
-  /** True if callers get, or have got, the results that this code gives for entries of the term. */
-  answersIn(machine: string, term: number): boolean;
+  /** `../rerun/rerun-guards.ts` has the whole interface. */
+  readonly guards: { answersIn(machine: string, term: number): boolean } | undefined;
   /** A command or a query is about to run, or a function without a caller has run. */
   called(supervised: M, kind: CallKind | 'query', name: string, index: number): void;
   /** A function without a caller has thrown. */

@@ -125,8 +125,7 @@ export class MachineQuota {
 
   #isDue(supervised: SupervisedMachine, all: readonly SupervisedMachine[]): boolean {
     const { commands, measured } = supervised;
-    if (supervised.isBusy || supervised.suspension !== undefined || commands === measured?.commands)
-      return false;
+    if (supervised.isBusy || !supervised.may.apply || commands === measured?.commands) return false;
     if (measured === undefined) return true;
     if (commands >= 2 * measured.commands && measured.items <= CHEAP_ITEMS) return true;
     const growth = this.#growthOf(supervised, all);

@@ -1,12 +1,6 @@
 // One instance of a defined machine on one member. Whatever goes wrong in it stays here.
 //
-//   sound ── a comparison goes against it ──▶ outvoted: applies commands, but gives no result
-//     │ ▲                                        │
-//     │ └──── it receives another's state ◀──────┤
-//     └── a command or a migration fails ───▶ suspended: applies nothing
-//
-// It also gives no results while it is disputed, and while it is not proven after a stand-in has
-// differed (`../rules/comparison.ts`).
+// `../rules/machine-status.ts` decides what it may do, from the events that `note` is given.
 //
 // A large state is encoded in slices, and must not change meanwhile. So commands, queries and the
 // rest hold a mutex. Only those for this machine wait, until the log brings one of them.
@@ -34,12 +28,21 @@ import {
   valueOfReply,
   withheld,
 } from '../../machines/defined/index.ts';
+import { StepRecord } from '../rerun/step-record.ts';
 import {
+  after,
   afterRepair,
   type CodePrints,
+  FIRST_CONDITION,
   FIRST_PROVENANCE,
-  isStandInFor,
+  lacksItsCode,
+  type MachineCondition,
+  type MachineStatus,
+  PERMISSIONS,
+  type Permissions,
   type Provenance,
+  type StatusEvent,
+  statusOf,
 } from '../rules/index.ts';
 import type { CallCounts } from './call-counts.ts';
 import { type CapturedState, captureState, captureWhole, type Instance } from './capture-state.ts';
@@ -47,10 +50,7 @@ import { IndexBuilds } from './index-builds.ts';
 import type { MachineContext } from './machine-context.ts';
 import type { MachineObserver } from './machine-observer.ts';
 import { Mutex } from './mutex.ts';
-import { Outcomes } from './outcomes.ts';
-import { ProvenanceRecord } from './provenance-record.ts';
 import type { ReceivedState } from './received-state.ts';
-import { TimerGate } from './timer-gate.ts';
 
 export interface SupervisedMachineDeps {
   readonly clock: Pick<Clock, 'now' | 'soon'>;
@@ -63,6 +63,7 @@ export interface SupervisedMachineDeps {
   /** The counts of a machine outlast its `SupervisedMachine`, which a snapshot replaces. */
   readonly counts: CallCounts;
   readonly code: CodePrints | undefined;
+  readonly rerunsCommands: boolean;
   /** True: a small state is encoded after every command, to find what cannot be saved. */
   readonly checksEachCommand: boolean;
 }
@@ -77,7 +78,7 @@ export interface Measurement extends Omit<CapturedState, 'chunks'> {
 }
 
 export interface TracedState extends CapturedState {
-  readonly provenance: Provenance;
+  readonly provenance: Provenance | undefined;
 }
 
 /** A change of the state. It is repeated on a state that was received from an earlier entry. */
@@ -93,15 +94,9 @@ const FIRED: MachineReply = [RETURNED, undefined];
 export class SupervisedMachine {
   readonly name: string;
   readonly machine: Instance;
-  readonly outcomes: Outcomes;
   readonly counts: CallCounts;
-  readonly provenance: ProvenanceRecord;
-  readonly timers: TimerGate = new TimerGate();
-  /** The version in force. */
-  version: number;
-  suspension: CoxswainError | undefined;
-  /** Is set while the operator has to choose between two states. Commands are still applied. */
-  dispute: CoxswainError | undefined;
+  /** Exists if every member runs its commands (`../rerun/rerun-guards.ts`). */
+  readonly record: StepRecord | undefined;
   /** How often it has kept a result from its caller. */
   withheld = 0;
   /** The number of changes and of queries so far. */
@@ -113,9 +108,8 @@ export class SupervisedMachine {
   readonly #deps: SupervisedMachineDeps;
   readonly #mutex = new Mutex();
   readonly #builds = new IndexBuilds();
-  #isOutvoted = false;
-  /** The last answer of `#isStandInFor`, which each command needs. */
-  #standsIn = { version: 0, isStandIn: false };
+  #condition: MachineCondition<CoxswainError> = FIRST_CONDITION;
+  #may: Permissions = PERMISSIONS.sound;
   /** The steps since the entry whose state this member is receiving. */
   #missed: LoggedStep[] | undefined;
   /** True while it repeats those steps, whose outcomes were reported before. */
@@ -127,10 +121,10 @@ export class SupervisedMachine {
   constructor(name: string, machine: Instance, from: number, deps: SupervisedMachineDeps) {
     this.name = name;
     this.machine = machine;
-    this.version = 0;
-    this.outcomes = new Outcomes(from);
     this.counts = deps.counts;
-    this.provenance = new ProvenanceRecord(deps.code);
+    const proven = (isProven: boolean, differedIn: number) =>
+      this.note({ type: 'provenance', isProven, differedIn });
+    this.record = deps.rerunsCommands ? new StepRecord(deps.code, from, proven) : undefined;
     this.#deps = deps;
     if (!('runner' in machine)) return;
     machine.runner = {
@@ -148,32 +142,43 @@ export class SupervisedMachine {
     return this.#deps.birth();
   }
 
-  get isStandIn(): boolean {
-    return this.#isStandInFor(this.version);
+  get condition(): MachineCondition<CoxswainError> {
+    return this.#condition;
   }
 
-  /** True once a stand-in has differed from the code of the version in force. */
-  get needsItsCode(): boolean {
-    return this.provenance.differedIn === this.version;
+  get status(): MachineStatus {
+    return statusOf(this.#condition);
   }
 
-  get isOutvoted(): boolean {
-    const { differedIn, isProven } = this.provenance;
-    return this.#isOutvoted || (differedIn > 0 && !isProven);
+  get may(): Permissions {
+    return this.#may;
   }
 
-  set isOutvoted(isOutvoted: boolean) {
-    if (isOutvoted !== this.#isOutvoted) this.#deps.changed(this.name);
-    this.#isOutvoted = isOutvoted;
+  /** The active version. */
+  get version(): number {
+    return this.#condition.version;
   }
 
-  get isTrusted(): boolean {
-    return this.suspension === undefined && this.dispute === undefined && !this.isOutvoted;
+  /** Why it is suspended, or disputed. */
+  get fault(): CoxswainError | undefined {
+    return this.#condition.suspension ?? this.#condition.dispute;
+  }
+
+  /** The only way to change its condition. */
+  note(event: StatusEvent<CoxswainError>): void {
+    const next = after(this.#condition, event);
+    if (next.hasLost !== this.#condition.hasLost) this.#deps.changed(this.name);
+    this.#condition = next;
+    this.#may = PERMISSIONS[statusOf(next)];
+  }
+
+  activate(version: number): void {
+    this.note({ type: 'version', version, isStandIn: this.record?.isStandInFor(version) === true });
   }
 
   apply(call: MachineCall, context: MachineContext): MachineReply | Promise<MachineReply> {
     this.#deps.changed(this.name);
-    this.timers.called(context.term);
+    if (this.#condition.timerTerm !== undefined) this.note({ type: 'called', term: context.term });
     return this.#mutex.run(() => this.#apply(call, context));
   }
 
@@ -185,7 +190,9 @@ export class SupervisedMachine {
 
   /** A tick for a lease or another machine is no change, unless the state is being replaced. */
   tick(context: MachineContext): void {
-    if (this.machine.tick === undefined || !this.timers.admitsTick(context.term)) return;
+    if (this.machine.tick === undefined) return;
+    this.note({ type: 'ticked', term: context.term });
+    if (this.#condition.refusesTicks) return;
     // The entry counts as applied before it gets the mutex, so no earlier result may be used again.
     if (this.#mutex.isBusy) this.#deps.changed(this.name);
     void this.#mutex.run(() => {
@@ -198,11 +205,11 @@ export class SupervisedMachine {
     });
   }
 
-  /** Throws ERR_DIVERGED or ERR_STATE_MACHINE unless the machine is trusted. */
+  /** Throws ERR_DIVERGED or ERR_STATE_MACHINE unless the machine may answer. */
   query(call: MachineCall): MachineReply | Promise<MachineReply> {
     if (isBuiltIn(call) && kindOfCall(call) !== 'outlook') return this.#describe(call);
     return this.#mutex.run(() => {
-      if (!this.isTrusted) throw this.#deps.observer()?.failureOf(this) ?? this.distrust();
+      if (!this.#may.answer) throw this.#deps.observer()?.failureOf(this) ?? this.distrust();
       if (isBuiltIn(call)) return this.machine.query(call);
       this.queries++;
       this.#deps.observer()?.called(this, 'query', nameOfCall(call), 0);
@@ -215,8 +222,7 @@ export class SupervisedMachine {
   /** Answers a query that a stand-in has sent through the log. It is no change. */
   answer(call: MachineCall): MachineReply | Promise<MachineReply> {
     const ask = () => {
-      const mayAnswer = this.isTrusted && !(this.isStandIn && this.needsItsCode);
-      if (!mayAnswer) return withheld(this.distrust().message);
+      if (!this.#may.answerLogged) return withheld(this.distrust().message);
       this.queries++;
       try {
         return this.#explained(this.machine.query(call));
@@ -234,11 +240,12 @@ export class SupervisedMachine {
 
   /** The error for a call that this member cannot answer. */
   distrust(): CoxswainError {
-    if (this.dispute !== undefined) return this.dispute;
-    if (this.isStandIn && this.needsItsCode) return lacksPrevious(this);
-    const why = this.suspension?.message ?? `the machine '${this.name}' differs on this member`;
+    const { dispute, suspension } = this.#condition;
+    if (dispute !== undefined) return dispute;
+    if (lacksItsCode(this.#condition)) return lacksPrevious(this);
+    const why = suspension?.message ?? `the machine '${this.name}' differs on this member`;
     const message = `${why}. It gives no results here until it is repaired`;
-    const details = { outcome: 'not-applied', retryable: true, cause: this.suspension } as const;
+    const details = { outcome: 'not-applied', retryable: true, cause: suspension } as const;
     return new CoxswainError('ERR_DIVERGED', message, details);
   }
 
@@ -250,8 +257,8 @@ export class SupervisedMachine {
     what: CapturePurpose | 'whole',
   ): TracedState | undefined | Promise<TracedState | undefined> {
     return this.#mutex.run(() => {
-      if (this.suspension !== undefined) return undefined;
-      const provenance = this.provenance.read();
+      if (!this.#may.apply) return undefined;
+      const provenance = this.record?.provenance.read();
       const traced = andThen(this.#encode(what), (captured) => ({ ...captured, provenance }));
       return traced as TracedState | Promise<TracedState>;
     });
@@ -260,8 +267,9 @@ export class SupervisedMachine {
   suspend(cause: unknown, index: number): void {
     const text = messageOf(cause);
     const message = `the machine '${this.name}' is suspended since entry ${index}: ${text}`;
-    this.suspension = new CoxswainError('ERR_STATE_MACHINE', message, { cause, index });
-    this.#deps.observer()?.suspended(this, this.suspension);
+    const fault = new CoxswainError('ERR_STATE_MACHINE', message, { cause, index });
+    this.note({ type: 'suspended', fault });
+    this.#deps.observer()?.suspended(this, fault);
   }
 
   /** Its state was replaced by that of a snapshot. */
@@ -297,9 +305,9 @@ export class SupervisedMachine {
       const missed = this.#missed ?? [];
       this.#missed = undefined;
       lost(await captureState(this.machine, 'copy', this.#deps));
-      this.suspension = undefined;
+      this.note({ type: 'replacing' });
       this.commands++;
-      this.provenance.update((before) => afterRepair(origin, before));
+      this.record?.provenance.update((before) => afterRepair(origin, before));
       try {
         await received.restore(context, () => this.#nextTurn());
       } catch (cause) {
@@ -312,9 +320,9 @@ export class SupervisedMachine {
         this.#isRepeating = false;
         if (at % STEPS_PER_TURN === STEPS_PER_TURN - 1) await this.#nextTurn();
       }
-      this.isOutvoted = false;
+      this.note({ type: 'won' });
     };
-    this.outcomes.spoil();
+    this.record?.outcomes.spoil();
     this.repairs++;
     this.#deps.changed(this.name);
     return this.#mutex.run(task) as Promise<void>;
@@ -331,27 +339,27 @@ export class SupervisedMachine {
 
   #answer(name: string, call: MachineCall, reply: Taken, context: MachineContext): MachineReply {
     if (reply !== undefined) {
-      this.outcomes.add(name, context.index, reply);
+      this.record?.outcomes.add(name, context.index, reply);
       this.counts.add('command', name, reply);
     }
     this.#checkIfSmall();
-    if (reply === undefined || !this.isTrusted) {
+    if (reply === undefined || !this.#may.answer) {
       this.withheld++;
       return withheld(this.distrust().message);
     }
-    const hasLed = this.#deps.observer()?.answersIn(this.name, context.term) === true;
+    const hasLed = this.#deps.observer()?.guards?.answersIn(this.name, context.term) === true;
     if (hasLed && (!isBuiltIn(call) || kindOfCall(call) === 'patch'))
-      this.provenance.answered(context);
+      this.record?.provenance.answered(context);
     return this.#explained(reply);
   }
 
   #fired(kind: FiredKind, name: string, index: number, failure: StepFailure | undefined): void {
-    this.#ranCode(this.#entry as MachineContext);
+    this.record?.ranCode(this.#entry as MachineContext);
     this.#builds.fired(kind, name);
     if (this.#isRepeating) return;
     const observer = this.#deps.observer();
     const reply = failure ? replyToError(failure.error, false) : FIRED;
-    this.outcomes.add(name, index, reply, kind);
+    this.record?.outcomes.add(name, index, reply, kind);
     this.counts.add(kind, name, reply);
     observer?.called(this, kind, name, index);
     if (failure !== undefined) observer?.stepFailed(this, { kind, name }, index, failure.error);
@@ -369,12 +377,12 @@ export class SupervisedMachine {
   #take(step: Step, context: MachineContext, runsCode: boolean = true): Taken | Promise<Taken> {
     this.#missed?.push([step, context, runsCode]);
     this.commands++;
-    if (this.suspension !== undefined) return undefined;
+    if (!this.#may.apply) return undefined;
     this.#entry = context;
-    if (runsCode) this.#ranCode(context);
+    if (runsCode) this.record?.ranCode(context);
     try {
       const reply = this.#builds.run(context.keysVersion, step, context);
-      if (runsCode && reply && kindOfReply(reply) === THREW) this.provenance.threw(context);
+      if (runsCode && reply && kindOfReply(reply) === THREW) this.record?.provenance.threw(context);
       return this.#builds.isPending ? this.#afterBuilds(reply, context.index) : reply;
     } catch (cause) {
       this.#builds.cancel();
@@ -397,18 +405,6 @@ export class SupervisedMachine {
       this.suspend(cause, index);
       return undefined;
     }
-  }
-
-  #ranCode(context: MachineContext): void {
-    this.provenance.stepped(context, this.#isStandInFor(context.machineVersion));
-  }
-
-  #isStandInFor(version: number): boolean {
-    if (version !== this.#standsIn.version) {
-      const { code } = this.#deps;
-      this.#standsIn = { version, isStandIn: code !== undefined && isStandInFor(code, version) };
-    }
-    return this.#standsIn.isStandIn;
   }
 
   #encode(what: CapturePurpose | 'whole'): CapturedState | Promise<CapturedState> {

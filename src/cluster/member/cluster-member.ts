@@ -208,7 +208,7 @@ export class ClusterMember {
           await this.proposer.closeSessions();
           return this.supervisor?.prepareHandover().finally(() => this.#supervising.abort());
         },
-        afterHandover: () => this.supervisor?.close(),
+        afterHandover: () => this.supervisor?.guards?.close(),
       });
     };
     await closeLast().catch(logged);
@@ -265,7 +265,7 @@ export class ClusterMember {
       if (query?.type !== 'machine') return read(query, options);
       const timed = { ...options, timeoutMs: options?.timeoutMs ?? requestTimeoutMs };
       const readHere = (left: ReadOptions) => read(query, left);
-      const elsewhere = () => supervisor.readElsewhere(query, timed, readHere);
+      const elsewhere = () => supervisor.guards?.readElsewhere(query, timed, readHere);
       // A member that has just started learns only during the read who else runs.
       return elsewhere() ?? read(query, options).then((answer) => elsewhere() ?? answer);
     };

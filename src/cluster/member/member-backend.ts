@@ -217,7 +217,7 @@ export class MemberBackend implements Backend {
       this.#callers,
       (name) => ({
         data: this.data.get(name),
-        dispute: () => this.member.supervisor?.disputeOf(name),
+        dispute: () => this.member.supervisor?.guards?.disputeOf(name),
       }),
     );
     const { feed: machine, logger } = this;

@@ -5,7 +5,7 @@ import type { Announcement } from '../rules/index.ts';
 
 export interface MachineSupervision {
   /** For the announcement. */
-  served(): readonly string[];
+  readonly guards: { served(): readonly string[] } | undefined;
   /** Resolves with those of the versions that this leader may bring into force now. */
   vet(versions: MachineVersions): Promise<MachineVersions>;
 }

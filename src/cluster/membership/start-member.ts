@@ -89,7 +89,7 @@ async function openListed<N extends ListedNode>(
     startsEmpty: isEmpty && how === 'join',
     refused: (reason) => options.logger.warn({}, `the leader refuses this member: ${reason}`),
     announce: (identity) => {
-      const serves = options.supervision?.()?.served() ?? [];
+      const serves = options.supervision?.()?.guards?.served() ?? [];
       return node && { ...announcementOf(node, identity), birth: birth(), machines, code, serves };
     },
     changed: wakeup.wake,

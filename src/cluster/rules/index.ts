@@ -22,6 +22,20 @@ export {
 export { compareStates, type StateVerdict } from './comparison.ts';
 export { type LeaderView, type MemberRecord, type MembersStep, planMembers } from './growth.ts';
 export { findBetterLeader } from './leader-choice.ts';
+export {
+  after,
+  eventsOfVerdict,
+  FIRST_CONDITION,
+  isOutvoted,
+  lacksItsCode,
+  type MachineCondition,
+  type MachineStatus,
+  needsItsCode,
+  PERMISSIONS,
+  type Permissions,
+  type StatusEvent,
+  statusOf,
+} from './machine-status.ts';
 export { planVersions, versionIn } from './machine-versions.ts';
 export {
   afterRepair,

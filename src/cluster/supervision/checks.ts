@@ -11,9 +11,9 @@ import { pause } from '../../host/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { CheckMachines } from '../machines/commands.ts';
 import { sizeOf } from '../machines/machine-quota.ts';
-import type { OutcomeWindow } from '../machines/outcomes.ts';
 import type { Measurement, SupervisedMachine } from '../machines/supervised-machine.ts';
-import type { MachineReport } from '../rules/index.ts';
+import type { OutcomeWindow } from '../rerun/outcomes.ts';
+import { isOutvoted, type MachineReport } from '../rules/index.ts';
 import { NEVER, PAUSE_FACTOR, type SupervisionDeps } from './dependencies.ts';
 
 /** This member's report about one machine, with what it knows besides. */
@@ -34,6 +34,7 @@ const RESEND_MS = 200;
 /** A state of up to this size is encoded in a few tens of ms. */
 const SMALL_ITEMS = 100_000;
 const SMALL_BYTES = 16 * 1024 * 1024;
+const NO_OUTCOMES: OutcomeWindow = { from: 0, outcomes: 0, each: new Uint8Array(0), commands: [] };
 
 export class MachineChecks {
   readonly #deps: SupervisionDeps;
@@ -127,7 +128,7 @@ export class MachineChecks {
       }
       // A replay of many checks would repeat the digests of hours.
       const isCheap = isSmall(supervised.measured);
-      const { commands, ...window } = supervised.outcomes.take(index);
+      const { commands, ...window } = supervised.record?.outcomes.take(index) ?? NO_OUTCOMES;
       const report = reportOn(supervised, window, isAsked && (!isHistory || isCheap));
       const local: LocalReport = { name: supervised.name, from: window.from, commands, report };
       void report.then((known) => Object.assign(local, { known }));
@@ -171,14 +172,9 @@ export class MachineChecks {
 }
 
 /** True if a query may have changed this state, and it is cheap to find that out. */
-export function isWorthALook({
-  commands,
-  isTrusted,
-  measured,
-  queries,
-}: SupervisedMachine): boolean {
+export function isWorthALook({ commands, may, measured, queries }: SupervisedMachine): boolean {
   const isQueried = measured?.commands === commands && measured.queries < queries;
-  return isQueried && isSmall(measured) && isTrusted;
+  return isQueried && isSmall(measured) && may.answer;
 }
 
 function isSmall(measured: Measurement | undefined): boolean {
@@ -197,11 +193,19 @@ async function reportOn(
   window: Omit<OutcomeWindow, 'commands'>,
   hasDigest: boolean,
 ): Promise<MachineReport> {
-  const { isOutvoted, isStandIn, name, version } = supervised;
-  const provenance = supervised.provenance.read();
-  const report = { name, ...window, isOutvoted, version, isStandIn, provenance };
+  const { condition, name, record, version } = supervised;
+  const { isStandIn } = condition;
+  const provenance = record?.provenance.read();
+  const report = {
+    name,
+    ...window,
+    isOutvoted: isOutvoted(condition),
+    version,
+    isStandIn,
+    provenance,
+  };
   const suspended = { ...report, from: 0, isSuspended: true };
-  if (!hasDigest) return supervised.suspension === undefined ? report : suspended;
+  if (!hasDigest) return supervised.may.apply ? report : suspended;
   const captured = await supervised.capture('digest');
   if (captured === undefined) return suspended;
   const { digest, fault } = captured;

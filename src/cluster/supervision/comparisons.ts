@@ -2,34 +2,30 @@
 // member does that by itself, with the same entries.
 import type { ComparisonStats } from '../../monitor/index.ts';
 import type { CheckMachines, ReportMachines } from '../machines/commands.ts';
-import type { ListedCall } from '../machines/outcomes.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
+import type { RerunGuards } from '../rerun/rerun-guards.ts';
 import {
-  callLabel,
   compareStates,
-  doStandInsAnswerOtherwise,
-  findFirstDifference,
-  MAX_LISTED,
+  eventsOfVerdict,
   type MachineReport,
   type StateVerdict,
 } from '../rules/index.ts';
-import { applyVerdict, standInHasDiffered } from './apply-verdict.ts';
 import type { LocalReport } from './checks.ts';
 import { NEVER, type SupervisionDeps } from './dependencies.ts';
-import { hasWrongResults, withholdKeptResults } from './kept-results.ts';
-import { ADVICE, describeUnproven, describeVerdict, PREVIOUS_ADVICE } from './verdict-messages.ts';
+import {
+  ADVICE,
+  describeUnproven,
+  describeVerdict,
+  disputeOf,
+  PREVIOUS_ADVICE,
+} from './verdict-messages.ts';
 
 export interface ComparisonEvents {
-  /** The outcomes of a command differ, so the states should be compared. */
+  /** The states should be compared again. */
   suspect(machine: string): void;
   /** This member has the state that holds, and these members need it. */
   repair(machine: string, targets: readonly string[]): void;
-  /** This process has replayed its log to something else than its predecessor reported. */
-  replayed(machine: string, how: string): void;
-  /** The operator has to choose between two states. */
-  disputed(supervised: SupervisedMachine): void;
-  /** Adds what a member with an earlier release of this library leaves out. */
-  complete(member: string, report: MachineReport): MachineReport;
+  guards(): RerunGuards | undefined;
 }
 
 interface OpenRound {
@@ -64,8 +60,6 @@ export class Comparisons {
   readonly #findings = new Map<string, LatestVerdict>();
   /** By machine: checks up to this entry were about states that have been replaced since. */
   readonly #outdated = new Map<string, number>();
-  /** By machine: the first command whose outcome differed since the states were last equal. */
-  readonly #culprits = new Map<string, string>();
   readonly #differedMs = new Map<string, number>();
   readonly #undecided = new Map<string, { readonly dueMs: number; readonly text: string }>();
 
@@ -77,11 +71,6 @@ export class Comparisons {
   /** True from a difference until a comparison finds none. */
   isUnequal(machine: string): boolean {
     return this.#findings.get(machine)?.verdict.isUnequal === true;
-  }
-
-  /** True if an outcome or a state has differed since all states were last equal. */
-  isSuspect(machine: string): boolean {
-    return this.#culprits.has(machine) || this.isUnequal(machine);
   }
 
   /** True if a repair or a snapshot has replaced states since the check at this entry. */
@@ -147,24 +136,22 @@ export class Comparisons {
   }
 
   reported({ check, machines, member }: ReportMachines): void {
-    const { isHistory, machine, node, self } = this.#deps;
+    const { isHistory, machine, self } = this.#deps;
+    const guards = this.#events.guards();
     const round = this.#rounds.get(check);
     if (round === undefined) return;
-    if (member === self && isHistory(check)) void this.#compareWithPast(round, machines);
+    if (member === self && isHistory(check)) guards?.reportedBefore(round.local, machines);
     for (const given of machines) {
-      const report = this.#events.complete(member, given);
+      const report = guards?.complete(member, given) ?? given;
       const supervised = machine.find(report.name);
       if (supervised === undefined || this.isOutdated(supervised.name, check)) continue;
       if (report.isOutvoted || report.isSuspended) this.#distrust(report.name, member, check);
       const reports = round.reports.get(supervised.name) ?? new Map<string, MachineReport>();
       round.reports.set(supervised.name, reports.set(member, report));
-      if (!isHistory(check)) this.#compareOutcomes(round, check, member, report);
-      const hadDiffered = hasWrongResults(supervised);
-      this.#compareFailures(supervised, reports);
-      if (doStandInsAnswerOtherwise(reports.values()))
-        this.#answeredOtherwise(supervised, check, reports);
-      this.#compareStates(supervised, check, round);
-      if (!hadDiffered && hasWrongResults(supervised)) withholdKeptResults(node, supervised);
+      const local = round.local.find(({ name }) => name === report.name);
+      const judge = () => this.#compareStates(supervised, check, round);
+      if (guards === undefined) judge();
+      else guards.reported(supervised, { index: check, reports, local }, member, judge);
     }
   }
 
@@ -190,60 +177,10 @@ export class Comparisons {
     this.#findings.set(machine, { ...finding, sound: finding.sound.filter((id) => id !== member) });
   }
 
-  #compareOutcomes(round: OpenRound, check: number, member: string, report: MachineReport): void {
-    const { name: machine } = report;
-    for (const [other, its] of round.reports.get(machine) ?? []) {
-      const at = findFirstDifference(its, report);
-      if (at === undefined) continue;
-      const call = differingCall(
-        round.local.find(({ name }) => name === machine),
-        report,
-        at,
-      );
-      const command = call === undefined ? 'a command' : `the ${callLabel(call.kind, call.name)}`;
-      const index = call?.index;
-      const where = index === undefined ? `before entry ${check}` : `at entry ${index}`;
-      if (!this.#culprits.has(machine)) this.#culprits.set(machine, `${command} ${where}`);
-      const message =
-        `${command} of the machine '${machine}' had another outcome on ${member} than on ` +
-        `${other}, ${where}. ${ADVICE}`;
-      const subject = `outcome ${machine} ${command}`;
-      const isNew = this.#deps.notices.once('warn', { machine, index }, message, subject);
-      if (isNew && report.digest === undefined) this.#events.suspect(machine);
-      return;
-    }
-  }
-
-  /** A command that lacks a setting usually throws, which tells who is wrong if no vote can. */
-  #compareFailures(
-    { provenance }: SupervisedMachine,
-    reports: ReadonlyMap<string, MachineReport>,
-  ): void {
-    const { failures = 0, from = 0 } = reports.get(this.#deps.self) ?? {};
-    const hasFewer = (other: MachineReport) =>
-      other.from === from && (other.failures ?? failures) < failures;
-    if (from === 0 || ![...reports.values()].some(hasFewer)) return;
-    provenance.update((before) => ({ ...before, hasFailedAlone: true }));
-  }
-
-  #answeredOtherwise(
-    supervised: SupervisedMachine,
-    index: number,
-    reports: ReadonlyMap<string, MachineReport>,
-  ): void {
-    const { name: machine } = supervised;
-    standInHasDiffered(supervised, [...reports.values()]);
-    if (this.#deps.isHistory(index)) return;
-    const message =
-      `newer code of the machine '${machine}' has other results than the code of its version, ` +
-      `before entry ${index}. ${PREVIOUS_ADVICE}`;
-    this.#deps.notices.once('error', { machine, index }, message, `other results ${machine}`);
-    this.#deps.wake();
-  }
-
   #compareStates(supervised: SupervisedMachine, index: number, round: OpenRound): void {
     const { clock, self, wake } = this.#deps;
-    const { dispute, name } = supervised;
+    const { condition: before, name } = supervised;
+    const guards = this.#events.guards();
     const reports = round.reports.get(name) ?? new Map<string, MachineReport>();
     const hasDigests = round.check.digests.includes(name);
     if (!hasDigests || index < (this.#findings.get(name)?.index ?? 0)) return;
@@ -257,21 +194,24 @@ export class Comparisons {
     // A member with a new disk finds the reports of its predecessor in the log.
     const { known } = round.local.find((each) => each.name === name) ?? {};
     const isOurs = !isHistory && known !== undefined && known.digest === reports.get(self)?.digest;
-    applyVerdict(supervised, self, { index, isOurs, reports, verdict });
+    const dispute = () => disputeOf(name, index, verdict);
+    for (const event of eventsOfVerdict(verdict, reports, self, dispute)) supervised.note(event);
+    guards?.judged(supervised, { index, isOurs, reports, verdict });
+    const isDisputed = supervised.condition.dispute !== undefined;
     const isSound = ([id, { isOutvoted, isSuspended }]: readonly [string, MachineReport]) =>
       winners.length > 0 ? winners.includes(id) : !isSuspended && !isOutvoted;
-    const sound = supervised.dispute ? [] : [...reports].filter(isSound).map(([id]) => id);
+    const sound = isDisputed ? [] : [...reports].filter(isSound).map(([id]) => id);
     this.#findings.set(name, { index, atMs: clock.now(), verdict, reports, sound });
-    if (supervised.dispute !== undefined) {
+    if (isDisputed) {
       this.#undecided.delete(name);
-      if (dispute === undefined || !isHistory) this.#events.disputed(supervised);
+      if (before.dispute === undefined || !isHistory) guards?.disputed(supervised);
     } else if (isHistory) return;
     else if (isUnequal || basis === 'unproven') {
       this.#announce(name, index, verdict, reports);
       if (source === self && isOurs && losers.length > 0) this.#events.repair(name, losers);
       if (verdict.needsRecheck && winners[0] === self) this.#events.suspect(name);
       wake();
-    } else if (isWhole) this.#culprits.delete(name);
+    } else if (isWhole) guards?.agreed(name);
   }
 
   #announce(
@@ -283,7 +223,7 @@ export class Comparisons {
     const { clock, notices, self } = this.#deps;
     const { basis, losers, sides, winners } = verdict;
     const differing = losers.filter((id) => reports.get(id)?.isSuspended !== true);
-    const culprit = this.#culprits.get(machine);
+    const culprit = this.#events.guards()?.culpritOf(machine);
     const first = culprit === undefined ? '' : ` The first outcome that differed: ${culprit}.`;
     const start = `the state of the machine '${machine}' differs at entry ${index}`;
     if (winners.length === 0) {
@@ -314,33 +254,4 @@ export class Comparisons {
     const dueMs = this.#undecided.get(machine)?.dueMs ?? this.#deps.clock.now() + UNDECIDED_MS;
     this.#undecided.set(machine, { dueMs, text });
   }
-
-  async #compareWithPast({ local }: OpenRound, past: readonly MachineReport[]): Promise<void> {
-    for (const { commands, report: reporting } of local) {
-      const report = await reporting;
-      const then = past.find(({ name }) => name === report.name);
-      // Such a state was not the cluster's, so nothing is lost if it does not come back.
-      if (then === undefined || then.isOutvoted || then.isUnsaved || report.isSuspended) continue;
-      const at = findFirstDifference(then, report);
-      const call = at === undefined ? undefined : commands.at(at);
-      const hasDigests = then.digest !== undefined && report.digest !== undefined;
-      // Without digests, a result that is merely random cannot be told from a changed state.
-      if (hasDigests ? then.digest === report.digest : at === undefined) continue;
-      const first =
-        call && `, first for the ${callLabel(call.kind, call.name)} at entry ${call.index}`;
-      const what = hasDigests ? 'another state' : 'other results';
-      this.#events.replayed(report.name, `has given ${what} than before the start${first ?? ''}`);
-    }
-  }
-}
-
-/** The call at a position from `findFirstDifference`, if this member has listed the same calls. */
-function differingCall(
-  local: LocalReport | undefined,
-  report: MachineReport,
-  at: number,
-): ListedCall | undefined {
-  if (local === undefined) return undefined;
-  const isAligned = at < 0 ? local.commands.length < MAX_LISTED : local.from === report.from;
-  return isAligned ? local.commands.at(at) : undefined;
 }

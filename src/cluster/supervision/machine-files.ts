@@ -11,15 +11,14 @@ import type { NodeStatus } from '../../node/index.ts';
 import type { ClusterMachine } from '../machines/cluster-machine.ts';
 import { Mutex } from '../machines/mutex.ts';
 import { requireMachines } from '../machines/require-machine.ts';
+import { type CodeHistory, findEdits } from '../rerun/code-history.ts';
 import {
   areCodePrints,
   type CodePrints,
-  findCodeChanges,
   findLostMigration,
   isDeletedIn,
   isOtherMachine,
   printsFor,
-  textOf,
 } from '../rules/index.ts';
 import type { SideFiles } from '../side-files.ts';
 import type { MachineArchive } from './dependencies.ts';
@@ -30,14 +29,6 @@ interface MachineRecord {
   readonly isHandWritten?: true | undefined;
   readonly code?: CodePrints | undefined;
   readonly otherCodeUpTo?: number | undefined;
-}
-
-/** How the code of one machine differs from that which has run on this store before. */
-export interface CodeHistory {
-  /** The commands and timers that were edited since the last start, without a version. */
-  readonly edited: readonly string[];
-  /** The last term in which other code may have run the active version, or 0. */
-  readonly otherCodeUpTo: number;
 }
 
 interface RecordFile {
@@ -87,14 +78,9 @@ export class MachineFiles implements MachineArchive {
       // A definition that is not active yet may be corrected or taken back.
       const [before, after] = [printsFor(earlier, inForce), printsFor(later, inForce)];
       if (isOtherMachine(before, later)) throw otherMachine(name, before, path);
-      const changes = findCodeChanges(before, after);
-      if (textOf(before, inForce) !== textOf(after, inForce))
-        this.#changed.set(name, changes.edited);
-      if (changes.phrases.length === 0) continue;
-      const message =
-        `the code of the machine '${name}' has changed since the last start: ` +
-        `${changes.phrases.join(', ')}. If that changes what it does, it needs a new version`;
-      this.#logger.warn({ machine: name }, message);
+      if (this.#machine.definedPart(name)?.rerunsCommands !== true) continue;
+      const edited = findEdits(name, { before, after, inForce }, this.#logger);
+      if (edited !== undefined) this.#changed.set(name, edited);
     }
   }
 

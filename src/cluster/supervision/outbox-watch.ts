@@ -31,8 +31,8 @@ export class OutboxWatch {
     }
     if (clock.now() < this.#lookMs) return this.#lookMs;
     this.#lookMs = clock.now() + LOOK_MS;
-    for (const { isTrusted, machine: instance, name } of machine.inForce) {
-      for (const stats of (isTrusted && instance.outbox) || []) this.#warn(name, stats);
+    for (const { machine: instance, may, name } of machine.inForce) {
+      for (const stats of (may.answer && instance.outbox) || []) this.#warn(name, stats);
     }
     return this.#lookMs;
   }

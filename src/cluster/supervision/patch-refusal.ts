@@ -5,12 +5,12 @@ import { KV_SINCE } from '../../kv/index.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { Comparisons } from './comparisons.ts';
 import type { SupervisionDeps } from './dependencies.ts';
-import type { PeerCode } from './peer-code.ts';
+import type { PeerVersions } from './peer-versions.ts';
 import type { Repairs } from './repairs.ts';
 
 export interface PatchChecks extends Pick<SupervisionDeps, 'node'> {
   readonly comparisons: Comparisons;
-  readonly peers: PeerCode;
+  readonly peers: PeerVersions;
   readonly repairs: Repairs;
 }
 
@@ -34,7 +34,7 @@ export function patchRefusal(
     const why = `while a release waits: a later version is on ${ahead.join(', ')}`;
     return refusal('ERR_CONDITION', `${why}. Finish it, or take it back`);
   }
-  const differs = comparisons.isUnequal(name) || repairs.isUnderWay(name) || !supervised.isTrusted;
+  const differs = comparisons.isUnequal(name) || repairs.isUnderWay(name) || !supervised.may.answer;
   return differs
     ? refusal('ERR_CONDITION', 'while members differ; wait for the repair')
     : undefined;

@@ -94,7 +94,7 @@ export class Repairs {
       else this.#wanted.delete(name);
       // Each comparison may name another source, whose repair would end the one that is under way.
       const isBusy = this.#sending.has(name) || this.isUnderWay(name);
-      if (dueMs > nowMs || isBusy || machine.find(name)?.isTrusted !== true) continue;
+      if (dueMs > nowMs || isBusy || machine.find(name)?.may.answer !== true) continue;
       this.#notBeforeMs.set(name, nowMs + REPAIR_MS);
       // If this fails, the next comparison asks for it again.
       node
@@ -123,14 +123,14 @@ export class Repairs {
     if (supervised === undefined) return;
     // A member with a new disk finds the repairs of its predecessor in the log, without that state.
     const isSource = source === self && isCaughtUp() && !isHistory(index);
-    // A state that is only looked at (`disputes.ts`) travels beside a repair, and ends none.
+    // A state that is only looked at (`../rerun/disputes.ts`) travels beside a repair, and ends none.
     if (viewer !== undefined) {
       if (isSource) void this.#send(name, index, supervised.capture('copy'), () => true);
       return;
     }
     const restarts = (this.#transfers.get(name)?.restarts ?? -1) + 1;
     this.#abandon(name);
-    const isKept = supervised.dispute !== undefined || outranks(name, source);
+    const isKept = supervised.condition.dispute !== undefined || outranks(name, source);
     // A replay may give the chosen member another state than the one that it has sent.
     const isTarget = targets.includes(self)
       ? isChosen === true || !isKept
@@ -177,13 +177,13 @@ export class Repairs {
     const { provenance = FIRST_PROVENANCE } = chunk;
     const origin = isChosen ? { ...provenance, unprovenAt: 0 } : provenance;
     const resume = () => {
-      if (isChosen) supervised.dispute = undefined;
+      if (isChosen) supervised.note({ type: 'resolved' });
     };
     if (transfer.received) {
       void this.#replace(supervised, transfer.received, { source, origin, resume }, context);
     } else if (isChosen && source === self) {
-      supervised.provenance.update((before) => provenUpTo(before, repair));
-      supervised.isOutvoted = false;
+      supervised.record?.provenance.update((before) => provenUpTo(before, repair));
+      supervised.note({ type: 'won' });
       resume();
     }
     ended(name, context.index, source);
@@ -208,7 +208,7 @@ export class Repairs {
       const isWanted = () => isCurrent() && !signal.aborted;
       for (let [part, piece] = [0, pieces.next().value]; piece !== undefined && isWanted(); ) {
         try {
-          const last = piece.isLast && { provenance: captured.provenance };
+          const last = piece.isLast && captured.provenance && { provenance: captured.provenance };
           const chunk = {
             type: 'machine-chunk',
             machine,

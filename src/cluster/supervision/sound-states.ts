@@ -3,6 +3,7 @@
 import { KV_SINCE } from '../../kv/index.ts';
 import type { Departure } from '../../machines/abilities/index.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
+import { lacksItsCode } from '../rules/index.ts';
 import type { Comparisons } from './comparisons.ts';
 import type { SupervisionDeps } from './dependencies.ts';
 
@@ -64,7 +65,7 @@ export class SoundStates {
 
   /** The departing members that have a sound state, if no remaining voter has that state too. */
   #lastHolders(
-    { isTrusted, name }: SupervisedMachine,
+    { may, name }: SupervisedMachine,
     { leaving, replaced, staying }: Departure,
   ): readonly string[] | undefined {
     const {
@@ -73,7 +74,7 @@ export class SoundStates {
       winners = [],
     } = this.#comparisons.verdictOn(name)?.verdict ?? {};
     // Until a comparison has a winner, any of the states may be the sound one.
-    const undecided = sides.length > 0 || !isTrusted ? sides : [[this.#deps.self]];
+    const undecided = sides.length > 0 || !may.answer ? sides : [[this.#deps.self]];
     // A replacement begins with the leader's snapshot, so it can take over from a lone voter.
     const gone = isUnequal === true ? [...leaving, ...replaced] : leaving;
     const isLost = (ids: readonly string[]) =>
@@ -87,10 +88,10 @@ export class SoundStates {
    * member out of service, and stop the rollout of the release that corrects the fault.
    */
   #waitsForRepair(supervised: SupervisedMachine): boolean {
-    const { dispute, isOutvoted, isStandIn, isTrusted, name, needsItsCode } = supervised;
+    const { condition, may, name } = supervised;
     // An upgraded member without `previous` recovers only when the rollout is complete.
-    if (isTrusted || dispute !== undefined || (isStandIn && needsItsCode)) return false;
-    const hasLost = isOutvoted && supervised.provenance.differedIn === 0;
+    if (may.answer || condition.dispute !== undefined || lacksItsCode(condition)) return false;
+    const hasLost = condition.hasLost && condition.differedIn === 0;
     return hasLost || this.#comparisons.soundPeers(name).length > 0;
   }
 

@@ -1,13 +1,12 @@
 // Watches over the custom machines on one member, so that no mistake of their author goes
 // unnoticed, and none stops the keys or another machine. It hears from the state machine what
-// happens, and takes its steps outside of `apply`, whenever one of its parts is due.
-import type { ApplyContext, Clock, Logger, ReadOptions } from '../../contracts/index.ts';
+// happens, and takes its steps outside of `apply`, whenever one of its tasks is due.
+import type { ApplyContext, Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { Wakeup } from '../../host/index.ts';
-import type { ServedDispute } from '../../http/index.ts';
 import { KV_SINCE } from '../../kv/index.ts';
 import { isLikelyBug } from '../../lib/error-helpers.ts';
-import type { GuardReason, KeptAnswer, WaitingVersion } from '../../machines/abilities/index.ts';
+import type { GuardReason, WaitingVersion } from '../../machines/abilities/index.ts';
 import { errorIn, kindOfCall, replyToError } from '../../machines/defined/index.ts';
 import type { MachineStats } from '../../monitor/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
@@ -19,10 +18,12 @@ import {
   type SupervisionCommand,
 } from '../machines/commands.ts';
 import type { FiredStep } from '../machines/index-builds.ts';
-import type { CallKind } from '../machines/outcomes.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { AnnouncingTransport } from '../membership/announcing-transport.ts';
-import { callLabel } from '../rules/index.ts';
+import type { CodeHistory } from '../rerun/code-history.ts';
+import { MemberGuards } from '../rerun/member-guards.ts';
+import type { CallKind } from '../rerun/outcomes.ts';
+import type { RerunGuards } from '../rerun/rerun-guards.ts';
 import { isWorthALook, MachineChecks, nextWalkMs } from './checks.ts';
 import { Comparisons } from './comparisons.ts';
 import {
@@ -31,20 +32,12 @@ import {
   type SupervisedNode,
   type SupervisionDeps,
 } from './dependencies.ts';
-import { Disputes } from './disputes.ts';
-import { EarlySnapshots } from './early-snapshots.ts';
-import { countAsAnswer } from './kept-results.ts';
-import { compareBeforeClosing } from './last-comparison.ts';
-import { readThroughLog } from './logged-reads.ts';
-import type { CodeHistory } from './machine-files.ts';
 import { Notices } from './notices.ts';
 import { OutboxWatch } from './outbox-watch.ts';
 import { patchRefusal } from './patch-refusal.ts';
-import { PeerCode } from './peer-code.ts';
+import { PeerVersions } from './peer-versions.ts';
 import { Repairs } from './repairs.ts';
-import { ReplacedStates } from './replaced-states.ts';
 import { SoundStates } from './sound-states.ts';
-import { StandIns } from './stand-ins.ts';
 import { VersionTrials } from './version-trials.ts';
 
 export interface SupervisorOptions {
@@ -73,29 +66,23 @@ const MAX_CHUNK_BYTES = 256 * 1024;
 
 export class Supervisor implements ClusterObserver {
   readonly states: SoundStates;
+  /** Exists if every member runs the commands of some machine. */
+  readonly guards: RerunGuards | undefined;
   readonly #options: SupervisorOptions;
   readonly #deps: SupervisionDeps;
   readonly #wakeup: Wakeup;
   readonly #checks: MachineChecks;
   readonly #comparisons: Comparisons;
   readonly #repairs: Repairs;
-  readonly #snapshots: EarlySnapshots;
-  readonly #peers: PeerCode;
+  readonly #peers: PeerVersions;
   readonly #trials: VersionTrials;
-  readonly #standIns: StandIns;
-  readonly #disputes: Disputes;
-  readonly #replaced: ReplacedStates;
   readonly #outboxes: OutboxWatch;
-  /** The machines whose calls this member no longer logs, because it is closing. */
-  readonly #closing = new Set<string>();
   readonly #suspendedMs = new Map<string, number>();
   /** By machine: how many results it had withheld when this member last did not lead. */
   readonly #withheld = new Map<string, number>();
   /** By machine: its latest measurement. */
   readonly #measured = new WeakMap<SupervisedMachine, SupervisedMachine['measured']>();
   #historyUpTo: number;
-  /** The last term in which this member has led, in this process or in the log that it replays. */
-  #ledTerm = 0;
   /** The end of the log when this member became the leader, until it has applied that. */
   #electedAt = 0;
   #lookMs = NEVER;
@@ -105,7 +92,7 @@ export class Supervisor implements ClusterObserver {
 
   /** Call it as soon as the node is open, before that applies its first entry. */
   constructor(options: SupervisorOptions) {
-    const { clock, handWritten, logger, machine, node, transport } = options;
+    const { clock, logger, machine, node, transport } = options;
     this.#options = options;
     this.#wakeup = new Wakeup(clock);
     const notices = new Notices(logger, clock);
@@ -114,17 +101,14 @@ export class Supervisor implements ClusterObserver {
     const deps = { ...options, isHistory, notices, wake: this.#wakeup.wake };
     this.#deps = deps;
     this.#checks = new MachineChecks(deps);
-    this.#peers = new PeerCode(deps, transport);
-    this.#snapshots = new EarlySnapshots(deps);
-    for (const part of handWritten) part.onChange = (index) => this.#snapshots.commanded(index);
+    this.#peers = new PeerVersions(deps, transport);
     this.#repairs = new Repairs({
       ...deps,
       chunkBytes: Math.min(MAX_CHUNK_BYTES, Math.ceil(options.maxCommandBytes / 2)),
       isCaughtUp: () => this.#isCaughtUp,
       ended: (name, index, source) => {
         this.#comparisons.outdate(name, index);
-        this.#snapshots.commanded(index);
-        this.#disputes.ended(name, index, source);
+        this.guards?.repaired(name, index, source);
         if (source === deps.self) this.#checks.hurry(name);
       },
       outranks: (name, source) => this.#comparisons.outranks(name, source),
@@ -132,26 +116,24 @@ export class Supervisor implements ClusterObserver {
     this.#comparisons = new Comparisons(deps, {
       suspect: (name) => this.#checks.hurry(name),
       repair: (name, targets) => this.#repairs.want(name, targets),
-      replayed: (name, how) => this.#snapshots.replayed(name, how),
-      disputed: (supervised) => {
-        this.#wakeup.wake();
-        void this.#disputes.announce(supervised);
-      },
-      complete: (member, report) => this.#peers.complete(member, report),
+      guards: () => this.guards,
     });
     this.states = new SoundStates(deps, this.#comparisons);
-    this.#disputes = new Disputes(deps, this.#comparisons);
     this.#trials = new VersionTrials(deps, this.#checks, this.#comparisons);
-    this.#standIns = new StandIns(deps, this.#peers, this.#trials);
-    this.#replaced = new ReplacedStates(deps, this.#peers);
     this.#outboxes = new OutboxWatch(deps);
+    if (machine.machines.some(({ rerunsCommands }) => rerunsCommands)) {
+      this.guards = new MemberGuards({
+        ...deps,
+        checks: this.#checks,
+        comparisons: this.#comparisons,
+        peers: this.#peers,
+        repairs: this.#repairs,
+        trials: this.#trials,
+      });
+    }
     machine.observer = this;
     node.on('role', () => this.#noteRole());
     this.#noteRole();
-  }
-
-  get snapshotHold(): CoxswainError | undefined {
-    return this.#snapshots.hold;
   }
 
   /** Adds the latest comparison of a defined machine. */
@@ -176,15 +158,15 @@ export class Supervisor implements ClusterObserver {
       // Later entries were not committed at the start, and a leader may have replaced them since.
       this.#historyUpTo = Math.min(this.#historyUpTo, node.status().applied);
       // The leader must know this code before the first call from this member.
-      this.#standIns.isServing = !this.#isClosing;
+      this.guards?.caughtUp();
       this.#peers.announce();
       for (const { name } of machine.inForce) this.#checks.hurry(name);
       this.#wakeup.wake();
     });
     for (let status = node.status(); status.running && !signal.aborted; status = node.status()) {
       const dueMs = Math.min(
-        this.#peers.step(status),
-        this.#standIns.step(status),
+        this.#peers.step(status, this.guards?.isCodeUneven === true),
+        this.guards?.step(status) ?? NEVER,
         this.#isCaughtUp ? this.#step(status) : NEVER,
       );
       const pauseMs = Math.min(Math.max(1, Math.ceil(dueMs - clock.now())), LONGEST_PAUSE_MS);
@@ -192,65 +174,21 @@ export class Supervisor implements ClusterObserver {
     }
   }
 
-  /** The machines whose calls this member could answer with the code of their version. */
-  served(): readonly string[] {
-    return this.#standIns.served();
-  }
-
   /** Resolves with those of the versions that this leader may bring into force now. */
   vet(versions: MachineVersions): Promise<MachineVersions> {
     return this.#trials.vet(versions);
   }
 
-  disputeOf(machine: string): ServedDispute {
-    return this.#disputes.of(machine);
-  }
-
-  /** Undefined unless this member is a stand-in for the query, and must not answer it. */
-  readElsewhere(
-    query: unknown,
-    options: ReadOptions & { readonly timeoutMs: number },
-    readHere: (options: ReadOptions) => Promise<unknown>,
-  ): Promise<unknown> | undefined {
-    if (!isCustomCall(query) || kindOfCall(query.call) !== 'query') return undefined;
-    const mustAsk = () => {
-      const supervised = this.#deps.machine.find(query.machine);
-      return supervised !== undefined && this.#standIns.mustAsk(supervised);
-    };
-    return mustAsk()
-      ? readThroughLog(this.#deps, { query, options, mustAsk, readHere })
-      : undefined;
-  }
-
   /** Resolves with the member that should lead next, if that matters. It never rejects. */
   async prepareHandover(): Promise<string | undefined> {
-    const { machine, node } = this.#deps;
-    const { machineVersion, role } = node.status();
-    const compares = role === 'leader' && machineVersion >= KV_SINCE.supervision;
-    const mixed = machine.inForce.filter((each) => compares && this.#peers.runOtherCode(each));
-    const helpers = {
-      checks: this.#checks,
-      comparisons: this.#comparisons,
-      repairs: this.#repairs,
-    };
-    const deps = { ...this.#deps, ...helpers };
     this.#isClosing = true;
-    for (const { name } of mixed) this.#closing.add(name);
-    await Promise.all(mixed.map((supervised) => compareBeforeClosing(deps, supervised)));
-    this.#standIns.isServing = false;
-    this.#peers.announce();
-    return this.#standIns.successor();
-  }
-
-  /** Call it when the member no longer leads, just before its node is closed. */
-  close(): Promise<void> {
-    return this.#snapshots.close();
+    return await this.guards?.prepareHandover();
   }
 
   reasons(): readonly GuardReason[] {
     return this.#deps.machine.inForce.flatMap((supervised): GuardReason[] => {
-      if (supervised.suspension ?? supervised.dispute) return ['machine-suspended'];
-      const differs = supervised.isOutvoted || this.#comparisons.hasDiffered(supervised.name);
+      if (supervised.fault !== undefined) return ['machine-suspended'];
+      const differs = !supervised.may.answer || this.#comparisons.hasDiffered(supervised.name);
       const reasons: GuardReason[] = differs ? ['machine-differs'] : [];
       if (supervised.measured?.fault !== undefined) reasons.push('machine-unsaved');
       if (this.#outboxes.isStuck(supervised.machine.outbox)) reasons.push('messages-stuck');
@@ -263,31 +201,15 @@ export class Supervisor implements ClusterObserver {
     if (!isCustomCall(command)) return undefined;
     const supervised = this.#deps.machine.find(command.machine);
     if (supervised === undefined) return undefined;
-    if (!supervised.isTrusted) return this.failureOf(supervised) ?? supervised.distrust();
-    if (this.#closing.has(command.machine)) {
-      const details = { outcome: 'not-applied', retryable: true } as const;
-      return new CoxswainError('ERR_NOT_LEADER', 'the leader is closing, and hands over', details);
-    }
-    const refusal = supervised.isStandIn ? this.#standIns.refusalOf(supervised) : undefined;
-    if (refusal === undefined && kindOfCall(command.call) === 'patch')
-      return this.patchRefusalOf(supervised);
-    return refusal ?? this.#peers.refusalOf(command);
+    if (!supervised.may.answer) return this.failureOf(supervised) ?? supervised.distrust();
+    const refusal = this.guards?.refusalOf(supervised, command);
+    const isPatch = refusal === undefined && kindOfCall(command.call) === 'patch';
+    return isPatch ? this.patchRefusalOf(supervised) : refusal;
   }
 
   patchRefusalOf(supervised: SupervisedMachine): CoxswainError | undefined {
     const checks = { comparisons: this.#comparisons, peers: this.#peers, repairs: this.#repairs };
     return patchRefusal({ ...this.#deps, ...checks }, supervised);
-  }
-
-  /** Only a replay with the same code comes to the state from which an earlier process answered. */
-  answersIn(machine: string, term: number): boolean {
-    return (
-      term === this.#ledTerm && term > (this.#options.history.get(machine)?.otherCodeUpTo ?? 0)
-    );
-  }
-
-  recalled(kept: KeptAnswer, loggedTerm?: number): void {
-    countAsAnswer(this.#deps, kept, loggedTerm, (name, term) => this.answersIn(name, term));
   }
 
   isBehind(): boolean {
@@ -296,11 +218,7 @@ export class Supervisor implements ClusterObserver {
     return this.#electedAt > 0;
   }
 
-  defersTicks(): boolean {
-    return this.#closing.size > 0 || this.#deps.machine.inForce.some(this.#standIns.defersTicks);
-  }
-
-  failureOf({ name, suspension }: SupervisedMachine): CoxswainError | undefined {
+  failureOf({ name, condition: { suspension } }: SupervisedMachine): CoxswainError | undefined {
     const isRecent = this.#deps.clock.now() < (this.#suspendedMs.get(name) ?? 0) + PATIENCE_MS;
     const hasSoundPeers = this.#comparisons.soundPeers(name).length > 0;
     if (suspension === undefined || isRecent || hasSoundPeers) return undefined;
@@ -320,11 +238,7 @@ export class Supervisor implements ClusterObserver {
       return this.#wakeup.wake();
     }
     this.#checks.commanded(supervised.name);
-    this.#snapshots.commanded(index);
-    if (index > this.#historyUpTo) return;
-    const label = callLabel(kind, name);
-    if (this.#options.history.get(supervised.name)?.edited.includes(label) !== true) return;
-    this.#snapshots.replayed(supervised.name, `has run the edited ${label} at entry ${index}`);
+    this.guards?.called(supervised, kind, name, index);
   }
 
   stepFailed(
@@ -393,15 +307,10 @@ export class Supervisor implements ClusterObserver {
     return this.#peers.whoLacks(machine, version);
   }
 
-  restoring(): Promise<void> {
-    return this.#replaced.keep();
-  }
-
   changed(how: 'raised' | 'restored', index: number): void {
     this.#options.versionsChanged();
-    this.#replaced.report();
+    this.guards?.changed(how, index);
     if (how === 'restored') this.#repairs.clear();
-    else this.#snapshots.commanded(index);
     this.#wakeup.wake();
     for (const { name } of this.#deps.machine.inForce) {
       if (how === 'raised') this.#checks.commanded(name);
@@ -415,23 +324,17 @@ export class Supervisor implements ClusterObserver {
   apply(command: SupervisionCommand, context: ApplyContext): void {
     const { index } = context;
     if (command.type === 'check-machines') {
-      const hasLed = command.leader === this.#deps.self && index <= this.#historyUpTo;
-      if (hasLed) this.#ledTerm = Math.max(this.#ledTerm, context.term);
       this.#comparisons.checked(command, index, this.#checks.apply(command, index));
     } else if (command.type === 'report-machines') this.#comparisons.reported(command);
-    else if (command.type === 'repair-machine') {
-      this.#repairs.begin(command, context);
-      this.#disputes.begin(command, context.index);
-    } else {
-      this.#repairs.chunk(command, context);
-      this.#disputes.chunk(command);
-    }
+    else if (command.type === 'repair-machine') this.#repairs.begin(command, context);
+    else this.#repairs.chunk(command, context);
+    this.guards?.applied(command, context);
   }
 
   #noteRole(): void {
     const { last, role, term } = this.#deps.node.status();
     if (role !== 'leader') return;
-    this.#ledTerm = term;
+    this.guards?.elected(term);
     this.#electedAt = last;
     this.#checks.elected();
     this.#wakeup.wake();
@@ -440,10 +343,10 @@ export class Supervisor implements ClusterObserver {
   /** Returns when the next step is due. */
   #step(status: NodeStatus): number {
     const { clock, machine } = this.#deps;
-    const always = Math.min(this.#snapshots.step(), this.#lookForChanges());
+    const always = this.#lookForChanges();
     if (status.machineVersion < KV_SINCE.supervision) return Math.min(always, clock.now() + 1000);
-    const isTroubled = ({ isTrusted, name }: SupervisedMachine) =>
-      !isTrusted || this.#comparisons.isUnequal(name);
+    const isTroubled = ({ may, name }: SupervisedMachine) =>
+      !may.answer || this.#comparisons.isUnequal(name);
     const troubled = machine.inForce.filter(isTroubled).map(({ name }) => name);
     const waiting = troubled.filter((name) => !this.#repairs.isUnderWay(name));
     return Math.min(
@@ -482,7 +385,7 @@ export class Supervisor implements ClusterObserver {
       for (const supervised of inForce) this.#withheld.set(supervised.name, supervised.withheld);
     const unfit =
       role === 'leader'
-        ? inForce.filter((supervised) => !supervised.isTrusted || owes(supervised))
+        ? inForce.filter((supervised) => supervised.may.lead === 'no' || owes(supervised))
         : [];
     if (unfit.length === 0 || this.#isClosing) return NEVER;
     if (clock.now() < this.#handoverMs) return this.#handoverMs;

@@ -63,7 +63,7 @@ export class VersionTrials {
       if (this.#waitsForKeys(name, to)) continue;
       if (supervised === undefined || (await this.#passes(supervised, to))) passed.push(version);
     }
-    return passed.filter(([name]) => this.#deps.machine.find(name)?.isTrusted !== false);
+    return passed.filter(([name]) => this.#deps.machine.find(name)?.may.answer !== false);
   }
 
   /** True while this version has indexes or an outbox, and some member cannot read them. */
@@ -88,7 +88,7 @@ export class VersionTrials {
   async #passes(supervised: SupervisedMachine, to: number): Promise<boolean> {
     const { clock, notices } = this.#deps;
     const { commands, name: machine, version: from } = supervised;
-    if (!supervised.isTrusted || !this.#isCompared(supervised)) return false;
+    if (!supervised.may.answer || !this.#isCompared(supervised)) return false;
     const failed = this.#failed.get(machine);
     const isSame = failed?.commands === commands || clock.now() < (failed?.notBeforeMs ?? 0);
     const { machineVersion: keysVersion } = this.#deps.node.status();
@@ -115,9 +115,9 @@ export class VersionTrials {
   }
 
   /** A member that has just come back may have the only proven state, so all have to report. */
-  #isCompared({ name, provenance }: SupervisedMachine): boolean {
+  #isCompared({ condition, name }: SupervisedMachine): boolean {
     const { clock, node } = this.#deps;
-    if (provenance.isProven) return true;
+    if (condition.isProven) return true;
     const { applied } = node.status();
     const wanted = this.#wanted.get(name);
     const { index = 0, verdict } = this.#comparisons.verdictOn(name) ?? {};

@@ -147,5 +147,5 @@ test('a first state from before indexes has none, so an earlier release can read
   expect(bytesOf(own)).toEqual(bytesOf(old.own));
   expect(query('find', 1)[3]).toBe('ERR_INVALID_OPTION');
   raise(2);
-  expect(own.suspension.message).toContain('needs version 11');
+  expect(own.fault.message).toContain('needs version 11');
 });

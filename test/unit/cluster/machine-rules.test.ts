@@ -1,7 +1,7 @@
 // The pure rules for a custom machines: whose state holds, and which changes of code are named.
 import { defineMachine } from 'coxswain';
 import { expect, test, vi } from 'vitest';
-import { Outcomes } from '../../../src/cluster/machines/outcomes.ts';
+import { Outcomes } from '../../../src/cluster/rerun/outcomes.ts';
 import {
   compareStates,
   findCodeChanges,
@@ -51,11 +51,11 @@ test.each([
 test.each(['isOutvoted', 'isSuspended'])(
   'a member that reports %s is no longer a successor, even before the next verdict',
   (trouble) => {
-    const box = { name: 'box', provenance: { ...FIRST_PROVENANCE, update() {} } };
+    const box = { name: 'box', condition: {}, note() {} };
     const parts = { self: 'a', clock: { now: () => 0 }, isHistory: () => false };
     const comparisons = new Comparisons(
       { ...parts, machine: { find: () => box } },
-      { complete: (_, report) => report },
+      { guards: () => undefined },
     );
     const report = (check, member, more) =>
       comparisons.reported({ check, member, machines: [{ name: 'box', ...more }] });

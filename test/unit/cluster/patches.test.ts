@@ -6,7 +6,7 @@ import { CustomProposer } from '../../../src/cluster/machines/custom-proposer.ts
 import { MemberBackend } from '../../../src/cluster/member/member-backend.ts';
 import { Comparisons } from '../../../src/cluster/supervision/comparisons.ts';
 import { patchRefusal } from '../../../src/cluster/supervision/patch-refusal.ts';
-import { PeerCode } from '../../../src/cluster/supervision/peer-code.ts';
+import { PeerVersions } from '../../../src/cluster/supervision/peer-versions.ts';
 import { Office, officeParts } from '../../support/cluster/office.ts';
 import { releasing } from '../../support/cluster/releasing.ts';
 
@@ -151,7 +151,7 @@ test('the refusal of a patch in a rolling upgrade names the members to upgrade',
   const heard = { onHeard: (_from, _announcement) => {} };
   const node = { status: () => ({ machineVersion: 1, voters: [...'abcd'], learners: [] }) };
   const machine = { supported: [], code: [] };
-  const peers = new PeerCode(
+  const peers = new PeerVersions(
     { node, machine, self: 'a', clock: { now: () => 0 }, wake() {} },
     heard,
   );

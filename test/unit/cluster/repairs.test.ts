@@ -5,7 +5,13 @@ import { Repairs } from '../../../src/cluster/supervision/repairs.ts';
 function begin(isCaughtUp = true) {
   const clock = { ms: 0, now: () => clock.ms };
   const proposed: unknown[] = [];
-  const supervised = { isTrusted: true, machine: {}, capture: vi.fn(), expectState: vi.fn() };
+  const supervised = {
+    may: { answer: true },
+    condition: {},
+    machine: {},
+    capture: vi.fn(),
+    expectState: vi.fn(),
+  };
   const repairs = new Repairs({
     self: 'a',
     clock,

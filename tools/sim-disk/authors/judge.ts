@@ -123,7 +123,7 @@ function viewOf(process: MemberProcess) {
     hasLeader: leader !== undefined,
     isBusy: own?.isBusy === true,
     timers: own?.machine.pendingTimers,
-    answers: own?.isTrusted === true,
+    answers: own?.may.answer === true,
     text: JSON.stringify(shown),
   };
 }

@@ -12,15 +12,12 @@
 import type { KeptAnswer } from '../../machines/abilities/index.ts';
 import { withheld } from '../../machines/defined/index.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
-import type { SupervisedNode, SupervisionDeps } from './dependencies.ts';
+import { isOutvoted, lacksItsCode } from '../rules/index.ts';
+import type { SupervisedNode, SupervisionDeps } from '../supervision/dependencies.ts';
 
 /** A stand-in can have the right state, and still other results. */
-export function hasWrongResults({
-  isOutvoted,
-  isStandIn,
-  needsItsCode,
-}: SupervisedMachine): boolean {
-  return isOutvoted || (isStandIn && needsItsCode);
+export function hasWrongResults({ condition }: SupervisedMachine): boolean {
+  return isOutvoted(condition) || lacksItsCode(condition);
 }
 
 export function withholdKeptResults(node: SupervisedNode, { name }: SupervisedMachine): void {
@@ -47,8 +44,8 @@ export function countAsAnswer(
     // A term stands for the member that has answered, so a follower takes one between two terms.
     return role === 'leader' ? term : term + 0.5;
   };
-  for (const { isTrusted, name, provenance } of machine.inForce) {
+  for (const { may, name, record } of machine.inForce) {
     const answers = loggedTerm === undefined || answersIn(name, loggedTerm);
-    if (isTrusted && answers) provenance.recalled(loggedTerm ?? ownTerm(), index);
+    if (may.answer && answers) record?.provenance.recalled(loggedTerm ?? ownTerm(), index);
   }
 }

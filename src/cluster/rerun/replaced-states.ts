@@ -5,8 +5,8 @@
 // same, since their snapshot takes the place of its state. So it keeps that state, and says so.
 import { messageOf } from '../../lib/error-helpers.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
-import { lastAnswerRedone, type Provenance } from '../rules/index.ts';
-import type { SupervisionDeps } from './dependencies.ts';
+import { FIRST_PROVENANCE, lastAnswerRedone, type Provenance } from '../rules/index.ts';
+import type { SupervisionDeps } from '../supervision/dependencies.ts';
 import type { PeerCode } from './peer-code.ts';
 
 interface KeptState {
@@ -28,7 +28,7 @@ export class ReplacedStates {
   /** A snapshot is about to replace all states. It never rejects. */
   async keep(): Promise<void> {
     for (const supervised of this.#deps.machine.inForce.filter(this.#isAtRisk)) {
-      const provenance = supervised.provenance.read();
+      const provenance = supervised.record?.provenance.read() ?? FIRST_PROVENANCE;
       const where = await this.#write(supervised).catch(
         (error) => ` The state that it had could not be kept: ${messageOf(error)}`,
       );
@@ -40,7 +40,7 @@ export class ReplacedStates {
   report(): void {
     const { machine: cluster, notices } = this.#deps;
     for (const [machine, { provenance, where }] of this.#kept) {
-      const received = cluster.find(machine)?.provenance.read();
+      const received = cluster.find(machine)?.record?.provenance.read();
       const index = received === undefined ? 0 : lastAnswerRedone(provenance, received);
       if (index === 0) continue;
       const message =
@@ -53,8 +53,8 @@ export class ReplacedStates {
   }
 
   readonly #isAtRisk = (supervised: SupervisedMachine): boolean => {
-    const { provenance, version } = supervised;
-    if (provenance.read().answers.length === 0) return false;
+    const { record: { provenance } = {}, version } = supervised;
+    if (provenance === undefined || provenance.read().answers.length === 0) return false;
     return provenance.hasAnswersOfOtherCode(version) || this.#peers.runOtherCode(supervised);
   };
 

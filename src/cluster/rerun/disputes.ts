@@ -9,8 +9,8 @@ import type { Instance } from '../machines/capture-state.ts';
 import type { MachineChunk, RepairMachine } from '../machines/commands.ts';
 import { ReceivedState } from '../machines/received-state.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
-import type { Comparisons, LatestVerdict } from './comparisons.ts';
-import type { SupervisionDeps } from './dependencies.ts';
+import type { Comparisons, LatestVerdict } from '../supervision/comparisons.ts';
+import type { SupervisionDeps } from '../supervision/dependencies.ts';
 
 interface AwaitedState {
   readonly machine: string;
@@ -48,7 +48,8 @@ export class Disputes {
   /** Logs the dispute, and writes this member's state to its folder. */
   async announce(supervised: SupervisedMachine): Promise<void> {
     const { archive, notices } = this.#deps;
-    const { dispute, name: machine } = supervised;
+    const { name: machine } = supervised;
+    const { dispute } = supervised.condition;
     if (dispute === undefined) return;
     notices.tell('error', `disputed ${machine}`, { machine }, dispute.message);
     if (this.#kept.has(dispute)) return;
@@ -127,7 +128,7 @@ export class Disputes {
   /** Throws ERR_CONDITION unless the machine waits for a choice. */
   #openVerdict(machine: string): LatestVerdict {
     const latest = this.#comparisons.verdictOn(machine);
-    const isDisputed = this.#deps.machine.find(machine)?.dispute !== undefined;
+    const isDisputed = this.#deps.machine.find(machine)?.condition.dispute !== undefined;
     const isOpen = isDisputed || latest?.verdict.basis === 'unproven';
     if (latest !== undefined && isOpen && !this.#comparisons.isOutdated(machine, latest.index)) {
       return latest;

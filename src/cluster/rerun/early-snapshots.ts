@@ -8,7 +8,7 @@
 // same, the member keeps a copy of its store before a snapshot replaces the log.
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
-import { NEVER, PAUSE_FACTOR, type SupervisionDeps } from './dependencies.ts';
+import { NEVER, PAUSE_FACTOR, type SupervisionDeps } from '../supervision/dependencies.ts';
 
 const MIB = 1024 * 1024;
 const AFTER_COMMANDS_MS = 2000;

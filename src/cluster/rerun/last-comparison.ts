@@ -8,14 +8,17 @@
 // differ, it stays until they have its state or, for stand-ins, until the timers are held.
 import { pause } from '../../host/index.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
-import type { MachineChecks } from './checks.ts';
-import type { Comparisons } from './comparisons.ts';
-import type { SupervisionDeps } from './dependencies.ts';
-import type { Repairs } from './repairs.ts';
+import { needsItsCode } from '../rules/index.ts';
+import type { MachineChecks } from '../supervision/checks.ts';
+import type { Comparisons } from '../supervision/comparisons.ts';
+import type { SupervisionDeps } from '../supervision/dependencies.ts';
+import type { Repairs } from '../supervision/repairs.ts';
+import type { OutcomeComparisons } from './outcome-comparisons.ts';
 
 export interface LastComparisonDeps extends SupervisionDeps {
   readonly checks: MachineChecks;
   readonly comparisons: Comparisons;
+  readonly outcomes: Pick<OutcomeComparisons, 'culpritOf'>;
   readonly repairs: Repairs;
 }
 
@@ -38,7 +41,7 @@ async function compareOnce(
   deps: LastComparisonDeps,
   supervised: SupervisedMachine,
 ): Promise<boolean> {
-  const { checks, clock, comparisons, node, repairs, signal } = deps;
+  const { checks, clock, comparisons, node, outcomes, repairs, signal } = deps;
   const { name } = supervised;
   const after = node.status().last;
   const until = async (withinMs: number, isDone: () => boolean) => {
@@ -54,12 +57,13 @@ async function compareOnce(
   const patienceMs = PATIENCE_MS + ENCODINGS * (supervised.measured?.tookMs ?? 0);
   const verdict = () => comparisons.verdictOn(name);
   const isCompared = () => (verdict()?.index ?? 0) > after && verdict()?.verdict.isWhole === true;
-  if (comparisons.isSuspect(name) && !supervised.needsItsCode && !isCompared()) {
+  const isSuspect = outcomes.culpritOf(name) !== undefined || comparisons.isUnequal(name);
+  if (isSuspect && !needsItsCode(supervised.condition) && !isCompared()) {
     checks.hurry(name);
-    await until(patienceMs, () => isCompared() || supervised.needsItsCode);
+    await until(patienceMs, () => isCompared() || needsItsCode(supervised.condition));
   }
-  if (supervised.needsItsCode) {
-    await until(PATIENCE_MS, () => supervised.timers.term !== undefined);
+  if (needsItsCode(supervised.condition)) {
+    await until(PATIENCE_MS, () => supervised.condition.timerTerm !== undefined);
     return false;
   }
   const isFinal = () => verdict()?.verdict.isWhole === true && !verdict()?.verdict.needsRecheck;

@@ -5,7 +5,7 @@ import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import { isWithheld, type MachineReply, refusalIn } from '../../machines/defined/index.ts';
 import type { CustomCall } from '../machines/commands.ts';
-import type { SupervisionDeps } from './dependencies.ts';
+import type { SupervisionDeps } from '../supervision/dependencies.ts';
 
 export interface LoggedRead {
   readonly query: CustomCall;

@@ -14,10 +14,10 @@ import { MIGRATE } from '../../machines/defined/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { ClusterCommand } from '../machines/commands.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
-import { findBetterLeader } from '../rules/index.ts';
-import { NEVER, type SupervisionDeps } from './dependencies.ts';
-import type { PeerCode } from './peer-code.ts';
-import type { VersionTrials } from './version-trials.ts';
+import { findBetterLeader, needsItsCode } from '../rules/index.ts';
+import { NEVER, type SupervisionDeps } from '../supervision/dependencies.ts';
+import type { PeerVersions } from '../supervision/peer-versions.ts';
+import type { VersionTrials } from '../supervision/version-trials.ts';
 
 const HANDOVER_MS = 1000;
 const RESEND_MS = 100;
@@ -31,7 +31,7 @@ export class StandIns {
   /** False before this member has caught up, and once it closes. */
   isServing = false;
   readonly #deps: SupervisionDeps;
-  readonly #peers: PeerCode;
+  readonly #peers: PeerVersions;
   readonly #trials: VersionTrials;
   /** By machine: since when all members have had a later version. */
   readonly #risingMs = new Map<string, number>();
@@ -42,7 +42,7 @@ export class StandIns {
   #handoverMs = 0;
   #isProposing = false;
 
-  constructor(deps: SupervisionDeps, peers: PeerCode, trials: VersionTrials) {
+  constructor(deps: SupervisionDeps, peers: PeerVersions, trials: VersionTrials) {
     this.#deps = deps;
     this.#peers = peers;
     this.#trials = trials;
@@ -51,13 +51,13 @@ export class StandIns {
   /** The machines whose calls this member could answer with the code of their version. */
   served(): readonly string[] {
     const all = this.isServing ? this.#deps.machine.inForce : [];
-    return all.flatMap(({ isStandIn, isTrusted, name }) => (isTrusted && !isStandIn ? name : []));
+    return all.flatMap(({ may, name }) => (may.lead === 'yes' ? name : []));
   }
 
   /** Why this leader logs no call of a machine for which it is a stand-in. */
   refusalOf(supervised: SupervisedMachine): CoxswainError | undefined {
-    const { name, needsItsCode, version } = supervised;
-    if (needsItsCode) return supervised.distrust();
+    const { condition, name, version } = supervised;
+    if (needsItsCode(condition)) return supervised.distrust();
     const better = this.#betterLeader(this.#deps.node.status());
     const failure = this.#trials.failureOf(name);
     const why = better?.serves.includes(name)
@@ -89,29 +89,31 @@ export class StandIns {
 
   /** After a failed trial, ticks go on as soon as the timers of this machine are held. */
   readonly defersTicks = (standIn: SupervisedMachine): boolean => {
-    if (!standIn.isStandIn) return false;
-    if (standIn.timers.term !== undefined || standIn.machine.pendingTimers === 0) return false;
+    if (!standIn.condition.isStandIn) return false;
+    if (standIn.condition.timerTerm !== undefined || standIn.machine.pendingTimers === 0)
+      return false;
     const canHold = this.#deps.node.status().machineVersion >= KV_SINCE.standIns;
     return this.#trials.failureOf(standIn.name) === undefined ? this.defers(standIn) : canHold;
   };
 
   /** True if a query on this stand-in has to be answered by the leader. */
   mustAsk(supervised: SupervisedMachine): boolean {
-    if (!supervised.isStandIn || supervised.dispute !== undefined) return false;
+    const { condition } = supervised;
+    if (!condition.isStandIn || condition.dispute !== undefined) return false;
     const status = this.#deps.node.status();
     if (status.machineVersion < KV_SINCE.standIns) return false;
     const { leader = this.#deps.self, role } = status;
     const isUnknown = leader !== this.#deps.self && this.#peers.silentMs(leader) === NEVER;
     const isServed = this.#voters(status).some(({ serves }) => serves.includes(supervised.name));
     const isRising = role === 'leader' && (this.#hasFailed(supervised) || this.defers(supervised));
-    return supervised.needsItsCode || isUnknown || isServed || isRising;
+    return needsItsCode(condition) || isUnknown || isServed || isRising;
   }
 
   /** Returns when the next step is due. */
   step(status: NodeStatus): number {
     const { clock, machine } = this.#deps;
     const served = JSON.stringify(this.served());
-    const isStandIn = machine.inForce.some((supervised) => supervised.isStandIn);
+    const isStandIn = machine.inForce.some(({ condition }) => condition.isStandIn);
     const askMs = isStandIn ? this.#askedMs + ASK_SHARE * status.electionTimeoutMs[0] : NEVER;
     if (served !== this.#announced || clock.now() >= askMs) {
       this.#announced = served;
@@ -135,9 +137,9 @@ export class StandIns {
 
   /** A version that rises at once, as after the restart of a single member, needs no warning. */
   #warn(): void {
-    for (const { isStandIn, name: machine, provenance, version } of this.#deps.machine.inForce) {
+    for (const { condition, name: machine, version } of this.#deps.machine.inForce) {
       const waits = this.#peers.whoLacks(machine, version + 1) !== '';
-      if (!isStandIn || (!waits && provenance.isProven)) continue;
+      if (!condition.isStandIn || (!waits && condition.isProven)) continue;
       const message =
         `version ${version} of the machine '${machine}' is in force, and this code has no ` +
         'definition for it. While no member with the earlier code runs, its commands run on the ' +
@@ -147,8 +149,8 @@ export class StandIns {
     }
   }
 
-  #hasFailed({ isStandIn, name }: SupervisedMachine): boolean {
-    return isStandIn && this.#trials.failureOf(name) !== undefined;
+  #hasFailed({ condition, name }: SupervisedMachine): boolean {
+    return condition.isStandIn && this.#trials.failureOf(name) !== undefined;
   }
 
   #betterLeader(status: NodeStatus) {
@@ -156,8 +158,8 @@ export class StandIns {
   }
 
   #stopped(): readonly string[] {
-    return this.#deps.machine.inForce.flatMap(({ name, needsItsCode }) =>
-      needsItsCode ? name : [],
+    return this.#deps.machine.inForce.flatMap(({ condition, name }) =>
+      needsItsCode(condition) ? name : [],
     );
   }
 
@@ -187,17 +189,18 @@ export class StandIns {
     );
   }
 
-  /** Holds timers and lets them go (`../machines/timer-gate.ts`). */
+  /** Holds timers and lets them go (`../rules/machine-status.ts`). */
   #tendTimers({ machineVersion, term }: NodeStatus): number {
     const { clock, machine, node, signal, wake } = this.#deps;
     if (machineVersion < KV_SINCE.standIns) return NEVER;
     const served = this.served();
     const [command] = machine.inForce.flatMap((supervised): ClusterCommand[] => {
-      const { name: machine, timers } = supervised;
-      const { dispute, needsItsCode } = supervised;
-      const isHeld = needsItsCode || dispute !== undefined || this.#hasFailed(supervised);
-      if (isHeld !== (timers.term !== undefined)) return [{ type: 'hold-timers', machine, isHeld }];
-      const isDue = isHeld && timers.term !== term && served.includes(machine);
+      const { condition, name: machine } = supervised;
+      const { dispute, timerTerm } = condition;
+      const isHeld =
+        needsItsCode(condition) || dispute !== undefined || this.#hasFailed(supervised);
+      if (isHeld !== (timerTerm !== undefined)) return [{ type: 'hold-timers', machine, isHeld }];
+      const isDue = isHeld && timerTerm !== term && served.includes(machine);
       return isDue ? [{ type: 'machine', machine, call: MIGRATE }] : [];
     });
     if (command === undefined) return NEVER;

@@ -1,6 +1,7 @@
 // Keeps the provenance of one machine's state up to date (`../rules/provenance.ts`). A command only
 // sets a few numbers, which are folded in when somebody reads it.
 import { createHash } from 'node:crypto';
+import type { MachineContext } from '../machines/machine-context.ts';
 import {
   type CodePrints,
   FIRST_PROVENANCE,
@@ -12,7 +13,6 @@ import {
   withSteps,
   withThrows,
 } from '../rules/index.ts';
-import type { MachineContext } from './machine-context.ts';
 
 /**
  * The code is unknown if the host has wrapped the machine. The migration counts, because members
@@ -24,7 +24,11 @@ function codeIdOf(code: CodePrints | undefined, version: number): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 12);
 }
 
+/** Is told whenever these two facts about the state may have changed. */
+export type ProofListener = (isProven: boolean, differedIn: number) => void;
+
 export class ProvenanceRecord {
+  readonly #changed: ProofListener;
   readonly #code: CodePrints | undefined;
   #folded: Provenance = FIRST_PROVENANCE;
   /** What is not folded in yet. All of it has happened in one version. */
@@ -35,16 +39,9 @@ export class ProvenanceRecord {
   #answerIndex = 0;
   #threwAt: number[] = [];
 
-  constructor(code: CodePrints | undefined) {
+  constructor(code: CodePrints | undefined, changed: ProofListener) {
+    this.#changed = changed;
     this.#code = code;
-  }
-
-  get isProven(): boolean {
-    return this.#standInIndex === 0 && this.#folded.unprovenAt === 0;
-  }
-
-  get differedIn(): number {
-    return this.#folded.differedIn;
   }
 
   /** True if results were given from this state by another code than that of this process. */
@@ -59,7 +56,9 @@ export class ProvenanceRecord {
       this.#version = machineVersion;
     }
     this.#stepIndex = index;
-    if (isStandIn) this.#standInIndex = index;
+    if (!isStandIn) return;
+    if (this.#standInIndex === 0) this.#changed(false, this.#folded.differedIn);
+    this.#standInIndex = index;
   }
 
   /** Call it after `stepped`. */
@@ -91,6 +90,7 @@ export class ProvenanceRecord {
 
   update(change: (before: Provenance) => Provenance): void {
     this.#folded = change(this.read());
+    this.#changed(this.#folded.unprovenAt === 0, this.#folded.differedIn);
   }
 
   #fold(): void {
