@@ -14,17 +14,15 @@ import type {
   Session,
   WaitOptions,
 } from '../contracts/index.ts';
-import { CoxswainError } from '../errors.ts';
 import {
   callListeners,
   checkBoolean,
-  checkInteger,
   checkObject,
   checkText,
   HostMistakes,
   invalidOption,
 } from '../host/index.ts';
-import { checkKnown, MAX_TIMER_MS } from '../lib/check-arguments.ts';
+import { checkKnown } from '../lib/check-arguments.ts';
 import { claimMachine, type StateChanges } from '../machines/abilities/index.ts';
 import { Engine } from './engine.ts';
 import {
@@ -42,6 +40,7 @@ import { checkChange } from './options/change-checks.ts';
 import type { OptionChanges } from './options/configuring.ts';
 import { checkConsistency } from './options/consistency-checks.ts';
 import { type CheckedOptions, checkNodeOptions, type RaftNodeOptions } from './options/options.ts';
+import { checkSignal, checkWaitOptions } from './options/wait-checks.ts';
 import type { Fence } from './requests/fence.ts';
 import type { Successor } from './requests/handover-call.ts';
 import type { LeaderWork } from './requests/leaderships.ts';
@@ -146,7 +145,7 @@ export class RaftNode<C, R, Q = never, A = never>
     });
     this.#defaultWait = { signal: undefined, timeoutMs: options.requestTimeoutMs };
     this.fence = this.#engine.fence;
-    this.stateChanges = nodeChanges(this, options.clock);
+    this.stateChanges = nodeChanges(this, options.clock, options.stateMachine.readHooks);
   }
 
   /**
@@ -218,6 +217,12 @@ export class RaftNode<C, R, Q = never, A = never>
    * with whatever the state machine's `query` throws.
    */
   read(query: Q, options: ReadOptions = {}): Promise<A> {
+    const route = this.#options.stateMachine.readHooks?.route;
+    if (route === undefined) return this.#readHere(query, options);
+    return route(query, options, (left) => this.#readHere(query, left)) as Promise<A>;
+  }
+
+  #readHere(query: Q, options: ReadOptions): Promise<A> {
     try {
       const wait = this.#checkWait('read', options, ['consistency', 'signal', 'timeoutMs']);
       const { consistency = 'linearizable' } = options;
@@ -476,23 +481,6 @@ export class RaftNode<C, R, Q = never, A = never>
       calls.refuse(call);
     }
     if (options === undefined) return this.#defaultWait;
-    checkObject(`${call}: options`, options);
-    checkKnown(`${call}: `, options, known);
-    const { signal, timeoutMs = this.#defaultWait.timeoutMs } = options;
-    checkInteger(`${call}: timeoutMs`, timeoutMs, 1, MAX_TIMER_MS);
-    checkSignal(call, signal);
-    if (signal?.aborted === true) {
-      throw new CoxswainError('ERR_ABORTED', `${call}: the signal was aborted before the call`, {
-        outcome: 'not-applied',
-        retryable: true,
-        cause: signal.reason,
-      });
-    }
-    return { signal, timeoutMs };
+    return checkWaitOptions(call, options, known, this.#defaultWait);
   }
-}
-
-function checkSignal(call: string, signal: unknown): void {
-  if (signal === undefined || signal instanceof AbortSignal) return;
-  throw invalidOption(`${call}: signal`, signal, 'an AbortSignal');
 }

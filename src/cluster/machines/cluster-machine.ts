@@ -27,7 +27,9 @@ import {
   type CompositeMachine,
   type GuardedMachine,
   type GuardReason,
+  type HookedMachine,
   type MachineGuard,
+  type ReadHooks,
   type ShortCommands,
   type ShorteningMachine,
   SnapshotDeferred,
@@ -93,6 +95,7 @@ export class ClusterMachine
     StateMachine<ClusterCommand, unknown, ClusterQuery, unknown>,
     CompositeMachine,
     GuardedMachine,
+    HookedMachine,
     ShorteningMachine
 {
   /** The version in the log is that of the keys. Custom machines have theirs in the state. */
@@ -106,6 +109,7 @@ export class ClusterMachine
   readonly changes: MachineChanges = new MachineChanges();
   readonly innerMachines: readonly object[];
   readonly machineGuard: MachineGuard | undefined;
+  readonly readHooks: ReadHooks = { route: undefined, queryFeed: undefined };
   readonly shortCommands: ShortCommands;
   /** Exists only if a part takes batches, since they cost the keys time. */
   readonly applyBatch?: (

@@ -2,12 +2,11 @@
 // the process from its host, so `openCluster`, the testkit and the simulators run the same member.
 //
 //   create ── start: discovery, node ── prepare: caught up, birth id ── takes writes ── close
-import type { ReadOptions, WaitOptions } from '../../contracts/index.ts';
+import type { WaitOptions } from '../../contracts/index.ts';
 import type { FolderLabel } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { Lineage } from '../../http/index.ts';
 import { KvMachine } from '../../kv/index.ts';
-import type { QueryFeed, WatchableProposer } from '../../machines/live-queries/index.ts';
 import type { MachineStats } from '../../monitor/index.ts';
 import { defaultLimits, RaftNode } from '../../node/index.ts';
 import type { SyncEngine } from '../../sync/index.ts';
@@ -18,7 +17,6 @@ import type { ListedNode } from '../membership/reconciler.ts';
 import { SplitWatch } from '../membership/split-watch.ts';
 import { type ListedOptions, type StartedMember, startMember } from '../membership/start-member.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
-import { isStandInFor } from '../rules/index.ts';
 import { MachineFiles } from '../supervision/machine-files.ts';
 import { Supervisor } from '../supervision/supervisor.ts';
 import { Birth } from './birth.ts';
@@ -113,6 +111,8 @@ export class ClusterMember {
     this.#birth = new Birth({ keys, files, clock, logger, signal: this.signal });
     this.proposer = new MemberProposer(clock, () => this.#explain(), node.requestTimeoutMs);
     this.proposer.queryFeed = this.machine.changes.feed(machines.keys(), this.proposer, clock);
+    // Clients that watch through the node hear only of the machine that they ask.
+    this.machine.readHooks.queryFeed = this.proposer.queryFeed;
   }
 
   /** Aborts when the member stops its background work. */
@@ -223,9 +223,7 @@ export class ClusterMember {
     const node = await RaftNode.open({ ...options, ...given, ...parts }).catch((error: unknown) => {
       throw withNameAdvice(error, this.#label, options.cluster);
     });
-    // Clients that watch through this node hear only of the machine that they ask.
-    const watchable: WatchableProposer = { queryFeed: this.proposer.queryFeed as QueryFeed };
-    this.node = Object.assign(node, watchable);
+    this.node = node;
     const { transport } = options;
     this.#transport = transport;
     this.#split = new SplitWatch({ node, transport, clock, listed, logger, signal: this.signal });
@@ -245,6 +243,7 @@ export class ClusterMember {
       handWritten,
       transport,
       maxCommandBytes,
+      requestTimeoutMs: this.#settings.node.requestTimeoutMs ?? DEFAULT_MS,
       clock,
       logger,
       signal,
@@ -253,22 +252,6 @@ export class ClusterMember {
       versionsChanged: () => this.#files?.record(),
     });
     void this.supervisor.run(caughtUp);
-    if (machine.code.some(([, code]) => isStandInFor(code, 1)))
-      this.#routeReads(node, this.supervisor);
-  }
-
-  /** The proposer, the HTTP handler and live queries all read through the node. */
-  #routeReads(node: MemberNode, supervisor: Supervisor): void {
-    const { requestTimeoutMs = DEFAULT_MS } = this.#settings.node;
-    const read = node.read.bind(node);
-    node.read = (query, options) => {
-      if (query?.type !== 'machine') return read(query, options);
-      const timed = { ...options, timeoutMs: options?.timeoutMs ?? requestTimeoutMs };
-      const readHere = (left: ReadOptions) => read(query, left);
-      const elsewhere = () => supervisor.guards?.readElsewhere(query, timed, readHere);
-      // A member that has just started learns only during the read who else runs.
-      return elsewhere() ?? read(query, options).then((answer) => elsewhere() ?? answer);
-    };
   }
 
   async #prepare(node: MemberNode, events: MemberEvents, caughtUp: () => void): Promise<void> {

@@ -3,11 +3,18 @@
 import type { ReadOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
-import { isWithheld, type MachineReply, refusalIn } from '../../machines/defined/index.ts';
-import type { CustomCall } from '../machines/commands.ts';
+import type { ReadHooks } from '../../machines/abilities/index.ts';
+import {
+  isWithheld,
+  kindOfCall,
+  type MachineReply,
+  refusalIn,
+} from '../../machines/defined/index.ts';
+import { type CustomCall, isCustomCall } from '../machines/commands.ts';
+import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { SupervisionDeps } from '../supervision/dependencies.ts';
 
-export interface LoggedRead {
+interface LoggedRead {
   readonly query: CustomCall;
   readonly options: ReadOptions & { readonly timeoutMs: number };
   /** Is asked before each attempt. */
@@ -17,7 +24,26 @@ export interface LoggedRead {
 
 const RETRY_MS = 20;
 
-export async function readThroughLog(
+/** The route of every read on a member whose code may be a stand-in. */
+export function routeOfStandIn(
+  deps: SupervisionDeps,
+  isAskedElsewhere: (supervised: SupervisedMachine) => boolean,
+): ReadHooks['route'] {
+  return (query, options, readHere) => {
+    if (!isCustomCall(query) || kindOfCall(query.call) !== 'query') return readHere(options);
+    const mustAsk = () => {
+      const supervised = deps.machine.find(query.machine);
+      return supervised !== undefined && isAskedElsewhere(supervised);
+    };
+    const timed = { ...options, timeoutMs: options?.timeoutMs ?? deps.requestTimeoutMs };
+    const elsewhere = () =>
+      mustAsk() ? readThroughLog(deps, { query, options: timed, mustAsk, readHere }) : undefined;
+    // A member that has just started learns only during the read who else runs.
+    return elsewhere() ?? readHere(options).then((answer) => elsewhere() ?? answer);
+  };
+}
+
+async function readThroughLog(
   { clock, node }: SupervisionDeps,
   { mustAsk, options, query, readHere }: LoggedRead,
 ): Promise<unknown> {

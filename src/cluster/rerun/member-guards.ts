@@ -4,11 +4,10 @@ import { CoxswainError } from '../../errors.ts';
 import type { ServedDispute } from '../../http/index.ts';
 import { KV_SINCE } from '../../kv/index.ts';
 import type { KeptAnswer } from '../../machines/abilities/index.ts';
-import { kindOfCall } from '../../machines/defined/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
-import { type CustomCall, isCustomCall, type SupervisionCommand } from '../machines/commands.ts';
+import type { CustomCall, SupervisionCommand } from '../machines/commands.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
-import { callLabel, type MachineReport } from '../rules/index.ts';
+import { callLabel, isStandInFor, type MachineReport } from '../rules/index.ts';
 import type { LocalReport, MachineChecks } from '../supervision/checks.ts';
 import type { Comparisons } from '../supervision/comparisons.ts';
 import { NEVER, type SupervisionDeps } from '../supervision/dependencies.ts';
@@ -20,7 +19,7 @@ import { Disputes } from './disputes.ts';
 import { EarlySnapshots } from './early-snapshots.ts';
 import { countAsAnswer, hasWrongResults, withholdKeptResults } from './kept-results.ts';
 import { compareBeforeClosing } from './last-comparison.ts';
-import { type LoggedRead, readThroughLog } from './logged-reads.ts';
+import { routeOfStandIn } from './logged-reads.ts';
 import { OutcomeComparisons } from './outcome-comparisons.ts';
 import type { CallKind } from './outcomes.ts';
 import { PeerCode } from './peer-code.ts';
@@ -55,7 +54,7 @@ export class MemberGuards implements RerunGuards {
   #isClosing = false;
 
   constructor(deps: MemberGuardsDeps) {
-    const { checks, comparisons, handWritten, peers, trials } = deps;
+    const { checks, comparisons, handWritten, machine, peers, trials } = deps;
     this.#deps = deps;
     this.#code = new PeerCode(deps, peers);
     this.#disputes = new Disputes(deps, comparisons);
@@ -67,6 +66,9 @@ export class MemberGuards implements RerunGuards {
     this.#replaced = new ReplacedStates(deps, this.#code);
     this.#standIns = new StandIns(deps, peers, trials);
     for (const part of handWritten) part.onChange = (index) => this.#snapshots.commanded(index);
+    if (machine.code.some(([, code]) => isStandInFor(code, 1))) {
+      machine.readHooks.route = routeOfStandIn(deps, (each) => this.#standIns.mustAsk(each));
+    }
   }
 
   get snapshotHold(): CoxswainError | undefined {
@@ -205,20 +207,6 @@ export class MemberGuards implements RerunGuards {
 
   served(): readonly string[] {
     return this.#standIns.served();
-  }
-
-  readElsewhere(
-    query: unknown,
-    options: LoggedRead['options'],
-    readHere: LoggedRead['readHere'],
-  ): Promise<unknown> | undefined {
-    if (!isCustomCall(query) || kindOfCall(query.call) !== 'query') return undefined;
-    const mustAsk = () => {
-      const supervised = this.#deps.machine.find(query.machine);
-      return supervised !== undefined && this.#standIns.mustAsk(supervised);
-    };
-    if (!mustAsk()) return undefined;
-    return readThroughLog(this.#deps, { query, options, mustAsk, readHere });
   }
 
   disputeOf(machine: string): ServedDispute {

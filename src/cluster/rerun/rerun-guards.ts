@@ -12,7 +12,7 @@
 // `member-guards.ts` puts them together. A member has them only if one of its machines
 // `rerunsCommands`, and only such a machine has a `StepRecord`. Digests, the majority's repair and
 // the trial of a migration need none of this, and are in `../supervision`.
-import type { ApplyContext, ReadOptions } from '../../contracts/index.ts';
+import type { ApplyContext } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import type { ServedDispute } from '../../http/index.ts';
 import type { KeptAnswer } from '../../machines/abilities/index.ts';
@@ -99,11 +99,5 @@ export interface RerunGuards {
   defersTicks(): boolean;
   /** The machines whose calls this member could answer with the code of their version. */
   served(): readonly string[];
-  /** Undefined unless this member is a stand-in for the query, and must not answer it. */
-  readElsewhere(
-    query: unknown,
-    options: ReadOptions & { readonly timeoutMs: number },
-    readHere: (options: ReadOptions) => Promise<unknown>,
-  ): Promise<unknown> | undefined;
   disputeOf(machine: string): ServedDispute;
 }

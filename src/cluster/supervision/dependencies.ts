@@ -29,6 +29,8 @@ export interface SupervisionDeps {
   readonly archive: MachineArchive | undefined;
   /** True for an entry that an earlier process on this store may have applied. */
   readonly isHistory: (index: number) => boolean;
+  /** The timeout of a call that has none of its own. */
+  readonly requestTimeoutMs: number;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly notices: Notices;

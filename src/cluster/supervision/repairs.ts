@@ -123,7 +123,7 @@ export class Repairs {
     if (supervised === undefined) return;
     // A member with a new disk finds the repairs of its predecessor in the log, without that state.
     const isSource = source === self && isCaughtUp() && !isHistory(index);
-    // A state that is only looked at (`../rerun/disputes.ts`) travels beside a repair, and ends none.
+    // A state that the operator only looks at travels beside a repair, and ends none.
     if (viewer !== undefined) {
       if (isSource) void this.#send(name, index, supervised.capture('copy'), () => true);
       return;

@@ -52,6 +52,7 @@ export interface SupervisorOptions {
   /** Is called when the versions in force may have changed. */
   readonly versionsChanged: () => void;
   readonly maxCommandBytes: number;
+  readonly requestTimeoutMs: number;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly signal: AbortSignal;

@@ -9,6 +9,7 @@ export {
   SnapshotDeferred,
   type WaitingVersion,
 } from './machine-guard.ts';
+export type { HookedMachine, ReadHooks } from './read-hooks.ts';
 export { type CompositeMachine, claimMachine } from './running-machines.ts';
 export {
   type ShortCommands,

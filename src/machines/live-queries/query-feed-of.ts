@@ -15,7 +15,8 @@ export interface WatchableProposer {
  */
 export function queryFeedOf(given: object): QueryFeed | undefined {
   const proposer: Partial<ReportingProposer & WatchableProposer> = given;
-  const { queryFeed, stateChanges } = proposer;
+  const { stateChanges } = proposer;
+  const queryFeed = proposer.queryFeed ?? (stateChanges?.hooks?.queryFeed as QueryFeed | undefined);
   if (queryFeed !== undefined || stateChanges === undefined) return queryFeed;
   proposer.queryFeed = new SharedQueries(given as Proposer<never, unknown, unknown>, stateChanges);
   return proposer.queryFeed;

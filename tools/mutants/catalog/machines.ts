@@ -3,7 +3,7 @@ import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
 const OWN = 'src/cluster/machines/supervised-machine.ts';
 const SUPERVISOR = 'src/cluster/supervision/supervisor.ts';
-const SNAPSHOTS = 'src/cluster/supervision/early-snapshots.ts';
+const SNAPSHOTS = 'src/cluster/rerun/early-snapshots.ts';
 const QUOTA = 'src/cluster/machines/machine-quota.ts';
 const GUIDE = 'docs/guide/machine-faults.md';
 
@@ -46,8 +46,8 @@ const ROWS: readonly Row[] = [
   [
     'lacking-command-is-logged',
     'the leader logs a command that a running member lacks',
-    SUPERVISOR,
-    'return refusal ?? this.#peers.refusalOf(command);',
+    'src/cluster/rerun/member-guards.ts',
+    'return refusal ?? this.#code.refusalOf(call);',
     'return refusal;',
   ],
   [
@@ -67,16 +67,16 @@ const ROWS: readonly Row[] = [
   [
     'outcomes-cover-messages',
     'members with different versions of Node.js are said to have different outcomes',
-    'src/cluster/machines/outcomes.ts',
+    'src/cluster/rerun/outcomes.ts',
     'foldValue(foldValue(THREW, thrown.name), thrown.code)',
     'foldValue(THREW, reply)',
   ],
   [
     'outvoted-member-answers',
     'a member whose state differs from a majority goes on answering',
-    'src/cluster/supervision/apply-verdict.ts',
-    'supervised.isOutvoted = true;',
-    'supervised.isOutvoted = false;',
+    'src/cluster/rules/machine-status.ts',
+    "hasLost: event.type === 'lost'",
+    'hasLost: false',
   ],
   [
     'unfit-leader-stays',
@@ -131,8 +131,8 @@ const ROWS: readonly Row[] = [
     'query-during-an-encoding',
     'a query can change a state while its slices are being written',
     OWN,
-    'return this.#mutex.run(() => {\n      if (!this.isTrusted)',
-    'return ((task) => task())(() => {\n      if (!this.isTrusted)',
+    'return this.#mutex.run(() => {\n      if (!this.#may.answer)',
+    'return ((task) => task())(() => {\n      if (!this.#may.answer)',
   ],
   [
     'slices-before-all-can-read-them',
