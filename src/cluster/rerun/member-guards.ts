@@ -209,6 +209,10 @@ export class MemberGuards implements RerunGuards {
     return this.#standIns.served();
   }
 
+  betterLeader(status: NodeStatus): string | undefined {
+    return this.#standIns.betterLeader(status);
+  }
+
   disputeOf(machine: string): ServedDispute {
     return this.#disputes.of(machine);
   }

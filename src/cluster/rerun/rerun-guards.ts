@@ -99,5 +99,7 @@ export interface RerunGuards {
   defersTicks(): boolean;
   /** The machines whose calls this member could answer with the code of their version. */
   served(): readonly string[];
+  /** A voter that has the code of an active version which this leader lacks. */
+  betterLeader(status: NodeStatus): string | undefined;
   disputeOf(machine: string): ServedDispute;
 }

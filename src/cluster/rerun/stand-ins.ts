@@ -19,7 +19,6 @@ import { NEVER, type SupervisionDeps } from '../supervision/dependencies.ts';
 import type { PeerVersions } from '../supervision/peer-versions.ts';
 import type { VersionTrials } from '../supervision/version-trials.ts';
 
-const HANDOVER_MS = 1000;
 const RESEND_MS = 100;
 /** Calls wait at most this long for a version that is about to be in force, besides its trial. */
 const RISING_MS = 2000;
@@ -39,7 +38,6 @@ export class StandIns {
   readonly #answered = new Set<string>();
   #announced = '';
   #askedMs = Number.NEGATIVE_INFINITY;
-  #handoverMs = 0;
   #isProposing = false;
 
   constructor(deps: SupervisionDeps, peers: PeerVersions, trials: VersionTrials) {
@@ -123,8 +121,14 @@ export class StandIns {
     const nextMs = isStandIn ? this.#askedMs + ASK_SHARE * status.electionTimeoutMs[0] : NEVER;
     if (isStandIn && this.isServing) this.#warn();
     if (status.role !== 'leader') return nextMs;
-    if (isStandIn && this.isServing) this.#handOver(status);
     return Math.min(nextMs, this.#tendTimers(status));
+  }
+
+  /** The voter to which this leader should give way, because it is a stand-in. */
+  betterLeader(status: NodeStatus): string | undefined {
+    const isStandIn = this.#deps.machine.inForce.some(({ condition }) => condition.isStandIn);
+    const mustYield = status.role === 'leader' && isStandIn && this.isServing;
+    return mustYield ? this.#betterLeader(status)?.id : undefined;
   }
 
   /** The voter to which a leader that closes should hand over, if it matters. */
@@ -175,18 +179,6 @@ export class StandIns {
     return voters
       .filter((id) => id !== this.#deps.self && isRunning(id))
       .map((id) => ({ id, serves: this.#peers.servedBy(id) }));
-  }
-
-  #handOver(status: NodeStatus): void {
-    const { clock, node } = this.#deps;
-    const better = this.#betterLeader(status);
-    if (better === undefined || clock.now() < this.#handoverMs) return;
-    this.#handoverMs = clock.now() + HANDOVER_MS;
-    // If it fails, a later step tries again.
-    node.transferLeadership(better.id, { timeoutMs: HANDOVER_MS }).then(
-      () => (this.#handoverMs = 0),
-      () => undefined,
-    );
   }
 
   /** Holds timers and lets them go (`../rules/machine-status.ts`). */

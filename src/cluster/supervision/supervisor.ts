@@ -32,6 +32,7 @@ import {
   type SupervisedNode,
   type SupervisionDeps,
 } from './dependencies.ts';
+import { LeaderTransfers } from './leader-transfers.ts';
 import { Notices } from './notices.ts';
 import { OutboxWatch } from './outbox-watch.ts';
 import { patchRefusal } from './patch-refusal.ts';
@@ -60,7 +61,6 @@ export interface SupervisorOptions {
 
 const LONGEST_PAUSE_MS = 3_600_000;
 const LOOK_MS = 500;
-const HANDOVER_MS = 1000;
 /** A suspended leader waits this long to hear of a member that is not, and then refuses calls. */
 const PATIENCE_MS = 1000;
 const MAX_CHUNK_BYTES = 256 * 1024;
@@ -77,19 +77,16 @@ export class Supervisor implements ClusterObserver {
   readonly #repairs: Repairs;
   readonly #peers: PeerVersions;
   readonly #trials: VersionTrials;
+  readonly #transfers: LeaderTransfers;
   readonly #outboxes: OutboxWatch;
   readonly #suspendedMs = new Map<string, number>();
-  /** By machine: how many results it had withheld when this member last did not lead. */
-  readonly #withheld = new Map<string, number>();
   /** By machine: its latest measurement. */
   readonly #measured = new WeakMap<SupervisedMachine, SupervisedMachine['measured']>();
   #historyUpTo: number;
   /** The end of the log when this member became the leader, until it has applied that. */
   #electedAt = 0;
   #lookMs = NEVER;
-  #handoverMs = 0;
   #isCaughtUp = false;
-  #isClosing = false;
 
   /** Call it as soon as the node is open, before that applies its first entry. */
   constructor(options: SupervisorOptions) {
@@ -121,6 +118,7 @@ export class Supervisor implements ClusterObserver {
     });
     this.states = new SoundStates(deps, this.#comparisons);
     this.#trials = new VersionTrials(deps, this.#checks, this.#comparisons);
+    this.#transfers = new LeaderTransfers(deps, this.#comparisons);
     this.#outboxes = new OutboxWatch(deps);
     if (machine.machines.some(({ rerunsCommands }) => rerunsCommands)) {
       this.guards = new MemberGuards({
@@ -182,7 +180,7 @@ export class Supervisor implements ClusterObserver {
 
   /** Resolves with the member that should lead next, if that matters. It never rejects. */
   async prepareHandover(): Promise<string | undefined> {
-    this.#isClosing = true;
+    this.#transfers.isClosing = true;
     return await this.guards?.prepareHandover();
   }
 
@@ -344,7 +342,10 @@ export class Supervisor implements ClusterObserver {
   /** Returns when the next step is due. */
   #step(status: NodeStatus): number {
     const { clock, machine } = this.#deps;
-    const always = this.#lookForChanges();
+    const always = Math.min(
+      this.#lookForChanges(),
+      this.#transfers.step(status, this.guards?.betterLeader(status)),
+    );
     if (status.machineVersion < KV_SINCE.supervision) return Math.min(always, clock.now() + 1000);
     const isTroubled = ({ may, name }: SupervisedMachine) =>
       !may.answer || this.#comparisons.isUnequal(name);
@@ -355,7 +356,6 @@ export class Supervisor implements ClusterObserver {
       this.#comparisons.step(),
       this.#repairs.step(),
       this.#checks.step(status, waiting),
-      this.#handOver(status),
       this.#outboxes.step(status),
       waiting.length < troubled.length ? clock.now() + LOOK_MS : NEVER,
     );
@@ -371,36 +371,5 @@ export class Supervisor implements ClusterObserver {
       else this.#lookMs = Math.min(this.#lookMs, nextWalkMs(supervised));
     }
     return this.#lookMs;
-  }
-
-  /**
-   * A leader answers all commands, so it must trust its machines. One that has withheld a result
-   * hands over even after its repair, since only another member can still give that result.
-   */
-  #handOver({ followers, role, voters, electionTimeoutMs }: NodeStatus): number {
-    const { clock, machine, node } = this.#deps;
-    const { inForce } = machine;
-    const owes = (supervised: SupervisedMachine) =>
-      supervised.withheld > (this.#withheld.get(supervised.name) ?? 0);
-    if (role !== 'leader')
-      for (const supervised of inForce) this.#withheld.set(supervised.name, supervised.withheld);
-    const unfit =
-      role === 'leader'
-        ? inForce.filter((supervised) => supervised.may.lead === 'no' || owes(supervised))
-        : [];
-    if (unfit.length === 0 || this.#isClosing) return NEVER;
-    if (clock.now() < this.#handoverMs) return this.#handoverMs;
-    const target = followers.find(({ id, silentMs }) => {
-      const isLive = voters.includes(id) && silentMs < electionTimeoutMs[0];
-      const isSound = (supervised: SupervisedMachine) =>
-        this.#comparisons.soundPeers(supervised.name).includes(id) ||
-        (!unfit.includes(supervised) && !this.#comparisons.isUnequal(supervised.name));
-      return isLive && inForce.every(isSound);
-    });
-    if (target === undefined) return clock.now() + LOOK_MS;
-    this.#handoverMs = clock.now() + HANDOVER_MS;
-    // If it fails, the next step tries again.
-    node.transferLeadership(target.id, { timeoutMs: HANDOVER_MS }).catch(() => undefined);
-    return this.#handoverMs;
   }
 }

@@ -81,9 +81,9 @@ const ROWS: readonly Row[] = [
   [
     'unfit-leader-stays',
     'a leader whose machine is suspended does not hand over',
-    SUPERVISOR,
-    'if (unfit.length === 0 || this.#isClosing) return NEVER;',
-    'return NEVER;',
+    'src/cluster/supervision/leader-transfers.ts',
+    'this.isClosing ? [] : machine.inForce.filter(this.#isUnfit)',
+    '[] as SupervisedMachine[]',
   ],
   [
     'withheld-result-is-final',

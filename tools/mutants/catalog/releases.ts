@@ -132,8 +132,8 @@ const ROWS: readonly Row[] = [
     'stand-in-keeps-leading',
     'a stand-in leads although a member with the earlier code runs',
     'src/cluster/rerun/stand-ins.ts',
-    'if (isStandIn && this.isServing) this.#handOver(status);',
-    '',
+    'mustYield ? this.#betterLeader(status)?.id : undefined',
+    'undefined',
   ],
   [
     'predecessor-proves-a-state',
