@@ -1,5 +1,6 @@
 // A leader refuses a membership change after which it could commit nothing.
 import { expect, onTestFinished, test } from 'vitest';
+import { hazardOf } from '../../src/node/requests/change-hazards.ts';
 import { World } from '../support/cluster/nodes.ts';
 
 /** Five voters, of which `d` and `e` are gone. */
@@ -55,4 +56,28 @@ test("a new member of a bare node begins with the leader's snapshot, if that has
   const joiner = await world.join('f');
   await world.value(leader.changeMembers({ add: [{ id: 'f', address: 'f' }] }));
   expect([leader.status().base, joiner.status().base]).toEqual([0, index]);
+});
+
+test('a member whose store is lost is not protected as the holder of a state', () => {
+  const progress = (stranger) => ({ stranger, match: 1, contactMs: 0 });
+  const state = {
+    id: 'b',
+    now: 0,
+    options: { electionMinMs: 100 },
+    config: { voters: [...'abc'], learners: [] },
+    leading: {
+      progress: new Map([
+        ['a', progress(true)],
+        ['c', progress(false)],
+      ]),
+    },
+  };
+  const guard = { removalObstacle: ({ leaving }) => leaving[0] && `${leaving} has the state` };
+  const without = (id) =>
+    hazardOf(
+      { state, guard, reach: { isGone: () => false } },
+      { voters: [...'abc'.replace(id, '')], learners: [], joining: [] },
+    );
+  expect(without('a')).toBeUndefined();
+  expect(without('c')?.message).toContain('c has the state');
 });

@@ -24,7 +24,13 @@ export function hazardOf(parts: HazardParts, next: Configuration): CoxswainError
   const hasMajority = leaving.length === 0 || 2 * live.length > next.voters.length;
   const staying = live.filter((id) => !replaced.includes(id));
   const learners = state.config.learners.filter((id) => !next.learners.includes(id));
-  const loss = guard?.removalObstacle({ leaving: [...leaving, ...learners], replaced, staying });
+  // A member whose store is lost has no state left to protect, and must be replaced.
+  const hasStore = (id: MemberId) => state.leading?.progress.get(id)?.stranger !== true;
+  const loss = guard?.removalObstacle({
+    leaving: [...leaving, ...learners].filter(hasStore),
+    replaced: replaced.filter(hasStore),
+    staying,
+  });
   if (hasMajority && loss === undefined) return undefined;
   const reasons = [hasMajority ? [] : describeMinority(next.voters, live), loss ?? []].flat();
   const message = `changeMembers: ${reasons.join('. Also, ')}. ${OVERRIDE}`;
