@@ -71,7 +71,9 @@ function thrownError(error: unknown): Error {
   }
   const what = outcome === 'applied' ? 'the command ran, and threw' : 'the query threw';
   const title = code === undefined ? name : `${name} (${code})`;
-  return decodeError(error) ?? new Error(`${what} ${title}: ${message}`);
+  // A command may throw an error of this library, such as ERR_CONDITION. Its result is not lost.
+  const refusal = outcome === 'applied' ? undefined : decodeError(error);
+  return refusal ?? new Error(`${what} ${title}: ${message}`);
 }
 
 async function readJson<T>(response: IncomingMessage, { body, path }: PathRequest): Promise<T> {

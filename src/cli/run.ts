@@ -97,7 +97,7 @@ const PROGRAM: Program = {
   exitCodes: `Exit code: 0 if done, 1 if the key does not exist or a condition is not met, 2 if the
 command failed, 3 if it may have taken effect.`,
   exitCodeOf({ code, outcome }) {
-    if (outcome === 'unknown') return 3;
+    if (outcome === 'unknown' || outcome === 'applied') return 3;
     return code === 'ERR_CONDITION' ? 1 : 2;
   },
   adviceFor,
@@ -116,6 +116,9 @@ function adviceFor({ code, message, outcome }: CoxswainError): readonly string[]
   const lines = hint ? [hint[1]] : [];
   if (outcome === 'unknown') {
     lines.push('The command may have taken effect: check before you repeat it.');
+  }
+  if (outcome === 'applied') {
+    lines.push('The command has taken effect, and only its result is missing. Do not repeat it.');
   }
   return lines;
 }

@@ -1,6 +1,7 @@
 // The commands `machine …` and their paths, on a member with tokens.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { defineMachine, LargeMap } from 'coxswain';
 import { connect } from 'coxswain/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { patchOf } from '../../released/patches.ts';
@@ -178,4 +179,21 @@ test('an export escapes control characters, and a listed path leads to its key',
   expect(out).toContain('"odd/a\\u202e~1b","value":"\\u009b"');
   const [path] = /^odd\/\S+/m.exec((await cli('get', 'odd', '--limit', '9')).out) ?? [];
   expect((await cli('get', path)).out).toBe('"\\u009b"\n');
+});
+
+test('a command that has taken effect without a result exits with 3, and says so', async () => {
+  const Shop = defineMachine({
+    state: () => ({ count: 0, rows: new LargeMap() }),
+    commands: {
+      stamp: (state) => [++state.count, () => 'a function cannot be sent'],
+      misuse: ({ rows }) => rows.set(1 as never, {}),
+    },
+    queries: { get: (state) => state.count },
+  });
+  const { cli, shop } = await served({ tokens, machines: { shop: Shop } });
+  const complaint = expect.stringContaining('has taken effect');
+  expect(await cli('call', 'stamp')).toMatchObject({ code: 3, complaint });
+  expect(await shop.get()).toBe(1);
+  const threw = expect.stringContaining('the command ran, and threw');
+  expect(await cli('call', 'misuse')).toMatchObject({ code: 2, complaint: threw });
 });
