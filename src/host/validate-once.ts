@@ -3,7 +3,9 @@
 // Unhandled rejections: the `validate` of zod first tries a schema synchronously. If a check
 // returns a promise, zod drops it and starts again, and Node.js exits if that promise rejects.
 // `safeParseAsync` makes no such attempt, but callers need a synchronous result from a synchronous
-// schema. So this file calls the `run` that both are built on.
+// schema. So this file calls the `run` that both are built on. A transformation of zod/mini drops
+// its promise there too, unless the mode is asynchronous at that moment. So it gets a wrapper that
+// notes whether it has returned a promise, and the mode follows that note.
 //
 // Memory: a schema reports an issue of some hundred bytes for each wrong item and each missing
 // field. For a large value, zod and valibot are therefore told to stop at the first issue.
@@ -19,10 +21,13 @@ interface ZodPayload {
   readonly issues: readonly unknown[];
 }
 
+type Transform = (...args: unknown[]) => unknown;
+
 /** A schema of zod 4 or zod/mini. */
 interface ZodSchema extends StandardSchema {
   readonly _zod: {
-    readonly def: { readonly type: string; readonly transform?: object };
+    readonly def: { readonly type: string; readonly transform?: Transform };
+    readonly traits?: ReadonlySet<string>;
     run(payload: ZodPayload, mode: object): Eventually<ZodPayload>;
   };
   clone(): ZodSchema;
@@ -44,6 +49,9 @@ const NEEDS_ASYNC = /Promise during synchronous parse/;
 
 /** Whether each schema from zod is known to need promises. */
 const asynchronous = new WeakMap<object, boolean>();
+const wrappers = new WeakSet<Transform>();
+/** True if the transformation that has run last has returned a promise. */
+let hasPromised = false;
 
 export function validateOnce<Out>(
   schema: StandardSchema<unknown, Out>,
@@ -73,9 +81,18 @@ function isZod(value: object): value is ZodSchema {
  * asynchronous check throws. With neither, only an asynchronous transformation of zod/mini throws.
  */
 function runZod(schema: ZodSchema, value: unknown): Validation {
-  const isAsync = asynchronous.get(schema) ?? hasAsyncTransform(schema);
-  asynchronous.set(schema, isAsync);
-  const mode = { async: isAsync || undefined, abortEarly: hasMoreValues(value, MANY) };
+  if (!asynchronous.has(schema)) {
+    wrapTransforms(schema);
+    asynchronous.set(schema, false);
+  }
+  const isAsync = asynchronous.get(schema);
+  hasPromised = false;
+  const mode = {
+    get async() {
+      return isAsync || hasPromised || undefined;
+    },
+    abortEarly: hasMoreValues(value, MANY),
+  };
   let ran: Eventually<ZodPayload>;
   try {
     ran = schema._zod.run({ value, issues: [] }, mode);
@@ -91,26 +108,41 @@ function runZod(schema: ZodSchema, value: unknown): Validation {
   });
 }
 
-/** Remembers a schema whose transformation is an ordinary function that returns a promise. */
+/** Remembers a schema with an asynchronous transformation that has no wrapper. */
 function needsAsync(schema: ZodSchema, error: unknown): boolean {
   const isNeeded = error instanceof Error && NEEDS_ASYNC.test(error.message);
   if (isNeeded) asynchronous.set(schema, true);
   return isNeeded;
 }
 
-function hasAsyncTransform(schema: ZodSchema): boolean {
+function wrapTransforms(schema: ZodSchema): void {
   const found = new Set<object>([schema]);
   for (const part of found) {
     if (found.size > MAX_SEARCHED) break;
     const def = isZod(part) ? part._zod.def : undefined;
-    if (def?.transform?.constructor.name === 'AsyncFunction') return true;
+    if (def?.type === 'transform') wrapTransform(part as ZodSchema);
+    if (def?.type === 'lazy') found.add(Reflect.get((part as ZodSchema)._zod, 'innerType') ?? part);
     // The definition of a default has a getter, which would call the user's function.
     for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(def ?? part))) {
       const inner: unknown = name === 'shape' ? Reflect.get(def ?? part, name) : value;
       if (isObject(inner)) found.add(inner);
     }
   }
-  return false;
+}
+
+/** The wrapper changes no result. Classic zod needs none, because it accepts a promise anyway. */
+function wrapTransform({ _zod: { def, traits } }: ZodSchema): void {
+  const { transform } = def;
+  if (transform === undefined || wrappers.has(transform) || traits?.has('ZodTransform')) return;
+  const wrapper = new Proxy(transform, {
+    apply(target, self, args) {
+      const result = Reflect.apply(target, self, args);
+      hasPromised = result instanceof Promise;
+      return result;
+    },
+  });
+  wrappers.add(wrapper);
+  Reflect.set(def, 'transform', wrapper);
 }
 
 /** The issues of `run` have no messages. A copy of the schema adds them, and checks nothing. */

@@ -31,6 +31,17 @@ test('an asynchronous transformation of zod/mini runs once, and may reject', asy
   expect(await check(promising, { name: 'Ann' })).toEqual({ name: 3 });
 });
 
+test.each([
+  ['a field', piped],
+  ['a lazy schema', (change) => mini.lazy(() => piped(change))],
+])('an ordinary function of zod/mini in %s may return a promise that rejects', async (_, build) => {
+  const lookUp = vi.fn((name) => (name === 'Ann' ? Promise.reject(new Error('down')) : name));
+  const schema = build((name) => lookUp(name));
+  await expect(check(schema, { name: 'Ann' })).rejects.toThrow('threw: down');
+  expect(lookUp).toHaveBeenCalledOnce();
+  expect(check(schema, { name: 'Bob' })).toEqual({ name: 'Bob' });
+});
+
 test('zod checks a wrong value once, and reports the issues that its own validate reports', () => {
   const isLong = vi.fn(() => false);
   const schema = z.object({ a: z.string().refine(isLong, 'short'), b: z.number('no number') });
