@@ -7,12 +7,14 @@
 // Commands may delete fields, so a field may stay absent if it was absent before the migration and:
 //
 // - `migrate` has set it to undefined, or
-// - the earlier version declares it too, and it lies in a nested object, which may be a dictionary.
+// - it lies in a nested object, which may be a dictionary or a union, and either the earlier version
+//   declares it too, or `migrate` gives it to the earlier version's first state.
 //
-// At the top level, such a field may be new in a `state` function that both definitions share. A
-// trial refuses it, since that costs nothing. The real migration does not, since that would suspend
-// the machine.
-import { isMap } from 'node:util/types';
+// At the top level, such a field may be new in a `state` function that both definitions share.
+//
+// A refusal costs nothing in a trial, but suspends the machine in the real migration. Commands also
+// go on between the two. So the real migration fails only for a lost field or a missing index.
+import { isMap, isSet } from 'node:util/types';
 import { propertyStep, shownKey } from '../../encoding/msgpackr/index.ts';
 import { isObject, isPlainObject } from '../../lib/check-arguments.ts';
 import { fieldsOf } from './first-state.ts';
@@ -23,7 +25,8 @@ import { LargeMap } from './large-map/large-map.ts';
 export interface DeclaredStates {
   readonly earlier: unknown;
   readonly later: unknown;
-  readonly isTrial: boolean;
+  /** Only a trial has it. Returns what `migrate` makes of `earlier`, or undefined if it throws. */
+  readonly migrateEarlier: (() => unknown) | undefined;
 }
 
 /** A value in a first state. `steps` are the keys and positions that lead to it. */
@@ -42,29 +45,66 @@ const MAX_NAMED = 8;
  * takes the migrated state, and says what is wrong with it, if anything is.
  */
 export function shapeCheck(
-  { earlier, isTrial, later }: DeclaredStates,
+  { earlier, later, migrateEarlier }: DeclaredStates,
   before: unknown,
 ): (migrated: unknown) => string | undefined {
   const declared = [...valuesIn(later)];
   const fields = declared.filter(({ isField, steps }) => isField && steps.length > 0);
   const absent = new Set(fields.filter(({ steps }) => valueAt(before, steps) === undefined));
+  const isTrial = migrateEarlier !== undefined;
+  let sample: unknown;
+  const sampleAt = (steps: readonly unknown[]) => {
+    sample ??= migrateEarlier?.() ?? {};
+    return valueAt(sample, steps);
+  };
   return (migrated) => {
     const isMissing = (field: DeclaredValue): boolean => {
-      const { steps } = field;
+      const { steps, value } = field;
       const parent = valueAt(migrated, steps.slice(0, -1));
       if (!isPlainObject(parent) || valueAt(migrated, steps) !== undefined) return false;
+      const isUnset = Object.hasOwn(parent, steps.at(-1) as string);
+      if (value === undefined) return isTrial && !absent.has(field) && !isUnset;
       if (!absent.has(field)) return true;
-      if (Object.hasOwn(parent, steps.at(-1) as string)) return false;
-      return valueAt(earlier, steps) === undefined || (isTrial && steps.length === 1);
+      if (isUnset || !isTrial) return false;
+      return (
+        steps.length === 1 ||
+        (valueAt(earlier, steps) === undefined && sampleAt(steps) === undefined)
+      );
     };
+    // A field may have a union as its type, so the migrated first state must be wrong as well.
+    const isUnconverted = ({ steps, value }: DeclaredValue): boolean =>
+      isOtherContainer(value, valueAt(migrated, steps)) && isOtherContainer(value, sampleAt(steps));
     const isAlike = isPlainObject(later)
       ? isPlainObject(migrated)
       : String(fieldsOf(later)) === String(fieldsOf(migrated));
     if (!isAlike) return `is ${kindOf(later)}, but the migrated state is ${kindOf(migrated)}`;
     const missing = fields.filter(isMissing);
     if (missing.length > 0) return describeFields(missing, absent);
+    const unconverted = isTrial ? fields.find(isUnconverted) : undefined;
+    if (unconverted !== undefined) return describeType(unconverted, migrated);
     return declared.map((each) => indexFault(each, earlier, migrated)).find(Boolean);
   };
+}
+
+/** Any field may be null. Code for a `LargeMap` may work on a `Map`, and the other way round. */
+function isOtherContainer(declared: unknown, found: unknown): boolean {
+  const wanted = containerOf(declared);
+  return (
+    wanted !== undefined && (found ?? undefined) !== undefined && containerOf(found) !== wanted
+  );
+}
+
+function containerOf(value: unknown): string | undefined {
+  if (isMap(value) || indexesOf(value) !== undefined) return 'map';
+  if (isSet(value)) return 'set';
+  if (Array.isArray(value)) return 'array';
+  return isPlainObject(value) ? 'object' : undefined;
+}
+
+function describeType({ path, steps, value }: DeclaredValue, migrated: unknown): string {
+  const found = kindOf(valueAt(migrated, steps));
+  const declared = `has ${path}, which is ${kindOf(value)}`;
+  return `${declared}, but its migrated value is ${found}. Convert it in migrate`;
 }
 
 function describeFields(
@@ -75,7 +115,7 @@ function describeFields(
   const list = paths.join(', ') + (missing.length > MAX_NAMED ? ' and more' : '');
   const advice = missing.every((field) => absent.has(field))
     ? 'Add it in migrate; if it is optional, set it to undefined there'
-    : 'Let migrate carry it over, or its data would be lost';
+    : 'Let migrate carry it over, or remove it from state if its data may be lost';
   return `has ${list}, but the migrated state lacks that. ${advice}`;
 }
 
@@ -137,7 +177,7 @@ function* valuesIn(state: unknown): Generator<DeclaredValue> {
     if (!isObject(value) || seen.has(value)) continue;
     seen.add(value);
     const add = (step: unknown, text: string, child: unknown, isOwnField: boolean) => {
-      if (child === undefined || !(isOwnField || isObject(child))) return;
+      if (!isOwnField && !isObject(child)) return;
       queue.push({ steps: [...steps, step], path: path + text, value: child, isField: isOwnField });
     };
     if (isPlainObject(value)) {

@@ -161,9 +161,9 @@ export class FunctionMachine
 
   /** Migrates a copy as an entry would. Throws unless the result is like a new cluster's state. */
   tryMigration(entry: ApplyContext): void {
-    const fresh = new FunctionMachine(this.#newest);
-    const declared = () => {
-      fresh.beginAt(entry.machineVersion);
+    const declared = (from: number) => {
+      const fresh = new FunctionMachine(this.#newest);
+      fresh.beginAt(from);
       fresh.#migrate(entry, false);
       return fresh.#state;
     };

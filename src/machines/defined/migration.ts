@@ -28,26 +28,28 @@ export function migrateOnce(
  * Call it before the migration from `before` to the version `to`. The function that it returns
  * throws ERR_INVALID_OPTION if the migrated state lacks what a new cluster has.
  *
- * A trial gives `migrateFirstState`, for a definition whose `state` is that of version 1.
+ * A trial gives `migrateFirstState`, which migrates the state of a new cluster at a version.
  */
 export function checkOfMigration(
   newest: CheckedDefinition,
   before: { readonly state: unknown; readonly version: number },
   to: number,
-  migrateFirstState?: () => unknown,
+  migrateFirstState?: (from: number) => unknown,
 ): (migrated: unknown) => void {
   const target = definitionFor(newest, to);
   const create = (state: () => unknown) => withIndexScope(undefined, state, undefined);
+  const firstStateFrom = (from: number) =>
+    unlessItThrows(() => create(() => migrateFirstState?.(from)));
   const isMigrated = to > before.version && !isDeleted(newest, before.version);
   const later = !isMigrated
     ? undefined
     : hasItsOwnShape(target)
       ? create(target.state)
-      : migrateFirstState && unlessItThrows(() => create(migrateFirstState));
+      : firstStateFrom(to);
   if (later === undefined) return () => undefined;
   const earlier = create(definitionFor(newest, before.version).state);
-  const isTrial = migrateFirstState !== undefined;
-  const faultOf = shapeCheck({ earlier, later, isTrial }, before.state);
+  const migrateEarlier = migrateFirstState && (() => firstStateFrom(before.version));
+  const faultOf = shapeCheck({ earlier, later, migrateEarlier }, before.state);
   return (migrated) => {
     const fault = faultOf(migrated);
     if (fault !== undefined) throw invalidArgument(`the state of version ${to} ${fault}`);

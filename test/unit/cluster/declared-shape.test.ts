@@ -83,6 +83,46 @@ test('a deleted field is refused, unless migrate marks it as optional', async ()
   expect(await faultOf(optional, 'forget')).toBeUndefined();
 });
 
+const Jobs = defineMachine({
+  state: () => ({ phase: { kind: 'idle' }, seats: new Map(), tries: 0, owner: undefined }),
+  commands: {
+    begin: (state) => void Object.assign(state, { phase: { kind: 'running' }, owner: 'ann' }),
+  },
+});
+const jobsWith = (more, migrate) =>
+  defineMachine({
+    previous: Jobs,
+    state: () => ({ ...Jobs.create().state, ...more }),
+    migrate,
+    commands: { begin: () => undefined },
+  });
+const idleSince = { phase: { kind: 'idle', since: 0 } };
+const addSince = ({ phase }) => void (phase.kind === 'idle' && Object.assign(phase, { since: 0 }));
+
+function faultOfJobs(Later) {
+  const [, after] = releaseSuite(Jobs, Later, { commands: [Jobs.call('begin')] });
+  return after.run().catch(({ message }) => message);
+}
+
+test.each([
+  ['turns a Map into an object', {}, (it) => ({ ...it, seats: { ...it.seats } }), /seats.*Map/],
+  ['leaves a number for an object', { tries: { count: 0 } }, undefined, /state.tries.*Convert/],
+  ['drops a field that begins undefined', {}, ({ owner, ...rest }) => rest, /owner.*carry it/],
+])('releaseSuite finds a migration that %s', async (_, more, migrate, words) => {
+  expect(await faultOfJobs(jobsWith(more, migrate))).toMatch(words);
+});
+
+test('a migration may add a field to only one member of a union', async () => {
+  expect(await faultOfJobs(jobsWith(idleSince, addSince))).toBeUndefined();
+  expect(await faultOfJobs(jobsWith(idleSince, undefined))).toMatch(/state.phase.since/);
+  // The real migration has the same check, also if the phase has changed since the trial.
+  const { box, clock, deploy, run, said } = await releasing(Jobs);
+  await run(box('a').begin());
+  await deploy('abc', jobsWith(idleSince, addSince));
+  await clock.advance(2000);
+  expect(said(/stays|suspended/)).toEqual([]);
+});
+
 const Careless = second({ migrate: ({ payments, ...rest }) => rest });
 
 test('the trial keeps the old version if the migration would erase a field', async () => {
