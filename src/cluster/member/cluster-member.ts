@@ -141,10 +141,12 @@ export class ClusterMember {
 
   /** Resolves once the member takes writes, and none of its machines waits for a repair. */
   ready(options: WaitOptions): Promise<void> {
-    return this.proposer.ready(
-      options,
-      () => this.#split?.reason ?? this.supervisor?.states.obstacle,
-    );
+    return this.proposer.ready(options, () => this.stateObstacle);
+  }
+
+  /** Why `ready` waits although the member has been prepared. */
+  get stateObstacle(): string | undefined {
+    return this.#split?.reason ?? this.supervisor?.states.obstacle;
   }
 
   /** Describes the custom machines, by name. */

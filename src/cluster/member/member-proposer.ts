@@ -16,7 +16,7 @@ export type MemberNode = RaftNode<ClusterCommand, unknown, ClusterQuery, unknown
 
 /** The default of a node's `requestTimeoutMs`. */
 export const DEFAULT_MS = 10_000;
-const OBSTACLE_LOOK_MS = 20;
+export const OBSTACLE_LOOK_MS = 20;
 const NOT_READY = 'this member did not become ready';
 const READ = { ...WAIT, consistency: ANYTHING };
 
@@ -84,17 +84,17 @@ export class MemberProposer implements ClusterProposer, WatchableProposer {
    * Resolves once writes are taken and `obstacle` names none. Without `timeoutMs` it waits for as
    * long as that takes.
    */
-  async ready(options: WaitOptions, obstacle: () => string | undefined): Promise<void> {
+  async ready(options: WaitOptions, obstacle?: () => string | undefined): Promise<void> {
     checkOptions('ready', options, WAIT);
     const { signal, timeoutMs = Number.POSITIVE_INFINITY } = options;
     let cancelLook: Cancel | undefined;
     const find = () => {
-      if (this.#writing === undefined || obstacle() === undefined) return this.#writing;
+      if (this.#writing === undefined || obstacle?.() === undefined) return this.#writing;
       cancelLook?.();
       cancelLook = this.#clock.after(OBSTACLE_LOOK_MS, () => this.#waits.look());
       return undefined;
     };
-    const why = () => (this.isPrepared ? `${NOT_READY}: ${obstacle()}` : this.#why());
+    const why = () => (this.isPrepared ? `${NOT_READY}: ${obstacle?.()}` : this.#why());
     await this.#waits.until(find, why, { signal, timeoutMs }).finally(() => cancelLook?.());
   }
 

@@ -48,6 +48,7 @@ export class HeldMember {
     return {
       phase,
       obstacle: member === undefined || phase === 'leaving' ? this.#explain() : member.obstacle,
+      stateObstacle: member?.member.stateObstacle,
       hasStoredState: member?.hasStoredState === true,
       versions: member?.member.machine.versions ?? [],
       options: this.#parts.options,
@@ -66,7 +67,7 @@ export class HeldMember {
     if (member === undefined) return;
     this.member = member;
     this.#enter('open');
-    member.ready({}).then(
+    member.member.proposer.ready({}).then(
       () => this.#prepared(member),
       () => undefined,
     );

@@ -25,6 +25,8 @@ export interface Holding {
   readonly phase: HolderPhase;
   /** Why the member is not ready. */
   readonly obstacle: string | undefined;
+  /** Why `ready` waits although the member takes writes. Earlier releases do not say. */
+  readonly stateObstacle?: string | undefined;
   readonly hasStoredState: boolean;
   /** The versions in force, as far as the member has applied its log. */
   readonly versions: MachineVersions;

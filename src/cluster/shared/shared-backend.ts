@@ -4,7 +4,7 @@
 // and watches go on from their revisions.
 import { resolve } from 'node:path';
 import { createClient } from '../../client/index.ts';
-import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
+import type { Cancel, Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import { systemClock, withDeadline } from '../../host/index.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import { wasClosed } from '../../lib/error-helpers.ts';
@@ -13,6 +13,7 @@ import type { Cluster } from '../cluster.ts';
 import { handWrittenCalls, type UntypedCalls } from '../hand-written/calls.ts';
 import { LOCKS_GRACE_MS } from '../member/close-node.ts';
 import type { HttpServer } from '../member/http-server.ts';
+import { OBSTACLE_LOOK_MS } from '../member/member-proposer.ts';
 import { closeServer } from '../member/ports.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
 import { checkStart } from './check-start.ts';
@@ -119,12 +120,18 @@ export class SharedBackend implements Backend {
     const { signal, timeoutMs = Number.POSITIVE_INFINITY } = options;
     const succession = this.#succession;
     const why = () => `this member did not become ready: ${succession.obstacle}`;
+    let cancelLook: Cancel | undefined;
     const isReady = () => {
-      if (succession.wasPrepared) return true;
+      if (succession.wasPrepared && succession.holding?.stateObstacle === undefined) return true;
       this.#ending.signal.throwIfAborted();
+      cancelLook?.();
+      // The end of a repair changes no phase.
+      if (succession.wasPrepared) {
+        cancelLook = systemClock.after(OBSTACLE_LOOK_MS, () => succession.waits.look());
+      }
       return undefined;
     };
-    await succession.waits.until(isReady, why, { signal, timeoutMs });
+    await succession.waits.until(isReady, why, { signal, timeoutMs }).finally(() => cancelLook?.());
     this.#greeting ??= this.#greet();
     await this.#greeting;
   }

@@ -34,6 +34,25 @@ import { answerOf, holders, mounted, sharedFolder } from '../../support/front-do
 const range = (length: number) => Array.from({ length }, (_, at) => at);
 const errorOf = (call: Promise<unknown>) => call.then(() => 'no error', String);
 
+test('with a shared folder, ready() waits during a split brain, and resolves after it', async () => {
+  const optionsOf = await listOf('ab');
+  const [ofA, ofB] = [optionsOf('a'), optionsOf('b')];
+  for (const [at, options] of [ofA, ofB].entries()) {
+    const alone = await open({ ...options, members: [options.members[at]] });
+    await alone.ready();
+    await alone.close();
+  }
+  const holder = await open({ ...ofA, shared: true });
+  await holder.ready();
+  const other = await open(ofB);
+  const attempt = () => errorOf(holder.ready({ timeoutMs: 50 }));
+  await expect.poll(attempt, PATIENTLY).toContain('split brain');
+  const ready = holder.ready();
+  await other.close();
+  await ready;
+  await holder.keys('app').set('after', 1);
+});
+
 test('the newest process takes over the member, and one that is closing comes last', async () => {
   const { join, lines } = await sharedFolder();
   const [a, b, c, d] = [await join(), await join(), await join(), await join()];
