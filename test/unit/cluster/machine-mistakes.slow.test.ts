@@ -88,7 +88,8 @@ test.each([
       .filter((entry) => entry.isFile())
       .map(({ name, parentPath }) => readFileSync(join(parentPath, name)).toString('base64'));
   const before = contents();
-  await expect(openCluster({ data, machines })).rejects.toThrow(message);
+  const members = `a=${await freeAddress()}`;
+  await expect(openCluster({ data, members, machines })).rejects.toThrow(message);
   expect(contents()).toEqual(before);
 });
 

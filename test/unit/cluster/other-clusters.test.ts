@@ -90,6 +90,26 @@ test('members that know of a split brain confirm no write, lock or linearizable 
   }
 });
 
+test('in a split brain, a lease does not expire, so its lock goes to no other holder', async () => {
+  const world = new ListedWorld();
+  for (const id of 'ab') {
+    await world.start(id, id);
+    await world.untilVoters(id);
+    await world.stop(id);
+  }
+  await world.start('a', 'ab');
+  const { keys: machine, proposer } = world.members.get('a');
+  const locks = new Locks({ proposer, grants: machine, clock: world.clock, ttlMs: 2000 });
+  await world.settled(locks.acquire('billing'));
+  await world.start('b', 'ab');
+  await world.clock.advance(6000);
+  expect(world.members.get('a').obstacle).toContain('split brain');
+  expect(machine.lockNames()).toEqual(['billing']);
+  await world.stop('b');
+  await world.clock.advance(6000);
+  expect(machine.lockNames()).toEqual([]);
+});
+
 test('in a split brain, the cluster with a majority of the list goes on serving', async () => {
   const world = await split('ab', 'c');
   await world.settled(world.keys('a').set('order', 'a'));
