@@ -18,7 +18,8 @@ interface FailedTrial {
   /** Another trial needs another state, and a pause. */
   readonly commands: number;
   readonly notBeforeMs: number;
-  /** Under another version of the keys, it is repeated at once. */
+  /** For another target version, or under another version of the keys, it is repeated at once. */
+  readonly to: number;
   readonly keysVersion: number;
 }
 
@@ -92,7 +93,8 @@ export class VersionTrials {
     const failed = this.#failed.get(machine);
     const isSame = failed?.commands === commands || clock.now() < (failed?.notBeforeMs ?? 0);
     const { machineVersion: keysVersion } = this.#deps.node.status();
-    if (failed?.from === from && failed.keysVersion === keysVersion && isSame) return false;
+    const isSameStep = failed?.from === from && failed.to === to;
+    if (isSameStep && failed.keysVersion === keysVersion && isSame) return false;
     const startMs = clock.now();
     this.#running.add(machine);
     try {
@@ -105,7 +107,7 @@ export class VersionTrials {
         `version ${from} of the machine '${machine}' stays in force, because its migration to ` +
         `version ${to} has failed on a copy: ${messageOf(err)}. Correct migrate, or go back`;
       const notBeforeMs = clock.now() + Math.max(RETRY_MS, PAUSE_FACTOR * (clock.now() - startMs));
-      this.#failed.set(machine, { from, message, commands, notBeforeMs, keysVersion });
+      this.#failed.set(machine, { from, to, message, commands, notBeforeMs, keysVersion });
       this.#deps.wake();
       notices.tell('error', `trial ${machine}`, { err, machine, version: to }, message);
       return false;

@@ -144,3 +144,19 @@ test('members whose migration erases a field are repaired by a corrected leader'
   expect(said(/suspended.*has state.payments/)).not.toEqual([]);
   expect(await run(box('c').paid())).toBe(1);
 });
+
+test('a failed trial does not hold up a later version that corrects the state', async () => {
+  const { box, clock, deploy, lead, run, said } = await releasing(First);
+  const Third = second({
+    previous: Careless,
+    migrate: (state) => ({ ...state, payments: [1, 2] }),
+  });
+  await deploy('bc', Careless);
+  await deploy('a', Third);
+  await lead('a');
+  await clock.advance(2000);
+  expect(said(/migration to version 2 has failed/)).not.toEqual([]);
+  await deploy('bc', Third);
+  await clock.advance(3000);
+  expect(await run(box('a').paid())).toBe(2);
+});
