@@ -7,8 +7,8 @@
 // Commands may delete fields, so a field may stay absent if it was absent before the migration and:
 //
 // - `migrate` has set it to undefined, or
-// - it lies in a nested object, which may be a dictionary or a union, and either the earlier version
-//   declares it too, or `migrate` gives it to the earlier version's first state.
+// - it lies in a nested object, which may be a dictionary or a union, and either the earlier
+//   version declares it too, or `migrate` gives it to the earlier version's first state.
 //
 // At the top level, such a field may be new in a `state` function that both definitions share.
 //

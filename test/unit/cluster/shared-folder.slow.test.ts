@@ -34,7 +34,7 @@ import { answerOf, holders, mounted, sharedFolder } from '../../support/front-do
 const range = (length: number) => Array.from({ length }, (_, at) => at);
 const errorOf = (call: Promise<unknown>) => call.then(() => 'no error', String);
 
-test('with a shared folder, ready() waits during a split brain, and resolves after it', async () => {
+test('with a shared folder, ready() waits until a split brain is over', async () => {
   const optionsOf = await listOf('ab');
   const [ofA, ofB] = [optionsOf('a'), optionsOf('b')];
   for (const [at, options] of [ofA, ofB].entries()) {
