@@ -146,6 +146,7 @@ export {
   type QueryContext,
   type QueryHandlers,
   type RangeOptions,
+  RetryAfterError,
   type RetryPolicy,
   type RunOf,
   type SchemaCheck,

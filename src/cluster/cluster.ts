@@ -119,7 +119,10 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
     options?: ConsumeOptions,
   ): ConsumerHandle;
 
-  /** The messages of a machine that get no further attempt. Throws ERR_INVALID_OPTION. */
+  /**
+   * The messages of a machine that get no further attempt. `outboxOf` reaches the others too.
+   * Throws ERR_INVALID_OPTION.
+   */
   deadMessages<N extends keyof M & string>(machine: N): DeadMessages;
 
   /**

@@ -16,7 +16,7 @@
  */
 
 export type { JobRun, JobStatus } from '../job-status/index.ts';
-export type { DeadMessage, DeadMessages } from '../machines/defined/index.ts';
+export type { DeadMessage, DeadMessages, OutboxMessages } from '../machines/defined/index.ts';
 /** @internal */
 export { memberCluster, workerCluster } from './assemble.ts';
 export type { Cluster, KeysOptions, KeysSchemaOptions } from './cluster.ts';
@@ -54,6 +54,7 @@ export type {
   HandlerOf,
   MessagesOf,
 } from './outbox/consume-options.ts';
+export { outboxOf } from './outbox/outbox-of.ts';
 export type { ScannedField, ScannedValue, StateOfMachine } from './scans/read-scan.ts';
 /** @internal */
 export type { SideFiles } from './side-files.ts';

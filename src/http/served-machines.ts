@@ -46,8 +46,9 @@ export interface ServedData {
     request: ListRequest,
     state: 'pending' | 'running' | 'dead' | undefined,
   ): Promise<DataPosition & DataListPage>;
-  /** Resolves with false if the message is not dead. */
-  retry(id: string): Promise<boolean>;
+  /** Both reject with ERR_CONDITION if they change nothing. */
+  retry(id: string): Promise<void>;
+  cancel(id: string): Promise<void>;
   /** The latest comes first. */
   patches(request: ListRequest): Promise<DataPosition & DataListPage<PatchRecord>>;
   patch(order: PatchOrder): Promise<{ readonly id: number; readonly index: number }>;

@@ -149,6 +149,7 @@ const TESTS = {
     'test/unit/cluster/large-map',
     'test/unit/cluster/member-session',
     'test/unit/cluster/outbox.',
+    'test/unit/cluster/outbox-control',
     'test/unit/cluster/scan.',
     'test/released/outbox',
     'test/unit/machines/defined/',

@@ -14,7 +14,11 @@ export interface HandlerRecord {
   /** What it has returned, or the name of its error. */
   outcome: string | undefined;
   isAborted: boolean;
+  /** True if an orderly stop of its consumer has aborted it. */
+  isStopped: boolean;
 }
+
+export type CancelOutcome = 'confirmed' | 'not-applied' | 'unknown';
 
 export interface ScanRecord {
   readonly startMs: number;
@@ -25,6 +29,11 @@ export interface ShopHistory {
   readonly calls: readonly (SimulatedCall & { readonly sent: NewOrder | string })[];
   readonly handlers: readonly HandlerRecord[];
   readonly scans: readonly ScanRecord[];
+  /** By the ID of the message. */
+  readonly cancellations: ReadonlyMap<string, CancelOutcome>;
+  readonly blamedForStops: ReadonlySet<string>;
+  /** By order: the outcome for which `done` or `failed` has thrown. */
+  readonly thrown: ReadonlyMap<number, string>;
   /** True if no process has crashed or was cut off, and a majority has always run. */
   readonly isCalm: boolean;
 }
@@ -39,6 +48,7 @@ export function* shopFindings(
   for (const { message, order } of history.handlers) {
     if (byId.get(order)?.message !== message) yield `a handler got ${message} for order ${order}`;
   }
+  for (const id of history.blamedForStops) yield `an orderly stop has counted against ${id}`;
   for (const order of orders) yield* inOutbox(order, orders, history);
   for (const scan of history.scans) yield* inScan(scan, orders, history);
 }
@@ -64,25 +74,34 @@ function* inCall(
 }
 
 function* inOutbox(
-  { ends, id, key, step }: ShopOrder,
+  { ends, id, key, message, step }: ShopOrder,
   orders: readonly ShopOrder[],
-  { handlers, isCalm }: ShopHistory,
+  { cancellations, handlers, isCalm, thrown }: ShopHistory,
 ): Iterable<string> {
   const own = handlers.filter(({ order }) => order === id);
   const [[endStep = 0, outcome] = []] = ends;
   const times = own.filter((each) => each.outcome === outcome).length;
-  if (ends.length !== 1) yield `order ${id} has ended ${ends.length} times`;
-  if (times < (outcome === 'Error' ? ATTEMPTS : 1)) {
+  const cancel = cancellations.get(message) ?? 'not-applied';
+  const hasEnded = ends.length > 0;
+  if (cancel === 'confirmed' && hasEnded) yield `order ${id} has ended, but was cancelled`;
+  if (ends.length > 1 || (cancel === 'not-applied' && !hasEnded)) {
+    yield `order ${id} has ended ${ends.length} times`;
+  }
+  if (hasEnded && outcome !== (thrown.get(id) ?? outcome)) {
+    yield `order ${id} has ended with ${outcome}, but its first end had ${thrown.get(id)}`;
+  }
+  if (hasEnded && times < (outcome === 'Error' ? ATTEMPTS : 1)) {
     yield `order ${id} has ended with ${outcome}, which its handlers gave ${times} times`;
   }
   const hasStopped = ({ outcome: its }: HandlerRecord) => its !== 'Error';
-  if (isCalm && (own.slice(0, -1).some(hasStopped) || own.length > ATTEMPTS)) {
+  const counted = own.filter(({ isStopped }) => !isStopped);
+  if (isCalm && (counted.slice(0, -1).some(hasStopped) || counted.length > ATTEMPTS)) {
     yield `order ${id} was handled again without a fault: ${own.map((each) => each.outcome)}`;
   }
   const earlier = orders.filter(
     (each) => key !== undefined && each.key === key && each.step < step,
   );
-  if (earlier.some((each) => (each.ends[0]?.[0] ?? 0) > endStep)) {
+  if (hasEnded && earlier.some((each) => (each.ends[0]?.[0] ?? 0) > endStep)) {
     yield `order ${id} has overtaken another of its key`;
   }
   const ofEarlier = handlers.filter(({ order }) => earlier.some((each) => each.id === order));

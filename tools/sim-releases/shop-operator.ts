@@ -94,7 +94,7 @@ export class ShopOperator {
   }
 }
 
-function refused(error: unknown): undefined {
+export function refused(error: unknown): undefined {
   if (!(error instanceof CoxswainError)) throw error;
   return undefined;
 }

@@ -32,6 +32,7 @@ export interface ShopCalls {
   order(order: NewOrder): Promise<Pick<ShopOrder, 'message' | 'step'>>;
   find(customer: string): Promise<FoundOrders>;
   all(): Promise<readonly ShopOrder[]>;
+  thrown(): Promise<ShopState['thrown']>;
   /** The keys of the orders with their notes, in the order of that index. */
   notes(): Promise<readonly (readonly [key: string, note: number])[]>;
 }
@@ -39,6 +40,8 @@ export interface ShopCalls {
 interface ShopState {
   steps: number;
   noise: number;
+  /** By order: the outcome for which `done` or `failed` has thrown. */
+  thrown: Map<number, string>;
   orders: LargeMap<ShopOrder & { readonly padding: string; readonly note: number }>;
 }
 
@@ -49,12 +52,18 @@ const PADDING = 'x'.repeat(1000);
 const state = (): ShopState => ({
   steps: 0,
   noise: 0,
+  thrown: new Map(),
   orders: new LargeMap([], { sorted: true, indexes: { customer: 'customer', note: 'note' } }),
 });
 
+/** For some orders it throws at first, and works when an operator runs it again. */
 function end(shop: ShopState, { id }: NewOrder, outcome: string): void {
   const order = shop.orders.get(`o${id}`);
   if (order === undefined) throw new TypeError(`a message has no order ${id}`);
+  if (id % 7 === 0 && !shop.thrown.has(id)) {
+    shop.thrown.set(id, outcome);
+    throw new Error('the ledger is closed');
+  }
   shop.orders.set(`o${id}`, { ...order, ends: [...order.ends, [++shop.steps, outcome]] });
 }
 
@@ -80,6 +89,7 @@ export function shopOf(release: number, noise: number): AnyDefinedMachine {
     },
     all: ({ orders }: ShopState) =>
       [...orders.range()].map(([, { note: _, padding: __, ...rest }]) => rest),
+    thrown: ({ thrown }: ShopState) => thrown,
     notes: ({ orders }: ShopState) =>
       [...orders.range({ index: 'note', gt: 0 })].map(([key, { note }]) => [key, note]),
   };

@@ -1,5 +1,5 @@
 // Takes the shop through a release and the faults of a plan. Every process consumes, and scans.
-// Operators patch.
+// Operators patch, cancel messages and retry dead letters. Workers stop before long handlers end.
 import { isDeepStrictEqual } from 'node:util';
 import { CoxswainError, FinalError } from 'coxswain';
 import type { Cluster, HandlerContext, OwnMachines } from 'coxswain/cluster';
@@ -9,9 +9,11 @@ import type { ReleasesPlan } from './plan.ts';
 import { type NewOrder, type ShopCalls, type ShopOrder, shopOf } from './shop.ts';
 import { type HandlerRecord, type ScanRecord, shopFindings } from './shop-model.ts';
 import { ShopOperator } from './shop-operator.ts';
+import { ShopSupport } from './shop-support.ts';
 import { type ReleasesReport, reportOf } from './simulate-releases.ts';
 
 const CUSTOMERS = ['ann', 'Ann', 'ben', 'zoe', 'zoë'];
+const WORKER_GRACE_MS = 100;
 const ENDING_MS = 120_000;
 
 export async function simulateShop(plan: ReleasesPlan): Promise<ReleasesReport> {
@@ -43,7 +45,8 @@ class ShopTrial {
       started: (cluster, id) => {
         const handler = (order: NewOrder, context: HandlerContext) =>
           this.#handle(id, order, context);
-        cluster.consume('shop', 'charge' as never, handler as never, options);
+        const graceMs = this.run.world.workerIds.includes(id) ? WORKER_GRACE_MS : undefined;
+        cluster.consume('shop', 'charge' as never, handler as never, { ...options, graceMs });
       },
     });
   }
@@ -53,11 +56,18 @@ class ShopTrial {
     const scanning = this.#scan();
     const operator = new ShopOperator(run);
     const patching = [operator.work(), operator.work()];
+    const support = new ShopSupport(run);
+    const supporting = support.work();
     await run.play();
+    support.mayCancel = false;
     this.#isPlaying = false;
     operator.isWorking = false;
     await Promise.all([scanning, ...patching]);
-    const [orders = [], ...others] = await this.#readAtTheEnd();
+    const [orders = [], ...others] = await this.#readAtTheEnd(support);
+    support.isWorking = false;
+    await supporting;
+    const thrown = await this.#shopOn('a').thrown();
+    const { blamedForStops, cancellations } = support;
     if (!others.every((each) => isDeepStrictEqual(each, orders))) return 'the members differ';
     for (const handler of this.#handlers) {
       const crash = run.events.find(({ atMs, kind, process }) => {
@@ -70,6 +80,9 @@ class ShopTrial {
       orders: orders.length,
       handlers: this.#handlers.length,
       'handlers: aborted': this.#handlers.filter(({ isAborted }) => isAborted).length,
+      'handlers: stopped': this.#handlers.filter(({ isStopped }) => isStopped).length,
+      'orders: cancelled': [...cancellations.values()].filter((it) => it === 'confirmed').length,
+      'orders: done has thrown': thrown.size,
       scans: this.#scans.length,
       'runs without a crash or a partition': Number(this.#isCalm),
       'runs with a difference': Number(
@@ -78,7 +91,7 @@ class ShopTrial {
     });
     const calls = run.calls.map((call) => ({ ...call, sent: this.#sent.get(call.id) as NewOrder }));
     const history = { calls, handlers: this.#handlers, scans: this.#scans, isCalm: this.#isCalm };
-    const [finding] = shopFindings(history, orders);
+    const [finding] = shopFindings({ ...history, blamedForStops, cancellations, thrown }, orders);
     return finding ?? operator.judge(this.counts);
   }
 
@@ -101,10 +114,14 @@ class ShopTrial {
       endMs: Number.POSITIVE_INFINITY,
       outcome: undefined,
       isAborted: false,
+      isStopped: false,
     };
     const receipt = `receipt ${this.#handlers.push(record)}`;
     const end = () => Math.min(record.endMs, clock.now());
-    context.signal.onabort = () => Object.assign(record, { endMs: end(), isAborted: true });
+    context.signal.onabort = () => {
+      const isStopped = context.signal.reason.code === 'ERR_CLOSED';
+      Object.assign(record, { endMs: end(), isAborted: true, isStopped });
+    };
     await this.run.wait(random() ** 6 * 5000);
     const error = id % 11 === 0 ? new FinalError('declined') : random() < 0.25 && new Error('busy');
     Object.assign(record, { endMs: end(), outcome: error ? error.name : receipt });
@@ -138,17 +155,22 @@ class ShopTrial {
     }
   }
 
-  /** Waits until every order has ended, or for as long as that could take. */
-  async #readAtTheEnd(): Promise<readonly (readonly ShopOrder[])[]> {
+  /** Waits until the outbox is empty, or for as long as that could take. */
+  async #readAtTheEnd(support: ShopSupport): Promise<readonly (readonly ShopOrder[])[]> {
     const { run } = this;
-    const read = (id: string) => {
-      const shop = run.clusterOf(id)?.machines['shop'] as ShopCalls | undefined;
-      return shop?.all() ?? Promise.reject(new Error(`${id} does not run`));
-    };
+    const readAll = () =>
+      Promise.all(run.world.memberIds.map(async (id) => this.#shopOn(id).all()));
     for (const dueMs = run.clock.now() + ENDING_MS; run.clock.now() < dueMs; await run.wait(1000)) {
-      const all = await Promise.all(run.world.memberIds.map(read)).catch(() => undefined);
-      if (all?.flat().every(({ ends }) => ends.length > 0)) return all;
+      if ((await support.messagesOn('a'))?.length !== 0) continue;
+      const all = await readAll().catch(() => undefined);
+      if (all !== undefined) return all;
     }
-    return Promise.all(run.world.memberIds.map(read));
+    return readAll();
+  }
+
+  #shopOn(id: string): ShopCalls {
+    const shop = this.run.clusterOf(id)?.machines['shop'] as ShopCalls | undefined;
+    if (shop === undefined) throw new Error(`${id} does not run`);
+    return shop;
   }
 }

@@ -1,4 +1,4 @@
-// The command `outbox`, for the dead messages of a machine.
+// The command `outbox`, which lists dead letters, and retries or cancels messages.
 import { inspect } from 'node:util';
 import { type CliCommand, type Invocation, table } from '../../argument-parser/index.ts';
 import { printable } from '../../errors.ts';
@@ -8,6 +8,8 @@ import {
   type DeadMessages,
   deadMessagesOf,
   type OutboxProposer,
+  outboxMessagesOf,
+  refusalOf,
 } from '../../machines/defined/index.ts';
 import { CONNECTION_FLAGS, withClient } from '../connection.ts';
 
@@ -17,38 +19,48 @@ const LIMIT = 100;
 
 export const outbox: CliCommand = {
   takes: 'MACHINE',
-  summary: 'lists the dead messages of a machine, or retries or drops one',
+  summary: "lists a machine's dead letters, or retries or cancels a message",
   flags: {
-    retry: { value: 'ID', help: 'gives this message its attempts again; or all' },
-    drop: { value: 'ID', help: 'deletes this message, and runs neither done nor failed' },
+    retry: { value: 'ID', help: 'retries this pending or dead message now; or all dead letters' },
+    cancel: { value: 'ID', help: 'deletes this message, and runs neither done nor failed' },
+    drop: { value: 'ID', help: 'like --cancel, but only if the message is a dead letter' },
     limit: { value: 'N', help: `lists at most this many; default ${LIMIT}` },
     ...CONNECTION_FLAGS,
   },
   run(call) {
     const [machine = ''] = call.args;
-    const given = ['retry', 'drop', 'limit'].filter((flag) => call.text(flag) !== undefined);
+    const flags = ['retry', 'cancel', 'drop', 'limit'];
+    const given = flags.filter((flag) => call.text(flag) !== undefined);
     if (given.length > 1) throw invalidArgument(`--${given.join(' and --')} exclude each other`);
     return withClient(call, (client) => {
       const propose: OutboxProposer['propose'] = (request, options) =>
         client.propose({ type: 'machine', machine, call: request } as never, options) as never;
-      return act(call, deadMessagesOf({ propose }));
+      return act(call, { propose });
     });
   },
 };
 
-async function act(call: Invocation, dead: DeadMessages) {
-  const [retry, drop] = [call.text('retry'), call.text('drop')];
+async function act(call: Invocation, proposer: OutboxProposer) {
+  const [retry, cancel, drop] = ['retry', 'cancel', 'drop'].map((flag) => call.text(flag));
+  const [dead, messages] = [deadMessagesOf(proposer), outboxMessagesOf(proposer)];
+  const report = (done: string, id: string) =>
+    call.report({ [done]: 1 }, printable(`${done} ${id}`));
   if (retry === 'all') {
     const retried = await dead.retryAll();
     return call.report({ retried }, `retried: ${retried}`);
   }
-  const id = retry ?? drop;
-  if (id === undefined) return list(call, dead);
-  if (!(await (retry === undefined ? dead.drop(id) : dead.retry(id)))) {
-    throw invalidArgument(`no dead message has the id '${id}'`);
+  if (retry !== undefined) {
+    if (!(await messages.retry(retry))) throw refusalOf(retry, 'due');
+    return report('retried', retry);
   }
-  const done = retry === undefined ? 'dropped' : 'retried';
-  return call.report({ [done]: 1 }, printable(`${done} ${id}`));
+  if (cancel !== undefined) {
+    await messages.cancel(cancel);
+    return report('cancelled', cancel);
+  }
+  if (drop === undefined) return list(call, dead);
+  if (await dead.drop(drop)) return report('dropped', drop);
+  const advice = 'Use --cancel for a pending or running message';
+  throw invalidArgument(`no dead message has the id '${drop}'. ${advice}`);
 }
 
 async function list(call: Invocation, dead: DeadMessages) {
@@ -59,12 +71,16 @@ async function list(call: Invocation, dead: DeadMessages) {
     more = messages.length >= limit;
     if (more) break;
     // JSON has no form for a bigint, a map or a cycle.
-    messages.push({ ...message, input: inspect(message.input, BRIEF) });
+    const result = 'result' in message && { result: inspect(message.result, BRIEF) };
+    messages.push({ ...message, input: inspect(message.input, BRIEF), ...result });
   }
-  const rows = messages.map(({ attempts, error, id, input, key = '-', name, sinceMs }) => {
+  const hasResults = messages.some((message) => 'result' in message);
+  const rows = messages.map(({ attempts, error, id, input, key = '-', name, result, sinceMs }) => {
     const since = new Date(sinceMs).toISOString();
-    return [id, name, key, since, String(attempts), error?.message ?? '-', input];
+    const row = [id, name, key, since, String(attempts), error?.message ?? '-', input];
+    return hasResults ? [...row, String(result ?? '-')] : row;
   });
+  const head = hasResults ? [...HEAD, 'RESULT'] : HEAD;
   const rest = more ? '\nand more: raise --limit' : '';
-  return call.report({ messages, more }, table([HEAD, ...rows]) + rest);
+  return call.report({ messages, more }, table([head, ...rows]) + rest);
 }

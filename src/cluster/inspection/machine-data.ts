@@ -7,7 +7,6 @@ import {
   type AnyDefinedMachine,
   checkPatch,
   type DataListPage,
-  deadMessagesOf,
   type ListRequest,
   type MachineContents,
   MachineError,
@@ -15,11 +14,13 @@ import {
   messagePage,
   numbersIn,
   openReply,
+  outboxMessagesOf,
   type PageRequest,
   type PatchOrder,
   type PatchRecord,
   pageOf,
   patchCallOf,
+  refusalOf,
   StateExport,
   type StatePage,
   timerPage,
@@ -73,8 +74,12 @@ export class MachineData implements ServedData {
     return { ...position, ...(await this.#inTurns(messagePage(messages, request, state))) };
   }
 
-  retry(id: string): Promise<boolean> {
-    return deadMessagesOf(this.#proposer).retry(id);
+  async retry(id: string): Promise<void> {
+    if (!(await outboxMessagesOf(this.#proposer).retry(id))) throw refusalOf(id, 'due');
+  }
+
+  cancel(id: string): Promise<void> {
+    return outboxMessagesOf(this.#proposer).cancel(id);
   }
 
   patches({ cursor, limit }: ListRequest): Promise<DataPosition & DataListPage<PatchRecord>> {

@@ -9,7 +9,10 @@ export interface HandlerContext {
   readonly key: string | undefined;
   /** Counts from 1. */
   readonly attempt: number;
-  /** Aborts before another consumer may get the message, after `timeoutMs`, and after `graceMs`. */
+  /**
+   * Aborts before another consumer may get the message, when the message is cancelled, after
+   * `timeoutMs`, and after `graceMs`.
+   */
   readonly signal: AbortSignal;
 }
 

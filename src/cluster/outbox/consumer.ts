@@ -1,51 +1,43 @@
 // One call of `cluster.consume`. It has one exchange under way at a time, which logs the ends of
-// attempts, takes new messages and renews its lease. A live query wakes it, so nothing polls.
+// attempts, takes new messages and renews its lease. Its group wakes it, so nothing polls.
 //
 // Its lease counts from the moment at which it has sent its last successful exchange, which is
 // before the cluster begins to count. So signals abort before another consumer gets a message.
-import type { Cancel, Clock, Logger } from '../../contracts/index.ts';
-import { CoxswainError, type ErrorCode } from '../../errors.ts';
+import type { Cancel } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
 import { pause, randomOf, Wakeup } from '../../host/index.ts';
-import { reasonOf } from '../../lib/error-helpers.ts';
-import { retryDelayMs } from '../../lib/retry-delay.ts';
 import {
   type AttemptEnd,
   callOutbox,
+  chosenDelayOf,
+  type Exchange,
   type ExchangeReply,
-  MachineWatches,
-  OUTLOOK,
-  type Outlook,
+  type HandedMessage,
 } from '../../machines/defined/index.ts';
-import type { CustomProposer } from '../machines/custom-proposer.ts';
-import { Notices } from '../supervision/notices.ts';
 import type { ConsumeHandler, ConsumeOptions } from './consume-options.ts';
-import { DueTimes } from './due-times.ts';
+import type { ConsumerGroup, ConsumerGroupParts, GroupMember } from './consumer-group.ts';
 import { HandlerRuns, lostLease } from './handler-runs.ts';
 
 export interface ConsumerParts {
-  readonly proposer: CustomProposer;
-  readonly name: string;
+  readonly group: ConsumerGroup;
   readonly handler: ConsumeHandler;
-  readonly clock: Clock;
-  readonly logger: Logger;
+  /** The suspects that run in this process, in any of its consumers. */
+  readonly suspects: Set<HandedMessage>;
   readonly maxCommandBytes: () => number | undefined;
 }
 
-const RETRY_DELAYS = { firstMs: 10, maxMs: 1000 };
 const NEVER = Number.POSITIVE_INFINITY;
 const LONGEST_PAUSE_MS = 3_600_000;
 const MAX_RESULT_BYTES = 512 * 1024;
 /** Clocks differ in speed, and timers are late. */
 const TRUSTED_SHARE = 0.9;
 const RENEWALS_PER_LEASE = 4;
-/** By then, the live query shows that another consumer has taken the message. */
-const HESITATION_MS = 25;
+/** A consumer that waits for the end of another consumer's suspect asks again after this time. */
+const BLOCKED_MS = 1000;
 const PATIENCE_MS = 5000;
 /** `stop` waits for the exchange that is under way, however long the lease is. */
 const LONGEST_EXCHANGE_MS = 10_000;
 const SLOW_HANDLER_MS = 60_000;
-/** No later call of this process can succeed. */
-const HOPELESS: readonly ErrorCode[] = ['ERR_ACCESS_DENIED', 'ERR_WRONG_CLUSTER'];
 const WHAT_FOLLOWS: Readonly<Record<Exclude<AttemptEnd[2], 'done'>, string>> = {
   threw: 'has thrown, and is tried again while it has attempts left',
   final: 'has thrown a FinalError',
@@ -53,18 +45,16 @@ const WHAT_FOLLOWS: Readonly<Record<Exclude<AttemptEnd[2], 'done'>, string>> = {
   unsaved: 'has worked, but its message is dead if a function done needs the result',
 };
 
-export class Consumer {
+export class Consumer implements GroupMember {
   /** Resolves when it has stopped. It never rejects. */
   readonly ended: Promise<void>;
-  readonly #parts: ConsumerParts;
+  readonly #parts: ConsumerParts & ConsumerGroupParts;
   readonly #id: string;
   readonly #concurrency: number;
   readonly #leaseMs: number;
   readonly #graceMs: number;
   readonly #attempts: HandlerRuns;
-  readonly #due = new DueTimes();
   readonly #wakeup: Wakeup;
-  readonly #notices: Notices;
   readonly #stopping = new AbortController();
   readonly #over = new AbortController();
   #sequence = 0;
@@ -72,34 +62,59 @@ export class Consumer {
   #renewedMs = 0;
   /** True if the cluster may count other messages as held than `#attempts` has. */
   #isUnsure = false;
+  /** Until then, a suspect keeps this consumer from getting messages. */
+  #blockedUntilMs = Number.NEGATIVE_INFINITY;
+  /** True if the last reply came from the first rules of the outbox. */
+  #hasFirstRules = false;
   #cancelExpiry: Cancel | undefined;
   #cancelGrace: Cancel | undefined;
 
   constructor(parts: ConsumerParts, options: ConsumeOptions) {
-    const { clock, handler, logger, maxCommandBytes } = parts;
+    const { group, handler, maxCommandBytes, suspects } = parts;
+    const { clock } = group.parts;
     const { concurrency = 16, graceMs = 60_000, leaseMs = 10_000, timeoutMs } = options;
     const word = () => Math.floor(randomOf(clock) * 2 ** 48).toString(36);
-    this.#parts = parts;
+    this.#parts = { ...parts, ...group.parts };
     this.#id = `${word()}-${word()}`;
     this.#concurrency = concurrency;
     this.#leaseMs = leaseMs;
     this.#graceMs = graceMs;
     this.#wakeup = new Wakeup(clock);
-    this.#notices = new Notices(logger, clock);
     const maxBytes = () => Math.min(MAX_RESULT_BYTES, Math.floor((maxCommandBytes() ?? NEVER) / 2));
     this.#attempts = new HandlerRuns({
       clock,
       handler,
       timeoutMs,
       maxBytes,
+      suspects,
+      stopping: this.#stopping.signal,
       ended: this.#attemptEnded,
     });
-    this.ended = Promise.all([this.#follow(), this.#run()]).then(() => undefined);
+    group.join(this);
+    this.ended = this.#run().then(() => group.leave(this));
+  }
+
+  get isStopping(): boolean {
+    return this.#stopping.signal.aborted;
+  }
+
+  wake(): void {
+    this.#wakeup.wake();
+  }
+
+  cancel(ids: ReadonlySet<string>): void {
+    for (const id of ids) {
+      if (!this.#attempts.forget(id, cancellation)) continue;
+      // The next exchange confirms the abort, which frees the key of the message.
+      this.#isUnsure = true;
+      this.wake();
+    }
   }
 
   readonly stop = (): Promise<void> => {
     if (this.#stopping.signal.aborted) return this.ended;
     this.#stopping.abort();
+    this.#parts.group.setIdle(this, false);
     this.#cancelGrace = this.#parts.clock.after(this.#graceMs, () => {
       const message =
         `its consumer has stopped, and has waited for ${this.#graceMs} ms. Check that the ` +
@@ -117,30 +132,8 @@ export class Consumer {
     this.#attempts.abandonAll(reason);
   }
 
-  async #follow(): Promise<void> {
-    const { clock, name, proposer } = this.#parts;
-    const { signal } = this.#stopping;
-    const watches = new MachineWatches(proposer);
-    const query = { name: OUTLOOK, since: 1, schema: undefined };
-    for (let failures = 1; !signal.aborted; failures++) {
-      try {
-        const outlooks: AsyncIterable<unknown> = watches.watch(query, name, { signal });
-        for await (const outlook of outlooks) {
-          // A member without an outbox describes its machine instead.
-          const [dueMs] = Array.isArray(outlook) ? (outlook as never as Outlook) : [];
-          this.#due.heard(dueMs, clock.now());
-          this.#wakeup.wake();
-          failures = 1;
-        }
-      } catch (error) {
-        this.#failed(error, failures > 2);
-      }
-      await pause(clock, retryDelayMs(failures, RETRY_DELAYS, 1), signal);
-    }
-  }
-
   async #run(): Promise<void> {
-    const { clock } = this.#parts;
+    const { clock, group } = this.#parts;
     const { signal } = this.#over;
     let trouble: { readonly sinceMs: number; failures: number } | undefined;
     while (!signal.aborted && !(this.#stopping.signal.aborted && this.#isIdle)) {
@@ -158,8 +151,12 @@ export class Consumer {
       } catch (error) {
         this.#isUnsure = true;
         trouble ??= { sinceMs: sentMs, failures: 0 };
-        this.#exchangeFailed(error, clock.now() - trouble.sinceMs);
-        await pause(clock, retryDelayMs(++trouble.failures, RETRY_DELAYS, randomOf(clock)), signal);
+        const troubleMs = clock.now() - trouble.sinceMs;
+        this.#giveUpIfStopping(error, troubleMs);
+        if (signal.aborted) break;
+        const isWorthALine = troubleMs >= PATIENCE_MS;
+        const delayMs = group.failed(error, ++trouble.failures, isWorthALine, randomOf(clock));
+        await pause(clock, delayMs, this.isStopping ? signal : this.#stopping.signal);
       }
     }
     this.#cancelExpiry?.();
@@ -179,46 +176,88 @@ export class Consumer {
   }
 
   #nextExchangeMs(): number {
+    const { clock, group } = this.#parts;
     const { running, unlogged } = this.#attempts;
     if (unlogged > 0 || this.#isUnsure) return Number.NEGATIVE_INFINITY;
     const renewalMs = running > 0 ? this.#renewedMs + this.#leaseMs / RENEWALS_PER_LEASE : NEVER;
-    return Math.min(renewalMs, this.#room > 0 ? this.#due.nextMs : NEVER);
+    const isBlocked = clock.now() < this.#blockedUntilMs;
+    group.setIdle(this, this.#room > 0 && !isBlocked);
+    const askMs = group.asker === this ? group.due.nextMs : NEVER;
+    return Math.min(renewalMs, isBlocked ? this.#blockedUntilMs : askMs);
+  }
+
+  #nextRequest(ended: readonly AttemptEnd[]): Exchange {
+    const { name, suspects } = this.#parts;
+    const lease = { consumer: this.#id, sequence: ++this.#sequence, leaseMs: this.#leaseMs };
+    // Ends that do not fit into this exchange keep their slots, or long ones would pile up.
+    const room = Math.max(0, this.#room - (this.#attempts.unlogged - ended.length));
+    const request: Exchange = { type: 'exchange', name, ...lease, ended, room };
+    if (!this.#isUnsure && suspects.size === 0) return request;
+    const held = this.#attempts.held();
+    const running = { running: [...held.values()], runningIds: [...held.keys()] };
+    return { ...request, ...running, runsSuspect: suspects.size > 0 };
   }
 
   async #exchange(sentMs: number): Promise<void> {
-    const { clock, name, proposer } = this.#parts;
+    const { clock, group, proposer } = this.#parts;
+    const { due } = group;
     const attempts = this.#attempts;
     const { signal } = this.#over;
     const ended = attempts.batch();
-    const running = this.#isUnsure ? attempts.numbers() : undefined;
-    const lease = { consumer: this.#id, sequence: ++this.#sequence, leaseMs: this.#leaseMs };
-    const request = { type: 'exchange', name, ...lease, ended, room: this.#room, running } as const;
-    const isOnlyAsking = ended.length === 0 && request.room > 0 && this.#due.nextMs <= sentMs;
-    this.#due.asking();
+    const request = this.#nextRequest(ended);
+    const isOnlyAsking = ended.length === 0 && request.room > 0 && due.nextMs <= sentMs;
+    const { heardCount } = due;
     const timeoutMs = Math.min(Math.ceil(this.#leaseMs / 2), LONGEST_EXCHANGE_MS);
     const reply = await callOutbox(proposer, request, { signal, timeoutMs }).catch((error) => {
       if (error?.code === 'ERR_COMMAND_TOO_LARGE') attempts.shrink(ended, error);
       throw error;
     });
     if (signal.aborted) return;
-    const empty = { handed: [], held: 0, lost: attempts.numbers(), timeMs: 0, dueMs: undefined };
-    const { dueMs, handed, held, lost, timeMs } = (reply ?? empty) as ExchangeReply;
+    const { dueMs, handed, held, isBlocked, lost, timeMs } = (reply ?? {
+      handed: [],
+      held: 0,
+      timeMs: 0,
+      dueMs: undefined,
+      lost: [...attempts.held().keys()],
+    }) as ExchangeReply;
     this.#renewedMs = sentMs;
-    this.#due.replied(dueMs, timeMs, clock.now());
-    if (handed.length > 0) this.#due.hesitationMs = 0;
-    else if (isOnlyAsking) this.#due.hesitationMs = HESITATION_MS * (1 + randomOf(clock));
+    this.#hasFirstRules = isBlocked === undefined;
+    // The due time of a blocked consumer does not apply to the others in its group.
+    if (!isBlocked) due.replied(heardCount, dueMs, timeMs, clock.now());
+    if (handed.length > 0) due.won();
+    else if (isOnlyAsking && !isBlocked) due.lost(randomOf(clock), sentMs, clock.now());
     attempts.logged(ended);
-    for (const number of lost) attempts.forget(number, () => lostLease('its lease has run out'));
+    if (lost.length > 0) this.#forget(new Set(lost));
+    this.#start(handed);
+    this.#isUnsure = held !== attempts.running + attempts.unlogged;
+    // While handlers run, their ends and the renewals of the lease ask often enough.
+    const blockedMs = attempts.running > 0 ? NEVER : BLOCKED_MS;
+    this.#blockedUntilMs = isBlocked ? clock.now() + blockedMs : Number.NEGATIVE_INFINITY;
+    group.setIdle(this, this.#room > 0 && !isBlocked);
+    if (group.asker !== this) group.asker?.wake();
+    if (this.#cancelExpiry === undefined) this.#watchExpiry();
+    this.#warnIfSlow();
+  }
+
+  /** Under the first rules, a reply names messages by their numbers. */
+  #forget(lost: ReadonlySet<number | string>): void {
+    const reason = () => lostLease('its lease has run out, or its message was cancelled');
+    for (const [id, number] of this.#attempts.held()) {
+      if (lost.has(id) || lost.has(number)) this.#attempts.forget(id, reason);
+    }
+  }
+
+  /** The next exchange gives back what has not been started. */
+  #start(handed: readonly HandedMessage[]): void {
+    const { clock, group, suspects } = this.#parts;
     // Handlers that block the event loop must leave time for a renewal.
     const untilMs = Math.min(this.#expiryMs, clock.now() + this.#leaseMs / RENEWALS_PER_LEASE);
     for (const message of handed) {
-      // The next exchange gives back what has not been started.
-      if (this.#stopping.signal.aborted || clock.now() >= untilMs) break;
-      attempts.start(message);
+      if (this.isStopping || clock.now() >= untilMs) break;
+      const [, , id, , , isSuspect] = message;
+      if (group.cancelled.has(id) || (isSuspect && suspects.size > 0)) continue;
+      this.#attempts.start(message);
     }
-    this.#isUnsure = held !== attempts.running + attempts.unlogged;
-    if (this.#cancelExpiry === undefined) this.#watchExpiry();
-    this.#warnIfSlow();
   }
 
   readonly #watchExpiry = (): void => {
@@ -230,30 +269,26 @@ export class Consumer {
     else this.#attempts.abortAll(lostLease(`its lease of ${this.#leaseMs} ms was not renewed`));
   };
 
-  #exchangeFailed(error: unknown, troubleMs: number): void {
+  #giveUpIfStopping(error: unknown, troubleMs: number): void {
     const { running, unlogged } = this.#attempts;
     // Results are worth a wait, since their handlers would run again.
     const longestMs = Math.max(this.#graceMs, LONGEST_EXCHANGE_MS);
     const patienceMs = unlogged > 0 ? Math.min(this.#leaseMs, longestMs) : 0;
     const givesUp = this.#stopping.signal.aborted && running === 0 && troubleMs >= patienceMs;
-    if (!givesUp) return this.#failed(error, troubleMs >= PATIENCE_MS);
+    if (!givesUp || this.#over.signal.aborted) return;
     const what = `stops with ${unlogged} results that may not be logged, so those may run again`;
-    if (unlogged > 0) this.#tell('warn', 'unlogged', what, error);
+    if (unlogged > 0) this.#parts.group.tell('warn', 'unlogged', what, error);
     this.#over.abort();
-  }
-
-  #failed(error: unknown, isWorthALine: boolean): void {
-    if (this.#over.signal.aborted) return;
-    if (error instanceof CoxswainError && HOPELESS.includes(error.code)) {
-      this.#tell('error', 'refused', 'has stopped, because it was refused', error);
-      this.abandon(error);
-    } else if (isWorthALine) this.#tell('warn', 'waits', 'gets no messages, and goes on', error);
   }
 
   readonly #attemptEnded = (how: AttemptEnd[2], id: string, error: unknown): void => {
     this.#wakeup.wake();
     if (how === 'done' || this.#over.signal.aborted) return;
-    this.#tell('warn', how, `has a handler for ${id} that ${WHAT_FOLLOWS[how]}`, error);
+    const { group } = this.#parts;
+    group.tell('warn', how, `has a handler for ${id} that ${WHAT_FOLLOWS[how]}`, error);
+    if (!this.#hasFirstRules || chosenDelayOf(error) === undefined) return;
+    const what = 'ignores the delay of a RetryAfterError until every member runs 0.4.0 or later';
+    group.tell('warn', 'delay', what);
   };
 
   #warnIfSlow(): void {
@@ -261,14 +296,13 @@ export class Consumer {
     const seconds = Math.floor((this.#parts.clock.now() - startMs) / 1000);
     if (1000 * seconds < SLOW_HANDLER_MS) return;
     const what = `has a handler for ${id} that has run for ${seconds} s. timeoutMs would end it`;
-    this.#tell('warn', 'slow', what);
+    this.#parts.group.tell('warn', 'slow', what);
   }
+}
 
-  #tell(level: 'warn' | 'error', subject: string, what: string, err?: unknown): void {
-    const { name, proposer } = this.#parts;
-    const machine = proposer.machineName;
-    const cause = err === undefined ? '' : `: ${reasonOf(err)}`;
-    const message = `the consumer of '${name}' in the machine '${machine}' ${what}${cause}`;
-    this.#notices.tell(level, subject, { err, machine, outbox: name }, message);
-  }
+function cancellation(): CoxswainError {
+  return new CoxswainError(
+    'ERR_ABORTED',
+    'this attempt has ended, because its message was cancelled',
+  );
 }

@@ -5,6 +5,7 @@ import {
   type AnyDefinedMachine,
   type DeadMessages,
   deadMessagesOf,
+  type HandedMessage,
 } from '../../machines/defined/index.ts';
 import type { Backend } from '../backend.ts';
 import type { Instance } from '../machines/capture-state.ts';
@@ -16,6 +17,7 @@ import {
   type ConsumerHandle,
 } from './consume-options.ts';
 import { Consumer } from './consumer.ts';
+import { ConsumerGroup } from './consumer-group.ts';
 
 export interface ConsumersParts {
   readonly backend: Backend;
@@ -27,6 +29,8 @@ export interface ConsumersParts {
 export class Consumers {
   readonly #parts: ConsumersParts;
   readonly #all = new Set<Consumer>();
+  readonly #groups = new Map<string, ConsumerGroup>();
+  readonly #suspects = new Set<HandedMessage>();
 
   constructor(parts: ConsumersParts) {
     this.#parts = parts;
@@ -42,16 +46,16 @@ export class Consumers {
     handler: ConsumeHandler,
     options: ConsumeOptions,
   ): ConsumerHandle {
-    const { backend, closing, proposerOf } = this.#parts;
+    const { backend, closing } = this.#parts;
     const { outbox = [] } = this.#machine('consume', machine).create() as Instance;
     const names = outbox.map((each) => each.name);
     checkArgument('consume: name', name, among(names, `a name in the outbox of '${machine}'`));
     checkArgument('consume: handler', handler, FUNCTION);
     checkOptions('consume', options, CONSUME_RULES);
     closing.throwIfAborted();
-    const { clock, logger } = backend;
+    const group = this.#groupOf(machine, name);
     const maxCommandBytes = () => backend.maxCommandBytes;
-    const parts = { proposer: proposerOf(machine), name, handler, clock, logger, maxCommandBytes };
+    const parts = { group, handler, suspects: this.#suspects, maxCommandBytes };
     const consumer = new Consumer(parts, options);
     this.#all.add(consumer);
     void consumer.ended.then(() => this.#all.delete(consumer));
@@ -71,6 +75,17 @@ export class Consumers {
   /** Call it when closing has begun. It never rejects. */
   async ended(): Promise<void> {
     await Promise.all([...this.#all].map(({ ended }) => ended));
+  }
+
+  #groupOf(machine: string, name: string): ConsumerGroup {
+    const { backend, proposerOf } = this.#parts;
+    const { clock, logger } = backend;
+    const key = JSON.stringify([machine, name]);
+    const group =
+      this.#groups.get(key) ??
+      new ConsumerGroup({ proposer: proposerOf(machine), name, clock, logger });
+    this.#groups.set(key, group);
+    return group;
   }
 
   #machine(call: string, name: string): AnyDefinedMachine {

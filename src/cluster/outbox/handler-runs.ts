@@ -5,11 +5,12 @@ import { CoxswainError } from '../../errors.ts';
 import { messageOf, reasonOf } from '../../lib/error-helpers.ts';
 import {
   type AttemptEnd,
+  type AttemptError,
   bytesOf,
+  chosenDelayOf,
   errorIn,
   type HandedMessage,
   isFinal,
-  type MessageError,
   replyToError,
   unwrap,
   wrap,
@@ -22,6 +23,9 @@ export interface HandlerRunsParts {
   readonly timeoutMs: number | undefined;
   /** The ends in one exchange take at most this much memory. */
   readonly maxBytes: () => number;
+  /** The suspects that run in this process. */
+  readonly suspects: Set<HandedMessage>;
+  readonly stopping: AbortSignal;
   /** An attempt has ended; with an error unless `how` is `done`. */
   readonly ended: (how: AttemptEnd[2], id: string, error: unknown) => void;
 }
@@ -39,9 +43,9 @@ const SHORT_TEXT = 200;
 
 export class HandlerRuns {
   readonly #parts: HandlerRunsParts;
-  /** By the numbers of their messages, the oldest first. */
-  readonly #running = new Map<number, RunningAttempt>();
-  readonly #ends = new Map<number, AttemptEnd>();
+  /** By the IDs of their messages, the oldest first. */
+  readonly #running = new Map<string, RunningAttempt>();
+  readonly #ends = new Map<string, AttemptEnd>();
   /** A worker learns the limit of the members only from their refusals. */
   #batchBytes = Number.POSITIVE_INFINITY;
 
@@ -62,15 +66,18 @@ export class HandlerRuns {
     return undefined;
   }
 
-  /** The messages that this consumer believes it holds. */
-  numbers(): readonly number[] {
-    return [...this.#running.keys(), ...this.#ends.keys()];
+  /** The numbers of the messages that this consumer believes it holds, by their IDs. */
+  held(): ReadonlyMap<string, number> {
+    const held = new Map<string, number>();
+    for (const [id, { message }] of this.#running) held.set(id, message[0]);
+    for (const [id, [number]] of this.#ends) held.set(id, number);
+    return held;
   }
 
   start(message: HandedMessage): void {
-    const { clock, handler, timeoutMs } = this.#parts;
-    const [number, attempt, id, key, input] = message;
-    this.forget(number, () => lostLease('the message was handed out again'));
+    const { clock, handler, suspects, timeoutMs } = this.#parts;
+    const [, attempt, id, key, input, isSuspect] = message;
+    this.forget(id, () => lostLease('the message was handed out again'));
     const run: RunningAttempt = {
       message,
       startMs: clock.now(),
@@ -93,7 +100,8 @@ export class HandlerRuns {
         return controllerOf(run).signal;
       },
     };
-    this.#running.set(number, run);
+    this.#running.set(id, run);
+    if (isSuspect) suspects.add(message);
     new Promise((resolve) => resolve(handler(unwrap(input), context))).then(
       (result) => (isNativeError(result) ? this.#threw(run, result) : this.#returned(run, result)),
       (thrown) => this.#threw(run, thrown),
@@ -113,13 +121,13 @@ export class HandlerRuns {
     }
   }
 
-  forget(number: number, reason: () => Error): void {
-    const run = this.#running.get(number);
-    this.#ends.delete(number);
-    if (run === undefined) return;
-    this.#running.delete(number);
-    run.cancelTimeout?.();
+  /** Returns false if this consumer does not hold the message. */
+  forget(id: string, reason: () => Error): boolean {
+    const run = this.#running.get(id);
+    if (run === undefined) return this.#ends.delete(id);
+    this.#release(run);
     controllerOf(run).abort(reason());
+    return true;
   }
 
   /** The ends for the next exchange. They stay until `logged` is called. */
@@ -135,7 +143,7 @@ export class HandlerRuns {
   }
 
   logged(batch: readonly AttemptEnd[]): void {
-    for (const [number] of batch) this.#ends.delete(number);
+    for (const [, , , , id = ''] of batch) this.#ends.delete(id);
   }
 
   /** The members have refused this batch as too large, so the next one is smaller. */
@@ -143,18 +151,23 @@ export class HandlerRuns {
     const [end] = batch;
     if (batch.length > 1) this.#batchBytes = bytesOf(batch) / 2;
     if (end === undefined || batch.length > 1) return;
-    const [number, attempt, how, value] = end;
-    const { code, message, name } = (
-      how === 'done' ? plainError(cannotBeSaved(refusal)) : value
-    ) as MessageError;
-    const error = plainError({ code, name, message: message.slice(0, SHORT_TEXT) });
-    this.#ends.set(number, [number, attempt, how === 'done' ? 'unsaved' : how, error]);
+    const [number, attempt, how, value, id = ''] = end;
+    if (!this.#ends.has(id)) return;
+    const long = how === 'done' ? plainError(cannotBeSaved(refusal)) : (value as AttemptError);
+    const error = {
+      ...long,
+      ...plainError({ ...long, message: long.message.slice(0, SHORT_TEXT) }),
+    };
+    this.#ends.set(id, [number, attempt, how === 'done' ? 'unsaved' : how, error, id]);
   }
 
   #threw(run: RunningAttempt, thrown: unknown): void {
     const error = readable(thrown);
-    const isAborted = run.controller?.signal.aborted === true;
-    this.#end(run, isFinal(error) ? 'final' : isAborted ? 'aborted' : 'threw', error);
+    if (isFinal(error)) return this.#end(run, 'final', error);
+    // A handler that gives up because its cluster closes has not failed.
+    const closing = this.#parts.stopping.aborted ? closingIn(error) : undefined;
+    if (closing !== undefined) return this.#end(run, 'aborted', closing);
+    this.#end(run, run.controller?.signal.aborted === true ? 'aborted' : 'threw', error);
   }
 
   #returned(run: RunningAttempt, result: unknown): void {
@@ -170,11 +183,16 @@ export class HandlerRuns {
 
   #end(run: RunningAttempt, how: AttemptEnd[2], value: unknown): void {
     const [number, attempt, id] = run.message;
-    if (this.#running.get(number) !== run) return;
-    this.#running.delete(number);
-    run.cancelTimeout?.();
-    this.#ends.set(number, [number, attempt, how, how === 'done' ? value : plainError(value)]);
+    if (this.#running.get(id) !== run) return;
+    this.#release(run);
+    this.#ends.set(id, [number, attempt, how, how === 'done' ? value : plainError(value), id]);
     this.#parts.ended(how, id, value);
+  }
+
+  #release({ cancelTimeout, message }: RunningAttempt): void {
+    this.#running.delete(message[2]);
+    if (message[5]) this.#parts.suspects.delete(message);
+    cancelTimeout?.();
   }
 }
 
@@ -192,6 +210,12 @@ function cannotBeSaved(cause: unknown): CoxswainError {
   return new CoxswainError('ERR_COMMAND_ENCODING', message, { cause });
 }
 
+/** Node.js wraps the reason of a signal in an `AbortError`. */
+function closingIn(error: unknown): CoxswainError | undefined {
+  const isClosing = (each: unknown) => each instanceof CoxswainError && each.code === 'ERR_CLOSED';
+  return [error, isNativeError(error) && error.cause].find(isClosing) as CoxswainError | undefined;
+}
+
 /** A handler may throw anything, even an object whose properties throw. */
 function readable(thrown: unknown): unknown {
   try {
@@ -203,7 +227,10 @@ function readable(thrown: unknown): unknown {
 }
 
 /** A connection that fails on several addresses gives an error without a message. */
-function plainError(thrown: unknown): unknown {
-  const error = errorIn(replyToError(thrown, false));
-  return errorIn(replyToError({ ...error, message: `${reasonOf(thrown)}` }, false));
+function plainError(thrown: unknown): AttemptError {
+  const given = errorIn(replyToError(thrown, false));
+  const reply = replyToError({ ...given, message: `${reasonOf(thrown)}` }, false);
+  const error = errorIn(reply) as AttemptError;
+  const delayMs = chosenDelayOf(thrown);
+  return delayMs === undefined ? error : { ...error, delayMs };
 }

@@ -50,6 +50,10 @@ export class OutboxWatch {
         `dead messages ${which}: ${dead}. coxswain outbox lists, retries and drops them`,
       );
     }
+    if (stats.isPaused) {
+      const why = 'their dead letters hold too many results. Fix done or failed, and retry those';
+      tell('paused', `the messages ${which} are not handed out, because ${why}`);
+    }
     if (stats.isUndeclared && pending + running > 0) {
       const what = `messages ${which} are waiting, but its outbox no longer has that name`;
       return tell('undeclared', `${what}: ${pending + running}. Release a version that has it`);

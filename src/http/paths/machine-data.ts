@@ -1,6 +1,5 @@
 // The paths at which an operator reads and corrects the data of a defined machine. They bypass the
 // machine's own queries and commands, so all of them need an admin.
-import { CoxswainError } from '../../errors.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { checkJson } from '../../lib/json-syntax.ts';
 import {
@@ -50,10 +49,13 @@ export async function changeData(exchange: ApiExchange): Promise<OutgoingRespons
   if (part !== 'patches' && part !== 'messages') throw wrongMethod('GET, HEAD');
   new QueryParameters(exchange, []);
   if (part === 'patches') return answer(data.patch(await readOrder(exchange)));
-  const { retry } = await readFields(exchange, ['retry']);
-  if (typeof retry !== 'string') throw badRequest('the body must name a message: {"retry":"ID"}');
-  if (await data.retry(retry)) return jsonResponse('{"retried":1}');
-  throw new CoxswainError('ERR_CONDITION', 'no dead message has that id');
+  const { cancel, retry } = await readFields(exchange, ['retry', 'cancel']);
+  const id = retry ?? cancel;
+  if (typeof id !== 'string' || (retry !== undefined && cancel !== undefined)) {
+    throw badRequest('the body must name a message: {"retry":"ID"} or {"cancel":"ID"}');
+  }
+  await (id === retry ? data.retry(id) : data.cancel(id));
+  return jsonResponse(id === retry ? '{"retried":1}' : '{"cancelled":1}');
 }
 
 function dataOf(exchange: ApiExchange): readonly [data: ServedData, part: string] {

@@ -87,4 +87,9 @@ export const KV_SINCE = {
   declaredShape: 12,
   /** In `openCluster`: a logged patch may have a guard. */
   patchGuards: 12,
+  /**
+   * In `openCluster`: the outbox derives IDs from causes, keeps a message whose `done` throws, lets
+   * keys take turns, isolates harmful messages, limits stored errors, and can cancel any message.
+   */
+  revisedOutbox: 12,
 } as const;

@@ -1,4 +1,4 @@
-// A binary heap that is ordered by due time and then by id, and from which any item can be deleted.
+// A binary heap that is ordered by due time, and from which any item can be deleted.
 
 export interface HeapItem {
   readonly id: number;
@@ -10,6 +10,12 @@ export interface HeapItem {
 
 export class DueHeap<T extends HeapItem> {
   readonly #heap: T[] = [];
+  readonly #isBefore: (one: T, other: T) => boolean;
+
+  /** By default, the id orders items with equal due times. */
+  constructor(isBefore: (one: T, other: T) => boolean = isDueBefore) {
+    this.#isBefore = isBefore;
+  }
 
   get size(): number {
     return this.#heap.length;
@@ -39,7 +45,7 @@ export class DueHeap<T extends HeapItem> {
     let at = from;
     while (at > 0) {
       const parent = this.#heap[(at - 1) >> 1] as T;
-      if (isBefore(parent, node)) break;
+      if (this.#isBefore(parent, node)) break;
       this.#place(parent, at);
       at = (at - 1) >> 1;
     }
@@ -53,8 +59,8 @@ export class DueHeap<T extends HeapItem> {
     while (2 * at + 1 < heap.length) {
       const left = heap[2 * at + 1] as T;
       const right = heap[2 * at + 2] ?? left;
-      const child = isBefore(right, left) ? right : left;
-      if (isBefore(node, child)) break;
+      const child = this.#isBefore(right, left) ? right : left;
+      if (this.#isBefore(node, child)) break;
       const next = child.at;
       this.#place(child, at);
       at = next;
@@ -68,6 +74,6 @@ export class DueHeap<T extends HeapItem> {
   }
 }
 
-function isBefore(one: HeapItem, other: HeapItem): boolean {
+function isDueBefore(one: HeapItem, other: HeapItem): boolean {
   return one.dueMs < other.dueMs || (one.dueMs === other.dueMs && one.id < other.id);
 }

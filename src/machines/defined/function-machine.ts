@@ -10,7 +10,7 @@ import { UnsupportedValue } from '../../encoding/msgpackr/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { HostMistakes, isThenable, silentLogger } from '../../host/index.ts';
 import { bareScope } from './bare-scope.ts';
-import type { CheckedDefinition, CheckedMessage, NamedFunction } from './check-definition.ts';
+import type { CheckedDefinition, NamedFunction } from './check-definition.ts';
 import {
   allCommandsOf,
   definitionFor,
@@ -53,9 +53,10 @@ import {
   storesIn,
 } from './machine-snapshot.ts';
 import { checkOfMigration, migrateOnce, requireNewFields } from './migration.ts';
-import type { StoredMessage } from './outbox/message-blocks.ts';
-import { exchange, type OutboxStats, outlookOf, statsOf, tendDead } from './outbox/outbox.ts';
+import { causeOfEntry } from './outbox/message-id.ts';
+import { type OutboxStats, outlookOf, statsOf } from './outbox/outbox.ts';
 import { isOutboxRequest } from './outbox/outbox-calls.ts';
+import { type FiredFunction, serveOutbox } from './outbox/serve-outbox.ts';
 import { SnapshotLoader } from './snapshot-loader.ts';
 import { StepEffects } from './step-effects.ts';
 
@@ -312,7 +313,8 @@ export class FunctionMachine
       const handler = this.#definition.timers.get(timer.name);
       if (handler === undefined) throw lacksPending('timer', timer.name);
       timers.delete(timer.id);
-      this.#fire('timer', timer.name, handler.run, () => unwrap(timer.input), entry);
+      const { cause = `timer ${timer.id} ${causeOfEntry(entry)}`, input, name } = timer;
+      this.#fire('timer', { name, run: handler.run, input: () => unwrap(input), cause }, entry);
     }
   }
 
@@ -334,36 +336,19 @@ export class FunctionMachine
     const store = this.#effects.messages;
     if (store.lastNumber === 0) return [RETURNED, undefined];
     if (!isOutboxRequest(request)) return MALFORMED;
-    const kindOf = (name: string): CheckedMessage => {
-      const kind = this.#definition.outbox.get(name);
-      if (kind === undefined) throw lacksPending('message', name);
-      return kind;
-    };
-    const conclude = (how: 'done' | 'failed', message: StoredMessage, value: unknown) => {
-      const { id, input, key, name } = message;
-      const run = kindOf(name)[how];
-      const field = how === 'done' ? 'result' : 'error';
-      const given = () => ({ id, key, input: unwrap(input), [field]: unwrap(value) });
-      if (run !== undefined) this.#fire('message', `${name}.${how}`, run, given, entry);
-    };
-    const step = { store, entry, kindOf, conclude };
-    return [
-      RETURNED,
-      request.type === 'exchange' ? exchange(step, request) : tendDead(step, request),
-    ];
+    const kinds = this.#definition.outbox;
+    const fire = (fired: FiredFunction) => this.#fire('message', fired, entry);
+    const lacks = (name: string) => lacksPending('message', name);
+    return [RETURNED, serveOutbox({ store, entry, kinds, fire, lacks }, request)];
   }
 
-  /** Runs a function that has no caller, so its error can only be logged. */
-  #fire(
-    kind: FiredKind,
-    name: string,
-    run: NamedFunction['run'],
-    input: () => unknown,
-    entry: ApplyContext,
-  ): void {
+  /** Runs a function that has no caller, so its error is logged. */
+  #fire(kind: FiredKind, fired: FiredFunction, entry: ApplyContext): StepFailure | undefined {
+    const { cause, input, name, run } = fired;
     let failure: StepFailure | undefined;
     try {
-      if (isPromised(run(this.#state, input(), this.#effects.begin(name, entry, undefined)))) {
+      const context = this.#effects.begin(name, entry, undefined, cause);
+      if (isPromised(run(this.#state, input(), context))) {
         const what = kind === 'timer' ? 'timers' : 'done and failed';
         failure = { error: new TypeError(`it returned a promise; ${what} must be synchronous`) };
       }
@@ -377,6 +362,7 @@ export class FunctionMachine
     else if (failure !== undefined) {
       this.#mistakes.tell(`a ${kind} threw, and is not repeated`, failure.error, { [kind]: name });
     }
+    return failure;
   }
 
   #run(
@@ -418,7 +404,8 @@ export class FunctionMachine
     const isStrict = checksFields && indexScope()?.supports('declaredShape') === true;
     const check = isStrict && checkOfMigration(this.#newest, this.contents, entry.machineVersion);
     try {
-      const context = this.#effects.begin('migrate', entry, undefined);
+      const cause = `migrate ${causeOfEntry(entry)}`;
+      const context = this.#effects.begin('migrate', entry, undefined, cause);
       for (let from = this.#stateVersion; from < entry.machineVersion; from++) {
         const next = definitionFor(this.#newest, from + 1);
         this.#effects.names = next;

@@ -38,6 +38,7 @@ export {
   isWithheld,
   kindOfCall,
   kindOfReply,
+  libraryCommand,
   type MachineCall,
   type MachineCallKind,
   type MachineDescription,
@@ -113,13 +114,16 @@ export { MessageStore } from './outbox/message-store.ts';
 export type { OutboxStats } from './outbox/outbox.ts';
 export {
   type AttemptEnd,
+  type AttemptError,
   callOutbox,
+  type Exchange,
   type ExchangeReply,
   type HandedMessage,
   MAX_CONCURRENCY,
   type OutboxProposer,
   type Outlook,
 } from './outbox/outbox-calls.ts';
+export { type OutboxMessages, outboxMessagesOf, refusalOf } from './outbox/outbox-messages.ts';
 export type {
   Enqueue,
   EnqueueOptions,
@@ -131,6 +135,7 @@ export type {
   OutboxMessage,
   RetryPolicy,
 } from './outbox/outbox-types.ts';
+export { chosenDelayOf, RetryAfterError } from './outbox/retry-after-error.ts';
 export type { SnapshotLoader } from './snapshot-loader.ts';
 export { differencesOf, type StateDifference } from './state-differences.ts';
 export type {

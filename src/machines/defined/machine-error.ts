@@ -52,6 +52,11 @@ export function isExhaustion(thrown: unknown): boolean {
   return false;
 }
 
+/** True for the names of errors whose messages may differ between versions of Node.js. */
+export function isBuiltInError(name: string): boolean {
+  return BUILT_IN.test(name);
+}
+
 /** A reply that `isStored` must be the same on members with different versions of Node.js. */
 export function replyToError(thrown: unknown, isStored: boolean): MachineReply {
   if (!isObject(thrown)) return [THREW, 'Error', clip(String(thrown)), undefined];

@@ -10,6 +10,7 @@ import { wrap } from './envelopes.ts';
 import { bytesOf } from './fold-value.ts';
 import { PatchLog } from './inspection/patch-log.ts';
 import { indexScope } from './large-map/index-scope.ts';
+import { causeOfEntry, causeOfTimer } from './outbox/message-id.ts';
 import { MessageStore } from './outbox/message-store.ts';
 import { enqueue } from './outbox/outbox.ts';
 import type { EnqueueOptions } from './outbox/outbox-types.ts';
@@ -33,6 +34,9 @@ export class StepEffects {
   /** The function that is running, and its entry. */
   #call: string | undefined;
   #entry: ApplyContext | undefined;
+  #cause: string | undefined;
+  /** How many messages and timers with each name the function has added. */
+  #positions: Map<string, number> | undefined;
 
   /** `subjectOf` returns how an error about this call begins. */
   constructor(names: DeclaredNames, subjectOf: (call: string) => string) {
@@ -40,10 +44,20 @@ export class StepEffects {
     this.#subjectOf = subjectOf;
   }
 
-  /** Returns the context for one function. It can have effects until `end` is called. */
-  begin(call: string, entry: ApplyContext, session: number | undefined): GivenContext {
+  /**
+   * Returns the context for one function. It can have effects until `end` is called. The entry is
+   * the cause of a command. Any other function needs its own `cause`, as it may share the entry.
+   */
+  begin(
+    call: string,
+    entry: ApplyContext,
+    session: number | undefined,
+    cause?: string,
+  ): GivenContext {
     this.#call = call;
     this.#entry = entry;
+    this.#cause = cause;
+    this.#positions = undefined;
     return new StepContext(entry, session, this);
   }
 
@@ -52,7 +66,7 @@ export class StepEffects {
   }
 
   readonly after = (delayMs: number, name: string, input?: unknown): number => {
-    const { timeMs } = this.#requireCall('after');
+    const entry = this.#requireCall('after');
     if (!(typeof delayMs === 'number' && delayMs >= 0 && delayMs <= Number.MAX_SAFE_INTEGER)) {
       throw invalidOption(this.#named('context.after: delayMs'), delayMs, DELAY);
     }
@@ -61,7 +75,11 @@ export class StepEffects {
         [...this.names.timers.keys()].join(', ') || 'a name in timers, which is empty';
       throw invalidOption(this.#named('context.after: name'), name, accepted);
     }
-    return this.timers.add(Math.ceil(timeMs + delayMs), name, this.#kept('timer', name, input));
+    const kept = this.#kept('timer', name, input);
+    // A machine without an outbox stores the cause too, because a later version may get one.
+    const source = this.#nextSource(entry, `timer ${name}`);
+    const cause = source && causeOfTimer(source[0], name, source[1]);
+    return this.timers.add(Math.ceil(entry.timeMs + delayMs), name, kept, cause);
   };
 
   readonly cancel = (timer: number | undefined): boolean => {
@@ -85,8 +103,19 @@ export class StepEffects {
       throw new CoxswainError('ERR_COMMAND_TOO_LARGE', this.#named(message));
     }
     if (this.messages.lastNumber === 0) indexScope()?.admit(this.#named(`the message '${name}'`));
-    return enqueue(this.messages, entry, { name, key, input });
+    const source = this.#nextSource(entry, `message ${name}`);
+    return enqueue(this.messages, entry, { name, key, input }, source);
   };
+
+  /** Counts a message or a timer. Returns undefined under the first rules of the outbox. */
+  #nextSource(entry: ApplyContext, effect: string): [cause: string, position: number] | undefined {
+    if (indexScope()?.supports('revisedOutbox') !== true) return undefined;
+    this.#cause ??= causeOfEntry(entry);
+    this.#positions ??= new Map();
+    const position = this.#positions.get(effect) ?? 0;
+    this.#positions.set(effect, position + 1);
+    return [this.#cause, position];
+  }
 
   #keyIn(options: EnqueueOptions): string | undefined {
     checkOptions(this.#named('context.enqueue'), options, ENQUEUE);

@@ -5,7 +5,8 @@
 // only copies the heap's array before commands go on.
 //
 // A block of a snapshot is a list in MessagePack: the last id that was given out, and then the id,
-// due time, name and input of each of its timers.
+// due time, name and input of each of its timers. A timer with a cause has the list of its name and
+// its cause in the place of the name.
 
 import { MsgpackReader, MsgpackWriter } from '../../encoding/msgpack/index.ts';
 import { frameError } from '../../lib/bytes.ts';
@@ -19,6 +20,8 @@ export interface PendingTimer {
   readonly name: string;
   /** As `wrap` returns it. */
   readonly input: unknown;
+  /** Stands for the step that has set it, unless that ran under the first rules of the outbox. */
+  readonly cause: string | undefined;
 }
 
 type TimerNode = PendingTimer & HeapItem;
@@ -28,6 +31,7 @@ const FIELDS = 4;
 const BLOCK_BYTES = 512 * 1024;
 /** What V8 needs for a node, with its places in the heap and in the map. */
 const NODE_BYTES = 150;
+const CAUSE_BYTES = 72;
 
 export class PendingTimers {
   readonly #heap = new DueHeap<TimerNode>();
@@ -59,8 +63,8 @@ export class PendingTimers {
   }
 
   /** Returns the id of the new timer. */
-  add(dueMs: number, name: string, input: unknown): number {
-    this.#insert({ id: ++this.#lastId, dueMs, name, input, at: 0 });
+  add(dueMs: number, name: string, input: unknown, cause?: string): number {
+    this.#insert({ id: ++this.#lastId, dueMs, name, input, cause, at: 0 });
     return this.#lastId;
   }
 
@@ -95,9 +99,10 @@ export class PendingTimers {
     this.#lastId = list[0];
     let name = '';
     for (let at = 1; at < list.length; at += FIELDS) {
+      const [own, cause] = Array.isArray(list[at + 2]) ? list[at + 2] : [list[at + 2]];
       // Equal names share one string.
-      if (list[at + 2] !== name) name = list[at + 2];
-      this.#insert({ id: list[at], dueMs: list[at + 1], name, input: list[at + 3], at: 0 });
+      if (own !== name) name = own;
+      this.#insert({ id: list[at], dueMs: list[at + 1], name, input: list[at + 3], cause, at: 0 });
     }
   }
 
@@ -107,10 +112,11 @@ export class PendingTimers {
     this.#heap.add(node);
   }
 
-  #count({ dueMs, id, input, name }: PendingTimer, sign: 1 | -1): void {
-    const hash = foldValue(foldValue(foldValue(foldValue(0, id), dueMs), name), input);
+  #count({ cause, dueMs, id, input, name }: PendingTimer, sign: 1 | -1): void {
+    let hash = foldValue(foldValue(foldValue(foldValue(0, id), dueMs), name), input);
+    if (cause !== undefined) hash = foldValue(hash, cause);
     this.#hash = (this.#hash + sign * Math.imul(hash, hash | 1)) | 0;
-    this.#heapBytes += sign * (NODE_BYTES + bytesOf(input));
+    this.#heapBytes += sign * (NODE_BYTES + bytesOf(input) + (cause ? CAUSE_BYTES : 0));
   }
 }
 
@@ -118,13 +124,13 @@ function* blocksOf(lastId: number, timers: readonly PendingTimer[]): Generator<U
   const writer = new MsgpackWriter();
   let list: unknown[] = [lastId];
   let bytes = 0;
-  for (const { dueMs, id, input, name } of timers) {
+  for (const { cause, dueMs, id, input, name } of timers) {
     if (bytes >= BLOCK_BYTES) {
       yield writer.write(list);
       list = [lastId];
       bytes = 0;
     }
-    list.push(id, dueMs, name, input);
+    list.push(id, dueMs, cause === undefined ? name : [name, cause], input);
     bytes += NODE_BYTES + bytesOf(input);
   }
   yield writer.write(list);

@@ -1,7 +1,13 @@
 // What a release of a defined machine must do: agree with the earlier code while the earlier
 // version is in force, and bring every state along.
 import { inspect, isDeepStrictEqual } from 'node:util';
-import { ANYTHING, checkArgument, checkOptions, withMethods } from '../../lib/check-arguments.ts';
+import {
+  ANYTHING,
+  checkArgument,
+  checkOptions,
+  isPlainObject,
+  withMethods,
+} from '../../lib/check-arguments.ts';
 import { invalidArgument, isLikelyBug, messageOf } from '../../lib/error-helpers.ts';
 import {
   type AnyDefinedMachine,
@@ -18,6 +24,7 @@ import {
   refusalIn,
 } from '../../machines/defined/index.ts';
 import { DrivenMachine, type Machine, readSource } from './driven-machine.ts';
+import { endMessages, messageNamesOf } from './pending-messages.ts';
 import { type Case, expectTrue } from './suite.ts';
 
 /** What `releaseSuite` tries. Create the calls with `call` of the earlier machine. */
@@ -28,6 +35,11 @@ export interface ReleaseSamples {
   readonly queries?: readonly MachineCall[] | undefined;
   /** The names of the commands, timers and queries that are meant to differ after the migration. */
   readonly changed?: readonly string[] | undefined;
+  /**
+   * For each name in `outbox`, a function that returns the result of a message from its input.
+   * Without one, `done` gets the result undefined, and is only checked if it accepts that.
+   */
+  readonly results?: Readonly<Record<string, (input: never) => unknown>> | undefined;
 }
 
 /** A machine, and what its timers and commands have done since somebody last looked. */
@@ -35,6 +47,8 @@ interface ObservedRelease {
   readonly driven: DrivenMachine;
   readonly ran: string[];
   readonly bugs: string[];
+  /** What functions such as `charge.done` have thrown. */
+  readonly thrown: Map<string, unknown>;
 }
 
 interface ReleaseFixture extends ReleaseSamples {
@@ -49,6 +63,11 @@ const CALLS = {
 const NAMES = {
   accepted: 'a list of names',
   accepts: (value: unknown) => Array.isArray(value) && value.every((it) => typeof it === 'string'),
+};
+const RESULTS = {
+  accepted: 'an object with a function for each name of a message',
+  accepts: (value: unknown) =>
+    isPlainObject(value) && Object.values(value).every((it) => typeof it === 'function'),
 };
 const MAX_TICKS = 100;
 const BEFORE_ADVICE =
@@ -87,7 +106,8 @@ export function releaseSuite(
   const DEFINED = { ...withMethods('create', 'on'), accepted: 'the result of defineMachine' };
   checkArgument('releaseSuite: earlier', earlier, DEFINED);
   checkArgument('releaseSuite: later', later, DEFINED);
-  checkOptions('releaseSuite', samples, { commands: ANYTHING, queries: CALLS, changed: NAMES });
+  const rules = { commands: ANYTHING, queries: CALLS, changed: NAMES, results: RESULTS };
+  checkOptions('releaseSuite', samples, rules);
   checkArgument('releaseSuite: commands', samples.commands, CALLS);
   if (later.version < earlier.version) {
     throw invalidArgument('releaseSuite: the earlier machine comes first, and then the later one');
@@ -109,7 +129,11 @@ export function releaseSuite(
     },
     {
       name: 'after a migration at any index, answers are the same, and old calls and timers work',
-      run: () => agreeAfter(fixture),
+      async run() {
+        await agreeAfter(fixture);
+        await endMessagesAfter(fixture, 'done');
+        await endMessagesAfter(fixture, 'failed');
+      },
     },
   ];
 }
@@ -117,10 +141,14 @@ export function releaseSuite(
 /** Both codes would refuse such samples alike, so the suite would pass whatever they do. */
 function checkSamples(
   earlier: AnyDefinedMachine,
-  { commands, queries = [] }: ReleaseSamples,
+  { commands, queries = [], results = {} }: ReleaseSamples,
 ): void {
   if (commands.length === 0) throw invalidArgument('releaseSuite: commands is empty');
   const definition = Reflect.get(earlier, DEFINITION) as CheckedDefinition | undefined;
+  const stray = Object.keys(results).find((name) => definition?.outbox.has(name) === false);
+  if (stray !== undefined) {
+    throw invalidArgument(`releaseSuite: results has '${stray}', which the earlier outbox lacks`);
+  }
   const query = commands.map(nameOfCall).find((name) => definition?.queries.has(name));
   if (query !== undefined) {
     throw invalidArgument(`releaseSuite: '${query}' is a query. Move it from commands to queries`);
@@ -151,13 +179,15 @@ function expectSameCommands(earlier: AnyDefinedMachine, later: AnyDefinedMachine
 }
 
 function watch(driven: DrivenMachine): ObservedRelease {
-  const watched: ObservedRelease = { driven, ran: [], bugs: [] };
+  const watched: ObservedRelease = { driven, ran: [], bugs: [], thrown: new Map() };
   const threw = (kind: string, name: string, error: unknown) => {
     if (isLikelyBug(error)) watched.bugs.push(`the ${kind} '${name}' throws ${String(error)}`);
   };
   const fired = (kind: string, name: string, _: number, failure?: { readonly error: unknown }) => {
     watched.ran.push(name);
-    if (failure !== undefined) threw(kind, name, failure.error);
+    if (failure === undefined) return;
+    if (kind === 'message') watched.thrown.set(name, failure.error);
+    else threw(kind, name, failure.error);
   };
   if (driven.machine instanceof FunctionMachine)
     driven.machine.runner = { name: 'it', fired, threw };
@@ -192,14 +222,46 @@ async function agreeAfter(fixture: ReleaseFixture): Promise<void> {
   for (let cut = 0; cut <= fixture.commands.length; cut++) await migrateAt(cut, fixture);
 }
 
-async function migrateAt(cut: number, fixture: ReleaseFixture): Promise<void> {
-  const { changed = [], commands, queries = [], start } = fixture;
+/** Returns both machines after `cut` commands. The later one has migrated then. */
+async function startMigrated(cut: number, { start }: ReleaseFixture) {
   const [earlier, later] = start();
-  const where = `after the migration behind ${cut} commands`;
   await earlier.driven.applyTo(cut);
   await later.driven.restore([await readSource(await earlier.driven.snapshot())], earlier.driven);
   await later.driven.migrate();
   await later.driven.snapshot();
+  return [earlier, later] as const;
+}
+
+/** The new `done` or `failed` must accept the messages that the earlier code has enqueued. */
+async function endMessagesAfter(fixture: ReleaseFixture, how: 'done' | 'failed'): Promise<void> {
+  const { commands, results = {} } = fixture;
+  const [first, fresh] = await startMigrated(0, fixture);
+  if (messageNamesOf(first.driven).length === 0) return;
+  // A `done` that throws even for a message from its own version needs a real result.
+  for (const command of commands) await fresh.driven.apply(command);
+  await fireTimers(first.driven, fresh.driven, () => undefined);
+  await endMessages(fresh.driven, how, results);
+  const lacksResult = (name: string) =>
+    how === 'done' &&
+    fresh.thrown.has(name) &&
+    !Object.hasOwn(results, name.replace(/\.done$/, ''));
+  for (let cut = 0; cut <= commands.length; cut++) {
+    const [earlier, later] = await startMigrated(cut, fixture);
+    await endMessages(earlier.driven, how, results);
+    await endMessages(later.driven, how, results);
+    for (const [name, error] of later.thrown) {
+      const message =
+        `after the migration behind ${cut} commands, outbox.${name} throws ${String(error)}. ` +
+        'It must also accept the messages that were enqueued before the migration';
+      expectTrue(earlier.thrown.has(name) || lacksResult(name), message);
+    }
+  }
+}
+
+async function migrateAt(cut: number, fixture: ReleaseFixture): Promise<void> {
+  const { changed = [], commands, queries = [] } = fixture;
+  const [earlier, later] = await startMigrated(cut, fixture);
+  const where = `after the migration behind ${cut} commands`;
   earlier.bugs.length = 0;
   let isComparable = true;
   const look = () => {

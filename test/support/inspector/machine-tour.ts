@@ -74,10 +74,14 @@ export async function tourMachines(browser: Browser, size): Promise<void> {
   await anna.press('Messages');
   await anna.sees(/dead.*no route.*onerror/);
   await look(anna, 'messages');
-  await anna.press(`Retry ${(await dead())[0].id}`);
+  const [{ id }] = await dead();
+  await anna.press(`Retry ${id}`);
   await anna.press('Retry');
   await anna.sees(/The message is pending again/);
   expect(await dead()).toEqual([]);
+  await anna.press(`Cancel ${id}`);
+  await anna.press('Cancel the message');
+  await anna.sees(/The message is cancelled/);
   const { complaints, requests } = anna.tab;
   expect(requests.filter((one) => one.includes('0123456789abcdef'))).toEqual([]);
   const expected = /status of 401|status of 400.*\/patches$|^\[DOM\] Password/;

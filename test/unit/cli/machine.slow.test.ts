@@ -84,6 +84,9 @@ test('timers and messages are listed in pages, exported, and a dead one is retri
   expect((await (await send('messages?state=pending', 'admin')).json()).entries).toMatchObject([
     { id, value: { $bigint: '5' } },
   ]);
+  expect((await send('messages', 'admin', { retry: id, cancel: id })).status).toBe(400);
+  expect(await (await send('messages', 'admin', { cancel: id })).json()).toEqual({ cancelled: 1 });
+  expect((await send('messages', 'admin', { cancel: id })).status).toBe(409);
 });
 
 test('a token that is not an admin’s sees nothing, and cannot log a patch as a call', async () => {

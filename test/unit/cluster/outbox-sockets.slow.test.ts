@@ -9,7 +9,7 @@ import { mounted, sharedFolder } from '../../support/front-door/shared.ts';
 const machines = { shop: shopWith({ attempts: 1 }) };
 const eventually = (check: () => unknown) => vi.waitFor(check, { timeout: 20_000, interval: 10 });
 
-test('a worker consumes with a token that may write, and stops with a reader’s', async () => {
+test('a worker consumes with a token that may write, and is refused with a reader’s', async () => {
   const tokens = (['write', 'read'] as const).map((may) => {
     return { name: may, token: may.repeat(4), may, namespaces: ['shop'] };
   });
@@ -21,7 +21,7 @@ test('a worker consumes with a token that may write, and stops with a reader’s
   );
   await member.machines.shop.send(['charge', 1]);
   reader.consume('shop', 'charge', () => 'by the reader');
-  await eventually(() => expect(lines.join()).toMatch(/has stopped, because it was refused/));
+  await eventually(() => expect(lines.join()).toMatch(/was refused, and tries again/));
   const listed = reader.deadMessages('shop').list().next();
   await expect(listed).rejects.toMatchObject({ code: 'ERR_ACCESS_DENIED' });
   writer.consume('shop', 'charge', () => 'by the writer');
@@ -59,8 +59,48 @@ test('the command outbox lists, retries and drops dead messages', async () => {
   expect(out).toMatch(new RegExp(`${ids[1]} +mail .*route +2n\nand more`));
   expect(out).not.toContain('\u001b');
   expect(await outbox('shop', '--drop', ids[0])).toMatchObject({ code: 0 });
-  expect((await outbox('shop', '--retry', ids[0])).complaint).toContain('no dead message');
+  expect((await outbox('shop', '--retry', ids[0])).complaint).toContain('is not in the outbox');
   expect((await outbox('shoe')).complaint).toContain("'shoe'");
   expect(await outbox('shop', '--retry', 'all')).toMatchObject({ code: 0, out: 'retried: 2\n' });
   await eventually(() => expect(worked).toEqual([2n, 3n]));
+});
+
+test('the command outbox retries and cancels pending messages, and reruns a done', async () => {
+  const shop = shopWith({ retryDelayMs: 300_000 });
+  const member: Untyped = await open({ data: ':memory:', machines: { shop } });
+  const url = String(await mounted(member.handler));
+  const outbox = (...more) => start(['outbox', 'shop', ...more, '--url', url]).ended;
+  const attempts: number[] = [];
+  member.consume('shop', 'charge', (input, { attempt }) => {
+    if (input === 'behind') return 'throw';
+    attempts.push(attempt);
+    throw new Error('no route');
+  });
+  const id = await member.machines.shop.send(['charge', 'malformed', 'k']);
+  const behind = await member.machines.shop.send(['charge', 'behind', 'k']);
+  await eventually(async () => expect((await outbox('--retry', id)).code).toBe(0));
+  await eventually(() => expect(attempts).toEqual([1, 2]));
+  expect((await outbox('--retry', behind)).complaint).toContain('is already due');
+  expect((await outbox('--drop', id)).complaint).toContain('Use --cancel');
+  expect(await outbox('--cancel', id)).toMatchObject({ code: 0, out: `cancelled ${id}\n` });
+  await eventually(async () =>
+    expect((await outbox()).out).toMatch(/RESULT.*done threw.*'throw'/s),
+  );
+  expect((await outbox('--retry', behind)).complaint).toContain('has thrown again');
+});
+
+test('a consumer goes on after a member has refused its token for a while', async () => {
+  const token = 'the-right-token-for-this-test';
+  const member: Untyped = await open({ data: ':memory:', machines, token });
+  const stranger: Untyped = await open({ data: ':memory:', machines, token: `not-${token}` });
+  let serving = member;
+  const urls = await mounted((...given) => serving.handler(...given));
+  const { lines, logger } = recordingLogger();
+  const worker: Untyped = await open({ urls, token, machines, logger });
+  await worker.machines.shop.send(['charge', 1]);
+  serving = stranger;
+  worker.consume('shop', 'charge', () => 'paid');
+  await eventually(() => expect(lines.join()).toMatch(/was refused, and tries again/));
+  serving = member;
+  await eventually(async () => expect(await member.machines.shop.ends()).toHaveLength(1));
 });

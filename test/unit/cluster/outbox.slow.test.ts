@@ -3,44 +3,9 @@ import { defineMachine, FinalError } from 'coxswain';
 import { expect, test } from 'vitest';
 import { withKeysVersion } from '../../support/cluster/earlier-keys.ts';
 import { shopParts, shopWith } from '../../support/cluster/shop.ts';
+import { fail, listOf, never, shopping } from '../../support/cluster/shopping.ts';
 import { testCluster } from '../../support/cluster/test-cluster.ts';
 import type { Untyped } from '../../support/defined/bank.ts';
-
-async function shopping(policy?: object, options: object = {}) {
-  const cluster: Untyped = await testCluster({ machines: { shop: shopWith(policy) }, ...options });
-  const { clock, lines, members, run } = cluster;
-  const shop = (at = 1) => members[at].machines.shop;
-  const runs: Untyped[] = [];
-  return {
-    ...cluster,
-    shop,
-    runs,
-    send: (...message) => run(shop().send(message)),
-    ends: () => run(shop().ends()),
-    said: (pattern) => lines.filter((line) => pattern.test(line)),
-    dead: () => run(listOf(members[1].deadMessages('shop').list())),
-    wait: (ms) => new Promise((resolve) => clock.after(ms, resolve)),
-    consume: (process, name, handler: Untyped = () => 'ok', given?: object) =>
-      process.consume(
-        'shop',
-        name,
-        (input, context) => {
-          runs.push({ input, atMs: clock.now(), ...context });
-          return handler(input, context);
-        },
-        given,
-      ),
-  };
-}
-
-async function listOf(items: AsyncIterable<unknown>) {
-  const all: Untyped[] = [];
-  for await (const item of items) all.push(item);
-  return all;
-}
-
-const never = () => new Promise(() => undefined);
-const fail = () => Promise.reject(Object.assign(new Error('no route'), { code: 'EHOST' }));
 
 test('a worker gets the input, done gets the result, and both can enqueue', async () => {
   const { clock, consume, ends, members, run, runs, send, shop, workers } = await shopping();

@@ -120,3 +120,29 @@ test.each([
   await stateMachineSuite(Box.create, { commands: samples.commands })[0].run();
   expect(warn.mock.calls.map(([message]) => message).join()).toMatch(words);
 });
+
+test('the suite ends pending messages across the migration', async () => {
+  const shopOf = (order: (id: string) => unknown, charge: object, previous?: unknown) =>
+    defineMachine({
+      previous,
+      state: () => new Map(),
+      commands: { order: (_, id, { enqueue }) => void enqueue('charge', order(id)) },
+      outbox: { charge },
+    } as never) as never;
+  const keep = (orders, { input }) => orders.set(input.id, 'ended');
+  const First = shopOf((id) => ({ id }), { done: keep, failed: keep });
+  const check = async (charge: object, results?: Record<string, () => unknown>) => {
+    const Second = shopOf((id) => ({ id, order: { id } }), charge, First);
+    const commands = [['order', 1, 'x'] as const];
+    for (const { run } of releaseSuite(First, Second, { commands, results })) await run();
+  };
+  const forgetful = (orders, { input }) => orders.set(input.order.id, 'ended');
+  const needsResult = (orders, { input, result }) => orders.set(input.order.id, result.receipt);
+  await check({ done: keep, failed: keep });
+  await expect(check({ done: forgetful })).rejects.toThrow(/outbox.charge.done throws TypeError/);
+  await expect(check({ failed: forgetful })).rejects.toThrow(/outbox.charge.failed throws/);
+  await check({ done: needsResult });
+  const results = { charge: () => ({ receipt: 7 }) };
+  await expect(check({ done: needsResult }, results)).rejects.toThrow(/behind 1 commands/);
+  await expect(check({}, { mail: () => 1 })).rejects.toThrow(/results has 'mail'/);
+});

@@ -2,13 +2,14 @@
 import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
 const RULES = 'src/machines/defined/outbox/outbox.ts';
+const ENDS = 'src/machines/defined/outbox/attempt-ends.ts';
 const CONSUMER = 'src/cluster/outbox/consumer.ts';
 
 const ROWS: readonly Row[] = [
   [
     'late-result-ends-a-message',
     'the result of an attempt whose lease has ended counts as that of the next one',
-    RULES,
+    ENDS,
     ' || message.attempts !== attempt',
     '',
   ],
@@ -60,6 +61,27 @@ const ROWS: readonly Row[] = [
     'src/cluster/backed-cluster.ts',
     'await this.#consumers.ended();',
     '',
+  ],
+  [
+    'throwing-done-loses-its-message',
+    'a message whose done throws is deleted, with its result',
+    ENDS,
+    'failure === undefined || !isRevised',
+    'failure === undefined || isRevised',
+  ],
+  [
+    'orderly-stop-counts-as-a-crash',
+    'a long job is a dead letter after ten deployments',
+    ENDS,
+    "!isRevised || code !== 'ERR_CLOSED'",
+    "isRevised || code !== 'ERR_CLOSED'",
+  ],
+  [
+    'cancelled-message-keeps-running',
+    'the cancellation of a running message is confirmed, but its done runs',
+    'src/machines/defined/outbox/operator-requests.ts',
+    '{ isCancelled: true }',
+    '{ isCancelled: false }',
   ],
 ];
 

@@ -7,6 +7,7 @@ import { html, type TemplateResult } from '../html.ts';
 import { table } from '../table.ts';
 import type { DataPage, DataQuery, SeenMessage, SeenPatch, SeenValue } from './machine-api.ts';
 import { type MachinePanel, machineLink, type PanelParts } from './machine-panel.ts';
+import type { MessageAction } from './message-edit.ts';
 import { Pager } from './pager.ts';
 import { jsonLine, pagerButtons, pagerStatus, typeText, valueLine } from './value-views.ts';
 
@@ -37,18 +38,22 @@ export function messagesPanel({ actions, api, place, redraw }: PanelParts): Mach
     html`<a class="choice" href=${machineLink(api.name, { view: 'Messages', state })}
       aria-current=${state === wanted}>${state || 'all'}</a>`;
   const row = (message: SeenMessage) => {
-    const { attempts, dueMs, error, id, key, name, state } = message;
-    const retry = html`<button aria-label="Retry ${id}" @click=${() => actions?.retry(message)}
-      >Retry</button>`;
+    const { attempts, dueMs, error, id, isCancelled, key, name, state } = message;
+    const button = (action: MessageAction, label: string) =>
+      html`<button aria-label="${label} ${id}"
+        @click=${() => actions?.changeMessage(message, action)}>${label}</button>`;
+    const status = isCancelled ? 'cancelled' : state;
+    const isDelayed = state === 'pending' && attempts > 0;
+    const retry = state === 'dead' || isDelayed ? button('retry', 'Retry') : '';
     const due = state === 'pending' && dueMs > 0 ? `, due ${dateAndTime(dueMs)}` : '';
     return [
       html`${text(name)} <small class="soft">${text(id)}</small>`,
       key ? text(key) : '',
-      html`<span class=${state === 'dead' ? 'alarm' : ''}>${state}</span>${due}`,
+      html`<span class=${state === 'dead' ? 'alarm' : ''}>${status}</span>${due}`,
       count(attempts),
       error ? text(`${error.name}: ${error.message}`) : '',
       inputOf(message),
-      ...(actions ? [state === 'dead' ? retry : ''] : []),
+      ...(actions ? [isCancelled ? '' : html`${retry} ${button('cancel', 'Cancel')}`] : []),
     ];
   };
   return listPanel(redraw, {

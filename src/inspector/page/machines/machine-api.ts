@@ -48,6 +48,8 @@ export interface SeenMessage extends Omit<SeenTimer, 'id'> {
   readonly key?: string;
   readonly state: 'pending' | 'running' | 'dead';
   readonly attempts: number;
+  readonly threwIn?: 'done' | 'failed';
+  readonly isCancelled?: boolean;
   readonly error?: { readonly name: string; readonly message: string };
 }
 
@@ -113,8 +115,8 @@ export class MachineApi {
     return this.#data('patches', { query });
   }
 
-  retry(id: string): Promise<unknown> {
-    return this.#data('messages', posting(JSON.stringify({ retry: id })));
+  changeMessage(action: 'retry' | 'cancel', id: string): Promise<unknown> {
+    return this.#data('messages', posting(JSON.stringify({ [action]: id })));
   }
 
   /** `old` and `value` must be valid JSON. They are not parsed, which would round a long number. */

@@ -19,7 +19,7 @@ import {
   type PanelActions,
   type PanelParts,
 } from './machine-panel.ts';
-import { MessageRetry, retryForm } from './message-retry.ts';
+import { MessageEdit, messageForm } from './message-edit.ts';
 import { PatchEdit } from './patch-edit.ts';
 import { patchForm } from './patch-form.ts';
 import { QueryPanel } from './query-panel.ts';
@@ -152,21 +152,21 @@ export class MachineBrowser {
     const author = () => account.owner?.name;
     const parts: EditParts<MachineApi> = { api, author, onChange: () => editor.drawDialog() };
     const hasRight = () => account.owner?.may === 'admin';
-    const open = (edit: PatchEdit | MessageRetry, form: DialogSubject['form']) =>
+    const open = (edit: PatchEdit | MessageEdit, form: DialogSubject['form']) =>
       editor.openDialog({ edit, form, hasRight }, () => this.#afterEdit(edit, api.name));
     return {
       patch: (intent) => {
         const edit = new PatchEdit(parts, intent);
         open(edit, (field) => patchForm(edit, field));
       },
-      retry: (message) => {
-        const edit = new MessageRetry(parts, message);
-        open(edit, () => retryForm(edit));
+      changeMessage: (message, action) => {
+        const edit = new MessageEdit(parts, message, action);
+        open(edit, () => messageForm(edit));
       },
     };
   }
 
-  #afterEdit(edit: PatchEdit | MessageRetry, machine: string): void {
+  #afterEdit(edit: PatchEdit | MessageEdit, machine: string): void {
     const notice = edit.result || (edit.isUncertain ? UNCERTAIN : '');
     if (notice === '') return;
     const isDeleted = edit instanceof PatchEdit && edit.value === undefined && edit.result !== '';

@@ -1,6 +1,7 @@
 // What the views of one machine have in common.
 import type { TemplateResult } from '../html.ts';
 import type { MachineApi, MachineInfo, SeenMessage } from './machine-api.ts';
+import type { MessageAction } from './message-edit.ts';
 import type { PatchIntent } from './patch-edit.ts';
 
 export interface PanelParts {
@@ -15,7 +16,7 @@ export interface PanelParts {
 
 export interface PanelActions {
   readonly patch: (intent: PatchIntent) => void;
-  readonly retry: (message: SeenMessage) => void;
+  readonly changeMessage: (message: SeenMessage, action: MessageAction) => void;
 }
 
 export interface MachinePanel {

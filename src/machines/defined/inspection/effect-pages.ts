@@ -63,11 +63,14 @@ export function* messagePage(
   const [after = 0] = numbersIn(cursor, 1);
   const entries = [];
   let [count, last] = [0, 0];
-  for (const { attempts, error, id, input, key, name, number, state, wallMs } of store.all()) {
+  for (const message of store.all()) {
+    const { attempts, error, id, input, key, name, number, outcome, state, wallMs } = message;
     if (++count % ITEMS_PER_TURN === 0) yield;
     if (number <= after || (wanted !== undefined && state !== wanted)) continue;
     if (entries.length === limit) return { entries, next: String(last) };
-    entries.push({ id, name, key, state, attempts, error, dueMs: wallMs, ...inputOf(input) });
+    const status = { state, attempts, error, dueMs: wallMs };
+    const rare = { threwIn: outcome?.[0], isCancelled: message.isCancelled || undefined };
+    entries.push({ id, name, key, ...status, ...rare, ...inputOf(input) });
     last = number;
     if (entries.length % 100 === 0) yield;
   }

@@ -12,7 +12,7 @@
 export type IndexBuild = () => boolean;
 
 /** A rule that changes what a logged step does. `KV_SINCE` describes each, and has its version. */
-export type StepRule = 'declaredShape' | 'nestedWrites';
+export type StepRule = 'declaredShape' | 'nestedWrites' | 'revisedOutbox';
 
 export interface IndexScope {
   /** True if every member follows the rule at this entry. Ask only when it makes a difference. */

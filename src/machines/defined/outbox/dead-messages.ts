@@ -5,9 +5,10 @@ import { checkArgument, checkOptions, TEXT, WAIT } from '../../../lib/check-argu
 import { unwrap } from '../envelopes.ts';
 import {
   callOutbox,
-  type DeadReply,
-  type DeadRequest,
+  type ListedMessage,
   MAX_DEAD_PER_CALL,
+  type OperatorReply,
+  type OperatorRequest,
   type OutboxProposer,
 } from './outbox-calls.ts';
 import type { MessageError } from './outbox-types.ts';
@@ -24,13 +25,20 @@ export interface DeadMessage {
   readonly error: MessageError | undefined;
   /** When it died, in ms since 1970. */
   readonly sinceMs: number;
+  /** The function of the definition that has thrown. A retry runs only that function again. */
+  readonly threwIn?: 'done' | 'failed';
+  /** What the handler has returned, if `done` has thrown. */
+  readonly result?: unknown;
 }
 
 /** The dead messages of a machine. All methods need `write`; `timeoutMs` is for each page. */
 export interface DeadMessages {
   /** Yields them in the order in which they were enqueued, and reads a page at a time. */
   list(options?: WaitOptions): AsyncIterableIterator<DeadMessage>;
-  /** Gives a message all its attempts again. Resolves with false if it is not dead. */
+  /**
+   * Gives a message all its attempts again, or runs only its `done` or `failed` if that has thrown.
+   * Resolves with false if the message is not dead.
+   */
   retry(id: string, options?: WaitOptions): Promise<boolean>;
   /** Retries every dead message once, and resolves with their number. */
   retryAll(options?: WaitOptions): Promise<number>;
@@ -39,12 +47,19 @@ export interface DeadMessages {
 }
 
 const LISTED_PER_CALL = 200;
-const NONE: DeadReply = { count: 0, messages: [], next: undefined };
+const NONE: OperatorReply = { count: 0, messages: [], next: undefined };
+
+function opened({ input, outcome, ...rest }: ListedMessage): DeadMessage {
+  const message = { ...rest, input: unwrap(input) };
+  if (outcome === undefined) return message;
+  const [threwIn, value] = outcome;
+  return { ...message, threwIn, ...(threwIn === 'done' && { result: unwrap(value) }) };
+}
 
 export function deadMessagesOf(proposer: OutboxProposer): DeadMessages {
-  const call = async (request: DeadRequest, options: WaitOptions) =>
-    ((await callOutbox(proposer, request, options)) as DeadReply | undefined) ?? NONE;
-  async function* pages(type: DeadRequest['type'], limit: number, options: WaitOptions) {
+  const call = async (request: OperatorRequest, options: WaitOptions) =>
+    ((await callOutbox(proposer, request, options)) as OperatorReply | undefined) ?? NONE;
+  async function* pages(type: OperatorRequest['type'], limit: number, options: WaitOptions) {
     for (let after: number | undefined = 0; after !== undefined; ) {
       const page = await call({ type, after, limit }, options);
       yield page;
@@ -60,7 +75,7 @@ export function deadMessagesOf(proposer: OutboxProposer): DeadMessages {
     async *list(options = {}) {
       checkOptions('list', options, WAIT);
       for await (const { messages } of pages('dead', LISTED_PER_CALL, options)) {
-        for (const message of messages) yield { ...message, input: unwrap(message.input) };
+        for (const message of messages) yield opened(message);
       }
     },
     async retryAll(options = {}) {

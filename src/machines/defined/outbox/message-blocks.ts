@@ -2,11 +2,17 @@
 //
 // A block is a list in MessagePack: the last number that was given out, the term of the last
 // exchange, a list of leases, and a list of messages. Each of those is the list of its fields, in
-// the order of the tables below. Messages are in the order of their numbers.
+// the order of the tables below. Messages are in the order of their numbers. A message that only
+// the first rules have touched omits `REVISED_FIELDS`, so that 0.3.0 can read it.
 import { MsgpackReader, MsgpackWriter } from '../../../encoding/msgpack/index.ts';
 import { frameError } from '../../../lib/bytes.ts';
 import { bytesOf } from '../fold-value.ts';
 import type { MessageError } from './outbox-types.ts';
+
+/** The function that ends a message, with the wrapped result or the error that it is given. */
+export type MessageOutcome = readonly [how: 'done' | 'failed', value: unknown];
+
+export type NewMessage = Pick<StoredMessage, 'input' | 'key' | 'name'>;
 
 /** It never changes, so a snapshot only has to keep a reference. */
 export interface StoredMessage {
@@ -29,6 +35,12 @@ export interface StoredMessage {
   readonly lapses: number;
   readonly consumer: string | undefined;
   readonly error: MessageError | undefined;
+  /** The entry at which it has joined the queue, or 0. It orders messages with equal due times. */
+  readonly turn: number;
+  /** Only a dead letter whose `done` or `failed` has thrown has one. */
+  readonly outcome: MessageOutcome | undefined;
+  /** True if it was cancelled while it runs, and its consumer has not yet confirmed that. */
+  readonly isCancelled: boolean;
 }
 
 /** A consumer has one only while it holds messages. */
@@ -66,14 +78,21 @@ const MESSAGE_FIELDS = [
   'consumer',
   'error',
 ] as const;
+const REVISED_FIELDS = ['turn', 'outcome', 'isCancelled'] as const;
+const REVISED_DEFAULTS = [0, undefined, false] as const;
+const ALL_FIELDS = [...MESSAGE_FIELDS, ...REVISED_FIELDS] as const;
 
 /** A block ends once its messages take this much memory. */
 const BLOCK_BYTES = 512 * 1024;
 /** What V8 needs for a message with its id, and for its places in the store. */
-const MESSAGE_BYTES = 400;
+const MESSAGE_BYTES = 490;
 
-export function sizeOfMessage({ error, input, key }: StoredMessage): number {
-  return MESSAGE_BYTES + bytesOf(input) + bytesOf(key) + bytesOf(error);
+export function sizeOfMessage({ error, input, key, outcome }: StoredMessage): number {
+  return MESSAGE_BYTES + bytesOf(input) + bytesOf(key) + bytesOf(error) + bytesOf(outcome);
+}
+
+export function hasRevisedFields({ isCancelled, outcome, turn }: StoredMessage): boolean {
+  return turn > 0 || outcome !== undefined || isCancelled;
 }
 
 export function* writeBlocks(all: OutboxBlock): Generator<Uint8Array, void> {
@@ -86,7 +105,8 @@ export function* writeBlocks(all: OutboxBlock): Generator<Uint8Array, void> {
       yield writer.write([all.lastNumber, all.term, leases, rows]);
       [leases, rows, bytes] = [[], [], 0];
     }
-    rows.push(MESSAGE_FIELDS.map((field) => message[field]));
+    const fields = hasRevisedFields(message) ? ALL_FIELDS : MESSAGE_FIELDS;
+    rows.push(fields.map((field) => message[field]));
     bytes += sizeOfMessage(message);
   }
   yield writer.write([all.lastNumber, all.term, leases, rows]);
@@ -100,8 +120,13 @@ export function readBlock(bytes: Uint8Array): OutboxBlock {
     lastNumber,
     term,
     leases: recordsOf(leases, LEASE_FIELDS),
-    messages: recordsOf(messages, MESSAGE_FIELDS),
+    messages: recordsOf(Array.isArray(messages) ? messages.map(completed) : messages, ALL_FIELDS),
   };
+}
+
+function completed(row: unknown): unknown {
+  const isShort = Array.isArray(row) && row.length === MESSAGE_FIELDS.length;
+  return isShort ? [...row, ...REVISED_DEFAULTS] : row;
 }
 
 function recordsOf<T>(rows: unknown, fields: readonly string[]): T[] {

@@ -1,12 +1,13 @@
 // The messages of one machine, which are a part of its replicated state. `outbox.ts` has the rules.
 //
-// Only the messages and the leases are stored. The rest follows from them: a heap for each name of
-// the messages that may be handed out, a queue for each key, and the messages of each consumer. A
-// message behind another of its key is in no heap. The digest and the size are running sums.
+// Only the messages and the leases are stored. The rest follows from them: two heaps for each name
+// of the messages that may be handed out, a queue for each key, and the messages of each consumer.
+// A message behind another of its key is in no heap. The digest and the sizes are running sums.
 import { DueHeap, type HeapItem } from '../due-heap.ts';
-import { foldValue } from '../fold-value.ts';
+import { bytesOf, foldValue, mix } from '../fold-value.ts';
 import {
   type ConsumerLease,
+  hasRevisedFields,
   readBlock,
   type StoredMessage,
   sizeOfMessage,
@@ -17,17 +18,26 @@ export type MessageCounts = Record<StoredMessage['state'], number>;
 
 interface MessageNode extends HeapItem {
   dueMs: number;
+  turn: number;
   message: StoredMessage;
   /** The hash of the fields that never change. */
   readonly seed: number;
-  /** The next message with its key. */
+  /** What the message adds to the running sums. */
+  hash: number;
+  bytes: number;
+  /** Its neighbours among the messages with its key. */
+  previous: MessageNode | undefined;
   next: MessageNode | undefined;
 }
 
 interface NamedMessages {
-  readonly ready: DueHeap<MessageNode>;
+  readonly withKey: DueHeap<MessageNode>;
+  readonly withoutKey: DueHeap<MessageNode>;
   readonly counts: MessageCounts;
+  outcomeBytes: number;
 }
+
+const NONE: ReadonlySet<number> = new Set();
 
 export class MessageStore {
   /** The term of the last exchange. */
@@ -36,14 +46,17 @@ export class MessageStore {
   readonly leases: Map<string, ConsumerLease> = new Map();
   /** By number, and in that order. */
   readonly #nodes = new Map<number, MessageNode>();
+  readonly #byId = new Map<string, MessageNode>();
   readonly #byName = new Map<string, NamedMessages>();
   readonly #lastOfKey = new Map<string, MessageNode>();
   readonly #held = new Map<string, Set<number>>();
-  /** The numbers of the dead messages, by id. */
-  readonly #dead = new Map<string, number>();
+  readonly #dead = new Set<number>();
+  readonly #cancelled = new Set<MessageNode>();
   #lastNumber = 0;
   #hash = 0;
   #heapBytes = 0;
+  #errorBytes = 0;
+  #outcomeBytes = 0;
 
   /** 0 if no message was ever enqueued. */
   get lastNumber(): number {
@@ -54,6 +67,10 @@ export class MessageStore {
     return this.#heapBytes;
   }
 
+  get errorBytes(): number {
+    return this.#errorBytes;
+  }
+
   get digest(): string {
     let hash = this.#hash;
     for (const { consumer, dueMs, leaseMs, sequence } of this.leases.values()) {
@@ -62,12 +79,27 @@ export class MessageStore {
     return `${this.#lastNumber}-${this.#nodes.size}-${this.term}-${(hash >>> 0).toString(16)}`;
   }
 
-  get dead(): ReadonlyMap<string, number> {
+  /** The numbers of the dead letters. Their order differs between members. */
+  get dead(): ReadonlySet<number> {
     return this.#dead;
   }
 
   get(number: number): StoredMessage | undefined {
     return this.#nodes.get(number)?.message;
+  }
+
+  find(id: string): StoredMessage | undefined {
+    return this.#byId.get(id)?.message;
+  }
+
+  /** The running messages that are cancelled. Their order differs between members. */
+  cancelled(): readonly StoredMessage[] {
+    return this.#cancelled.size === 0 ? [] : Array.from(this.#cancelled, ({ message }) => message);
+  }
+
+  /** The size of the outcomes in the dead letters with this name, or in all of them. */
+  outcomeBytes(name?: string): number {
+    return name === undefined ? this.#outcomeBytes : (this.#byName.get(name)?.outcomeBytes ?? 0);
   }
 
   /** In the order of their numbers. */
@@ -77,7 +109,19 @@ export class MessageStore {
 
   /** The message with this name that is handed out next, once it is due. */
   first(name: string): StoredMessage | undefined {
-    return this.#byName.get(name)?.ready.first?.message;
+    const named = this.#byName.get(name);
+    const one = named?.withKey.first;
+    const other = named?.withoutKey.first;
+    return (one === undefined || (other && isBefore(other, one)) ? other : one)?.message;
+  }
+
+  firstWithKey(name: string): StoredMessage | undefined {
+    return this.#byName.get(name)?.withKey.first?.message;
+  }
+
+  /** Counts the pending messages with this name that have no key. */
+  countWithoutKey(name: string): number {
+    return this.#byName.get(name)?.withoutKey.size ?? 0;
   }
 
   /** The names of the messages that exist. */
@@ -93,21 +137,33 @@ export class MessageStore {
 
   /** The numbers of a consumer's messages. Their order differs between members. */
   heldBy(consumer: string): ReadonlySet<number> {
-    return this.#held.get(consumer) ?? new Set();
+    return this.#held.get(consumer) ?? NONE;
   }
 
   /** Its number must be higher than all before. */
   add(message: StoredMessage): void {
     const { id, input, key, name, number } = message;
     const seed = foldValue(foldValue(foldValue(foldValue(number, id), name), key), input);
-    const node: MessageNode = { id: number, dueMs: 0, at: 0, message, seed, next: undefined };
-    const before = key === undefined ? undefined : this.#lastOfKey.get(key);
+    const previous = key === undefined ? undefined : this.#lastOfKey.get(key);
+    const node: MessageNode = {
+      id: number,
+      dueMs: 0,
+      turn: 0,
+      at: 0,
+      message,
+      seed,
+      hash: 0,
+      bytes: 0,
+      previous,
+      next: undefined,
+    };
     this.#lastNumber = Math.max(this.#lastNumber, number);
     this.#nodes.set(number, node);
+    this.#byId.set(id, node);
     this.#count(node, 1);
     if (key !== undefined) this.#lastOfKey.set(key, node);
-    if (before === undefined) this.#enter(node);
-    else before.next = node;
+    if (previous === undefined) this.#enter(node);
+    else previous.next = node;
   }
 
   /** The message must be the first of its key. */
@@ -121,15 +177,25 @@ export class MessageStore {
     return node.message;
   }
 
-  /** The message must be the first of its key. */
-  delete(number: number): void {
+  /** Returns the number of the message that has become the first of its key, if there is one. */
+  delete(number: number): number | undefined {
     const node = this.#nodes.get(number) as MessageNode;
-    const { key } = node.message;
-    this.#leave(node);
+    const { message, next, previous } = node;
+    if (previous === undefined) this.#leave(node);
+    else previous.next = next;
     this.#count(node, -1);
     this.#nodes.delete(number);
-    if (node.next !== undefined) this.#enter(node.next);
-    else if (key !== undefined) this.#lastOfKey.delete(key);
+    this.#byId.delete(message.id);
+    if (next === undefined) {
+      if (message.key === undefined) return undefined;
+      if (previous === undefined) this.#lastOfKey.delete(message.key);
+      else this.#lastOfKey.set(message.key, previous);
+      return undefined;
+    }
+    next.previous = previous;
+    if (previous !== undefined) return undefined;
+    this.#enter(next);
+    return next.id;
   }
 
   copy(): readonly StoredMessage[] {
@@ -157,37 +223,72 @@ export class MessageStore {
   }
 
   #enter(node: MessageNode): void {
-    const { consumer = '', dueMs, id, name, number, state } = node.message;
+    const { consumer = '', dueMs, isCancelled, number, state } = node.message;
     node.dueMs = dueMs;
-    if (state === 'pending') this.#named(name).ready.add(node);
-    else if (state === 'dead') this.#dead.set(id, number);
+    node.turn = node.message.turn;
+    if (isCancelled) this.#cancelled.add(node);
+    if (state === 'pending') this.#heapOf(node).add(node);
+    else if (state === 'dead') this.#dead.add(number);
     else this.#held.set(consumer, (this.#held.get(consumer) ?? new Set<number>()).add(number));
   }
 
   #leave(node: MessageNode): void {
-    const { consumer = '', id, name, number, state } = node.message;
-    if (state === 'pending') this.#named(name).ready.delete(node);
-    else if (state === 'dead') this.#dead.delete(id);
+    const { consumer = '', isCancelled, number, state } = node.message;
+    if (isCancelled) this.#cancelled.delete(node);
+    if (state === 'pending') this.#heapOf(node).delete(node);
+    else if (state === 'dead') this.#dead.delete(number);
     else {
       const held = this.#held.get(consumer) as Set<number>;
       if (held.delete(number) && held.size === 0) this.#held.delete(consumer);
     }
   }
 
-  #count({ message, seed }: MessageNode, sign: 1 | -1): void {
-    const { attempts, consumer, dueMs, error, failures, lapses, name, state } = message;
-    const hash = foldValue(seed, [state, dueMs, attempts, failures, lapses, consumer, error]);
-    this.#hash = (this.#hash + sign * Math.imul(hash, hash | 1)) | 0;
-    this.#heapBytes += sign * sizeOfMessage(message);
-    this.#named(name).counts[state] += sign;
+  #count(node: MessageNode, sign: 1 | -1): void {
+    const { error, name, outcome, state } = node.message;
+    const named = this.#named(name);
+    if (sign > 0) {
+      node.hash = hashOf(node);
+      node.bytes = sizeOfMessage(node.message);
+    }
+    this.#hash = (this.#hash + sign * node.hash) | 0;
+    this.#heapBytes += sign * node.bytes;
+    named.counts[state] += sign;
+    if (error !== undefined) this.#errorBytes += sign * bytesOf(error);
+    if (outcome === undefined) return;
+    named.outcomeBytes += sign * bytesOf(outcome);
+    this.#outcomeBytes += sign * bytesOf(outcome);
+  }
+
+  #heapOf({ message }: MessageNode): DueHeap<MessageNode> {
+    const named = this.#named(message.name);
+    return message.key === undefined ? named.withoutKey : named.withKey;
   }
 
   #named(name: string): NamedMessages {
     let named = this.#byName.get(name);
     if (named === undefined) {
-      named = { ready: new DueHeap(), counts: { pending: 0, running: 0, dead: 0 } };
+      named = {
+        withKey: new DueHeap(isBefore),
+        withoutKey: new DueHeap(isBefore),
+        counts: { pending: 0, running: 0, dead: 0 },
+        outcomeBytes: 0,
+      };
       this.#byName.set(name, named);
     }
     return named;
   }
+}
+
+function hashOf({ message, seed }: MessageNode): number {
+  const { attempts, consumer, dueMs, error, failures, lapses, state } = message;
+  let hash = foldValue(seed, [state, dueMs, attempts, failures, lapses, consumer, error]);
+  if (hasRevisedFields(message)) {
+    hash = foldValue(foldValue(mix(hash, message.turn), message.outcome), message.isCancelled);
+  }
+  return Math.imul(hash, hash | 1);
+}
+
+function isBefore(one: MessageNode, other: MessageNode): boolean {
+  if (one.dueMs !== other.dueMs) return one.dueMs < other.dueMs;
+  return one.turn === other.turn ? one.id < other.id : one.turn < other.turn;
 }

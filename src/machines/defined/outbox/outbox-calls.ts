@@ -1,9 +1,13 @@
 // The calls with which consumers and operators reach an outbox. They have the empty name, like the
 // migration, and a request as their input. Inputs and results in them are wrapped.
+//
+// Members of 0.3.0 refuse unknown types, but ignore unknown fields. So later additions are optional
+// fields, which `isOutboxRequest` does not check: the rules ignore one that is malformed.
 import type { Proposer, WaitOptions } from '../../../contracts/index.ts';
 import { isPlainObject } from '../../../lib/check-arguments.ts';
 import { libraryCommand, type MachineCall, type MachineReply } from '../envelopes.ts';
 import { openReply } from '../open-reply.ts';
+import type { MessageOutcome } from './message-blocks.ts';
 import type { MessageError } from './outbox-types.ts';
 
 /**
@@ -12,14 +16,21 @@ import type { MessageError } from './outbox-types.ts';
  * - `done`: the handler has returned the value.
  * - `unsaved`: it has returned what cannot be saved. The value says why.
  * - `threw`, `final`: the value is its error.
- * - `aborted`: it has not ended before its signal, so nobody knows whether it has worked.
+ * - `aborted`: it has not ended before its signal, so nobody knows whether it has worked. The
+ *   code ERR_CLOSED in its error means that the consumer has stopped in an orderly way.
  */
 export type AttemptEnd = readonly [
   number: number,
   attempt: number,
   how: 'done' | 'unsaved' | 'threw' | 'final' | 'aborted',
   value: unknown,
+  id?: string,
 ];
+
+export interface AttemptError extends MessageError {
+  /** The delay from a `RetryAfterError`. */
+  readonly delayMs?: number;
+}
 
 /** Renews a consumer's lease, ends attempts, and begins new ones, all in one entry. */
 export interface Exchange {
@@ -34,19 +45,25 @@ export interface Exchange {
   readonly room: number;
   /** All attempts that it runs, if it may have missed a reply. The rest is taken back. */
   readonly running?: readonly number[] | undefined;
+  /** The same attempts, by the IDs of their messages. */
+  readonly runningIds?: readonly string[] | undefined;
+  /** True if its process runs a suspect, and so must not get another. See `hand-out.ts`. */
+  readonly runsSuspect?: boolean | undefined;
 }
 
 /** Concerns the dead message `id`, or else up to `limit` of those after the number `after`. */
-export interface DeadRequest {
+export interface OperatorRequest {
   readonly type: 'dead' | 'retry' | 'drop';
   readonly id?: string | undefined;
   readonly after: number;
   readonly limit: number;
+  /** True if the message `id` may also be pending or running. */
+  readonly inAnyState?: boolean;
 }
 
 export type OutboxProposer = Pick<Proposer<MachineCall, MachineReply>, 'propose'>;
 
-export type OutboxRequest = Exchange | DeadRequest;
+export type OutboxRequest = Exchange | OperatorRequest;
 
 export type HandedMessage = readonly [
   number: number,
@@ -54,25 +71,33 @@ export type HandedMessage = readonly [
   id: string,
   key: string | undefined,
   input: unknown,
+  isSuspect?: true,
 ];
 
 export interface ExchangeReply {
   readonly handed: readonly HandedMessage[];
-  /** How many messages the consumer holds now. */
+  /** How many messages the consumer holds now, or -1 if it must say which ones it runs. */
   readonly held: number;
-  /** Those of `running` that it no longer holds. */
-  readonly lost: readonly number[];
+  /** Those of `running` or `runningIds` that it no longer holds, or that are cancelled. */
+  readonly lost: readonly (number | string)[];
   /** The log time of the entry, and when the next exchange could get a message. */
   readonly timeMs: number;
   readonly dueMs: number | undefined;
+  /** True if a suspect keeps it from getting messages. Undefined under the first rules. */
+  readonly isBlocked?: boolean;
 }
 
-export interface DeadReply {
+/** What has become of a request to cancel or retry one message. */
+export type MessageChange = 'changed' | 'unknown' | 'running' | 'due' | 'threw' | 'undeclared';
+
+export interface OperatorReply {
   readonly count: number;
   /** Only for the type `dead`. */
   readonly messages: readonly ListedMessage[];
   /** The `after` of the next request, if more may follow. */
   readonly next: number | undefined;
+  /** Only if `inAnyState` was honoured. */
+  readonly change?: MessageChange;
 }
 
 export interface ListedMessage {
@@ -83,14 +108,25 @@ export interface ListedMessage {
   readonly attempts: number;
   readonly error: MessageError | undefined;
   readonly sinceMs: number;
+  readonly outcome?: MessageOutcome;
 }
 
 /**
  * The answer to a consumer's live query. It differs whenever another message is the next one.
- * `dueMs` is in log time, and 0 for a new message.
+ * `dueMs` is in log time, and 0 for a new message. Members of 0.3.0 omit the last two fields.
  */
-export type Outlook = readonly [dueMs: number | undefined, number: number, index: number];
+export type Outlook = readonly [
+  dueMs: number | undefined,
+  number: number,
+  index: number,
+  /** Since when the next message has been due, in log time. */
+  sinceMs?: number,
+  /** The IDs of the messages that were cancelled while they run. */
+  cancelled?: readonly string[],
+];
 
+/** A reply gets no further message once it has this size. */
+export const REPLY_BYTES: number = 512 * 1024;
 export const MAX_CONCURRENCY = 10_000;
 export const MAX_DEAD_PER_CALL = 1000;
 

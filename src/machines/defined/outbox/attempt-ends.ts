@@ -1,0 +1,106 @@
+// What happens to a message when an attempt ends, or when its consumer is gone.
+import { retryDelayMs } from '../../../lib/retry-delay.ts';
+import { errorIn } from '../envelopes.ts';
+import { foldValue } from '../fold-value.ts';
+import { isBuiltInError, replyToError } from '../machine-error.ts';
+import { errorToStore, outcomeToStore } from './memory-limits.ts';
+import type { MessageOutcome, StoredMessage } from './message-blocks.ts';
+import type { AttemptEnd, AttemptError } from './outbox-calls.ts';
+import { dueIn, type OutboxStep, remove } from './outbox-step.ts';
+import type { MessageError } from './outbox-types.ts';
+import { isRetryDelay } from './retry-after-error.ts';
+
+/** A message that ends its consumer's process would otherwise do so for ever. */
+const MAX_LAPSES = 10;
+/** From this lapse on, random delays part such a message from those that were running with it. */
+export const FIRST_DELAYED_LAPSE = 3;
+const LAPSE_DELAYS = { firstMs: 1000, maxMs: 60_000 };
+const LAPSED: MessageError = {
+  name: 'Error',
+  message: 'its consumer has gone before the handler ended, so the attempt may have worked',
+  code: 'ERR_TIMEOUT',
+};
+
+/** A result counts only from the consumer that still holds that attempt. */
+export function endAttempt(step: OutboxStep, consumer: string, end: AttemptEnd): void {
+  const [sentNumber, attempt, how, value, id] = end;
+  const { entry, isRevised, store } = step;
+  // After a repair or a restore, the number may belong to another message.
+  const message = isRevised && typeof id === 'string' ? store.find(id) : store.get(sentNumber);
+  if (message?.consumer !== consumer || message.attempts !== attempt) return;
+  const { number } = message;
+  if (message.isCancelled) return remove(step, number);
+  const kind = step.kindOf(message.name);
+  if (how === 'done' || (how === 'unsaved' && kind.done === undefined)) {
+    return conclude(step, message, ['done', value]);
+  }
+  const { code, delayMs: chosenMs, message: text, name } = value as AttemptError;
+  const error = { name, message: text, code };
+  if (how === 'aborted') {
+    if (!isRevised || code !== 'ERR_CLOSED') return lapse(step, number, error);
+    // An orderly stop is neither a failure nor a crash. The message keeps its place in the queue.
+    store.change(number, { state: 'pending', consumer: undefined, index: entry.index });
+    return;
+  }
+  const failures = message.failures + 1;
+  const isRetried = how === 'threw' && failures < kind.attempts;
+  // A handler whose result cannot be saved has worked, so `failed` would be wrong.
+  if (!isRetried && how !== 'unsaved' && kind.failed !== undefined) {
+    return conclude(step, message, ['failed', error]);
+  }
+  const usualMs = retryDelayMs(failures, kind.delays, 1 - jitterOf(message, failures) / 4);
+  const delayMs = isRevised && isRetryDelay(chosenMs) ? Math.ceil(chosenMs) : usualMs;
+  store.change(number, {
+    state: isRetried ? 'pending' : 'dead',
+    consumer: undefined,
+    error: errorToStore(step, error),
+    failures,
+    // The consumer has survived this attempt, so the message is no longer suspected.
+    lapses: isRevised ? 0 : message.lapses,
+    ...dueIn(isRetried ? delayMs : 0, entry),
+  });
+}
+
+/** Runs `done` or `failed`. If that throws, the message stays as a dead letter with its outcome. */
+export function conclude(step: OutboxStep, message: StoredMessage, outcome: MessageOutcome): void {
+  const { entry, isRevised, store } = step;
+  const failure = step.run(message, outcome);
+  if (failure === undefined || !isRevised) return remove(step, message.number);
+  const stored = message.outcome ?? outcomeToStore(store, outcome);
+  const error = errorOfStep(`outbox.${message.name}.${outcome[0]}`, failure.error, stored);
+  store.change(message.number, {
+    state: 'dead',
+    consumer: undefined,
+    error: errorToStore(step, error),
+    outcome: stored,
+    ...dueIn(0, entry),
+  });
+}
+
+/** Nobody knows whether such an attempt has worked, so it never leads to `failed`. */
+export function lapse(step: OutboxStep, number: number, cause: MessageError = LAPSED): void {
+  const { entry, store } = step;
+  const message = store.get(number) as StoredMessage;
+  if (message.isCancelled) return remove(step, number);
+  const lapses = message.lapses + 1;
+  const state = lapses < MAX_LAPSES ? 'pending' : 'dead';
+  const delays = state === 'pending' ? lapses + 1 - FIRST_DELAYED_LAPSE : 0;
+  const delayMs = delays > 0 ? retryDelayMs(delays, LAPSE_DELAYS, jitterOf(message, lapses)) : 0;
+  const error = errorToStore(step, cause);
+  store.change(number, { state, lapses, error, consumer: undefined, ...dueIn(delayMs, entry) });
+}
+
+/** All members must store the same error, but versions of Node.js word theirs differently. */
+function errorOfStep(subject: string, thrown: unknown, stored: unknown): MessageError {
+  const { code, message, name } = errorIn(replyToError(thrown, false)) as MessageError;
+  const isPortable = !isBuiltInError(name);
+  const text = isPortable ? message : `a ${name}, whose text is in the log output of the members`;
+  const lost =
+    stored === undefined ? ' (no room to keep the result: a retry runs the handler)' : '';
+  return { name, message: `${subject} threw${lost}: ${text}`, code };
+}
+
+/** From 0 to 1. The ID decides it, so that the random numbers of `done` do not depend on it. */
+function jitterOf({ id }: StoredMessage, round: number): number {
+  return (foldValue(round, id) >>> 0) / 2 ** 32;
+}

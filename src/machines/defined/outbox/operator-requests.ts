@@ -1,0 +1,83 @@
+// What the requests of an operator do: list dead letters, and retry or cancel messages.
+import { bytesOf } from '../fold-value.ts';
+import { conclude } from './attempt-ends.ts';
+import type { StoredMessage } from './message-blocks.ts';
+import type { MessageStore } from './message-store.ts';
+import {
+  type ListedMessage,
+  type MessageChange,
+  type OperatorReply,
+  type OperatorRequest,
+  REPLY_BYTES,
+} from './outbox-calls.ts';
+import { dueIn, type OutboxStep, remove } from './outbox-step.ts';
+
+export function serveOperator(step: OutboxStep, request: OperatorRequest): OperatorReply {
+  const { isRevised, store } = step;
+  const { id, limit, type } = request;
+  const named = id === undefined ? undefined : store.find(id);
+  if (isRevised && request.inAnyState === true && type !== 'dead') {
+    const change = changeMessage(step, named, type);
+    return { count: Number(change === 'changed'), messages: [], next: undefined, change };
+  }
+  const own = named?.state === 'dead' ? [named.number] : [];
+  const numbers = id === undefined ? lowestDead(store, request) : own;
+  const messages: ListedMessage[] = [];
+  let bytes = 0;
+  for (const number of numbers) {
+    if (bytes >= REPLY_BYTES) return { count: messages.length, messages, next: number - 1 };
+    const message = store.get(number) as StoredMessage;
+    if (type !== 'dead') changeMessage(step, message, type);
+    else {
+      const { attempts, error, id, input, key, name, outcome, wallMs } = message;
+      const listed = { id, name, key, input, attempts, error, sinceMs: wallMs };
+      messages.push(outcome === undefined ? listed : { ...listed, outcome });
+      bytes += bytesOf(input) + bytesOf(error) + bytesOf(outcome);
+    }
+  }
+  const next = id === undefined && numbers.length === limit ? numbers.at(-1) : undefined;
+  return { count: numbers.length, messages, next };
+}
+
+function changeMessage(
+  step: OutboxStep,
+  message: StoredMessage | undefined,
+  type: 'retry' | 'drop',
+): MessageChange {
+  if (message === undefined || message.isCancelled) return 'unknown';
+  if (type === 'retry') return retry(step, message);
+  // A running message holds up its key until its consumer has aborted the handler.
+  if (message.state === 'running') step.store.change(message.number, { isCancelled: true });
+  else remove(step, message.number);
+  return 'changed';
+}
+
+function retry(step: OutboxStep, message: StoredMessage): MessageChange {
+  const { entry, kinds, store } = step;
+  const { dueMs, name, number, outcome, state } = message;
+  if (state === 'running') return 'running';
+  if (state === 'pending') {
+    if (dueMs <= entry.timeMs) return 'due';
+    store.change(number, dueIn(0, entry));
+  } else if (outcome === undefined) {
+    store.change(number, { state: 'pending', failures: 0, lapses: 0, ...dueIn(0, entry) });
+  } else {
+    if (!kinds.has(name)) return 'undeclared';
+    conclude(step, message, outcome);
+    if (store.get(number) !== undefined) return 'threw';
+  }
+  return 'changed';
+}
+
+/** One pass, which keeps at most twice as many numbers as are wanted. */
+function lowestDead(store: MessageStore, { after, limit }: OperatorRequest): readonly number[] {
+  const lowest = (all: number[]) => all.sort((one, other) => one - other).slice(0, limit);
+  let kept: number[] = [];
+  let bound = Number.POSITIVE_INFINITY;
+  for (const number of store.dead) {
+    if (number <= after || number > bound || kept.push(number) < 2 * limit) continue;
+    kept = lowest(kept);
+    bound = kept.at(-1) ?? 0;
+  }
+  return lowest(kept);
+}

@@ -1,0 +1,37 @@
+// What the rules of an outbox work with while they apply one entry.
+import type { ApplyContext } from '../../../contracts/index.ts';
+import type { CheckedMessage } from '../check-definition.ts';
+import type { MessageOutcome, StoredMessage } from './message-blocks.ts';
+import type { MessageStore } from './message-store.ts';
+
+export interface OutboxStep {
+  readonly store: MessageStore;
+  readonly entry: ApplyContext;
+  /**
+   * True if every member follows the rule `revisedOutbox` at this entry. Otherwise the state and
+   * the reply must be exactly those of 0.3.0, which ignores the newer fields of a request.
+   */
+  readonly isRevised: boolean;
+  /** The messages that the active version declares. */
+  readonly kinds: ReadonlyMap<string, CheckedMessage>;
+  /** Throws if the code lacks this message. */
+  kindOf(name: string): CheckedMessage;
+  /** Runs `done` or `failed`, if the definition has that function. Returns what it has thrown. */
+  run(message: StoredMessage, outcome: MessageOutcome): { readonly error: unknown } | undefined;
+}
+
+type DueFields = Pick<StoredMessage, 'dueMs' | 'index' | 'wallMs'>;
+
+export function dueIn(
+  delayMs: number,
+  { index, timeMs, wallMs = timeMs }: ApplyContext,
+): DueFields {
+  return { index, dueMs: timeMs + delayMs, wallMs: wallMs + delayMs };
+}
+
+/** Keys take turns: the next message with this key goes to the back of the queue. */
+export function remove({ entry, isRevised, store }: OutboxStep, number: number): void {
+  const next = store.delete(number);
+  if (next !== undefined && isRevised)
+    store.change(next, { turn: entry.index, ...dueIn(0, entry) });
+}

@@ -1,0 +1,54 @@
+// Connects the rules of an outbox with the definition of its machine, for one logged request.
+import type { ApplyContext } from '../../../contracts/index.ts';
+import type { CheckedMessage, NamedFunction } from '../check-definition.ts';
+import { unwrap } from '../envelopes.ts';
+import { indexScope } from '../large-map/index-scope.ts';
+import type { MessageStore } from './message-store.ts';
+import { serveOperator } from './operator-requests.ts';
+import { exchange } from './outbox.ts';
+import type { ExchangeReply, OperatorReply, OutboxRequest } from './outbox-calls.ts';
+import type { OutboxStep } from './outbox-step.ts';
+
+/** A timer, `done` or `failed`. */
+export interface FiredFunction {
+  readonly name: string;
+  readonly run: NamedFunction['run'];
+  readonly input: () => unknown;
+  /** The IDs of the messages that it enqueues are derived from this. */
+  readonly cause: string;
+}
+
+export interface OutboxHost {
+  readonly store: MessageStore;
+  readonly entry: ApplyContext;
+  readonly kinds: ReadonlyMap<string, CheckedMessage>;
+  readonly fire: (fired: FiredFunction) => ReturnType<OutboxStep['run']>;
+  /** Returns the error for a message that the code lacks. */
+  readonly lacks: (name: string) => Error;
+}
+
+export function serveOutbox(
+  { entry, fire, kinds, lacks, store }: OutboxHost,
+  request: OutboxRequest,
+): ExchangeReply | OperatorReply {
+  const kindOf = (name: string): CheckedMessage => {
+    const kind = kinds.get(name);
+    if (kind === undefined) throw lacks(name);
+    return kind;
+  };
+  const step: OutboxStep = {
+    store,
+    entry,
+    kinds,
+    kindOf,
+    isRevised: indexScope()?.supports('revisedOutbox') === true,
+    run({ id, input, key, name }, [how, value]) {
+      const run = kindOf(name)[how];
+      if (run === undefined) return undefined;
+      const field = how === 'done' ? 'result' : 'error';
+      const given = () => ({ id, key, input: unwrap(input), [field]: unwrap(value) });
+      return fire({ name: `${name}.${how}`, run, input: given, cause: `${how} ${id}` });
+    },
+  };
+  return request.type === 'exchange' ? exchange(step, request) : serveOperator(step, request);
+}

@@ -1,0 +1,62 @@
+// Ends the pending messages of a machine in a suite, as its consumers would.
+import {
+  type AttemptEnd,
+  type ExchangeReply,
+  type FunctionMachine,
+  type HandedMessage,
+  libraryCommand,
+  type MachineReply,
+  openReply,
+  unwrap,
+  wrap,
+} from '../../machines/defined/index.ts';
+import type { DrivenMachine } from './driven-machine.ts';
+
+export type SampleHandlers = Readonly<Record<string, (input: never) => unknown>>;
+
+/** A `done` may enqueue another message each time. */
+const MAX_ROUNDS = 20;
+const ROOM = 100;
+const FAILURE = { name: 'FinalError', message: 'the handler has given up', code: undefined };
+
+export function messageNamesOf({ machine }: DrivenMachine): readonly string[] {
+  return (machine as Partial<FunctionMachine>).outbox?.map(({ name }) => name) ?? [];
+}
+
+/** Without a handler for its name, a message that is `done` has the result undefined. */
+export async function endMessages(
+  driven: DrivenMachine,
+  how: 'done' | 'failed',
+  handlers: SampleHandlers,
+): Promise<void> {
+  for (let round = 0, isBusy = true; isBusy && round < MAX_ROUNDS; round++) {
+    isBusy = false;
+    for (const name of messageNamesOf(driven)) {
+      const ended: AttemptEnd[] = [];
+      for (const [number, attempt, , , input] of await exchange(driven, name, [], ROOM)) {
+        if (how === 'failed') ended.push([number, attempt, 'final', FAILURE]);
+        else {
+          const handler = Object.hasOwn(handlers, name) ? handlers[name] : undefined;
+          const result = await handler?.(unwrap(input) as never);
+          ended.push([number, attempt, 'done', wrap(result, 'result')]);
+        }
+      }
+      if (ended.length === 0) continue;
+      await exchange(driven, name, ended, 0);
+      isBusy = true;
+    }
+  }
+}
+
+async function exchange(
+  driven: DrivenMachine,
+  name: string,
+  ended: readonly AttemptEnd[],
+  room: number,
+): Promise<readonly HandedMessage[]> {
+  const lease = { consumer: name, sequence: driven.index, leaseMs: 10_000 };
+  const reply = await driven.apply(
+    libraryCommand({ type: 'exchange', name, ...lease, ended, room }),
+  );
+  return (openReply('outbox', reply as MachineReply) as ExchangeReply | undefined)?.handed ?? [];
+}
