@@ -402,6 +402,8 @@ export interface ErrorDetails {
   readonly leader?: string;
   /** How long to wait before the next attempt, in ms, if the other side said so. */
   readonly retryAfterMs?: number | undefined;
+  /** The name of the unique index of a `LargeMap` that has refused a duplicate. */
+  readonly uniqueIndex?: string | undefined;
   readonly cause?: unknown;
 }
 
@@ -420,6 +422,8 @@ export class CoxswainError extends Error {
   readonly sequence: number | undefined;
   readonly leader: string | undefined;
   readonly retryAfterMs: number | undefined;
+  /** The name of the unique index of a `LargeMap` that has refused a duplicate. */
+  declare readonly uniqueIndex?: string;
 
   constructor(code: ErrorCode, message: string, details: ErrorDetails = {}) {
     const options = details.cause === undefined ? undefined : { cause: details.cause };
@@ -431,6 +435,7 @@ export class CoxswainError extends Error {
     this.sequence = details.sequence;
     this.leader = details.leader;
     this.retryAfterMs = details.retryAfterMs;
+    if (details.uniqueIndex !== undefined) this.uniqueIndex = details.uniqueIndex;
   }
 
   /**

@@ -1,10 +1,10 @@
-// A LargeMap with indexes, as 0.3 stores and sends it.
+// A LargeMap with indexes, as 0.3 and 0.4 store and send it.
 import { readFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import type { SnapshotMeta } from 'coxswain';
 import { expect, test } from 'vitest';
 import { entriesIn } from '../../src/machines/defined/index.ts';
-import { Bookings, ORDERS, saveBookings } from './indexes.ts';
+import { Bookings, ORDERS, Reports, saveBookings, saveReports } from './indexes.ts';
 
 const stored = JSON.parse(readFileSync(new URL('indexes-0.3.json', import.meta.url), 'utf8'));
 
@@ -23,4 +23,18 @@ test('a defined machine restores the indexes of 0.3, and continues at its cursor
 
 test('a defined machine writes indexes, cursors and the parts of a scan as 0.3 did', () => {
   expect(saveBookings()).toEqual(stored);
+});
+
+test('a machine restores a nested index of 0.4, and continues at long cursors', async () => {
+  const file = readFileSync(new URL('indexes-0.4.json', import.meta.url), 'utf8');
+  const { wholeCursorFrom03, ...saved } = JSON.parse(file);
+  expect(saveReports()).toEqual(saved);
+  const machine = Reports.create();
+  await machine.restore(Readable.from([Buffer.from(saved.snapshot, 'base64')]), {} as SnapshotMeta);
+  const keysOf = (options: object) =>
+    [...machine.state.range(options)].map(([key]) => key).join('');
+  expect([keysOf({ index: 'by' }), machine.digest?.()]).toEqual(['cba', saved.digest]);
+  for (const cursor of [saved.cursor, wholeCursorFrom03]) {
+    expect(keysOf({ index: 'text', cursor })).toBe('bc');
+  }
 });

@@ -1,4 +1,5 @@
-// The machine whose snapshot, cursors and scan are in indexes-0.3.json.
+// The machine whose snapshot, cursors and scan are in indexes-0.3.json, and the one in
+// indexes-0.4.json, which has a nested field and long values.
 import { defineMachine, LargeMap } from 'coxswain';
 import { MapView } from '../../src/machines/defined/index.ts';
 
@@ -40,4 +41,23 @@ export function saveBookings() {
   const scanned = new MapView(LargeMap.storeOf(machine.state), undefined).read(1).toString('hex');
   const parts = [whole, hexOf(machine.changesSince?.(1))];
   return { parts, digest: machine.digest?.(), cursors, scanned };
+}
+
+export const Reports = defineMachine({
+  state: () =>
+    new LargeMap<{ text: string; by: { name: string } }>([], {
+      indexes: { text: 'text', by: [['by', 'name']] },
+    }),
+  commands: {},
+});
+
+export function saveReports() {
+  const machine = Reports.create();
+  for (const [key, name] of ['az', 'by', 'cx']) {
+    machine.state.set(key, { text: '例'.repeat(700), by: { name } });
+  }
+  const range = machine.state.range({ index: 'text' });
+  range.next();
+  const snapshot = Buffer.concat([...(machine.snapshot() as Buffer[])]).toString('base64');
+  return { snapshot, digest: machine.digest?.(), cursor: range.cursor };
 }

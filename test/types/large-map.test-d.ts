@@ -1,4 +1,10 @@
-import { defineMachine, LargeMap } from 'coxswain';
+import {
+  defineMachine,
+  type IndexName,
+  type IndexValue,
+  LargeMap,
+  type RangeOptions,
+} from 'coxswain';
 import { type Cluster, type OwnMachines, openCluster } from 'coxswain/cluster';
 import { expectTypeOf, test } from 'vitest';
 
@@ -87,4 +93,106 @@ test('a scan is typed by its machine and its field', async () => {
   const withFewer: Cluster<{ shop: typeof Shop }> = other;
   const withAny: Cluster<OwnMachines> = cluster;
   expectTypeOf([withoutMachines, withFewer, withAny]).toBeArray();
+});
+
+interface Session {
+  user: { name: string; address?: { city: string; tags: string[] } | null };
+  role: 'admin' | 'guest';
+  endsAt: Date;
+  visits?: number;
+}
+
+test('an index may be a list of fields, and a field may be nested', () => {
+  const sessions = new LargeMap<Session>([], { indexes: { role: ['role', 'endsAt'] } });
+  sessions.addIndex('role', [['user', 'address', 'city'], 'endsAt']);
+  sessions.addIndex('role', { fields: [['user', 'name']], unique: true });
+  new LargeMap<unknown>().addIndex('any', [['a', 'b', 'c', 'd'], 'e']);
+  // @ts-expect-error: this list has two fields, and is no path
+  sessions.addIndex('role', ['user', 'name']);
+  // @ts-expect-error: the nested field does not exist
+  sessions.addIndex('role', [['user', 'address', 'town']]);
+  // @ts-expect-error: a list has no order
+  sessions.addIndex('role', [['user', 'address', 'tags']]);
+  // @ts-expect-error: no top-level field has this name
+  sessions.addIndex('role', 'user.name');
+});
+
+test('with the declarations as a type argument, a bound has the type of its field', async () => {
+  const indexes = {
+    byEnd: 'endsAt',
+    byRole: ['role', 'visits'],
+    byCity: { fields: [['user', 'address', 'city'], 'endsAt'] },
+  } as const;
+  const sessions = new LargeMap<Session, typeof indexes>([], { sorted: true, indexes });
+  sessions.range({ index: 'byEnd', gte: new Date(), lt: undefined });
+  sessions.range({ index: 'byEnd', equals: new Date(), gt: 'key' });
+  sessions.range({ index: 'byRole', gte: 'b' });
+  sessions.range({ index: 'byRole', equals: 'guest', gt: 3 });
+  sessions.range({ index: 'byCity', equals: ['Bern'], lte: new Date() });
+  sessions.range({ index: 'byCity', equals: ['Bern', new Date()], lte: 'key' });
+  // @ts-expect-error: the field is a Date
+  sessions.range({ index: 'byEnd', lt: '2030-01-01' });
+  // @ts-expect-error: the field is a Date
+  sessions.range({ index: 'byEnd', equals: Date.now() });
+  // @ts-expect-error: the second field is a number
+  sessions.range({ index: 'byRole', equals: 'guest', gt: '3' });
+  // @ts-expect-error: the second field is a Date
+  sessions.range({ index: 'byCity', equals: ['Bern', 5] });
+  // @ts-expect-error: the nested field is a string
+  sessions.range({ index: 'byCity', gte: 5 });
+  // @ts-expect-error: no index has this name
+  sessions.range({ index: 'endsAt' });
+  // @ts-expect-error: there is no such option
+  sessions.range({ index: 'byEnd', before: new Date() });
+
+  const Logins = defineMachine({ state: () => ({ sessions }), commands: {} });
+  const cluster = await openCluster({ machines: { logins: Logins } });
+  for await (const entry of cluster.scan('logins', 'sessions')) {
+    expectTypeOf(entry).toEqualTypeOf<[string, Session]>();
+  }
+  const wider: [LargeMap<unknown>, LargeMap<Session, string>] = [sessions, sessions];
+  expectTypeOf(wider).toBeArray();
+});
+
+test('without the declarations, a bound has the type of some field, or of the key', () => {
+  const sessions = new LargeMap<{ endsAt: Date; visits: number }>();
+  sessions.range({ index: 'endsAt', lt: new Date() });
+  // The index with this name may begin with another field.
+  sessions.range({ index: 'endsAt', lt: 5 });
+  sessions.range({ index: 'endsAt', equals: new Date(), lt: 'key' });
+  // @ts-expect-error: no field is a string
+  sessions.range({ index: 'endsAt', lt: '2030-01-01' });
+  // @ts-expect-error: no field is a bigint
+  sessions.range({ index: 'visits', equals: 5n });
+  // @ts-expect-error: a key is a string
+  sessions.range({ gte: 5 });
+});
+
+test('a bound that may be right is accepted', () => {
+  const sessions = new LargeMap<{ endsAt: Date }>();
+  const some = (value: IndexValue, options: RangeOptions<'endsAt'>, either?: Date | string) => [
+    sessions.range(options),
+    sessions.range({ ...options, limit: 5 }),
+    sessions.range({ index: 'endsAt', gt: value, lt: either, equals: [value].slice() }),
+    sessions.range({ index: JSON.parse(''), gt: JSON.parse(''), lt: new Date() }),
+    sessions.range({ index: 'endsAt', equals: JSON.parse(''), lt: 'key' }),
+    sessions.range(JSON.parse('')),
+    sessions.range(either ? { index: 'endsAt', lt: new Date() } : { gt: 'key' }),
+    sessions.range<{ endsAt: Date }>({ index: 'endsAt', lt: new Date() }),
+    sessions.range({ ...(either && { index: 'endsAt' as const }), lt: 'key' }),
+    new LargeMap<unknown>().range({ index: 'any', lt: 5n }),
+    new LargeMap<Record<string, unknown>>().range({ index: 'any', lt: 5n }),
+  ];
+  const generic = <V, I extends string, B extends IndexValue>(
+    map: LargeMap<V, I>,
+    index: IndexName<V, I>,
+    options: RangeOptions<IndexName<V, I>>,
+    bound: B,
+  ) => [
+    map.range({ index, lt: bound, gt: 5, equals: bound }),
+    map.range(options),
+    map.range({ gt: 'a' }),
+  ];
+  const forwarded = <O extends RangeOptions<'endsAt'>>(options: O) => sessions.range(options);
+  expectTypeOf([some, generic, forwarded]).toBeArray();
 });

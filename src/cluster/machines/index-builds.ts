@@ -4,6 +4,7 @@ import { CoxswainError } from '../../errors.ts';
 import { KV_SINCE } from '../../kv/index.ts';
 import {
   type FiredKind,
+  hasNestedField,
   type IndexBuild,
   type IndexScope,
   type StepRule,
@@ -28,9 +29,18 @@ export const NEEDS_UPGRADE: string =
   `needs version ${KV_SINCE.indexes} of the keys, which comes into force once every member runs ` +
   'a release of coxswain that has indexes and the outbox';
 
+export const NESTED_NEEDS_UPGRADE: string =
+  `needs version ${KV_SINCE.indexLists} of the keys, which comes into force once every member ` +
+  'runs a release of coxswain that can index nested fields';
+
 export class IndexBuilds implements IndexScope {
   readonly #pending: { readonly build: IndexBuild; step: FiredStep | undefined }[] = [];
+  readonly warn: IndexScope['warn'];
   #keysVersion = 0;
+
+  constructor(warn: IndexScope['warn'] = () => undefined) {
+    this.warn = warn;
+  }
 
   get isPending(): boolean {
     return this.#pending.length > 0;
@@ -44,6 +54,10 @@ export class IndexBuilds implements IndexScope {
 
   supports(rule: StepRule): boolean {
     return this.#keysVersion >= KV_SINCE[rule];
+  }
+
+  accepts(rule: StepRule): boolean {
+    return this.supports(rule);
   }
 
   admit(what: string): void {
@@ -72,7 +86,7 @@ export class IndexBuilds implements IndexScope {
     for (const { build, step } of this.#pending.splice(0)) {
       try {
         do await nextTurn();
-        while (!build());
+        while (!withIndexScope(this, build, undefined));
       } catch (error) {
         if (!(error instanceof CoxswainError)) throw error;
         failures.push({ error, step });
@@ -86,12 +100,20 @@ export function hasIndexes(state: unknown): boolean {
   return storesIn(state).some(({ indexes }) => indexes?.isEmpty === false);
 }
 
+export function hasNestedIndexes(state: unknown): boolean {
+  return storesIn(state).some(({ indexes }) => indexes?.definitions.some(hasNestedField));
+}
+
 /**
- * Lets `begin` create the first state of a machine. Before every member has indexes, it gets none:
- * it is then the state that an earlier release creates from the same code, and `migrate` adds them.
+ * Lets `begin` create the first state of a machine. It gets no index that some member cannot read:
+ * it is then the state that an earlier release creates, and `migrate` adds the other indexes.
  */
 export function beginState(keysVersion: number, begin: () => unknown): void {
   const state = withIndexScope(undefined, begin, undefined);
-  if (keysVersion >= KV_SINCE.indexes) return;
-  for (const store of storesIn(state)) store.indexes = undefined;
+  if (keysVersion >= KV_SINCE.indexLists) return;
+  for (const store of storesIn(state)) {
+    if (keysVersion < KV_SINCE.indexes) store.indexes = undefined;
+    for (const [name] of store.indexes?.definitions.filter(hasNestedField) ?? [])
+      store.dropIndex(name);
+  }
 }

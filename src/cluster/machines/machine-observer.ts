@@ -12,6 +12,8 @@ export interface MachineObserver<M> {
   /** A function without a caller has thrown. */
   stepFailed(supervised: M, step: FiredStep, index: number, error: unknown): void;
   threw(supervised: M, kind: 'command' | 'query', name: string, error: unknown): void;
+  /** A step has made a mistake that throws nothing. Each `kind` is logged once. */
+  warned(supervised: M, kind: string, message: string): void;
   suspended(supervised: M, error: CoxswainError): void;
   /** The error for the calls of a suspended machine, if no other member can repair it. */
   failureOf(supervised: M): CoxswainError | undefined;

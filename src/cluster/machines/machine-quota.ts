@@ -87,6 +87,7 @@ export class MachineQuota {
   quotasOf(supervised: SupervisedMachine, all: readonly SupervisedMachine[]): readonly Quota[] {
     if (this.#ceilings && this.#clock.now() >= this.#lookedMs + LOOK_AGAIN_MS) this.#look(all);
     if (this.#isDue(supervised, all)) void supervised.capture('digest');
+    const { savedAt } = this.#growthOf(supervised, all);
     const advice = this.#adviceOn(supervised);
     const { heapBytes, totalBytes } = sizeOf(supervised.measured);
     const heapAdvice = this.#ceilings ? advice.fullHeap : advice.heap;
@@ -95,7 +96,7 @@ export class MachineQuota {
       quotaOf('memory', totalBytes, this.#limitOf(supervised, all, 'totalBytes'), advice.memory),
     ];
     if (supervised.measured?.fault === undefined) return quotas;
-    const logBytes = (supervised.commands - this.#growthOf(supervised, all).savedAt) * ENTRY_BYTES;
+    const logBytes = (supervised.commands - savedAt) * ENTRY_BYTES;
     return [...quotas, quotaOf('log', logBytes, MAX_LOG_BYTES, advice.log)];
   }
 
@@ -191,7 +192,8 @@ export class MachineQuota {
       fullWalks: isFull ? (known?.fullWalks ?? 0) + 1 : 0,
       measured,
       perCommand: isComparable ? combine(added, before, blend) : before,
-      lowest: this.#gauge.used(),
+      // If a measurement follows every command, nothing else looks whether the heap is full.
+      lowest: this.#look(all),
       lookedAt: supervised.commands,
       savedAt:
         measured?.fault === undefined

@@ -107,7 +107,9 @@ export class SupervisedMachine {
   measured: Measurement | undefined;
   readonly #deps: SupervisedMachineDeps;
   readonly #mutex = new Mutex();
-  readonly #builds = new IndexBuilds();
+  readonly #builds = new IndexBuilds((kind, message) =>
+    this.#deps.observer()?.warned(this, kind, message),
+  );
   #condition: MachineCondition<CoxswainError> = FIRST_CONDITION;
   #may: Permissions = PERMISSIONS.sound;
   /** The steps since the entry whose state this member is receiving. */

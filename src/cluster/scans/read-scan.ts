@@ -4,7 +4,7 @@ import type { Clock, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause, whenAborted, withWaitOptions } from '../../host/index.ts';
 import type { ScanAnswer, ScanChannel, ScanQuestion } from '../../http/index.ts';
-import { entriesIn, type LargeMap } from '../../machines/defined/index.ts';
+import { type DeclaredIndexes, entriesIn, type LargeMap } from '../../machines/defined/index.ts';
 
 /** The state of a defined machine. */
 export type StateOfMachine<D> = D extends { readonly create: () => { readonly state: infer S } }
@@ -17,7 +17,7 @@ export type ScannedField<S> = unknown extends S
   : {
       [F in keyof S & string]: unknown extends S[F]
         ? F
-        : [Extract<S[F], LargeMap<unknown, string>>] extends [never]
+        : [Extract<S[F], LargeMap<unknown, DeclaredIndexes>>] extends [never]
           ? never
           : F;
     }[keyof S & string];

@@ -263,6 +263,11 @@ export class Supervisor implements ClusterObserver {
     this.#deps.notices.once('warn', { err, machine }, message);
   }
 
+  warned({ name: machine }: SupervisedMachine, kind: string, message: string): void {
+    const text = `in the machine '${machine}', ${message}`;
+    this.#deps.notices.once('warn', { machine }, text, `warned ${machine} ${kind}`);
+  }
+
   suspended({ name }: SupervisedMachine, err: CoxswainError): void {
     const { clock, notices } = this.#deps;
     const message =

@@ -5,7 +5,13 @@ import { KV_SINCE } from '../../kv/index.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import { createPrng, nextFloat } from '../../lib/prng.ts';
 import type { MachineVersions } from '../machines/commands.ts';
-import { hasIndexes, IndexBuilds, NEEDS_UPGRADE } from '../machines/index-builds.ts';
+import {
+  hasIndexes,
+  hasNestedIndexes,
+  IndexBuilds,
+  NEEDS_UPGRADE,
+  NESTED_NEEDS_UPGRADE,
+} from '../machines/index-builds.ts';
 import { ReceivedState } from '../machines/received-state.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { MachineVersion } from '../rules/index.ts';
@@ -70,17 +76,13 @@ export class VersionTrials {
   /** True while this version has indexes or an outbox, and some member cannot read them. */
   #waitsForKeys(machine: string, version: number): boolean {
     const { machineUpgrade, machineVersion } = this.#deps.node.status();
-    if (machineVersion >= Math.max(KV_SINCE.indexes, KV_SINCE.outbox)) return false;
+    if (machineVersion >= KV_SINCE.indexLists) return false;
     const copy = this.#deps.machine.definedPart(machine)?.createCopy();
     copy?.beginAt?.(version);
     const hasOutbox = version === copy?.version && (copy.outbox?.length ?? 0) > 0;
-    if (!hasOutbox && !hasIndexes(copy?.state)) return false;
-    const why = hasOutbox
-      ? 'it has an outbox'
-      : 'a LargeMap in its state is sorted or has an index';
-    const message =
-      `version ${version} of the machine '${machine}' waits, because ${why}. ` +
-      `That ${NEEDS_UPGRADE}`;
+    const why = reasonToWait(machineVersion, copy?.state, hasOutbox);
+    if (why === undefined) return false;
+    const message = `version ${version} of the machine '${machine}' waits, because ${why}`;
     if (machineUpgrade !== 'pending')
       this.#deps.notices.once('warn', { machine, version }, message);
     return true;
@@ -157,4 +159,13 @@ export class VersionTrials {
     const [failure] = await builds.finish(() => new Promise((resolve) => clock.soon(resolve)));
     if (failure !== undefined) throw failure.error;
   }
+}
+
+function reasonToWait(keysVersion: number, state: unknown, hasOutbox: boolean): string | undefined {
+  if (hasNestedIndexes(state)) {
+    return `a LargeMap in its state has an index on a nested field. That ${NESTED_NEEDS_UPGRADE}`;
+  }
+  if (hasOutbox && keysVersion < KV_SINCE.outbox) return `it has an outbox. That ${NEEDS_UPGRADE}`;
+  if (keysVersion >= KV_SINCE.indexes || !hasIndexes(state)) return undefined;
+  return `a LargeMap in its state is sorted or has an index. That ${NEEDS_UPGRADE}`;
 }

@@ -202,7 +202,8 @@ function thrownResponse({ isCommand }: NamedCall, thrown: unknown): OutgoingResp
   const isMachineError = ['name', 'code'].every((field) => Object.hasOwn(Object(thrown), field));
   if (isCommand && !isMachineError) throw thrown;
   const [, name, message, code] = replyToError(thrown, false) as readonly unknown[];
-  return errorOf(THREW_STATUS, { name, code, message }, isCommand);
+  const { uniqueIndex } = Object(thrown);
+  return errorOf(THREW_STATUS, { name, code, message, uniqueIndex }, isCommand);
 }
 
 function notJsonResponse({ isCommand, subject }: NamedCall, why: string): OutgoingResponse {

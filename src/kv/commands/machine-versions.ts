@@ -92,4 +92,12 @@ export const KV_SINCE = {
    * keys take turns, isolates harmful messages, limits stored errors, and can cancel any message.
    */
   revisedOutbox: 12,
+  /** In `openCluster`: a bound of `range` matches only its own type, and must be a valid value. */
+  typedBounds: 12,
+  /** In `openCluster`: an index may have nested fields, and may be declared as a list of fields. */
+  indexLists: 12,
+  /** In `openCluster`: the cursor after a long indexed value or key is abridged. */
+  abridgedCursors: 12,
+  /** In `openCluster`: the error for a duplicate has the whole name of its index, however long. */
+  wholeIndexNames: 12,
 } as const;

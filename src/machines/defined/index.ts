@@ -79,12 +79,7 @@ export { titleOfPath } from './inspection/state-path.ts';
 export { readTypedInput } from './inspection/typed-json-reader.ts';
 export { NotWhole, TypedJsonWriter } from './inspection/typed-json-writer.ts';
 export { entriesIn } from './large-map/entry-codec.ts';
-export type {
-  IndexField,
-  IndexName,
-  IndexOptions,
-  LargeMapOptions,
-} from './large-map/index-options.ts';
+export { hasNestedField, type LargeMapOptions } from './large-map/index-options.ts';
 export type { MapRange } from './large-map/index-range.ts';
 export {
   type IndexBuild,
@@ -92,9 +87,18 @@ export {
   type StepRule,
   withIndexScope,
 } from './large-map/index-scope.ts';
+export type {
+  DeclaredIndexes,
+  IndexDeclaration,
+  IndexField,
+  IndexName,
+  IndexOptions,
+  IndexPath,
+} from './large-map/index-types.ts';
 export { LargeMap } from './large-map/large-map.ts';
 export { MapView } from './large-map/map-view.ts';
 export type { RangeOptions } from './large-map/range-bounds.ts';
+export type { RangeCheck } from './large-map/range-types.ts';
 export type { IndexValue } from './large-map/sort-key.ts';
 export { MachineError, replyToError } from './machine-error.ts';
 export {

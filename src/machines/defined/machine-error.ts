@@ -2,6 +2,7 @@
 import { isNativeError } from 'node:util/types';
 import { isObject } from '../../lib/check-arguments.ts';
 import { type MachineReply, THREW } from './envelopes.ts';
+import { uniqueIndexIn } from './large-map/duplicate-error.ts';
 
 /**
  * An error that a command or a query of a defined machine has thrown, with its `name`, `message`
@@ -13,11 +14,15 @@ import { type MachineReply, THREW } from './envelopes.ts';
 export class MachineError extends Error {
   /** The `code` of the thrown error, if that was a string or a number. */
   readonly code: string | number | undefined;
+  /** The name of the unique index of a `LargeMap`, if the command has tried to break one. */
+  declare readonly uniqueIndex?: string;
 
   constructor(name: string, message: string, code?: string | number) {
     super(message);
     this.name = name;
     this.code = code;
+    const uniqueIndex = uniqueIndexIn(code, message);
+    if (uniqueIndex !== undefined) this.uniqueIndex = uniqueIndex;
   }
 }
 

@@ -9,7 +9,7 @@ import type { PreviousMachine, RunOf } from './definition.ts';
  * function, TypeScript may be unable to decide the verdict. A conditional type would then refuse
  * every argument, while this lookup falls back to `string`, and accepts it.
  */
-type IfWrong<Verdict extends string, Demand> = {
+export type IfWrong<Verdict extends string, Demand> = {
   readonly [verdict: string]: unknown;
   readonly wrong: Demand;
 }[Verdict];

@@ -2,7 +2,7 @@
 import type { Untyped } from './bank.ts';
 
 interface ModelIndex {
-  readonly fields: readonly string[];
+  readonly fields: readonly (string | readonly string[])[];
   readonly unique?: boolean;
 }
 
@@ -14,6 +14,10 @@ function order(one: Untyped, other: Untyped): number {
   const [left, right] = [one.valueOf(), other.valueOf()];
   const byNaN = Number(Number.isNaN(left)) - Number(Number.isNaN(right));
   return byNaN || (left < right ? -1 : left > right ? 1 : 0);
+}
+
+export function fieldOf(value: Untyped, field: string | readonly string[]): Untyped {
+  return [field].flat().reduce((parent, name) => parent?.[name], value);
 }
 
 function orderOfRows(one: Untyped[], other: Untyped[]): number {
@@ -60,10 +64,16 @@ export class IndexModel {
   keysIn({ after, equals = [], gt, gte, index = null, lt, lte, prefix, reverse }: Untyped) {
     const fixed = Array.isArray(equals) ? equals : [equals];
     const { fields } = this.indexes.get(index) as ModelIndex;
+    const bounds = [gt, gte, lt, lte].filter((bound) => bound !== undefined);
+    const types = new Set([...bounds, prefix ?? bounds[0]].map((bound) => typeof bound));
+    if (types.size > 1 || bounds.some((bound) => Number.isNaN(bound.valueOf()))) {
+      throw Object.assign(new Error('bad bounds'), { code: 'ERR_INVALID_OPTION' });
+    }
     const isWanted = (row: Untyped[]) => {
       const next = row[fixed.length];
       const holds = (bound: unknown, ...signs: number[]) =>
-        bound === undefined || signs.includes(Math.sign(order(next, bound)));
+        bound === undefined ||
+        (typeof next === typeof bound && signs.includes(Math.sign(order(next, bound))));
       return (
         row.every(IndexModel.accepts) &&
         orderOfRows(fixed, row) === 0 &&
@@ -72,7 +82,10 @@ export class IndexModel {
         [holds(gt, 1), holds(gte, 0, 1), holds(lt, -1), holds(lte, 0, -1)].every(Boolean)
       );
     };
-    const rows = [...this.entries].map(([key, value]) => [...fields.map((f) => value?.[f]), key]);
+    const rows = [...this.entries].map(([key, value]) => [
+      ...fields.map((f) => fieldOf(value, f)),
+      key,
+    ]);
     const keys = rows
       .filter(isWanted)
       .sort(orderOfRows)
@@ -81,11 +94,11 @@ export class IndexModel {
   }
 
   #check({ fields, unique }: ModelIndex, key: string, value: Untyped): void {
-    const row = fields.map((name) => value?.[name]);
+    const row = fields.map((field) => fieldOf(value, field));
     if (unique !== true || !row.every(IndexModel.accepts)) return;
     for (const [otherKey, other] of this.entries) {
-      const isSame = (name: string, at: number) =>
-        IndexModel.accepts(other?.[name]) && order(other[name], row[at]) === 0;
+      const isSame = (field: string | readonly string[], at: number) =>
+        IndexModel.accepts(fieldOf(other, field)) && order(fieldOf(other, field), row[at]) === 0;
       if (otherKey !== key && fields.every(isSame)) {
         throw Object.assign(new Error('duplicate'), { code: 'ERR_CONDITION' });
       }

@@ -92,34 +92,41 @@ test('while a large state is encoded, keys go on, and its own calls wait', async
   expect(to.find('bank').machine.state).toEqual(List.create().state);
 });
 
-test('no machine may grow while the heap of the process is nearly full', async () => {
-  const Texts = defineMachine({
-    state: () => [],
-    commands: { add: (all) => all.push('x'.repeat(1000)), keep: () => undefined },
-  });
-  const [clock, limits] = [new ManualClock(), { heapBytes: 1e9, totalBytes: 1e10 }];
-  let heapBytes = 0.75e9;
-  const gauge = { limits: () => limits, used: () => ({ heapBytes, totalBytes: heapBytes }) };
-  const defined = new Map([['bank', Texts]]);
-  const machine = new ClusterMachine(await KvMachine.create(), defined, { clock, gauge });
-  machine.apply(raise(1), context);
-  const admitted = (name: string) => {
-    let count = 0;
-    for (; count < 64 && machine.reachedQuota('bank') === undefined; count++) {
-      machine.apply({ type: 'machine', machine: 'bank', call: Texts.call(name) }, context);
-      if (name === 'add') heapBytes += 100_000;
-    }
-    return count;
-  };
-  expect(admitted('add')).toBe(64);
-  heapBytes = 0.85e9;
-  expect(admitted('keep')).toBe(64);
-  expect(admitted('add')).toBeLessThan(30);
-  expect(machine.reachedQuota('bank').advice).toContain('nearly full');
-  heapBytes = 0.5e9;
-  await clock.advance(100);
-  expect(admitted('add')).toBe(64);
-});
+test.each([false, true])(
+  'no machine may grow while the heap is nearly full (measured after each command: %s)',
+  async (checksEachCommand) => {
+    const Texts = defineMachine({
+      state: () => [],
+      commands: { add: (all) => all.push('x'.repeat(1000)), keep: () => undefined },
+    });
+    const [clock, limits] = [new ManualClock(), { heapBytes: 1e9, totalBytes: 1e10 }];
+    let heapBytes = 0.75e9;
+    const gauge = { limits: () => limits, used: () => ({ heapBytes, totalBytes: heapBytes }) };
+    const defined = new Map([['bank', Texts]]);
+    const machine = new ClusterMachine(await KvMachine.create(), defined, {
+      clock,
+      gauge,
+      checksEachCommand,
+    });
+    machine.apply(raise(1), context);
+    const admitted = (name: string) => {
+      let count = 0;
+      for (; count < 64 && machine.reachedQuota('bank') === undefined; count++) {
+        machine.apply({ type: 'machine', machine: 'bank', call: Texts.call(name) }, context);
+        if (name === 'add') heapBytes += 100_000;
+      }
+      return count;
+    };
+    expect(admitted('add')).toBe(64);
+    heapBytes = 0.85e9;
+    expect(admitted('keep')).toBe(64);
+    expect(admitted('add')).toBeLessThan(30);
+    expect(machine.reachedQuota('bank').advice).toContain('nearly full');
+    heapBytes = 0.5e9;
+    await clock.advance(100);
+    expect(admitted('add')).toBe(64);
+  },
+);
 
 test('a command that is repeated after a repair draws the same random numbers', async () => {
   const Dice = defineMachine({

@@ -22,6 +22,10 @@ const parts = (options?: object): Untyped => ({
       map.set('k1', { n: -1 }).delete('k0');
       return map.range({ index: 'n' }).next().value[0];
     },
+    purge({ map }, lt) {
+      for (const [key] of map.range({ index: 'n', lt })) map.delete(key);
+      return map.size;
+    },
     later: (_, index, { after }) => after(10, 'index', index),
   },
   timers: { index: ({ map }, index) => map.addIndex('n', index) },
@@ -93,7 +97,11 @@ test('a duplicate fails the command or the timer that adds a large unique index'
   await run(box('a').fill(5000));
   await run(box('a').set(['twin', 7]));
   const message = expect.stringContaining('"twin" has the same n as the entry "k7"');
-  expect(await failureOf(box('b').index(UNIQUE))).toMatchObject({ code: 'ERR_CONDITION', message });
+  expect(await failureOf(box('b').index(UNIQUE))).toMatchObject({
+    code: 'ERR_CONDITION',
+    message,
+    uniqueIndex: 'n',
+  });
   await run(box('a').later(UNIQUE));
   await clock.advance(1000);
   expect(said(/the timer 'index' .* is unique/)).toHaveLength(3);
@@ -148,4 +156,63 @@ test('a first state from before indexes has none, so an earlier release can read
   expect(query('find', 1)[3]).toBe('ERR_INVALID_OPTION');
   raise(2);
   expect(own.fault.message).toContain('needs version 11');
+});
+
+const NESTED = [['n', 'city']];
+const Nested: Untyped = defineMachine({
+  ...parts({ indexes: { n: NESTED } }),
+  version: 2,
+  previous: Plain,
+  migrate: ({ map }) => void map.addIndex('n', NESTED),
+} as Untyped);
+
+test('a release with a nested index waits until every member can read it', async () => {
+  const cluster = await withKeysVersion(11, () => releasing(Plain));
+  const { box, clock, deploy, failureOf, run, said } = cluster;
+  await run(box('a').set(['ann', { city: 'Bern' }]));
+  await withKeysVersion(11, () => deploy('c', Nested));
+  await deploy('ab', Nested);
+  await cluster.lead('a');
+  await clock.advance(3000);
+  expect(said(/version 2 of the machine 'box' waits, .* on a nested field/)).not.toEqual([]);
+  expect(await failureOf(box('a').index(NESTED))).toMatchObject({ code: 'ERR_INVALID_OPTION' });
+  expect(said(/the index .* is refused, .* needs version 12/)).not.toEqual([]);
+  await deploy('c', Nested);
+  await clock.advance(3000);
+  expect(await run(box('c').find('Bern'))).toEqual(['ann']);
+  expect(said(/differ|suspended/)).toEqual([]);
+});
+
+test('a first state from before nested indexes keeps only its other indexes', async () => {
+  const old = await alone(defineMachine(parts({ sorted: true })), 11);
+  const { own } = await alone(second({ sorted: true, indexes: { n: NESTED } }, 'self'), 11);
+  expect(own.machine.digest()).toEqual(old.own.machine.digest());
+});
+
+test('a migration that lacks a nested index is told the call that adds it', async () => {
+  const { clock, deploy, said } = await releasing(Plain);
+  await deploy('abc', second({ indexes: { n: UNIQUE, city: NESTED } }));
+  await clock.advance(2000);
+  expect(said(/Call addIndex.*fields\W+\[\[\W+n\W+city\W+\]\]/)).not.toEqual([]);
+});
+
+test.each([
+  [11, 0],
+  [12, 3],
+])('under version %i of the keys, a purge by a text leaves %i numbers', async (version, left) => {
+  const { apply } = await alone(Plain, version);
+  apply('fill', 3);
+  apply('index', 'n');
+  expect(apply('purge', '2')).toEqual([0, left]);
+});
+
+test('each member warns once of a value that a large new index leaves out', async () => {
+  const { box, clock, run, said } = await releasing(Plain);
+  await run(box('a').fill(5000));
+  await run(box('a').set(['list', [1]]));
+  await run(box('a').index(UNIQUE));
+  await clock.advance(500);
+  expect(said(/in the machine 'box', .* leaves out the entry \W+list/)).toHaveLength(3);
+  await run(box('a').set(['other', [1]]));
+  expect(said(/leaves out/)).toHaveLength(3);
 });

@@ -5,6 +5,7 @@ import { clip, textStart } from '../../../lib/clip.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
 import { decodeKey } from '../large-map/entry-codec.ts';
 import type { EntryPlace, EntryStore } from '../large-map/entry-store.ts';
+import type { IndexedField } from '../large-map/index-options.ts';
 import { IndexRange } from '../large-map/index-range.ts';
 import { LargeMap } from '../large-map/large-map.ts';
 import type { RangeOptions } from '../large-map/range-bounds.ts';
@@ -58,7 +59,7 @@ export interface ShownValue {
 /** @internal */
 export interface StatePage extends ShownValue {
   readonly sorted?: boolean;
-  readonly indexes?: readonly { name: string; fields: readonly string[]; unique: boolean }[];
+  readonly indexes?: readonly { name: string; fields: readonly IndexedField[]; unique: boolean }[];
   readonly entries?: readonly (ShownValue & { readonly key: string })[];
   /** A piece of a long string, or of long bytes in base64. */
   readonly piece?: string;

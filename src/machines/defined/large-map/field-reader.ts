@@ -4,6 +4,7 @@ import { isPlainObject } from '../../../lib/check-arguments.ts';
 import { SliceReader } from '../slices/slice-reader.ts';
 import * as TAG from '../slices/tags.ts';
 import { decodeEntryValue, keyEnd } from './entry-codec.ts';
+import type { IndexedField } from './index-options.ts';
 import { isIndexValue, type SortKey } from './sort-key.ts';
 
 /** The name of a field, also as UTF-8. */
@@ -12,31 +13,61 @@ export interface FieldName {
   readonly bytes: Uint8Array;
 }
 
+/** A field is `missing` if it is null too, and `unordered` if it holds an object but no `Date`. */
+export type FieldResult = 'written' | 'missing' | 'unordered';
+
+/** The results of `findField` other than a position. */
+const ABSENT = -1;
+const HIDDEN = -2;
+
+export function namesOf(field: IndexedField): readonly FieldName[] {
+  return [field].flat().map((text) => ({ text, bytes: Buffer.from(text) }));
+}
+
 export function writeKey(key: SortKey, entry: Buffer, start: number): void {
   writeItem(key, entry, start + TAG.LENGTH_BYTES);
 }
 
-/** Returns false if the value of the entry has no such field that can be indexed. */
-export function writeField(key: SortKey, entry: Buffer, start: number, name: FieldName): boolean {
+/** Writes the field to which these names lead in the value of the entry. */
+export function writeField(
+  key: SortKey,
+  entry: Buffer,
+  start: number,
+  names: readonly FieldName[],
+): FieldResult {
   let at = keyEnd(entry, start);
-  const tag = entry[at++];
-  if (tag !== TAG.RECORD && tag !== TAG.DICTIONARY) return false;
-  /** True once a reference to an earlier name or object may have hidden the field. */
-  let isUnsure = false;
-  let left = countAt(entry, at);
-  for (at = countEnd(entry, at); left > 0; left--) {
+  for (const name of names) {
+    at = findField(entry, at, name);
+    if (at === ABSENT) return 'missing';
+    if (at === HIDDEN) return writeValue(key, decodeField(entry, start, names));
+  }
+  return writeItem(key, entry, at);
+}
+
+/**
+ * Returns the position of a field's value in the object at `start`. The field is `HIDDEN` if a
+ * reference to an earlier name or object may stand for it.
+ */
+function findField(entry: Buffer, start: number, name: FieldName): number {
+  if (entry[start] !== TAG.RECORD && entry[start] !== TAG.DICTIONARY) return ABSENT;
+  let result = ABSENT;
+  let at = countEnd(entry, start + 1);
+  for (let left = countAt(entry, start + 1); left > 0; left--) {
     const valueAt = itemEnd(entry, at);
-    if (entry[at] !== TAG.NEW_NAME) isUnsure = true;
+    if (entry[at] !== TAG.NEW_NAME) result = HIDDEN;
     else if (isNamed(entry, countEnd(entry, at + 1), valueAt, name.bytes)) {
-      if (entry[valueAt] !== TAG.KNOWN) return writeItem(key, entry, valueAt);
-      isUnsure = true;
-      break;
+      return entry[valueAt] === TAG.KNOWN ? HIDDEN : valueAt;
     }
     at = itemEnd(entry, valueAt);
   }
-  if (!isUnsure) return false;
-  const value = decodeEntryValue(entry, start, false);
-  return isPlainObject(value) && writeValue(key, value[name.text]);
+  return result;
+}
+
+function decodeField(entry: Buffer, start: number, names: readonly FieldName[]): unknown {
+  return names.reduce(
+    (value, { text }) => (isPlainObject(value) && Object.hasOwn(value, text) ? value[text] : null),
+    decodeEntryValue(entry, start, false),
+  );
 }
 
 function isNamed(bytes: Buffer, start: number, end: number, name: Uint8Array): boolean {
@@ -45,21 +76,22 @@ function isNamed(bytes: Buffer, start: number, end: number, name: Uint8Array): b
   return true;
 }
 
-function writeItem(key: SortKey, bytes: Buffer, at: number): boolean {
+function writeItem(key: SortKey, bytes: Buffer, at: number): FieldResult {
   const tag = bytes[at] as number;
   if (tag === TAG.WHOLE) return writeValue(key, countAt(bytes, at + 1));
   if (tag === TAG.FLOAT) return writeValue(key, bytes.readDoubleBE(at + 1));
   if (tag === TAG.DATE) return writeValue(key, new Date(bytes.readDoubleBE(at + 1)));
-  if (tag > TAG.BIGINT) return false;
+  if (tag > TAG.BIGINT) return 'unordered';
   const end = itemEnd(bytes, at);
-  if (tag === TAG.TEXT && key.ascii(bytes, countEnd(bytes, at + 1), end)) return true;
+  if (tag === TAG.TEXT && key.ascii(bytes, countEnd(bytes, at + 1), end)) return 'written';
   return writeValue(key, new SliceReader().read(bytes, at, end));
 }
 
-function writeValue(key: SortKey, value: unknown): boolean {
-  if (!isIndexValue(value)) return false;
+function writeValue(key: SortKey, value: unknown): FieldResult {
+  if (value === undefined || value === null) return 'missing';
+  if (!isIndexValue(value)) return 'unordered';
   key.value(value);
-  return true;
+  return 'written';
 }
 
 /** Returns the end of an item, with all that it contains. */

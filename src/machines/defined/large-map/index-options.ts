@@ -11,48 +11,15 @@ import {
   wrongArgument,
 } from '../../../lib/check-arguments.ts';
 import { isWellFormed } from '../slices/slice-writer.ts';
-import type { IndexValue } from './sort-key.ts';
-
-/**
- * The fields of `V` that an index can have.
- *
- * @category Defined machines
- */
-export type IndexField<V> = unknown extends V
-  ? string
-  : V extends object
-    ? {
-        [F in keyof V & string]: unknown extends V[F]
-          ? F
-          : [Extract<V[F], IndexValue>] extends [never]
-            ? never
-            : F;
-      }[keyof V & string]
-    : never;
-
-/**
- * The names that the indexes of a `LargeMap<V, I>` may have: `I`, or else those of the fields.
- *
- * @category Defined machines
- */
-export type IndexName<V, I extends string = never> = [I] extends [never] ? IndexField<V> : I;
-
-/**
- * An index of a `LargeMap`: the name of one field, or several fields in the order of their rank.
- * With `unique`, no two entries may be equal in all of them.
- *
- * @category Defined machines
- */
-export type IndexOptions<V> =
-  | IndexField<V>
-  | { readonly fields: readonly IndexField<V>[]; readonly unique?: boolean | undefined };
+import { indexScope } from './index-scope.ts';
+import type { DeclaredIndexes, IndexDeclaration, IndexName } from './index-types.ts';
 
 /**
  * The options of a `LargeMap`. They are a part of the state: a map that exists keeps its own.
  *
  * @category Defined machines
  */
-export interface LargeMapOptions<V, I extends string = never> {
+export interface LargeMapOptions<V, I extends DeclaredIndexes = never> {
   /** Lets `range` read the entries in the order of their keys. Default: false. */
   readonly sorted?: boolean | undefined;
   /** The indexes, by name. List other names than those of fields: `LargeMap<V, 'byEmail'>`. */
@@ -60,28 +27,26 @@ export interface LargeMapOptions<V, I extends string = never> {
 }
 
 /** The compiler prints this type's name when it refuses an index, so the name states the rule. */
-type IndexesNamedByFieldOrSecondTypeArgument<V, I extends string> = {
-  readonly [N in IndexName<V, I>]?: IndexOptions<V>;
+type IndexesNamedByFieldOrSecondTypeArgument<V, I extends DeclaredIndexes> = {
+  readonly [N in IndexName<V, I>]?: IndexDeclaration<V>;
 };
+
+/** The name of a top-level field, or the two or more names that lead to a nested field. */
+export type IndexedField = string | readonly string[];
 
 /** An index as snapshots hold it. The order by key has null as its name, and no fields. */
 export type IndexDefinition = readonly [
   name: string | null,
-  fields: readonly string[],
+  fields: readonly IndexedField[],
   isUnique: boolean,
 ];
 
 export const BY_KEY: IndexDefinition = [null, [], false];
 
 const BY_NAME: Rule = { accepted: 'an object with indexes by name', accepts: isPlainObject };
-const FIELDS: Rule = {
-  accepted: 'a list with the names of one or more different fields',
-  accepts: (value) =>
-    Array.isArray(value) &&
-    value.length > 0 &&
-    new Set(value).size === value.length &&
-    [...value].every((field) => typeof field === 'string' && isWellFormed(field)),
-};
+// Old logs replay with the errors that they had, so these two texts must not change.
+const INDEX = 'the name of a field, or { fields, unique }';
+const FIELDS = 'a list with the names of one or more different fields';
 
 /** Throws ERR_INVALID_OPTION. */
 export function definitionsOf(options: unknown): readonly IndexDefinition[] {
@@ -96,13 +61,46 @@ export function definitionsOf(options: unknown): readonly IndexDefinition[] {
 export function definitionOf(name: string, index: unknown): IndexDefinition {
   checkArgument('LargeMap: the name of an index', name, TEXT);
   const call = `LargeMap: ${titleOf(name)}`;
-  const options = typeof index === 'string' ? { fields: [index] } : index;
-  if (!isPlainObject(options)) {
-    throw wrongArgument(call, index, 'the name of a field, or { fields, unique }');
-  }
+  const isShorthand = typeof index === 'string' || (Array.isArray(index) && acceptsLists(call));
+  const options = isShorthand ? { fields: typeof index === 'string' ? [index] : index } : index;
+  if (!isPlainObject(options)) throw wrongArgument(call, index, INDEX);
   checkOptions(call, options, { fields: ANYTHING, unique: BOOLEAN });
-  checkArgument(`${call}: fields`, options['fields'], FIELDS);
-  return [name, [...(options['fields'] as readonly string[])], options['unique'] === true];
+  const given = options['fields'];
+  const fields = Array.isArray(given) ? [...given].map(indexedFieldOf) : [];
+  const isValid =
+    fields.length > 0 &&
+    !fields.includes(undefined) &&
+    new Set(fields.map((field) => JSON.stringify(field))).size === fields.length &&
+    (!(given as unknown[]).some(Array.isArray) || acceptsLists(call));
+  if (!isValid) throw wrongArgument(`${call}: fields`, given, FIELDS);
+  return [name, fields as IndexedField[], options['unique'] === true];
+}
+
+export function hasNestedField([, fields]: IndexDefinition): boolean {
+  return fields.some((field) => typeof field !== 'string');
+}
+
+/** How a message names a field. */
+export function titleOfField(field: IndexedField): string {
+  return typeof field === 'string' ? field : field.join('.');
+}
+
+/** Undefined unless `field` is a name, or a list of names. */
+function indexedFieldOf(field: unknown): IndexedField | undefined {
+  const names: unknown[] = Array.isArray(field) ? [...field] : [field];
+  if (!names.every((name) => typeof name === 'string' && isWellFormed(name))) return undefined;
+  return (names.length > 1 ? names : names[0]) as IndexedField | undefined;
+}
+
+/** While a member refuses the shorthand and nested fields, all must refuse them with its error. */
+function acceptsLists(call: string): boolean {
+  const scope = indexScope();
+  if (scope === undefined || scope.accepts('indexLists')) return true;
+  const message =
+    `${call} is refused, because a nested field or a bare list of fields needs version 12 of ` +
+    'the keys. Upgrade coxswain on every member';
+  scope.warn('indexLists', message);
+  return false;
 }
 
 /** How a message names an index. */

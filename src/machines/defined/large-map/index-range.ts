@@ -1,10 +1,12 @@
 // Iterates over the records of an index between two bounds, while the map may change.
 import { shownKey } from '../../../encoding/msgpackr/index.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
+import { decodeKey } from './entry-codec.ts';
 import type { EntryPlace, EntryStore } from './entry-store.ts';
 import { titleOf } from './index-options.ts';
 import type { MapIndex } from './map-index.ts';
-import { boundsOf, checkRange, cursorOf, type RangeOptions } from './range-bounds.ts';
+import { boundsOf, checkRange, type RangeOptions } from './range-bounds.ts';
+import { cursorOf, type PositionedEntry } from './range-cursor.ts';
 import type { RecordLeaf, TreePlace } from './record-tree.ts';
 import { compareBytes, SEQUENCE_BYTES } from './sort-key.ts';
 
@@ -36,6 +38,7 @@ export class IndexRange<V> implements MapRange<V> {
   /** The last record that was read, without its sequence number. */
   #last: Buffer = Buffer.allocUnsafe(64);
   #lastLength = 0;
+  #lastKey = '';
   #lastSequence = -1;
   /** The entries that the loop may have moved ahead of itself, and must not meet again. */
   #moved: Set<number> | undefined;
@@ -52,7 +55,7 @@ export class IndexRange<V> implements MapRange<V> {
     checkRange(options);
     this.#store = store;
     this.#index = indexOf(store, options.index ?? null);
-    const { lower, upper } = boundsOf(this.#index.definition, options);
+    const { lower, upper } = boundsOf(store, this.#index, options);
     this.#read = read;
     this.#lower = lower;
     this.#upper = upper;
@@ -63,9 +66,11 @@ export class IndexRange<V> implements MapRange<V> {
 
   get cursor(): string | undefined {
     if (!this.#hasBegun) throw invalidArgument('LargeMap: range: read the entries before cursor');
-    if (this.#find() === undefined) return undefined;
+    const leaf = this.#find();
+    if (leaf === undefined) return undefined;
     if (this.#lastLength === 0 && this.#givenCursor !== undefined) return this.#givenCursor;
-    return cursorOf(this.#index.definition, this.#last.subarray(0, this.#lastLength));
+    const last = { key: this.#lastKey, position: this.#last.subarray(0, this.#lastLength) };
+    return cursorOf(this.#index.definition, last, () => this.#nextIn(leaf), this.#isReverse);
   }
 
   [Symbol.iterator](): this {
@@ -88,7 +93,17 @@ export class IndexRange<V> implements MapRange<V> {
     this.#lastSequence = sequenceIn(leaf, place);
     this.#left--;
     this.#index.tree.step(place, this.#isReverse);
-    return { done: false, value: this.#read(this.#store.from(this.#lastSequence) as EntryPlace) };
+    const value = this.#read(this.#store.from(this.#lastSequence) as EntryPlace);
+    this.#lastKey = value[0];
+    return { done: false, value };
+  }
+
+  /** Returns the entry at `#place`, which is in this leaf. */
+  #nextIn(leaf: RecordLeaf): PositionedEntry {
+    const place = this.#place as TreePlace;
+    const { page, slot } = this.#store.from(sequenceIn(leaf, place)) as EntryPlace;
+    const position = leaf.recordAt(place.slot).subarray(0, -SEQUENCE_BYTES);
+    return { key: decodeKey(page.bytes, page.startOf(slot)), position };
   }
 
   /** Moves `#place` to the next record, and returns its leaf. Undefined at the end. */

@@ -12,11 +12,22 @@
 export type IndexBuild = () => boolean;
 
 /** A rule that changes what a logged step does. `KV_SINCE` describes each, and has its version. */
-export type StepRule = 'declaredShape' | 'nestedWrites' | 'revisedOutbox';
+export type StepRule =
+  | 'abridgedCursors'
+  | 'declaredShape'
+  | 'indexLists'
+  | 'nestedWrites'
+  | 'revisedOutbox'
+  | 'typedBounds'
+  | 'wholeIndexNames';
 
 export interface IndexScope {
   /** True if every member follows the rule at this entry. Ask only when it makes a difference. */
   supports(rule: StepRule): boolean;
+  /** True if the step may use an argument that members without this rule refuse. */
+  accepts(rule: StepRule): boolean;
+  /** Logs a mistake in the host's code, once for each `kind`. */
+  warn(kind: string, message: string): void;
   /** Throws if some member could not read an index or a message. `what` names it. */
   admit(what: string): void;
   /** The build must be finished before the next step. */

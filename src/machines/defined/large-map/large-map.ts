@@ -6,18 +6,13 @@ import { invalidOption, isThenable } from '../../../host/index.ts';
 import { BOOLEAN, checkArgument, TEXT } from '../../../lib/check-arguments.ts';
 import { decodeEntryValue, decodeKey, encodeEntry, encodeKey } from './entry-codec.ts';
 import { type EntryPlace, EntryStore } from './entry-store.ts';
-import {
-  BY_KEY,
-  definitionOf,
-  definitionsOf,
-  type IndexName,
-  type IndexOptions,
-  type LargeMapOptions,
-} from './index-options.ts';
+import { BY_KEY, definitionOf, definitionsOf, type LargeMapOptions } from './index-options.ts';
 import { IndexRange, type MapRange } from './index-range.ts';
 import { indexScope } from './index-scope.ts';
+import type { DeclaredIndexes, IndexDeclaration, IndexName } from './index-types.ts';
 import { areEqual, endOfUpdate, type OpenUpdate, type WrittenKey } from './open-update.ts';
 import type { RangeOptions } from './range-bounds.ts';
+import type { RangeCheck } from './range-types.ts';
 
 const INSPECT = Symbol.for('nodejs.util.inspect.custom');
 const CONTENTS = Symbol('contents');
@@ -47,11 +42,11 @@ const DIGEST: PropertyDescriptor = {
  * ```
  *
  * With `sorted` or `indexes`, `range` reads entries in order. An index is named after a field of
- * `V`, unless `I` lists the names.
+ * `V`, unless `I` has the names of the indexes, or their declarations.
  *
  * @category Defined machines
  */
-export class LargeMap<V, I extends string = never> implements Iterable<[string, V]> {
+export class LargeMap<V, I extends DeclaredIndexes = never> implements Iterable<[string, V]> {
   #store = new EntryStore();
   /** The innermost call of `update` whose callback is running. */
   #updating: OpenUpdate | undefined;
@@ -123,6 +118,7 @@ export class LargeMap<V, I extends string = never> implements Iterable<[string, 
   set(key: string, value: V): this {
     if (this.#updating === undefined) this.#store.set(encodeEntry(checkKey(key), value), 0);
     else this.#setInUpdate(checkKey(key), value, false);
+    this.#store.indexes?.reportSkipped();
     return this;
   }
 
@@ -200,8 +196,8 @@ export class LargeMap<V, I extends string = never> implements Iterable<[string, 
 
   /**
    * Iterates over entries in the order of their keys, or of an index. Entries that are equal in an
-   * index are ordered by key. Throws ERR_INVALID_OPTION for an unknown index, or for a cursor from
-   * another one.
+   * index are ordered by key. Throws ERR_INVALID_OPTION for an unknown index, for a cursor from
+   * another one, and for bounds that are NaN, invalid dates or of different types.
    *
    * ```ts
    * import { LargeMap } from 'coxswain';
@@ -211,12 +207,13 @@ export class LargeMap<V, I extends string = never> implements Iterable<[string, 
    * console.log([...users.range({ index: 'age', gte: 18 })]); // [ [ 'ann', { age: 41 } ] ]
    * ```
    */
-  range<W>(
-    this: LargeMap<W, I>,
-    options: NoInfer<RangeOptions<IndexName<W, I>>> = {},
+  range<W, J extends DeclaredIndexes = I, const O = unknown>(
+    this: LargeMap<W, J>,
+    options?: O & NoInfer<RangeOptions<IndexName<W, J>> & RangeCheck<W, J, O>>,
   ): MapRange<W> {
     // With `V` in place of `W`, a `LargeMap<Booking>` would no longer be a `LargeMap<unknown>`.
-    return new IndexRange(this.#store, options, entryAt<W>);
+    // Likewise, `J` keeps maps with different indexes assignable to each other.
+    return new IndexRange(this.#store, options === undefined ? {} : options, entryAt<W>);
   }
 
   /**
@@ -225,10 +222,10 @@ export class LargeMap<V, I extends string = never> implements Iterable<[string, 
    * unique one. In `openCluster`, a large index is built in slices after the command has returned,
    * and a duplicate then fails that command.
    */
-  addIndex<W>(
-    this: LargeMap<W, I>,
-    name: NoInfer<IndexName<W, I>>,
-    index: NoInfer<IndexOptions<W>>,
+  addIndex<W, J extends DeclaredIndexes = I>(
+    this: LargeMap<W, J>,
+    name: NoInfer<IndexName<W, J>>,
+    index: NoInfer<IndexDeclaration<W>>,
   ): boolean {
     return this.#store.addIndex(definitionOf(name, index));
   }

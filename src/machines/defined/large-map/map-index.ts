@@ -3,13 +3,14 @@
 //   the fields · the key · the sequence number, by which the store finds the entry
 //
 // Records follow from the entries, so snapshots and digests have only the definition.
-import { shownKey } from '../../../encoding/msgpackr/index.ts';
-import { CoxswainError } from '../../../errors.ts';
+import type { CoxswainError } from '../../../errors.ts';
+import { duplicateError } from './duplicate-error.ts';
 import { decodeKey } from './entry-codec.ts';
-import { type FieldName, writeField, writeKey } from './field-reader.ts';
-import { type IndexDefinition, titleOf } from './index-options.ts';
+import { type FieldName, namesOf, writeField, writeKey } from './field-reader.ts';
+import type { IndexDefinition } from './index-options.ts';
 import type { Page } from './page.ts';
 import { RecordTree } from './record-tree.ts';
+import { SkippedEntries } from './skipped-entries.ts';
 import { compareBytes, SEQUENCE_BYTES, SortKey } from './sort-key.ts';
 
 /** What an index needs from its `EntryStore`. */
@@ -28,9 +29,10 @@ export class MapIndex {
   readonly name: string | null;
   readonly isUnique: boolean;
   readonly tree: RecordTree = new RecordTree();
+  readonly skipped: SkippedEntries;
   /** The number of pages whose entries it has, or undefined once it is built. */
   builtPages: number | undefined = 0;
-  readonly #fields: readonly FieldName[];
+  readonly #fields: readonly (readonly FieldName[])[];
   readonly #entries: IndexedEntries;
 
   constructor(definition: IndexDefinition, entries: IndexedEntries) {
@@ -38,7 +40,8 @@ export class MapIndex {
     this.definition = definition;
     this.name = name;
     this.isUnique = isUnique;
-    this.#fields = fields.map((text) => ({ text, bytes: Buffer.from(text) }));
+    this.#fields = fields.map(namesOf);
+    this.skipped = new SkippedEntries(definition);
     this.#entries = entries;
   }
 
@@ -72,7 +75,7 @@ export class MapIndex {
   }
 
   add(source: Buffer, start: number, sequence: number): void {
-    if (!this.#writeFields(NEW, source, start)) return;
+    if (!this.#writeFields(NEW, source, start)) return this.skipped.note(source, start);
     writeKey(NEW, source, start);
     this.tree.insert(NEW.sequence(sequence).bytes, NEW.length);
   }
@@ -88,9 +91,16 @@ export class MapIndex {
     const has = this.#writeFields(NEW, source, start);
     if (had && has && OLD.equals(NEW)) return;
     if (had) this.#removeOld(page, slot);
-    if (!has) return;
+    if (!has) return this.skipped.note(source, start);
     writeKey(NEW, source, start);
     this.tree.insert(NEW.sequence(page.sequenceAt(slot)).bytes, NEW.length);
+  }
+
+  /** Returns the record of an entry without its sequence number, if the index has the entry. */
+  positionOf(page: Page, slot: number): Buffer | undefined {
+    if (!this.#writeFields(OLD, page.bytes, page.startOf(slot))) return undefined;
+    writeKey(OLD, page.bytes, page.startOf(slot));
+    return OLD.copy();
   }
 
   #removeOld(page: Page, slot: number): void {
@@ -100,16 +110,15 @@ export class MapIndex {
 
   #writeFields(key: SortKey, source: Buffer, start: number): boolean {
     key.reset();
-    for (const field of this.#fields) if (!writeField(key, source, start, field)) return false;
+    for (const field of this.#fields) {
+      if (writeField(key, source, start, field) !== 'written') return false;
+    }
     return true;
   }
 
   #duplicate(sequence: number, key: string): CoxswainError {
     const place = this.#entries.from(sequence);
     const other = place && decodeKey(place.page.bytes, place.page.startOf(place.slot));
-    const message =
-      `LargeMap: ${titleOf(this.name)} is unique, but the entry ${shownKey(key)} has the same ` +
-      `${this.definition[1].join(' and ')} as the entry ${shownKey(other)}`;
-    return new CoxswainError('ERR_CONDITION', message, { outcome: 'not-applied' });
+    return duplicateError(this.definition, key, other);
   }
 }

@@ -113,6 +113,11 @@ export class MapIndexes {
     for (const index of this.#all) if (follows(index)) index.remove(page, slot);
   }
 
+  /** Warns of entries that an index has left out by mistake. */
+  reportSkipped(): void {
+    for (const { skipped } of this.#all) skipped.report();
+  }
+
   clear(): void {
     for (const index of this.#all) {
       index.builtPages = undefined;
@@ -128,6 +133,7 @@ export class MapIndexes {
       this.drop(index.name);
       throw error;
     }
+    index.skipped.report();
     return index.builtPages === undefined;
   }
 

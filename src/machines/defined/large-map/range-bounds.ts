@@ -1,6 +1,4 @@
-// Turns the options of `range` into two bounds for the records of an index, and a record into a
-// cursor.
-import { createHash } from 'node:crypto';
+// Turns the options of `range` into two bounds for the records of an index.
 import {
   ANYTHING,
   BOOLEAN,
@@ -10,15 +8,19 @@ import {
   type Rules,
   TEXT,
   wholeNumber,
-  wrongArgument,
 } from '../../../lib/check-arguments.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
-import { type IndexDefinition, titleOf } from './index-options.ts';
-import { type IndexValue, isIndexValue, SortKey } from './sort-key.ts';
+import type { EntryStore } from './entry-store.ts';
+import { type IndexDefinition, titleOf, titleOfField } from './index-options.ts';
+import { indexScope } from './index-scope.ts';
+import type { MapIndex } from './map-index.ts';
+import { boundOfCursor } from './range-cursor.ts';
+import { type IndexValue, isIndexValue, SortKey, sortTypeOf } from './sort-key.ts';
 
 /**
  * The entries that `LargeMap.range` reads. `prefix` and the bounds apply to the first field of the
- * index that `equals` leaves open. If there is none, or no index, they apply to the key.
+ * index that `equals` leaves open. If there is none, or no index, they apply to the key. A bound
+ * matches only values of its own type.
  *
  * @category Defined machines
  */
@@ -72,7 +74,6 @@ const RULES: Rules = {
   reverse: BOOLEAN,
   limit: wholeNumber(0),
 };
-const CURSOR = /^[\w-]{8}\.[\w-]*$/;
 const KEY = /* @__PURE__ */ new SortKey();
 
 /** Throws ERR_INVALID_OPTION. */
@@ -81,7 +82,8 @@ export function checkRange(options: RangeOptions): void {
 }
 
 /** Throws ERR_INVALID_OPTION. */
-export function boundsOf(definition: IndexDefinition, options: RangeOptions): RangeBounds {
+export function boundsOf(store: EntryStore, index: MapIndex, options: RangeOptions): RangeBounds {
+  const { definition } = index;
   const { after, cursor, prefix, reverse } = options;
   const fixed = fixedValues(definition, options);
   const isByKey = fixed.length === definition[1].length;
@@ -107,6 +109,15 @@ export function boundsOf(definition: IndexDefinition, options: RangeOptions): Ra
     if (bound === 'gt' || bound === 'lte') key.beyond();
     (bound === 'gt' || bound === 'gte' ? from : before)(key);
   }
+  const sample = isByKey ? undefined : (options.gt ?? options.gte ?? options.lt ?? options.lte);
+  if (sample !== undefined) {
+    const isTyped = indexScope()?.supports('typedBounds') !== false;
+    if (isTyped) {
+      checkBounds(options, sample);
+      from(begin().startOfType(sample));
+      before(begin().endOfType(sample));
+    } else warnOfLooseBounds(index, { lower, upper }, begin, sample);
+  }
   if (after !== undefined) {
     if (!isByKey) {
       const why = `after is a key, but ${titleOf(definition[0])} has another order here`;
@@ -114,29 +125,49 @@ export function boundsOf(definition: IndexDefinition, options: RangeOptions): Ra
     }
     resume(begin().value(after));
   }
-  const position = cursor === undefined ? undefined : positionOf(definition, cursor);
-  if (position !== undefined && position.length > 0) resume(KEY.reset().raw(position));
+  const isReverse = reverse === true;
+  const resumed = cursor === undefined ? undefined : boundOfCursor(store, index, cursor, isReverse);
+  if (resumed !== undefined) (isReverse ? before : from)(KEY.reset().raw(resumed));
   return { lower, upper };
 }
 
-/** `position` is a record without its sequence number, which differs between members. */
-export function cursorOf(definition: IndexDefinition, position: Buffer): string {
-  return `${markOf(definition)}.${position.toString('base64url')}`;
+/** Throws ERR_INVALID_OPTION unless each bound is valid, and has the type of `sample`. */
+function checkBounds(options: RangeOptions, sample: IndexValue): void {
+  for (const name of [...BOUNDS, 'prefix'] as const) {
+    const value = options[name];
+    if (value === undefined) continue;
+    const type = sortTypeOf(value);
+    if (isInvalid(value)) {
+      const what = type === 'Date' ? 'an invalid Date' : 'NaN';
+      throw invalidArgument(`${CALL}: ${name} is ${what}; check the input from which it was made`);
+    }
+    if (type === sortTypeOf(sample)) continue;
+    const why = `${name} is a ${type}, but another bound is a ${sortTypeOf(sample)}`;
+    throw invalidArgument(`${CALL}: ${why}; give all bounds the type of the field`);
+  }
 }
 
-function positionOf(definition: IndexDefinition, cursor: string): Buffer {
-  if (!CURSOR.test(cursor)) throw wrongArgument(`${CALL}: cursor`, cursor, 'the cursor of a range');
-  const [mark, position = ''] = cursor.split('.');
-  if (mark === markOf(definition)) return Buffer.from(position, 'base64url');
-  const message = `the cursor is from another index, and not from ${titleOf(definition[0])}`;
-  throw invalidArgument(`${CALL}: ${message}`);
+/** Under the first rule, a range goes on into the values of other types, and NaN is a bound. */
+function warnOfLooseBounds(
+  { name, tree }: MapIndex,
+  { lower, upper }: RangeBounds,
+  begin: () => SortKey,
+  sample: IndexValue,
+): void {
+  const holds = (start: Buffer, end: Buffer) => (tree.firstFrom(start)?.compare(end) ?? 0) < 0;
+  const isLoose =
+    isInvalid(sample) ||
+    holds(lower, begin().startOfType(sample).copy()) ||
+    holds(begin().endOfType(sample).copy(), upper);
+  if (!isLoose) return;
+  const message =
+    `${CALL}: a bound for ${titleOf(name)} is invalid, or has another type than some indexed ` +
+    'values, so the range may match entries that it should not. Check and convert the bound first';
+  indexScope()?.warn(`bounds ${name}`, message);
 }
 
-function markOf([name, fields]: IndexDefinition): string {
-  return createHash('sha256')
-    .update(JSON.stringify([name, fields]))
-    .digest('base64url')
-    .slice(0, 8);
+function isInvalid(value: IndexValue): boolean {
+  return Number.isNaN(typeof value === 'object' ? Date.prototype.getTime.call(value) : value);
 }
 
 function fixedValues(
@@ -148,7 +179,7 @@ function fixedValues(
   if (name === null) throw invalidArgument(`${CALL}: equals needs an index; get finds a key`);
   const values: unknown[] = Array.isArray(options.equals) ? [...options.equals] : [options.equals];
   if (values.length === 0 || values.length > fields.length) {
-    const has = `${titleOf(name)} has the fields ${fields.join(', ')}`;
+    const has = `${titleOf(name)} has the fields ${fields.map(titleOfField).join(', ')}`;
     throw invalidArgument(`${CALL}: equals has ${values.length} values, but ${has}`);
   }
   for (const value of values) checkArgument(`${CALL}: equals`, value, VALUE);

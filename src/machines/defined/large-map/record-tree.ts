@@ -1,6 +1,7 @@
 // A sorted set of byte strings outside the heap: a B+ tree of two levels. A leaf holds its records
 // in order and without gaps, so a search reads a few lines of memory, and an insertion moves at
-// most a few KiB.
+// most a few KiB. Leaves of long records are larger: a split shifts the list of all leaves, so one
+// leaf for each record would take quadratic time.
 //
 // The tree of the keys (`src/kv/state/rows/sorted-index.ts`) holds ids, and reads a row for each
 // comparison. Here that would mean finding a page and a field in it, twenty times for each `set`.
@@ -8,7 +9,10 @@ import { compareBytes } from './sort-key.ts';
 
 const LEAF_RECORDS = 96;
 const LEAF_BYTES = 3072;
-/** What V8 needs for the objects of a leaf, with its separator. */
+/** A leaf with fewer records than this may grow to `LONG_LEAF_BYTES`. */
+const LONG_LEAF_RECORDS = 48;
+const LONG_LEAF_BYTES = 128 * 1024;
+/** What V8 needs for the objects of a leaf, without the characters of its separator. */
 const LEAF_HEAP_BYTES = 450;
 
 /** A record, or the place between two records. It is valid until the tree changes. */
@@ -35,6 +39,11 @@ export class RecordLeaf {
     return this.starts[slot] as number;
   }
 
+  /** The bytes are valid until the tree changes. */
+  recordAt(slot: number): Buffer {
+    return this.bytes.subarray(this.startOf(slot), this.startOf(slot + 1));
+  }
+
   /** Returns the first slot whose record is not less than these bytes; or `count`. */
   slotOf(key: Uint8Array, length: number): number {
     const { bytes, starts } = this;
@@ -53,7 +62,7 @@ export class RecordLeaf {
     const { starts } = this;
     const start = this.startOf(slot);
     const needed = this.length + length;
-    if (needed > this.bytes.length) this.resize(Math.max(needed, Math.min(2 * needed, LEAF_BYTES)));
+    if (needed > this.bytes.length) this.resize(capacityFor(needed));
     const { bytes } = this;
     if (slot < this.count) bytes.copyWithin(start + length, start, this.length);
     for (let at = 0; at < length; at++) bytes[start + at] = record[at] as number;
@@ -95,10 +104,11 @@ export class RecordTree {
   version = 0;
   /** For each leaf but the first: its records are not less than this, and earlier ones are. */
   #separators: string[] = [];
+  #separatorBytes = 0;
   #capacity = 0;
 
   get heapBytes(): number {
-    return LEAF_HEAP_BYTES * this.leaves.length;
+    return LEAF_HEAP_BYTES * this.leaves.length + this.#separatorBytes;
   }
 
   get externalBytes(): number {
@@ -111,6 +121,12 @@ export class RecordTree {
     const found = this.leaves[leaf];
     const slot = found?.slotOf(key, length) ?? 0;
     return slot === found?.count ? { leaf: leaf + 1, slot: 0 } : { leaf, slot };
+  }
+
+  /** Returns the first record that is not less than these bytes. */
+  firstFrom(key: Uint8Array): Buffer | undefined {
+    const { leaf, slot } = this.seek(key, key.length);
+    return this.leaves[leaf]?.recordAt(slot);
   }
 
   /** Moves to the next record, or to the previous one. Beyond either end, there is no leaf. */
@@ -131,9 +147,9 @@ export class RecordTree {
     const leaf = this.leaves[at] as RecordLeaf;
     const slot = leaf.slotOf(record, length);
     this.#capacity -= leaf.bytes.length;
-    const isFull = leaf.count === LEAF_RECORDS || leaf.length + length > LEAF_BYTES;
-    if (!isFull || leaf.count === 0) leaf.insert(slot, record, length);
-    else {
+    if (leaf.count === 0 || fitsInLeaf(leaf.count + 1, leaf.length + length)) {
+      leaf.insert(slot, record, length);
+    } else {
       // Records that come in ascending order leave full leaves behind.
       const isLast = slot === leaf.count && at === this.leaves.length - 1;
       const half = isLast || leaf.count === 1 ? slot : leaf.count >>> 1;
@@ -157,8 +173,7 @@ export class RecordTree {
     const before = this.leaves[at - 1];
     const isMerged =
       before !== undefined &&
-      before.count + leaf.count <= LEAF_RECORDS / 2 &&
-      before.length + leaf.length <= LEAF_BYTES / 2;
+      fitsInLeaf(2 * (before.count + leaf.count), 2 * (before.length + leaf.length));
     const kept = isMerged ? before : leaf;
     this.#capacity -= kept.bytes.length;
     if (isMerged) before.take(leaf, 0);
@@ -171,18 +186,20 @@ export class RecordTree {
     this.version++;
     this.leaves = [];
     this.#separators = [];
+    this.#separatorBytes = 0;
     this.#capacity = 0;
   }
 
   #addLeaf(at: number, leaf: RecordLeaf, separator: string): void {
     this.leaves.splice(at, 0, leaf);
     this.#separators.splice(at, 0, separator);
+    this.#separatorBytes += separator.length;
     this.#capacity += leaf.bytes.length;
   }
 
   #removeLeaf(at: number): void {
     this.#capacity -= (this.leaves.splice(at, 1)[0] as RecordLeaf).bytes.length;
-    this.#separators.splice(at, 1);
+    this.#separatorBytes -= (this.#separators.splice(at, 1)[0] as string).length;
   }
 
   /** The last leaf whose separator is not above these bytes, or the first one. */
@@ -196,6 +213,17 @@ export class RecordTree {
     }
     return low - 1;
   }
+}
+
+function fitsInLeaf(count: number, bytes: number): boolean {
+  return (
+    count <= LEAF_RECORDS && bytes <= (count <= LONG_LEAF_RECORDS ? LONG_LEAF_BYTES : LEAF_BYTES)
+  );
+}
+
+function capacityFor(bytes: number): number {
+  if (bytes <= LEAF_BYTES) return Math.min(2 * bytes, LEAF_BYTES);
+  return Math.max(bytes, Math.min(Math.ceil(1.25 * bytes), LONG_LEAF_BYTES));
 }
 
 function isAbove(separator: string, key: Uint8Array, length: number): boolean {

@@ -13,6 +13,8 @@ import { isDate } from 'node:util/types';
  */
 export type IndexValue = string | number | bigint | boolean | Date;
 
+type SortTypeName = 'boolean' | 'number' | 'bigint' | 'Date' | 'string';
+
 const FALSE = 1;
 const TRUE = 2;
 const NUMBER = 3;
@@ -20,6 +22,14 @@ const NEGATIVE_BIGINT = 4;
 const BIGINT = 5;
 const DATE = 6;
 const STRING = 7;
+/** The first and the last tag of each type. */
+const TAGS: Readonly<Record<SortTypeName, readonly [number, number]>> = {
+  boolean: [FALSE, TRUE],
+  number: [NUMBER, NUMBER],
+  bigint: [NEGATIVE_BIGINT, BIGINT],
+  Date: [DATE, DATE],
+  string: [STRING, STRING],
+};
 const END_OF_STRING = 0;
 const BEYOND = 0xff;
 const FIRST_BYTES = 256;
@@ -31,6 +41,10 @@ export function isIndexValue(value: unknown): value is IndexValue {
   const type = typeof value;
   const isPrimitive = type === 'string' || type === 'number' || type === 'bigint';
   return isPrimitive || type === 'boolean' || isDate(value);
+}
+
+export function sortTypeOf(value: IndexValue): SortTypeName {
+  return typeof value === 'object' ? 'Date' : (typeof value as SortTypeName);
 }
 
 export class SortKey {
@@ -57,6 +71,16 @@ export class SortKey {
     if (typeof value === 'boolean') return this.#byte(value ? TRUE : FALSE);
     if (typeof value === 'bigint') return this.#bigint(value);
     return this.#double(DATE, Date.prototype.getTime.call(value));
+  }
+
+  /** Writes a byte that sorts before all values of this value's type, and after earlier types. */
+  startOfType(value: IndexValue): this {
+    return this.#byte(TAGS[sortTypeOf(value)][0]);
+  }
+
+  /** Writes a byte that sorts after all values of this value's type, and before later types. */
+  endOfType(value: IndexValue): this {
+    return this.#byte(TAGS[sortTypeOf(value)][1] + 1);
   }
 
   /** Writes the start of every string that begins with `text`. It sorts by UTF-16 code units. */

@@ -1,7 +1,8 @@
 import assert from 'node:assert';
-import { LargeMap } from 'coxswain';
-import { expect, test } from 'vitest';
+import { LargeMap, MachineError } from 'coxswain';
+import { expect, test, vi } from 'vitest';
 import type { Untyped } from '../../../support/defined/bank.ts';
+import { recordingScope } from '../../../support/defined/index-scopes.ts';
 
 function bookings(): Untyped {
   const indexes = { email: 'email', seat: { fields: ['show', 'seat'], unique: true } };
@@ -114,8 +115,78 @@ test.each<[string, (map: Untyped) => unknown]>([
   ['the index "email" exists with other options', (m) => m.addIndex('email', 'show')],
   ['the index "x" is a function', (m) => m.addIndex('x', (it) => it.email)],
   ['the index "x": fields is a list', (m) => m.addIndex('x', { fields: [] })],
+  ['the index "x": fields is a list', (m) => m.addIndex('x', [[]])],
+  ['the index "x": fields is a list', (m) => m.addIndex('x', [['a', 0]])],
+  ['the index "x": fields is a list', (m) => m.addIndex('x', ['a', ['a']])],
   ["there is no option 'uniqe'", (m) => m.addIndex('x', { fields: ['a'], uniqe: true })],
   ["there is no option 'index'", () => new LargeMap([], { index: {} } as Untyped)],
 ])('a LargeMap refuses bad input with: %s', (words, misuse) => {
   expect(() => misuse(bookings())).toThrow(refusal('ERR_INVALID_OPTION', words));
 });
+
+test('a list of fields is the same index as { fields }', () => {
+  const withIndex = (both: Untyped) => new LargeMap<Untyped>([], { indexes: { both } });
+  assert.deepStrictEqual(withIndex(['show', ['seat']]), withIndex({ fields: ['show', 'seat'] }));
+});
+
+test.each([
+  [['a', 'b'], 'is a list; accepted: the name of a field, or { fields, unique }'],
+  [{ fields: [['a', 'b']] }, 'accepted: a list with the names of one or more different fields'],
+])('an old entry refuses the index %j as it did before', (index, words) => {
+  const [map, { run, warnings }] = [bookings(), recordingScope(11)];
+  expect(() => run(() => map.addIndex('x', index))).toThrow(refusal('ERR_INVALID_OPTION', words));
+  expect(warnings).toEqual([expect.stringContaining('needs version 12')]);
+});
+
+test('a list of names indexes a nested field, and a name with a dot a top-level field', () => {
+  const indexes = { nested: { fields: [['home', 'city']], unique: true }, flat: 'home.city' };
+  const map = new LargeMap<Untyped>([], { indexes });
+  const { run, warnings } = recordingScope(12);
+  const shared = { city: 'Chur' };
+  run(() => map.set('a', { 'home.city': 'Bern' }).set('b', { home: null }).set('x', {}));
+  expect(warnings).toEqual([]);
+  run(() => map.set('c', { home: { city: 'Bern' } }).set('d', { work: shared, home: shared }));
+  expect(warnings).toEqual([
+    expect.stringMatching(/"flat" leaves out .*"c".*\[\["home","city"\]\]/),
+  ]);
+  expect(['nested', 'flat'].map((index) => keysOf(map.range({ index })))).toEqual(['cd', 'a']);
+  expect(() => map.set('e', { home: shared })).toThrow('has the same home.city as the entry "d"');
+});
+
+test.each([[['a']], [Buffer.of(1)], [{}], [new Set()]])(
+  'an index warns once that it skips %o',
+  (seat) => {
+    const [map, { run, warnings }] = [bookings(), recordingScope(12)];
+    run(() => map.set('x', { show: 1, seat: null }).set('a', { show: 1, seat }).set('y', { seat }));
+    const words = /"seat" leaves out the entry "a" and does not check it for duplicates/;
+    expect(warnings).toEqual([expect.stringMatching(words)]);
+  },
+);
+
+test('outside a machine, the process is warned of a skipped value', () => {
+  const emit = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  bookings().set('x', { email: ['ann'] });
+  expect(emit.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining('field email')]);
+  emit.mockRestore();
+});
+
+test.each(['email', 'a "b"\\\n\u202e\u0085', 'n'.repeat(60)])(
+  'a duplicate names the index %j, also for the caller of its command',
+  (name) => {
+    const map = new LargeMap<Untyped>([], { indexes: { [name]: { fields: ['n'], unique: true } } });
+    const errorUnder = (version: number): Untyped => {
+      try {
+        return recordingScope(version).run(() => map.set('a', { n: 1 }).set('b', { n: 1 }));
+      } catch (error) {
+        return error;
+      }
+    };
+    const received = ({ code, message }: Untyped) => new MachineError('Error', message, code);
+    expect([errorUnder(12).uniqueIndex, received(errorUnder(12)).uniqueIndex]).toEqual([
+      name,
+      name,
+    ]);
+    expect(received(errorUnder(11)).uniqueIndex).toBe(name.slice(0, 40));
+    expect(received({ ...errorUnder(12), message: 'sold out' })).not.toHaveProperty('uniqueIndex');
+  },
+);

@@ -1,0 +1,82 @@
+// Warns when an index leaves out an entry that its author probably expects in it. An entry whose
+// field is missing or null is left out on purpose.
+import { shownKey } from '../../../encoding/msgpackr/index.ts';
+import { HostMistakes, silentLogger } from '../../../host/index.ts';
+import { decodeKey } from './entry-codec.ts';
+import { type FieldName, namesOf, writeField } from './field-reader.ts';
+import { type IndexDefinition, type IndexedField, titleOf, titleOfField } from './index-options.ts';
+import { indexScope } from './index-scope.ts';
+import { SortKey } from './sort-key.ts';
+
+interface WatchedField {
+  readonly field: IndexedField;
+  readonly names: readonly FieldName[];
+  /** For a top-level name with dots: the nested field that it looks like. */
+  readonly lookalike: readonly FieldName[] | undefined;
+}
+
+const SCRATCH = /* @__PURE__ */ new SortKey();
+/** Outside a machine there is no logger, so the warning goes to the process. */
+const OUTSIDE = /* @__PURE__ */ new HostMistakes(silentLogger);
+
+export class SkippedEntries {
+  readonly #definition: IndexDefinition;
+  /** Empty once a mistake was found, so that later entries cost nothing. */
+  #watched: readonly WatchedField[] | undefined;
+  #warning: string | undefined;
+
+  constructor(definition: IndexDefinition) {
+    this.#definition = definition;
+  }
+
+  /** Looks at an entry that the index has left out. */
+  note(entry: Buffer, start: number): void {
+    const [name, fields, isUnique] = this.#definition;
+    this.#watched ??= fields.map(watch);
+    for (const field of this.#watched) {
+      const mistake = mistakeIn(entry, start, field);
+      if (mistake === undefined) continue;
+      const effect = isUnique ? ' and does not check it for duplicates' : '';
+      const key = shownKey(decodeKey(entry, start));
+      this.#warning = `LargeMap: ${titleOf(name)} leaves out the entry ${key}${effect}, ${mistake}`;
+      this.#watched = [];
+      return;
+    }
+  }
+
+  /** Logs the mistake, if one was found. After a restore, the next write logs it. */
+  report(): void {
+    if (this.#warning === undefined) return;
+    (indexScope() ?? OUTSIDE).warn(`skipped ${JSON.stringify(this.#definition)}`, this.#warning);
+    this.#warning = undefined;
+  }
+}
+
+function watch(field: IndexedField): WatchedField {
+  const hasDots = typeof field === 'string' && field.includes('.');
+  return {
+    field,
+    names: namesOf(field),
+    lookalike: hasDots ? namesOf(field.split('.')) : undefined,
+  };
+}
+
+function mistakeIn(
+  entry: Buffer,
+  start: number,
+  { field, lookalike, names }: WatchedField,
+): string | undefined {
+  const read = (path: readonly FieldName[]) => writeField(SCRATCH.reset(), entry, start, path);
+  const result = read(names);
+  if (result === 'unordered') {
+    return (
+      `because its field ${titleOfField(field)} holds a list, bytes or another object without an ` +
+      'order. Index a string, number, bigint, boolean or Date instead'
+    );
+  }
+  if (result === 'written' || lookalike === undefined || read(lookalike) === 'missing') return;
+  return (
+    `because ${shownKey(field)} names a top-level field with a dot. For the nested field, ` +
+    `replace the index by one with fields: ${JSON.stringify([lookalike.map(({ text }) => text)])}`
+  );
+}
