@@ -25,8 +25,9 @@ const LAPSED: MessageError = {
 export function endAttempt(step: OutboxStep, consumer: string, end: AttemptEnd): void {
   const [sentNumber, attempt, how, value, id] = end;
   const { entry, isRevised, store } = step;
-  // After a repair or a restore, the number may belong to another message.
-  const message = isRevised && typeof id === 'string' ? store.find(id) : store.get(sentNumber);
+  // The number is the quicker way, but after a repair or a restore it may be another message's.
+  let message = store.get(sentNumber);
+  if (isRevised && typeof id === 'string' && message?.id !== id) message = store.find(id);
   if (message?.consumer !== consumer || message.attempts !== attempt) return;
   const { number } = message;
   if (message.isCancelled) return remove(step, number);
