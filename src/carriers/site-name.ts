@@ -1,6 +1,6 @@
 // Validates site names, which carriers use without an epoch.
 import { invalidOption } from '../host/index.ts';
-import { isSiteId } from '../versions/index.ts';
+import { isSiteId } from '../versions/internal.ts';
 
 export function isSite(name: string): boolean {
   // Neither a header nor a frame can hold half of a surrogate pair.

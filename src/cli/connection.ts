@@ -2,7 +2,7 @@
 
 import { CommandUsageError, type Flags, type Invocation } from '../argument-parser/index.ts';
 import type { ClusterClient } from '../client/index.ts';
-import { readVariables } from '../cluster/index.ts';
+import { readVariables } from '../cluster/internal.ts';
 import { checkAuthorities, checkToken, parseHttpUrl } from '../http/common/index.ts';
 
 export const DEFAULT_HTTP = '127.0.0.1:7480';

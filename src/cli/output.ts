@@ -4,7 +4,7 @@
 import { isUtf8 } from 'node:buffer';
 import { jsonLine } from '../argument-parser/index.ts';
 import { printable } from '../errors.ts';
-import { versionJson } from '../http/index.ts';
+import { versionJson } from '../http/internal.ts';
 import { textStart } from '../lib/clip.ts';
 import type { Version } from '../versions/index.ts';
 

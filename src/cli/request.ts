@@ -1,7 +1,7 @@
 // Requests the paths under /v1 for operators, from the first member that can answer.
 import type { IncomingMessage } from 'node:http';
 import type { Invocation } from '../argument-parser/index.ts';
-import { callsUrlOf, MemberEndpoint, type PathRequest } from '../client/index.ts';
+import { callsUrlOf, MemberEndpoint, type PathRequest } from '../client/internal.ts';
 import { CoxswainError } from '../errors.ts';
 import { parseHttpUrl, readStream } from '../http/common/index.ts';
 import { CALLS_TYPE, decodeError, decodeResponse, encodeValue } from '../http/protocol/index.ts';

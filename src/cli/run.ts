@@ -107,7 +107,7 @@ export async function runCli(args: readonly string[], terminal: Terminal): Promi
   const asksForHelp = /^(help|--help|-h)$/.test(args[0] ?? '');
   if (!OFFLINE.includes(args[asksForHelp ? 1 : 0] ?? ''))
     return runProgram(PROGRAM, args, terminal);
-  const { runCommandLine } = await import('../maintenance/index.ts');
+  const { runCommandLine } = await import('../maintenance/internal.ts');
   return runCommandLine(args, terminal.print, terminal.complain);
 }
 

@@ -12,7 +12,7 @@ import {
   type ScanChannel,
 } from '../http/protocol/index.ts';
 import type { KvAnswer, KvCommand, KvQuery, KvResult, WatchedMachine } from '../kv/index.ts';
-import { WriteBatcher } from '../kv/index.ts';
+import { WriteBatcher } from '../kv/internal.ts';
 import { ANYTHING, checkOptions, type Rules, WAIT } from '../lib/check-arguments.ts';
 import { wasClosed } from '../lib/error-helpers.ts';
 import { retryDelayMs } from '../lib/retry-delay.ts';

@@ -14,11 +14,22 @@
  *
  * @module coxswain/client
  */
-/** @internal */
-export { ClientSession, laneOf, type NumberedCall, rewind } from './client-session.ts';
-export { type ClusterClient, connect, createClient, type RemoteFeed } from './connect.ts';
-/** @internal */
-export { MemberEndpoint, type PathRequest } from './endpoint.ts';
+export { type ClusterClient, connect, type RemoteFeed } from './connect.ts';
+/**
+ * @deprecated These names are not part of the API. They stay because a release has exported them.
+ * @internal
+ */
+export {
+  /** @deprecated */ type CallsEndpoint,
+  /** @deprecated */ ClientSession,
+  /** @deprecated */ type ClientWiring,
+  /** @deprecated */ callsUrlOf,
+  /** @deprecated */ createClient,
+  /** @deprecated */ laneOf,
+  /** @deprecated */ MemberEndpoint,
+  /** @deprecated */ type NumberedCall,
+  /** @deprecated */ type PathRequest,
+  /** @deprecated */ type Posted,
+  /** @deprecated */ rewind,
+} from './internal.ts';
 export type { ConnectOptions } from './options.ts';
-/** @internal */
-export { type CallsEndpoint, type ClientWiring, callsUrlOf, type Posted } from './options.ts';

@@ -14,15 +14,8 @@ import {
   type PollItem,
   RETURNED,
 } from '../http/protocol/index.ts';
-import {
-  type ClosingListener,
-  ClosingListeners,
-  GrantWaiters,
-  type GrantWake,
-  type Transaction,
-  type Wake,
-  type WatchedNames,
-} from '../kv/index.ts';
+import type { ClosingListener, GrantWake, Transaction, Wake, WatchedNames } from '../kv/index.ts';
+import { ClosingListeners, GrantWaiters } from '../kv/internal.ts';
 import { retryDelayMs } from '../lib/retry-delay.ts';
 import { errorIn, replyIn } from './call-batcher.ts';
 import { type ChangeWindow, ChangeWindows, idOf } from './change-windows.ts';

@@ -3,7 +3,8 @@ import type { WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { SCHEMA, withDeadline } from '../host/index.ts';
 import { type JobStatus, listJobs } from '../job-status/index.ts';
-import { type KvClient, listNamespaces } from '../kv/index.ts';
+import type { KvClient } from '../kv/index.ts';
+import { listNamespaces } from '../kv/internal.ts';
 import {
   ANYTHING,
   checkArgument,

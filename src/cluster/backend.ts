@@ -1,7 +1,7 @@
 // What a `Cluster` stands on. Keys, locks, services, jobs and custom machines need only a proposer
 // and a feed of changes, so they do not know whether a node runs in this process.
 import type { Clock, Logger, WaitOptions } from '../contracts/index.ts';
-import type { ScanChannel } from '../http/index.ts';
+import type { ScanChannel } from '../http/internal.ts';
 import type { KvProposer, WatchedMachine } from '../kv/index.ts';
 import type { GrantFeed } from '../services/index.ts';
 import type { ClusterProposer } from './machines/commands.ts';

@@ -2,12 +2,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { NodeHandler } from '../carriers/index.ts';
 import { isLocalRequest, originForm } from '../http/common/index.ts';
-import {
-  type ApiHandler,
-  type Authenticator,
-  refuseUnready,
-  refuseUnreadyUpgrade,
-} from '../http/index.ts';
+import type { ApiHandler } from '../http/index.ts';
+import { type Authenticator, refuseUnready, refuseUnreadyUpgrade } from '../http/internal.ts';
 import {
   type Authorize,
   createInspector,
@@ -16,11 +12,11 @@ import {
 } from '../inspector/index.ts';
 import {
   type MetricSource,
-  machineMetrics,
   nodeMetrics,
   prometheusText,
   prometheusType,
 } from '../monitor/index.ts';
+import { machineMetrics } from '../monitor/internal.ts';
 import type { MemberNode } from './member/member-proposer.ts';
 import type { Sites } from './member/sites.ts';
 

@@ -17,8 +17,6 @@
 
 export type { JobRun, JobStatus } from '../job-status/index.ts';
 export type { DeadMessage, DeadMessages, OutboxMessages } from '../machines/defined/index.ts';
-/** @internal */
-export { memberCluster, workerCluster } from './assemble.ts';
 export type { Cluster, KeysOptions, KeysSchemaOptions } from './cluster.ts';
 export type { LiveKeys, LiveOptions, LiveSchemaOptions, LiveState } from './data/live-keys.ts';
 export type {
@@ -26,15 +24,25 @@ export type {
   InputOfMachine,
   MachineFactory,
 } from './hand-written/machine-factory.ts';
+/**
+ * @deprecated These names are not part of the API. They stay because a release has exported them.
+ * @internal
+ */
+export {
+  /** @deprecated */ checkClusterOptions,
+  /** @deprecated */ checkWorkerOptions,
+  /** @deprecated */ MemberBackend,
+  /** @deprecated */ type MemberHost,
+  /** @deprecated */ memberCluster,
+  /** @deprecated */ readVariables,
+  /** @deprecated */ type SideFiles,
+  /** @deprecated */ stderrLogger,
+  /** @deprecated */ WorkerBackend,
+  /** @deprecated */ workerCluster,
+} from './internal.ts';
 export type { JobWork } from './jobs/job.ts';
 export type { EveryOptions, JobHandle } from './jobs/jobs.ts';
-/** @internal */
-export { MemberBackend } from './member/member-backend.ts';
-/** @internal */
-export type { MemberHost } from './member/member-host.ts';
 export { openCluster } from './open-cluster.ts';
-/** @internal */
-export { checkClusterOptions, checkWorkerOptions } from './options/check-options.ts';
 export type {
   ClusterBackups,
   ClusterNodeOptions,
@@ -43,9 +51,6 @@ export type {
   OwnMachines,
   ServerCertificate,
 } from './options/options.ts';
-/** @internal */
-export { stderrLogger } from './options/stderr-logger.ts';
-export { readVariables } from './options/variables.ts';
 export type {
   ConsumeHandler,
   ConsumeOptions,
@@ -56,12 +61,8 @@ export type {
 } from './outbox/consume-options.ts';
 export { outboxOf } from './outbox/outbox-of.ts';
 export type { ScannedField, ScannedValue, StateOfMachine } from './scans/read-scan.ts';
-/** @internal */
-export type { SideFiles } from './side-files.ts';
 export type {
   KeyTransaction,
   TransactionOptions,
   TransactionWork,
 } from './transactions/transaction.ts';
-/** @internal */
-export { WorkerBackend } from './worker/worker-backend.ts';

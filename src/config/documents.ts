@@ -3,7 +3,7 @@
 //
 // Spring also takes the active profiles from the file. An import never does, because the file's
 // default is usually the developer's profile, and not the one that the cluster is meant for.
-import { MAX_KEY_BYTES } from '../kv/index.ts';
+import { MAX_KEY_BYTES } from '../kv/internal.ts';
 import { matches, profilesIn } from './profile-expression.ts';
 import type { Steps } from './slices.ts';
 import { type FileDocument, LineError, quoted, type Tree } from './tree.ts';

@@ -4,7 +4,7 @@
 // express what that rule cannot: `{ $value }` is one JSON value, and `{ $text, $type }` and
 // `{ $base64, $type }` are contents of any type, byte for byte.
 import { isUtf8 } from 'node:buffer';
-import { MAX_KEY_BYTES } from '../kv/index.ts';
+import { MAX_KEY_BYTES } from '../kv/internal.ts';
 import { encodeUtf8 } from '../lib/encodings.ts';
 import type { JsonValue } from '../versions/index.ts';
 import type { HeapGuard } from './heap-guard.ts';

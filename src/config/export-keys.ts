@@ -1,6 +1,6 @@
 // Writes the keys of a namespace as the text of a configuration file.
 import { isAscii } from 'node:buffer';
-import { storedRevision } from '../kv/index.ts';
+import { storedRevision } from '../kv/internal.ts';
 import { BOOLEAN, FUNCTION, wholeNumber } from '../lib/check-arguments.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 import type { JsonValue } from '../versions/index.ts';

@@ -5,7 +5,7 @@
 // garbage, which only a collection tells from data, so one is forced before anything is refused.
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { readMemoryLimits } from '../kv/index.ts';
+import { readMemoryLimits } from '../kv/internal.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 
 /** Shares of the heap's limit. The gap between them keeps collections rare. */

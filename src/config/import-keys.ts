@@ -1,15 +1,13 @@
 // Imports a configuration file: validates all of it, compares it with the stored keys, and writes
 // the difference in as few transactions as possible.
+import { proposeWrites, type RetentionShortage, type Write } from '../kv/index.ts';
 import {
   bytesOfWrite,
   fitsTransaction,
-  proposeWrites,
-  type RetentionShortage,
   requireRoom,
   seriesError,
   undoShortages,
-  type Write,
-} from '../kv/index.ts';
+} from '../kv/internal.ts';
 import { BOOLEAN, FUNCTION, type Rules, TEXT } from '../lib/check-arguments.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 import { JSON_TYPE } from './entries.ts';

@@ -1,6 +1,7 @@
 // Reads a whole file into writes, and validates each before any is sent.
 import { createReadStream } from 'node:fs';
-import { checkCommand, type Write } from '../kv/index.ts';
+import type { Write } from '../kv/index.ts';
+import { checkCommand } from '../kv/internal.ts';
 import { BOOLEAN, FUNCTION, type Rules, wholeNumber } from '../lib/check-arguments.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 import { decodeLatin1, decodeText } from './decode-text.ts';

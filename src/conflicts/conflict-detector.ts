@@ -3,11 +3,11 @@ import { checkOptions, FUNCTION, oneOf } from '../lib/check-arguments.ts';
 import {
   compareStamps,
   compareVersions,
-  dotText,
   type Order,
   type Stamp,
   type Version,
 } from '../versions/index.ts';
+import { dotText } from '../versions/internal.ts';
 import type { Conflict, ConflictType } from './conflict.ts';
 import { sideOfKnown } from './side-of-known.ts';
 

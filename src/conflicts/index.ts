@@ -13,22 +13,38 @@
  * @module coxswain/conflicts
  */
 
-export { checkResolver } from './check-resolver.ts';
 export type { Conflict, ConflictType } from './conflict.ts';
-export { ConflictDetector, type ConflictDetectorOptions, idOf } from './conflict-detector.ts';
+export { ConflictDetector, type ConflictDetectorOptions } from './conflict-detector.ts';
 export { type Decision, decide } from './decide.ts';
-export { isEqual } from './json.ts';
-export { deriveMarks, follows, type MarksHistory, mayHaveFields } from './marks/derive-marks.ts';
-export { droppedFields, mayDropFields } from './marks/dropped-fields.ts';
-export type { MarkedObject } from './marks/field-marks.ts';
+/**
+ * @deprecated These names are not part of the API. They stay because a release has exported them.
+ * @internal
+ */
 export {
-  isMarked,
-  type Labels,
-  labelsOfMarks,
-  MAX_MARKS_BYTES,
-  withMarks,
-} from './marks/marks-label.ts';
-export { type Ancestor, mergeByMarks } from './marks/merge-by-marks.ts';
+  /** @deprecated */ type Ancestor,
+  /** @deprecated */ checkResolver,
+  /** @deprecated */ deriveMarks,
+  /** @deprecated */ droppedFields,
+  /** @deprecated */ follows,
+  /** @deprecated */ idOf,
+  /** @deprecated */ isEqual,
+  /** @deprecated */ isMarked,
+  /** @deprecated */ type Labels,
+  /** @deprecated */ labelsOfMarks,
+  /** @deprecated */ MAX_MARKS_BYTES,
+  /** @deprecated */ type MarkedObject,
+  /** @deprecated */ type MarksHistory,
+  /** @deprecated */ mayDropFields,
+  /** @deprecated */ mayHaveFields,
+  /** @deprecated */ mergeByMarks,
+  /** @deprecated */ newerSide,
+  /** @deprecated */ oppositeSignature,
+  /** @deprecated */ otherSide,
+  /** @deprecated */ sideOfEqual,
+  /** @deprecated */ sideOfKnown,
+  /** @deprecated */ signatureOf,
+  /** @deprecated */ withMarks,
+} from './internal.ts';
 export type {
   ConflictResolver,
   DeterministicResolver,
@@ -48,8 +64,5 @@ export { resolvers } from './resolvers/resolvers.ts';
 export { type Route, route } from './resolvers/route.ts';
 export { siteWins } from './resolvers/site-wins.ts';
 export { type ThreeWayJsonOptions, threeWayJson } from './resolvers/three-way-json.ts';
-export { sideOfEqual } from './side-of-equal.ts';
-export { sideOfKnown } from './side-of-known.ts';
-export { newerSide, otherSide, type Side } from './sides.ts';
-export { oppositeSignature, signatureOf } from './signature.ts';
+export type { Side } from './sides.ts';
 export type { ArrayMerge } from './three-way-merge.ts';

@@ -1,6 +1,7 @@
 // Two sites may have resolved the same writes in two ways. Nothing is left to merge then, so one of
 // the two versions is kept, whatever the resolver says. Otherwise the sites would go on forever.
-import { includes, type Labelled, type Version, writesIn } from '../versions/index.ts';
+import type { Version } from '../versions/index.ts';
+import { includes, type Labelled, writesIn } from '../versions/internal.ts';
 import { newerSide, type Side } from './sides.ts';
 
 /**

@@ -1,5 +1,6 @@
 // Orders the two sides of a conflict by age, with the same result at every site.
-import { compareAges, type Version } from '../versions/index.ts';
+import type { Version } from '../versions/index.ts';
+import { compareAges } from '../versions/internal.ts';
 import type { Conflict } from './conflict.ts';
 
 /** One side of a conflict: `source` is the received version, and `target` the local one. */

@@ -10,7 +10,7 @@ import {
   type SessionRecord,
   type Sessions,
   sequenceOfKey,
-} from '../raft/index.ts';
+} from '../raft/internal.ts';
 
 const FORMAT = 1;
 const CHUNK_BYTES = 64 * 1024;

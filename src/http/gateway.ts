@@ -2,14 +2,8 @@
 // query of a defined machine. `key-reader.ts` does the same for the queries of keys.
 import type { Clock, Proposed, ReadOptions, WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import {
-  KV_SINCE,
-  type KvCommand,
-  KvMachine,
-  type KvQuery,
-  type KvResult,
-  untilKeysExpire,
-} from '../kv/index.ts';
+import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '../kv/index.ts';
+import { KV_SINCE, untilKeysExpire } from '../kv/internal.ts';
 import { isPlainObject } from '../lib/check-arguments.ts';
 import {
   DESCRIBE,
@@ -25,7 +19,7 @@ import {
   sinceOfCall,
 } from '../machines/defined/index.ts';
 import { type QueryWait, queryFeedOf } from '../machines/live-queries/index.ts';
-import type { SequenceName } from '../raft/index.ts';
+import type { SequenceName } from '../raft/internal.ts';
 import { grantResult, ownedGrant, requireLease } from './access/lease-owners.ts';
 import {
   checkCommandRights,

@@ -17,28 +17,33 @@
  * @module coxswain/http
  */
 
-export { Authenticator } from './access/authenticator.ts';
-export { type AccessToken, checkTokens, type Right } from './access/tokens.ts';
-export { UpgradableRequest } from './calls/upgradable-request.ts';
+export type { AccessToken, Right } from './access/tokens.ts';
 export type { NodeHandler } from './common/index.ts';
+export { type ApiHandler, createHandler } from './handler.ts';
+/**
+ * @deprecated These names are not part of the API. They stay because a release has exported them.
+ * @internal
+ */
 export {
-  type ApiHandler,
-  createHandler,
-  isApiRequest,
-  refuseRequest,
-  refuseUnready,
-  refuseUnreadyUpgrade,
-} from './handler.ts';
-export type { ApiHandlerOptions, Lineage, ServedNode, SharingParts } from './options.ts';
-export { versionJson } from './paths/contents.ts';
-/** @internal */
-export type { ScanAnswer, ScanChannel, ScanQuestion } from './protocol/index.ts';
-export type {
-  DataPosition,
-  DisputeDescription,
-  DisputedSide,
-  ServedData,
-  ServedDispute,
-  ServedMachine,
-  ServedMachines,
-} from './served-machines.ts';
+  /** @deprecated */ Authenticator,
+  /** @deprecated */ checkTokens,
+  /** @deprecated */ type DataPosition,
+  /** @deprecated */ type DisputeDescription,
+  /** @deprecated */ type DisputedSide,
+  /** @deprecated */ isApiRequest,
+  /** @deprecated */ type Lineage,
+  /** @deprecated */ refuseRequest,
+  /** @deprecated */ refuseUnready,
+  /** @deprecated */ refuseUnreadyUpgrade,
+  /** @deprecated */ type ScanAnswer,
+  /** @deprecated */ type ScanChannel,
+  /** @deprecated */ type ScanQuestion,
+  /** @deprecated */ type ServedData,
+  /** @deprecated */ type ServedDispute,
+  /** @deprecated */ type ServedMachine,
+  /** @deprecated */ type ServedMachines,
+  /** @deprecated */ type SharingParts,
+  /** @deprecated */ UpgradableRequest,
+  /** @deprecated */ versionJson,
+} from './internal.ts';
+export type { ApiHandlerOptions, ServedNode } from './options.ts';

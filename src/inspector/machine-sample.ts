@@ -1,6 +1,6 @@
 // Builds the samples of the custom machines. Their verdicts are worded on the server, which
 // keeps the page's script small.
-import type { CallStats, MachineStats } from '../monitor/index.ts';
+import type { CallStats, MachineStats } from '../monitor/internal.ts';
 import type { CallSample, MachineSample, TruncatedList } from './messages.ts';
 import { partOf, short, shortName } from './part.ts';
 

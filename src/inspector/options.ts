@@ -13,7 +13,8 @@ import {
 import { checkToken } from '../http/common/index.ts';
 import type { KvMachine } from '../kv/index.ts';
 import { checkKnown } from '../lib/check-arguments.ts';
-import type { AlertManager, MachineStats, SyncMonitor } from '../monitor/index.ts';
+import type { AlertManager, SyncMonitor } from '../monitor/index.ts';
+import type { MachineStats } from '../monitor/internal.ts';
 import type { MetricsSnapshot, NodeEvents, NodeStatus } from '../node/index.ts';
 import type { ConflictStore } from '../sync/index.ts';
 import type { MachineDataAccess } from './messages.ts';

@@ -16,31 +16,7 @@
  * @module coxswain/kv
  */
 
-/** @internal */
-export {
-  bytesOfWrite,
-  fitsTransaction,
-  requireRoom,
-  seriesError,
-  shortageAdvice,
-  undoShortages,
-} from './client/bulk-writes.ts';
 export { changeSettings } from './client/change-settings.ts';
-/** @internal */
-export { untilKeysExpire, writeRefusalError } from './client/expiry-version.ts';
-/** @internal */
-export { FailureLog, isRefusal } from './client/failure-log.ts';
-/** @internal */
-export {
-  type Compacted,
-  type CompactOptions,
-  compactHistory,
-  listNamespaces,
-  readSettings,
-  storedRevision,
-} from './client/housekeeping.ts';
-/** @internal */
-export { KeyFollower } from './client/key-follower.ts';
 export {
   type GetOptions,
   type HistoryOptions,
@@ -61,11 +37,8 @@ export {
   refusalError,
   type WrittenTransaction,
 } from './client/propose-writes.ts';
-/** @internal */
-export { revisionQuery } from './client/revision-query.ts';
 export {
   byteValues,
-  decodeAmongOthers,
   decodeVersion,
   jsonValues,
   type KvVersion,
@@ -73,9 +46,6 @@ export {
   type ValueCodec,
 } from './client/value-codec.ts';
 export type { KvEvent, WatchedMachine } from './client/watch.ts';
-/** @internal */
-export { WriteBatcher } from './client/write-batcher.ts';
-export { checkCommand, MAX_KEY_BYTES } from './commands/check-command.ts';
 export type {
   ComposedContent,
   Condition,
@@ -102,14 +72,7 @@ export type {
   Write,
 } from './commands/commands.ts';
 export { contentChecksum } from './commands/content-checksum.ts';
-/** @internal */
-export { INTERNAL_NAMESPACES } from './commands/internal-namespaces.ts';
-/** @internal */
-export { KV_SINCE } from './commands/machine-versions.ts';
-/** @internal */
-export { WRITE_OPTIONS } from './commands/option-rules.ts';
 export { DEFAULT_SITE, type KvSettings } from './commands/settings.ts';
-export { closeCommand, receivedWrite } from './commands/version-blocks.ts';
 export type { IndexEntry } from './indexes/index-entries.ts';
 export {
   type IndexFindOptions,
@@ -118,11 +81,46 @@ export {
   KeyIndex,
   type KeyIndexOptions,
 } from './indexes/key-index.ts';
-export { type ClosingListener, ClosingListeners } from './machine/closing-listeners.ts';
-export { GrantWaiters, type GrantWake } from './machine/grant-waiters.ts';
+/**
+ * @deprecated These names are not part of the API. They stay because a release has exported them.
+ * @internal
+ */
+export {
+  /** @deprecated */ bytesOfWrite,
+  /** @deprecated */ ClosingListeners,
+  /** @deprecated */ type Compacted,
+  /** @deprecated */ type CompactOptions,
+  /** @deprecated */ checkCommand,
+  /** @deprecated */ closeCommand,
+  /** @deprecated */ compactHistory,
+  /** @deprecated */ decodeAmongOthers,
+  /** @deprecated */ FailureLog,
+  /** @deprecated */ fitsTransaction,
+  /** @deprecated */ GrantWaiters,
+  /** @deprecated */ INTERNAL_NAMESPACES,
+  /** @deprecated */ isRefusal,
+  /** @deprecated */ KeyFollower,
+  /** @deprecated */ KV_SINCE,
+  /** @deprecated */ listNamespaces,
+  /** @deprecated */ MAX_KEY_BYTES,
+  /** @deprecated */ MEMORY_BYTES,
+  /** @deprecated */ readMemoryLimits,
+  /** @deprecated */ readSettings,
+  /** @deprecated */ receivedWrite,
+  /** @deprecated */ requireRoom,
+  /** @deprecated */ revisionQuery,
+  /** @deprecated */ seriesError,
+  /** @deprecated */ shortageAdvice,
+  /** @deprecated */ storedRevision,
+  /** @deprecated */ undoShortages,
+  /** @deprecated */ untilKeysExpire,
+  /** @deprecated */ WRITE_OPTIONS,
+  /** @deprecated */ WriteBatcher,
+  /** @deprecated */ writeRefusalError,
+} from './internal.ts';
+export type { ClosingListener } from './machine/closing-listeners.ts';
+export type { GrantWake } from './machine/grant-waiters.ts';
 export { KvMachine } from './machine/kv-machine.ts';
 export type { Ended, Wake, WatchedNames } from './machine/watchers.ts';
-/** @internal */
-export { MEMORY_BYTES, readMemoryLimits } from './quota/memory-limits.ts';
 export type { KvMachineOptions } from './quota/memory-quota.ts';
 export type { Transaction } from './state/change-log.ts';

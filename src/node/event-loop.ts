@@ -1,16 +1,8 @@
 // Decides when the core takes a step: one turn after another, and one timer. Everything that has
 // arrived by the start of a turn is handled in it. `EffectRunner` knows what an effect means.
 import type { Cancel, Clock } from '../contracts/index.ts';
-import {
-  checkState,
-  checkStep,
-  needsClocks,
-  nextDeadline,
-  type RaftEvent,
-  type RaftState,
-  step,
-  summarize,
-} from '../raft/index.ts';
+import { nextDeadline, type RaftEvent, type RaftState, step } from '../raft/index.ts';
+import { checkState, checkStep, needsClocks, summarize } from '../raft/internal.ts';
 import type { EffectRunner } from './effect-runner.ts';
 import type { EventQueue } from './event-queue.ts';
 import type { NextProposals } from './requests/next-proposals.ts';

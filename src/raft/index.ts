@@ -16,22 +16,12 @@
  */
 
 export type { Prng } from '../lib/prng.ts';
-export { changed, type MembersChange } from './changes.ts';
-export { doClocksAgree, isPlausibleClock, needsClocks } from './clocks.ts';
-export { cloneState, hashState } from './clone.ts';
+export type { MembersChange } from './changes.ts';
 export {
   type Configuration,
   type ConfigurationAt,
   createConfiguration,
-  isJoint,
-  isMember,
-  isMoveUnderWay,
-  isVoter,
   type Joining,
-  liveConfigurations,
-  membersOf,
-  otherMembers,
-  versionOf,
 } from './configuration.ts';
 export type {
   AcceptEntries,
@@ -89,17 +79,69 @@ export type {
   WrittenEvent as Written,
 } from './events.ts';
 export type { CatchUp, Progress, ProgressMode } from './follower-progress.ts';
-export { checkState, checkStep, type Summary, summarize } from './invariants.ts';
-export { holdsLease, leaseUntil } from './lease.ts';
+/**
+ * @deprecated These names are not part of the API. They stay because a release has exported them.
+ * @internal
+ */
 export {
-  bytesOf,
-  type Log,
-  type LogPosition,
-  type StoredPositions,
-  type TermRun,
-  termAt,
-} from './log.ts';
-export { logTimeAt } from './log-time.ts';
+  /** @deprecated */ baseOf,
+  /** @deprecated */ bytesOf,
+  /** @deprecated */ changed,
+  /** @deprecated */ checkState,
+  /** @deprecated */ checkStep,
+  /** @deprecated */ cloneState,
+  /** @deprecated */ closeSession,
+  /** @deprecated */ committedIndex,
+  /** @deprecated */ createSessions,
+  /** @deprecated */ doClocksAgree,
+  /** @deprecated */ type FenceVerdict,
+  /** @deprecated */ fenceSequence,
+  /** @deprecated */ hashState,
+  /** @deprecated */ heirOf,
+  /** @deprecated */ holdsLease,
+  /** @deprecated */ incarnationOf,
+  /** @deprecated */ isEstablished,
+  /** @deprecated */ isFresh,
+  /** @deprecated */ isJoint,
+  /** @deprecated */ isMember,
+  /** @deprecated */ isMoveUnderWay,
+  /** @deprecated */ isPassive,
+  /** @deprecated */ isPlausibleClock,
+  /** @deprecated */ isVoter,
+  /** @deprecated */ isWholeSnapshot,
+  /** @deprecated */ judgeCommand,
+  /** @deprecated */ type Kept,
+  /** @deprecated */ keptIn,
+  /** @deprecated */ keptResult,
+  /** @deprecated */ keyOfSequence,
+  /** @deprecated */ type LoggedAt,
+  /** @deprecated */ leaseUntil,
+  /** @deprecated */ liveConfigurations,
+  /** @deprecated */ logTimeAt,
+  /** @deprecated */ membersOf,
+  /** @deprecated */ NO_SNAPSHOTS,
+  /** @deprecated */ needsClocks,
+  /** @deprecated */ type Opening,
+  /** @deprecated */ ORDERED_FLOOR,
+  /** @deprecated */ openSession,
+  /** @deprecated */ otherMembers,
+  /** @deprecated */ planChange,
+  /** @deprecated */ planTransfer,
+  /** @deprecated */ recordResult,
+  /** @deprecated */ SESSION_WINDOW,
+  /** @deprecated */ type SequenceName,
+  /** @deprecated */ type SessionRecord,
+  /** @deprecated */ type Sessions,
+  /** @deprecated */ type Summary,
+  /** @deprecated */ sequenceOfKey,
+  /** @deprecated */ summarize,
+  /** @deprecated */ termAt,
+  /** @deprecated */ type Verdict,
+  /** @deprecated */ type VoteResult,
+  /** @deprecated */ versionOf,
+  /** @deprecated */ voteResult,
+} from './internal.ts';
+export type { Log, LogPosition, StoredPositions, TermRun } from './log.ts';
 export type { MemberId } from './member-id.ts';
 export type {
   Append,
@@ -124,7 +166,7 @@ export type {
   VoteReply,
   VoteRequest,
 } from './messages.ts';
-export { committedIndex, type VoteResult, type Voters, voteResult } from './quorum.ts';
+export type { Voters } from './quorum.ts';
 export { nextDeadline, step } from './raft.ts';
 export type {
   Fresh,
@@ -135,42 +177,13 @@ export type {
   ReadAsk,
   ReadBatch,
 } from './read-state.ts';
-export { isFresh } from './reads.ts';
-export { incarnationOf, isPassive } from './recognition.ts';
-export { planChange } from './reconfiguring.ts';
-export { isEstablished } from './roles.ts';
-export {
-  closeSession,
-  createSessions,
-  type FenceVerdict,
-  fenceSequence,
-  judgeCommand,
-  type Kept,
-  keptIn,
-  keptResult,
-  keyOfSequence,
-  type LoggedAt,
-  type Opening,
-  ORDERED_FLOOR,
-  openSession,
-  recordResult,
-  SESSION_WINDOW,
-  type SequenceName,
-  type SessionRecord,
-  type Sessions,
-  sequenceOfKey,
-  type Verdict,
-} from './sessions.ts';
-export {
-  baseOf,
-  type Incoming,
-  isWholeSnapshot,
-  NO_SNAPSHOTS,
-  type Sending,
-  type SnapshotChain,
-  type SnapshotHead,
-  type SnapshotOptions,
-  type Snapshots,
+export type {
+  Incoming,
+  Sending,
+  SnapshotChain,
+  SnapshotHead,
+  SnapshotOptions,
+  Snapshots,
 } from './snapshots.ts';
 export {
   type Candidacy,
@@ -188,4 +201,3 @@ export {
   type Unwritten,
   type Writes,
 } from './state.ts';
-export { heirOf, planTransfer } from './transfer.ts';

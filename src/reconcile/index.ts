@@ -15,11 +15,17 @@
  * @module coxswain/reconcile
  */
 
-export { CELL_BYTES } from './cells.ts';
-export { KeyedHash } from './keyed-hash.ts';
+/**
+ * @deprecated These names are not part of the API. They stay because a release has exported them.
+ * @internal
+ */
+export {
+  /** @deprecated */ CELL_BYTES,
+  /** @deprecated */ KeyedHash,
+  /** @deprecated */ SUMMARY_BYTES,
+} from './internal.ts';
 export {
   RatelessSketch,
   type RatelessSketchOptions,
   type SketchDifference,
 } from './rateless-sketch.ts';
-export { SUMMARY_BYTES } from './summary.ts';

@@ -46,11 +46,16 @@ export {
 } from './health/health-checker.ts';
 export { PhiAccrualDetector, type PhiAccrualOptions } from './health/phi-accrual-detector.ts';
 export type { Degraded, Probe } from './health/probe.ts';
-
+/**
+ * @deprecated These names are not part of the API. They stay because a release has exported them.
+ * @internal
+ */
+export {
+  /** @deprecated */ enclosingHolds,
+  /** @deprecated */ JobWritesRefused,
+} from './internal.ts';
 // Locks, leases, leader election and run-once jobs
 export type { HeldLock, HeldLocks } from './locks/held-lock.ts';
-/** @internal */
-export { JobWritesRefused } from './locks/job-record.ts';
 export { KeptLease, type KeptLeaseOptions } from './locks/kept-lease.ts';
 export type {
   AcquireOptions,
@@ -61,9 +66,6 @@ export type {
   OnceOptions,
 } from './locks/lock-options.ts';
 export { type LockHolder, Locks } from './locks/locks.ts';
-/** @internal */
-export { enclosingHolds } from './locks/nesting.ts';
-
 // Caching and pooling
 export type { Load } from './pooling/loads.ts';
 export {
@@ -75,7 +77,6 @@ export {
   type PreloadOptions,
 } from './pooling/managed-cache.ts';
 export { ResourcePool, type ResourcePoolOptions } from './pooling/resource-pool.ts';
-
 // Failure recovery and membership
 export {
   type AnnouncedNode,
@@ -98,7 +99,6 @@ export type {
   RecoveryStep,
 } from './recovery/recovery-options.ts';
 export { type MembersNode, type RejoinOptions, rejoinMember } from './recovery/rejoin-member.ts';
-
 // Service discovery
 export type {
   HealthStatus,
@@ -113,7 +113,6 @@ export type { Registration, RegistrationEvents } from './registry/registration.t
 export { ServiceRegistry, type ServiceRegistryOptions } from './registry/service-registry.ts';
 export type { ServiceView } from './registry/service-view.ts';
 export type { ViewChange } from './registry/view-nodes.ts';
-
 // Resilience policies
 export {
   type CircuitBreaker,

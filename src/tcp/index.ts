@@ -13,8 +13,13 @@
 
 export type { CertificateSource, Certificates, MemberCheck } from './certificates.ts';
 export { type CompressionOptions, compressed } from './compressed.ts';
+/**
+ * @deprecated These names are not part of the API. They stay because a release has exported them.
+ * @internal
+ */
+export {
+  /** @deprecated */ checkTcpOptions,
+} from './internal.ts';
 export type { PeerStatus } from './link.ts';
 export type { TcpTransportOptions } from './options.ts';
-/** @internal */
-export { checkTcpOptions } from './options.ts';
 export { TcpTransport } from './tcp-transport.ts';

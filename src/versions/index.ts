@@ -17,11 +17,11 @@
  */
 
 export type { Checksum } from '../lib/checksum.ts';
-export { type Base, findBase, findShared, type Shared } from './base.ts';
+export { type Base, findBase } from './base.ts';
 export type { ChargeMemory } from './block-reader.ts';
-export { canonicalBytes, canonicalJson, type JsonValue, jsonChecksum } from './canonical-json.ts';
-export { checkVersion, isUsualVersion } from './check-version.ts';
-export { compareVersions, hasSameContent, type VersionDiff } from './compare-versions.ts';
+export { canonicalJson, type JsonValue, jsonChecksum } from './canonical-json.ts';
+export { checkVersion } from './check-version.ts';
+export { compareVersions, type VersionDiff } from './compare-versions.ts';
 export {
   FIRST_HYBRID_TIME,
   HybridClock,
@@ -30,44 +30,46 @@ export {
   nextHybridTime,
   receiveHybridTime,
 } from './hybrid-clock.ts';
-export { knows } from './knows.ts';
+/**
+ * @deprecated These names are not part of the API. They stay because a release has exported them.
+ * @internal
+ */
 export {
-  isLastIn,
-  type Labelled,
-  labelsOfMerge,
-  withOtherWrites,
-  writesIn,
-} from './merged-writes.ts';
-export { countRetained, type RetainedVersion, type RetentionPolicy } from './retention.ts';
+  /** @deprecated */ addVector,
+  /** @deprecated */ canonicalBytes,
+  /** @deprecated */ compareAges,
+  /** @deprecated */ countRetained,
+  /** @deprecated */ covers,
+  /** @deprecated */ dotText,
+  /** @deprecated */ faultOfLimits,
+  /** @deprecated */ findShared,
+  /** @deprecated */ hasSameContent,
+  /** @deprecated */ includes,
+  /** @deprecated */ isLastIn,
+  /** @deprecated */ isSameDot,
+  /** @deprecated */ isSiteId,
+  /** @deprecated */ isUsualVersion,
+  /** @deprecated */ knows,
+  /** @deprecated */ type Labelled,
+  /** @deprecated */ labelsOfMerge,
+  /** @deprecated */ type RetainedVersion,
+  /** @deprecated */ readVersions,
+  /** @deprecated */ type Shared,
+  /** @deprecated */ VersionEncoder,
+  /** @deprecated */ withOtherWrites,
+  /** @deprecated */ writesIn,
+} from './internal.ts';
+export type { RetentionPolicy } from './retention.ts';
 export type { ClosedEpoch, SiteLog } from './site-log.ts';
+export { absorbStamp, compareStamps, createStamp, type Order, type Stamp } from './stamp.ts';
 export {
-  absorbStamp,
-  compareAges,
-  compareStamps,
-  createStamp,
-  type Order,
-  type Stamp,
-} from './stamp.ts';
-export {
-  addVector,
-  covers,
   createSiteId,
   type Dot,
-  dotText,
-  includes,
-  isSameDot,
-  isSiteId,
   joinVectors,
   type SiteId,
   siteNameOf,
   type Vector,
 } from './vector.ts';
 export type { ChecksumAlgorithm, Version, VersionKind } from './version.ts';
-export {
-  decodeVersions,
-  encodeVersions,
-  readVersions,
-  VersionEncoder,
-} from './version-block.ts';
+export { decodeVersions, encodeVersions } from './version-block.ts';
 export { versionFromJson, versionToJson } from './version-json.ts';
-export { faultOfLimits } from './version-limits.ts';

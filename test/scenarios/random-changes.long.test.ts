@@ -2,7 +2,8 @@
 // judges every step; here only the choices are made.
 import { describe, expect, test } from 'vitest';
 import { createPrng, nextFloat } from '../../src/lib/prng.ts';
-import { type MemberId, type MembersChange, membersOf } from '../../src/raft/index.ts';
+import type { MemberId, MembersChange } from '../../src/raft/index.ts';
+import { membersOf } from '../../src/raft/internal.ts';
 import { howMany } from '../support/how-many.ts';
 import { ScriptedCluster } from './runner/cluster.ts';
 import type { Beginner, Beginning } from './runner/stores.ts';

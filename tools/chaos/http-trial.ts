@@ -1,5 +1,6 @@
 // The rounds of clients over HTTP, which are those from `coxswain/client`.
-import { type ClusterClient, createClient } from '../../src/client/index.ts';
+import type { ClusterClient } from '../../src/client/index.ts';
+import { createClient } from '../../src/client/internal.ts';
 import { KvClient } from '../../src/kv/index.ts';
 import { models, Random } from '../../src/testkit/index.ts';
 import type { Figures } from './figures.ts';

@@ -2,7 +2,7 @@
 // told with the list of patches, and that list with the notes that a query reads at the end.
 import { isDeepStrictEqual } from 'node:util';
 import { CoxswainError } from 'coxswain';
-import type { ServedData } from '../../src/http/index.ts';
+import type { ServedData } from '../../src/http/internal.ts';
 import type { PatchRecord } from '../../src/machines/defined/index.ts';
 import type { ClusterRun } from '../../src/testkit/cluster/cluster-run.ts';
 import type { ShopCalls } from './shop.ts';

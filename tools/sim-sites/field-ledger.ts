@@ -7,7 +7,8 @@
 // Later edits hide most mistakes. So each merge is judged too, by the edits that its version vector
 // covers.
 import { decodeUtf8 } from '../../src/lib/encodings.ts';
-import { covers, type Dot, type Version } from '../../src/versions/index.ts';
+import type { Dot, Version } from '../../src/versions/index.ts';
+import { covers } from '../../src/versions/internal.ts';
 import { type FinalState, sidesIn } from './final-state.ts';
 import type { World } from './world.ts';
 

@@ -4,14 +4,8 @@
 import { MsgpackReader } from '../../src/encoding/msgpack/index.ts';
 import type { KvCommand } from '../../src/kv/index.ts';
 import { decodeUtf8 } from '../../src/lib/encodings.ts';
-import {
-  covers,
-  type Dot,
-  dotText,
-  type SiteLog,
-  type Vector,
-  type Version,
-} from '../../src/versions/index.ts';
+import type { Dot, SiteLog, Vector, Version } from '../../src/versions/index.ts';
+import { covers, dotText } from '../../src/versions/internal.ts';
 import { type FinalState, sidesIn } from './final-state.ts';
 import { NAMESPACE } from './plan.ts';
 

@@ -2,11 +2,11 @@
 import type { Clock } from '../../src/contracts/index.ts';
 import {
   DEFAULT_SITE,
-  KV_SINCE,
   type KvCommand,
   type KvProposer,
   type KvResult,
 } from '../../src/kv/index.ts';
+import { KV_SINCE } from '../../src/kv/internal.ts';
 import { encodeUtf8 } from '../../src/lib/encodings.ts';
 import { skipLostRevisions } from '../../src/sync/index.ts';
 import { SyncMetadata } from '../../src/sync/stream/index.ts';

@@ -1,11 +1,13 @@
-// Checks that each part of src is imported through its index.ts, that an index.ts only lists
-// imports and exports, and that the files in a folder do not import its index.ts. No file may
-// re-export everything.
+// Checks that each part of src is imported through its doors, which are index.ts and internal.ts. A
+// door only lists imports and exports, and the files in a folder do not import its doors. No file
+// may re-export everything.
 import ts from 'typescript';
 import type { Finding } from './finding.ts';
 import { findPart, IMPORT_TABLE, type ImportTable } from './import-table.ts';
 import { type Import, listImports } from './imports.ts';
 import { lineOf, type Source, type Tree } from './tree.ts';
+
+const DOOR = /\/(?:index|internal)\.ts$/;
 
 export function checkFrontDoors(tree: Tree, table: ImportTable = IMPORT_TABLE): readonly Finding[] {
   return tree.sources
@@ -13,7 +15,7 @@ export function checkFrontDoors(tree: Tree, table: ImportTable = IMPORT_TABLE): 
     .flatMap((source) => [
       ...checkDoors(source, table),
       ...checkStars(source),
-      ...(source.path.endsWith('/index.ts') ? checkList(source) : []),
+      ...(DOOR.test(source.path) ? checkList(source) : []),
     ]);
 }
 
@@ -26,12 +28,13 @@ function checkDoors(source: Source, table: ImportTable): readonly Finding[] {
 
 function judgeDoor(path: string, { target }: Import, table: ImportTable): string | undefined {
   if (target === undefined) return undefined;
-  if (target.endsWith('/index.ts') && path.startsWith(target.slice(0, -'index.ts'.length))) {
+  const folder = DOOR.test(target) ? target.replace(DOOR, '') : undefined;
+  if (folder !== undefined && path.startsWith(`${folder}/`) && path !== `${folder}/index.ts`) {
     return `a file does not import the index.ts of its own folder (${target})`;
   }
   const part = findPart(target, table);
   if (part === undefined || part === findPart(path, table)) return undefined;
-  if (table[part]?.open || part.endsWith('.ts') || target === `src/${part}/index.ts`) {
+  if (table[part]?.open || part.endsWith('.ts') || folder === `src/${part}`) {
     return undefined;
   }
   return `import ${part} through src/${part}/index.ts, not ${target}`;

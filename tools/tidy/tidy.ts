@@ -3,6 +3,7 @@ import { checkConflictMarkers } from './conflict-markers.ts';
 import { checkCounts, type Minimums } from './counts.ts';
 import { checkCycles } from './cycles.ts';
 import { checkDocs } from './docs.ts';
+import { checkEntryPoints } from './entry-points.ts';
 import { type Finding, sortFindings } from './finding.ts';
 import { checkFrontDoors } from './front-doors.ts';
 import { checkImports } from './import-rules.ts';
@@ -18,6 +19,7 @@ export function checkTree(tree: Tree, minimums?: Minimums): readonly Finding[] {
     ...checkCounts(tree, minimums),
     ...checkImports(tree),
     ...checkFrontDoors(tree),
+    ...checkEntryPoints(tree),
     ...checkCycles(tree),
     ...checkPurity(tree),
     ...checkLengths(tree),

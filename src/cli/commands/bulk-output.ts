@@ -1,7 +1,8 @@
 // What `import`, `delete --prefix` and `rollback --revision` print before, while and after they
 // write.
 import { type Invocation, table } from '../../argument-parser/index.ts';
-import { type RetentionShortage, shortageAdvice } from '../../kv/index.ts';
+import type { RetentionShortage } from '../../kv/index.ts';
+import { shortageAdvice } from '../../kv/internal.ts';
 import { shellWord } from '../../lib/shell-word.ts';
 
 /** A dry run lists more, since it is run for that. */

@@ -9,7 +9,8 @@ import {
 } from '../../argument-parser/index.ts';
 import type { ConfigFormat, ImportResult } from '../../config/index.ts';
 import { printable } from '../../errors.ts';
-import { type KvProposer, listNamespaces } from '../../kv/index.ts';
+import type { KvProposer } from '../../kv/index.ts';
+import { listNamespaces } from '../../kv/internal.ts';
 import { CONNECTION_FLAGS, withClient } from '../connection.ts';
 import { printableLines } from '../output.ts';
 import { writeNewFile } from '../write-new-file.ts';
@@ -116,7 +117,7 @@ export const exportFile: CliCommand = {
     }
     const { catchSignals, complain, isInteractive, print } = call.terminal;
     const onWarning = (message: string) => void complain(`warning: ${message}\n`);
-    const { exportPieces } = await import('../../config/index.ts');
+    const { exportPieces } = await import('../../config/internal.ts');
     // Nothing is printed before the last key is accepted, so a refusal leaves no partial file.
     const pieces = await withClient(call, async (proposer) => {
       const revision = call.number('revision');

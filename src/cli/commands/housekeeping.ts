@@ -8,15 +8,8 @@ import {
   table,
 } from '../../argument-parser/index.ts';
 import { printable } from '../../errors.ts';
-import {
-  changeSettings,
-  compactHistory,
-  KvClient,
-  type KvSettings,
-  listNamespaces,
-  type PrefixResult,
-  readSettings,
-} from '../../kv/index.ts';
+import { changeSettings, KvClient, type KvSettings, type PrefixResult } from '../../kv/index.ts';
+import { compactHistory, listNamespaces, readSettings } from '../../kv/internal.ts';
 import { CONNECTION_FLAGS, withClient } from '../connection.ts';
 import { hooksOf, reportBulk } from './bulk-output.ts';
 

@@ -12,15 +12,8 @@ import {
   type StandardSchema,
   withWaitOptions,
 } from '../../host/index.ts';
-import {
-  FailureLog,
-  isRefusal,
-  KeyFollower,
-  KvClient,
-  type KvVersion,
-  orderedJsonValues,
-  type ValueCodec,
-} from '../../kv/index.ts';
+import { KvClient, type KvVersion, orderedJsonValues, type ValueCodec } from '../../kv/index.ts';
+import { FailureLog, isRefusal, KeyFollower } from '../../kv/internal.ts';
 import { isPlainObject, type Rules, TEXT, WAIT, withMethods } from '../../lib/check-arguments.ts';
 import type { Backend } from '../backend.ts';
 import { areTwins } from '../origin.ts';

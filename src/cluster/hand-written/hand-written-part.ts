@@ -29,7 +29,7 @@ import {
   REFUSED,
   RETURNED,
 } from '../../machines/defined/index.ts';
-import type { MachineStats } from '../../monitor/index.ts';
+import type { MachineStats } from '../../monitor/internal.ts';
 import { type HostMachine, hostMachine } from '../../node/index.ts';
 import type {
   BatchingPart,

@@ -1,7 +1,7 @@
 // What an operator can do with the data of one defined machine, on one member.
 import { CoxswainError, type ErrorCode } from '../../errors.ts';
 import { andThen } from '../../host/index.ts';
-import type { DataPosition, ServedData } from '../../http/index.ts';
+import type { DataPosition, ServedData } from '../../http/internal.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import {
   type AnyDefinedMachine,

@@ -12,7 +12,8 @@ import {
   TEXT,
 } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
-import { enclosingHolds, type GrantFeed, Locks } from '../../services/index.ts';
+import { type GrantFeed, Locks } from '../../services/index.ts';
+import { enclosingHolds } from '../../services/internal.ts';
 import type { Backend } from '../backend.ts';
 import { processName } from '../process-name.ts';
 import { Job, type JobParts, type JobWork } from './job.ts';

@@ -7,7 +7,7 @@ import {
   RETURNED,
   refusalIn,
 } from '../../machines/defined/index.ts';
-import type { CallStats } from '../../monitor/index.ts';
+import type { CallStats } from '../../monitor/internal.ts';
 
 type CountedKind = CallStats['kind'];
 

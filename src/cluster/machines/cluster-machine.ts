@@ -22,7 +22,8 @@ import type {
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { andThen, type Eventually, inOrder, systemClock } from '../../host/index.ts';
-import { KV_SINCE, type KvMachine } from '../../kv/index.ts';
+import type { KvMachine } from '../../kv/index.ts';
+import { KV_SINCE } from '../../kv/internal.ts';
 import {
   type CompositeMachine,
   type GuardedMachine,

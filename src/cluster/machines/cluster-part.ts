@@ -12,7 +12,7 @@ import type {
 } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import type { Eventually } from '../../host/index.ts';
-import type { MachineStats } from '../../monitor/index.ts';
+import type { MachineStats } from '../../monitor/internal.ts';
 import type { MachineVersion, Provenance } from '../rules/index.ts';
 import type { ClusterCommand, ClusterQuery, CustomCall } from './commands.ts';
 

@@ -3,7 +3,7 @@
 import type { ApplyContext, OwnCommandContext, Quota } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { andThen, type Eventually } from '../../host/index.ts';
-import { KV_SINCE } from '../../kv/index.ts';
+import { KV_SINCE } from '../../kv/internal.ts';
 import { SnapshotDeferred } from '../../machines/abilities/index.ts';
 import {
   type AnyDefinedMachine,
@@ -13,7 +13,7 @@ import {
   type MachineCall,
   nameOfCall,
 } from '../../machines/defined/index.ts';
-import type { MachineStats } from '../../monitor/index.ts';
+import type { MachineStats } from '../../monitor/internal.ts';
 import {
   type CodePrints,
   FIRST_PROVENANCE,

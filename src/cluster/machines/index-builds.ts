@@ -1,7 +1,7 @@
 // The indexes that the steps of one machine add to a `LargeMap`. They are refused until every
 // member can read them, and large ones are built in slices after their step.
 import { CoxswainError } from '../../errors.ts';
-import { KV_SINCE } from '../../kv/index.ts';
+import { KV_SINCE } from '../../kv/internal.ts';
 import {
   type FiredKind,
   hasNestedField,

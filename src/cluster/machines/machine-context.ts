@@ -7,7 +7,7 @@
 // The rule: each machine has its own generator at each entry, seeded with the index and its name.
 // Entries from before that version of the keys are replayed as they ran.
 import type { ApplyContext } from '../../contracts/index.ts';
-import { KV_SINCE } from '../../kv/index.ts';
+import { KV_SINCE } from '../../kv/internal.ts';
 import { encodeUtf8 } from '../../lib/encodings.ts';
 import { fingerprint } from '../../lib/fingerprint.ts';
 import { createPrng, nextFloat, type Prng } from '../../lib/prng.ts';

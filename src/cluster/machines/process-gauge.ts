@@ -1,6 +1,6 @@
 // Reads the memory of this process, for the quota of the custom machines.
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
-import { readMemoryLimits } from '../../kv/index.ts';
+import { readMemoryLimits } from '../../kv/internal.ts';
 import type { MemoryGauge, MemorySize } from './machine-quota.ts';
 
 export function processGauge(memoryBytes: number | undefined): MemoryGauge {

@@ -7,7 +7,8 @@
 import type { Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
-import { KV_SINCE, type KvMachine, type KvProposer } from '../../kv/index.ts';
+import type { KvMachine, KvProposer } from '../../kv/index.ts';
+import { KV_SINCE } from '../../kv/internal.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { SideFiles } from '../side-files.ts';
 

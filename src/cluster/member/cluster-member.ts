@@ -5,9 +5,9 @@
 import type { WaitOptions } from '../../contracts/index.ts';
 import type { FolderLabel } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import type { Lineage } from '../../http/index.ts';
+import type { Lineage } from '../../http/internal.ts';
 import { KvMachine } from '../../kv/index.ts';
-import type { MachineStats } from '../../monitor/index.ts';
+import type { MachineStats } from '../../monitor/internal.ts';
 import { defaultLimits, RaftNode } from '../../node/index.ts';
 import type { SyncEngine } from '../../sync/index.ts';
 import { createMachines } from '../hand-written/create-machines.ts';

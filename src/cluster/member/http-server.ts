@@ -2,7 +2,7 @@
 import type { RequestListener } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { nodeHttp } from '../../http/common/index.ts';
-import { UpgradableRequest } from '../../http/index.ts';
+import { UpgradableRequest } from '../../http/internal.ts';
 
 export class HttpServer extends nodeHttp.Server {
   readonly #upgraded = new Set<Duplex>();

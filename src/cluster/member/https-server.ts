@@ -3,7 +3,7 @@ import type { RequestListener } from 'node:http';
 import { Server } from 'node:https';
 import type { Duplex } from 'node:stream';
 import type { Clock, Logger } from '../../contracts/index.ts';
-import { UpgradableRequest } from '../../http/index.ts';
+import { UpgradableRequest } from '../../http/internal.ts';
 import type { ServerCertificate } from '../options/options.ts';
 
 const RELOAD_MS = 1000;

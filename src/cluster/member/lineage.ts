@@ -2,7 +2,7 @@
 // from which clusters it descends, so that their workers follow it.
 import type { Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import type { Lineage } from '../../http/index.ts';
+import type { Lineage } from '../../http/internal.ts';
 import { KvClient, type KvMachine, type KvProposer } from '../../kv/index.ts';
 import { skipLostRevisions } from '../../sync/index.ts';
 import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';

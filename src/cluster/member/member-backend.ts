@@ -3,14 +3,10 @@ import { type BackedUpNode, type BackupSchedule, scheduleBackups } from '../../b
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { backgroundClock, HostMistakes } from '../../host/index.ts';
-import {
-  type ApiHandler,
-  type ApiHandlerOptions,
-  Authenticator,
-  createHandler,
-  type Lineage,
-} from '../../http/index.ts';
-import { KV_SINCE, type KvMachine } from '../../kv/index.ts';
+import { type ApiHandler, type ApiHandlerOptions, createHandler } from '../../http/index.ts';
+import { Authenticator, type Lineage } from '../../http/internal.ts';
+import type { KvMachine } from '../../kv/index.ts';
+import { KV_SINCE } from '../../kv/internal.ts';
 import type { Backend } from '../backend.ts';
 import { Endpoints } from '../endpoints.ts';
 import { type CallerParts, handWrittenCalls, type UntypedCalls } from '../hand-written/calls.ts';

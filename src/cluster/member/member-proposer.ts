@@ -1,11 +1,12 @@
 // The proposer of a member, from the first moment on. There may be no node yet, and a node must not
 // take writes before the member has been prepared. Until then calls wait, each for its own time.
 // Commands go through sessions, so each is applied exactly once, in the order of the calls.
-import { laneOf } from '../../client/index.ts';
+import { laneOf } from '../../client/internal.ts';
 import type { Cancel, Clock, Proposed, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { SendOrder, Waits } from '../../host/index.ts';
-import { type KvProposer, untilKeysExpire, WriteBatcher } from '../../kv/index.ts';
+import type { KvProposer } from '../../kv/index.ts';
+import { untilKeysExpire, WriteBatcher } from '../../kv/internal.ts';
 import { ANYTHING, checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import type { QueryFeed, WatchableProposer } from '../../machines/live-queries/index.ts';
 import { AnswerCopier, type NodeStatus, type RaftNode } from '../../node/index.ts';

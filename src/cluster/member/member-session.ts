@@ -2,7 +2,7 @@
 // order, as a worker's is. The node repeats a command while the leader changes. This adds what the
 // node leaves to a client: opening the session again, waiting for room in its window, and going
 // back to the earliest command when the leader has refused later ones.
-import { ClientSession, type NumberedCall, rewind } from '../../client/index.ts';
+import { ClientSession, type NumberedCall, rewind } from '../../client/internal.ts';
 import type { Cancel, Clock, Proposed, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError, type ErrorCode } from '../../errors.ts';
 import type { Body } from '../../formats/index.ts';

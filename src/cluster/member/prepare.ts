@@ -3,8 +3,8 @@
 // birth id, and the site has its epoch.
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
-import type { Lineage } from '../../http/index.ts';
-import { KV_SINCE } from '../../kv/index.ts';
+import type { Lineage } from '../../http/internal.ts';
+import { KV_SINCE } from '../../kv/internal.ts';
 import type { SyncEngine } from '../../sync/index.ts';
 import { type LineageParts, settleLineage } from './lineage.ts';
 

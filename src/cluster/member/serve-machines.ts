@@ -1,6 +1,6 @@
 // Describes the machines of a member for its HTTP handler.
 import type { ReadOptions } from '../../contracts/index.ts';
-import type { ServedMachine, ServedMachines } from '../../http/index.ts';
+import type { ServedMachine, ServedMachines } from '../../http/internal.ts';
 import {
   type AnyDefinedMachine,
   DESCRIBE,

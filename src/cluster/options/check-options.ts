@@ -3,7 +3,8 @@
 
 import { createSecureContext } from 'node:tls';
 import type { ConnectOptions } from '../../client/index.ts';
-import { type ConflictResolver, checkResolver } from '../../conflicts/index.ts';
+import type { ConflictResolver } from '../../conflicts/index.ts';
+import { checkResolver } from '../../conflicts/internal.ts';
 import type { Clock, Logger, Member } from '../../contracts/index.ts';
 import {
   checkBoolean,
@@ -16,8 +17,9 @@ import {
   systemClock,
 } from '../../host/index.ts';
 import { checkToken, parseHttpUrl } from '../../http/common/index.ts';
-import { type ApiHandlerOptions, checkTokens } from '../../http/index.ts';
-import { MEMORY_BYTES } from '../../kv/index.ts';
+import type { ApiHandlerOptions } from '../../http/index.ts';
+import { checkTokens } from '../../http/internal.ts';
+import { MEMORY_BYTES } from '../../kv/internal.ts';
 import {
   ANYTHING,
   CLOCK,
@@ -32,7 +34,7 @@ import { PausingClock } from '../../memory/index.ts';
 import { MAX_PARTS } from '../../node/index.ts';
 import type { SyncPeer } from '../../sync/index.ts';
 import type { TcpTransportOptions } from '../../tcp/index.ts';
-import { isSiteId } from '../../versions/index.ts';
+import { isSiteId } from '../../versions/internal.ts';
 import { type BackupSettings, checkBackups } from './check-backups.ts';
 import { checkMachines, type MachineSettings } from './check-machines.ts';
 import { checkNode } from './check-node.ts';

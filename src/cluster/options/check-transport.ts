@@ -3,7 +3,7 @@ import { CoxswainError } from '../../errors.ts';
 import { checkObject } from '../../host/index.ts';
 import { checkKnown } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
-import { checkTcpOptions } from '../../tcp/index.ts';
+import { checkTcpOptions } from '../../tcp/internal.ts';
 import type { ClusterOptions, ClusterTransportOptions } from './options.ts';
 
 export type TransportSettings = ClusterTransportOptions & { readonly maxFrameBytes: number };

@@ -3,7 +3,7 @@
 import type { WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { invalidOption, Waits } from '../../host/index.ts';
-import type { DisputeDescription, DisputedSide, ServedDispute } from '../../http/index.ts';
+import type { DisputeDescription, DisputedSide, ServedDispute } from '../../http/internal.ts';
 import { differencesOf, type StateDifference } from '../../machines/defined/index.ts';
 import type { Instance } from '../machines/capture-state.ts';
 import type { MachineChunk, RepairMachine } from '../machines/commands.ts';

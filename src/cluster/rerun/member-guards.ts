@@ -1,8 +1,8 @@
 // Puts the guards of one member together. `rerun-guards.ts` says what each of them is for.
 import type { ApplyContext } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import type { ServedDispute } from '../../http/index.ts';
-import { KV_SINCE } from '../../kv/index.ts';
+import type { ServedDispute } from '../../http/internal.ts';
+import { KV_SINCE } from '../../kv/internal.ts';
 import type { KeptAnswer } from '../../machines/abilities/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { CustomCall, SupervisionCommand } from '../machines/commands.ts';

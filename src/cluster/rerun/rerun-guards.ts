@@ -14,7 +14,7 @@
 // the trial of a migration need none of this, and are in `../supervision`.
 import type { ApplyContext } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
-import type { ServedDispute } from '../../http/index.ts';
+import type { ServedDispute } from '../../http/internal.ts';
 import type { KeptAnswer } from '../../machines/abilities/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { CustomCall, SupervisionCommand } from '../machines/commands.ts';

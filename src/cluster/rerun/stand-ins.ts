@@ -9,7 +9,7 @@
 // - While no such member runs, it answers, so that a correct program does not wait.
 // - Once a stand-in has differed, it never answers, and the machine's timers are held.
 import { CoxswainError } from '../../errors.ts';
-import { KV_SINCE } from '../../kv/index.ts';
+import { KV_SINCE } from '../../kv/internal.ts';
 import { MIGRATE } from '../../machines/defined/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { ClusterCommand } from '../machines/commands.ts';

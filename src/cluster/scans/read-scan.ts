@@ -3,7 +3,7 @@
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause, whenAborted, withWaitOptions } from '../../host/index.ts';
-import type { ScanAnswer, ScanChannel, ScanQuestion } from '../../http/index.ts';
+import type { ScanAnswer, ScanChannel, ScanQuestion } from '../../http/internal.ts';
 import { type DeclaredIndexes, entriesIn, type LargeMap } from '../../machines/defined/index.ts';
 
 /** The state of a defined machine. */

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Cancel } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import type { ScanAnswer, ScanChannel, ScanQuestion } from '../../http/index.ts';
+import type { ScanAnswer, ScanChannel, ScanQuestion } from '../../http/internal.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { clip } from '../../lib/clip.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';

@@ -6,7 +6,7 @@
 //
 // Whoever reaches `cluster.handler` chooses neither the path nor the headers that arrive here.
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { refuseUnready, refuseUnreadyUpgrade } from '../../http/index.ts';
+import { refuseUnready, refuseUnreadyUpgrade } from '../../http/internal.ts';
 import { HttpServer } from '../member/http-server.ts';
 import { KEEP_ALIVE_MS } from '../member/ports.ts';
 import { HEARTBEAT_MS, STATE_PATH } from './process-state.ts';

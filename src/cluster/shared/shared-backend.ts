@@ -3,7 +3,7 @@
 // changes nothing above this file: calls are repeated in their session, which applies each once,
 // and watches go on from their revisions.
 import { resolve } from 'node:path';
-import { createClient } from '../../client/index.ts';
+import { createClient } from '../../client/internal.ts';
 import type { Cancel, Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import { systemClock, withDeadline } from '../../host/index.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';

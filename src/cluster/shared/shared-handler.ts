@@ -17,7 +17,7 @@ import {
   originForm,
   writeHead,
 } from '../../http/common/index.ts';
-import { Authenticator, isApiRequest, refuseRequest } from '../../http/index.ts';
+import { Authenticator, isApiRequest, refuseRequest } from '../../http/internal.ts';
 import { Endpoints } from '../endpoints.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
 import { bodyOf, describeRequest } from './relayed-request.ts';

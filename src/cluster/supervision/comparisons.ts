@@ -1,6 +1,6 @@
 // Collects the reports of each check, and acts on what `rules/comparison.ts` makes of them. Every
 // member does that by itself, with the same entries.
-import type { ComparisonStats } from '../../monitor/index.ts';
+import type { ComparisonStats } from '../../monitor/internal.ts';
 import type { CheckMachines, ReportMachines } from '../machines/commands.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { RerunGuards } from '../rerun/rerun-guards.ts';

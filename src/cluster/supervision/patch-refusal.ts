@@ -1,7 +1,7 @@
 // A patch is made by a person who has looked at one member. So it is not logged while another
 // member may have another state, or is about to migrate its own.
 import { CoxswainError } from '../../errors.ts';
-import { KV_SINCE } from '../../kv/index.ts';
+import { KV_SINCE } from '../../kv/internal.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { Comparisons } from './comparisons.ts';
 import type { SupervisionDeps } from './dependencies.ts';

@@ -1,6 +1,6 @@
 // Tells from the latest comparisons which members have a sound state: whether this member is ready,
 // and whether a membership change would remove the last sound copy of a machine's state.
-import { KV_SINCE } from '../../kv/index.ts';
+import { KV_SINCE } from '../../kv/internal.ts';
 import type { Departure } from '../../machines/abilities/index.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import { lacksItsCode } from '../rules/index.ts';

@@ -4,11 +4,11 @@
 import type { ApplyContext, Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { Wakeup } from '../../host/index.ts';
-import { KV_SINCE } from '../../kv/index.ts';
+import { KV_SINCE } from '../../kv/internal.ts';
 import { isLikelyBug } from '../../lib/error-helpers.ts';
 import type { GuardReason, WaitingVersion } from '../../machines/abilities/index.ts';
 import { errorIn, kindOfCall, replyToError } from '../../machines/defined/index.ts';
-import type { MachineStats } from '../../monitor/index.ts';
+import type { MachineStats } from '../../monitor/internal.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { HandWrittenPart } from '../hand-written/hand-written-part.ts';
 import type { ClusterMachine, ClusterObserver } from '../machines/cluster-machine.ts';

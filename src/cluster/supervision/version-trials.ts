@@ -1,7 +1,7 @@
 // Decides whether the leader may raise the version of a defined machine. That cannot be undone, so
 // its own state must be one that holds, and `migrate` must have worked on a copy of it.
 import type { ApplyContext } from '../../contracts/index.ts';
-import { KV_SINCE } from '../../kv/index.ts';
+import { KV_SINCE } from '../../kv/internal.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import { createPrng, nextFloat } from '../../lib/prng.ts';
 import type { MachineVersions } from '../machines/commands.ts';

@@ -1,7 +1,8 @@
 // One run of a transaction's function: the `tx` that it gets, and the writes that it collects.
 import { CoxswainError } from '../../errors.ts';
 import { isThenable } from '../../host/index.ts';
-import { checkCommand, type KeyName, type KvProposer, type Write } from '../../kv/index.ts';
+import type { KeyName, KvProposer, Write } from '../../kv/index.ts';
+import { checkCommand } from '../../kv/internal.ts';
 import { checkArgument, type Rule } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { Version } from '../../versions/index.ts';

@@ -7,14 +7,8 @@
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause, randomOf, untilClosing, whenAborted } from '../../host/index.ts';
-import {
-  checkCommand,
-  type KeyName,
-  type KvProposer,
-  refusalError,
-  WRITE_OPTIONS,
-  type Write,
-} from '../../kv/index.ts';
+import { type KeyName, type KvProposer, refusalError, type Write } from '../../kv/index.ts';
+import { checkCommand, WRITE_OPTIONS } from '../../kv/internal.ts';
 import { checkArgument, checkOptions, FUNCTION, TEXT } from '../../lib/check-arguments.ts';
 import { messageOf, wasClosed } from '../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';

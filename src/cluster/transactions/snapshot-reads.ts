@@ -3,12 +3,8 @@
 // reads, or that throws, needs no commit to be serializable.
 import type { ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import {
-  type KeyCondition,
-  type KeyName,
-  type KvProposer,
-  readMemoryLimits,
-} from '../../kv/index.ts';
+import type { KeyCondition, KeyName, KvProposer } from '../../kv/index.ts';
+import { readMemoryLimits } from '../../kv/internal.ts';
 import { Deque } from '../../lib/deque.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { Version } from '../../versions/index.ts';

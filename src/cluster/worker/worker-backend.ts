@@ -1,6 +1,6 @@
 // The backend of a process that is not a member. It has no disk and no vote, and reaches members
 // over HTTP.
-import { type ClientWiring, createClient } from '../../client/index.ts';
+import { type ClientWiring, createClient } from '../../client/internal.ts';
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import type { Backend } from '../backend.ts';
 import { Endpoints } from '../endpoints.ts';

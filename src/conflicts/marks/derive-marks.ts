@@ -1,7 +1,8 @@
 // Finds the marks of a version. A local write stores none, so that it costs nothing: its marks
 // follow from a comparison with the versions before it, back to one that has marks.
 import { decodeUtf8 } from '../../lib/encodings.ts';
-import { includes, isLastIn, isSameDot, type Vector, type Version } from '../../versions/index.ts';
+import type { Vector, Version } from '../../versions/index.ts';
+import { includes, isLastIn, isSameDot } from '../../versions/internal.ts';
 import { isFields } from '../json.ts';
 import { withDoubts } from './doubts.ts';
 import { type Doubt, type MarkedObject, markChanges, markOf } from './field-marks.ts';

@@ -8,7 +8,8 @@
 // That conclusion is wrong if the other side's vector grew without a merge of fields: an earlier
 // release, or another resolver, lets one whole version win. A doubt names the writes of which that
 // may be true. A mark in a doubted range never removes a field in silence.
-import { covers, type Dot, type HybridTime, type Stamp } from '../../versions/index.ts';
+import type { Dot, HybridTime, Stamp } from '../../versions/index.ts';
+import { covers } from '../../versions/internal.ts';
 import { isEqual, isFields } from '../json.ts';
 
 export interface FieldMark extends Dot {

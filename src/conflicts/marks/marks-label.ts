@@ -10,13 +10,8 @@
 // version's own stamp, and takes a mark that this stamp does not cover for a renamed one.
 import { encodeUtf8, writeUtf8 } from '../../lib/encodings.ts';
 import { fingerprint } from '../../lib/fingerprint.ts';
-import {
-  covers,
-  hybridTimeMs,
-  type Stamp,
-  type Vector,
-  type Version,
-} from '../../versions/index.ts';
+import { hybridTimeMs, type Stamp, type Vector, type Version } from '../../versions/index.ts';
+import { covers } from '../../versions/internal.ts';
 import { isFields } from '../json.ts';
 import { withDoubts } from './doubts.ts';
 import {

@@ -13,7 +13,8 @@
 //
 // A vague or doubted mark proves nothing, so the common ancestor decides then. Without one, the
 // field is kept, and the result lists it as a guess.
-import { compareAges, type Stamp, siteNameOf } from '../../versions/index.ts';
+import { type Stamp, siteNameOf } from '../../versions/index.ts';
+import { compareAges } from '../../versions/internal.ts';
 import { Comparer, fieldOf } from '../json.ts';
 import { doubtsOfMerge } from './doubts.ts';
 import {

@@ -12,7 +12,8 @@ import type {
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { systemClock } from '../../host/index.ts';
-import { type KeyName, type KvMachine, type KvProposer, revisionQuery } from '../../kv/index.ts';
+import type { KeyName, KvMachine, KvProposer } from '../../kv/index.ts';
+import { revisionQuery } from '../../kv/internal.ts';
 import {
   checkArgument,
   checkOptions,

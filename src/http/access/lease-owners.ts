@@ -4,14 +4,9 @@
 // A lease belongs to the namespaces of its lock and its keys, but a new one has neither. So the
 // `grant` of such a token is proposed as the `acquire` of a lock whose name has the owner in it.
 // That record is replicated, ends with the lease, and needs nothing new from the state machine.
-import {
-  checkCommand,
-  type KvAnswer,
-  type KvCommand,
-  type KvMachine,
-  type KvResult,
-} from '../../kv/index.ts';
-import type { SequenceName } from '../../raft/index.ts';
+import type { KvAnswer, KvCommand, KvMachine, KvResult } from '../../kv/index.ts';
+import { checkCommand } from '../../kv/internal.ts';
+import type { SequenceName } from '../../raft/internal.ts';
 import { denied, LEASE_OWNERS, namespaceOfLock } from './rights.ts';
 import type { Principal } from './tokens.ts';
 

@@ -2,13 +2,8 @@
 // counts: a condition tells what is in a key, and revoking a lease deletes keys and frees a lock.
 // Whatever is not listed here is refused, so a new command is closed to clients until it is added.
 import { CoxswainError } from '../../errors.ts';
-import {
-  type Condition,
-  INTERNAL_NAMESPACES,
-  type KvCommand,
-  type KvQuery,
-  type Write,
-} from '../../kv/index.ts';
+import type { Condition, KvCommand, KvQuery, Write } from '../../kv/index.ts';
+import { INTERNAL_NAMESPACES } from '../../kv/internal.ts';
 import { isObject } from '../../lib/check-arguments.ts';
 import type { Principal, Right } from './tokens.ts';
 

@@ -70,7 +70,7 @@ async function preview(
   warnings: readonly string[],
   check: () => void,
 ): Promise<OutgoingResponse> {
-  const { previewImport } = await import('../../config/index.ts');
+  const { previewImport } = await import('../../config/internal.ts');
   await gateway.catchUp({});
   const { revision } = gateway;
   const { result, writes } = await previewImport(options);
@@ -102,7 +102,7 @@ function requireUnchanged(
 export async function exportFile(exchange: ApiExchange): Promise<OutgoingResponse> {
   const parameters = new QueryParameters(exchange, ['format', 'prefix', 'revision', 'nested']);
   const keys = keysOf(exchange, parameters);
-  const { exportPieces } = await import('../../config/index.ts');
+  const { exportPieces } = await import('../../config/internal.ts');
   const warnings: string[] = [];
   const onWarning = (message: string) => void warnings.push(encodeURIComponent(message));
   const pieces = await exportPieces({

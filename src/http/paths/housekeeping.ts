@@ -1,14 +1,8 @@
 // The paths for whole namespaces and for the cluster's history: listing, deleting, rolling back,
 // settings and compaction.
 import { CoxswainError } from '../../errors.ts';
-import {
-  changeSettings,
-  compactHistory,
-  KvClient,
-  type PrefixOptions,
-  type PrefixResult,
-  readSettings,
-} from '../../kv/index.ts';
+import { changeSettings, KvClient, type PrefixOptions, type PrefixResult } from '../../kv/index.ts';
+import { compactHistory, readSettings } from '../../kv/internal.ts';
 import { requireKey, requireRight } from '../access/rights.ts';
 import { badRequest, HttpError, type OutgoingResponse } from '../common/index.ts';
 import { type ApiExchange, readFields } from '../exchange.ts';

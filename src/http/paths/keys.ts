@@ -1,12 +1,7 @@
 // The paths for keys and their history. The entity tag of a key is the revision of its last write.
 
-import {
-  type KeyCondition,
-  type KeyName,
-  type KvResult,
-  type Write,
-  writeRefusalError,
-} from '../../kv/index.ts';
+import type { KeyCondition, KeyName, KvResult, Write } from '../../kv/index.ts';
+import { writeRefusalError } from '../../kv/internal.ts';
 import type { Version } from '../../versions/index.ts';
 import { requireKey, requireRight } from '../access/rights.ts';
 import type { OutgoingResponse } from '../common/index.ts';

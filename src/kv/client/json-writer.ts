@@ -1,7 +1,8 @@
 // Writes canonical JSON straight into bytes, without building a string first. It leaves anything
 // unusual to `canonicalBytes`, which gives the same bytes, or the error for a value that JSON
 // cannot hold.
-import { canonicalBytes, type JsonValue } from '../../versions/index.ts';
+import type { JsonValue } from '../../versions/index.ts';
+import { canonicalBytes } from '../../versions/internal.ts';
 
 const BUFFER_BYTES = 64 * 1024;
 /** `Buffer.write` stops before a character that does not fit, which has up to four bytes. */

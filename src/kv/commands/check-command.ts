@@ -5,7 +5,7 @@
 // Results must be equal on every member, whatever its release, so these messages must not change.
 
 import { invalidArgument } from '../../lib/error-helpers.ts';
-import { isSiteId } from '../../versions/index.ts';
+import { isSiteId } from '../../versions/internal.ts';
 import type { Condition, KeyName, KvCommand, Received, Write } from './commands.ts';
 import {
   isLockCondition,

@@ -6,7 +6,8 @@
 // order of the settings, which determines their encoding.
 import { checkKnown, isObject } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
-import { type ChecksumAlgorithm, isSiteId, type SiteId } from '../../versions/index.ts';
+import type { ChecksumAlgorithm, SiteId } from '../../versions/index.ts';
+import { isSiteId } from '../../versions/internal.ts';
 import { KV_SINCE } from './machine-versions.ts';
 
 /**

@@ -6,7 +6,8 @@
 // and a newer block format needs a new machine version.
 import type { Checksum } from '../../lib/checksum.ts';
 import { shortLived } from '../../lib/short-lived.ts';
-import { readVersions, type Version } from '../../versions/index.ts';
+import type { Version } from '../../versions/index.ts';
+import { readVersions } from '../../versions/internal.ts';
 import type { KvCommand, Received, TakenVersions, Write, WriteCommand } from './commands.ts';
 import { KV_SINCE } from './machine-versions.ts';
 

@@ -1,6 +1,7 @@
 // Removes versions that a retention policy does not keep. Earlier states that included them can no
 // longer be read.
-import { countRetained, type Version } from '../../versions/index.ts';
+import type { Version } from '../../versions/index.ts';
+import { countRetained } from '../../versions/internal.ts';
 import type { KvCommand } from '../commands/commands.ts';
 import type { KvState } from '../state/kv-state.ts';
 import { lengthOf } from '../state/rows/parted-version.ts';

@@ -4,7 +4,8 @@
 // Results must be equal on every member, whatever its release, so these messages must not change.
 
 import { messageOf } from '../../lib/error-helpers.ts';
-import { hybridTimeMs, isUsualVersion, type Version } from '../../versions/index.ts';
+import { hybridTimeMs, type Version } from '../../versions/index.ts';
+import { isUsualVersion } from '../../versions/internal.ts';
 import type { CheckedWrites } from '../commands/checked-writes.ts';
 import type { Condition, KvCommand, KvRefusal, Write, WriteCommand } from '../commands/commands.ts';
 import { contentChecksum } from '../commands/content-checksum.ts';

@@ -6,8 +6,8 @@ import {
   type SiteId,
   siteNameOf,
   type Version,
-  withOtherWrites,
 } from '../../versions/index.ts';
+import { withOtherWrites } from '../../versions/internal.ts';
 import type { KvCommand } from '../commands/commands.ts';
 import { DEFAULT_SITE } from '../commands/settings.ts';
 import { nameOf } from '../state/key-name.ts';

@@ -4,9 +4,9 @@ import {
   checkVersion,
   createStamp,
   type HybridTime,
-  includes,
   type Version,
 } from '../../versions/index.ts';
+import { includes } from '../../versions/internal.ts';
 import type { Write } from '../commands/commands.ts';
 import { KV_SINCE } from '../commands/machine-versions.ts';
 import { ownContent } from './rows/row.ts';

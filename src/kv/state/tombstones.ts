@@ -1,6 +1,7 @@
 // Tombstones: deletions that have left the change log. They stay until every other site has seen
 // them, because a site that missed a deletion would resurrect the key.
-import { includes, type Vector, type Version } from '../../versions/index.ts';
+import type { Vector, Version } from '../../versions/index.ts';
+import { includes } from '../../versions/internal.ts';
 import type { RowStore } from './rows/row-store.ts';
 
 /** Tombstones are grouped by this many revisions. */

@@ -6,7 +6,8 @@
 // The rule: the room on a disk is its free space beyond `minFreeBytes` and the next snapshot, which
 // is written before the last one is removed. Entries before the latest snapshot are removed once
 // they take more than that room. Once those after it do, a snapshot is taken.
-import { baseOf, bytesOf, type RaftState } from '../../raft/index.ts';
+import type { RaftState } from '../../raft/index.ts';
+import { baseOf, bytesOf } from '../../raft/internal.ts';
 import type { EventQueue } from '../event-queue.ts';
 import { type DiskOptions, diskOf } from './disk.ts';
 

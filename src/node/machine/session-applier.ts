@@ -24,7 +24,7 @@ import {
   recordResult,
   type SequenceName,
   type Sessions,
-} from '../../raft/index.ts';
+} from '../../raft/internal.ts';
 import { EntryContext, type LogSays } from './entry-context.ts';
 import { isPending } from './is-pending.ts';
 import type { OutcomeLog } from './outcome-log.ts';

@@ -1,16 +1,16 @@
 // Reads off each step of the core what came of it: elections, entries, answers. It asks no clock:
 // the step's own time is good enough.
-import {
-  bytesOf,
-  type Candidacy,
-  type Effect,
-  type MemberId,
-  type RaftEvent,
-  type RaftState,
-  type Receive,
-  type Role,
-  type Send,
+import type {
+  Candidacy,
+  Effect,
+  MemberId,
+  RaftEvent,
+  RaftState,
+  Receive,
+  Role,
+  Send,
 } from '../../raft/index.ts';
+import { bytesOf } from '../../raft/internal.ts';
 import type { Counting } from './counters.ts';
 import { type Histogram, latencyHistogram } from './histogram.ts';
 import { IndexTimes } from './index-times.ts';

@@ -2,13 +2,8 @@
 import type { Quota } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import type { MachineGuard, WaitingVersion } from '../../machines/abilities/index.ts';
-import {
-  bytesOf,
-  isEstablished,
-  type RaftState,
-  type Voters,
-  voteResult,
-} from '../../raft/index.ts';
+import type { RaftState, Voters } from '../../raft/index.ts';
+import { bytesOf, isEstablished, voteResult } from '../../raft/internal.ts';
 import type { Disk } from '../log/disk.ts';
 
 /**

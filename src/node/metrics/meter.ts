@@ -3,7 +3,8 @@
 import type { Clock, LogWrite, MemberId } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import { isOfStore } from '../../host/index.ts';
-import { bytesOf, type RaftState } from '../../raft/index.ts';
+import type { RaftState } from '../../raft/index.ts';
+import { bytesOf } from '../../raft/internal.ts';
 import { type Disk, type DiskOptions, diskOf } from '../log/disk.ts';
 import {
   type MessageOrigin,

@@ -1,13 +1,8 @@
 // What `metrics()` returns: plain data, made at the call. Names end in their unit, `Ms`, `Bytes` or
 // `Index`; all others are counts. docs/reference/metrics.md lists all of them.
 import type { MemberId } from '../../contracts/index.ts';
-import {
-  bytesOf,
-  type ProgressMode,
-  type RaftState,
-  type Role,
-  versionOf,
-} from '../../raft/index.ts';
+import type { ProgressMode, RaftState, Role } from '../../raft/index.ts';
+import { bytesOf, versionOf } from '../../raft/internal.ts';
 import { type StatusParts, standingOf } from '../observe/status.ts';
 import type { PlainCounters, ReadBasis, ReadKind } from './counters.ts';
 import { type Health, type HealthInputs, healthOf } from './health.ts';

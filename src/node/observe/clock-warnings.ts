@@ -2,7 +2,8 @@
 // again. Without this line nobody could tell why a member is never elected, or steps down again and
 // again.
 import type { Logger, MemberId } from '../../contracts/index.ts';
-import { isPlausibleClock, type Message, type RaftState } from '../../raft/index.ts';
+import type { Message, RaftState } from '../../raft/index.ts';
+import { isPlausibleClock } from '../../raft/internal.ts';
 
 /** Peers that can be marked as logged: a count. */
 const MAX_NAMED = 64;

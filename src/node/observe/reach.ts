@@ -2,7 +2,8 @@
 // reached, or this member waits to be added. The explanation is part of errors, and is logged from
 // time to time.
 import type { Logger, MemberId, PeerReach, Transport } from '../../contracts/index.ts';
-import { isMember, isPassive, isVoter, type RaftState } from '../../raft/index.ts';
+import type { RaftState } from '../../raft/index.ts';
+import { isMember, isPassive, isVoter } from '../../raft/internal.ts';
 
 export interface ReachParts {
   readonly state: RaftState;

@@ -1,14 +1,8 @@
 // What `status()` returns.
 import type { MemberId } from '../../contracts/index.ts';
 import { incarnationText } from '../../formats/index.ts';
-import {
-  incarnationOf,
-  isPassive,
-  type ProgressMode,
-  type RaftState,
-  type Role,
-  type SnapshotHead,
-} from '../../raft/index.ts';
+import type { ProgressMode, RaftState, Role, SnapshotHead } from '../../raft/index.ts';
+import { incarnationOf, isPassive } from '../../raft/internal.ts';
 
 /**
  * The role, term and log positions of a member at one moment.

@@ -3,16 +3,16 @@
 // pre-votes, writes, reads.
 import type { Logger, MemberId } from '../../contracts/index.ts';
 import { HostMistakes } from '../../host/index.ts';
-import {
-  type AppendEntries,
-  type Candidacy,
-  type Configuration,
-  type Effect,
-  isJoint,
-  type RaftEvent,
-  type RaftState,
-  type Role,
+import type {
+  AppendEntries,
+  Candidacy,
+  Configuration,
+  Effect,
+  RaftEvent,
+  RaftState,
+  Role,
 } from '../../raft/index.ts';
+import { isJoint } from '../../raft/internal.ts';
 import { type TraceMessage, type TraceMessageName, traceMessage } from './trace-messages.ts';
 
 /**

@@ -16,7 +16,8 @@ import type { Codec, Logger, MemberId, Quota, StateMachine } from '../../contrac
 import { CoxswainError } from '../../errors.ts';
 import { decodePlaced, SESSION_COMMAND_BYTES } from '../../formats/index.ts';
 import type { MachineGuard } from '../../machines/abilities/index.ts';
-import { bytesOf, type RaftState } from '../../raft/index.ts';
+import type { RaftState } from '../../raft/index.ts';
+import { bytesOf } from '../../raft/internal.ts';
 import type { AppliedPoint } from '../machine/applied-point.ts';
 import type { Fence } from './fence.ts';
 import { OwnTicket } from './own-ticket.ts';

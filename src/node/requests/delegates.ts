@@ -22,7 +22,8 @@ import {
   type SessionAnswer,
 } from '../../formats/index.ts';
 import { textStart } from '../../lib/clip.ts';
-import { isMember, type RaftState } from '../../raft/index.ts';
+import type { RaftState } from '../../raft/index.ts';
+import { isMember } from '../../raft/internal.ts';
 import { Refusal } from '../machine/refusal.ts';
 import type { RequestMeter } from '../metrics/request-meter.ts';
 import type { Limits, SessionLimits } from '../options/options.ts';

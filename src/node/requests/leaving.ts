@@ -1,7 +1,8 @@
 // A leader that is about to close hands over first: it asks one voter after another until one of
 // them leads, or none is left to ask.
 import type { MemberId } from '../../contracts/index.ts';
-import { heirOf, type RaftState } from '../../raft/index.ts';
+import type { RaftState } from '../../raft/index.ts';
+import { heirOf } from '../../raft/internal.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { Reach } from '../observe/reach.ts';
 import type { CallInit } from './call.ts';

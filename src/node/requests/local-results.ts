@@ -12,7 +12,8 @@ import { decodeSessionCommand, encodeAlone, PlacedEntry } from '../../formats/in
 import { Deque } from '../../lib/deque.ts';
 import { fingerprint } from '../../lib/fingerprint.ts';
 import type { KeptAnswer } from '../../machines/abilities/index.ts';
-import { keptResult, type RaftState, type Sessions } from '../../raft/index.ts';
+import type { RaftState } from '../../raft/index.ts';
+import { keptResult, type Sessions } from '../../raft/internal.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { Ticket } from './ticket.ts';
 

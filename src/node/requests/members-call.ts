@@ -2,7 +2,8 @@
 // become voters.
 import type { MemberId, Membership } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { type Configuration, isMember, isVoter, type RaftState, termAt } from '../../raft/index.ts';
+import type { Configuration, RaftState } from '../../raft/index.ts';
+import { isMember, isVoter, termAt } from '../../raft/internal.ts';
 import type { CallInit } from './call.ts';
 import { PendingOperation } from './operation.ts';
 

@@ -8,18 +8,16 @@ import type {
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
+import type { Configuration, RaftEvent, RaftState } from '../../raft/index.ts';
 import {
-  type Configuration,
   heirOf,
   isEstablished,
   isMoveUnderWay,
   membersOf,
   planChange,
   planTransfer,
-  type RaftEvent,
-  type RaftState,
   versionOf,
-} from '../../raft/index.ts';
+} from '../../raft/internal.ts';
 import type { EventQueue } from '../event-queue.ts';
 import { membershipOf } from '../observe/known-members.ts';
 import type { Reach } from '../observe/reach.ts';

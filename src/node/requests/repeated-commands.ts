@@ -9,7 +9,7 @@
 // new commands need no search. A repeat that is not found is logged, which is always safe.
 import { checksumOfCommand } from '../../formats/index.ts';
 import type { KeptAnswer } from '../../machines/abilities/index.ts';
-import { keptIn, type SessionRecord, type Sessions } from '../../raft/index.ts';
+import { keptIn, type SessionRecord, type Sessions } from '../../raft/internal.ts';
 import type { Proposals } from './proposals.ts';
 import { nameOfTicket, type Ticket } from './ticket.ts';
 

@@ -13,13 +13,8 @@
 // A command that its caller has given up may never arrive. Its client sends a fence in its place,
 // which takes its turn like a command. Otherwise each such gap would cost one more round.
 import { CoxswainError } from '../../errors.ts';
-import {
-  keptIn,
-  ORDERED_FLOOR,
-  type RaftState,
-  type SequenceName,
-  type Sessions,
-} from '../../raft/index.ts';
+import type { RaftState } from '../../raft/index.ts';
+import { keptIn, ORDERED_FLOOR, type SequenceName, type Sessions } from '../../raft/internal.ts';
 import { nameOfTicket, type Ticket } from './ticket.ts';
 
 export interface SessionOrderParts {

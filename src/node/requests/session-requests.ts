@@ -12,7 +12,8 @@ import {
   type SessionAnswer,
 } from '../../formats/index.ts';
 import type { KeptAnswer } from '../../machines/abilities/index.ts';
-import { keptIn, type RaftState, type SequenceName, type Sessions } from '../../raft/index.ts';
+import type { RaftState } from '../../raft/index.ts';
+import { keptIn, type SequenceName, type Sessions } from '../../raft/internal.ts';
 import type { NodeStatus } from '../observe/status.ts';
 import type { CheckedOptions } from '../options/options.ts';
 import { NodeSession } from './node-session.ts';

@@ -24,12 +24,8 @@ import {
 } from '../../formats/index.ts';
 import { invalidOption, type SeededClock, storeCall } from '../../host/index.ts';
 import { loadChecksum } from '../../lib/checksum.ts';
-import {
-  liveConfigurations,
-  type RaftInit,
-  type RaftOptions,
-  type RaftState,
-} from '../../raft/index.ts';
+import type { RaftInit, RaftOptions, RaftState } from '../../raft/index.ts';
+import { liveConfigurations } from '../../raft/internal.ts';
 import type { CheckedOptions } from '../options/options.ts';
 import { snapshotOptions } from '../options/snapshot-settings.ts';
 import type { RosterEntry } from '../peers/roster.ts';

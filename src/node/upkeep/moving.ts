@@ -6,14 +6,14 @@
 import type { Clock, Member, MemberId } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { AddressReport } from '../../formats/index.ts';
+import type { RaftState } from '../../raft/index.ts';
 import {
   incarnationOf,
   isPassive,
   otherMembers,
   planChange,
-  type RaftState,
   versionOf,
-} from '../../raft/index.ts';
+} from '../../raft/internal.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { Roster } from '../peers/roster.ts';
 import type { Peers } from '../peers/transport-peers.ts';

@@ -1,7 +1,8 @@
 // Logs the commands that the state machine itself asks for with `ownCommand`, such as the settings
 // of a new cluster. The leader logs them, one at a time.
 import type { Codec, StateMachine } from '../../contracts/index.ts';
-import { membersOf, type RaftState } from '../../raft/index.ts';
+import type { RaftState } from '../../raft/index.ts';
+import { membersOf } from '../../raft/internal.ts';
 import type { AppliedPoint } from '../machine/applied-point.ts';
 import type { OwnEntries } from './own-entries.ts';
 

@@ -6,7 +6,8 @@
 // the newer code can name those that lack it.
 import type { MemberId } from '../../contracts/index.ts';
 import { type Capabilities, encodeVersion, type VersionEntry } from '../../formats/index.ts';
-import { membersOf, otherMembers, type RaftState } from '../../raft/index.ts';
+import type { RaftState } from '../../raft/index.ts';
+import { membersOf, otherMembers } from '../../raft/internal.ts';
 import { type AppliedPoint, FEATURES } from '../machine/applied-point.ts';
 import type { OwnEntries } from './own-entries.ts';
 import type { ReportSender } from './report-sender.ts';

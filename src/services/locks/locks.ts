@@ -7,7 +7,8 @@ import {
   silentLogger,
   systemClock,
 } from '../../host/index.ts';
-import { KV_SINCE, refusalError } from '../../kv/index.ts';
+import { refusalError } from '../../kv/index.ts';
+import { KV_SINCE } from '../../kv/internal.ts';
 import { checkArgument, checkOptions, FUNCTION } from '../../lib/check-arguments.ts';
 import { Acquirer } from './acquirer.ts';
 import { type HeldLock, type HeldLocks, OwnLock, OwnLocks } from './held-lock.ts';

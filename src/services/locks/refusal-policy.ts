@@ -3,7 +3,8 @@
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { HostMistakes } from '../../host/index.ts';
-import { KV_SINCE, type KvProposer, type KvRefusal, refusalError } from '../../kv/index.ts';
+import { type KvProposer, type KvRefusal, refusalError } from '../../kv/index.ts';
+import { KV_SINCE } from '../../kv/internal.ts';
 import type { NodeStatus } from '../../node/index.ts';
 
 /** Members need a moment to agree on a version, even if all of them support it. */

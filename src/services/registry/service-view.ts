@@ -9,13 +9,8 @@ import {
   whenAborted,
   withWaitOptions,
 } from '../../host/index.ts';
-import {
-  FailureLog,
-  isRefusal,
-  KeyFollower,
-  type KvClient,
-  type KvVersion,
-} from '../../kv/index.ts';
+import type { KvClient, KvVersion } from '../../kv/index.ts';
+import { FailureLog, isRefusal, KeyFollower } from '../../kv/internal.ts';
 import { checkSignal } from '../resilience/waiting.ts';
 import { isServing, isWell } from './fitness.ts';
 import type { Judge, NodeInfo } from './node-info.ts';

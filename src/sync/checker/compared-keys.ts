@@ -1,7 +1,7 @@
 // Pairs the versions in a peer's response with the local ones. Nothing here may be awaited: the
 // local versions and the local version vector must reflect the same moment.
 import { frameError } from '../../lib/bytes.ts';
-import { readVersions } from '../../versions/index.ts';
+import { readVersions } from '../../versions/internal.ts';
 import type { LocalSite } from '../engine/site/local-site.ts';
 import type { PeerSession } from '../engine/site/peer-session.ts';
 import {

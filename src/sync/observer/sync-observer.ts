@@ -10,7 +10,8 @@ import {
   systemClock,
   Waits,
 } from '../../host/index.ts';
-import { decodeAmongOthers, jsonValues, type KvVersion, type ValueCodec } from '../../kv/index.ts';
+import { jsonValues, type KvVersion, type ValueCodec } from '../../kv/index.ts';
+import { decodeAmongOthers } from '../../kv/internal.ts';
 import { checkArgument, TEXT } from '../../lib/check-arguments.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';

@@ -11,17 +11,15 @@ import {
   type ValueCodec,
 } from '../../kv/index.ts';
 import { type Checksum, loadChecksum } from '../../lib/checksum.ts';
+import type { Base, Dot, Version } from '../../versions/index.ts';
 import {
-  type Base,
   covers,
-  type Dot,
   findShared,
   includes,
   isLastIn,
   labelsOfMerge,
-  type Version,
   writesIn,
-} from '../../versions/index.ts';
+} from '../../versions/internal.ts';
 import {
   type ConflictRecord,
   conflictRecords,

@@ -24,7 +24,7 @@ import {
 } from '../../kv/index.ts';
 import { BOOLEAN, checkOptions } from '../../lib/check-arguments.ts';
 import { textStart } from '../../lib/clip.ts';
-import { hasSameContent } from '../../versions/index.ts';
+import { hasSameContent } from '../../versions/internal.ts';
 import { BaseFinder } from './base-finder.ts';
 import { byReference } from './by-reference.ts';
 import { checkClass, checkKey, checkResolve } from './check-calls.ts';

@@ -1,7 +1,8 @@
 // Chooses the key for the copy that a decision for `both` makes. A copy is a user's key like any
 // other, so it never replaces one: it takes the first free key of `key~site`, `key~site~checksum`,
 // `key~site~checksum~2` and so on.
-import { type Conflict, newerSide, otherSide } from '../../conflicts/index.ts';
+import type { Conflict } from '../../conflicts/index.ts';
+import { newerSide, otherSide } from '../../conflicts/internal.ts';
 import type { KeyCondition, KvClient, Write } from '../../kv/index.ts';
 import { siteNameOf, type Version } from '../../versions/index.ts';
 import { withSuffix } from './derived-name.ts';

@@ -4,7 +4,8 @@
 // A resolver's choice keeps the write that won. Two sites with the same resolver then agree without
 // another message. A person's choice is a new write: two people may choose differently, and the
 // later choice is newer than both.
-import { type Conflict, type Decision, newerSide } from '../../conflicts/index.ts';
+import type { Conflict, Decision } from '../../conflicts/index.ts';
+import { newerSide } from '../../conflicts/internal.ts';
 import type { KeyName, ValueCodec, Write } from '../../kv/index.ts';
 import type { Version } from '../../versions/index.ts';
 

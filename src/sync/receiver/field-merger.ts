@@ -1,8 +1,8 @@
 // The default resolver's way with JSON objects: it reads the field marks of both sides, merges by
 // them, and finds the fields that another site has dropped.
+import type { Conflict } from '../../conflicts/index.ts';
 import {
   type Ancestor,
-  type Conflict,
   deriveMarks,
   droppedFields,
   follows,
@@ -14,9 +14,10 @@ import {
   mayDropFields,
   mayHaveFields,
   mergeByMarks,
-} from '../../conflicts/index.ts';
+} from '../../conflicts/internal.ts';
 import { decodeVersion, jsonValues, type KvClient, type ValueCodec } from '../../kv/index.ts';
-import { covers, isLastIn, joinVectors, siteNameOf, type Version } from '../../versions/index.ts';
+import { joinVectors, siteNameOf, type Version } from '../../versions/index.ts';
+import { covers, isLastIn } from '../../versions/internal.ts';
 
 export interface FieldMergerOptions<V> {
   readonly keys: KvClient<Uint8Array>;

@@ -5,12 +5,10 @@ import {
   type ConflictResolver,
   type Decision,
   decide,
-  isEqual,
-  newerSide,
   type Side,
-  sideOfEqual,
   threeWayJson,
 } from '../../conflicts/index.ts';
+import { isEqual, newerSide, sideOfEqual } from '../../conflicts/internal.ts';
 import type { Clock } from '../../contracts/index.ts';
 import { byteValues, decodeVersion, type ValueCodec, type Write } from '../../kv/index.ts';
 import type { Version } from '../../versions/index.ts';

@@ -1,9 +1,8 @@
 // Decides the outcome of one version from another site, and writes nothing. A newer version
 // replaces the local one, a version that is already known changes nothing, and a conflict goes to
 // the resolver. If the resolver cannot decide, the conflict stays open.
+import type { Conflict, ConflictDetector, Side } from '../../conflicts/index.ts';
 import {
-  type Conflict,
-  type ConflictDetector,
   droppedFields,
   idOf,
   isMarked,
@@ -12,27 +11,19 @@ import {
   mayDropFields,
   mergeByMarks,
   newerSide,
-  type Side,
   sideOfKnown,
   withMarks,
-} from '../../conflicts/index.ts';
+} from '../../conflicts/internal.ts';
 import {
   byteValues,
   type KeyCondition,
   KvClient,
   type KvProposer,
-  receivedWrite,
   type Write,
 } from '../../kv/index.ts';
-import {
-  compareStamps,
-  includes,
-  joinVectors,
-  knows,
-  labelsOfMerge,
-  type Vector,
-  type Version,
-} from '../../versions/index.ts';
+import { receivedWrite } from '../../kv/internal.ts';
+import { compareStamps, joinVectors, type Vector, type Version } from '../../versions/index.ts';
+import { includes, knows, labelsOfMerge } from '../../versions/internal.ts';
 import { BaseFinder } from './base-finder.ts';
 import { type ConflictOrigin, ConflictStore, type RecordedConflict } from './conflict-store.ts';
 import { CopyKeys } from './copy-keys.ts';

@@ -23,11 +23,11 @@ import { ANYTHING, TEXT, wholeNumber } from '../../lib/check-arguments.ts';
 import {
   type Base,
   compareVersions,
-  hasSameContent,
   type RetentionPolicy,
   type Version,
   type VersionDiff,
 } from '../../versions/index.ts';
+import { hasSameContent } from '../../versions/internal.ts';
 import { BaseFinder } from './base-finder.ts';
 import { checkClass, checkNumber, checkRead, checkVersions, checkWait } from './check-calls.ts';
 

@@ -1,12 +1,7 @@
 // Receives versions that other sites have written: one by one, or planned as a batch that a sync
 // engine writes together.
-import {
-  ConflictDetector,
-  type ConflictResolver,
-  checkResolver,
-  resolvers,
-  signatureOf,
-} from '../../conflicts/index.ts';
+import { ConflictDetector, type ConflictResolver, resolvers } from '../../conflicts/index.ts';
+import { checkResolver, signatureOf } from '../../conflicts/internal.ts';
 import type { Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { guardLogger, systemClock } from '../../host/index.ts';

@@ -1,5 +1,5 @@
 // Tracks the size of a batch, so that it stays within its limits and fits into one message.
-import { MAX_MARKS_BYTES, mayHaveFields } from '../../conflicts/index.ts';
+import { MAX_MARKS_BYTES, mayHaveFields } from '../../conflicts/internal.ts';
 import type { Version } from '../../versions/index.ts';
 import type { BatchLimits } from './messages.ts';
 

@@ -1,6 +1,7 @@
 // Distinguishes a real inconsistency in a key from replication lag. Two sites that accept writes
 // are never exactly equal, and a check that reports changes in flight would be useless.
-import { covers, type Vector, type Version } from '../../versions/index.ts';
+import type { Vector, Version } from '../../versions/index.ts';
+import { covers } from '../../versions/internal.ts';
 import type { Checkpoint } from './checkpoint.ts';
 
 /** The replication progress of a site, at the moment when its key was read. */

@@ -1,6 +1,7 @@
 // Builds the next batch for a peer: the changes in the local log after the peer's checkpoint, minus
 // those that its version vector covers. Without a usable checkpoint, it starts a scan of all keys.
-import { covers, type SiteLog, type Vector, type Version } from '../../versions/index.ts';
+import type { SiteLog, Vector, Version } from '../../versions/index.ts';
+import { covers } from '../../versions/internal.ts';
 import { BatchBudget, fitOneMessage } from './batch-budget.ts';
 import type { Checkpoint, LogCursor, Scan } from './checkpoint.ts';
 import type { BatchLimits, ScanPage, SiteHeader, VersionBatch } from './messages.ts';

@@ -1,5 +1,5 @@
 // Identifies and validates the requests of a consistency check (anti-entropy).
-import { SUMMARY_BYTES } from '../../reconcile/index.ts';
+import { SUMMARY_BYTES } from '../../reconcile/internal.ts';
 import type { CompareRequest, FindRequest, SummaryRequest, SyncRequest } from './messages.ts';
 
 const PLAN_ID_BYTES = 4;

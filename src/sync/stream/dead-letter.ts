@@ -4,13 +4,8 @@
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { textStart } from '../../lib/clip.ts';
 import { decodeUtf8, encodeUtf8 } from '../../lib/encodings.ts';
-import {
-  isSiteId,
-  type JsonValue,
-  type Vector,
-  type Version,
-  versionToJson,
-} from '../../versions/index.ts';
+import { type JsonValue, type Vector, type Version, versionToJson } from '../../versions/index.ts';
+import { isSiteId } from '../../versions/internal.ts';
 
 /**
  * The reason why a version could not be applied.

@@ -2,7 +2,8 @@
 // compare digests first, and then transfer only the runs that differ.
 import { encodeUtf8 } from '../../lib/encodings.ts';
 import { fingerprint } from '../../lib/fingerprint.ts';
-import { dotText, type SiteLog, type Version } from '../../versions/index.ts';
+import type { SiteLog, Version } from '../../versions/index.ts';
+import { dotText } from '../../versions/internal.ts';
 import type { Scan } from './checkpoint.ts';
 import type { Digests, RangeDigest } from './messages.ts';
 

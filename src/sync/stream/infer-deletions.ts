@@ -1,12 +1,7 @@
 // Infers deletions during a scan, for keys whose tombstones the sender has already purged. Absence
 // from the page is not enough: the key may be new here and not yet replicated to the sender.
-import {
-  joinVectors,
-  knows,
-  nextHybridTime,
-  type SiteLog,
-  type Version,
-} from '../../versions/index.ts';
+import { joinVectors, nextHybridTime, type SiteLog, type Version } from '../../versions/index.ts';
+import { knows } from '../../versions/internal.ts';
 import type { ScanPage, VersionBatch } from './messages.ts';
 
 /** The XXH64 checksum of empty content. */

@@ -2,7 +2,8 @@
 // version vector at that checkpoint. The record is an ordinary key in the namespace `.sync`, so its
 // own history shows what the site knew at an earlier revision.
 import { decodeUtf8 } from '../../lib/encodings.ts';
-import { canonicalBytes, type JsonValue } from '../../versions/index.ts';
+import type { JsonValue } from '../../versions/index.ts';
+import { canonicalBytes } from '../../versions/internal.ts';
 import { type Checkpoint, isSameCursor, type LogCursor } from './checkpoint.ts';
 import type { HashedVector } from './hashed-vector.ts';
 import { fromStoredRecord, toStoredRecord } from './wire-names.ts';

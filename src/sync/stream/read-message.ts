@@ -2,7 +2,8 @@
 // limits exceed what any site sends. Versions are validated later, one by one, because a malformed
 // version must not block the others.
 import { isPlainObject } from '../../lib/check-arguments.ts';
-import { isSiteId, type Vector, type Version } from '../../versions/index.ts';
+import type { Vector, Version } from '../../versions/index.ts';
+import { isSiteId } from '../../versions/internal.ts';
 import type { Checkpoint, LogCursor, Scan } from './checkpoint.ts';
 import { isValidCompareRequest } from './compare-requests.ts';
 import {

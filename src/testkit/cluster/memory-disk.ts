@@ -1,6 +1,6 @@
 // The disk of a member in a test cluster. It outlives the member's processes, and each of them can
 // use it only until it crashes.
-import type { SideFiles } from '../../cluster/index.ts';
+import type { SideFiles } from '../../cluster/internal.ts';
 import type { Storage } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { MemoryStorage } from '../../memory/index.ts';

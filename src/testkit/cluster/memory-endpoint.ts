@@ -1,6 +1,6 @@
 // The way from a worker to a member in a test cluster. It behaves like a connection: a member that
 // is down refuses at once, a crash breaks the requests under way, and a cut link is silent.
-import type { CallsEndpoint, Posted } from '../../client/index.ts';
+import type { CallsEndpoint, Posted } from '../../client/internal.ts';
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError, type Outcome } from '../../errors.ts';
 import { whenAborted } from '../../host/index.ts';

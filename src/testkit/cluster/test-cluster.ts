@@ -1,10 +1,6 @@
 // `createTestCluster`: the members and workers of `openCluster`, in one process and in memory.
-import {
-  type Cluster,
-  type ClusterOptions,
-  type OwnMachines,
-  stderrLogger,
-} from '../../cluster/index.ts';
+import type { Cluster, ClusterOptions, OwnMachines } from '../../cluster/index.ts';
+import { stderrLogger } from '../../cluster/internal.ts';
 import type { Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { invalidOption, pause } from '../../host/index.ts';

@@ -1,18 +1,16 @@
 // One process in a test cluster, from its start to its end: the member or the worker of
 // `openCluster`, with a disk, a network and a clock that the test gives it.
-import type { CallsEndpoint } from '../../client/index.ts';
+import type { CallsEndpoint } from '../../client/internal.ts';
+import type { Cluster, ClusterOptions, OwnMachines } from '../../cluster/index.ts';
 import {
-  type Cluster,
-  type ClusterOptions,
   checkClusterOptions,
   checkWorkerOptions,
   MemberBackend,
   type MemberHost,
   memberCluster,
-  type OwnMachines,
   WorkerBackend,
   workerCluster,
-} from '../../cluster/index.ts';
+} from '../../cluster/internal.ts';
 import type { Clock, Logger, Transport } from '../../contracts/index.ts';
 import type { SeededClock } from '../../host/index.ts';
 import { createPrng, nextFloat } from '../../lib/prng.ts';

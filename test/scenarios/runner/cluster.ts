@@ -3,18 +3,15 @@
 
 import { CoxswainError } from '../../../src/errors.ts';
 import { assert } from '../../../src/lib/assert.ts';
-import {
-  type Configuration,
-  leaseUntil,
-  type MemberId,
-  type MembersChange,
-  planChange,
-  planTransfer,
-  type RaftEvent,
-  type RaftOptions,
-  type SnapshotOptions,
-  versionOf,
+import type {
+  Configuration,
+  MemberId,
+  MembersChange,
+  RaftEvent,
+  RaftOptions,
+  SnapshotOptions,
 } from '../../../src/raft/index.ts';
+import { leaseUntil, planChange, planTransfer, versionOf } from '../../../src/raft/internal.ts';
 import { Judge } from './judge.ts';
 import { type Envelope, options, ScriptedMember } from './member.ts';
 import { nameOf } from './names.ts';

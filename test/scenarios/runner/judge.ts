@@ -1,7 +1,8 @@
 // Checks what must hold for the whole cluster, from what was ever durable on which store. A member
 // only counts in a configuration with the store that it was known by.
 import { assert } from '../../../src/lib/assert.ts';
-import { type Configuration, type MemberId, voteResult } from '../../../src/raft/index.ts';
+import type { Configuration, MemberId } from '../../../src/raft/index.ts';
+import { voteResult } from '../../../src/raft/internal.ts';
 import type { Entry } from './entry.ts';
 import type { ScriptedMember, Stored } from './member.ts';
 import { firstIncarnation } from './stores.ts';

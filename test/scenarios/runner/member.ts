@@ -3,15 +3,12 @@ import { assert } from '../../../src/lib/assert.ts';
 import {
   type Append,
   type ConfigurationAt,
-  checkState,
-  checkStep,
   createState,
   type Effect,
   type HardState,
   type KnownMembers,
   type LogPosition,
   type MemberId,
-  NO_SNAPSHOTS,
   nextDeadline,
   type RaftEvent,
   type RaftOptions,
@@ -19,10 +16,15 @@ import {
   type Send,
   type SnapshotHead,
   step,
-  summarize,
-  termAt,
   type WriteEffect,
 } from '../../../src/raft/index.ts';
+import {
+  checkState,
+  checkStep,
+  NO_SNAPSHOTS,
+  summarize,
+  termAt,
+} from '../../../src/raft/internal.ts';
 import type { Entry } from './entry.ts';
 import { nameOf } from './names.ts';
 import { type Done, ScriptedSnapshots, type SnapshotDisk, snapshotOf } from './snapshots.ts';

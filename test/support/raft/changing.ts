@@ -1,12 +1,12 @@
 // Members whose configuration changes, for the tests of changes, recognition and transfers.
-import {
-  type Configuration,
-  type ConfigurationAt,
-  type EntryHead,
-  type MemberId,
-  type MembersChange,
-  planChange,
+import type {
+  Configuration,
+  ConfigurationAt,
+  EntryHead,
+  MemberId,
+  MembersChange,
 } from '../../../src/raft/index.ts';
+import { planChange } from '../../../src/raft/internal.ts';
 import { ack, appendOf, type MemberInit, settledLeader, type TestMember } from './member.ts';
 
 /** The configurations at these indexes. */

@@ -7,8 +7,6 @@ import {
   type AppendEntries,
   type Configuration,
   type ConfigurationAt,
-  checkState,
-  checkStep,
   createConfiguration,
   createState,
   type Effect,
@@ -17,8 +15,6 @@ import {
   type LogPosition,
   type MemberId,
   type Message,
-  membersOf,
-  NO_SNAPSHOTS,
   nextDeadline,
   type RaftEvent,
   type RaftOptions,
@@ -26,11 +22,17 @@ import {
   type Send,
   type SnapshotHead,
   step,
-  summarize,
   type TermRun,
-  versionOf,
   type WriteEffect,
 } from '../../../src/raft/index.ts';
+import {
+  checkState,
+  checkStep,
+  membersOf,
+  NO_SNAPSHOTS,
+  summarize,
+  versionOf,
+} from '../../../src/raft/internal.ts';
 
 export const testOptions: RaftOptions = {
   heartbeatMs: 10,

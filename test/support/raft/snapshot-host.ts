@@ -1,13 +1,13 @@
 // A member with a disk, a state machine and a snapshot store, each of which takes its time. What
 // they do, and when the core is told, are two moments, and the member can crash between any two.
-import {
-  type ConfigurationAt,
-  type Effect,
-  type RaftSnapshotEvent,
-  type SnapshotHead,
-  termAt,
-  type WriteEffect,
+import type {
+  ConfigurationAt,
+  Effect,
+  RaftSnapshotEvent,
+  SnapshotHead,
+  WriteEffect,
 } from '../../../src/raft/index.ts';
+import { termAt } from '../../../src/raft/internal.ts';
 import { type Letter, lettersOf } from './exchange.ts';
 import { type MemberInit, TestMember } from './member.ts';
 

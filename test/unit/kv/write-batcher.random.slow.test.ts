@@ -3,7 +3,7 @@ import { KvClient, KvMachine } from 'coxswain/kv';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CoxswainError } from '../../../src/errors.ts';
-import { WriteBatcher } from '../../../src/kv/index.ts';
+import { WriteBatcher } from '../../../src/kv/internal.ts';
 import { open } from '../../support/front-door/members.ts';
 import { howMany } from '../../support/how-many.ts';
 import { connected, served } from '../../support/http/served.ts';

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { leaseUntil, nextDeadline, type RaftOptions } from '../../../src/raft/index.ts';
+import { nextDeadline, type RaftOptions } from '../../../src/raft/index.ts';
+import { leaseUntil } from '../../../src/raft/internal.ts';
 import { hearBeats, leaderOf } from '../../support/raft/changing.ts';
 import {
   ack,

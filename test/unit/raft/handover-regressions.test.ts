@@ -1,7 +1,8 @@
 // What went wrong, or could, when a store is emptied, when leadership is handed over, and with the
 // lease in the meantime: one test for each planted bug that no search finds.
 import { describe, expect, it } from 'vitest';
-import { createConfiguration, leaseUntil, type Message } from '../../../src/raft/index.ts';
+import { createConfiguration, type Message } from '../../../src/raft/index.ts';
+import { leaseUntil } from '../../../src/raft/internal.ts';
 import {
   ack,
   appendOf,

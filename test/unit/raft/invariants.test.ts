@@ -1,13 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import {
-  checkState,
-  checkStep,
-  type Effect,
-  type Progress,
-  type RaftState,
-  type Summary,
-  summarize,
-} from '../../../src/raft/index.ts';
+import type { Effect, Progress, RaftState } from '../../../src/raft/index.ts';
+import { checkState, checkStep, type Summary, summarize } from '../../../src/raft/internal.ts';
 import {
   appendOf,
   configOf,

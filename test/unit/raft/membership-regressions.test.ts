@@ -1,7 +1,8 @@
 // What went wrong, or could, when the members of a cluster change: one test for each planted bug
 // that no search finds, and for each bug that a search has found.
 import { describe, expect, it } from 'vitest';
-import { changed, type MembersChange, planChange } from '../../../src/raft/index.ts';
+import type { MembersChange } from '../../../src/raft/index.ts';
+import { changed, planChange } from '../../../src/raft/internal.ts';
 import { nextDeadline } from '../../../src/raft/raft.ts';
 import {
   ack,

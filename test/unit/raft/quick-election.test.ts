@@ -1,6 +1,7 @@
 // Quick elections: what a signal may shorten, and how members that get it at once keep apart.
 import { describe, expect, test } from 'vitest';
-import { holdsLease, type MemberId, nextDeadline } from '../../../src/raft/index.ts';
+import { type MemberId, nextDeadline } from '../../../src/raft/index.ts';
+import { holdsLease } from '../../../src/raft/internal.ts';
 import {
   appendOf,
   heartbeatAck,

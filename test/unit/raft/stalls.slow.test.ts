@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { leaseUntil, type MemberId } from '../../../src/raft/index.ts';
+import type { MemberId } from '../../../src/raft/index.ts';
+import { leaseUntil } from '../../../src/raft/internal.ts';
 import { change, commitBy, hearBeats, leaderOf } from '../../support/raft/changing.ts';
 import {
   ack,

@@ -1,5 +1,5 @@
 // The host of a member on a simulated disk. Its side files are those of a test cluster.
-import type { MemberHost } from '../../../src/cluster/index.ts';
+import type { MemberHost } from '../../../src/cluster/internal.ts';
 import type { MemoryDisk } from '../../../src/testkit/cluster/memory-disk.ts';
 
 /** The machines of a member may take a quarter of this, less its base. */

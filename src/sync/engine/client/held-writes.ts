@@ -4,14 +4,8 @@
 //
 // A mirror with several peers also decides their conflicts. Such a merge has a dot of the mirror,
 // which no peer will ever know, but it is no news to a peer that has the writes behind it.
-import {
-  addVector,
-  includes,
-  isLastIn,
-  siteNameOf,
-  type Vector,
-  type Version,
-} from '../../../versions/index.ts';
+import { siteNameOf, type Vector, type Version } from '../../../versions/index.ts';
+import { addVector, includes, isLastIn } from '../../../versions/internal.ts';
 import type { SiteHeader, SyncMetadata } from '../../stream/index.ts';
 
 /** What has been read of the keys and of the log. */

@@ -2,7 +2,8 @@
 //
 // A difference of revisions would not do: it includes the namespaces that are not replicated, and
 // the changes that came from the peer itself.
-import { covers, type Vector } from '../../../versions/index.ts';
+import type { Vector } from '../../../versions/index.ts';
+import { covers } from '../../../versions/internal.ts';
 import { revisionAfter, type SiteHeader, type SyncMetadata } from '../../stream/index.ts';
 import type { PeerSession } from '../site/peer-session.ts';
 

@@ -6,13 +6,13 @@ import { isPlainObject } from '../../../lib/check-arguments.ts';
 import { encodeUtf8 } from '../../../lib/encodings.ts';
 import {
   type ChargeMemory,
-  faultOfLimits,
   type JsonValue,
   type SiteLog,
   type Version,
   versionFromJson,
   versionToJson,
 } from '../../../versions/index.ts';
+import { faultOfLimits } from '../../../versions/internal.ts';
 import {
   type BatchLimits,
   collectBatch,

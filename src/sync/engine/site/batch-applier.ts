@@ -1,7 +1,8 @@
 // Applies a batch from a peer. One command stores the versions, their conflict records and the new
 // checkpoint, so a crash, an election or a duplicate message cannot separate them.
 import { CoxswainError, type ErrorCode } from '../../../errors.ts';
-import { type Condition, closeCommand, type KvCommand, type Write } from '../../../kv/index.ts';
+import type { Condition, KvCommand, Write } from '../../../kv/index.ts';
+import { closeCommand } from '../../../kv/internal.ts';
 import type { Vector, Version } from '../../../versions/index.ts';
 import type { Reception, VersionPlan, VersionPlanner } from '../../receiver/version-planner.ts';
 import {

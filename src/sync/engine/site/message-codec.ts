@@ -7,14 +7,8 @@ import { CoxswainError } from '../../../errors.ts';
 import { ByteReader, ByteWriter, frameError } from '../../../lib/bytes.ts';
 import type { Checksum } from '../../../lib/checksum.ts';
 import { messageOf } from '../../../lib/error-helpers.ts';
-import {
-  type ChargeMemory,
-  checkVersion,
-  isUsualVersion,
-  readVersions,
-  type Version,
-  VersionEncoder,
-} from '../../../versions/index.ts';
+import { type ChargeMemory, checkVersion, type Version } from '../../../versions/index.ts';
+import { isUsualVersion, readVersions, VersionEncoder } from '../../../versions/internal.ts';
 import {
   readRequest,
   readResponse,

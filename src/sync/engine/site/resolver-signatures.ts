@@ -1,7 +1,7 @@
 // Compares the resolvers of two sites. Whichever site meets a conflict decides it, so with unequal
 // resolvers the result depends on timing. Replication goes on all the same, because an upgrade
 // changes resolvers one site at a time.
-import { oppositeSignature } from '../../../conflicts/index.ts';
+import { oppositeSignature } from '../../../conflicts/internal.ts';
 import { encodeUtf8 } from '../../../lib/encodings.ts';
 import { fingerprint } from '../../../lib/fingerprint.ts';
 import { DEFAULT_RESOLVER, type VersionPlanner } from '../../receiver/version-planner.ts';

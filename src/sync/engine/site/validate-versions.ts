@@ -4,14 +4,8 @@ import { CoxswainError } from '../../../errors.ts';
 import { contentChecksum, DEFAULT_SITE, type Write } from '../../../kv/index.ts';
 import { encodeUtf8 } from '../../../lib/encodings.ts';
 import { messageOf } from '../../../lib/error-helpers.ts';
-import {
-  checkVersion,
-  faultOfLimits,
-  hybridTimeMs,
-  includes,
-  isUsualVersion,
-  type Version,
-} from '../../../versions/index.ts';
+import { checkVersion, hybridTimeMs, type Version } from '../../../versions/index.ts';
+import { faultOfLimits, includes, isUsualVersion } from '../../../versions/internal.ts';
 import {
   contextOf,
   type DeadLetter,

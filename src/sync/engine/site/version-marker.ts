@@ -7,7 +7,7 @@ import {
   labelsOfMarks,
   MAX_MARKS_BYTES,
   withMarks,
-} from '../../../conflicts/index.ts';
+} from '../../../conflicts/internal.ts';
 import type { Clock } from '../../../contracts/index.ts';
 import type { SiteLog, Version } from '../../../versions/index.ts';
 import { isWrittenAt } from '../../receiver/field-merger.ts';

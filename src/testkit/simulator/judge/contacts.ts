@@ -1,7 +1,8 @@
 // Checks that a leader which is cut off from a majority steps down within an election timeout
 // (thesis §6.2), by its own clock.
 import { assert } from '../../../lib/assert.ts';
-import { type Configuration, membersOf, type RaftEvent } from '../../../raft/index.ts';
+import type { Configuration, RaftEvent } from '../../../raft/index.ts';
+import { membersOf } from '../../../raft/internal.ts';
 import { incarnationAt, type SimMember } from '../member/sim-member.ts';
 import { heardByQuorum } from './quorums.ts';
 

@@ -1,7 +1,7 @@
 // Checks what a lease promises: while one member holds it, nobody leads a newer term, by whatever
 // clock. This is checked only while the clocks run at about the same speed, which a lease requires.
 import { assert } from '../../../lib/assert.ts';
-import { holdsLease } from '../../../raft/index.ts';
+import { holdsLease } from '../../../raft/internal.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { Plan } from '../plan/plan.ts';
 

@@ -1,15 +1,15 @@
 // Checks what must hold for the whole cluster, after every step. It sees all members at once, which
 // no member can. The names of the rules are those in figure 3 of the Raft paper.
 import { assert } from '../../../lib/assert.ts';
-import {
-  type AppendAck,
-  type Configuration,
-  type HeartbeatAck,
-  isMember,
-  type MemberId,
-  type Message,
-  type RaftEvent,
+import type {
+  AppendAck,
+  Configuration,
+  HeartbeatAck,
+  MemberId,
+  Message,
+  RaftEvent,
 } from '../../../raft/index.ts';
+import { isMember } from '../../../raft/internal.ts';
 import { checkMatching, isSame, type SimDisk } from '../member/sim-disk.ts';
 import type { SimEntry } from '../member/sim-entry.ts';
 import { incarnationAt, type Letter, type SimMember } from '../member/sim-member.ts';

@@ -1,14 +1,8 @@
 // Marks for changes of membership and leadership transfers. It needs some memory, because a
 // transfer ends on another member than it began on.
 
-import {
-  type Effect,
-  isJoint,
-  isVoter,
-  type RaftEvent,
-  type Summary,
-  versionOf,
-} from '../../../raft/index.ts';
+import type { Effect, RaftEvent } from '../../../raft/index.ts';
+import { isJoint, isVoter, type Summary, versionOf } from '../../../raft/internal.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { RecordMark } from './mark-labels.ts';
 

@@ -1,5 +1,6 @@
 // Marks for reads, leases and clocks.
-import { type Effect, isEstablished, type RaftEvent, type Summary } from '../../../raft/index.ts';
+import type { Effect, RaftEvent } from '../../../raft/index.ts';
+import { isEstablished, type Summary } from '../../../raft/internal.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { RecordMark } from './mark-labels.ts';
 

@@ -1,5 +1,6 @@
 // Notices the situations of quick elections.
-import type { RaftEvent, Summary } from '../../../raft/index.ts';
+import type { RaftEvent } from '../../../raft/index.ts';
+import type { Summary } from '../../../raft/internal.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { RecordMark } from './mark-labels.ts';
 

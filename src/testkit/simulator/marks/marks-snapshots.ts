@@ -1,12 +1,7 @@
 // Marks for snapshots. It needs some memory, because a transfer can begin under one leader and end
 // under another.
-import {
-  type Effect,
-  type RaftEvent,
-  type Send,
-  type Summary,
-  versionOf,
-} from '../../../raft/index.ts';
+import type { Effect, RaftEvent, Send } from '../../../raft/index.ts';
+import { type Summary, versionOf } from '../../../raft/internal.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { RecordMark } from './mark-labels.ts';
 

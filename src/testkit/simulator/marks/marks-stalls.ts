@@ -1,11 +1,6 @@
 // Marks for stalled members, and for options that change at run time.
-import {
-  isVoter,
-  leaseUntil,
-  type RaftEvent,
-  type RaftState,
-  type Summary,
-} from '../../../raft/index.ts';
+import type { RaftEvent, RaftState } from '../../../raft/index.ts';
+import { isVoter, leaseUntil, type Summary } from '../../../raft/internal.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { RecordMark } from './mark-labels.ts';
 

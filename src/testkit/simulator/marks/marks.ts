@@ -1,8 +1,9 @@
 // Marks: the rare situations that came up in a run. Each has to come up in some seeds, or the
 // search does not look where bugs are. They are seen from outside, by comparing the states before
 // and after a step, so that the core carries no test code.
-import type { Effect, Message, RaftEvent, RaftState, Summary } from '../../../raft/index.ts';
-import { committedIndex, isPlausibleClock, termAt } from '../../../raft/index.ts';
+import type { Effect, Message, RaftEvent, RaftState } from '../../../raft/index.ts';
+import type { Summary } from '../../../raft/internal.ts';
+import { committedIndex, isPlausibleClock, termAt } from '../../../raft/internal.ts';
 import type { RecordMark } from './mark-labels.ts';
 
 /** Looks at one step: a summary of the state before it, the state after it, and its effects. */

@@ -1,5 +1,6 @@
 // Everything that looks for marks, in single steps and across several.
-import { type Effect, isMember, type RaftEvent, type Summary } from '../../../raft/index.ts';
+import type { Effect, RaftEvent } from '../../../raft/index.ts';
+import { isMember, type Summary } from '../../../raft/internal.ts';
 import type { ClusterView } from '../judge/cluster-view.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { SimReads } from '../member/sim-reads.ts';

@@ -1,5 +1,6 @@
 // The plan of a run: everything that is decided before it starts. Parts of it can be taken away.
-import { NO_SNAPSHOTS, type RaftOptions } from '../../../raft/index.ts';
+import type { RaftOptions } from '../../../raft/index.ts';
+import { NO_SNAPSHOTS } from '../../../raft/internal.ts';
 
 /**
  * The plan of a run. Rates are per simulated second for the whole cluster, chances are per event,

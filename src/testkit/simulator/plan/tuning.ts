@@ -1,6 +1,7 @@
 // Draws changes of a running member's options: any option that can change, to any value that a plan
 // could have drawn. The election timeout cannot change.
-import { NO_SNAPSHOTS, type RaftOptions, type SnapshotOptions } from '../../../raft/index.ts';
+import type { RaftOptions, SnapshotOptions } from '../../../raft/index.ts';
+import { NO_SNAPSHOTS } from '../../../raft/internal.ts';
 import type { Plan } from './plan.ts';
 import type { Random } from './random.ts';
 

@@ -2,16 +2,8 @@
 // members whose stores are lost. The operator does not choose good moments, but never removes the
 // last majority.
 import { CoxswainError } from '../../../errors.ts';
-import {
-  type Configuration,
-  type MemberId,
-  type MembersChange,
-  membersOf,
-  planChange,
-  planTransfer,
-  type RaftEvent,
-  versionOf,
-} from '../../../raft/index.ts';
+import type { Configuration, MemberId, MembersChange, RaftEvent } from '../../../raft/index.ts';
+import { membersOf, planChange, planTransfer, versionOf } from '../../../raft/internal.ts';
 import { attempted, type ClusterView } from '../judge/cluster-view.ts';
 import type { Mark } from '../marks/mark-labels.ts';
 import { firstOrigin, type InitialStore, JOINER } from '../member/sim-disk.ts';

@@ -1,6 +1,7 @@
 // Tombstones: deletions that have left the change log. They stay until every other site has seen
 // them, because a site that missed a deletion would resurrect the key.
-import { includes, type Vector, type Version } from '../../../../src/versions/index.ts';
+import type { Vector, Version } from '../../../../src/versions/index.ts';
+import { includes } from '../../../../src/versions/internal.ts';
 import type { KeyHistory } from './history.ts';
 
 /** Tombstones are grouped by this many revisions. */

@@ -9,7 +9,7 @@ import {
   openSession,
   recordResult,
   type Sessions,
-} from '../../../../src/raft/index.ts';
+} from '../../../../src/raft/internal.ts';
 
 const at = { ...BEGINNING, index: 9, term: 2, timeMs: 100 };
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Sequences } from '../../../../src/node/requests/sequences.ts';
-import { SESSION_WINDOW } from '../../../../src/raft/index.ts';
+import { SESSION_WINDOW } from '../../../../src/raft/internal.ts';
 
 const full = expect.objectContaining({
   code: 'ERR_QUEUE_FULL',

@@ -2,7 +2,8 @@
 import { expect, it } from 'vitest';
 import { loadChecksum } from '../../../../src/lib/checksum.ts';
 import { MessageCodec } from '../../../../src/sync/engine/site/message-codec.ts';
-import { encodeVersions, readVersions } from '../../../../src/versions/index.ts';
+import { encodeVersions } from '../../../../src/versions/index.ts';
+import { readVersions } from '../../../../src/versions/internal.ts';
 import { keysNamed, lossyPair } from '../../../support/sync/lossy-pair.ts';
 
 const checksum = await loadChecksum();

@@ -1,7 +1,8 @@
 // The parts of the simulator that know of stalls: who notices them, and what the referee makes of
 // members that let go.
 import { describe, expect, test } from 'vitest';
-import { NO_SNAPSHOTS, type RaftEvent } from '../../../../src/raft/index.ts';
+import type { RaftEvent } from '../../../../src/raft/index.ts';
+import { NO_SNAPSHOTS } from '../../../../src/raft/internal.ts';
 import { LettingGo } from '../../../../src/testkit/simulator/judge/stepping-down.ts';
 import { firstOrigin } from '../../../../src/testkit/simulator/member/sim-disk.ts';
 import { SimMember } from '../../../../src/testkit/simulator/member/sim-member.ts';

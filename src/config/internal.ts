@@ -1,0 +1,3 @@
+// The names that other folders of this library use, and that are not part of the API.
+export { exportPieces } from './export-keys.ts';
+export { previewImport } from './import-keys.ts';

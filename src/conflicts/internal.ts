@@ -1,0 +1,19 @@
+// The names that other folders of this library use, and that are not part of the API.
+export { checkResolver } from './check-resolver.ts';
+export { idOf } from './conflict-detector.ts';
+export { isEqual } from './json.ts';
+export { deriveMarks, follows, type MarksHistory, mayHaveFields } from './marks/derive-marks.ts';
+export { droppedFields, mayDropFields } from './marks/dropped-fields.ts';
+export type { MarkedObject } from './marks/field-marks.ts';
+export {
+  isMarked,
+  type Labels,
+  labelsOfMarks,
+  MAX_MARKS_BYTES,
+  withMarks,
+} from './marks/marks-label.ts';
+export { type Ancestor, mergeByMarks } from './marks/merge-by-marks.ts';
+export { sideOfEqual } from './side-of-equal.ts';
+export { sideOfKnown } from './side-of-known.ts';
+export { newerSide, otherSide } from './sides.ts';
+export { oppositeSignature, signatureOf } from './signature.ts';

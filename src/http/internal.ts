@@ -1,0 +1,17 @@
+// The names that other folders of this library use, and that are not part of the API.
+export { Authenticator } from './access/authenticator.ts';
+export { checkTokens } from './access/tokens.ts';
+export { UpgradableRequest } from './calls/upgradable-request.ts';
+export { isApiRequest, refuseRequest, refuseUnready, refuseUnreadyUpgrade } from './handler.ts';
+export type { Lineage, SharingParts } from './options.ts';
+export { versionJson } from './paths/contents.ts';
+export type { ScanAnswer, ScanChannel, ScanQuestion } from './protocol/index.ts';
+export type {
+  DataPosition,
+  DisputeDescription,
+  DisputedSide,
+  ServedData,
+  ServedDispute,
+  ServedMachine,
+  ServedMachines,
+} from './served-machines.ts';

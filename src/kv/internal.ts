@@ -1,0 +1,31 @@
+// The names that other folders of this library use, and that are not part of the API.
+export {
+  bytesOfWrite,
+  fitsTransaction,
+  requireRoom,
+  seriesError,
+  shortageAdvice,
+  undoShortages,
+} from './client/bulk-writes.ts';
+export { untilKeysExpire, writeRefusalError } from './client/expiry-version.ts';
+export { FailureLog, isRefusal } from './client/failure-log.ts';
+export {
+  type Compacted,
+  type CompactOptions,
+  compactHistory,
+  listNamespaces,
+  readSettings,
+  storedRevision,
+} from './client/housekeeping.ts';
+export { KeyFollower } from './client/key-follower.ts';
+export { revisionQuery } from './client/revision-query.ts';
+export { decodeAmongOthers } from './client/value-codec.ts';
+export { WriteBatcher } from './client/write-batcher.ts';
+export { checkCommand, MAX_KEY_BYTES } from './commands/check-command.ts';
+export { INTERNAL_NAMESPACES } from './commands/internal-namespaces.ts';
+export { KV_SINCE } from './commands/machine-versions.ts';
+export { WRITE_OPTIONS } from './commands/option-rules.ts';
+export { closeCommand, receivedWrite } from './commands/version-blocks.ts';
+export { ClosingListeners } from './machine/closing-listeners.ts';
+export { GrantWaiters } from './machine/grant-waiters.ts';
+export { MEMORY_BYTES, readMemoryLimits } from './quota/memory-limits.ts';

@@ -1,0 +1,7 @@
+// The names that other folders of this library use, and that are not part of the API.
+export {
+  type CallStats,
+  type ComparisonStats,
+  type MachineStats,
+  machineMetrics,
+} from './machine-metrics.ts';

@@ -1,0 +1,3 @@
+// The names that other folders of this library use, and that are not part of the API.
+export { JobWritesRefused } from './locks/job-record.ts';
+export { enclosingHolds } from './locks/nesting.ts';

@@ -1,0 +1,2 @@
+// The names that other folders of this library use, and that are not part of the API.
+export { checkTcpOptions } from './options.ts';

@@ -1,0 +1,18 @@
+// The names that other folders of this library use, and that are not part of the API.
+export { findShared, type Shared } from './base.ts';
+export { canonicalBytes } from './canonical-json.ts';
+export { isUsualVersion } from './check-version.ts';
+export { hasSameContent } from './compare-versions.ts';
+export { knows } from './knows.ts';
+export {
+  isLastIn,
+  type Labelled,
+  labelsOfMerge,
+  withOtherWrites,
+  writesIn,
+} from './merged-writes.ts';
+export { countRetained, type RetainedVersion } from './retention.ts';
+export { compareAges } from './stamp.ts';
+export { addVector, covers, dotText, includes, isSameDot, isSiteId } from './vector.ts';
+export { readVersions, VersionEncoder } from './version-block.ts';
+export { faultOfLimits } from './version-limits.ts';
