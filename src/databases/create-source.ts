@@ -3,8 +3,8 @@
 import type { ChangeSource, Clock, Logger } from '../contracts/index.ts';
 import { invalidOption } from '../host/index.ts';
 import { MysqlSource } from './mysql/mysql-source.ts';
-import { PostgresTimestampSource } from './postgres/timestamp-source.ts';
-import { PostgresTriggerSource } from './postgres/trigger-source.ts';
+import { PostgresTimestampSource } from './postgres/source/timestamp-source.ts';
+import { PostgresTriggerSource } from './postgres/source/trigger-source.ts';
 import { isMysqlDatabase } from './shared/sql-database.ts';
 import type { TableMapping } from './shared/table-options.ts';
 import { SqliteSource } from './sqlite/sqlite-source.ts';

@@ -10,7 +10,7 @@ import { type CheckedSetup, checkSetup } from './pipeline/check-setup.ts';
 import { CopyPace } from './pipeline/copy-pace.ts';
 import { TableSync } from './pipeline/table-sync.ts';
 import { PostgresProbe } from './postgres/postgres-probe.ts';
-import { TableReader } from './postgres/table-reader.ts';
+import { TableReader } from './postgres/source/table-reader.ts';
 import { selectTables, type TableSelection } from './select-tables.ts';
 import type { DatabaseProbe } from './shared/database-probe.ts';
 import { detectSilence } from './shared/detect-silence.ts';

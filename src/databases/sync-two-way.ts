@@ -9,7 +9,7 @@ import {
   TEXT,
   withMethods,
 } from '../lib/check-arguments.ts';
-import { postgresInspector } from './postgres/postgres-inspector.ts';
+import { postgresInspector } from './postgres/source/postgres-inspector.ts';
 import { detectSilence } from './shared/detect-silence.ts';
 import { isMysqlDatabase, type SqlDatabase } from './shared/sql-database.ts';
 import { readTableOptions } from './shared/table-options.ts';

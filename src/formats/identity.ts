@@ -6,7 +6,7 @@ import { CoxswainError } from '../errors.ts';
 import { ByteReader, ByteWriter } from '../lib/bytes.ts';
 import { readText, textBytes, writeText } from '../lib/text.ts';
 import type { KnownMembers } from '../raft/index.ts';
-import { PROTOCOL_VERSION } from './header.ts';
+import { PROTOCOL_VERSION } from './frames/header.ts';
 
 const FORMAT_VERSION = 1;
 

@@ -11,8 +11,8 @@ import type {
 import { CoxswainError } from '../errors.ts';
 import { storeCall } from '../host/index.ts';
 import type { ConfigurationAt } from '../raft/index.ts';
-import { decodeMembers } from './members-entry.ts';
-import { decodeSnapshotHeader } from './snapshot-header.ts';
+import { decodeMembers } from './entries/members-entry.ts';
+import { decodeSnapshotHeader } from './snapshots/snapshot-header.ts';
 import type { StoredState } from './stored-state.ts';
 
 /** A configuration, with the address of each member. */

@@ -1,7 +1,7 @@
 // Rows that pass from server to server as text, and are only parsed if something is wrong.
 import { fromPg } from 'coxswain/databases';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { parseLine, toPackedRows } from '../../src/databases/postgres/copied-rows.ts';
+import { parseLine, toPackedRows } from '../../src/databases/postgres/target/copied-rows.ts';
 import { joinTexts, parseTexts } from '../../src/databases/shared/packed-rows.ts';
 import { NewRows } from '../../src/databases/sink/new-rows.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';

@@ -1,6 +1,6 @@
 // Scans of tables whose writers never stop, and are faster than the scan.
 import { describe, expect, test } from 'vitest';
-import { PostgresTimestampSource } from '../../src/databases/postgres/timestamp-source.ts';
+import { PostgresTimestampSource } from '../../src/databases/postgres/source/timestamp-source.ts';
 import { readTableOptions } from '../../src/databases/shared/table-options.ts';
 import { silentLogger, systemClock } from '../../src/host/index.ts';
 import { createMemoryTarget } from '../support/databases/followed.ts';

@@ -2,8 +2,8 @@
 import { fromPg, type SqlDatabase } from 'coxswain/databases';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { CommitBounds } from '../../src/databases/postgres/commit-bounds.ts';
-import { PostgresTimestampSource } from '../../src/databases/postgres/timestamp-source.ts';
+import { CommitBounds } from '../../src/databases/postgres/source/commit-bounds.ts';
+import { PostgresTimestampSource } from '../../src/databases/postgres/source/timestamp-source.ts';
 import { readTableOptions } from '../../src/databases/shared/table-options.ts';
 import { silentLogger, systemClock } from '../../src/host/index.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';

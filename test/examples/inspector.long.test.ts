@@ -3,7 +3,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import type { Report } from '../../src/inspector/messages.ts';
-import { readEvents } from '../../src/inspector/page/read-events.ts';
+import { readEvents } from '../../src/inspector/page/data/read-events.ts';
 
 const ARGS = ['--import', 'tsx', 'examples/16-inspector/main.ts'];
 

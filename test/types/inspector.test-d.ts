@@ -3,7 +3,7 @@ import type { CoxswainError, HealthReason, RaftNode } from 'coxswain';
 import type { InspectedNode, InspectorOptions } from 'coxswain/inspector';
 import type { AlertManager, SyncMonitor } from 'coxswain/monitor';
 import type { ConflictStore } from 'coxswain/sync';
-import type { REASONS } from '../../src/inspector/page/reasons.ts';
+import type { REASONS } from '../../src/inspector/page/cluster/reasons.ts';
 
 type Named = Exclude<HealthReason, CoxswainError['code']>;
 type Equal<A, B> = [A, B] extends [B, A] ? true : false;

@@ -1,6 +1,6 @@
 // Passes damaged frames, and damaged parts of entries and snapshots, to the decoders.
 import { CoxswainError } from '../../src/errors.ts';
-import { decodeMembers, encodeMembers } from '../../src/formats/members-entry.ts';
+import { decodeMembers, encodeMembers } from '../../src/formats/entries/members-entry.ts';
 import {
   decodeAnswer,
   decodeFence,
@@ -8,11 +8,11 @@ import {
   decodeSessionCommand,
   decodeSessionOpen,
   encodeAnswer,
-} from '../../src/formats/session-entries.ts';
-import { decodeSessions, encodeSessions } from '../../src/formats/sessions-table.ts';
-import { decodeSnapshotHeader } from '../../src/formats/snapshot-header.ts';
-import { decodeVerify, encodeVerify } from '../../src/formats/verify-entry.ts';
-import { decodeVersion, encodeVersion } from '../../src/formats/version-entry.ts';
+} from '../../src/formats/entries/session-entries.ts';
+import { decodeVerify, encodeVerify } from '../../src/formats/entries/verify-entry.ts';
+import { decodeVersion, encodeVersion } from '../../src/formats/entries/version-entry.ts';
+import { decodeSessions, encodeSessions } from '../../src/formats/snapshots/sessions-table.ts';
+import { decodeSnapshotHeader } from '../../src/formats/snapshots/snapshot-header.ts';
 import { joinBytes } from '../../src/lib/bytes.ts';
 import { nextInteger, type Prng } from '../../src/lib/prng.ts';
 import {

@@ -1,7 +1,7 @@
 // A cluster of three members that also receives damaged copies of its messages. What a member
 // refuses must change nothing: every command is still committed.
 
-import { FrameCodec } from '../../src/formats/frame-codec.ts';
+import { FrameCodec } from '../../src/formats/frames/frame-codec.ts';
 import {
   type Identity,
   MemoryNetwork,

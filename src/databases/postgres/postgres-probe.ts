@@ -13,7 +13,7 @@ import { BEGIN_READING, BEGIN_WRITING, list, quoteName } from '../shared/sql-tex
 import { inTransaction } from '../shared/transaction.ts';
 import { type CatalogColumn, type CatalogTable, readTable } from './catalog.ts';
 import { advanceSequences, readSequences } from './postgres-sequences.ts';
-import { postgresCondition } from './source-table.ts';
+import { postgresCondition } from './source/source-table.ts';
 import { usualText } from './usual-text.ts';
 
 const COLLATIONS = `

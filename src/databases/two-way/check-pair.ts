@@ -2,9 +2,9 @@
 // values of their sequences.
 import type { Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { READ_IDENTITY } from '../postgres/postgres-schema.ts';
-import { findReplicaRight } from '../postgres/postgres-target.ts';
-import type { PostgresSourceTable } from '../postgres/source-table.ts';
+import type { PostgresSourceTable } from '../postgres/source/source-table.ts';
+import { READ_IDENTITY } from '../postgres/target/postgres-schema.ts';
+import { findReplicaRight } from '../postgres/target/postgres-target.ts';
 import type { SqlDatabase } from '../shared/sql-database.ts';
 import { BEGIN_READING, list } from '../shared/sql-text.ts';
 import { inTransaction } from '../shared/transaction.ts';

@@ -1,6 +1,7 @@
 // Decides whether the sequences of a key in two databases can give out the same number.
-import { tryQuery } from '../postgres/postgres-attempt.ts';
-import type { PostgresSourceTable } from '../postgres/source-table.ts';
+
+import type { PostgresSourceTable } from '../postgres/source/source-table.ts';
+import { tryQuery } from '../postgres/target/postgres-attempt.ts';
 import type { SqlDatabase } from '../shared/sql-database.ts';
 import { BEGIN_READING, quoteName } from '../shared/sql-text.ts';
 import { inTransaction } from '../shared/transaction.ts';

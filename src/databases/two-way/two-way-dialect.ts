@@ -2,9 +2,9 @@
 import type { Clock } from '../../contracts/index.ts';
 import { pause } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
-import { isLockTimeout } from '../postgres/capture-installer.ts';
-import { postgresDialect } from '../postgres/postgres-dialect.ts';
-import type { PostgresColumn } from '../postgres/postgres-schema.ts';
+import { isLockTimeout } from '../postgres/source/capture-installer.ts';
+import { postgresDialect } from '../postgres/target/postgres-dialect.ts';
+import type { PostgresColumn } from '../postgres/target/postgres-schema.ts';
 import type { SqlDatabase } from '../shared/sql-database.ts';
 import type { SinkDialect } from '../sink/dialect.ts';
 import { VersionArbiter } from './version-arbiter.ts';

@@ -5,7 +5,7 @@
 // that only come back as an echo, and then with their versions locked until the commit.
 import type { Row } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import type { PostgresColumn } from '../postgres/postgres-schema.ts';
+import type { PostgresColumn } from '../postgres/target/postgres-schema.ts';
 import type { SqlConnection } from '../shared/sql-database.ts';
 import { SCHEMA } from '../shared/sql-text.ts';
 import type { ConflictArbiter, RowWriter, TableStep } from '../sink/dialect.ts';

@@ -5,7 +5,7 @@
 // `truncate` into a change record for each row, because each deleted row needs a tombstone. A
 // `truncate` also removes rows that an older snapshot does not show, so it needs `read committed`.
 import type { CatalogTable } from '../postgres/catalog.ts';
-import { quoteBody } from '../postgres/trigger-ddl.ts';
+import { quoteBody } from '../postgres/source/trigger-ddl.ts';
 import type { SqlConnection } from '../shared/sql-database.ts';
 import { hashText, list, quoteName, quoteText, SCHEMA } from '../shared/sql-text.ts';
 import { TWO_WAY_PREFIX } from '../sink/registry.ts';

@@ -2,10 +2,13 @@
 import type { Change, DescribeOptions, OpenedSource } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { silentLogger } from '../../host/index.ts';
-import { CaptureInstaller } from '../postgres/capture-installer.ts';
 import type { CatalogColumn, CatalogTable } from '../postgres/catalog.ts';
-import type { PostgresSourceTable } from '../postgres/source-table.ts';
-import { PostgresTriggerSource, type TriggerSourceOptions } from '../postgres/trigger-source.ts';
+import { CaptureInstaller } from '../postgres/source/capture-installer.ts';
+import type { PostgresSourceTable } from '../postgres/source/source-table.ts';
+import {
+  PostgresTriggerSource,
+  type TriggerSourceOptions,
+} from '../postgres/source/trigger-source.ts';
 import type { SqlConnection } from '../shared/sql-database.ts';
 import { withConnection } from '../shared/transaction.ts';
 import type { RowState } from './row-version.ts';

@@ -1,5 +1,5 @@
 // What the visitor has done, as lines in the list of what happened.
-import type { Story } from '../../inspector/page/stories.ts';
+import type { Story } from '../../inspector/page/cluster/stories.ts';
 import type { ActName, Deed } from './world.ts';
 
 const TEXTS: Readonly<Record<ActName, string>> = {

@@ -1,7 +1,7 @@
 // Messages on their way between the members. The style gives each type of message its colour.
 import { html, svg, type TemplateResult } from 'lit-html';
-import { placeOf } from '../../inspector/page/ring.ts';
-import type { PageClusterView } from '../../inspector/page/view.ts';
+import { placeOf } from '../../inspector/page/cluster/ring.ts';
+import type { PageClusterView } from '../../inspector/page/cluster/view.ts';
 import type { Flight, World } from './world.ts';
 
 /** Messages leave and arrive at the edge of a member's circle, at this part of the way. */

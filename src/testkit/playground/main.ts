@@ -1,14 +1,14 @@
 // The playground: the page of the inspector, over a cluster that runs in the browser.
 import { html, render, type TemplateResult } from 'lit-html';
 import { FORMAT } from '../../inspector/messages.ts';
-import { banner } from '../../inspector/page/banner.ts';
-import { feed } from '../../inspector/page/feed.ts';
-import { judge } from '../../inspector/page/judge.ts';
-import { lanes } from '../../inspector/page/lanes.ts';
-import { PageModel } from '../../inspector/page/model.ts';
-import { type Chosen, ring } from '../../inspector/page/ring.ts';
-import { storiesOf } from '../../inspector/page/stories.ts';
-import { type PageClusterView, viewOf } from '../../inspector/page/view.ts';
+import { banner } from '../../inspector/page/cluster/banner.ts';
+import { feed } from '../../inspector/page/cluster/feed.ts';
+import { judge } from '../../inspector/page/cluster/judge.ts';
+import { lanes } from '../../inspector/page/cluster/lanes.ts';
+import { type Chosen, ring } from '../../inspector/page/cluster/ring.ts';
+import { storiesOf } from '../../inspector/page/cluster/stories.ts';
+import { type PageClusterView, viewOf } from '../../inspector/page/cluster/view.ts';
+import { PageModel } from '../../inspector/page/data/model.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import { type PlaygroundRun, readRun, writeRun } from './address.ts';
 import { storiesOfDeeds } from './deeds.ts';

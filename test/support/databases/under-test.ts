@@ -16,9 +16,9 @@ import type mysql from 'mysql2/promise';
 import type pg from 'pg';
 import { mysqlDialect } from '../../../src/databases/mysql/mysql-dialect.ts';
 import { MysqlSource } from '../../../src/databases/mysql/mysql-source.ts';
-import { postgresDialect } from '../../../src/databases/postgres/postgres-dialect.ts';
-import { PostgresTimestampSource } from '../../../src/databases/postgres/timestamp-source.ts';
-import { PostgresTriggerSource } from '../../../src/databases/postgres/trigger-source.ts';
+import * as timestamps from '../../../src/databases/postgres/source/timestamp-source.ts';
+import { PostgresTriggerSource } from '../../../src/databases/postgres/source/trigger-source.ts';
+import { postgresDialect } from '../../../src/databases/postgres/target/postgres-dialect.ts';
 import { readTableOptions } from '../../../src/databases/shared/table-options.ts';
 import { SqlSink } from '../../../src/databases/sink/sql-sink.ts';
 import { sqliteDialect } from '../../../src/databases/sqlite/sqlite-dialect.ts';
@@ -42,7 +42,7 @@ export async function postgresSource(
   const database = fromPg(pool);
   const make = () =>
     isTimed
-      ? new PostgresTimestampSource({ database, tables, overlapMs: 60_000, logger })
+      ? new timestamps.PostgresTimestampSource({ database, tables, overlapMs: 60_000, logger })
       : new PostgresTriggerSource({
           database,
           tables,

@@ -1,18 +1,22 @@
 // One frame of every kind, for the tests of the wire.
 
-import type { ForwardedKind } from '../../../src/formats/forward-fields.ts';
-import { type CodecIdentity, type Frame, FrameCodec } from '../../../src/formats/frame-codec.ts';
-import { encodeMembers, type MembersEntry } from '../../../src/formats/members-entry.ts';
-import type { PlainMessage } from '../../../src/formats/message-fields.ts';
+import { encodeMembers, type MembersEntry } from '../../../src/formats/entries/members-entry.ts';
 import {
   encodeFence,
   encodeSessionClose,
   encodeSessionCommand,
   encodeSessionOpen,
-} from '../../../src/formats/session-entries.ts';
-import type { SizedEntry } from '../../../src/formats/sized-entry.ts';
-import type { ReceivedChunk } from '../../../src/formats/snapshot-chunk.ts';
-import { encodeSnapshotHeader, headOf } from '../../../src/formats/snapshot-header.ts';
+} from '../../../src/formats/entries/session-entries.ts';
+import type { SizedEntry } from '../../../src/formats/entries/sized-entry.ts';
+import type { ForwardedKind } from '../../../src/formats/frames/forward-fields.ts';
+import {
+  type CodecIdentity,
+  type Frame,
+  FrameCodec,
+} from '../../../src/formats/frames/frame-codec.ts';
+import type { PlainMessage } from '../../../src/formats/frames/message-fields.ts';
+import type { ReceivedChunk } from '../../../src/formats/frames/snapshot-chunk.ts';
+import { encodeSnapshotHeader, headOf } from '../../../src/formats/snapshots/snapshot-header.ts';
 import { createConfiguration, type Message, type SnapshotChunk } from '../../../src/raft/index.ts';
 import { ownEntry } from './own-entry.ts';
 

@@ -1,7 +1,7 @@
 // Members as the page hears them, for tests of what it makes of that.
 import type { MemberSample } from '../../../src/inspector/messages.ts';
-import type { KnownMember } from '../../../src/inspector/page/model.ts';
-import type { ViewSource } from '../../../src/inspector/page/view.ts';
+import type { ViewSource } from '../../../src/inspector/page/cluster/view.ts';
+import type { KnownMember } from '../../../src/inspector/page/data/model.ts';
 
 export const NOW_MS = 1_000_000;
 

@@ -1,16 +1,16 @@
 // What a member has left in its store: an entry of every kind, and a snapshot.
 import type { EntryKind, LogEntry, LogStore, LogWrite } from '../../../src/contracts/index.ts';
-import { encodeMembers, firstMembers } from '../../../src/formats/members-entry.ts';
-import { msgpack } from '../../../src/formats/msgpack-codec.ts';
+import { encodeMembers, firstMembers } from '../../../src/formats/entries/members-entry.ts';
 import {
   encodeFence,
   encodeSessionClose,
   encodeSessionCommand,
   encodeSessionOpen,
-} from '../../../src/formats/session-entries.ts';
-import { encodeSnapshotHeader } from '../../../src/formats/snapshot-header.ts';
-import { encodeVerify } from '../../../src/formats/verify-entry.ts';
-import { encodeVersion } from '../../../src/formats/version-entry.ts';
+} from '../../../src/formats/entries/session-entries.ts';
+import { encodeVerify } from '../../../src/formats/entries/verify-entry.ts';
+import { encodeVersion } from '../../../src/formats/entries/version-entry.ts';
+import { msgpack } from '../../../src/formats/msgpack-codec.ts';
+import { encodeSnapshotHeader } from '../../../src/formats/snapshots/snapshot-header.ts';
 import type { MemoryStorage } from '../../../src/memory/index.ts';
 import { storageWith } from '../cluster/nodes.ts';
 import { contentOf, piecesOf } from '../node/snapshots.ts';

@@ -1,7 +1,7 @@
 // The applier with a machine, a store and a clock that the test drives.
 import type { ApplyContext } from '../../../src/contracts/index.ts';
 import type { CoxswainError } from '../../../src/errors.ts';
-import type { SizedEntry } from '../../../src/formats/sized-entry.ts';
+import type { SizedEntry } from '../../../src/formats/entries/sized-entry.ts';
 import { LogWindow } from '../../../src/node/log/log-window.ts';
 import { AppliedPoint, BEGINNING } from '../../../src/node/machine/applied-point.ts';
 import { Applier } from '../../../src/node/machine/applier.ts';

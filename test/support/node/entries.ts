@@ -1,5 +1,5 @@
 // Entries for tests: an own entry of some term, with a body of some size.
-import type { SizedEntry } from '../../../src/formats/sized-entry.ts';
+import type { SizedEntry } from '../../../src/formats/entries/sized-entry.ts';
 import { ownEntry } from '../formats/own-entry.ts';
 
 export function entryOf(index: number, term = 1, size = 8): SizedEntry {

@@ -1,7 +1,7 @@
 // Snapshots for tests: of a cluster of two, with a machine that is a text.
 import type { StoredSnapshot } from '../../../src/contracts/index.ts';
-import { encodeSessions } from '../../../src/formats/sessions-table.ts';
-import { encodeContent } from '../../../src/formats/snapshot-content.ts';
+import { encodeSessions } from '../../../src/formats/snapshots/sessions-table.ts';
+import { encodeContent } from '../../../src/formats/snapshots/snapshot-content.ts';
 import { createSessions } from '../../../src/raft/internal.ts';
 import { snapshotHeader } from '../formats/frames.ts';
 

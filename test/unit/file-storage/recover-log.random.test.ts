@@ -5,7 +5,7 @@ import type { LogRecord } from '../../../src/file-storage/record.ts';
 import { type ChainLink, recordBytes, writeRecord } from '../../../src/file-storage/record.ts';
 import { type RecoveryMark, recoverLog } from '../../../src/file-storage/recover-log.ts';
 import { encodeHeader, HEADER_BYTES } from '../../../src/file-storage/segment.ts';
-import { sectionOf } from '../../../src/formats/entries.ts';
+import { sectionOf } from '../../../src/formats/frames/entries.ts';
 import { loadChecksum } from '../../../src/lib/checksum.ts';
 import { createPrng, nextFloat, nextInteger } from '../../../src/lib/prng.ts';
 import { howMany } from '../../support/how-many.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { EntryKind } from '../../../src/contracts/index.ts';
-import { frameKinds } from '../../../src/formats/header.ts';
-import { encodeMembers } from '../../../src/formats/members-entry.ts';
-import { encodeVerify } from '../../../src/formats/verify-entry.ts';
-import { encodeVersion } from '../../../src/formats/version-entry.ts';
+import { encodeMembers } from '../../../src/formats/entries/members-entry.ts';
+import { encodeVerify } from '../../../src/formats/entries/verify-entry.ts';
+import { encodeVersion } from '../../../src/formats/entries/version-entry.ts';
+import { frameKinds } from '../../../src/formats/frames/header.ts';
 import {
   append,
   appendFrame,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { CoxswainError } from '../../../src/errors.ts';
-import type { Frame } from '../../../src/formats/frame-codec.ts';
-import { encodeMembers } from '../../../src/formats/members-entry.ts';
+import { encodeMembers } from '../../../src/formats/entries/members-entry.ts';
+import type { Frame } from '../../../src/formats/frames/frame-codec.ts';
 import { createPrng, nextInteger } from '../../../src/lib/prng.ts';
 import {
   append,

@@ -1,7 +1,7 @@
 // The codec of a member that is to join: it knows its cluster by name until a leader speaks to it.
 import { describe, expect, it } from 'vitest';
 import { joinerClusterId } from '../../../src/formats/cluster-id.ts';
-import { type CodecIdentity, FrameCodec } from '../../../src/formats/frame-codec.ts';
+import { type CodecIdentity, FrameCodec } from '../../../src/formats/frames/frame-codec.ts';
 import {
   append,
   appendFrame,

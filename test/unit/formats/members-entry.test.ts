@@ -4,7 +4,7 @@ import {
   encodeMembers,
   firstMembers,
   type MembersEntry,
-} from '../../../src/formats/members-entry.ts';
+} from '../../../src/formats/entries/members-entry.ts';
 import { createConfiguration } from '../../../src/raft/index.ts';
 import { withU32 } from '../../support/formats/frames.ts';
 

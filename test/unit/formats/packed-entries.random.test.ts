@@ -3,9 +3,9 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { LogEntry } from '../../../src/contracts/index.ts';
 import { CopyRoom, encodeAnew } from '../../../src/formats/encode-anew.ts';
-import { decodeEntries, encodeEntries } from '../../../src/formats/entries.ts';
-import { PackedEntries } from '../../../src/formats/packed-entries.ts';
-import { placeEntry } from '../../../src/formats/sized-entry.ts';
+import { PackedEntries } from '../../../src/formats/entries/packed-entries.ts';
+import { placeEntry } from '../../../src/formats/entries/sized-entry.ts';
+import { decodeEntries, encodeEntries } from '../../../src/formats/frames/entries.ts';
 import { ByteReader, SlabAllocator } from '../../../src/lib/bytes.ts';
 import { ownEntry } from '../../support/formats/own-entry.ts';
 

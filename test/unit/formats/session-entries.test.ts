@@ -11,7 +11,7 @@ import {
   encodeSessionCommand,
   encodeSessionOpen,
   SESSION_COMMAND_BYTES,
-} from '../../../src/formats/session-entries.ts';
+} from '../../../src/formats/entries/session-entries.ts';
 
 const refused = expect.objectContaining({ code: 'ERR_FRAME' });
 const name = { session: 2 ** 40 + 1, sequence: 2 ** 53 - 1, floor: 2 ** 53 - 2 };

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CoxswainError } from '../../../src/errors.ts';
-import { decodeSessions, encodeSessions } from '../../../src/formats/sessions-table.ts';
+import { decodeSessions, encodeSessions } from '../../../src/formats/snapshots/sessions-table.ts';
 import { joinBytes } from '../../../src/lib/bytes.ts';
 import { fingerprint } from '../../../src/lib/fingerprint.ts';
 import {

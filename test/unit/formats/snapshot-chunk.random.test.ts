@@ -2,13 +2,13 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { withPrevious } from '../../../src/formats/snapshot-chain.ts';
-import type { ReceivedChunk } from '../../../src/formats/snapshot-chunk.ts';
+import type { ReceivedChunk } from '../../../src/formats/frames/snapshot-chunk.ts';
+import { withPrevious } from '../../../src/formats/snapshots/snapshot-chain.ts';
 import {
   decodeSnapshotHeader,
   encodeSnapshotHeader,
   headOf,
-} from '../../../src/formats/snapshot-header.ts';
+} from '../../../src/formats/snapshots/snapshot-header.ts';
 import type { SnapshotChunk } from '../../../src/raft/index.ts';
 import {
   chunk,

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { SnapshotSource } from '../../../src/contracts/index.ts';
-import { BlockPacker, ContentReader } from '../../../src/formats/content-blocks.ts';
-import { decodeContent, encodeContent } from '../../../src/formats/snapshot-content.ts';
+import { BlockPacker, ContentReader } from '../../../src/formats/snapshots/content-blocks.ts';
+import { decodeContent, encodeContent } from '../../../src/formats/snapshots/snapshot-content.ts';
 import { joinBytes } from '../../../src/lib/bytes.ts';
 import { type Checksum, loadChecksum } from '../../../src/lib/checksum.ts';
 

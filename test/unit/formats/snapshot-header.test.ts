@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { firstMembers } from '../../../src/formats/members-entry.ts';
-import { chainOf, withPrevious } from '../../../src/formats/snapshot-chain.ts';
+import { firstMembers } from '../../../src/formats/entries/members-entry.ts';
+import { chainOf, withPrevious } from '../../../src/formats/snapshots/snapshot-chain.ts';
 import {
   decodeSnapshotHeader,
   encodeSnapshotHeader,
   type SnapshotHeader,
-} from '../../../src/formats/snapshot-header.ts';
+} from '../../../src/formats/snapshots/snapshot-header.ts';
 
 const members = firstMembers(['c', 'a', 'b'].map((id) => ({ id, address: `${id}:1` })));
 const header: SnapshotHeader = { timeMs: 2 ** 45, machineVersion: 3, configIndex: 77, members };

@@ -3,7 +3,7 @@ import {
   type DigestComparison,
   decodeVerify,
   encodeVerify,
-} from '../../../src/formats/verify-entry.ts';
+} from '../../../src/formats/entries/verify-entry.ts';
 
 const refused = expect.objectContaining({ code: 'ERR_FRAME' });
 const digest = '00112233445566778899aabbccddeeff';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { decodeVersion, encodeVersion } from '../../../src/formats/version-entry.ts';
+import { decodeVersion, encodeVersion } from '../../../src/formats/entries/version-entry.ts';
 
 const refused = expect.objectContaining({ code: 'ERR_FRAME' });
 

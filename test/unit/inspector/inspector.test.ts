@@ -10,7 +10,7 @@ import express from 'express';
 import fastify from 'fastify';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { InspectorHello, MemberSample } from '../../../src/inspector/messages.ts';
-import { readEvents } from '../../../src/inspector/page/read-events.ts';
+import { readEvents } from '../../../src/inspector/page/data/read-events.ts';
 import { World } from '../../support/cluster/nodes.ts';
 
 const TOKEN = 'a-token-of-this-test';

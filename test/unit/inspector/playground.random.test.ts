@@ -1,9 +1,9 @@
 // The playground runs the real core, so the verdict can be tried on any state of a cluster.
 import { describe, expect, test } from 'vitest';
 import { FORMAT } from '../../../src/inspector/messages.ts';
-import { judge } from '../../../src/inspector/page/judge.ts';
-import { PageModel } from '../../../src/inspector/page/model.ts';
-import { viewOf } from '../../../src/inspector/page/view.ts';
+import { judge } from '../../../src/inspector/page/cluster/judge.ts';
+import { viewOf } from '../../../src/inspector/page/cluster/view.ts';
+import { PageModel } from '../../../src/inspector/page/data/model.ts';
 import { createPrng, nextInteger } from '../../../src/lib/prng.ts';
 import { readRun, writeRun } from '../../../src/testkit/playground/address.ts';
 import { storiesOfDeeds } from '../../../src/testkit/playground/deeds.ts';

@@ -1,9 +1,9 @@
 // What an effect means for the parts of a node: here, that they forget together what was replaced.
 import { describe, expect, it } from 'vitest';
 import type { Transport } from '../../../src/contracts/index.ts';
-import { decodeMembers } from '../../../src/formats/members-entry.ts';
-import type { SizedEntry } from '../../../src/formats/sized-entry.ts';
-import type { ReceivedChunk } from '../../../src/formats/snapshot-chunk.ts';
+import { decodeMembers } from '../../../src/formats/entries/members-entry.ts';
+import type { SizedEntry } from '../../../src/formats/entries/sized-entry.ts';
+import type { ReceivedChunk } from '../../../src/formats/frames/snapshot-chunk.ts';
 import { silentLogger } from '../../../src/host/silent-logger.ts';
 import { EffectRunner } from '../../../src/node/effect-runner.ts';
 import { LogWindow } from '../../../src/node/log/log-window.ts';

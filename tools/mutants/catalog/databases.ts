@@ -1,8 +1,8 @@
 // Bugs in the streams between tables: rows that are skipped, repeated or overwritten.
 import { fromRows, type Mutant } from '../mutant.ts';
 
-const POSTGRES_STREAMS = 'src/databases/postgres/postgres-streams.ts';
-const RECORDS = 'src/databases/postgres/change-records.ts';
+const POSTGRES_STREAMS = 'src/databases/postgres/target/postgres-streams.ts';
+const RECORDS = 'src/databases/postgres/source/change-records.ts';
 
 export const DATABASES: readonly Mutant[] = fromRows('docs/guide/databases.md', [
   [
@@ -57,7 +57,7 @@ export const DATABASES: readonly Mutant[] = fromRows('docs/guide/databases.md', 
   [
     'timestamps-ignore-open-transactions',
     'polling by timestamps passes a row whose transaction is still open',
-    'src/databases/postgres/commit-bounds.ts',
+    'src/databases/postgres/source/commit-bounds.ts',
     'coalesce(min(xact_start), clock_timestamp())',
     'coalesce(min(clock_timestamp()), clock_timestamp())',
   ],

@@ -5,7 +5,7 @@ import { printable } from '../../../errors.ts';
 import { type DiffLine, diffLines, jsonLines } from '../diff.ts';
 import { amount } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
-import { diffLine } from '../key-page.ts';
+import { diffLine } from '../tabs/key-page.ts';
 import { base64Lines, formatOf, type KeyContent } from './content.ts';
 import { hunksOf } from './hunks.ts';
 

@@ -2,11 +2,11 @@
 
 import { printable } from '../../../errors.ts';
 import type { KeysView, LocksView, VersionSample } from '../../messages.ts';
+import { ViewLoader } from '../data/view-loader.ts';
 import { html, type TemplateResult } from '../html.ts';
-import { browser } from '../keys-tabs.ts';
 import { fragment, type Settings } from '../settings.ts';
-import type { Tab } from '../tabs.ts';
-import { ViewLoader } from '../view-loader.ts';
+import { browser } from '../tabs/keys-tabs.ts';
+import type { Tab } from '../tabs/tabs.ts';
 import { loadKeysView } from './api-views.ts';
 import { deletionForm } from './deletion-form.ts';
 import { type DialogSubject, EditDialog } from './dialog.ts';

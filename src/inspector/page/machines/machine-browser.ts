@@ -2,6 +2,7 @@
 
 import { printable } from '../../../errors.ts';
 import type { MachineDataAccess } from '../../messages.ts';
+import { ViewLoader } from '../data/view-loader.ts';
 import type { DialogSubject } from '../edit/dialog.ts';
 import type { EditParts } from '../edit/edit.ts';
 import type { Editor } from '../edit/editor.ts';
@@ -9,8 +10,7 @@ import { signInForm } from '../edit/sign-in-form.ts';
 import { clock } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
 import { fragment, type Settings } from '../settings.ts';
-import type { Tab } from '../tabs.ts';
-import { ViewLoader } from '../view-loader.ts';
+import type { Tab } from '../tabs/tabs.ts';
 import { messagesPanel, patchesPanel, timersPanel } from './list-panels.ts';
 import { type ApiAccess, listMachines, MachineApi, type MachineInfo } from './machine-api.ts';
 import {

@@ -1,8 +1,8 @@
 // What the page says about a cluster. It must neither cry wolf nor call an outage healthy.
 import { describe, expect, test } from 'vitest';
 import type { MemberSample } from '../../../../src/inspector/messages.ts';
-import { judge } from '../../../../src/inspector/page/judge.ts';
-import { viewOf } from '../../../../src/inspector/page/view.ts';
+import { judge } from '../../../../src/inspector/page/cluster/judge.ts';
+import { viewOf } from '../../../../src/inspector/page/cluster/view.ts';
 import { follower, type Given, heard, leader, NOW_MS } from '../../../support/inspector/samples.ts';
 
 const verdict = (given: Given) => judge(viewOf(heard(given), NOW_MS));

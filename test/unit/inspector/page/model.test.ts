@@ -6,10 +6,10 @@ import {
   momentOf,
   packMoment,
 } from '../../../../src/inspector/messages.ts';
-import { PageModel, SILENT_MS } from '../../../../src/inspector/page/model.ts';
-import { storiesOf } from '../../../../src/inspector/page/stories.ts';
-import { commitRate, piecesOf } from '../../../../src/inspector/page/timeline.ts';
-import { viewOf } from '../../../../src/inspector/page/view.ts';
+import { storiesOf } from '../../../../src/inspector/page/cluster/stories.ts';
+import { commitRate, piecesOf } from '../../../../src/inspector/page/cluster/timeline.ts';
+import { viewOf } from '../../../../src/inspector/page/cluster/view.ts';
+import { PageModel, SILENT_MS } from '../../../../src/inspector/page/data/model.ts';
 import { follower, leader } from '../../../support/inspector/samples.ts';
 
 const hello = (nowMs: number, more: Partial<InspectorHello> = {}): InspectorHello => ({

@@ -1,6 +1,6 @@
 // The stream as it arrives: cut anywhere, also inside a character.
 import { expect, test } from 'vitest';
-import { readEvents } from '../../../../src/inspector/page/read-events.ts';
+import { readEvents } from '../../../../src/inspector/page/data/read-events.ts';
 
 test('events are whole, wherever the network cuts the stream', async () => {
   const text = 'event: hello\ndata: {"id":"é: 你好"}\n\n: still here\n\nevent: sample\ndata: 1\n\n';

@@ -5,10 +5,10 @@ import type {
   ProcessReport,
   StreamSample,
 } from '../../../../src/inspector/messages.ts';
-import { ruleRows } from '../../../../src/inspector/page/alerts-page.ts';
-import { OLD_MS, streamsOf } from '../../../../src/inspector/page/reports.ts';
-import { judgeStream } from '../../../../src/inspector/page/stream-verdict.ts';
-import { tabsOf } from '../../../../src/inspector/page/tabs.ts';
+import { OLD_MS, streamsOf } from '../../../../src/inspector/page/data/reports.ts';
+import { ruleRows } from '../../../../src/inspector/page/tabs/alerts-page.ts';
+import { judgeStream } from '../../../../src/inspector/page/tabs/stream-verdict.ts';
+import { tabsOf } from '../../../../src/inspector/page/tabs/tabs.ts';
 
 // Tests load the build of lit-html that warns of itself.
 vi.hoisted(() => Object.assign(globalThis, { litIssuedWarnings: new Set(['dev-mode']) }));

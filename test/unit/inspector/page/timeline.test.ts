@@ -6,7 +6,7 @@ import {
   packMoment,
   unpackMoment,
 } from '../../../../src/inspector/messages.ts';
-import { furthestBehind } from '../../../../src/inspector/page/timeline.ts';
+import { furthestBehind } from '../../../../src/inspector/page/cluster/timeline.ts';
 import { follower, leader } from '../../../support/inspector/samples.ts';
 
 /** As a page that is opened later gets them. */

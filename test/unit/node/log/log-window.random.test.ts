@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { SizedEntry } from '../../../../src/formats/sized-entry.ts';
+import type { SizedEntry } from '../../../../src/formats/entries/sized-entry.ts';
 import { ENTRY_BYTES, LogWindow } from '../../../../src/node/log/log-window.ts';
 import { entriesOf, entryOf } from '../../../support/node/entries.ts';
 

@@ -7,8 +7,8 @@ import {
   encodeFence,
   encodeSessionCommand,
   encodeSessionOpen,
-} from '../../../../src/formats/session-entries.ts';
-import { encodeVersion } from '../../../../src/formats/version-entry.ts';
+} from '../../../../src/formats/entries/session-entries.ts';
+import { encodeVersion } from '../../../../src/formats/entries/version-entry.ts';
 import { LogWindow } from '../../../../src/node/log/log-window.ts';
 import { AppliedPoint, BEGINNING } from '../../../../src/node/machine/applied-point.ts';
 import { Applier } from '../../../../src/node/machine/applier.ts';

@@ -1,7 +1,7 @@
 // A snapshot on its way into the store: what was kept, what is damaged, what took its place.
 import { describe, expect, it } from 'vitest';
 import type { SnapshotSink, StoredSnapshot } from '../../../../src/contracts/index.ts';
-import { headOf } from '../../../../src/formats/snapshot-header.ts';
+import { headOf } from '../../../../src/formats/snapshots/snapshot-header.ts';
 import { MemorySnapshotStore } from '../../../../src/memory/memory-snapshot-store.ts';
 import { IncomingSnapshot } from '../../../../src/node/machine/incoming-snapshot.ts';
 import { Deferred, macrotask } from '../../../support/node/deferred.ts';

@@ -1,10 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import type { SnapshotSource } from '../../../../src/contracts/index.ts';
 import { CoxswainError } from '../../../../src/errors.ts';
-import { encodeSessionOpen } from '../../../../src/formats/session-entries.ts';
-import { decodeSessions, encodeSessions } from '../../../../src/formats/sessions-table.ts';
-import type { SnapshotContent } from '../../../../src/formats/snapshot-content.ts';
-import { encodeVersion } from '../../../../src/formats/version-entry.ts';
+import { encodeSessionOpen } from '../../../../src/formats/entries/session-entries.ts';
+import { encodeVersion } from '../../../../src/formats/entries/version-entry.ts';
+import {
+  decodeSessions,
+  encodeSessions,
+} from '../../../../src/formats/snapshots/sessions-table.ts';
+import type { SnapshotContent } from '../../../../src/formats/snapshots/snapshot-content.ts';
 import { Deferred, macrotask } from '../../../support/node/deferred.ts';
 import { fateOf, WAITS } from '../../../support/node/fate.ts';
 import { join, MachineBench, tableOf } from '../../../support/node/machine-state-bench.ts';

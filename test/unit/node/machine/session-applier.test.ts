@@ -5,7 +5,7 @@ import {
   encodeSessionClose,
   encodeSessionCommand,
   encodeSessionOpen,
-} from '../../../../src/formats/session-entries.ts';
+} from '../../../../src/formats/entries/session-entries.ts';
 import { AppliedPoint, BEGINNING } from '../../../../src/node/machine/applied-point.ts';
 import { Refusal } from '../../../../src/node/machine/refusal.ts';
 import { SessionApplier } from '../../../../src/node/machine/session-applier.ts';

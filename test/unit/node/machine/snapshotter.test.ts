@@ -2,10 +2,13 @@
 import { describe, expect, it } from 'vitest';
 import type { LogPosition, SnapshotSource } from '../../../../src/contracts/index.ts';
 import { CoxswainError } from '../../../../src/errors.ts';
-import { encodeMembers } from '../../../../src/formats/members-entry.ts';
-import { encodeSessions } from '../../../../src/formats/sessions-table.ts';
-import { decodeContent, type SnapshotContent } from '../../../../src/formats/snapshot-content.ts';
-import { decodeSnapshotHeader, headOf } from '../../../../src/formats/snapshot-header.ts';
+import { encodeMembers } from '../../../../src/formats/entries/members-entry.ts';
+import { encodeSessions } from '../../../../src/formats/snapshots/sessions-table.ts';
+import {
+  decodeContent,
+  type SnapshotContent,
+} from '../../../../src/formats/snapshots/snapshot-content.ts';
+import { decodeSnapshotHeader, headOf } from '../../../../src/formats/snapshots/snapshot-header.ts';
 import { MemorySnapshotStore } from '../../../../src/memory/memory-snapshot-store.ts';
 import type { AppliedAt } from '../../../../src/node/machine/applied-point.ts';
 import type { Captured } from '../../../../src/node/machine/machine-state.ts';

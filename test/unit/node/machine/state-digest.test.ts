@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
-import { decodeSessions, encodeSessions } from '../../../../src/formats/sessions-table.ts';
+import {
+  decodeSessions,
+  encodeSessions,
+} from '../../../../src/formats/snapshots/sessions-table.ts';
 import { fingerprint } from '../../../../src/lib/fingerprint.ts';
 import { BEGINNING } from '../../../../src/node/machine/applied-point.ts';
 import { stateDigest } from '../../../../src/node/machine/state-digest.ts';

@@ -1,8 +1,8 @@
 // Pieces of snapshots on their way out: read in order, and only as long as they are wanted.
 import { describe, expect, it } from 'vitest';
 import type { MemberId } from '../../../../src/contracts/index.ts';
-import type { ReceivedChunk } from '../../../../src/formats/snapshot-chunk.ts';
-import { headOf } from '../../../../src/formats/snapshot-header.ts';
+import type { ReceivedChunk } from '../../../../src/formats/frames/snapshot-chunk.ts';
+import { headOf } from '../../../../src/formats/snapshots/snapshot-header.ts';
 import { MemorySnapshotStore } from '../../../../src/memory/memory-snapshot-store.ts';
 import { ChunkSender } from '../../../../src/node/peers/chunk-sender.ts';
 import type { SnapshotHead } from '../../../../src/raft/index.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Logger } from '../../../../src/contracts/index.ts';
-import type { CodecIdentity } from '../../../../src/formats/frame-codec.ts';
+import type { CodecIdentity } from '../../../../src/formats/frames/frame-codec.ts';
 import { Inbox } from '../../../../src/node/peers/inbox.ts';
 import {
   appendFrame,

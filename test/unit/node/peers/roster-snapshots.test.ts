@@ -1,6 +1,6 @@
 // Where members are, when a snapshot says it: that may be installed a while later, or never.
 import { describe, expect, it } from 'vitest';
-import { encodeSnapshotHeader } from '../../../../src/formats/snapshot-header.ts';
+import { encodeSnapshotHeader } from '../../../../src/formats/snapshots/snapshot-header.ts';
 import { Roster } from '../../../../src/node/peers/roster.ts';
 import { createConfiguration, type SnapshotHead } from '../../../../src/raft/index.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { decodeMembers, encodeMembers } from '../../../../src/formats/members-entry.ts';
-import { encodeSnapshotHeader, headOf } from '../../../../src/formats/snapshot-header.ts';
+import { decodeMembers, encodeMembers } from '../../../../src/formats/entries/members-entry.ts';
+import { encodeSnapshotHeader, headOf } from '../../../../src/formats/snapshots/snapshot-header.ts';
 import { Roster } from '../../../../src/node/peers/roster.ts';
 import { createConfiguration } from '../../../../src/raft/index.ts';
 import { membersEntry } from '../../../support/formats/frames.ts';

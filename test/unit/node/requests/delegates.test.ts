@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import type { Transport } from '../../../../src/contracts/index.ts';
 import { CoxswainError } from '../../../../src/errors.ts';
-import type {
-  Forward,
-  ForwardedKind,
-  ForwardReply,
-} from '../../../../src/formats/forward-fields.ts';
-import type { FrameSource } from '../../../../src/formats/frame-codec.ts';
 import {
   decodeAnswer,
   encodeSessionOpen,
   SESSION_COMMAND_BYTES,
-} from '../../../../src/formats/session-entries.ts';
+} from '../../../../src/formats/entries/session-entries.ts';
+import type {
+  Forward,
+  ForwardedKind,
+  ForwardReply,
+} from '../../../../src/formats/frames/forward-fields.ts';
+import type { FrameSource } from '../../../../src/formats/frames/frame-codec.ts';
 import { Refusal } from '../../../../src/node/machine/refusal.ts';
 import { Delegates } from '../../../../src/node/requests/delegates.ts';
 import { Proposals } from '../../../../src/node/requests/proposals.ts';

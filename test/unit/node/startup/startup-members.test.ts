@@ -2,9 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import type { LogWrite } from '../../../../src/contracts/index.ts';
 import { clusterIdOf, joinerClusterId } from '../../../../src/formats/cluster-id.ts';
+import { encodeMembers } from '../../../../src/formats/entries/members-entry.ts';
+import type { SizedEntry } from '../../../../src/formats/entries/sized-entry.ts';
 import { encodeIdentity } from '../../../../src/formats/identity.ts';
-import { encodeMembers } from '../../../../src/formats/members-entry.ts';
-import type { SizedEntry } from '../../../../src/formats/sized-entry.ts';
 import { MemoryStorage } from '../../../../src/memory/index.ts';
 import { createConfiguration } from '../../../../src/raft/index.ts';
 import { ownEntry } from '../../../support/formats/own-entry.ts';

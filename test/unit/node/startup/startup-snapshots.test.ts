@@ -1,7 +1,7 @@
 // How a node begins on a store that has a snapshot.
 import { describe, expect, it } from 'vitest';
 import type { LogWrite, StoredSnapshot } from '../../../../src/contracts/index.ts';
-import { encodeSnapshotHeader, headOf } from '../../../../src/formats/snapshot-header.ts';
+import { encodeSnapshotHeader, headOf } from '../../../../src/formats/snapshots/snapshot-header.ts';
 import { MemoryStorage } from '../../../../src/memory/index.ts';
 import { createConfiguration } from '../../../../src/raft/index.ts';
 import { membersEntry, members as someMembers } from '../../../support/formats/frames.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import type { DigestComparison } from '../../../../src/formats/entries/verify-entry.ts';
 import type { StoreIdentity } from '../../../../src/formats/identity.ts';
-import type { DigestComparison } from '../../../../src/formats/verify-entry.ts';
 import { silentLogger } from '../../../../src/host/silent-logger.ts';
 import { BEGINNING } from '../../../../src/node/machine/applied-point.ts';
 import { stateDigest } from '../../../../src/node/machine/state-digest.ts';

@@ -1,0 +1,76 @@
+// One key: the difference between two of its versions, and its history.
+
+import { printable } from '../../../errors.ts';
+import type { KeyHistoryView, VersionSample } from '../../messages.ts';
+import { type DiffLine, diffLines, jsonLines } from '../diff.ts';
+import { amount, dateAndTime } from '../format.ts';
+import { html, type TemplateResult } from '../html.ts';
+import { fragment, linkTo } from '../settings.ts';
+import { table } from '../table.ts';
+
+const MARKS = { ' ': 'same', '-': 'removed', '+': 'added' } as const;
+
+/** `action` makes the button for each earlier version that has a content. */
+export function keyPage(
+  { from, items, showsValues, to }: KeyHistoryView,
+  action?: (version: VersionSample) => TemplateResult,
+): TemplateResult {
+  if (items.length === 0 && to === undefined) return html`<p>This key has no stored version.</p>`;
+  const choice = ({ version }: VersionSample, side: 'from' | 'to', now?: VersionSample) =>
+    html`<a class="choice" href=${linkTo({ [side]: String(version) })}
+      aria-current=${version === now?.version} aria-label="Compare ${side} version ${version}"
+      >${side}</a>`;
+  const latest = fragment().has('after') ? undefined : items[0];
+  const rows = items.map((one) => [
+    one.kind === 'write' ? `${one.version}` : `${one.version} (${one.kind})`,
+    `${one.revision}`,
+    dateAndTime(one.atMs),
+    one.by,
+    one.reason,
+    preview(one),
+    ...(showsValues ? [html`${choice(one, 'from', from)} ${choice(one, 'to', to)}`] : []),
+    ...(action ? [one === latest || one.bytes === undefined ? '' : action(one)] : []),
+  ]);
+  const head = ['Version', 'Revision', 'Written', 'By', 'Reason', 'Value'];
+  if (showsValues) head.push('Compare');
+  if (action) head.push('Restore');
+  return html`${showsValues ? difference(from, to) : ''}${table(head, rows)}`;
+}
+
+export function preview(sample: VersionSample): TemplateResult {
+  const { isTruncated, text } = sample;
+  if (text === undefined) return html`<span class="soft">${describe(sample)}</span>`;
+  return html`<code>${printable(text)}${isTruncated ? '…' : ''}</code>`;
+}
+
+function describe({ bytes, type }: VersionSample): string {
+  if (bytes === undefined) return 'deleted';
+  return [amount(bytes, 'byte', 'bytes'), type].filter(Boolean).join(', ');
+}
+
+function difference(
+  from: VersionSample | undefined,
+  to: VersionSample | undefined,
+): TemplateResult {
+  if (to === undefined) return html`<p class="alarm">The chosen version is not stored.</p>`;
+  const sides = from === undefined ? [to] : [from, to];
+  const lines = diffLines(linesOf(from ?? to), linesOf(to));
+  const notes = sides.flatMap(({ bytes, isTruncated, text, version }) => {
+    if (isTruncated) return `Only the first 64 KiB of version ${version} are shown.`;
+    return text === undefined && bytes !== undefined ? `Version ${version} is not text.` : [];
+  });
+  const title = from ? `From version ${from.version} to ${to.version}` : `Version ${to.version}`;
+  return html`<h2>${title}. ${notes.join(' ')}</h2>
+    <div class="diff" tabindex="0">${lines.map(diffLine)}</div>`;
+}
+
+export function diffLine([mark, text]: DiffLine): TemplateResult {
+  const shown = text.split('\t').map(printable).join('\t');
+  return html`<code class=${MARKS[mark]}>${mark} ${shown}</code>`;
+}
+
+function linesOf(sample: VersionSample): readonly string[] {
+  const { text, type } = sample;
+  if (text === undefined) return [`(${describe(sample)})`];
+  return type === 'application/json' ? jsonLines(text) : text.split('\n');
+}

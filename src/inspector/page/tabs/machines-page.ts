@@ -1,0 +1,36 @@
+// The machines tab: each of the custom machines, with its figures and its calls.
+
+import type { CallSample, MachineSample } from '../../messages.ts';
+import { banner } from '../cluster/banner.ts';
+import { facts } from '../cluster/detail.ts';
+import { count, size, span } from '../format.ts';
+import { html, type TemplateResult } from '../html.ts';
+import { rest, table } from '../table.ts';
+
+const UNKNOWN = '–';
+
+export function machineCard(machine: MachineSample): TemplateResult {
+  const { bytes, calls, compared, comparedAgeMs, member, name, pendingTimers, version } = machine;
+  const rows = calls.shown.map(callRow);
+  return html`<article>${banner({ ...machine, title: name }, 'heading')}${facts([
+    ['Member', member],
+    ['Version', version === 0 ? UNKNOWN : count(version)],
+    ['Size', bytes === undefined ? UNKNOWN : size(bytes)],
+    ['Pending timers', pendingTimers === undefined ? UNKNOWN : count(pendingTimers)],
+    ['Last comparison', dated(compared, comparedAgeMs)],
+  ])}<section class="feed">${
+    rows.length === 0
+      ? html`<p>No calls since this member started.</p>`
+      : table(['Call', 'Kind', 'Calls', 'Errors', 'Last error'], rows)
+  }${rest([calls])}</section></article>`;
+}
+
+function callRow(call: CallSample): readonly string[] {
+  const { calls, errorAgeMs, errors, kind, lastError = UNKNOWN, name } = call;
+  const failed = errors === undefined ? UNKNOWN : count(errors);
+  return [name, kind, count(calls), failed, dated(lastError, errorAgeMs)];
+}
+
+function dated(text: string, ageMs: number | undefined): string {
+  return ageMs === undefined ? text : `${text}, ${span(ageMs)} ago`;
+}
