@@ -175,7 +175,7 @@ export class FunctionMachine
 
   /** With `keepsMessages`, a session also stores the message of a built-in error. */
   apply(call: MachineCall, context: ApplyContext, keepsMessages: boolean = false): MachineReply {
-    if (indexScope() === undefined) {
+    if (this.#isBare) {
       return withIndexScope(this.#bareScope, () => this.apply(call, context, keepsMessages), 0);
     }
     this.#index = context.index;
@@ -241,7 +241,7 @@ export class FunctionMachine
   tick(context: ApplyContext): void {
     // Earlier releases ignore ticks, so one for another part of a combined machine changes nothing.
     if ((this.nextDeadlineMs() ?? Number.POSITIVE_INFINITY) > context.timeMs) return;
-    if (indexScope() === undefined) {
+    if (this.#isBare) {
       return withIndexScope(this.#bareScope, () => this.tick(context), 0);
     }
     this.#index = context.index;
@@ -302,6 +302,11 @@ export class FunctionMachine
   get contents(): MachineContents {
     const { messages, patches, timers } = this.#effects;
     return { version: this.#stateVersion, state: this.#state, timers, messages, patches };
+  }
+
+  /** A runner without a scope is the testkit, which tests by the newest rules. */
+  get #isBare(): boolean {
+    return indexScope() === undefined && this.runner === undefined;
   }
 
   /** A portion is a number of timers, because a time limit would differ between members. */
@@ -384,7 +389,7 @@ export class FunctionMachine
     try {
       result = run(this.#state, input, context);
     } catch (error) {
-      if (isExhaustion(error)) throw error;
+      if (isExhaustion(error, wrapped)) throw error;
       this.runner?.threw(kind, name, error);
       return replyToError(error, isStored);
     }

@@ -29,6 +29,7 @@ export class MachineError extends Error {
 /** Longer texts are cut, so that a reply always fits into a message and a session. */
 const MAX_TEXT_LENGTH = 4096;
 const MAX_CAUSES = 8;
+const NO_MEMORY = 'ERR_MEMORY_ALLOCATION_FAILED';
 /** The engine's whole messages, because any other error may quote what a customer has typed. */
 const EXHAUSTED: readonly RegExp[] = [
   /^Maximum call stack size exceeded\.?$/,
@@ -43,18 +44,30 @@ const NOT_STORED = 'a session does not store the message of a built-in error; th
 
 /**
  * True for a stack overflow or a failed allocation, also as the cause of another error. Other
- * members may have had more room and finished the command.
+ * members may have had more room and finished the command. An error does not count if the wrapped
+ * `input` has its very words, since a customer can type those too.
  */
-export function isExhaustion(thrown: unknown): boolean {
+export function isExhaustion(thrown: unknown, input?: unknown): boolean {
   let error = thrown;
   for (let count = 0; count < MAX_CAUSES && isNativeError(error); count++) {
-    if (Reflect.get(error, 'code') === 'ERR_MEMORY_ALLOCATION_FAILED') return true;
-    const { message, name } = error;
-    if (name === 'RangeError' && EXHAUSTED.some((text) => text.test(message))) return true;
-    if (name === 'SyntaxError' && REGEXP_OVERFLOW.test(message)) return true;
+    const words = wordsOfExhaustion(error);
+    if (words !== undefined && !hasText(input, words)) return true;
     error = error.cause;
   }
   return false;
+}
+
+function wordsOfExhaustion(error: Error): string | undefined {
+  const { message, name } = error;
+  if (Reflect.get(error, 'code') === NO_MEMORY) return NO_MEMORY;
+  if (name === 'RangeError' && EXHAUSTED.some((text) => text.test(message))) return message;
+  return name === 'SyntaxError' && REGEXP_OVERFLOW.test(message) ? message : undefined;
+}
+
+function hasText(wrapped: unknown, text: string): boolean {
+  if (typeof wrapped === 'string') return wrapped.includes(text);
+  if (wrapped instanceof Uint8Array) return Buffer.from(wrapped).includes(text);
+  return isObject(wrapped) && Object.values(wrapped).some((each) => hasText(each, text));
 }
 
 /** True for the names of errors whose messages may differ between versions of Node.js. */

@@ -1,4 +1,5 @@
 // Which errors suspend a machine, because other members may not have met them.
+import { defineMachine } from 'coxswain';
 import { expect, test } from 'vitest';
 import { isExhaustion } from '../../../../src/machines/defined/machine-error.ts';
 
@@ -37,5 +38,18 @@ test.each([
     thrownBy(() => new RegExp(`(/: ${text}`)),
     thrownBy(() => new Intl.DateTimeFormat('en', { timeZone: text })),
   ];
-  expect(errors.filter(isExhaustion)).toEqual([]);
+  expect(errors.filter((error) => isExhaustion(error))).toEqual([]);
+});
+
+test.each([
+  [{ text: 'Maximum call stack size exceeded' }],
+  [{ text: 'Array buffer allocation failed', at: new Date(0) }],
+  [{ text: 'no', code: 'ERR_MEMORY_ALLOCATION_FAILED' }],
+])('a command that throws the very words of its input %j fails like any other', (input) => {
+  const refuse = (_, { code, text }) => {
+    throw Object.assign(new RangeError(text), { code });
+  };
+  const Form = defineMachine({ state: () => ({}), commands: { refuse } });
+  const reply = Form.create().apply(Form.call('refuse', input), { index: 1, machineVersion: 1 });
+  expect(reply).toEqual([1, 'RangeError', input.text, input.code]);
 });

@@ -1,5 +1,6 @@
 // `LargeMap.update`, when its callback writes through the map.
 import { defineMachine, LargeMap } from 'coxswain';
+import { releaseSuite } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
 import { withKeysVersion } from '../../../support/cluster/earlier-keys.ts';
 import { releasing } from '../../../support/cluster/releasing.ts';
@@ -72,4 +73,14 @@ test('outside openCluster, a log replays by the old rule of update, with one war
   for (const index of [1, 2]) machine.apply(Bank.call('pay', 'ann'), { index, machineVersion: 1 });
   expect(machine.state.get('ann')).toEqual({ cents: 4 });
   expect(warnings).toEqual([expect.stringContaining('update has overwritten that write')]);
+});
+
+test('releaseSuite runs update by the rule of openCluster', async () => {
+  const Checked = defineMachine({
+    previous: Bank,
+    state: twoAccounts,
+    commands: { pay: () => true },
+  });
+  const [, after] = releaseSuite(Bank, Checked, { commands: [Bank.call('pay', 'ann')] });
+  await expect(after.run()).rejects.toThrow(/the earlier code throws .*has also written that key/);
 });
