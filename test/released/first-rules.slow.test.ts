@@ -1,8 +1,10 @@
-// The log from make-first-rules.ts, which 0.3.0 has written under version 11 of the keys.
+// The log from make-first-rules.ts, which 0.3.0 has written under version 11 of the keys, and
+// that from make-kv-12.ts.
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { freeAddress, open } from '../support/front-door/members.ts';
-import { machines } from './first-rules.ts';
+import { bank, machines } from './first-rules.ts';
 import { unpack } from './unpack.ts';
 
 test('a log of 0.3.0 replays by its own rules, and new commands follow new rules', async () => {
@@ -17,4 +19,14 @@ test('a log of 0.3.0 replays by its own rules, and new commands follow new rules
   await expect.poll(() => member.node?.status().machineVersion).toBeGreaterThan(11);
   await expect(bank.payOneself(300)).rejects.toMatchObject({ code: 'ERR_CONDITION' });
   expect(await bank.balance()).toBe(700);
+});
+
+test('a log of version 12 replays by its rules, and machines.json keeps its term', async () => {
+  const data = join(unpack('kv-12'), 'a');
+  const member = await open({ data, members: `a=${await freeAddress()}`, machines: { bank } });
+  expect(await member.machines.bank.balance()).toBe(1000);
+  expect(await member.keys('flags').get('beta')).toBe(true);
+  await member.close();
+  const [record] = JSON.parse(readFileSync(join(data, 'machines.json'), 'utf8')).machines;
+  expect(record.otherCodeUpTo).toBeGreaterThan(0);
 });

@@ -1,7 +1,7 @@
 // The machines in first-rules-0.3.tar.gz. Each has met a rule that version 12 of the keys corrects.
 import { defineMachine, LargeMap } from 'coxswain';
 
-const bank = defineMachine({
+export const bank = defineMachine({
   state: () => ({ accounts: new LargeMap([['ann', { cents: 1000 }]]) }),
   commands: {
     payOneself: ({ accounts }, cents: number) =>
@@ -31,6 +31,12 @@ const carelessShop = defineMachine({
   state: () => ({ users: new LargeMap([], { indexes }), notes: [] }),
   migrate: ({ users }) => ({ users }),
   commands: { ...commands, count: ({ users }) => users.size },
+});
+
+/** The same version of `bank` with other text, for kv-12.tar.gz. */
+export const earlierBank = defineMachine({
+  state: () => ({ accounts: new LargeMap([['ann', { cents: 1000 }]]) }),
+  commands: { payOneself: () => true },
 });
 
 export const before = { bank, survey, shop };
