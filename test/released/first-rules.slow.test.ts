@@ -25,7 +25,7 @@ test('a log of version 12 replays by its rules, and machines.json keeps its term
   const data = join(unpack('kv-12'), 'a');
   const member = await open({ data, members: `a=${await freeAddress()}`, machines: { bank } });
   expect(await member.machines.bank.balance()).toBe(1000);
-  expect(await member.keys('flags').get('beta')).toBe(true);
+  expect((await member.keys('flags').get('beta'))?.content).toBe(true);
   await member.close();
   const [record] = JSON.parse(readFileSync(join(data, 'machines.json'), 'utf8')).machines;
   expect(record.otherCodeUpTo).toBeGreaterThan(0);
