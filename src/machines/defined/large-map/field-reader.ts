@@ -13,12 +13,17 @@ export interface FieldName {
   readonly bytes: Uint8Array;
 }
 
-/** A field is `missing` if it is null too, and `unordered` if it holds an object but no `Date`. */
-export type FieldResult = 'written' | 'missing' | 'unordered';
+/**
+ * A field is `missing` if it is null too, and `unordered` if it holds an object but no `Date`. A
+ * nested field is `unreachable` if its path leads through a list, a `Set` or a `Map`.
+ */
+export type FieldResult = 'written' | 'missing' | 'unordered' | 'unreachable';
 
 /** The results of `findField` other than a position. */
 const ABSENT = -1;
 const HIDDEN = -2;
+
+const COLLECTIONS: readonly unknown[] = [TAG.ARRAY, TAG.SPARSE, TAG.SET, TAG.MAP];
 
 export function namesOf(field: IndexedField): readonly FieldName[] {
   return [field].flat().map((text) => ({ text, bytes: Buffer.from(text) }));
@@ -37,9 +42,12 @@ export function writeField(
 ): FieldResult {
   let at = keyEnd(entry, start);
   for (const name of names) {
-    at = findField(entry, at, name);
-    if (at === ABSENT) return 'missing';
-    if (at === HIDDEN) return writeValue(key, decodeField(entry, start, names));
+    const fieldAt = findField(entry, at, name);
+    if (fieldAt === HIDDEN) return writeDecoded(key, decodeEntryValue(entry, start, false), names);
+    if (fieldAt === ABSENT) {
+      return name !== names[0] && COLLECTIONS.includes(entry[at]) ? 'unreachable' : 'missing';
+    }
+    at = fieldAt;
   }
   return writeItem(key, entry, at);
 }
@@ -63,11 +71,13 @@ function findField(entry: Buffer, start: number, name: FieldName): number {
   return result;
 }
 
-function decodeField(entry: Buffer, start: number, names: readonly FieldName[]): unknown {
-  return names.reduce(
-    (value, { text }) => (isPlainObject(value) && Object.hasOwn(value, text) ? value[text] : null),
-    decodeEntryValue(entry, start, false),
-  );
+function writeDecoded(key: SortKey, root: unknown, names: readonly FieldName[]): FieldResult {
+  let value = root;
+  for (const { text } of names) {
+    if (Array.isArray(value) || value instanceof Set || value instanceof Map) return 'unreachable';
+    value = isPlainObject(value) && Object.hasOwn(value, text) ? value[text] : null;
+  }
+  return writeValue(key, value);
 }
 
 function isNamed(bytes: Buffer, start: number, end: number, name: Uint8Array): boolean {

@@ -11,7 +11,7 @@ import { SortKey } from './sort-key.ts';
 interface WatchedField {
   readonly field: IndexedField;
   readonly names: readonly FieldName[];
-  /** For a top-level name with dots: the nested field that it looks like. */
+  /** For a name with dots: the nested field that it looks like. */
   readonly lookalike: readonly FieldName[] | undefined;
 }
 
@@ -53,12 +53,9 @@ export class SkippedEntries {
 }
 
 function watch(field: IndexedField): WatchedField {
-  const hasDots = typeof field === 'string' && field.includes('.');
-  return {
-    field,
-    names: namesOf(field),
-    lookalike: hasDots ? namesOf(field.split('.')) : undefined,
-  };
+  const names = namesOf(field);
+  const split = titleOfField(field).split('.');
+  return { field, names, lookalike: split.length > names.length ? namesOf(split) : undefined };
 }
 
 function mistakeIn(
@@ -74,9 +71,16 @@ function mistakeIn(
       'order. Index a string, number, bigint, boolean or Date instead'
     );
   }
-  if (result === 'written' || lookalike === undefined || read(lookalike) === 'missing') return;
+  const asNested = result === 'missing' && lookalike !== undefined ? read(lookalike) : 'missing';
+  if (result === 'unreachable' || asNested === 'unreachable') {
+    return (
+      `because the path ${titleOfField(field)} leads through a list, a Set or a Map. An index ` +
+      'cannot look into those, so keep their items in a LargeMap of their own'
+    );
+  }
+  if (lookalike === undefined || asNested === 'missing') return;
   return (
-    `because ${shownKey(field)} names a top-level field with a dot. For the nested field, ` +
+    `because a dot in ${shownKey(titleOfField(field))} is part of a name. For the nested field, ` +
     `replace the index by one with fields: ${JSON.stringify([lookalike.map(({ text }) => text)])}`
   );
 }

@@ -163,6 +163,22 @@ test.each([[['a']], [Buffer.of(1)], [{}], [new Set()]])(
   },
 );
 
+const EMAILS = [{ address: 'ann@example.org' }];
+
+test.each<[string, Untyped, object]>([
+  ['leads through a list', ['emails', 'address'], { emails: EMAILS }],
+  ['leads through a list', ['emails', 'address'], { first: EMAILS, emails: EMAILS }],
+  ['leads through a list', ['emails', 'work'], { emails: new Map([['work', 'ann']]) }],
+  ['leads through a list', 'emails.address', { emails: EMAILS }],
+  ['[["user","home","city"]]', ['user', 'home.city'], { user: { home: { city: 'Bern' } } }],
+])('an index warns with "%s" that it cannot reach %j in %o', (words, field, value) => {
+  const map = new LargeMap<Untyped>([], { indexes: { it: { fields: [field], unique: true } } });
+  const { run, warnings } = recordingScope(12);
+  run(() => map.set('list', []).set('none', { emails: null }).set('a', value));
+  expect(warnings).toEqual([expect.stringContaining('leaves out the entry "a"')]);
+  expect(warnings[0]).toContain(words);
+});
+
 test('outside a machine, the process is warned of a skipped value', () => {
   const emit = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
   bookings().set('x', { email: ['ann'] });
