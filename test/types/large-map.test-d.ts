@@ -194,5 +194,6 @@ test('a bound that may be right is accepted', () => {
     map.range({ gt: 'a' }),
   ];
   const forwarded = <O extends RangeOptions<'endsAt'>>(options: O) => sessions.range(options);
-  expectTypeOf([some, generic, forwarded]).toBeArray();
+  const extended = (page: RangeOptions<'endsAt'> & { label?: string }) => sessions.range(page);
+  expectTypeOf([some, generic, forwarded, extended]).toBeArray();
 });

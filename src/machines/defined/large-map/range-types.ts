@@ -20,9 +20,14 @@ export type RangeCheck<V, I, O> = IfWrong<
     { readonly 'equals must have the types of its fields': never }
   > &
   IfWrong<
-    string extends keyof O ? string : keyof O extends keyof RangeOptions ? string : 'wrong',
-    { readonly [Name in Exclude<keyof O, keyof RangeOptions>]: 'range has no such option' }
+    string extends keyof O ? string : [UnknownOption<O>] extends [never] ? string : 'wrong',
+    { readonly [Name in UnknownOption<O>]: 'range has no such option' }
   >;
+
+/** An optional property does not count, because it may be absent when `range` is called. */
+type UnknownOption<O> = {
+  [Name in Exclude<keyof O, keyof RangeOptions>]: O extends Record<Name, unknown> ? Name : never;
+}[Exclude<keyof O, keyof RangeOptions>];
 
 type Option<O, Name> = O extends unknown ? (Name extends keyof O ? O[Name] : undefined) : never;
 
