@@ -1,5 +1,5 @@
 // `/v1/machines/`, as a program without this library sees it.
-import { defineMachine } from 'coxswain';
+import { defineMachine, LargeMap } from 'coxswain';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { exactJson, findInexactNumber } from '../../../src/http/paths/exact-json.ts';
@@ -95,6 +95,19 @@ test('an error of a command, and a result that is not JSON, say that it was appl
   expect(await post('/total/propose', '0')).toMatchObject(refusal(406, unencoded, 'applied'));
   expect(await post('/shop/large')).toMatchObject(refusal(406, /result is a bigint/));
   expect((await post('/shop/orders')).result).toEqual(['stamp']);
+});
+
+test('the error for a duplicate names its index', async () => {
+  const Users = defineMachine({
+    state: () => new LargeMap([], { indexes: { byEmail: { fields: ['email'], unique: true } } }),
+    commands: { add: (users, id: string) => void users.set(id, { email: 'ann@example.org' }) },
+  });
+  const { post } = await start({ machines: { users: Users } });
+  expect(await post('/users/add', '"ann"')).toEqual({ status: 200 });
+  expect(await post('/users/add', '"anna"')).toMatchObject({
+    status: 422,
+    error: { code: 'ERR_CONDITION', uniqueIndex: 'byEmail', outcome: 'applied' },
+  });
 });
 
 test('a token calls and sees only the machines in its namespaces, with its rights', async () => {
