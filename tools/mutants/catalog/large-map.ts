@@ -40,6 +40,20 @@ const ROWS: readonly Row[] = [
     '',
   ],
   [
+    'bound-is-open-to-other-types',
+    'a purge whose date arrives as text deletes every entry',
+    'src/machines/defined/large-map/range-bounds.ts',
+    'from(begin().startOfType(sample));',
+    '',
+  ],
+  [
+    'old-entry-gets-typed-bounds',
+    'an entry from an earlier release replays with the new rule for bounds, to another state',
+    'src/machines/defined/large-map/range-bounds.ts',
+    "indexScope()?.supports('typedBounds') !== false",
+    'true',
+  ],
+  [
     'scan-begins-in-the-past',
     'a scan on a member that lags behind lacks confirmed entries',
     'src/cluster/machines/look-at-machine.ts',
