@@ -54,7 +54,13 @@ import {
 } from './machine-snapshot.ts';
 import { checkOfMigration, migrateOnce, requireNewFields } from './migration.ts';
 import { causeOfEntry } from './outbox/message-id.ts';
-import { type OutboxStats, outlookOf, statsOf } from './outbox/outbox.ts';
+import {
+  cancellationDeadlineOf,
+  endCancellations,
+  type OutboxStats,
+  outlookOf,
+  statsOf,
+} from './outbox/outbox.ts';
 import { isOutboxRequest } from './outbox/outbox-calls.ts';
 import { type FiredFunction, serveOutbox } from './outbox/serve-outbox.ts';
 import { SnapshotLoader } from './snapshot-loader.ts';
@@ -235,7 +241,10 @@ export class FunctionMachine
   }
 
   nextDeadlineMs(): number | undefined {
-    return this.#effects.timers.first?.dueMs;
+    const { messages, timers } = this.#effects;
+    const timerMs = timers.first?.dueMs ?? Number.POSITIVE_INFINITY;
+    const dueMs = Math.min(timerMs, cancellationDeadlineOf(messages));
+    return Number.isFinite(dueMs) ? dueMs : undefined;
   }
 
   tick(context: ApplyContext): void {
@@ -246,6 +255,7 @@ export class FunctionMachine
     }
     this.#index = context.index;
     if (context.machineVersion > this.#stateVersion) this.#migrate(context);
+    endCancellations(this.#effects.messages, context);
     this.#fireTimers(context, TIMERS_PER_TICK);
   }
 

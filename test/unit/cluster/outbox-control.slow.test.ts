@@ -31,6 +31,19 @@ test('cancelling a running message aborts it before the next of its key starts',
   expect(() => outboxOf(members[0], 'shoe')).toThrow(/outboxOf: machine.*shoe/);
 });
 
+test('a cancelled message frees its key, although its only consumer has crashed', async () => {
+  const { clock, consume, crash, members, run, runs, send, workers } = await shopping();
+  consume(workers[0], 'charge', never, { leaseMs: 1000 });
+  consume(members[0], 'mail');
+  const id = await send('charge', 1, 'k');
+  await send('mail', 2, 'k');
+  await clock.advance(100);
+  await crash('w1');
+  await run(outboxOf(members[2], 'shop').cancel(id));
+  await clock.advance(1500);
+  expect(runs.map(({ input }) => input)).toEqual([1, 2]);
+});
+
 test('a RetryAfterError sets the next delay, and retry ends that delay', async () => {
   const { clock, consume, members, run, runs, send, workers } = await shopping({
     maxRetryDelayMs: 1000,

@@ -17,8 +17,8 @@ const ROWS: readonly Row[] = [
     'election-ends-the-leases-of-consumers',
     'handlers run twice, because no lease could be renewed during an election',
     RULES,
-    'entry.term !== store.term',
-    'store.term === 0',
+    'entry.term === store.term',
+    'store.term !== 0',
   ],
   [
     'overtaken-exchange-takes-back',

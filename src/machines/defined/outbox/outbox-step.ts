@@ -30,7 +30,10 @@ export function dueIn(
 }
 
 /** Keys take turns: the next message with this key goes to the back of the queue. */
-export function remove({ entry, isRevised, store }: OutboxStep, number: number): void {
+export function remove(
+  { entry, isRevised, store }: Pick<OutboxStep, 'entry' | 'isRevised' | 'store'>,
+  number: number,
+): void {
   const next = store.delete(number);
   if (next !== undefined && isRevised)
     store.change(next, { turn: entry.index, ...dueIn(0, entry) });

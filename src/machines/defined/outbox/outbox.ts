@@ -8,8 +8,9 @@
 //
 // If `done` or `failed` throws, the message is dead too, and a retry runs only that function.
 //
-// A lease ends only when another consumer asks for its messages, so it needs no tick. The first
-// exchange of a term renews all leases, because nobody could renew one during the election.
+// A lease ends only when another consumer asks for its messages, so it needs no tick. Only a
+// cancelled message needs one, because no such consumer may ever come. The first exchange or such
+// tick of a term renews all leases, because nobody could renew one during the election.
 import type { ApplyContext } from '../../../contracts/index.ts';
 import { endAttempt, FIRST_DELAYED_LAPSE, lapse } from './attempt-ends.ts';
 import { type HandOut, handOut } from './hand-out.ts';
@@ -99,6 +100,25 @@ export function exchange(step: OutboxStep, request: Exchange): ExchangeReply {
   return { handed, held, lost, timeMs, dueMs, isBlocked };
 }
 
+/** The log time at which a cancelled message is deleted, unless its consumer answers first. */
+export function cancellationDeadlineOf(store: MessageStore): number {
+  let dueMs = Number.POSITIVE_INFINITY;
+  for (const message of store.cancelled()) dueMs = Math.min(dueMs, leaseEndOf(store, message));
+  return dueMs;
+}
+
+/** Deletes the cancelled messages whose consumer is gone, which frees their keys. */
+export function endCancellations(store: MessageStore, entry: ApplyContext): void {
+  if (cancellationDeadlineOf(store) > entry.timeMs) return;
+  renewAfterElection(store, entry);
+  for (const message of store.cancelled()) {
+    if (leaseEndOf(store, message) > entry.timeMs) continue;
+    const { consumer = '', number } = message;
+    remove({ entry, isRevised: true, store }, number);
+    if (store.heldBy(consumer).size === 0) store.leases.delete(consumer);
+  }
+}
+
 export function outlookOf(store: MessageStore, name: string): Outlook {
   const { dueMs = 0, index = 0, number = 0 } = store.first(name) ?? {};
   const cancelled = store.cancelled().flatMap((each) => (each.name === name ? each.id : []));
@@ -136,14 +156,26 @@ function dueTimeOf(store: MessageStore, name: string): number | undefined {
   return dueMs;
 }
 
+function leaseEndOf({ leases }: MessageStore, { consumer = '' }: StoredMessage): number {
+  return leases.get(consumer)?.dueMs ?? 0;
+}
+
+/** Returns false if there was no election. */
+function renewAfterElection(store: MessageStore, entry: ApplyContext): boolean {
+  if (entry.term === store.term) return false;
+  store.term = entry.term;
+  for (const lease of store.leases.values()) {
+    store.leases.set(lease.consumer, renewed(lease, entry));
+  }
+  return true;
+}
+
 function endLeases(step: OutboxStep, { consumer, name }: Exchange): void {
   const { entry, store } = step;
-  const isNewTerm = entry.term !== store.term;
-  store.term = entry.term;
+  if (renewAfterElection(store, entry)) return;
   const lapsed: number[] = [];
   for (const lease of [...store.leases.values()]) {
-    if (isNewTerm) store.leases.set(lease.consumer, renewed(lease, entry));
-    else if (lease.name === name && lease.consumer !== consumer && lease.dueMs <= entry.timeMs) {
+    if (lease.name === name && lease.consumer !== consumer && lease.dueMs <= entry.timeMs) {
       lapsed.push(...store.heldBy(lease.consumer));
       store.leases.delete(lease.consumer);
     }

@@ -84,6 +84,23 @@ test('a consumer of 0.3.0 learns of a cancellation, and the key waits for its ab
   expect(inputsOf(take(1, { running: [] }))).toEqual([2]);
 });
 
+test('a cancelled message ends with its lease, which an election renews', () => {
+  const { change, entry, machine, send, take, tick } = drivenOutbox(Shop);
+  const id = send(1, 'k');
+  send(2, 'k', 'mail');
+  take(1);
+  expect(machine.nextDeadlineMs()).toBeUndefined();
+  change('drop', id);
+  expect(machine.nextDeadlineMs()).toBe(1000);
+  Object.assign(entry, { term: 2, timeMs: 1000 });
+  tick();
+  expect([machine.nextDeadlineMs(), machine.outbox[0].running]).toEqual([2000, 1]);
+  entry.timeMs = 2000;
+  tick();
+  expect([machine.nextDeadlineMs(), machine.contents.messages.leases.size]).toEqual([undefined, 0]);
+  expect(inputsOf(take(1, { name: 'mail', consumer: 'b' }))).toEqual([2]);
+});
+
 test('a suspect runs alone, and a busy consumer is told to wait', () => {
   const { end, entry, exchange, send, take } = drivenOutbox(Shop);
   send('harmful');
@@ -173,6 +190,7 @@ test.each([1, 2])('restores change nothing, before or after the switch: seed %i'
       ({ end }) => end(handed, how, value, more),
       ({ end }) => end(handed, how, value, more),
       ({ change }) => change(type, id),
+      ({ tick }) => tick(),
     );
     const passedMs = pick(0, 20, 400);
     const [reply, again] = both.map((each) => {
