@@ -5,6 +5,7 @@ import { foldValue } from '../fold-value.ts';
 import { isBuiltInError, replyToError } from '../machine-error.ts';
 import { errorToStore, outcomeToStore } from './memory-limits.ts';
 import type { MessageOutcome, StoredMessage } from './message-blocks.ts';
+import type { MessageStore } from './message-store.ts';
 import type { AttemptEnd, AttemptError } from './outbox-calls.ts';
 import { dueIn, type OutboxStep, remove } from './outbox-step.ts';
 import type { MessageError } from './outbox-types.ts';
@@ -15,6 +16,8 @@ const MAX_LAPSES = 10;
 /** From this lapse on, random delays part such a message from those that were running with it. */
 export const FIRST_DELAYED_LAPSE = 3;
 const LAPSE_DELAYS = { firstMs: 1000, maxMs: 60_000 };
+/** Keeps a dead letter smaller than the largest input. */
+const MAX_REMEMBERED_IDS = 10_000;
 const LAPSED: MessageError = {
   name: 'Error',
   message: 'its consumer has gone before the handler ended, so the attempt may have worked',
@@ -65,7 +68,9 @@ export function endAttempt(step: OutboxStep, consumer: string, end: AttemptEnd):
 /** Runs `done` or `failed`. If that throws, the message stays as a dead letter with its outcome. */
 export function conclude(step: OutboxStep, message: StoredMessage, outcome: MessageOutcome): void {
   const { entry, isRevised, store } = step;
+  const { lastNumber } = store;
   const failure = step.run(message, outcome);
+  if (message.outcome !== undefined) deleteRepeats(store, lastNumber, message.outcome);
   if (failure === undefined || !isRevised) return remove(step, message.number);
   const stored = message.outcome ?? outcomeToStore(store, outcome);
   const error = errorOfStep(`outbox.${message.name}.${outcome[0]}`, failure.error, stored);
@@ -73,7 +78,7 @@ export function conclude(step: OutboxStep, message: StoredMessage, outcome: Mess
     state: 'dead',
     consumer: undefined,
     error: errorToStore(step, error),
-    outcome: stored,
+    outcome: stored && withEnqueued(store, lastNumber, stored),
     ...dueIn(0, entry),
   });
 }
@@ -89,6 +94,31 @@ export function lapse(step: OutboxStep, number: number, cause: MessageError = LA
   const delayMs = delays > 0 ? retryDelayMs(delays, LAPSE_DELAYS, jitterOf(message, lapses)) : 0;
   const error = errorToStore(step, cause);
   store.change(number, { state, lapses, error, consumer: undefined, ...dueIn(delayMs, entry) });
+}
+
+function* enqueuedAfter(store: MessageStore, lastNumber: number): Generator<StoredMessage, void> {
+  for (let number = lastNumber + 1; number <= store.lastNumber; number++) {
+    const message = store.get(number);
+    if (message !== undefined) yield message;
+  }
+}
+
+/** A message from an earlier run may have ended by now, and its own `done` must not run twice. */
+function deleteRepeats(store: MessageStore, lastNumber: number, outcome: MessageOutcome): void {
+  const earlier = new Set(outcome[2]);
+  for (const { id, number } of enqueuedAfter(store, lastNumber)) {
+    if (earlier.has(id)) store.delete(number);
+  }
+}
+
+function withEnqueued(
+  store: MessageStore,
+  lastNumber: number,
+  [how, value, earlier = []]: MessageOutcome,
+): MessageOutcome {
+  const added = Array.from(enqueuedAfter(store, lastNumber), ({ id }) => id);
+  const enqueued = [...earlier, ...added].slice(0, MAX_REMEMBERED_IDS);
+  return enqueued.length > 0 ? [how, value, enqueued] : [how, value];
 }
 
 /** All members must store the same error, but versions of Node.js word theirs differently. */

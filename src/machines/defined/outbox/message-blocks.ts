@@ -10,7 +10,12 @@ import { bytesOf } from '../fold-value.ts';
 import type { MessageError } from './outbox-types.ts';
 
 /** The function that ends a message, with the wrapped result or the error that it is given. */
-export type MessageOutcome = readonly [how: 'done' | 'failed', value: unknown];
+export type MessageOutcome = readonly [
+  how: 'done' | 'failed',
+  value: unknown,
+  /** The IDs of the messages that the function has enqueued in the runs that have thrown. */
+  enqueued?: readonly string[],
+];
 
 export type NewMessage = Pick<StoredMessage, 'input' | 'key' | 'name'>;
 

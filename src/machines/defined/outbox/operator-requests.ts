@@ -31,7 +31,9 @@ export function serveOperator(step: OutboxStep, request: OperatorRequest): Opera
     else {
       const { attempts, error, id, input, key, name, outcome, wallMs } = message;
       const listed = { id, name, key, input, attempts, error, sinceMs: wallMs };
-      messages.push(outcome === undefined ? listed : { ...listed, outcome });
+      messages.push(
+        outcome === undefined ? listed : { ...listed, outcome: [outcome[0], outcome[1]] },
+      );
       bytes += bytesOf(input) + bytesOf(error) + bytesOf(outcome);
     }
   }

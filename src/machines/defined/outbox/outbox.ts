@@ -45,7 +45,7 @@ export function enqueue(
 ): string {
   const number = store.lastNumber + 1;
   const id = source ? messageIdOf(source[0], source[1], message) : numberedIdOf(number, entry);
-  // A `done` that is run again repeats what it has enqueued before its throw.
+  // A `done` that is run again repeats the messages and timers from before its throw.
   if (store.find(id) !== undefined) return id;
   const { dueMs, index, wallMs } = dueIn(0, entry);
   store.add({

@@ -33,6 +33,28 @@ test.each([
   expect([inputsOf(take(9)), inputsOf(take(9, { name: 'mail' }))]).toEqual([[2], ['once']]);
 });
 
+test('a retried done sends only the messages that its earlier runs have not sent', async () => {
+  const parts = shopParts();
+  let reached = 1;
+  parts.outbox.charge.done = (_, __, { enqueue }) => {
+    for (let n = 1; n <= reached; n++) enqueue('mail', n, { key: 'k' });
+    if (reached++ < 4) throw new Error('not yet');
+  };
+  const { change, end, machine, restore, send, take } = drivenOutbox(defineMachine(parts));
+  const id = send(0);
+  end(take(1), 'done', 0);
+  const sent: number[] = [];
+  for (const expected of ['threw', 'threw', 'changed', 'unknown']) {
+    const handed = take(9, { name: 'mail' });
+    sent.push(...inputsOf(handed));
+    end(handed, 'done', 0, { name: 'mail' });
+    const digest = machine.digest();
+    await restore(machine.snapshot());
+    expect([machine.digest(), change('retry', id)]).toEqual([digest, expected]);
+  }
+  expect([sent, take(9, { name: 'mail' })]).toEqual([[1, 2, 3, 4], []]);
+});
+
 test('a result reaches the message with its ID, whatever number the consumer knows', () => {
   const { end, exchange, machine, send, take } = drivenOutbox(Shop);
   const ids = [send('first'), send('second')];
