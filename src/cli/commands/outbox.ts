@@ -1,7 +1,7 @@
 // The command `outbox`, which lists dead letters, and retries or cancels messages.
 import { inspect } from 'node:util';
 import { type CliCommand, type Invocation, table } from '../../argument-parser/index.ts';
-import { printable } from '../../errors.ts';
+import { CoxswainError, printable } from '../../errors.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import {
   type DeadMessage,
@@ -10,6 +10,7 @@ import {
   type OutboxProposer,
   outboxMessagesOf,
   refusalOf,
+  retryDeadMessages,
 } from '../../machines/defined/index.ts';
 import { CONNECTION_FLAGS, withClient } from '../connection.ts';
 
@@ -45,10 +46,7 @@ async function act(call: Invocation, proposer: OutboxProposer) {
   const [dead, messages] = [deadMessagesOf(proposer), outboxMessagesOf(proposer)];
   const report = (done: string, id: string) =>
     call.report({ [done]: 1 }, printable(`${done} ${id}`));
-  if (retry === 'all') {
-    const retried = await dead.retryAll();
-    return call.report({ retried }, `retried: ${retried}`);
-  }
+  if (retry === 'all') return retryAll(call, proposer);
   if (retry !== undefined) {
     if (!(await messages.retry(retry))) throw refusalOf(retry, 'due');
     return report('retried', retry);
@@ -61,6 +59,15 @@ async function act(call: Invocation, proposer: OutboxProposer) {
   if (await dead.drop(drop)) return report('dropped', drop);
   const advice = 'Use --cancel for a pending or running message';
   throw invalidArgument(`no dead message has the id '${drop}'. ${advice}`);
+}
+
+async function retryAll(call: Invocation, proposer: OutboxProposer) {
+  const { retried, stillDead } = await retryDeadMessages(proposer);
+  if (stillDead === 0) return call.report({ retried }, `retried: ${retried}`);
+  const message =
+    `retried: ${retried}, still dead: ${stillDead}. Their function done or failed has thrown ` +
+    'again, or the active version lacks their name. Release a fix, and retry them again';
+  throw new CoxswainError('ERR_CONDITION', message, { outcome: 'applied' });
 }
 
 async function list(call: Invocation, dead: DeadMessages) {

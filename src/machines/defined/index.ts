@@ -112,6 +112,7 @@ export {
   type DeadMessage,
   type DeadMessages,
   deadMessagesOf,
+  retryDeadMessages,
 } from './outbox/dead-messages.ts';
 export { FinalError, isFinal } from './outbox/final-error.ts';
 export { MessageStore } from './outbox/message-store.ts';

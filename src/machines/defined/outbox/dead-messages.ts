@@ -40,7 +40,7 @@ export interface DeadMessages {
    * Resolves with false if the message is not dead.
    */
   retry(id: string, options?: WaitOptions): Promise<boolean>;
-  /** Retries every dead message once, and resolves with their number. */
+  /** Retries every dead message once, and resolves with their number, even if some fail again. */
   retryAll(options?: WaitOptions): Promise<number>;
   /** Deletes a message; neither `done` nor `failed` runs. Resolves with false if it is not dead. */
   drop(id: string, options?: WaitOptions): Promise<boolean>;
@@ -56,33 +56,48 @@ function opened({ input, outcome, ...rest }: ListedMessage): DeadMessage {
   return { ...message, threwIn, ...(threwIn === 'done' && { result: unwrap(value) }) };
 }
 
-export function deadMessagesOf(proposer: OutboxProposer): DeadMessages {
-  const call = async (request: OperatorRequest, options: WaitOptions) =>
-    ((await callOutbox(proposer, request, options)) as OperatorReply | undefined) ?? NONE;
-  async function* pages(type: OperatorRequest['type'], limit: number, options: WaitOptions) {
-    for (let after: number | undefined = 0; after !== undefined; ) {
-      const page = await call({ type, after, limit }, options);
-      yield page;
-      after = page.next;
-    }
+async function call(proposer: OutboxProposer, request: OperatorRequest, options: WaitOptions) {
+  return ((await callOutbox(proposer, request, options)) as OperatorReply | undefined) ?? NONE;
+}
+
+async function* pages(proposer: OutboxProposer, type: 'dead' | 'retry', options: WaitOptions) {
+  const limit = type === 'dead' ? LISTED_PER_CALL : MAX_DEAD_PER_CALL;
+  for (let after: number | undefined = 0; after !== undefined; ) {
+    const page = await call(proposer, { type, after, limit }, options);
+    yield page;
+    after = page.next;
   }
+}
+
+/** `stillDead` counts the retried messages whose `done` or `failed` has not succeeded. */
+export async function retryDeadMessages(
+  proposer: OutboxProposer,
+  options: WaitOptions = {},
+): Promise<{ readonly retried: number; readonly stillDead: number }> {
+  const total = { retried: 0, stillDead: 0 };
+  for await (const { count, stillDead = 0 } of pages(proposer, 'retry', options)) {
+    total.retried += count;
+    total.stillDead += stillDead;
+  }
+  return total;
+}
+
+export function deadMessagesOf(proposer: OutboxProposer): DeadMessages {
   const change = async (type: 'retry' | 'drop', id: string, options: WaitOptions = {}) => {
     checkArgument(`${type}: id`, id, TEXT);
     checkOptions(type, options, WAIT);
-    return (await call({ type, id, after: 0, limit: 1 }, options)).count > 0;
+    return (await call(proposer, { type, id, after: 0, limit: 1 }, options)).count > 0;
   };
   return {
     async *list(options = {}) {
       checkOptions('list', options, WAIT);
-      for await (const { messages } of pages('dead', LISTED_PER_CALL, options)) {
+      for await (const { messages } of pages(proposer, 'dead', options)) {
         for (const message of messages) yield opened(message);
       }
     },
     async retryAll(options = {}) {
       checkOptions('retryAll', options, WAIT);
-      let total = 0;
-      for await (const { count } of pages('retry', MAX_DEAD_PER_CALL, options)) total += count;
-      return total;
+      return (await retryDeadMessages(proposer, options)).retried;
     },
     retry: (id, options) => change('retry', id, options),
     drop: (id, options) => change('drop', id, options),

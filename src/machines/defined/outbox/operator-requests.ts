@@ -23,11 +23,11 @@ export function serveOperator(step: OutboxStep, request: OperatorRequest): Opera
   const own = named?.state === 'dead' ? [named.number] : [];
   const numbers = id === undefined ? lowestDead(store, request) : own;
   const messages: ListedMessage[] = [];
-  let bytes = 0;
+  let [bytes, stillDead] = [0, 0];
   for (const number of numbers) {
     if (bytes >= REPLY_BYTES) return { count: messages.length, messages, next: number - 1 };
     const message = store.get(number) as StoredMessage;
-    if (type !== 'dead') changeMessage(step, message, type);
+    if (type !== 'dead') stillDead += Number(changeMessage(step, message, type) !== 'changed');
     else {
       const { attempts, error, id, input, key, name, outcome, wallMs } = message;
       const listed = { id, name, key, input, attempts, error, sinceMs: wallMs };
@@ -38,7 +38,7 @@ export function serveOperator(step: OutboxStep, request: OperatorRequest): Opera
     }
   }
   const next = id === undefined && numbers.length === limit ? numbers.at(-1) : undefined;
-  return { count: numbers.length, messages, next };
+  return { count: numbers.length, messages, next, ...(stillDead > 0 && { stillDead }) };
 }
 
 function changeMessage(

@@ -98,6 +98,8 @@ export interface OperatorReply {
   readonly next: number | undefined;
   /** Only if `inAnyState` was honoured. */
   readonly change?: MessageChange;
+  /** How many of the retried messages are still dead, if any are. */
+  readonly stillDead?: number;
 }
 
 export interface ListedMessage {
