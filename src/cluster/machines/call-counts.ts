@@ -34,7 +34,7 @@ export class CallCounts {
   add(kind: CountedKind, name: string, reply: MachineReply): void {
     const hasReturned = kindOfReply(reply) === RETURNED;
     const refusal = hasReturned ? undefined : refusalIn(reply);
-    if (name === '' || (refusal !== undefined && refusal.reason !== 'result')) return;
+    if (refusal !== undefined && refusal.reason !== 'result') return;
     let count = this.#counts[kind].get(name);
     if (count === undefined) {
       count = { calls: 0, errors: 0, lastError: undefined };

@@ -342,7 +342,7 @@ export class SupervisedMachine {
   #answer(name: string, call: MachineCall, reply: Taken, context: MachineContext): MachineReply {
     if (reply !== undefined) {
       this.record?.outcomes.add(name, context.index, reply);
-      this.counts.add('command', name, reply);
+      if (!isBuiltIn(call)) this.counts.add('command', name, reply);
     }
     this.#checkIfSmall();
     if (reply === undefined || !this.#may.answer) {

@@ -24,6 +24,7 @@ export interface CodeChanges {
 
 /** What the log calls a command, a timer or a message. They may have the same name. */
 export function callLabel(kind: 'command' | 'timer' | 'message', name: string): string {
+  // The library's own calls have no name, and only those of the outbox run the user's code.
   if (name === '') return 'call of its outbox';
   return `${kind} '${kind === 'message' ? name.replace(/\.(?:done|failed)$/, '') : name}'`;
 }
