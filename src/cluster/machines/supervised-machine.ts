@@ -333,16 +333,23 @@ export class SupervisedMachine {
   #apply(call: MachineCall, context: MachineContext): MachineReply | Promise<MachineReply> {
     const name = nameOfCall(call);
     this.#deps.observer()?.called(this, 'command', name, context.index);
-    const runsCode = !RUN_NO_CODE.includes(kindOfCall(call));
+    const kind = kindOfCall(call);
+    const runsCode = kind === 'command' || !RUN_NO_CODE.includes(kind);
     const taken = this.#take((entry) => this.machine.apply(call, entry, true), context, runsCode);
-    if (!(taken instanceof Promise)) return this.#answer(name, call, taken, context);
-    return taken.then((reply) => this.#answer(name, call, reply, context));
+    if (!(taken instanceof Promise)) return this.#answer(name, kind, taken, context);
+    return taken.then((reply) => this.#answer(name, kind, reply, context));
   }
 
-  #answer(name: string, call: MachineCall, reply: Taken, context: MachineContext): MachineReply {
+  #answer(
+    name: string,
+    kind: MachineCallKind,
+    reply: Taken,
+    context: MachineContext,
+  ): MachineReply {
+    const isFunction = kind === 'command' || kind === 'query';
     if (reply !== undefined) {
       this.record?.outcomes.add(name, context.index, reply);
-      if (!isBuiltIn(call)) this.counts.add('command', name, reply);
+      if (isFunction) this.counts.add('command', name, reply);
     }
     this.#checkIfSmall();
     if (reply === undefined || !this.#may.answer) {
@@ -350,8 +357,7 @@ export class SupervisedMachine {
       return withheld(this.distrust().message);
     }
     const hasLed = this.#deps.observer()?.guards?.answersIn(this.name, context.term) === true;
-    if (hasLed && (!isBuiltIn(call) || kindOfCall(call) === 'patch'))
-      this.record?.provenance.answered(context);
+    if (hasLed && (isFunction || kind === 'patch')) this.record?.provenance.answered(context);
     return this.#explained(reply);
   }
 

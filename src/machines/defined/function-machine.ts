@@ -8,7 +8,7 @@ import type {
 } from '../../contracts/index.ts';
 import { UnsupportedValue } from '../../encoding/msgpackr/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { HostMistakes, isThenable, silentLogger } from '../../host/index.ts';
+import { HostMistakes, silentLogger } from '../../host/index.ts';
 import { bareScope } from './bare-scope.ts';
 import type { CheckedDefinition, NamedFunction } from './check-definition.ts';
 import {
@@ -23,9 +23,9 @@ import {
   inputOfCall,
   isBuiltIn,
   isCall,
-  isQuery,
   kindOfCall,
   type MachineCall,
+  type MachineCallKind,
   type MachineDescription,
   type MachineReply,
   MIGRATE,
@@ -42,7 +42,7 @@ import { copyFirstState } from './first-state.ts';
 import { applyPatch } from './inspection/apply-patch.ts';
 import { isPatchRequest } from './inspection/patch-calls.ts';
 import type { EntryStore } from './large-map/entry-store.ts';
-import { indexScope, withIndexScope } from './large-map/index-scope.ts';
+import { indexScope, setIndexScope, withIndexScope } from './large-map/index-scope.ts';
 import { codeOf, type MachineCode } from './machine-code.ts';
 import { isExhaustion, replyToError } from './machine-error.ts';
 import {
@@ -65,6 +65,7 @@ import { isOutboxRequest } from './outbox/outbox-calls.ts';
 import { type FiredFunction, serveOutbox } from './outbox/serve-outbox.ts';
 import { SnapshotLoader } from './snapshot-loader.ts';
 import { StepEffects } from './step-effects.ts';
+import { isPromised, lacksPending, outdated } from './step-faults.ts';
 
 export type FiredKind = 'timer' | 'message';
 
@@ -181,19 +182,23 @@ export class FunctionMachine
 
   /** With `keepsMessages`, a session also stores the message of a built-in error. */
   apply(call: MachineCall, context: ApplyContext, keepsMessages: boolean = false): MachineReply {
-    if (this.#isBare) {
-      return withIndexScope(this.#bareScope, () => this.apply(call, context, keepsMessages), 0);
+    if (!this.#isBare) return this.#apply(call, context, keepsMessages);
+    // A closure for `withIndexScope` would add half to the cost of a small command.
+    setIndexScope(this.#bareScope);
+    try {
+      return this.#apply(call, context, keepsMessages);
+    } finally {
+      setIndexScope(undefined);
     }
+  }
+
+  #apply(call: MachineCall, context: ApplyContext, keepsMessages: boolean): MachineReply {
     this.#index = context.index;
     if (context.machineVersion > this.#stateVersion) this.#migrate(context);
     if (!isCall(call)) return MALFORMED;
     const kind = kindOfCall(call);
     const input = inputOfCall(call);
-    // The simulator sends some reads through the log.
-    if (isQuery(call)) return this.query(call);
-    if (kind === 'migrate') return [RETURNED, undefined];
-    if (kind === 'patch') return this.#patch(input, context);
-    if (kind === 'outbox') return this.#serveOutbox(input, context);
+    if (kind !== 'command') return this.#applyOther(kind, call, context);
     const name = nameOfCall(call);
     const since = sinceOfCall(call);
     if (since > this.#stateVersion) return notInForce(since, this.#stateVersion);
@@ -312,6 +317,14 @@ export class FunctionMachine
   get contents(): MachineContents {
     const { messages, patches, timers } = this.#effects;
     return { version: this.#stateVersion, state: this.#state, timers, messages, patches };
+  }
+
+  #applyOther(kind: MachineCallKind, call: MachineCall, context: ApplyContext): MachineReply {
+    if (kind === 'migrate') return [RETURNED, undefined];
+    if (kind === 'patch') return this.#patch(inputOfCall(call), context);
+    if (kind === 'outbox') return this.#serveOutbox(inputOfCall(call), context);
+    // The simulator sends some reads through the log.
+    return this.query(call);
   }
 
   /** A runner without a scope is the testkit, which tests by the newest rules. */
@@ -469,24 +482,4 @@ export class FunctionMachine
       'and since, and an old one must not be removed';
     throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
   }
-}
-
-function isPromised(result: unknown): boolean {
-  if (!isThenable(result)) return false;
-  // An unhandled rejection would end the process of every member.
-  Promise.resolve(result).catch(() => undefined);
-  return true;
-}
-
-/** It stays pending, because other members may have its function and run it. */
-function lacksPending(kind: FiredKind, name: string): CoxswainError {
-  const message =
-    `the ${kind} '${name}' is due, but this code lacks it; start this member with code that has ` +
-    `it. A ${kind} must not be removed or renamed while one is pending`;
-  return new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
-}
-
-function outdated(how: 'changed' | 'removed', version: number): MachineReply {
-  const message = `version ${version} of the state machine has ${how} it; upgrade this caller`;
-  return [REFUSED, 'unknown', message];
 }

@@ -51,6 +51,11 @@ export function withIndexScope<A, R>(
   }
 }
 
+/** The caller must take the scope back before it returns. */
+export function setIndexScope(scope: IndexScope | undefined): void {
+  current = scope;
+}
+
 export function indexScope(): IndexScope | undefined {
   return current;
 }
