@@ -38,7 +38,7 @@ export async function machineBuilds(context: BenchContext, checkout: string): Pr
   );
   for (let round = 1; round <= context.options.rounds; round++) {
     context.progress(`machines, round ${round}: openCluster on both builds`);
-    await measureClusters(context, folders, calls);
+    await measureClusters(context, inTurn(folders, round), calls);
   }
   const rows = [
     ['one process, 256 in flight', ...cellsOf('CPU µs', inMemory)],
@@ -82,10 +82,13 @@ async function measureInMemory(
   return samples;
 }
 
-/** Both clusters run all the time, and one of them is idle. */
+/**
+ * Both clusters run all the time, and one of them is idle. The cluster that is started and warmed
+ * first is up to a tenth slower, so the builds take turns in that too.
+ */
 async function measureClusters(
   { options }: BenchContext,
-  folders: readonly string[],
+  folders: readonly (readonly [build: number, folder: string])[],
   rows: readonly ComparedCalls[],
 ): Promise<void> {
   const { turns, warmMs, ...times } = options.smoke
@@ -95,18 +98,18 @@ async function measureClusters(
   const groups: ProcessGroup[] = [];
   try {
     const builds = [];
-    for (const folder of folders) {
+    for (const [build, folder] of folders) {
       const group = new ProcessGroup();
       groups.push(group);
       const data = mkdtempSync(join(root, 'build-'));
       const cluster = await startMembers(group, MEMBER, data, ['--import', hookFor(folder)]);
-      builds.push({ cluster, group });
+      builds.push({ build, cluster, group });
     }
     for (const { at, clients, cpuUs, perSecond } of rows) {
       for (const { cluster } of builds)
         await cluster[at].measure({ clients, ...times, settleMs: warmMs });
       for (let turn = 0; turn < turns; turn++) {
-        for (const [build, { cluster, group }] of inTurn(builds, turn)) {
+        for (const [, { build, cluster, group }] of inTurn(builds, turn)) {
           const beforeUs = group.cpuUs();
           const result = await cluster[at].measure({ clients, ...times });
           group.check();
