@@ -1,10 +1,11 @@
 // The messages of one machine, which are a part of its replicated state. `outbox.ts` has the rules.
 //
-// Only the messages and the leases are stored. The rest follows from them: two heaps for each name
+// Only the messages and the leases are stored. The rest follows from them: two queues for each name
 // of the messages that may be handed out, a queue for each key, and the messages of each consumer.
-// A message behind another of its key is in no heap. The digest and the sizes are running sums.
-import { DueHeap, type HeapItem } from '../due-heap.ts';
+// A message behind another of its key is in neither. The digest and the sizes are running sums.
+import type { HeapItem } from '../due-heap.ts';
 import { bytesOf, foldValue, mix } from '../fold-value.ts';
+import { DueQueue } from './due-queue.ts';
 import {
   type ConsumerLease,
   hasRevisedFields,
@@ -31,8 +32,8 @@ interface MessageNode extends HeapItem {
 }
 
 interface NamedMessages {
-  readonly withKey: DueHeap<MessageNode>;
-  readonly withoutKey: DueHeap<MessageNode>;
+  readonly withKey: DueQueue<MessageNode>;
+  readonly withoutKey: DueQueue<MessageNode>;
   readonly counts: MessageCounts;
   outcomeBytes: number;
 }
@@ -227,7 +228,7 @@ export class MessageStore {
     node.dueMs = dueMs;
     node.turn = node.message.turn;
     if (isCancelled) this.#cancelled.add(node);
-    if (state === 'pending') this.#heapOf(node).add(node);
+    if (state === 'pending') this.#queueOf(node).add(node);
     else if (state === 'dead') this.#dead.add(number);
     else this.#held.set(consumer, (this.#held.get(consumer) ?? new Set<number>()).add(number));
   }
@@ -235,7 +236,7 @@ export class MessageStore {
   #leave(node: MessageNode): void {
     const { consumer = '', isCancelled, number, state } = node.message;
     if (isCancelled) this.#cancelled.delete(node);
-    if (state === 'pending') this.#heapOf(node).delete(node);
+    if (state === 'pending') this.#queueOf(node).delete(node);
     else if (state === 'dead') this.#dead.delete(number);
     else {
       const held = this.#held.get(consumer) as Set<number>;
@@ -259,7 +260,7 @@ export class MessageStore {
     this.#outcomeBytes += sign * bytesOf(outcome);
   }
 
-  #heapOf({ message }: MessageNode): DueHeap<MessageNode> {
+  #queueOf({ message }: MessageNode): DueQueue<MessageNode> {
     const named = this.#named(message.name);
     return message.key === undefined ? named.withoutKey : named.withKey;
   }
@@ -268,8 +269,8 @@ export class MessageStore {
     let named = this.#byName.get(name);
     if (named === undefined) {
       named = {
-        withKey: new DueHeap(isBefore),
-        withoutKey: new DueHeap(isBefore),
+        withKey: new DueQueue(isBefore),
+        withoutKey: new DueQueue(isBefore),
         counts: { pending: 0, running: 0, dead: 0 },
         outcomeBytes: 0,
       };
