@@ -117,6 +117,8 @@ export {
   type EnqueueOptions,
   FinalError,
   type GivenContext,
+  type HasNoFields,
+  type IfWrong,
   type IndexDeclaration,
   type IndexField,
   type IndexName,

@@ -89,6 +89,7 @@ export {
 } from './large-map/index-scope.ts';
 export type {
   DeclaredIndexes,
+  HasNoFields,
   IndexDeclaration,
   IndexField,
   IndexName,
@@ -144,6 +145,7 @@ export { chosenDelayOf, RetryAfterError } from './outbox/retry-after-error.ts';
 export type { SnapshotLoader } from './snapshot-loader.ts';
 export { differencesOf, type StateDifference } from './state-differences.ts';
 export type {
+  IfWrong,
   InputCheck,
   MigrationCheck,
   SchemaCheck,

@@ -40,6 +40,11 @@ type PathIn<V, Depth extends readonly 0[]> = unknown extends V
 
 type Prepend<F, Path> = Path extends readonly string[] ? readonly [F, ...Path] : never;
 
+/**
+ * The values into which the path of a nested field cannot lead.
+ *
+ * @category Inferred types
+ */
 export type HasNoFields =
   | IndexValue
   | null
