@@ -74,6 +74,9 @@ export class MessageStore {
 
   get digest(): string {
     let hash = this.#hash;
+    for (const held of this.#held.values()) {
+      for (const number of held) hash = (hash + hashOf(this.#nodes.get(number) as MessageNode)) | 0;
+    }
     for (const { consumer, dueMs, leaseMs, sequence } of this.leases.values()) {
       hash = (hash + foldValue(0, [consumer, sequence, leaseMs, dueMs])) | 0;
     }
@@ -248,7 +251,8 @@ export class MessageStore {
     const { error, name, outcome, state } = node.message;
     const named = this.#named(name);
     if (sign > 0) {
-      node.hash = hashOf(node);
+      // Most attempts end before the next digest, so `digest` hashes the running messages itself.
+      node.hash = state === 'running' ? 0 : hashOf(node);
       node.bytes = sizeOfMessage(node.message);
     }
     this.#hash = (this.#hash + sign * node.hash) | 0;
