@@ -342,7 +342,8 @@ export class FunctionMachine
       if (handler === undefined) throw lacksPending('timer', timer.name);
       timers.delete(timer.id);
       const { cause = `timer ${timer.id} ${causeOfEntry(entry)}`, input, name } = timer;
-      this.#fire('timer', { name, run: handler.run, input: () => unwrap(input), cause }, entry);
+      const fired = { name, run: handler.run, input: () => unwrap(input), wrapped: input, cause };
+      this.#fire('timer', fired, entry);
     }
   }
 
@@ -381,7 +382,7 @@ export class FunctionMachine
         failure = { error: new TypeError(`it returned a promise; ${what} must be synchronous`) };
       }
     } catch (error) {
-      if (isExhaustion(error)) throw error;
+      if (isExhaustion(error, fired.wrapped)) throw error;
       failure = { error };
     } finally {
       this.#effects.end();

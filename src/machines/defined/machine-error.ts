@@ -45,7 +45,7 @@ const NOT_STORED = 'a session does not store the message of a built-in error; th
 /**
  * True for a stack overflow or a failed allocation, also as the cause of another error. Other
  * members may have had more room and finished the command. An error does not count if the wrapped
- * `input` has its very words, since a customer can type those too.
+ * `input` contains its message or code, since a customer can type that text too.
  */
 export function isExhaustion(thrown: unknown, input?: unknown): boolean {
   let error = thrown;

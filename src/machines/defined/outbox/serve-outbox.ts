@@ -14,6 +14,8 @@ export interface FiredFunction {
   readonly name: string;
   readonly run: NamedFunction['run'];
   readonly input: () => unknown;
+  /** The stored values from which `input` is made. */
+  readonly wrapped: unknown;
   /** The IDs of the messages that it enqueues are derived from this. */
   readonly cause: string;
 }
@@ -47,7 +49,8 @@ export function serveOutbox(
       if (run === undefined) return undefined;
       const field = how === 'done' ? 'result' : 'error';
       const given = () => ({ id, key, input: unwrap(input), [field]: unwrap(value) });
-      return fire({ name: `${name}.${how}`, run, input: given, cause: `${how} ${id}` });
+      const wrapped = [key, input, value];
+      return fire({ name: `${name}.${how}`, run, input: given, wrapped, cause: `${how} ${id}` });
     },
   };
   return request.type === 'exchange' ? exchange(step, request) : serveOperator(step, request);

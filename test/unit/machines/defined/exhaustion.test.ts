@@ -45,11 +45,30 @@ test.each([
   [{ text: 'Maximum call stack size exceeded' }],
   [{ text: 'Array buffer allocation failed', at: new Date(0) }],
   [{ text: 'no', code: 'ERR_MEMORY_ALLOCATION_FAILED' }],
-])('a command that throws the very words of its input %j fails like any other', (input) => {
+])('a command that throws the exact text of its input %j fails like any other', (input) => {
   const refuse = (_, { code, text }) => {
     throw Object.assign(new RangeError(text), { code });
   };
   const Form = defineMachine({ state: () => ({}), commands: { refuse } });
   const reply = Form.create().apply(Form.call('refuse', input), { index: 1, machineVersion: 1 });
   expect(reply).toEqual([1, 'RangeError', input.text, input.code]);
+});
+
+test('a timer that throws the exact text of its input does not stop its machine', () => {
+  const Form = defineMachine({
+    state: () => ({}),
+    commands: { submit: (_, text, { after }) => after(0, 'review', text) },
+    timers: {
+      review(_, text) {
+        throw new RangeError(text);
+      },
+    },
+  });
+  const machine = Form.create();
+  const errors = [];
+  machine.memberStarted({ logger: { error: ({ err }) => errors.push(err.message) } });
+  const text = 'Maximum call stack size exceeded';
+  machine.apply(Form.call('submit', text), { index: 1, timeMs: 0, machineVersion: 1 });
+  machine.tick({ index: 2, timeMs: 1, machineVersion: 1 });
+  expect([errors, machine.pendingTimers]).toEqual([[text], 0]);
 });
