@@ -38,9 +38,14 @@ export interface CheckedDefinition {
   readonly timers: ReadonlyMap<string, NamedFunction>;
   readonly outbox: ReadonlyMap<string, CheckedMessage>;
   readonly version: number;
+  /** True if the log holds the changes of each step, and false if it holds the commands. */
+  readonly transactional: boolean;
   readonly previous: CheckedDefinition | number | 'self' | undefined;
   readonly migrate: ((state: unknown, from: number, context: unknown) => unknown) | undefined;
 }
+
+type GivenDefinition = Omit<CheckedDefinition, 'transactional' | 'version'> &
+  Partial<Pick<CheckedDefinition, 'transactional' | 'version'>>;
 
 /** The key of a defined machine's definition. It is the same in every copy of this library. */
 export const DEFINITION: unique symbol = Symbol.for('coxswain.definition');
@@ -83,9 +88,10 @@ export function checkDefinition(definition: unknown): CheckedDefinition {
     version: wholeNumber(1, MAX_VERSION),
     migrate: SYNCHRONOUS,
     previous: PREVIOUS,
+    transactional: BOOLEAN,
   });
-  const given = definition as Omit<CheckedDefinition, 'version'> & { readonly version?: number };
-  const { migrate, state } = given;
+  const given = definition as GivenDefinition;
+  const { migrate, state, transactional = false } = given;
   const previous = isObject(given.previous)
     ? (Reflect.get(given.previous, DEFINITION) as CheckedDefinition)
     : given.previous;
@@ -96,6 +102,7 @@ export function checkDefinition(definition: unknown): CheckedDefinition {
     const unused = migrate === undefined ? 'there is no previous one' : 'migrate never runs';
     throw invalidOption('defineMachine: version', given.version, `2 or more, or ${unused}`);
   }
+  checkMode(given.transactional, { previous, version });
   const commands = checkHandlers('commands', given.commands, { previous, version });
   const queries = checkHandlers('queries', given.queries ?? {}, { previous, version });
   for (const name of queries.keys()) {
@@ -109,7 +116,21 @@ export function checkDefinition(definition: unknown): CheckedDefinition {
       throw invalidOption(`defineMachine: timers.${name}`, undefined, accepted);
   }
   const outbox = checkOutbox(given.outbox ?? {}, previous);
-  return { state, commands, queries, timers, outbox, version, previous, migrate };
+  return { state, commands, queries, timers, outbox, version, transactional, previous, migrate };
+}
+
+/** Each version has one mode, so a transactional definition runs no version but its own. */
+function checkMode(transactional: boolean | undefined, { previous, version }: Release): void {
+  if (transactional !== true) {
+    if (typeof previous !== 'object' || !previous.transactional) return;
+    const accepted = 'true, since previous is transactional, and there is no way back';
+    throw invalidOption('defineMachine: transactional', transactional, accepted);
+  }
+  if (version === 1 || (previous !== undefined && previous !== 'self')) return;
+  const accepted =
+    `the definition of version ${version - 1}, or the number ${version - 1} if that definition ` +
+    'is deleted, since a transactional definition runs only its own version';
+  throw invalidOption('defineMachine: previous', previous, accepted);
 }
 
 function checkOutbox(given: object, previous: Release['previous']): Map<string, CheckedMessage> {

@@ -29,8 +29,9 @@ import type {
  * Commands set `timers` with `context.after`, and add messages to the `outbox` with
  * `context.enqueue`. An `input` schema checks the input of a call.
  *
- * An error that a command throws reaches its caller as a `MachineError`. Changes made before the
- * throw stay, so check first and change afterwards.
+ * An error that a command throws reaches its caller as a `MachineError`. With `transactional: true`
+ * such a command changes nothing. Without that option, the changes made before the throw stay, so
+ * check first and change afterwards.
  *
  * Throws ERR_INVALID_OPTION for a definition that is not accepted, such as an async command.
  *

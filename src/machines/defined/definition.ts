@@ -184,7 +184,18 @@ export interface MachineDefinition<S, C, Q> {
    * logs from it, so it changes only in a new definition, which has this one as `previous`.
    */
   readonly state: () => S;
-  /** The functions that change the state. They must be deterministic and synchronous. */
+  /**
+   * Makes each command, timer, `done` and `failed` all or nothing. The leader runs the function,
+   * and the log holds its changes, so the function need not be deterministic, and editing it needs
+   * no version. It may run more than once, so it must have no side effects. Only `openCluster` runs
+   * such a machine. An existing machine gets the option in a new definition with `previous`, and
+   * every later definition keeps it. Default: false.
+   */
+  readonly transactional?: boolean | undefined;
+  /**
+   * The functions that change the state. They must be synchronous, and also deterministic unless
+   * the machine is `transactional`.
+   */
   readonly commands: C & Synchronous<C>;
   /** The functions that read the state. They must be synchronous. */
   readonly queries?: (Q & Synchronous<Q>) | undefined;

@@ -23,16 +23,17 @@ export interface MachineCode {
 const MAX_FIELDS = 64;
 
 const COMMENTS = /\/\*[\s\S]*?\*\/|(?<=^|\s)\/\/.*/gm;
-const UNREPEATABLE: readonly (readonly [pattern: RegExp, advice: string])[] = [
-  [
-    /\bDate\.now\(|\bnew Date\(\s*\)|\bMath\.random\(|\brandomUUID\)?\(/,
-    'which gives each member another value. Use context.wallMs, context.timeMs or ' +
-      'context.random(), or pass the value as the input',
-  ],
-  [
-    /(?<![.\w$])set(?:Timeout|Interval)\(/,
-    'whose callback runs outside the log, and is lost at a restart. Use context.after',
-  ],
+
+type Hazard = readonly [pattern: RegExp, advice: string];
+
+const OWN_VALUE: Hazard = [
+  /\bDate\.now\(|\bnew Date\(\s*\)|\bMath\.random\(|\brandomUUID\)?\(/,
+  'which gives each member another value. Use context.wallMs, context.timeMs or ' +
+    'context.random(), or pass the value as the input',
+];
+const OWN_TIMER: Hazard = [
+  /(?<![.\w$])set(?:Timeout|Interval)\(/,
+  'whose callback runs outside the log, and is lost at a restart. Use context.after',
 ];
 
 /** Throws ERR_INVALID_OPTION for a first state that is not accepted. */
@@ -57,7 +58,7 @@ export function codeOf(definition: CheckedDefinition): MachineCode {
   };
 }
 
-/** Returns a warning if a step uses a clock or draws a random number by itself. */
+/** Returns a warning if a step does something that the log cannot repeat. */
 export function findUnrepeatable(definition: CheckedDefinition): string | undefined {
   const { commands, outbox, timers } = definition;
   const all = [
@@ -67,7 +68,8 @@ export function findUnrepeatable(definition: CheckedDefinition): string | undefi
       (['done', 'failed'] as const).map((how) => [`outbox.${name}.${how}`, message[how]] as const),
     ),
   ];
-  const warnings = UNREPEATABLE.flatMap(([pattern, advice]) => {
+  const hazards = definition.transactional ? [OWN_TIMER] : [OWN_VALUE, OWN_TIMER];
+  const warnings = hazards.flatMap(([pattern, advice]) => {
     const found = all.flatMap(([what, run]) => {
       const [call] = (run && pattern.exec(sourceOf(run))) ?? [];
       return call === undefined ? [] : [`${what} calls ${call.replace(/\)?\(.*/s, '()')}`];

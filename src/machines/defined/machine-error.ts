@@ -6,8 +6,9 @@ import { uniqueIndexIn } from './large-map/duplicate-error.ts';
 
 /**
  * An error that a command or a query of a defined machine has thrown, with its `name`, `message`
- * and `code`. The command ran on every member, and what it changed before the throw stays. Failures
- * of the cluster, such as timeouts, are `CoxswainError`s instead.
+ * and `code`. In a `transactional` machine, the command has changed nothing. In any other machine,
+ * what the command changed before the throw stays. Failures of the cluster, such as timeouts, are
+ * `CoxswainError`s instead.
  *
  * @category Defined machines
  */
