@@ -63,6 +63,7 @@ import {
 } from './outbox/outbox.ts';
 import { isOutboxRequest } from './outbox/outbox-calls.ts';
 import { type FiredFunction, serveOutbox } from './outbox/serve-outbox.ts';
+import { changeCountOf, warnIfPartial } from './partial-steps.ts';
 import { SnapshotLoader } from './snapshot-loader.ts';
 import { StepEffects } from './step-effects.ts';
 import { isPromised, lacksPending, outdated } from './step-faults.ts';
@@ -374,6 +375,7 @@ export class FunctionMachine
   /** Runs a function that has no caller, so its error is logged. */
   #fire(kind: FiredKind, fired: FiredFunction, entry: ApplyContext): StepFailure | undefined {
     const { cause, input, name, run } = fired;
+    const changes = changeCountOf(this.#effects);
     let failure: StepFailure | undefined;
     try {
       const context = this.#effects.begin(name, entry, undefined, cause);
@@ -383,6 +385,7 @@ export class FunctionMachine
       }
     } catch (error) {
       if (isExhaustion(error, fired.wrapped)) throw error;
+      if (!this.#newest.transactional) warnIfPartial(kind, name, this.#effects, changes);
       failure = { error };
     } finally {
       this.#effects.end();
@@ -410,10 +413,12 @@ export class FunctionMachine
       if (isExhaustion(error)) throw error;
       return MALFORMED;
     }
+    const changes = changeCountOf(this.#effects);
     try {
       result = run(this.#state, input, context);
     } catch (error) {
       if (isExhaustion(error, wrapped)) throw error;
+      if (!this.#newest.transactional) warnIfPartial(kind, name, this.#effects, changes);
       this.runner?.threw(kind, name, error);
       return replyToError(error, isStored);
     }

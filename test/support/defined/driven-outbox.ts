@@ -10,7 +10,12 @@ export function drivenOutbox(definition: Untyped, origin = 'birth shop') {
   machine.runner = { name: 'shop', fired: () => undefined, threw: () => undefined };
   const entry = { index: 0, term: 1, timeMs: 0, machineVersion: 1, random: () => 0, origin };
   const rules = { isRevised: true };
-  const scope = { supports: () => rules.isRevised, admit: () => undefined, defer: () => undefined };
+  const scope = {
+    warn() {},
+    supports: () => rules.isRevised,
+    admit: () => undefined,
+    defer: () => undefined,
+  };
   const step = (run) => withIndexScope(scope, run, { ...entry, index: ++entry.index }) as Untyped;
   const apply = (call) => step((context) => machine.apply(call, context))[1];
   const request = (fields: object) => apply(['', 1, fields]);

@@ -12,6 +12,7 @@ import type { IndexDefinition } from './index-options.ts';
 import { MapIndexes } from './map-indexes.ts';
 import { PAGE_BYTES, Page, SLOT_BYTES, withRoom } from './page.ts';
 import { hashOfKey, SequenceIndex } from './sequence-index.ts';
+import { countWrite } from './write-count.ts';
 
 /** Where an entry is, until the next change. `at` is the place of its page. */
 export interface EntryPlace {
@@ -90,6 +91,7 @@ export class EntryStore {
     const hash = hashOfKey(source, start);
     const place = this.find(source, start, hash);
     if (!isRestored) this.indexes?.check(source, start, place?.page.sequenceAt(place.slot));
+    countWrite();
     if (place === undefined) return this.#append(source, start, hash);
     const { page, slot } = place;
     this.indexes?.replace(page, slot, source, start);
@@ -124,6 +126,7 @@ export class EntryStore {
     page.remove(slot);
     this.#account(page, 1);
     this.size--;
+    countWrite();
     if (this.base !== undefined && sequence < this.base.sequence) {
       this.base.deleted.add(source.subarray(start + LENGTH_BYTES, keyEnd(source, start)));
       // The whole map is then about as short as its changes.
@@ -134,6 +137,7 @@ export class EntryStore {
   }
 
   clear(): void {
+    if (this.size > 0) countWrite();
     this.pages = [];
     this.base = undefined;
     this.#index = new SequenceIndex();
@@ -150,12 +154,14 @@ export class EntryStore {
     this.indexes ??= new MapIndexes(this);
     const isNew = this.indexes.create(definition);
     if (isNew) this.base = undefined;
+    if (isNew) countWrite();
     return isNew;
   }
 
   dropIndex(name: string | null): boolean {
     const existed = this.indexes?.drop(name) === true;
     if (existed) this.base = undefined;
+    if (existed) countWrite();
     return existed;
   }
 
