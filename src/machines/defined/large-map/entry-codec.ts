@@ -18,9 +18,13 @@ const MAX_KEPT_BYTES = 64 * 1024;
 class EntryEncoder {
   #walk = new StateWalk({ isValue: true });
   #keys = new SliceWriter();
+  /** A stack overflow can interrupt even the reset, which would corrupt the next entry. */
+  #isReset = true;
 
   entry(key: string, value: unknown): Buffer {
+    if (!this.#isReset) this.#walk = new StateWalk({ isValue: true });
     const walk = this.#walk;
+    this.#isReset = false;
     try {
       walk.add(key);
       walk.add(value);
@@ -35,6 +39,7 @@ class EntryEncoder {
     } finally {
       if (walk.writer.length > MAX_KEPT_BYTES) this.#walk = new StateWalk({ isValue: true });
       else walk.reset();
+      this.#isReset = true;
     }
   }
 
@@ -73,6 +78,12 @@ export function* entriesIn(run: Uint8Array): Generator<[string, unknown], void, 
   for (let start = 0; start < bytes.length; start = entryEnd(bytes, start)) {
     yield [decodeKey(bytes, start), decodeEntryValue(bytes, start, false)];
   }
+}
+
+export function copyEntry(bytes: Buffer, start: number): Buffer {
+  const copy = Buffer.allocUnsafe(entryEnd(bytes, start) - start);
+  bytes.copy(copy, 0, start, start + copy.length);
+  return copy;
 }
 
 export function entryEnd(bytes: Buffer, start: number): number {

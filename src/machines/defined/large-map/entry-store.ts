@@ -7,7 +7,7 @@
 // costs a few hashes, and it does not depend on sequence numbers or pages, which a restore changes.
 import { LENGTH_BYTES } from '../slices/tags.ts';
 import { DeletedKeys } from './deleted-keys.ts';
-import { entryEnd, HASH_BYTES, hasSameKey, keyEnd } from './entry-codec.ts';
+import { copyEntry, entryEnd, HASH_BYTES, hasSameKey, keyEnd } from './entry-codec.ts';
 import type { IndexDefinition } from './index-options.ts';
 import { MapIndexes } from './map-indexes.ts';
 import { PAGE_BYTES, Page, SLOT_BYTES, withRoom } from './page.ts';
@@ -171,6 +171,49 @@ export class EntryStore {
     this.indexes.restore(definitions);
   }
 
+  /**
+   * Returns a function that undoes the next `set` or `delete` of the key in `source`. Undo the
+   * latest change first. Until then, the store tracks nothing for snapshots, so take none.
+   * Afterwards, only the layout of the pages may differ.
+   */
+  undoOfEntry(source: Buffer): () => void {
+    const { base, size } = this;
+    const nextSequence = this.#nextSequence;
+    const { page, slot = 0 } = this.find(source, 0) ?? {};
+    const old = page && copyEntry(page.bytes, page.startOf(slot));
+    const sequence = page?.sequenceAt(slot) ?? 0;
+    const wasChanged = page?.isChanged(slot) === true;
+    this.base = undefined;
+    return () => {
+      if (old === undefined) this.delete(source, 0);
+      else if (this.size < size) this.#reinsert(sequence, old, wasChanged);
+      else {
+        this.set(old, 0, true);
+        const place = this.from(sequence) as EntryPlace;
+        if (!wasChanged) place.page.unmark(place.slot);
+      }
+      this.base = base;
+      this.#nextSequence = nextSequence;
+    };
+  }
+
+  /** Like `undoOfEntry`, for the next `clear`, `addIndex` or `dropIndex`. It copies nothing. */
+  undoOfWhole(): () => void {
+    const { base, indexes, pages, size } = this;
+    const kept = [this.#index, this.#liveBytes, this.#pageBytes, this.#low, this.#high] as const;
+    const undoIndexes = indexes?.undoOfList();
+    return () => {
+      if (undoIndexes === undefined) this.indexes?.clear();
+      else undoIndexes();
+      this.indexes = indexes;
+      this.base = base;
+      if (this.pages === pages) return;
+      this.pages = pages;
+      this.size = size;
+      [this.#index, this.#liveBytes, this.#pageBytes, this.#low, this.#high] = kept;
+    };
+  }
+
   /** Changes are tracked from now on. */
   rebase(snapshot: object, number: number): void {
     for (const page of this.pages) page.forgetChanges();
@@ -194,6 +237,31 @@ export class EntryStore {
     const place = { page, at: pages.length - 1, slot: page.count - 1 };
     this.#link(1, this.#before(place), place);
     if (isFull && last !== undefined) this.#shrink(last);
+  }
+
+  /** Puts a deleted entry back at its place in the order. */
+  #reinsert(sequence: number, entry: Buffer, isChanged: boolean): void {
+    const { pages } = this;
+    const next = this.from(sequence);
+    if (pages.length === 0) {
+      pages.push(new Page(entry.length + SLOT_BYTES));
+      this.#account(pages[0] as Page, 1);
+    }
+    const at = next?.at ?? pages.length - 1;
+    const page = pages[at] as Page;
+    const place = { page, at, slot: next?.slot ?? page.count };
+    this.#account(page, -1);
+    page.insert(place.slot, sequence, entry, isChanged);
+    this.#account(page, 1);
+    const previous = this.#before(place);
+    const following = this.#placeAt(at, place.slot + 1);
+    this.#link(-1, previous, following);
+    this.#link(1, previous, place);
+    this.#link(1, place, following);
+    this.indexes?.add(entry, 0, sequence);
+    this.#index.add(hashOfKey(entry, 0), sequence);
+    this.size += 1;
+    if (page.liveBytes > 2 * PAGE_BYTES) this.#rebalance(at);
   }
 
   /** Splits a page that has grown, and merges or shrinks one that has lost most of its entries. */

@@ -23,6 +23,8 @@ const DIGEST: PropertyDescriptor = {
     return LargeMap.storeOf(this)?.digest.join(' ');
   },
 };
+/** The store of the map that `around` is creating. Each transaction would waste an empty one. */
+let adopted: EntryStore | undefined;
 
 /**
  * A map from strings for the state of a defined machine, for up to millions of entries. It holds
@@ -47,7 +49,7 @@ const DIGEST: PropertyDescriptor = {
  * @category Defined machines
  */
 export class LargeMap<V, I extends DeclaredIndexes = never> implements Iterable<[string, V]> {
-  #store = new EntryStore();
+  #store = adopted ?? new EntryStore();
   /** The innermost call of `update` whose callback is running. */
   #updating: OpenUpdate | undefined;
 
@@ -85,9 +87,12 @@ export class LargeMap<V, I extends DeclaredIndexes = never> implements Iterable<
 
   /** @internal */
   static around(store: EntryStore): LargeMap<unknown> {
-    const map = new LargeMap<unknown>();
-    map.#store = store;
-    return map;
+    adopted = store;
+    try {
+      return new LargeMap<unknown>();
+    } finally {
+      adopted = undefined;
+    }
   }
 
   /** The number of entries. */

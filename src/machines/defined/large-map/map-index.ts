@@ -28,7 +28,7 @@ export class MapIndex {
   readonly definition: IndexDefinition;
   readonly name: string | null;
   readonly isUnique: boolean;
-  readonly tree: RecordTree = new RecordTree();
+  tree: RecordTree = new RecordTree();
   readonly skipped: SkippedEntries;
   /** The number of pages whose entries it has, or undefined once it is built. */
   builtPages: number | undefined = 0;
@@ -58,6 +58,14 @@ export class MapIndex {
       }
     }
     this.builtPages = until === pages.length ? undefined : until;
+  }
+
+  /** Empties the index and ends its build. The old tree stays intact, for an undo. */
+  clear(): void {
+    const { version } = this.tree;
+    this.tree = new RecordTree();
+    this.tree.version = version + 1;
+    this.builtPages = undefined;
   }
 
   /** Throws ERR_CONDITION if another entry than `own` has the fields of the one in `source`. */

@@ -87,8 +87,7 @@ export class MapIndexes {
     const index = this.#named(name);
     if (index === undefined) return false;
     this.#list(this.#all.filter((other) => other !== index));
-    index.builtPages = undefined;
-    index.tree.clear();
+    index.clear();
     return true;
   }
 
@@ -119,10 +118,23 @@ export class MapIndexes {
   }
 
   clear(): void {
-    for (const index of this.#all) {
-      index.builtPages = undefined;
-      index.tree.clear();
-    }
+    for (const index of this.#all) index.clear();
+  }
+
+  /** Returns a function that undoes the next `create`, `drop` or `clear`. */
+  undoOfList(): () => void {
+    const all = this.#all;
+    const trees = all.map(({ builtPages, tree }) => (builtPages === undefined ? tree : undefined));
+    return () => {
+      // This also ends the deferred build of an index that the undo removes.
+      this.clear();
+      this.#list(all);
+      for (const [at, index] of all.entries()) {
+        const tree = trees[at];
+        if (tree !== undefined) index.tree = tree;
+        index.builtPages = tree === undefined ? 0 : undefined;
+      }
+    };
   }
 
   /** Returns true once the index is built. One that has a duplicate is dropped. */

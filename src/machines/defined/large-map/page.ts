@@ -143,6 +143,23 @@ export class Page {
     this.liveBytes = needed;
   }
 
+  /** Puts an entry in front of the one in `slot`. */
+  insert(slot: number, sequence: number, entry: Buffer, isChanged: boolean): void {
+    this.append(sequence, entry, 0, isChanged);
+    const start = this.startOf(this.count - 1);
+    const last = this.#placeOf(this.count - 1);
+    this.bytes.copyWithin(last, last + SLOT_BYTES, this.#placeOf(slot) + SLOT_BYTES);
+    this.#slots.setFloat64(this.#placeOf(slot), sequence, true);
+    this.#point(slot, start, isChanged);
+    this.first = this.sequenceAt(0);
+  }
+
+  /** Removes the mark that an undone change has left. */
+  unmark(slot: number): void {
+    this.#beforeChange();
+    this.#point(slot, this.startOf(slot), false);
+  }
+
   remove(slot: number): void {
     this.#beforeChange();
     this.liveBytes -= this.lengthOf(slot) + SLOT_BYTES;

@@ -56,6 +56,15 @@ export class SliceReader {
     return this.#root;
   }
 
+  /** Decodes the one value that begins at `start`. Throws ERR_FRAME. */
+  readValue(bytes: Buffer, start: number): unknown {
+    this.#bytes = bytes;
+    this.#at = start;
+    do this.#item();
+    while (this.#stack.length > 0);
+    return this.#root;
+  }
+
   #item(): void {
     const isMarked = this.#bytes[this.#at] === TAG.READ_ONLY;
     if (isMarked) this.#at++;

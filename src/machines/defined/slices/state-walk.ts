@@ -31,7 +31,12 @@ export interface WalkOptions {
   readonly embed?: (value: object) => EmbeddedMap | undefined;
   /** True for a value of a `LargeMap`, where it makes no difference which parts are read-only. */
   readonly isValue?: boolean;
+  /** Is called once for each object. `depth` is the number of objects around it. */
+  readonly visit?: (value: object, depth: number) => void;
 }
+
+/** Marks the draft of a table, which a transaction uses in place of the table. */
+export const DRAFT: unique symbol = Symbol('draft');
 
 /** A slice ends after this many items or bytes, which take a few ms. */
 const SLICE_ITEMS = 16_384;
@@ -203,6 +208,7 @@ export class StateWalk {
       this.digest.known(known);
       return this.writer.counted(TAG.KNOWN, known);
     }
+    this.#options.visit?.(value, this.#stack.length);
     this.digest.begin(this.#objects - 1);
     if (this.#options.isValue !== true && isReadOnly(value)) {
       this.hasReadOnly = true;
@@ -239,6 +245,10 @@ export class StateWalk {
     } else if (isArrayBuffer(value) || ArrayBuffer.isView(value)) {
       expect(TAG.BINARIES.find((each) => each === name));
       this.#binary(value, Math.max(0, TAG.BINARIES.indexOf(name as string)));
+    } else if (DRAFT in value) {
+      const table = value as unknown as ReadonlySet<unknown>;
+      const tag = name === 'Map' ? TAG.MAP : TAG.SET;
+      this.#open(tag, value, table.size, undefined, table[Symbol.iterator]());
     } else {
       const embedded = this.#options.embed?.(value);
       if (embedded !== undefined) return this.#embed(value, embedded);

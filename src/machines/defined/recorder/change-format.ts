@@ -1,0 +1,163 @@
+// The changes of one transaction as bytes. Logs and archives keep this format for ever, and it can
+// be read without the machine's definition or its state.
+//
+// The bytes are a list of changes, in the order in which they apply. Each begins with one byte:
+//
+//   0  table        field       The next changes apply to this top-level field. Before the first
+//                               `table`, and after one with null, they apply to the state itself.
+//   1  put          key · row   Sets a field of the state, a key of a Map, or an index of an array
+//                               up to its length. For a Set it adds the key, and row is undefined.
+//   2  delete       key         Deletes a field of the state, or a key of a Map or a Set.
+//   3  clear                    Empties a Map, a Set or a LargeMap.
+//   4  splice       at · removed · inserted
+//                               Replaces items of an array by undefined ones, which later puts
+//                               set. An array that is shorter than at + removed is padded first.
+//   5  create       key · type  Sets a field of the state to an empty table: 0 is an array, 1 a
+//                               Map, 2 a Set, and 3 a LargeMap.
+//   6  putEntry     entry       Sets an entry of a LargeMap, without checking unique indexes.
+//   7  deleteEntry  entry       Deletes an entry of a LargeMap. This entry ends after its key.
+//   8  addIndex     definition  [name, fields, isUnique]. It follows the changes to the entries.
+//   9  dropIndex    name        It precedes the changes to the entries.
+//
+// An entry has the bytes of ../large-map/entry-codec.ts. Every other argument is one value as in
+// ../slices/tags.ts. The numbers of names and objects run through the whole list, but no two rows
+// share an object.
+import { frameError } from '../../../lib/bytes.ts';
+import { entryEnd } from '../large-map/entry-codec.ts';
+import type { IndexDefinition } from '../large-map/index-options.ts';
+import { SliceReader } from '../slices/slice-reader.ts';
+import { StateWalk } from '../slices/state-walk.ts';
+import { LENGTH_BYTES } from '../slices/tags.ts';
+import type { TableType } from './shapes.ts';
+
+/** `field` names the table that changes, and is null for the state itself. */
+export type RowChange = { readonly field: string | null } & (
+  | { readonly kind: 'put'; readonly key: unknown; readonly row: unknown }
+  | { readonly kind: 'delete'; readonly key: unknown }
+  | { readonly kind: 'clear' }
+  | {
+      readonly kind: 'splice';
+      readonly at: number;
+      readonly removed: number;
+      readonly inserted: number;
+    }
+  | { readonly kind: 'create'; readonly key: string; readonly shape: TableType }
+  | { readonly kind: 'putEntry' | 'deleteEntry'; readonly entry: Buffer }
+  | { readonly kind: 'addIndex'; readonly definition: IndexDefinition }
+  | { readonly kind: 'dropIndex'; readonly name: string | null }
+);
+
+const KINDS = [
+  'table',
+  'put',
+  'delete',
+  'clear',
+  'splice',
+  'create',
+  'putEntry',
+  'deleteEntry',
+  'addIndex',
+  'dropIndex',
+] as const;
+const SHAPES: readonly TableType[] = ['array', 'map', 'set', 'largeMap'];
+/** The buffer of a longer list is not kept for the next one. */
+const MAX_KEPT_BYTES = 64 * 1024;
+
+/** The walk of the last writer that has finished. */
+let spareWalk: StateWalk | undefined;
+
+export class ChangeWriter {
+  readonly #walk: StateWalk = spareWalk ?? new StateWalk({ isValue: true });
+  #field: string | null = null;
+
+  constructor() {
+    spareWalk = undefined;
+  }
+
+  get length(): number {
+    return this.#walk.writer.length - LENGTH_BYTES;
+  }
+
+  /** A row must be a checked copy. */
+  add(change: RowChange): void {
+    const { writer } = this.#walk;
+    if (change.field !== this.#field) {
+      writer.tag(KINDS.indexOf('table'));
+      this.#values(change.field);
+      this.#field = change.field;
+    }
+    writer.tag(KINDS.indexOf(change.kind));
+    switch (change.kind) {
+      case 'put':
+        return this.#values(change.key, change.row);
+      case 'delete':
+        return this.#values(change.key);
+      case 'clear':
+        return;
+      case 'splice':
+        return this.#values(change.at, change.removed, change.inserted);
+      case 'create':
+        return this.#values(change.key, SHAPES.indexOf(change.shape));
+      case 'addIndex':
+        // Two maps may have one definition, which the bytes must not share.
+        return this.#values(JSON.parse(JSON.stringify(change.definition)));
+      case 'dropIndex':
+        return this.#values(change.name);
+      default:
+        return writer.raw(change.entry);
+    }
+  }
+
+  /** Returns the bytes. The writer must not be used afterwards. */
+  finish(): Uint8Array {
+    const walk = this.#walk;
+    const bytes = Buffer.allocUnsafe(this.length);
+    walk.writer.peek().copy(bytes, 0, LENGTH_BYTES, walk.writer.length);
+    walk.reset();
+    if (bytes.length <= MAX_KEPT_BYTES) spareWalk = walk;
+    return bytes;
+  }
+
+  #values(...values: unknown[]): void {
+    for (const value of values) {
+      this.#walk.add(value);
+      this.#walk.finish();
+    }
+  }
+}
+
+/** The rows are new objects, and the entries are views of `encoded`. Throws ERR_FRAME. */
+export function decodeChanges(encoded: Uint8Array): RowChange[] {
+  const bytes = Buffer.isBuffer(encoded)
+    ? encoded
+    : Buffer.from(encoded.buffer, encoded.byteOffset, encoded.length);
+  const reader = new SliceReader();
+  const changes: RowChange[] = [];
+  let field: string | null = null;
+  let at = 0;
+  const read = <T>(): T => {
+    const value = reader.readValue(bytes, at);
+    at = reader.position;
+    return value as T;
+  };
+  while (at < bytes.length) {
+    const kind = KINDS[bytes[at++] as number];
+    if (kind === 'table') field = read();
+    else if (kind === 'put') changes.push({ kind, field, key: read(), row: read() });
+    else if (kind === 'delete') changes.push({ kind, field, key: read() });
+    else if (kind === 'clear') changes.push({ kind, field });
+    else if (kind === 'splice') {
+      changes.push({ kind, field, at: read(), removed: read(), inserted: read() });
+    } else if (kind === 'create') {
+      changes.push({ kind, field, key: read(), shape: SHAPES[read<number>()] as TableType });
+    } else if (kind === 'addIndex') changes.push({ kind, field, definition: read() });
+    else if (kind === 'dropIndex') changes.push({ kind, field, name: read() });
+    else if (kind !== undefined) {
+      const start = at;
+      at = entryEnd(bytes, start);
+      changes.push({ kind, field, entry: bytes.subarray(start, at) });
+    } else throw frameError(`a change to a state has the unknown kind ${bytes[at - 1]}`);
+  }
+  if (at > bytes.length) throw frameError('the changes to a state are truncated');
+  return changes;
+}

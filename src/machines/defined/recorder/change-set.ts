@@ -1,0 +1,139 @@
+// Collects and encodes the changes of a transaction, once its function has returned. It refuses
+// what the log could not bring back, such as an object that two rows hold.
+import { isDense, shownKey, strayKeyOf } from '../../../encoding/msgpackr/index.ts';
+import { copyEntry, decodeKey } from '../large-map/entry-codec.ts';
+import type { EntryStore } from '../large-map/entry-store.ts';
+import { LargeMap } from '../large-map/large-map.ts';
+import { DRAFT } from '../slices/state-walk.ts';
+import { ChangeWriter, type RowChange } from './change-format.ts';
+import { type Copies, checkedCopy, isStorablePrimitive } from './copy.ts';
+import type { DraftRow } from './draft-row.ts';
+import { checkKey, holes, sharedObject, strayProperty } from './refusals.ts';
+import {
+  isShareable,
+  LARGE_ROW_BYTES,
+  type LargeRow,
+  pathOfRow,
+  pathOfTable,
+  type Shape,
+  type TableType,
+} from './shapes.ts';
+import type { StateAccess } from './state-access.ts';
+
+/** What the user's code gets in place of the state or a table. */
+export interface TableDraft {
+  readonly shown: object;
+  /** Adds the changes that were made through the draft. */
+  finish(changes: ChangeSet): void;
+}
+
+/** Paths are only computed for errors. */
+type PathOfHolder = () => string;
+
+export class ChangeSet {
+  readonly all: RowChange[] = [];
+  /** The changes that the turn has yet to see. The journal already has the others. */
+  readonly unseen: RowChange[] = [];
+  largeRows: LargeRow[] | undefined;
+  readonly #access: StateAccess;
+  #writer: ChangeWriter | undefined;
+  /** The holder of each table, and of each object in a changed row. */
+  readonly #holders = new Map<object, PathOfHolder>();
+  readonly #unchanged: (readonly [copies: Copies, path: PathOfHolder])[] = [];
+
+  constructor(access: StateAccess) {
+    this.#access = access;
+  }
+
+  add(change: RowChange, isInJournal: boolean = false, shape: Shape = 'largeMap'): void {
+    this.#writer ??= new ChangeWriter();
+    const before = this.#writer.length;
+    this.#writer.add(change);
+    const { length } = this.#writer;
+    this.#access.checkSize(shape === 'record' ? (keyOf(change) as string) : change.field, length);
+    this.all.push(change);
+    if (!isInJournal) this.unseen.push(change);
+    if (length - before <= LARGE_ROW_BYTES) return;
+    this.largeRows ??= [];
+    this.largeRows.push([pathOfRow(change.field, shape, keyOf(change)), length - before]);
+  }
+
+  /** Adds a row that was read or written, if it has changed. */
+  addRow(field: string | null, shape: Shape, key: unknown, row: DraftRow): void {
+    if (row.isChanged) this.#put(field, shape, key, row.now);
+    else if (row.copies) this.#unchanged.push([row.copies, () => pathOfRow(field, shape, key)]);
+  }
+
+  /** Adds the changes of a draft that is still in its place. */
+  addDraft(field: string | null, draft: TableDraft): void {
+    this.#claim(draft.shown, () => pathOfTable(field));
+    draft.finish(this);
+  }
+
+  /** Adds a table that is new, or comes from another field, with all its rows. */
+  addTable(field: string, shape: TableType, table: object): void {
+    const path = pathOfTable(field);
+    checkTable(path, shape, table);
+    this.#claim(table, () => path);
+    this.add({ kind: 'create', field: null, key: field, shape });
+    if (shape === 'largeMap') return this.#addStore(field, LargeMap.storeOf(table) as EntryStore);
+    for (const [key, row] of (table as Map<unknown, unknown>).entries()) {
+      checkKey(path, key);
+      this.#put(field, shape, key, shape === 'set' ? undefined : row);
+    }
+  }
+
+  /** Returns the bytes, or undefined if nothing has changed. */
+  finish(): Uint8Array | undefined {
+    if (this.#writer === undefined) return undefined;
+    for (const [copies, path] of this.#unchanged) {
+      for (const copy of copies.values()) if (this.#holders.has(copy)) this.#claim(copy, path);
+    }
+    return this.#writer.finish();
+  }
+
+  #put(field: string | null, shape: Shape, key: unknown, value: unknown): void {
+    let row = value;
+    if (!isStorablePrimitive(value)) {
+      const path = () => pathOfRow(field, shape, key);
+      const copies: Copies = new Map();
+      row = checkedCopy(value, copies, path);
+      for (const object of copies.keys()) this.#claim(object, path);
+    }
+    this.add({ kind: 'put', field, key, row }, false, shape);
+  }
+
+  #addStore(field: string, store: EntryStore): void {
+    for (let place = store.from(0); place !== undefined; ) {
+      const { page, slot } = place;
+      this.add({ kind: 'putEntry', field, entry: copyEntry(page.bytes, page.startOf(slot)) });
+      place = store.from(page.sequenceAt(slot) + 1);
+    }
+    for (const definition of store.indexes?.definitions ?? []) {
+      // This finishes a deferred build, which throws at a duplicate.
+      store.indexes?.find(definition[0]);
+      this.add({ kind: 'addIndex', field, definition });
+    }
+  }
+
+  #claim(object: object, path: PathOfHolder): void {
+    const other = this.#holders.get(object);
+    if (other === undefined) this.#holders.set(object, path);
+    else if (!isShareable(object)) throw sharedObject(path(), other());
+  }
+}
+
+/** Refuses a table that has anything besides its rows. */
+export function checkTable(path: string, shape: TableType, table: object): void {
+  if (shape === 'array') {
+    if (!isDense(table as unknown[])) throw holes(path);
+  } else if (!(DRAFT in table)) {
+    const key = shape === 'largeMap' ? Object.keys(table)[0] : strayKeyOf(table);
+    if (key !== undefined) throw strayProperty(path, shownKey(key));
+  }
+}
+
+function keyOf(change: RowChange): unknown {
+  if ('entry' in change) return decodeKey(change.entry, 0);
+  return 'key' in change ? change.key : undefined;
+}

@@ -1,0 +1,203 @@
+// Checks that a whole state keeps the rules for rows, before a version begins with that state.
+import { isReadOnly } from '../../../encoding/msgpackr/index.ts';
+import { isObject } from '../../../lib/check-arguments.ts';
+import { decodeKey } from '../large-map/entry-codec.ts';
+import type { EntryStore } from '../large-map/entry-store.ts';
+import { LargeMap } from '../large-map/large-map.ts';
+import { StateWalk } from '../slices/state-walk.ts';
+import { checkTable } from './change-set.ts';
+import { checkedCopy, copyOf, storedCopy } from './copy.ts';
+import {
+  checkKey,
+  MAX_DEPTH,
+  RowError,
+  sharedObject,
+  TOO_DEEP,
+  USE_PLAIN_DATA,
+} from './refusals.ts';
+import {
+  type Fields,
+  isShareable,
+  LARGE_ROW_BYTES,
+  type LargeRow,
+  pathOfRow,
+  pathOfTable,
+  type Shape,
+  setField,
+  shapeOf,
+  type TableType,
+  tableShapeOf,
+} from './shapes.ts';
+
+type CheckSteps<R = void> = Generator<undefined, R, undefined>;
+
+/** Checking this many values and keys takes a few ms. */
+const SLICE_ITEMS = 8192;
+const MAX_LARGE_ROWS = 8;
+/** A larger Map blocks the event loop for too long when it grows. */
+const HOLDERS_PER_MAP = 2 ** 20;
+
+/** A row. A table is a row of the state. */
+type Holder = readonly [field: string | null, shape: Shape, key: unknown];
+
+/**
+ * Yields every few ms, and returns the first rows over 64 KiB. Throws `RowError`.
+ *
+ * It replaces some parts of the state by equal copies: a row that shares a Date or a frozen object
+ * with another row, and a table that is frozen or read-only. A snapshot keeps objects shared but
+ * not frozen, so the next version would otherwise be refused.
+ */
+export function* checkRows(state: unknown): Generator<undefined, readonly LargeRow[], undefined> {
+  const check = new RowCheck();
+  if (isObject(state)) yield* check.state(state);
+  else copyOf(state, 'state');
+  return check.largeRows;
+}
+
+class RowCheck {
+  readonly largeRows: LargeRow[] = [];
+  readonly #holders: Map<object, Holder | null>[] = [new Map()];
+  #walk = this.#newWalk();
+  #items = 0;
+  #row: Holder = [null, 'record', ''];
+  #value: unknown;
+  #isRowShared = false;
+
+  *state(state: object): CheckSteps {
+    const shape = tableShapeOf(state);
+    if ((shape === undefined && shapeOf(state) !== 'record') || isLocked(state)) {
+      throw new RowError(
+        'state must be a plain object, an array, a Map, a Set or a LargeMap, and cannot be ' +
+          'frozen; put it into a field of a plain object',
+      );
+    }
+    this.#claim(state, null);
+    if (shape !== undefined) return yield* this.#table(null, shape, state);
+    for (const key of Reflect.ownKeys(state)) {
+      const property = Object.getOwnPropertyDescriptor(state, key) as PropertyDescriptor;
+      if (typeof key === 'symbol' || !property.enumerable || property.writable === undefined) {
+        // This throws the usual refusal.
+        copyOf(Object.defineProperty({}, key, property), 'state');
+      }
+      yield* this.#field(state as Fields, key as string);
+    }
+  }
+
+  *#field(state: Fields, field: string): CheckSteps {
+    const shape = tableShapeOf(state[field]);
+    if (shape === undefined) {
+      yield* this.#rows(null, 'record', [[field, state[field]]], (_, copy) =>
+        setField(state, field, copy),
+      );
+      return;
+    }
+    if (shape !== 'largeMap' && isLocked(state[field] as object)) {
+      checkTable(pathOfTable(field), shape, state[field] as object);
+      setField(state, field, unlocked(shape, state[field] as Iterable<never>));
+    }
+    this.#claim(state[field] as object, [null, 'record', field]);
+    yield* this.#table(field, shape, state[field] as object);
+  }
+
+  *#table(field: string | null, shape: TableType, table: object): CheckSteps {
+    checkTable(pathOfTable(field), shape, table);
+    if (shape === 'largeMap') return yield* this.#entries(field, table);
+    const map = table as Map<unknown, unknown>;
+    yield* this.#rows(field, shape, map.entries(), (key, copy) => {
+      if (Array.isArray(table)) table[key as number] = copy;
+      else map.set(key, copy);
+    });
+  }
+
+  *#rows(
+    field: string | null,
+    shape: Shape,
+    rows: Iterable<readonly [unknown, unknown]>,
+    replace: (key: unknown, copy: unknown) => void,
+  ): CheckSteps {
+    const tablePath = pathOfTable(field);
+    for (const [key, row] of rows) {
+      checkKey(tablePath, key);
+      const walk = this.#walk;
+      const path = () => pathOfRow(field, shape, key);
+      this.#row = [field, shape, key];
+      this.#value = row;
+      this.#isRowShared = false;
+      walk.items = 0;
+      walk.add(row);
+      while (!walk.advance(Number.POSITIVE_INFINITY)) yield;
+      const fault = walk.faultText(path);
+      if (fault !== undefined) throw new RowError(`${fault}; ${USE_PLAIN_DATA}`);
+      if (this.#isRowShared) replace(key, storedCopy(row as object, new Map()));
+      const bytes = walk.writer.length;
+      if (bytes <= LARGE_ROW_BYTES) walk.reset();
+      else {
+        this.#noteLarge(path(), bytes);
+        this.#walk = this.#newWalk();
+      }
+      if (this.#isSliceOver(walk.items + (bytes >>> 6))) yield;
+    }
+  }
+
+  /** The entries of a LargeMap were checked when they were set. */
+  *#entries(field: string | null, map: object): CheckSteps {
+    for (const page of (LargeMap.storeOf(map) as EntryStore).pages) {
+      for (let slot = 0; page.liveBytes > LARGE_ROW_BYTES && slot < page.count; slot++) {
+        if (page.lengthOf(slot) <= LARGE_ROW_BYTES) continue;
+        const key = decodeKey(page.bytes, page.startOf(slot));
+        this.#noteLarge(pathOfRow(field, 'largeMap', key), page.lengthOf(slot));
+      }
+      if (this.#isSliceOver(1)) yield;
+    }
+  }
+
+  #newWalk(): StateWalk {
+    const visit = (value: object, depth: number) => {
+      if (depth >= MAX_DEPTH) throw new RowError(`${pathOfRow(...this.#row)} ${TOO_DEEP}`);
+      this.#claim(value, this.#row);
+    };
+    const embed = (value: object): undefined => {
+      if (shapeOf(value) !== 'largeMap') return;
+      // A copy of the row finds the whole path, and throws the usual refusal.
+      checkedCopy(this.#value, new Map(), () => pathOfRow(...this.#row));
+    };
+    return new StateWalk({ isValue: true, embed, visit });
+  }
+
+  /** The holder null is the state itself. */
+  #claim(object: object, holder: Holder | null): void {
+    for (const holders of this.#holders) {
+      const other = holders.get(object);
+      if (other === undefined) continue;
+      if (!isShareable(object)) throw sharedObject(pathOf(holder), pathOf(other));
+      this.#isRowShared = true;
+      return;
+    }
+    if (this.#holders[0]?.size === HOLDERS_PER_MAP) this.#holders.unshift(new Map());
+    this.#holders[0]?.set(object, holder);
+  }
+
+  #noteLarge(path: string, bytes: number): void {
+    if (this.largeRows.length < MAX_LARGE_ROWS) this.largeRows.push([path, bytes]);
+  }
+
+  #isSliceOver(items: number): boolean {
+    this.#items += items;
+    if (this.#items < SLICE_ITEMS) return false;
+    this.#items = 0;
+    return true;
+  }
+}
+
+function pathOf(holder: Holder | null): string {
+  return holder === null ? 'state' : pathOfRow(...holder);
+}
+
+function isLocked(value: object): boolean {
+  return !Object.isExtensible(value) || isReadOnly(value);
+}
+
+function unlocked(shape: TableType, table: Iterable<never>): object {
+  if (shape === 'array') return [...table];
+  return shape === 'map' ? new Map(table) : new Set(table);
+}

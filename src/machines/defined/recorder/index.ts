@@ -1,0 +1,5 @@
+export { applyRows } from './apply-rows.ts';
+export { checkRows } from './check-rows.ts';
+export { copyOf } from './copy.ts';
+export { PendingState, type Recording, readOnly } from './pending-state.ts';
+export { RowError, StateDamaged } from './refusals.ts';

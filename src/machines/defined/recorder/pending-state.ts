@@ -1,0 +1,147 @@
+// Runs the user's functions on drafts of a state: a transaction, whose changes are recorded, or a
+// query, which cannot make any.
+//
+// A function gets a deep copy of each row that it reads, and each copy that differs afterwards is
+// logged whole. Only `applyRows` changes the state for good, on the leader as on a follower. So a
+// write that the recorder missed would be lost on all members alike, and none would diverge.
+import { isObject } from '../../../lib/check-arguments.ts';
+import { type IndexScope, withIndexScope } from '../large-map/index-scope.ts';
+import { LargeMap } from '../large-map/large-map.ts';
+import { emptyTable } from './apply-rows.ts';
+import type { RowChange } from './change-format.ts';
+import { ChangeSet } from './change-set.ts';
+import { type Keyed, KeyedFields, KeyedOverlay, ListOverlay } from './overlays.ts';
+import { type LargeRow, shapeOf } from './shapes.ts';
+import { StateAccess } from './state-access.ts';
+import { draftOf, type Overlays } from './state-draft.ts';
+import { StoreJournal } from './store-journal.ts';
+
+/** The changes of one transaction. */
+export interface Recording {
+  /** What goes into the log. */
+  readonly bytes: Uint8Array;
+  /** The same changes for `redo`, which so decodes nothing. */
+  readonly changes: readonly RowChange[];
+  /** The rows that the transaction has stored with over 64 KiB. */
+  readonly largeRows: readonly LargeRow[];
+  readonly addsIndex: boolean;
+}
+
+const NO_ROWS: readonly LargeRow[] = [];
+const NO_OVERLAYS: Overlays = /* @__PURE__ */ new Map();
+/** A query writes nothing, so this stays empty. */
+const NO_WRITES = /* @__PURE__ */ new StoreJournal();
+
+/** The first run has admitted the index, and logged its warnings. A redo builds it at once. */
+const REDO_SCOPE: IndexScope = {
+  supports: () => true,
+  accepts: () => true,
+  warn: () => undefined,
+  admit: () => undefined,
+  defer(build) {
+    while (!build());
+  },
+};
+
+/**
+ * The state as the steps of one turn on the leader see it. Nothing else may read or change the
+ * state until `drop`. Each method throws `StateDamaged` once a write was interrupted.
+ */
+export class PendingState {
+  readonly #state: unknown;
+  readonly #overlays = new Map<object, KeyedOverlay | ListOverlay>();
+  readonly #journal = new StoreJournal();
+
+  constructor(state: unknown) {
+    this.#state = state;
+  }
+
+  /**
+   * Runs a transaction, whose changes later ones see. Returns undefined if it has changed nothing.
+   * If this method throws, nothing has changed. `room` returns how many bytes the changes may take.
+   */
+  record(run: (state: unknown) => void, room: () => number): Recording | undefined {
+    const journal = this.#journal;
+    journal.checkIntact();
+    const { length } = journal;
+    const access = new StateAccess(journal, room);
+    const changes = new ChangeSet(access);
+    let bytes: Uint8Array | undefined;
+    try {
+      const state = this.#state;
+      const draft = isObject(state) ? draftOf(access, this.#overlays, state) : undefined;
+      run(draft?.shown ?? state);
+      journal.checkIntact();
+      access.checkComplete();
+      if (draft !== undefined) changes.addDraft(null, draft);
+      bytes = changes.finish();
+    } finally {
+      access.isOpen = false;
+      if (bytes === undefined) journal.undoTo(length);
+    }
+    if (bytes === undefined) return undefined;
+    this.#apply(changes.unseen);
+    const addsIndex = changes.all.some(({ kind }) => kind === 'addIndex');
+    return { bytes, changes: changes.all, largeRows: changes.largeRows ?? NO_ROWS, addsIndex };
+  }
+
+  /** Applies a recording of an earlier turn, which is logged and not yet committed. */
+  redo(recording: Recording): void {
+    this.#journal.checkIntact();
+    this.#apply(recording.changes);
+  }
+
+  /** Ends the turn. The state is then as it was before. */
+  drop(): void {
+    this.#overlays.clear();
+    this.#journal.undoTo(0);
+  }
+
+  #apply(changes: readonly RowChange[]): void {
+    try {
+      for (const change of changes) withIndexScope(REDO_SCOPE, this.#applyOne, change);
+    } catch (error) {
+      this.#journal.damage(error);
+    }
+  }
+
+  readonly #applyOne = (change: RowChange): void => {
+    const table = change.field === null ? (this.#state as object) : this.#tableIn(change.field);
+    const store = LargeMap.storeOf(table);
+    if (store !== undefined) return this.#journal.write(store, change);
+    const overlay = this.#overlayOf(table);
+    if (overlay instanceof ListOverlay) {
+      if (change.kind === 'put') overlay.set(change.key as number, change.row);
+      else if (change.kind === 'splice')
+        overlay.reshape(change.at, change.removed, change.inserted);
+    } else if (change.kind === 'put') overlay.set(change.key, change.row);
+    else if (change.kind === 'create') overlay.set(change.key, emptyTable(change.shape));
+    else if (change.kind === 'delete') overlay.delete(change.key);
+    else overlay.clear();
+  };
+
+  #tableIn(field: string): object {
+    return (this.#overlayOf(this.#state as object) as KeyedOverlay).get(field) as object;
+  }
+
+  #overlayOf(table: object): KeyedOverlay | ListOverlay {
+    let overlay = this.#overlays.get(table);
+    if (overlay !== undefined) return overlay;
+    if (Array.isArray(table)) overlay = new ListOverlay(table);
+    else if (shapeOf(table) === 'record') overlay = new KeyedOverlay(new KeyedFields(table));
+    else overlay = new KeyedOverlay(table as Keyed);
+    this.#overlays.set(table, overlay);
+    return overlay;
+  }
+}
+
+/** Runs a query. A write to the state or a table throws `RowError`, and a row is only a copy. */
+export function readOnly<R>(state: unknown, run: (state: unknown) => R): R {
+  if (!isObject(state)) return run(state);
+  const access = new StateAccess(NO_WRITES, undefined);
+  try {
+    return run(draftOf(access, NO_OVERLAYS, state).shown);
+  } finally {
+    access.isOpen = false;
+  }
+}

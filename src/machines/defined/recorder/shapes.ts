@@ -1,0 +1,69 @@
+// Tells apart the parts of a state, in any realm.
+//
+// A table is a Map, Set, array or LargeMap that is the state or a top-level field of it. Each entry
+// of a table is a row, and so is any other top-level field.
+import { isArrayBuffer, isDate, isMap, isSet } from 'node:util/types';
+import { isReadOnly, propertyStep, shownKey } from '../../../encoding/msgpackr/index.ts';
+import { isObject, isPlainObject } from '../../../lib/check-arguments.ts';
+import { LargeMap } from '../large-map/large-map.ts';
+import { DRAFT } from '../slices/state-walk.ts';
+import { BINARIES } from '../slices/tags.ts';
+
+export type TableType = 'array' | 'map' | 'set' | 'largeMap';
+export type Shape = TableType | 'record' | 'date' | 'binary';
+export type Fields = Record<string, unknown>;
+
+/** The path of a row that is stored with more than `LARGE_ROW_BYTES`, and its size. */
+export type LargeRow = readonly [path: string, bytes: number];
+export const LARGE_ROW_BYTES: number = 64 * 1024;
+
+/** Undefined for an instance of any other class. A draft has the shape of its table. */
+export function shapeOf(value: object): Shape | undefined {
+  const prototype: object | null = Object.getPrototypeOf(value);
+  if (prototype === Object.prototype) return 'record';
+  // Names are compared, since each realm has classes of its own. A test runner is such a realm.
+  const name = prototype?.constructor?.name;
+  if (Array.isArray(value)) return name === 'Array' ? 'array' : undefined;
+  if (name === 'Map' && (DRAFT in value || isMap(value))) return 'map';
+  if (name === 'Set' && (DRAFT in value || isSet(value))) return 'set';
+  if (name === 'Date' && isDate(value)) return 'date';
+  if (LargeMap.storeOf(value) !== undefined) return 'largeMap';
+  if (isPlainObject(value)) return 'record';
+  const isBinary = ArrayBuffer.isView(value) || isArrayBuffer(value);
+  return isBinary && BINARIES.includes(name as string) ? 'binary' : undefined;
+}
+
+/** Undefined unless the value is a table when a top-level field holds it. */
+export function tableShapeOf(value: unknown): TableType | undefined {
+  const shape = isObject(value) ? shapeOf(value) : undefined;
+  return shape === 'record' || shape === 'date' || shape === 'binary' ? undefined : shape;
+}
+
+/** True for an object that two rows may be given. Each row then gets a copy. */
+export function isShareable(value: object): boolean {
+  const shape = shapeOf(value);
+  if (shape === 'date' || isReadOnly(value)) return true;
+  return (shape === 'record' || shape === 'array') && Object.isFrozen(value);
+}
+
+/** The field null stands for the state itself. */
+export function pathOfTable(field: string | null): string {
+  return field === null ? 'state' : `state${propertyStep(field)}`;
+}
+
+export function pathOfRow(field: string | null, shape: Shape, key: unknown): string {
+  if (shape === 'record') return pathOfTable(key as string);
+  return pathOfTable(field) + (shape === 'array' ? `[${key}]` : `.get(${shownKey(key)})`);
+}
+
+export function setField(owner: object, key: string, value: unknown): void {
+  const property = { value, writable: true, enumerable: true, configurable: true };
+  // An assignment would set the prototype.
+  if (key === '__proto__') Object.defineProperty(owner, key, property);
+  else (owner as Fields)[key] = value;
+}
+
+export function bytesIn(binary: object): Uint8Array {
+  if (!ArrayBuffer.isView(binary)) return new Uint8Array(binary as ArrayBuffer);
+  return new Uint8Array(binary.buffer, binary.byteOffset, binary.byteLength);
+}

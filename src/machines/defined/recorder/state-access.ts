@@ -1,0 +1,92 @@
+// What the drafts of one transaction or query have in common: their lifetime and their limits.
+import { isObject } from '../../../lib/check-arguments.ts';
+import { type Copies, storedCopy } from './copy.ts';
+import { DraftRow } from './draft-row.ts';
+import { RowError } from './refusals.ts';
+import { pathOfTable } from './shapes.ts';
+import type { StoreJournal } from './store-journal.ts';
+
+/** A transaction copies at most this many rows, which takes a few tenths of a second. */
+const MAX_ROWS_READ = 100_000;
+
+export class StateAccess {
+  isOpen = true;
+  readonly journal: StoreJournal;
+  /** Returns how many bytes the changes may take. A query has none. */
+  readonly #room: (() => number) | undefined;
+  #rowsRead = 0;
+  #entryBytes = 0;
+  /** The table of a write that has begun and not ended. */
+  #writing: string | null | undefined;
+
+  constructor(journal: StoreJournal, room: (() => number) | undefined) {
+    this.journal = journal;
+    this.#room = room;
+  }
+
+  checkOpen(field: string | null): void {
+    if (this.isOpen) return;
+    throw new RowError(
+      `${pathOfTable(field)} was used after its command or query had ended; keep a copy of the ` +
+        'rows instead',
+    );
+  }
+
+  checkWritable(field: string | null): void {
+    this.checkOpen(field);
+    if (this.#room !== undefined) return;
+    throw new RowError(`a query cannot change ${pathOfTable(field)}; use a command, or a copy`);
+  }
+
+  /** Call it before a write of several steps, and `endWrite` afterwards. */
+  beginWrite(field: string | null): void {
+    this.checkComplete();
+    this.#writing = field;
+  }
+
+  endWrite(): void {
+    this.#writing = undefined;
+  }
+
+  /** The user's code may catch a stack overflow that has left a write half done. */
+  checkComplete(): void {
+    if (this.#writing === undefined) return;
+    const path = pathOfTable(this.#writing);
+    throw new RowError(`a stack overflow has interrupted a write to ${path}; use less recursion`);
+  }
+
+  /** Copies a stored row. */
+  read(field: string | null, stored: object): DraftRow {
+    const isQuery = this.#room === undefined;
+    if (!isQuery && ++this.#rowsRead > MAX_ROWS_READ) {
+      throw new RowError(
+        `the command reads more than ${MAX_ROWS_READ} rows, the last in ${pathOfTable(field)}; ` +
+          'do the work in several commands',
+        'ERR_COMMAND_TOO_LARGE',
+      );
+    }
+    const copies: Copies = new Map();
+    return new DraftRow(stored, storedCopy(stored, copies), isQuery ? undefined : copies);
+  }
+
+  /** Counts a write to a LargeMap at once, so that a command cannot make millions of them. */
+  spend(field: string | null, bytes: number): void {
+    this.checkSize(field, this.#entryBytes + bytes);
+    this.#entryBytes += bytes;
+  }
+
+  checkSize(field: string | null, bytes: number): void {
+    const room = this.#room?.() ?? 0;
+    if (bytes <= room) return;
+    throw new RowError(
+      `the changes take more than the ${Math.max(0, room)} bytes that maxCommandBytes leaves for ` +
+        `them, the last in ${pathOfTable(field)}; change fewer or smaller rows in one command`,
+      'ERR_COMMAND_TOO_LARGE',
+    );
+  }
+}
+
+/** True for what an overlay returns for a row that has yet to be copied. */
+export function needsCopy(slot: unknown): slot is object {
+  return isObject(slot) && !(slot instanceof DraftRow);
+}

@@ -1,0 +1,150 @@
+// The draft of a LargeMap: an ordinary `LargeMap` around this class, which stands in for its store.
+import { CoxswainError } from '../../../errors.ts';
+import { copyEntry } from '../large-map/entry-codec.ts';
+import type { EntryPlace, EntryStore } from '../large-map/entry-store.ts';
+import type { IndexDefinition } from '../large-map/index-options.ts';
+import { LargeMap } from '../large-map/large-map.ts';
+import type { MapIndexes } from '../large-map/map-indexes.ts';
+import { hashOfKey } from '../large-map/sequence-index.ts';
+import type { RowChange } from './change-format.ts';
+import { type ChangeSet, checkTable, type TableDraft } from './change-set.ts';
+import { pathOfTable } from './shapes.ts';
+import type { StateAccess } from './state-access.ts';
+
+/** What a `LargeMap` and its ranges use of their store. */
+type UsedStore = Pick<
+  EntryStore,
+  'addIndex' | 'clear' | 'delete' | 'digest' | 'dropIndex' | 'find' | 'from' | 'set' | 'size'
+>;
+
+export class StoreDraft implements TableDraft, UsedStore {
+  readonly shown: object = LargeMap.around(this as UsedStore as EntryStore);
+  readonly #access: StateAccess;
+  readonly #field: string | null;
+  readonly #store: EntryStore;
+  /** The changes to the entries. */
+  readonly #changes: RowChange[] = [];
+  /** The indexes before the first call of `addIndex` or `dropIndex`. */
+  #oldIndexes: readonly IndexDefinition[] | undefined;
+
+  constructor(access: StateAccess, field: string | null, store: EntryStore) {
+    this.#access = access;
+    this.#field = field;
+    this.#store = store;
+  }
+
+  get size(): number {
+    return this.#flushed.size;
+  }
+
+  get digest(): readonly number[] {
+    return this.#flushed.digest;
+  }
+
+  get indexes(): MapIndexes | undefined {
+    this.#access.checkOpen(this.#field);
+    return this.#store.indexes && this.#flushed.indexes;
+  }
+
+  find(source: Buffer, start: number): EntryPlace | undefined {
+    this.#access.checkOpen(this.#field);
+    const hash = hashOfKey(source, start);
+    this.#access.journal.flushFor(hash);
+    return this.#store.find(source, start, hash);
+  }
+
+  from(sequence: number): EntryPlace | undefined {
+    return this.#flushed.from(sequence);
+  }
+
+  set(source: Buffer, start: number): void {
+    this.#access.checkWritable(this.#field);
+    const { indexes } = this;
+    if (indexes !== undefined) {
+      const place = this.#store.find(source, start);
+      indexes.check(source, start, place?.page.sequenceAt(place.slot));
+    }
+    this.#write({ kind: 'putEntry', field: this.#field, entry: copyEntry(source, start) });
+  }
+
+  delete(source: Buffer, start: number): boolean {
+    this.#access.checkWritable(this.#field);
+    if (this.find(source, start) === undefined) return false;
+    this.#write({ kind: 'deleteEntry', field: this.#field, entry: copyEntry(source, start) });
+    return true;
+  }
+
+  clear(): void {
+    this.#access.checkWritable(this.#field);
+    if (this.size > 0) this.#write({ kind: 'clear', field: this.#field });
+  }
+
+  addIndex(definition: IndexDefinition): boolean {
+    return this.#changeIndexes({ kind: 'addIndex', field: this.#field, definition });
+  }
+
+  dropIndex(name: string | null): boolean {
+    return this.#changeIndexes({ kind: 'dropIndex', field: this.#field, name });
+  }
+
+  /**
+   * Logs only how the indexes differ in the end, and adds an index after the entries have changed.
+   * So no member builds a unique index over duplicates that the command has then removed.
+   */
+  finish(changes: ChangeSet): void {
+    const field = this.#field;
+    if (Object.keys(this.shown).length > 0) checkTable(pathOfTable(field), 'largeMap', this.shown);
+    const now = this.#oldIndexes === undefined ? [] : this.#definitions;
+    const old = this.#oldIndexes ?? [];
+    for (const [name] of without(old, now)) changes.add({ kind: 'dropIndex', field, name }, true);
+    for (const change of this.#changes) changes.add(change, true);
+    for (const definition of without(now, old)) {
+      changes.add({ kind: 'addIndex', field, definition }, true);
+    }
+  }
+
+  get #flushed(): EntryStore {
+    this.#access.checkOpen(this.#field);
+    this.#access.journal.flush();
+    return this.#store;
+  }
+
+  get #definitions(): readonly IndexDefinition[] {
+    return this.#store.indexes?.definitions ?? [];
+  }
+
+  #write(change: RowChange): void {
+    const access = this.#access;
+    access.spend(this.#field, 'entry' in change ? change.entry.length : 1);
+    access.beginWrite(this.#field);
+    this.#changes.push(change);
+    access.journal.write(this.#store, change);
+    // An open range reads its index directly.
+    if (this.#store.indexes !== undefined) access.journal.flush();
+    access.endWrite();
+  }
+
+  #changeIndexes(change: RowChange): boolean {
+    const access = this.#access;
+    access.checkWritable(this.#field);
+    const before = this.#definitions;
+    this.#oldIndexes ??= before;
+    access.beginWrite(this.#field);
+    try {
+      access.journal.write(this.#store, change);
+    } catch (error) {
+      if (error instanceof CoxswainError) access.endWrite();
+      throw error;
+    }
+    access.endWrite();
+    return this.#definitions.length !== before.length;
+  }
+}
+
+function without(
+  all: readonly IndexDefinition[],
+  others: readonly IndexDefinition[],
+): readonly IndexDefinition[] {
+  const texts = others.map((other) => JSON.stringify(other));
+  return all.filter((index) => !texts.includes(JSON.stringify(index)));
+}

@@ -1,0 +1,78 @@
+// The uncommitted writes of one turn to its LargeMaps.
+//
+// An overlay would need a second implementation of unique indexes, ranges and cursors. So a
+// LargeMap is changed in place, and the journal undoes that. A write waits until something could
+// read it, so most writes to a map without indexes are never made and never undone.
+import { CoxswainError } from '../../../errors.ts';
+import type { EntryStore } from '../large-map/entry-store.ts';
+import { hashOfKey } from '../large-map/sequence-index.ts';
+import { changeStore } from './apply-rows.ts';
+import type { RowChange } from './change-format.ts';
+import { StateDamaged } from './refusals.ts';
+
+/**
+ * A write that a stack overflow interrupts cannot be undone. A call with these 48 KiB of arguments
+ * overflows first. V8 needs 40 KiB to compile a function at its first call.
+ */
+const HEADROOM: readonly number[] = /* @__PURE__ */ Array.from({ length: 6144 }, () => 0);
+
+export class StoreJournal {
+  readonly #writes: (readonly [store: EntryStore, change: RowChange])[] = [];
+  /** One for each write that was made. The other writes are waiting. */
+  readonly #undos: (() => void)[] = [];
+  /** The hashes of the keys of the waiting writes. */
+  #waiting: Set<number> | undefined;
+  #damage: StateDamaged | undefined;
+
+  get length(): number {
+    return this.#writes.length;
+  }
+
+  /** Only `addIndex` can throw a `CoxswainError`, and it then has no effect. */
+  write(store: EntryStore, change: RowChange): void {
+    this.#writes.push([store, change]);
+    if (!('entry' in change)) return this.flush();
+    this.#waiting = (this.#waiting ?? new Set<number>()).add(hashOfKey(change.entry, 0));
+  }
+
+  /** Makes the waiting writes, if one of them may have a key with this hash. */
+  flushFor(hash: number): void {
+    if (this.#waiting?.has(hash)) this.flush();
+  }
+
+  flush(): void {
+    this.checkIntact();
+    if (this.#undos.length === this.#writes.length) return;
+    Reflect.apply(Function.prototype, undefined, HEADROOM);
+    this.#waiting = undefined;
+    for (const [store, change] of this.#writes.slice(this.#undos.length)) {
+      try {
+        this.#undos.push('entry' in change ? store.undoOfEntry(change.entry) : store.undoOfWhole());
+        changeStore(store, change);
+      } catch (error) {
+        if (change.kind === 'addIndex' && error instanceof CoxswainError) throw error;
+        this.damage(error);
+      }
+    }
+  }
+
+  /** Keeps only the first `length` writes. Throws `StateDamaged`, also for an earlier damage. */
+  undoTo(length: number): void {
+    this.checkIntact();
+    try {
+      while (this.#undos.length > length) this.#undos.pop()?.();
+    } catch (error) {
+      this.damage(error);
+    }
+    this.#writes.length = length;
+  }
+
+  damage(cause: unknown): never {
+    this.#damage ??= new StateDamaged(cause);
+    throw this.#damage;
+  }
+
+  checkIntact(): void {
+    if (this.#damage !== undefined) throw this.#damage;
+  }
+}
