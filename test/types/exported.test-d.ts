@@ -8,6 +8,7 @@ import {
   LargeMap,
   type MessageDone,
   type OutboxMessage,
+  partsOf,
   type StandardSchema,
   type TimerHandlers,
 } from 'coxswain';
@@ -79,3 +80,10 @@ export const range = Theatre.create().state.bookings.range({ index: 'byEmail' })
 export const combined = combineMachines({ tickets: Tickets.create() }, [{ tickets: 1 }]);
 export const members = await createMemoryCluster({ stateMachine: Theatre.create });
 export const calls = Theatre.on(await members.leader());
+
+export const theatreParts = partsOf(Theatre);
+export const MovedTheatre = defineMachine({
+  ...theatreParts,
+  previous: Theatre,
+  transactional: true,
+});

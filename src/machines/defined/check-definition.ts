@@ -29,6 +29,8 @@ export interface CheckedMessage {
   readonly delays: RetryDelays;
   readonly done: NamedFunction['run'] | undefined;
   readonly failed: NamedFunction['run'] | undefined;
+  /** The settings without their defaults, which depend on each other. */
+  readonly given: object;
 }
 
 export interface CheckedDefinition {
@@ -49,6 +51,8 @@ type GivenDefinition = Omit<CheckedDefinition, 'transactional' | 'version'> &
 
 /** The key of a defined machine's definition. It is the same in every copy of this library. */
 export const DEFINITION: unique symbol = Symbol.for('coxswain.definition');
+/** The key under which a function from `partsOf` has its settings. */
+export const REUSED: unique symbol = Symbol.for('coxswain.reused');
 
 const MAX_NAME_BYTES = 255;
 const MAX_VERSION = 0xffff;
@@ -145,7 +149,7 @@ function checkOutbox(given: object, previous: Release['previous']): Map<string, 
     const { retryDelayMs: firstMs = Math.min(1000, maxRetryDelayMs ?? 1000) } = message;
     const maxMs = maxRetryDelayMs ?? Math.max(firstMs, 300_000);
     checkArgument(`${path}.maxRetryDelayMs`, maxMs, wholeNumber(firstMs, MAX_TIMER_MS));
-    outbox.set(name, { attempts, delays: { firstMs, maxMs }, done, failed });
+    outbox.set(name, { attempts, delays: { firstMs, maxMs }, done, failed, given: { ...message } });
   }
   for (const name of typeof previous === 'object' ? previous.outbox.keys() : []) {
     const accepted = 'an object, since previous has this message, and one may be pending';
@@ -180,8 +184,9 @@ function checkHandlers(
     const path = `defineMachine: ${kind}.${name}`;
     const isVersioned = isObject(value) && kind !== 'timers';
     if (isVersioned) checkOptions(path, value, kind === 'commands' ? COMMAND : QUERY);
-    const long = (isVersioned ? value : { run: value }) as NamedFunction;
-    const { input, run, whenFull } = long;
+    const long = (isVersioned ? value : settingsOf(value, release)) as NamedFunction;
+    const { input, whenFull } = long;
+    const run = originalOf(long.run)?.run ?? long.run;
     const mayOmit = !isVersioned || (whenFull ?? input) !== undefined;
     const since = long.since ?? (mayOmit ? defaultSince(kind, name, release) : undefined);
     checkArgument(isVersioned ? `${path}.run` : path, run, SYNCHRONOUS);
@@ -193,6 +198,18 @@ function checkHandlers(
     handlers.set(name, { input, run, since, whenFull, refusesEarlier });
   }
   return handlers;
+}
+
+function originalOf(run: unknown): NamedFunction | undefined {
+  return typeof run === 'function' ? Reflect.get(run, REUSED) : undefined;
+}
+
+/** A reused function brings its settings. Its `since` counts only if `previous` cannot tell it. */
+function settingsOf(run: unknown, { previous, version }: Release): object {
+  const original = originalOf(run);
+  if (original === undefined) return { run };
+  const isTold = previous !== undefined && previous !== 'self';
+  return { ...original, since: isTold ? undefined : Math.min(original.since, version) };
 }
 
 /** A name keeps the version that has added it. Deleted definitions no longer tell that. */

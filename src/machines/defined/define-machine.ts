@@ -7,13 +7,17 @@ import type {
   CommandHandlers,
   DefinedMachine,
   MachineDefinition,
+  MessageHandlers,
+  QueryContext,
   QueryHandlers,
+  TimerHandlers,
 } from './definition.ts';
 import { callOf, QUERY } from './envelopes.ts';
 import { FunctionMachine } from './function-machine.ts';
 import type { InferredDefinition, Signature } from './inference.ts';
 import { checkAtOnce } from './input-checks.ts';
 import { findUnrepeatable } from './machine-code.ts';
+import type { MachineParts, ReusedFunction, ReusedMessage } from './machine-parts.ts';
 import type { MessageTypes } from './outbox/outbox-types.ts';
 import type {
   MigrationCheck,
@@ -27,7 +31,8 @@ import type {
  * calls follow from them. The state, inputs and results may hold whatever `msgpackr` encodes.
  *
  * Commands set `timers` with `context.after`, and add messages to the `outbox` with
- * `context.enqueue`. An `input` schema checks the input of a call.
+ * `context.enqueue`. An `input` schema checks the input of a call. With `partsOf`, the next
+ * definition reuses the functions of this one.
  *
  * An error that a command throws reaches its caller as a `MachineError`. With `transactional: true`
  * such a command changes nothing. Without that option, the changes made before the throw stay, so
@@ -96,7 +101,14 @@ export function defineMachine<
   { [N in keyof C]: Signature<C[N]> },
   { [N in keyof Q]: Signature<Q[N]> },
   S,
-  MessageTypes<O>
+  MessageTypes<O>,
+  MachineParts<
+    S,
+    { [N in keyof C]: ReusedFunction<S, C[N]> },
+    { [N in keyof Q]: ReusedFunction<S, Q[N], QueryContext> },
+    { [N in keyof T]: ReusedFunction<S, T[N]> },
+    { [N in keyof O]: ReusedMessage<S, O[N]> }
+  >
 >;
 /** This signature takes explicit type arguments. It checks neither names nor inputs of effects. */
 // With a default for any type parameter, or with one for the state of `previous`, TypeScript 5
@@ -110,7 +122,19 @@ export function defineMachine<
     readonly commands: SchemaCheck<C>;
     readonly queries?: SchemaCheck<Q> | undefined;
   } & (StateDiffersFromPrevious | StateFitsPrevious<S>),
-): DefinedMachine<C, string extends keyof Q ? Record<never, never> : Q, S>;
+): DefinedMachine<
+  C,
+  string extends keyof Q ? Record<never, never> : Q,
+  S,
+  unknown,
+  MachineParts<
+    S,
+    { [N in keyof C]: ReusedFunction<S, C[N]> },
+    { [N in keyof Q as string extends N ? never : N]: ReusedFunction<S, Q[N], QueryContext> },
+    TimerHandlers<S>,
+    MessageHandlers<S>
+  >
+>;
 /**
  * Makes a replicated state machine from plain functions. TypeScript infers all type parameters, so
  * a caller writes none.

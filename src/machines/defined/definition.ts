@@ -236,13 +236,15 @@ export interface MachineInstance<S>
 
 /**
  * A state machine that was defined by plain functions. `C` are its commands, `Q` its queries,
- * `S` is its state, and `O` are the types of its messages.
+ * `S` is its state, `O` are the types of its messages, and `Parts` is what `partsOf` returns.
  *
  * @category Defined machines
  */
-export interface DefinedMachine<C, Q, S = unknown, O = unknown> {
+export interface DefinedMachine<C, Q, S = unknown, O = unknown, Parts = unknown> {
   /** Only for types: it has no value. */
   readonly '~messages'?: O;
+  /** Only for types. With `object`, machines that differ in their parts are still assignable. */
+  readonly '~parts'?: { readonly of: Parts } | object;
   /** The newest version that this code supports. */
   readonly version: number;
   /** Creates the state machine for one member. It needs no `codec`. */

@@ -103,6 +103,12 @@ export type { RangeCheck } from './large-map/range-types.ts';
 export type { IndexValue } from './large-map/sort-key.ts';
 export { MachineError, replyToError } from './machine-error.ts';
 export {
+  type MachineParts,
+  partsOf,
+  type ReusedFunction,
+  type ReusedMessage,
+} from './machine-parts.ts';
+export {
   type CapturedState,
   type CapturePurpose,
   type MachineContents,
