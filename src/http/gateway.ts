@@ -44,6 +44,7 @@ interface DefinedCall {
   readonly call: MachineCall;
   /** This member's code decides what kind a machine is, and never the request. */
   readonly handWritten?: ServedMachine['handWritten'];
+  readonly commandOf?: ServedMachine['commandOf'];
 }
 
 export class Gateway {
@@ -91,14 +92,15 @@ export class Gateway {
   /** Proposes under `name` in a session, or else at most once. It may also throw. */
   propose(
     principal: Principal,
-    command: unknown,
+    sent: unknown,
     wait: WaitOptions,
     name?: SequenceName,
   ): Promise<Proposed<unknown>> {
     const { node } = this;
-    const defined = this.#definedCall(principal, command);
+    const defined = this.#definedCall(principal, sent);
     if (defined?.handWritten !== undefined)
       return this.#proposeChecked(principal, defined, wait, name);
+    const command = defined?.commandOf?.(defined.call, principal.name) ?? sent;
     const checking = this.#checkCommand(principal, command, defined, wait);
     if (name === undefined) {
       const send = () => node.propose(command as never, wait);
@@ -248,7 +250,7 @@ export class Gateway {
     requireNamespace(principal, machine);
     const served = this.machines.get(machine);
     if (served !== undefined && !principal.sharesFolder) requireSchema(machine, served);
-    return { machine, call, handWritten: served?.handWritten };
+    return { machine, call, handWritten: served?.handWritten, commandOf: served?.commandOf };
   }
 }
 

@@ -17,7 +17,14 @@ export interface ServedMachine {
   readonly commands: readonly string[];
   readonly queries: readonly string[];
   /** Calls a command or a query as this member's own code would, with the check of its input. */
-  readonly call: (name: string, input: unknown, options: ReadOptions) => Promise<unknown>;
+  readonly call: (
+    name: string,
+    input: unknown,
+    options: ReadOptions,
+    by?: string,
+  ) => Promise<unknown>;
+  /** Returns the command for a client's call. It has the token's name if the log records that. */
+  readonly commandOf?: (call: MachineCall, by: string | undefined) => unknown;
   /** True if a schema checks the input of this call. */
   readonly hasSchema?: (name: string) => boolean;
   /** Undefined for a machine that is written by hand, and until the member has a node. */

@@ -13,7 +13,7 @@ export interface EventLoopParts {
   readonly state: RaftState;
   readonly options: { readonly clock: Clock; readonly checkInvariants: boolean };
   readonly queue: EventQueue;
-  readonly proposals: Pick<NextProposals, 'take'>;
+  readonly proposals: Pick<NextProposals<unknown>, 'take'>;
   readonly reads: Pick<Reads<never, never>, 'take'>;
   readonly runner: Pick<EffectRunner, 'flush' | 'run'>;
   readonly turns: Omit<Turns, 'failAll'>;

@@ -26,6 +26,7 @@ export type Instance = Omit<ReturnType<AnyDefinedMachine['create']>, 'apply'> &
       | 'loader'
       | 'outbox'
       | 'pendingTimers'
+      | 'position'
       | 'runner'
       | 'state'
       | 'tryMigration'

@@ -2,6 +2,7 @@
 // member has an observer, the guard lets everything pass.
 import type { Quota } from '../../contracts/index.ts';
 import type { MachineGuard } from '../../machines/abilities/index.ts';
+import { checksumOfCall } from './change-entries.ts';
 import { beginsCustomCall, headBytesOfCall, isCustomCall } from './commands.ts';
 
 type Answers = 'reasons' | 'refusalOf';
@@ -19,9 +20,11 @@ export interface GuardDeps extends Pick<MachineGuard, 'progressMs' | 'snapshotOb
   maxUnapplied(name: string | undefined): number;
 }
 
-export function guardOf(machine: GuardDeps): MachineGuard {
+export function guardOf(machine: GuardDeps, evaluator: MachineGuard['evaluator']): MachineGuard {
   const nameIn = (command: unknown) => (isCustomCall(command) ? command.machine : undefined);
   return {
+    evaluator,
+    checksumOfCall,
     get progressMs() {
       return machine.progressMs;
     },

@@ -40,6 +40,8 @@ import type { AnyDefinedMachine } from '../../machines/defined/index.ts';
 import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';
 import type { CodePrints } from '../rules/index.ts';
 import { applyBatch } from './apply-batch.ts';
+import { CallEvaluator } from './call-evaluator.ts';
+import { isFromLeader } from './change-entries.ts';
 import { guardOf } from './cluster-guard.ts';
 import type { CapturedPart, ClusterPart, MachinePart } from './cluster-part.ts';
 import { readSnapshot, writeSnapshot } from './cluster-snapshot.ts';
@@ -47,8 +49,10 @@ import {
   areVersions,
   type ClusterCommand,
   type ClusterQuery,
+  isStageCommand,
   isSupervision,
   type MachineVersions,
+  type StageCommand,
   type SupervisionCommand,
 } from './commands.ts';
 import { DefinedPart, type DefinedPartDeps } from './defined-part.ts';
@@ -59,6 +63,7 @@ import { MachineQuota, type MemoryGauge } from './machine-quota.ts';
 import { processGauge } from './process-gauge.ts';
 import { requireMachines } from './require-machine.ts';
 import type { SupervisedMachine } from './supervised-machine.ts';
+import { VersionStage, VersionStages } from './version-stages.ts';
 
 /** What the state machine asks of the guards. `../rerun/rerun-guards.ts` describes each member. */
 export interface EntryGuards extends Pick<MachineGuard, 'recalled'> {
@@ -71,6 +76,8 @@ export interface EntryGuards extends Pick<MachineGuard, 'recalled'> {
 export interface ClusterObserver extends MachineObserver<SupervisedMachine> {
   /** Machines have come into force, were raised, or were restored from a snapshot. */
   changed(how: 'raised' | 'restored', index: number): void;
+  /** A transactional version has replaced the state of a machine. */
+  started(machine: string, index: number): void;
   apply(command: SupervisionCommand, context: ApplyContext): void;
   readonly guards: EntryGuards | undefined;
   readonly states: Pick<MachineGuard, 'removalObstacle'>;
@@ -104,6 +111,8 @@ export class ClusterMachine
   readonly returnsCopies: boolean;
   /** The defined machines by name, and then the others by name. Snapshots have this order. */
   readonly machines: readonly MachinePart[];
+  readonly defined: readonly DefinedPart[];
+  readonly stages: VersionStages = new VersionStages();
   /** The versions that this code supports. */
   readonly supported: MachineVersions;
   readonly code: readonly (readonly [name: string, prints: CodePrints])[];
@@ -125,7 +134,6 @@ export class ClusterMachine
   inForce: readonly SupervisedMachine[] = [];
   readonly #clock: Clock;
   readonly #keys: KeysPart;
-  readonly #defined: readonly DefinedPart[];
   readonly #quota: MachineQuota;
   /** The keys, and the machines in force. Every member calls them in this order. */
   #parts: readonly ClusterPart[];
@@ -148,6 +156,7 @@ export class ClusterMachine
       self: options.self ?? '',
       clock,
       checksEachCommand,
+      stages: this.stages,
       birth: () => keys.birth,
       progressed: this.#progressed,
       changed: this.changes.report,
@@ -157,14 +166,17 @@ export class ClusterMachine
     const defined = byName(
       [...definitions].map(([name, each]) => new DefinedPart(name, each, shared)),
     );
-    this.#defined = defined;
+    this.defined = defined;
     this.machines = [...defined, ...byName(others)];
     this.version = keys.version;
     this.supported = this.machines.map(({ supported }) => supported);
     this.code = defined.flatMap(({ code, name }) => (code ? [[name, code] as const] : []));
     this.returnsCopies = defined.every(({ returnsCopies }) => returnsCopies);
     this.innerMachines = this.#all.flatMap(({ inner }) => inner ?? []);
-    this.machineGuard = this.machines.length === 0 ? undefined : guardOf(this);
+    const turns = { ...shared, active: () => this.inForce, paused: () => this.stages.paused };
+    const evaluates = defined.some(({ code }) => code?.transactional);
+    const evaluator = evaluates ? new CallEvaluator(turns) : undefined;
+    this.machineGuard = this.machines.length === 0 ? undefined : guardOf(this, evaluator);
     this.shortCommands = { ...keys.shortCommands, machine: this };
     if (this.machines.some(({ batching }) => batching)) this.applyBatch = this.#applyBatch;
   }
@@ -172,6 +184,10 @@ export class ClusterMachine
   /** The versions in force at the last entry that was applied on this member. */
   get versions(): MachineVersions {
     return this.machines.flatMap(({ inForce }) => (inForce === undefined ? [] : [inForce]));
+  }
+
+  get birth(): string | undefined {
+    return this.#keys.inner.birth;
   }
 
   /** The length of a snapshot, roughly. */
@@ -189,13 +205,19 @@ export class ClusterMachine
   }
 
   definedPart(name: string): DefinedPart | undefined {
-    return this.#defined.find((part) => part.name === name);
+    return this.defined.find((part) => part.name === name);
   }
 
   apply(command: ClusterCommand, context: ApplyContext): unknown {
     this.#keysVersion = context.machineVersion;
     this.wallOffsetMs = (context.wallMs ?? context.timeMs) - context.timeMs;
     if (command?.type === 'machine') return this.#partOf(command).apply(command, context);
+    if (command?.type === 'changes' && isFromLeader(command) && this.find(command.machine)) {
+      return this.definedPart(command.machine)?.commit(command.set, context);
+    }
+    if (isStageCommand(command) && context.machineVersion >= KV_SINCE.transactions) {
+      return this.#stage(command, context);
+    }
     if (command?.type === 'hold-timers' && context.machineVersion >= KV_SINCE.standIns) {
       return this.find(command.machine)?.note({
         type: 'timers-held',
@@ -255,7 +277,7 @@ export class ClusterMachine
   /** A full part does not stop the others, and none stops the repair of the cluster. */
   isAllowedOverQuota(command: ClusterCommand): boolean {
     if (command.type === 'raise-machines' || command.type === 'hold-timers') return true;
-    if (isSupervision(command) || isBookkeeping(command)) return true;
+    if (isSupervision(command) || isStageCommand(command) || isBookkeeping(command)) return true;
     const part = this.#partOf(command);
     return !part.quotas().some(isReached) || part.isAllowedOverQuota(command);
   }
@@ -289,7 +311,7 @@ export class ClusterMachine
       const obstacle = part.snapshotObstacle();
       if (obstacle !== undefined) return obstacle;
     }
-    return this.observer?.guards?.snapshotHold;
+    return this.stages.snapshotObstacle ?? this.observer?.guards?.snapshotHold;
   }
 
   snapshot(): Eventually<SnapshotSource> {
@@ -311,6 +333,7 @@ export class ClusterMachine
 
   memberStarted(member?: StartedMemberInfo): void {
     for (const part of this.#all) part.started(member);
+    this.stages.clear();
     this.#listParts();
   }
 
@@ -345,7 +368,7 @@ export class ClusterMachine
     const inForce = this.machines.filter((part) => part.inForce !== undefined);
     this.#parts = [this.#keys, ...inForce];
     this.#byName = new Map(inForce.map((part) => [part.name, part]));
-    this.inForce = this.#defined.flatMap(({ supervised }) => supervised ?? []);
+    this.inForce = this.defined.flatMap(({ supervised }) => supervised ?? []);
   }
 
   /** Throws ERR_VERSION_UNSUPPORTED, which stops the member, if this code lacks a version. */
@@ -358,6 +381,30 @@ export class ClusterMachine
     this.#listParts();
     this.observer?.changed('raised', context.index);
     return this.versions;
+  }
+
+  /** Returns true if a pause has ended. Throws like `#raise`. */
+  #stage(command: StageCommand, context: ApplyContext): boolean {
+    const { machine: name } = command;
+    const part = this.definedPart(name);
+    const stage = this.stages.of(name);
+    this.observer?.wake();
+    if (command.type === 'version-chunk') stage?.add(command, () => this.observer?.wake());
+    else if (command.type === 'pause-machine') {
+      const [, active = 0] = this.#byName.get(name)?.inForce ?? [];
+      if (stage !== undefined || command.from !== active || command.version <= active) return false;
+      const deps = { clock: this.#clock, progressed: this.#progressed };
+      this.stages.begin(new VersionStage(command, context, part?.createCopy(), deps));
+    } else if (stage?.entry.index === command.pause) {
+      this.stages.end(name);
+      if (!command.isActivated || stage.loading === undefined) return true;
+      requireMachines(this.supported, [[name, stage.pause.version]]);
+      part?.startVersion(stage, context.index);
+      this.#listParts();
+      this.observer?.started(name, context.index);
+      return true;
+    }
+    return false;
   }
 
   readonly #progressed = (): void => {
@@ -397,6 +444,7 @@ export class ClusterMachine
   ): Promise<void> {
     if (!isIncremental) await this.observer?.guards?.restoring();
     this.#keysVersion = meta.machineVersion;
+    this.stages.clear();
     this.changes.reportAll();
     await readSnapshot(this.#progressing(all), {
       versions: (versions) => {

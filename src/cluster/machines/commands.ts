@@ -2,7 +2,7 @@
 // like those, so a plain `KvMachine` refuses them as unknown, and changes nothing.
 import type { Proposer } from '../../contracts/index.ts';
 import type { KvCommand, KvQuery } from '../../kv/index.ts';
-import { isCall, type MachineCall } from '../../machines/defined/index.ts';
+import { isCall, type LoggedChanges, type MachineCall } from '../../machines/defined/index.ts';
 import type { MachineReport, MachineVersion, Provenance } from '../rules/index.ts';
 
 /** The versions of custom machines, by name. A list, because a name may be `__proto__`. */
@@ -13,7 +13,52 @@ export interface CustomCall {
   readonly type: 'machine';
   readonly machine: string;
   readonly call: MachineCall;
+  /** Only `signCall` in `change-entries.ts` adds these two. */
+  readonly by?: string;
+  readonly of?: Uint8Array;
 }
+
+/** What the leader logs in place of a call of a transactional machine. */
+export interface ChangesEntry {
+  readonly type: 'changes';
+  readonly machine: string;
+  readonly set: LoggedChanges;
+  /** The checksum of the call. */
+  readonly of: Uint8Array;
+}
+
+/** Begins the start of a transactional version. `version-stages.ts` has the rules. */
+export interface PauseMachine {
+  readonly type: 'pause-machine';
+  readonly machine: string;
+  /** The active version, or 0. */
+  readonly from: number;
+  readonly version: number;
+  /** The member that creates the state, and for how long it may be silent. */
+  readonly source: string;
+  readonly waitMs: number;
+}
+
+export interface VersionChunk {
+  readonly type: 'version-chunk';
+  readonly machine: string;
+  /** The entry that has paused the machine. */
+  readonly pause: number;
+  readonly part: number;
+  readonly bytes: Uint8Array;
+  readonly isLast: boolean;
+}
+
+/** Its result is true if it has ended the pause. */
+export interface ResumeMachine {
+  readonly type: 'resume-machine';
+  readonly machine: string;
+  readonly pause: number;
+  /** False: the earlier version goes on. */
+  readonly isActivated: boolean;
+}
+
+export type StageCommand = PauseMachine | VersionChunk | ResumeMachine;
 
 /** Brings custom machines into force, or raises their versions. It never lowers one. */
 export interface RaiseMachines {
@@ -82,6 +127,8 @@ export type ClusterCommand =
   | KvCommand
   | CustomCall
   | HoldTimers
+  | ChangesEntry
+  | StageCommand
   | RaiseMachines
   | SupervisionCommand;
 export type ClusterQuery = KvQuery | CustomCall | VersionsQuery;
@@ -108,6 +155,11 @@ export function isSupervision(command: ClusterCommand): command is SupervisionCo
   return type !== undefined && SUPERVISION.has(type);
 }
 
+export function isStageCommand(command: ClusterCommand): command is StageCommand {
+  const type = command?.type;
+  return type === 'pause-machine' || type === 'version-chunk' || type === 'resume-machine';
+}
+
 export function isCustomCall(command: unknown): command is CustomCall {
   const { call, machine, type } = (command ?? {}) as Partial<CustomCall>;
   return type === 'machine' && typeof machine === 'string' && isCall(call);
@@ -115,11 +167,17 @@ export function isCustomCall(command: unknown): command is CustomCall {
 
 /** How the default codec begins a map of three fields, of which the first is `type: 'machine'`. */
 const CUSTOM_CALL_START = Buffer.from('\xde\x00\x03\xa4type\xa7machine', 'latin1');
+/** The same with the fields `by` and `of` at its end. */
+export const SIGNED_CALL_START: Buffer = Buffer.from('\xde\x00\x05\xa4type\xa7machine', 'latin1');
 
 /** Tells the calls of this library from the commands of keys, without decoding them. */
 export function beginsCustomCall(bytes: Uint8Array, at: number): boolean {
-  for (let place = CUSTOM_CALL_START.length - 1; place >= 0; place--) {
-    if (bytes[at + place] !== CUSTOM_CALL_START[place]) return false;
+  return begins(bytes, at, CUSTOM_CALL_START) || begins(bytes, at, SIGNED_CALL_START);
+}
+
+export function begins(bytes: Uint8Array, at: number, start: Uint8Array): boolean {
+  for (let place = start.length - 1; place >= 0; place--) {
+    if (bytes[at + place] !== start[place]) return false;
   }
   return true;
 }

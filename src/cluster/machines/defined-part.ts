@@ -1,24 +1,35 @@
 // A defined machine, as a part of `ClusterMachine`. It creates a `SupervisedMachine` when it comes
-// into force, and another one for each snapshot that replaces the state.
+// into force, and another one for each snapshot or transactional version that replaces the state.
 import type { ApplyContext, OwnCommandContext, Quota } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { andThen, type Eventually } from '../../host/index.ts';
 import { KV_SINCE } from '../../kv/internal.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import { SnapshotDeferred } from '../../machines/abilities/index.ts';
 import {
   type AnyDefinedMachine,
+  DEFINITION,
   deletedTooEarly,
   isBuiltIn,
   isQuery,
+  kindOfCall,
+  type LoggedChanges,
   type MachineCall,
+  type MachineReply,
   nameOfCall,
+  otherMode,
+  STALE,
+  type TransactionalMachine,
+  titleOfChanges,
 } from '../../machines/defined/index.ts';
 import type { MachineStats } from '../../monitor/internal.ts';
 import {
   type CodePrints,
   FIRST_PROVENANCE,
   isDeletedIn,
+  isTransactionalIn,
   type MachineVersion,
+  printsFor,
 } from '../rules/index.ts';
 import { CallCounts } from './call-counts.ts';
 import type { Instance } from './capture-state.ts';
@@ -34,11 +45,13 @@ import { beginState } from './index-builds.ts';
 import { MachineContext } from './machine-context.ts';
 import { sizeOf } from './machine-quota.ts';
 import { SupervisedMachine, type SupervisedMachineDeps } from './supervised-machine.ts';
+import type { VersionStage, VersionStages } from './version-stages.ts';
 
 export interface DefinedPartDeps
-  extends Omit<SupervisedMachineDeps, 'code' | 'counts' | 'rerunsCommands'> {
+  extends Omit<SupervisedMachineDeps, 'code' | 'counts' | 'isTransactional' | 'rerunsCommands'> {
   /** The id of this member. */
   readonly self: string;
+  readonly stages: VersionStages;
   readonly quotasOf: (supervised: SupervisedMachine) => readonly Quota[];
 }
 
@@ -52,6 +65,8 @@ export class DefinedPart implements MachinePart {
   readonly isComparable = true;
   /** Undefined until it is in force. */
   supervised: SupervisedMachine | undefined;
+  /** The log time of the last tick. */
+  #tickedMs = 0;
   readonly #definition: AnyDefinedMachine;
   readonly #deps: DefinedPartDeps & Pick<SupervisedMachineDeps, 'code' | 'counts'>;
 
@@ -64,10 +79,32 @@ export class DefinedPart implements MachinePart {
     this.returnsCopies = sample.returnsCopies === true;
     this.#definition = definition;
     this.#deps = { ...deps, code: this.code, counts: new CallCounts(deps.clock) };
+    if (Reflect.get(definition, DEFINITION)?.transactional !== true) return;
+    if (!('beginTurn' in sample)) {
+      throw invalidArgument(`machines.${name} is transactional, so create must not be wrapped`);
+    }
+    sample.beginAt?.(definition.version);
   }
 
+  /** False if even the oldest definition in this code is transactional. */
   get rerunsCommands(): boolean {
-    return true;
+    return this.#rerunsCommandsAt(1);
+  }
+
+  /** True while this code has a transactional version that is not active yet. */
+  get waitsForTransactional(): boolean {
+    const { version } = this.#definition;
+    return this.isTransactionalAt(version) && (this.supervised?.version ?? 0) < version;
+  }
+
+  /** True if a tick has passed the deadline of a transactional machine. */
+  get hasDueTimers(): boolean {
+    if (this.supervised?.isTransactional !== true) return false;
+    return (this.nextDeadlineMs() ?? Number.POSITIVE_INFINITY) <= this.#tickedMs;
+  }
+
+  isTransactionalAt(version: number): boolean {
+    return this.code !== undefined && isTransactionalIn(this.code, version);
   }
 
   get inForce(): MachineVersion | undefined {
@@ -81,7 +118,38 @@ export class DefinedPart implements MachinePart {
   apply({ call }: CustomCall, context: ApplyContext): unknown {
     const running = this.#running;
     if (isQuery(call) && context.machineVersion >= KV_SINCE.standIns) return running.answer(call);
-    return running.apply(call, new MachineContext(context, running));
+    // The leader holds the calls of a paused machine, and logs changes for a transactional one.
+    if (this.#isPaused) return STALE;
+    const isRefused = running.isTransactional && kindOfCall(call) !== 'patch';
+    return running.apply(
+      call,
+      new MachineContext(context, running),
+      isRefused ? refuse : undefined,
+    );
+  }
+
+  /** Applies a change set. */
+  commit(set: LoggedChanges, context: ApplyContext): unknown {
+    const running = this.supervised;
+    if (running?.isTransactional !== true || this.#isPaused) return STALE;
+    const step = (entry: ApplyContext) =>
+      (running.machine as TransactionalMachine).commit(set, entry);
+    return running.apply(titleOfChanges(set), new MachineContext(context, running), step);
+  }
+
+  /** Throws ERR_VERSION_UNSUPPORTED, which stops the member, if this code has the other mode. */
+  startVersion({ loading, machine, pause: { version } }: VersionStage, index: number): void {
+    if (this.#rerunsCommandsAt(version))
+      throw otherMode(`the machine '${this.name}'`, version, true);
+    const running = this.#create(index, version, machine);
+    this.supervised = running;
+    this.#deps.changed(this.name);
+    running.activate(version);
+    void running.betweenSteps(async () => {
+      const failure = await loading;
+      if (failure === undefined) running.restored();
+      else running.suspend(failure.cause, index);
+    });
   }
 
   query({ call }: CustomCall): unknown {
@@ -90,16 +158,21 @@ export class DefinedPart implements MachinePart {
 
   nextDeadlineMs(): number | undefined {
     const { condition, machine, may } = this.#running;
-    return may.fireTimers && !condition.refusesTicks ? machine.nextDeadlineMs?.() : undefined;
+    const mayTick = may.fireTimers && !condition.refusesTicks && !this.#isPaused;
+    return mayTick ? machine.nextDeadlineMs?.() : undefined;
   }
 
   tick(context: ApplyContext): void {
-    this.#running.tick(new MachineContext(context, this.#running));
+    const running = this.#running;
+    this.#tickedMs = context.timeMs;
+    if (this.hasDueTimers) this.#deps.observer()?.wake();
+    if (!running.isTransactional && !this.#isPaused)
+      running.tick(new MachineContext(context, running));
   }
 
   ownCommand({ members }: OwnCommandContext): CustomCall | undefined {
-    const { isBusy, machine, may, version } = this.#running;
-    if (isBusy || !may.answer) return undefined;
+    const { isBusy, isTransactional, machine, may, version } = this.#running;
+    if (isBusy || isTransactional || !may.answer) return undefined;
     const call = machine.ownCommand?.({ machineVersion: version, members }) as MachineCall;
     return call === undefined ? undefined : { type: 'machine', machine: this.name, call };
   }
@@ -164,10 +237,11 @@ export class DefinedPart implements MachinePart {
 
   beginRestore(restored: MachineVersion | undefined, isIncremental: boolean): void {
     const [, version = 0] = restored ?? [];
-    const canAdd = isIncremental && this.supervised?.machine.capture !== undefined;
+    const isSameMode = this.supervised?.isTransactional === !this.#rerunsCommandsAt(version);
+    const canAdd = isIncremental && isSameMode && this.supervised?.machine.capture !== undefined;
     // The old state is dropped first, so that it need not fit beside the new one.
     if (version === 0) this.supervised = undefined;
-    else if (!canAdd) this.supervised = this.#create(0);
+    else if (!canAdd) this.supervised = this.#create(0, version);
     this.supervised?.activate(version);
   }
 
@@ -176,21 +250,31 @@ export class DefinedPart implements MachinePart {
     const { machine, version: machineVersion } = running;
     const hasSlices = machine.capture !== undefined;
     // An incremental snapshot may begin in a version that its later parts have left behind.
-    if (meta.hasMore !== true && this.#isDeleted(machineVersion)) {
-      if (running.status === 'suspended') return undefined;
-      return running.suspend(deletedTooEarly('the snapshot', machineVersion), meta.index);
-    }
+    const isDeleted = meta.hasMore !== true && this.#isDeleted(machineVersion);
+    const suspend = () => {
+      if (running.status === 'suspended') return;
+      running.suspend(deletedTooEarly('the snapshot', machineVersion), meta.index);
+    };
+    if (isDeleted && !running.isTransactional) return suspend();
     // Each part of a snapshot has the whole state of a machine without slices.
     if (!hasSlices && meta.hasMore === true) return undefined;
     const method = isIncremental && hasSlices ? 'restoreChanges' : 'restore';
     const restoring = machine[method]?.(chunks, { ...meta, machineVersion });
-    return andThen(restoring, () => running.restored());
+    if (!isDeleted) return andThen(restoring, () => running.restored());
+    // The changes of a deleted version can still be applied, but its commands cannot.
+    return Promise.resolve(restoring).then(
+      () => running.restored(),
+      (error) => (error?.code === 'ERR_VERSION_UNSUPPORTED' ? suspend() : Promise.reject(error)),
+    );
   }
 
   raise([, version]: MachineVersion, context: ApplyContext): void {
     if (version <= (this.supervised?.version ?? 0)) return;
+    if (this.isTransactionalAt(version))
+      throw otherMode(`the machine '${this.name}'`, version, false);
     const isNew = this.supervised === undefined;
-    this.supervised ??= this.#create(context.index);
+    this.#deps.stages.end(this.name);
+    this.supervised ??= this.#create(context.index, version);
     const running = this.supervised;
     running.activate(version);
     running.note({ type: 'timers-held', isHeld: false });
@@ -246,15 +330,29 @@ export class DefinedPart implements MachinePart {
     return this.code !== undefined && isDeletedIn(this.code, version);
   }
 
+  get #isPaused(): boolean {
+    return this.#deps.stages.of(this.name) !== undefined;
+  }
+
+  /** A deleted version counts with the mode of the oldest definition, since it runs no command. */
+  #rerunsCommandsAt(version: number): boolean {
+    return this.code === undefined || printsFor(this.code, version).transactional !== true;
+  }
+
   /** `from` is the entry that brings it into force, or 0 if it will be restored. */
-  #create(from: number): SupervisedMachine {
-    const machine = this.createCopy();
+  #create(from: number, version: number, machine: Instance = this.createCopy()): SupervisedMachine {
+    const rerunsCommands = this.#rerunsCommandsAt(version);
     machine.memberStarted?.();
     return new SupervisedMachine(this.name, machine, from, {
       ...this.#deps,
-      rerunsCommands: this.rerunsCommands,
+      rerunsCommands,
+      isTransactional: !rerunsCommands,
     });
   }
+}
+
+function refuse(): MachineReply {
+  return STALE;
 }
 
 function stateOf(supervised: SupervisedMachine | undefined): MachineStats['state'] {

@@ -48,8 +48,13 @@ export class IndexBuilds implements IndexScope {
 
   /** `keysVersion` is the version of the keys at the entry of this step. */
   run<C, R>(keysVersion: number, step: (context: C) => R, context: C): R {
+    return withIndexScope(this.at(keysVersion), step, context);
+  }
+
+  /** Follows the rules of this version of the keys from now on. */
+  at(keysVersion: number): this {
     this.#keysVersion = keysVersion;
-    return withIndexScope(this, step, context);
+    return this;
   }
 
   supports(rule: StepRule): boolean {

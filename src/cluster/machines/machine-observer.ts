@@ -17,6 +17,8 @@ export interface MachineObserver<M> {
   suspended(supervised: M, error: CoxswainError): void;
   /** The error for the calls of a suspended machine, if no other member can repair it. */
   failureOf(supervised: M): CoxswainError | undefined;
+  /** A timer of a transactional machine is due, or the start of a version has made progress. */
+  wake(): void;
   /** Its state was encoded, and `measured` is new. */
   measured(supervised: M): void;
   /** The end of a message that says which members lack a version; or the empty string. */

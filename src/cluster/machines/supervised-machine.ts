@@ -11,6 +11,7 @@ import { messageOf } from '../../lib/error-helpers.ts';
 import {
   type CapturePurpose,
   type FiredKind,
+  type IndexScope,
   isBuiltIn,
   kindOfCall,
   kindOfReply,
@@ -64,6 +65,7 @@ export interface SupervisedMachineDeps {
   readonly counts: CallCounts;
   readonly code: CodePrints | undefined;
   readonly rerunsCommands: boolean;
+  readonly isTransactional?: boolean;
   /** True: a small state is encoded after every command, to find what cannot be saved. */
   readonly checksEachCommand: boolean;
 }
@@ -95,6 +97,7 @@ export class SupervisedMachine {
   readonly name: string;
   readonly machine: Instance;
   readonly counts: CallCounts;
+  readonly isTransactional: boolean;
   /** Exists if every member runs its commands (`../rerun/rerun-guards.ts`). */
   readonly record: StepRecord | undefined;
   /** How often it has kept a result from its caller. */
@@ -124,6 +127,7 @@ export class SupervisedMachine {
     this.name = name;
     this.machine = machine;
     this.counts = deps.counts;
+    this.isTransactional = deps.isTransactional === true;
     const proven = (isProven: boolean, differedIn: number) =>
       this.note({ type: 'provenance', isProven, differedIn });
     this.record = deps.rerunsCommands ? new StepRecord(deps.code, from, proven) : undefined;
@@ -178,10 +182,20 @@ export class SupervisedMachine {
     this.note({ type: 'version', version, isStandIn: this.record?.isStandInFor(version) === true });
   }
 
-  apply(call: MachineCall, context: MachineContext): MachineReply | Promise<MachineReply> {
+  /** The rules and the warnings for steps that the leader runs ahead of their entries. */
+  scopeAt(keysVersion: number): IndexScope {
+    return this.#builds.at(keysVersion);
+  }
+
+  /** With `step`, that is taken in place of the call, which only names it. */
+  apply(
+    call: MachineCall,
+    context: MachineContext,
+    step?: Step,
+  ): MachineReply | Promise<MachineReply> {
     this.#deps.changed(this.name);
     if (this.#condition.timerTerm !== undefined) this.note({ type: 'called', term: context.term });
-    return this.#mutex.run(() => this.#apply(call, context));
+    return this.#mutex.run(() => this.#apply(call, context, step));
   }
 
   /** Takes a step without a result, such as a migration. */
@@ -330,12 +344,17 @@ export class SupervisedMachine {
     return this.#mutex.run(task) as Promise<void>;
   }
 
-  #apply(call: MachineCall, context: MachineContext): MachineReply | Promise<MachineReply> {
+  #apply(
+    call: MachineCall,
+    context: MachineContext,
+    given: Step | undefined,
+  ): MachineReply | Promise<MachineReply> {
     const name = nameOfCall(call);
     this.#deps.observer()?.called(this, 'command', name, context.index);
     const kind = kindOfCall(call);
     const runsCode = kind === 'command' || !RUN_NO_CODE.includes(kind);
-    const taken = this.#take((entry) => this.machine.apply(call, entry, true), context, runsCode);
+    const step = given ?? ((entry) => this.machine.apply(call, entry, true));
+    const taken = this.#take(step, context, runsCode);
     if (!(taken instanceof Promise)) return this.#answer(name, kind, taken, context);
     return taken.then((reply) => this.#answer(name, kind, reply, context));
   }
@@ -374,7 +393,7 @@ export class SupervisedMachine {
   }
 
   #checkIfSmall(): void {
-    if (!this.#deps.checksEachCommand) return;
+    if (!this.#deps.checksEachCommand || this.isTransactional) return;
     if ((this.measured?.items ?? 0) <= MAX_ITEMS_CHECKED_EACH) void this.capture('digest');
   }
 

@@ -7,6 +7,7 @@ import type { FolderLabel } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { Lineage } from '../../http/internal.ts';
 import { KvMachine } from '../../kv/index.ts';
+import { KV_SINCE } from '../../kv/internal.ts';
 import type { MachineStats } from '../../monitor/internal.ts';
 import { defaultLimits, RaftNode } from '../../node/index.ts';
 import type { SyncEngine } from '../../sync/index.ts';
@@ -147,6 +148,13 @@ export class ClusterMember {
   /** Why `ready` waits although the member has been prepared. */
   get stateObstacle(): string | undefined {
     return this.#split?.reason ?? this.supervisor?.states.obstacle;
+  }
+
+  /** True once all members can read a signed call, if the machine is or will be transactional. */
+  recordsCallers(machine: string): boolean {
+    const { code, supervised } = this.machine.definedPart(machine) ?? {};
+    const isKnown = supervised !== undefined && this.keys.versionInForce >= KV_SINCE.transactions;
+    return isKnown && code?.transactional === true;
   }
 
   /** Describes the custom machines, by name. */

@@ -210,7 +210,7 @@ export class MemberBackend implements Backend {
     const machines = serveMachines(
       this.#settings.machines,
       this.member.handWritten,
-      this.#callers,
+      { ...this.#callers, recordsCallers: (name) => this.member.recordsCallers(name) },
       (name) => ({
         data: this.data.get(name),
         dispute: () => this.member.supervisor?.guards?.disputeOf(name),

@@ -10,14 +10,21 @@ import {
 import { type CallerParts, handWrittenCalls } from '../hand-written/calls.ts';
 import { PROPOSE, READ } from '../hand-written/envelopes.ts';
 import type { HandWrittenPart } from '../hand-written/hand-written-part.ts';
+import { signCall } from '../machines/change-entries.ts';
+import type { ClusterProposer, CustomCall } from '../machines/commands.ts';
 import { CustomProposer } from '../machines/custom-proposer.ts';
 
 type ServedCall = (input: unknown, options: ReadOptions) => Promise<unknown>;
 
+export interface ServingParts extends CallerParts {
+  /** True if the leader may have to record who has called this machine. */
+  readonly recordsCallers: (machine: string) => boolean;
+}
+
 export function serveMachines(
   defined: ReadonlyMap<string, AnyDefinedMachine>,
   handWritten: readonly HandWrittenPart[],
-  parts: CallerParts,
+  parts: ServingParts,
   operatorOf: (name: string) => Pick<ServedMachine, 'data' | 'dispute'>,
 ): ServedMachines {
   const served = (name: string, machine: AnyDefinedMachine): ServedMachine => ({
@@ -34,15 +41,30 @@ export function serveMachines(
 function serveDefined(
   name: string,
   machine: AnyDefinedMachine,
-  { clock, proposer }: CallerParts,
+  { clock, proposer, recordsCallers }: ServingParts,
 ): ServedMachine {
-  const calls = machine.on(new CustomProposer(name, proposer, clock)) as Record<string, ServedCall>;
+  const signed = (command: CustomCall, by: string | undefined) =>
+    by !== undefined && recordsCallers(name) ? signCall(command, by) : command;
+  const byToken = new Map<string | undefined, Record<string, ServedCall>>();
+  const callsOf = (by: string | undefined) => {
+    const signing: ClusterProposer = {
+      propose: (command, options) => proposer.propose(signed(command as CustomCall, by), options),
+      read: (query, options) => proposer.read(query, options),
+    };
+    const known = byToken.get(by) ?? machine.on(new CustomProposer(name, signing, clock));
+    return byToken.set(by, known as Record<string, ServedCall>).get(by) as Record<
+      string,
+      ServedCall
+    >;
+  };
+  const calls = callsOf(undefined);
   const { commands } = valueOfReply(machine.create().query(DESCRIBE)) as MachineDescription;
   const names = Object.keys(calls);
   return {
     commands: names.filter((each) => commands.includes(each)),
     queries: names.filter((each) => !commands.includes(each)),
-    call: (call, input, options) => (calls[call] as ServedCall)(input, options),
+    call: (call, input, options, by) => (callsOf(by)[call] as ServedCall)(input, options),
+    commandOf: (call, by) => signed({ type: 'machine', machine: name, call }, by),
     hasSchema: (call) => Reflect.get(calls[call] as ServedCall, 'hasSchema') === true,
   };
 }

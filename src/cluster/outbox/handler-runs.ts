@@ -11,6 +11,7 @@ import {
   errorIn,
   type HandedMessage,
   isFinal,
+  MachineError,
   replyToError,
   unwrap,
   wrap,
@@ -40,6 +41,7 @@ interface RunningAttempt {
 
 /** An error that does not fit into a command keeps this many characters. */
 const SHORT_TEXT = 200;
+const BATCH_GROWTH = 1.05;
 
 export class HandlerRuns {
   readonly #parts: HandlerRunsParts;
@@ -48,6 +50,8 @@ export class HandlerRuns {
   readonly #ends = new Map<string, AttemptEnd>();
   /** A worker learns the limit of the members only from their refusals. */
   #batchBytes = Number.POSITIVE_INFINITY;
+  /** The changes of so many `done` functions are likely to fit into one entry. */
+  #batchCount = Number.POSITIVE_INFINITY;
 
   constructor(parts: HandlerRunsParts) {
     this.#parts = parts;
@@ -136,7 +140,7 @@ export class HandlerRuns {
     let left = Math.min(this.#parts.maxBytes(), this.#batchBytes);
     for (const end of this.#ends.values()) {
       left -= bytesOf(end);
-      if (left < 0 && batch.length > 0) break;
+      if ((left < 0 || batch.length >= this.#batchCount) && batch.length > 0) break;
       batch.push(end);
     }
     return batch;
@@ -144,11 +148,17 @@ export class HandlerRuns {
 
   logged(batch: readonly AttemptEnd[]): void {
     for (const [, , , , id = ''] of batch) this.#ends.delete(id);
+    if (batch.length >= this.#batchCount) this.#batchCount *= BATCH_GROWTH;
   }
 
   /** The members have refused this batch as too large, so the next one is smaller. */
   shrink(batch: readonly AttemptEnd[], refusal: Error): void {
     const [end] = batch;
+    if (refusal instanceof MachineError) {
+      // A transactional machine had no room for the changes, which differ from batch to batch.
+      this.#batchCount = batch.length / 2;
+      return;
+    }
     if (batch.length > 1) this.#batchBytes = bytesOf(batch) / 2;
     if (end === undefined || batch.length > 1) return;
     const [number, attempt, how, value, id = ''] = end;

@@ -12,6 +12,7 @@ export interface CodePrints {
   /** The fields of the first state, if they are few. */
   readonly fields?: readonly string[];
   readonly migration?: string;
+  readonly transactional?: true;
   readonly previous?: CodePrints | number | 'self';
 }
 
@@ -45,6 +46,11 @@ export function isStandInFor(code: CodePrints, version: number): boolean {
 export function isDeletedIn(code: CodePrints, version: number): boolean {
   const { previous } = printsFor(code, version);
   return typeof previous === 'number' && version <= previous;
+}
+
+/** False for a deleted version, whose mode only the log knows. */
+export function isTransactionalIn(code: CodePrints, version: number): boolean {
+  return printsFor(code, version).transactional === true && !isDeletedIn(code, version);
 }
 
 /** Stands for the commands and timers that run this version. */
@@ -92,6 +98,8 @@ export function findCodeChanges(first: CodePrints, second: CodePrints): CodeChan
   const common = Math.min(first.version, second.version);
   const [one, other] = [printsFor(first, common), printsFor(second, common)];
   if (isDeletedIn(one, common) || isDeletedIn(other, common)) return { edited: [], phrases: [] };
+  // A transactional version may be edited at any time.
+  if (one.transactional || other.transactional) return { edited: [], phrases: [] };
   const ones = printsOf(one);
   const others = printsOf(other);
   const isSameVersion = one.version === other.version;

@@ -14,7 +14,8 @@
 // 2. If the sides split as their codes do, the one that has given results holds. If two have, the
 //    machine is disputed, and the operator chooses.
 // 3. A majority of the voters holds. Copies of one state count once.
-// 4. Once all voters have reported, the side with the best merits holds: usually the leader's.
+// 4. Once all voters have reported, the side with the best merits holds: usually the leader's. In a
+//    transactional machine only the leader runs the user's code, so its state is the least trusted.
 //
 // The losers are outvoted: they give no results until they have received the state that holds. Only
 // when no state is in a majority at all can nobody tell who is right, so all go on answering.
@@ -181,9 +182,12 @@ function decideByVotes(ballot: Ballot): Ruling {
   // The results that were given first came from the state that all had in common.
   const earliness = (side: StateSide) =>
     -Math.min(Number.MAX_SAFE_INTEGER, ...answersOf(side, ballot).map(([term]) => term));
-  const merits: readonly Merit[] = crowd
-    ? [isSaved, isTrusted, hasNotFailed, earliness, votesOf]
-    : [isSaved, isTrusted, hasNotFailed, hasLeader, earliness, votesOf];
+  const isTransactional = sides.some(({ reports }) => reports[0]?.isTransactional === true);
+  const merits: readonly Merit[] = isTransactional
+    ? [isSaved, isTrusted, votesOf, (side) => !hasLeader(side)]
+    : crowd
+      ? [isSaved, isTrusted, hasNotFailed, earliness, votesOf]
+      : [isSaved, isTrusted, hasNotFailed, hasLeader, earliness, votesOf];
   const byMerit = (one: StateSide, other: StateSide) =>
     merits.map((merit) => Number(merit(other)) - Number(merit(one))).find((by) => by !== 0) ?? 0;
   const [best] = [...sides].sort(byMerit);

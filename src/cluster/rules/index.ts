@@ -15,6 +15,7 @@ export {
   isDeletedIn,
   isOtherMachine,
   isStandInFor,
+  isTransactionalIn,
   migrationTo,
   printsFor,
   textOf,
@@ -36,7 +37,7 @@ export {
   type StatusEvent,
   statusOf,
 } from './machine-status.ts';
-export { planVersions, versionIn } from './machine-versions.ts';
+export { chooseSource, planVersions, versionIn } from './machine-versions.ts';
 export {
   afterRepair,
   agreedUpTo,

@@ -30,6 +30,18 @@ export function planVersions(view: VersionsView): VersionPairs | undefined {
   });
 }
 
+/**
+ * The member that creates the state of a transactional version. A migration blocks its event loop,
+ * so that member is a follower if the leader keeps its majority without the follower.
+ */
+export function chooseSource(
+  { leader, voters }: { readonly leader: string | undefined; readonly voters: readonly string[] },
+  hasMigration: boolean,
+): string | undefined {
+  if (leader === undefined || !hasMigration || voters.length < 3) return leader;
+  return [...voters].sort().find((id) => id !== leader);
+}
+
 /** The version of this machine in a list, or 0. Another kind of machine with its name is not it. */
 export function versionIn(versions: VersionPairs, machine: MachineVersion): number {
   return find(versions, machine)?.[1] ?? 0;

@@ -26,6 +26,7 @@ export interface MachineReport {
   /** Its code was written for a later version than the one in force. */
   readonly isStandIn?: boolean | undefined;
   readonly provenance?: Provenance | undefined;
+  readonly isTransactional?: true;
 }
 
 /**

@@ -203,6 +203,7 @@ async function reportOn(
     version,
     isStandIn,
     provenance,
+    ...(supervised.isTransactional && { isTransactional: true as const }),
   };
   const suspended = { ...report, from: 0, isSuspended: true };
   if (!hasDigest) return supervised.may.apply ? report : suspended;

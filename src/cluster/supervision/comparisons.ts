@@ -18,6 +18,7 @@ import {
   describeVerdict,
   disputeOf,
   PREVIOUS_ADVICE,
+  TRANSACTIONAL_ADVICE,
 } from './verdict-messages.ts';
 
 export interface ComparisonEvents {
@@ -226,18 +227,19 @@ export class Comparisons {
     const culprit = this.#events.guards()?.culpritOf(machine);
     const first = culprit === undefined ? '' : ` The first outcome that differed: ${culprit}.`;
     const start = `the state of the machine '${machine}' differs at entry ${index}`;
+    const usual = this.#deps.machine.find(machine)?.isTransactional ? TRANSACTIONAL_ADVICE : ADVICE;
     if (winners.length === 0) {
       const ids = [...reports.keys()].filter((id) => sides.flat().includes(id));
       const text =
         basis === 'unproven'
           ? describeUnproven(machine)
           : `${start} between ${ids.join(' and ')}, and no majority is equal. It is repaired ` +
-            `once all voters have reported.${first} ${ADVICE}`;
+            `once all voters have reported.${first} ${usual}`;
       // Suspended members have no state to compare, and have logged why.
       if (ids.length > 1 || (basis === 'unproven' && verdict.isWhole)) this.#defer(machine, text);
       return;
     }
-    const advice = verdict.hasStandInDiffered ? PREVIOUS_ADVICE : ADVICE;
+    const advice = verdict.hasStandInDiffered ? PREVIOUS_ADVICE : usual;
     const message = `${describeVerdict(start, verdict, differing)}${first} ${advice}`;
     if (basis === 'proven' && verdict.source === undefined) return this.#defer(machine, message);
     this.#undecided.delete(machine);

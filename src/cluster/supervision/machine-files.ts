@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import type { Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { deletedTooEarly } from '../../machines/defined/index.ts';
+import { deletedTooEarly, otherMode } from '../../machines/defined/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { ClusterMachine } from '../machines/cluster-machine.ts';
 import { Mutex } from '../machines/mutex.ts';
@@ -78,7 +78,11 @@ export class MachineFiles implements MachineArchive {
       // A definition that is not active yet may be corrected or taken back.
       const [before, after] = [printsFor(earlier, inForce), printsFor(later, inForce)];
       if (isOtherMachine(before, later)) throw otherMachine(name, before, path);
-      if (this.#machine.definedPart(name)?.rerunsCommands !== true) continue;
+      const wasTransactional = before.transactional === true;
+      if (wasTransactional !== (after.transactional === true) && !isDeletedIn(earlier, inForce)) {
+        throw otherMode(`the machine '${name}'`, inForce, wasTransactional);
+      }
+      if (after.transactional || this.#machine.definedPart(name)?.rerunsCommands !== true) continue;
       const edited = findEdits(name, { before, after, inForce }, this.#logger);
       if (edited !== undefined) this.#changed.set(name, edited);
     }

@@ -1,12 +1,21 @@
 // Knows from their announcements which versions the other members have, and who lacks one.
+import { pause } from '../../host/index.ts';
 import type { WaitingVersion } from '../../machines/abilities/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import type { AnnouncingTransport } from '../membership/announcing-transport.ts';
-import { type Announcement, type CodePrints, versionIn } from '../rules/index.ts';
+import {
+  type Announcement,
+  type CodePrints,
+  isTransactionalIn,
+  versionIn,
+} from '../rules/index.ts';
 import { NEVER, type SupervisionDeps } from './dependencies.ts';
 
 const ASK_MS = 1000;
+/** A member that has been asked twice without an answer counts as stopped. */
+const SILENT_MS = 2.5 * ASK_MS;
+const POLL_MS = 5;
 
 export class PeerVersions {
   /** Is called when a member has announced other code than before. */
@@ -31,13 +40,47 @@ export class PeerVersions {
     return machine.supported.flatMap((supported) => {
       const [name, version] = supported;
       if (version <= versionIn(machine.versions, supported)) return [];
-      return [{ machine: name, version, lacking: this.#lacking(name, version) }];
+      return [{ machine: name, version, lacking: this.lacking(name, version) }];
     });
   }
 
   whoLacks(machine: string, version: number): string {
-    const lacking = this.#lacking(machine, version);
+    const lacking = this.lacking(machine, version);
     return lacking.length === 0 ? '' : `. It waits for ${lacking.join(', ')}`;
+  }
+
+  /** The highest version of a defined machine that all members have. 0 if one has been silent. */
+  commonVersion(machine: string, withinMs: number = SILENT_MS): number {
+    const { self } = this.#deps;
+    const versionOf = (id: string) =>
+      id === self || this.silentMs(id) <= withinMs ? (this.codeOf(id, machine)?.version ?? 0) : 0;
+    return Math.min(...this.members.map(versionOf));
+  }
+
+  /** Asks all members again. Resolves with true if each of them answers that it has the version. */
+  async confirm(machine: string, version: number): Promise<boolean> {
+    const { clock, signal } = this.#deps;
+    const askedMs = clock.now();
+    this.announce();
+    while (this.commonVersion(machine, clock.now() - askedMs) < version) {
+      if (signal.aborted || clock.now() >= askedMs + ASK_MS) return false;
+      await pause(clock, POLL_MS, signal);
+    }
+    return true;
+  }
+
+  /** False, with a warning, if the version is transactional in the code of only some members. */
+  agreeOnMode(machine: string, version: number): boolean {
+    const having = this.members.filter((id) => {
+      const code = this.codeOf(id, machine);
+      return code !== undefined && isTransactionalIn(code, version);
+    });
+    if (having.length === 0 || having.length === this.members.length) return true;
+    const message =
+      `version ${version} of the machine '${machine}' waits, because only the definition on ` +
+      `${having.join(', ')} has transactional: true. Give all members the same definition`;
+    this.#deps.notices.once('warn', { machine, version, members: having }, message);
+    return false;
   }
 
   /** The latest announcement of each member that has been heard. */
@@ -118,7 +161,7 @@ export class PeerVersions {
   }
 
   /** The members that have not announced the version, or that the leader does not hear. */
-  #lacking(machine: string, version: number): readonly string[] {
+  lacking(machine: string, version: number): readonly string[] {
     const { machine: cluster, node, self } = this.#deps;
     const status = node.status();
     const wanted = cluster.supported.find(([name]) => name === machine) ?? [machine, version];

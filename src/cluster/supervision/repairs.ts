@@ -4,14 +4,13 @@
 // repair. A target keeps the commands since that entry, and repeats them on the state it receives.
 // A target that restarts finds all of that in its log again.
 import type { ApplyContext } from '../../contracts/index.ts';
-import { CoxswainError } from '../../errors.ts';
-import { pause } from '../../host/index.ts';
 import type { CapturedState } from '../machines/capture-state.ts';
 import type { MachineChunk, RepairMachine } from '../machines/commands.ts';
 import { ReceivedState } from '../machines/received-state.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import { FIRST_PROVENANCE, type Provenance, provenUpTo } from '../rules/index.ts';
 import { NEVER, PAUSE_FACTOR, type SupervisionDeps } from './dependencies.ts';
+import { type StatePiece, sendState } from './send-state.ts';
 
 export interface RepairDeps extends SupervisionDeps {
   readonly chunkBytes: number;
@@ -47,7 +46,6 @@ interface Replacement {
 const REPAIR_MS = 1000;
 /** A source that logs no chunk for this long is taken for gone. */
 const SILENT_MS = 30_000;
-const RESEND_MS = 100;
 /** A longer wait for a chunk was an outage, which must not put off the next repair. */
 const CHUNK_MS = 100;
 
@@ -77,6 +75,12 @@ export class Repairs {
   clear(): void {
     this.#transfers.clear();
     this.#wanted.clear();
+  }
+
+  /** A new version has replaced the state of this machine on every member. */
+  forget(machine: string): void {
+    this.#transfers.delete(machine);
+    this.#wanted.delete(machine);
   }
 
   /** Begins the repairs that are due. Returns when the next step is. */
@@ -200,31 +204,16 @@ export class Repairs {
     capture: ReturnType<SupervisedMachine['capture']>,
     isCurrent: () => boolean,
   ): Promise<void> {
-    const { chunkBytes, clock, node, notices, signal } = this.#deps;
+    const { notices, signal } = this.#deps;
     try {
       const captured = await capture;
       if (captured === undefined || captured.fault !== undefined) return;
-      const pieces = piecesOf(captured.chunks, chunkBytes);
-      const isWanted = () => isCurrent() && !signal.aborted;
-      for (let [part, piece] = [0, pieces.next().value]; piece !== undefined && isWanted(); ) {
-        try {
-          const last = piece.isLast && captured.provenance && { provenance: captured.provenance };
-          const chunk = {
-            type: 'machine-chunk',
-            machine,
-            repair,
-            part,
-            ...piece,
-            ...last,
-          } as const;
-          await node.propose(chunk, { signal });
-          part = part + 1;
-          piece = pieces.next().value;
-        } catch (error) {
-          if (!(error instanceof CoxswainError && error.retryable)) throw error;
-          await pause(clock, RESEND_MS, signal);
-        }
-      }
+      const { chunks, provenance } = captured;
+      const entryOf = (piece: StatePiece): MachineChunk => {
+        const last = piece.isLast && provenance && { provenance };
+        return { type: 'machine-chunk', machine, repair, ...piece, ...last };
+      };
+      await sendState(this.#deps, chunks, entryOf, isCurrent);
     } catch (err) {
       const message = `the state of the machine '${machine}' could not be sent`;
       if (!signal.aborted) notices.tell('error', message, { err, machine }, message);
@@ -256,20 +245,4 @@ export class Repairs {
     const message = `the machine '${machine}' has taken the state of ${source}`;
     notices.tell('warn', `repaired ${machine}`, { machine }, message + (where ?? ''));
   }
-}
-
-/** Reads one chunk ahead, to know the last piece. */
-function* piecesOf(
-  chunks: Iterable<Uint8Array>,
-  most: number,
-): Generator<Pick<MachineChunk, 'bytes' | 'isLast'>, undefined> {
-  let bytes: Uint8Array | undefined;
-  for (const chunk of chunks) {
-    for (let at = 0; at < chunk.length; at += most) {
-      if (bytes !== undefined) yield { bytes, isLast: false };
-      bytes = chunk.subarray(at, at + most);
-    }
-  }
-  if (bytes !== undefined) yield { bytes, isLast: true };
-  return undefined;
 }

@@ -32,6 +32,7 @@ import {
   type SupervisedNode,
   type SupervisionDeps,
 } from './dependencies.ts';
+import { DueTimers } from './due-timers.ts';
 import { LeaderTransfers } from './leader-transfers.ts';
 import { Notices } from './notices.ts';
 import { OutboxWatch } from './outbox-watch.ts';
@@ -39,6 +40,7 @@ import { patchRefusal } from './patch-refusal.ts';
 import { PeerVersions } from './peer-versions.ts';
 import { Repairs } from './repairs.ts';
 import { SoundStates } from './sound-states.ts';
+import { VersionStarts } from './version-starts.ts';
 import { VersionTrials } from './version-trials.ts';
 
 export interface SupervisorOptions {
@@ -77,6 +79,8 @@ export class Supervisor implements ClusterObserver {
   readonly #repairs: Repairs;
   readonly #peers: PeerVersions;
   readonly #trials: VersionTrials;
+  readonly #starts: VersionStarts;
+  readonly #timers: DueTimers;
   readonly #transfers: LeaderTransfers;
   readonly #outboxes: OutboxWatch;
   readonly #suspendedMs = new Map<string, number>();
@@ -96,13 +100,13 @@ export class Supervisor implements ClusterObserver {
     const notices = new Notices(logger, clock);
     this.#historyUpTo = node.status().last;
     const isHistory = (index: number) => index <= this.#historyUpTo;
-    const deps = { ...options, isHistory, notices, wake: this.#wakeup.wake };
+    const chunkBytes = Math.min(MAX_CHUNK_BYTES, Math.ceil(options.maxCommandBytes / 2));
+    const deps = { ...options, chunkBytes, isHistory, notices, wake: this.#wakeup.wake };
     this.#deps = deps;
     this.#checks = new MachineChecks(deps);
     this.#peers = new PeerVersions(deps, transport);
     this.#repairs = new Repairs({
       ...deps,
-      chunkBytes: Math.min(MAX_CHUNK_BYTES, Math.ceil(options.maxCommandBytes / 2)),
       isCaughtUp: () => this.#isCaughtUp,
       ended: (name, index, source) => {
         this.#comparisons.outdate(name, index);
@@ -117,18 +121,21 @@ export class Supervisor implements ClusterObserver {
       guards: () => this.guards,
     });
     this.states = new SoundStates(deps, this.#comparisons);
-    this.#trials = new VersionTrials(deps, this.#checks, this.#comparisons);
+    this.#trials = new VersionTrials(deps, this.#checks, this.#comparisons, this.#peers);
+    this.#timers = new DueTimers(deps);
     this.#transfers = new LeaderTransfers(deps, this.#comparisons);
     this.#outboxes = new OutboxWatch(deps);
+    const all = {
+      ...deps,
+      checks: this.#checks,
+      comparisons: this.#comparisons,
+      peers: this.#peers,
+      repairs: this.#repairs,
+      trials: this.#trials,
+    };
+    this.#starts = new VersionStarts(all);
     if (machine.machines.some(({ rerunsCommands }) => rerunsCommands)) {
-      this.guards = new MemberGuards({
-        ...deps,
-        checks: this.#checks,
-        comparisons: this.#comparisons,
-        peers: this.#peers,
-        repairs: this.#repairs,
-        trials: this.#trials,
-      });
+      this.guards = new MemberGuards(all);
     }
     machine.observer = this;
     node.on('role', () => this.#noteRole());
@@ -325,6 +332,16 @@ export class Supervisor implements ClusterObserver {
     }
   }
 
+  started(machine: string, index: number): void {
+    this.#repairs.forget(machine);
+    this.#comparisons.outdate(machine, index);
+    this.changed('raised', index);
+  }
+
+  wake(): void {
+    this.#wakeup.wake();
+  }
+
   apply(command: SupervisionCommand, context: ApplyContext): void {
     const { index } = context;
     if (command.type === 'check-machines') {
@@ -356,8 +373,10 @@ export class Supervisor implements ClusterObserver {
       !may.answer || this.#comparisons.isUnequal(name);
     const troubled = machine.inForce.filter(isTroubled).map(({ name }) => name);
     const waiting = troubled.filter((name) => !this.#repairs.isUnderWay(name));
+    this.#timers.step(status);
     return Math.min(
       always,
+      this.#starts.step(status),
       this.#comparisons.step(),
       this.#repairs.step(),
       this.#checks.step(status, waiting),

@@ -6,6 +6,9 @@ import type { StateVerdict } from '../rules/index.ts';
 export const ADVICE: string =
   'A command may depend only on the state, its input and its context, a query must not change ' +
   'the state, and changed behaviour needs a new version';
+export const TRANSACTIONAL_ADVICE: string =
+  'The members apply the same changes, so something else has changed a state: code that uses the ' +
+  'state outside of a command, faulty memory, or a bug in coxswain';
 export const PREVIOUS_ADVICE: string =
   'Give defineMachine the earlier definition as previous. Without it, calls wait while no member ' +
   'with the earlier code runs';

@@ -4,6 +4,7 @@ import type { ApplyContext } from '../../contracts/index.ts';
 import { KV_SINCE } from '../../kv/internal.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import { createPrng, nextFloat } from '../../lib/prng.ts';
+import type { CapturedState, Instance } from '../machines/capture-state.ts';
 import type { MachineVersions } from '../machines/commands.ts';
 import {
   hasIndexes,
@@ -18,6 +19,7 @@ import type { MachineVersion } from '../rules/index.ts';
 import type { MachineChecks } from './checks.ts';
 import type { Comparisons } from './comparisons.ts';
 import { PAUSE_FACTOR, type SupervisionDeps } from './dependencies.ts';
+import type { PeerVersions } from './peer-versions.ts';
 
 interface FailedTrial {
   readonly message: string;
@@ -41,12 +43,19 @@ export class VersionTrials {
   readonly #deps: SupervisionDeps;
   readonly #checks: MachineChecks;
   readonly #comparisons: Comparisons;
+  readonly #peers: PeerVersions;
   readonly #running = new Set<string>();
   readonly #failed = new Map<string, FailedTrial & { readonly from: number }>();
   readonly #wanted = new Map<string, WantedComparison>();
 
-  constructor(deps: SupervisionDeps, checks: MachineChecks, comparisons: Comparisons) {
+  constructor(
+    deps: SupervisionDeps,
+    checks: MachineChecks,
+    comparisons: Comparisons,
+    peers: PeerVersions,
+  ) {
     this.#deps = deps;
+    this.#peers = peers;
     this.#checks = checks;
     this.#comparisons = comparisons;
   }
@@ -61,13 +70,20 @@ export class VersionTrials {
     return failed?.from === this.#deps.machine.find(machine)?.version ? failed?.message : undefined;
   }
 
-  /** Resolves with those of the versions that may come into force now. It never rejects. */
+  /**
+   * Resolves with those of the versions that may come into force now. It never rejects. A
+   * transactional version is left to `version-starts.ts`.
+   */
   async vet(versions: MachineVersions): Promise<MachineVersions> {
     const passed: MachineVersion[] = [];
     for (const version of versions) {
       const [name, to] = version;
       const supervised = this.#deps.machine.find(name);
-      if (this.#waitsForKeys(name, to)) continue;
+      if (this.#deps.machine.definedPart(name)?.isTransactionalAt(to) === true) {
+        this.#deps.wake();
+        continue;
+      }
+      if (this.#waitsForKeys(name, to) || !this.#peers.agreeOnMode(name, to)) continue;
       if (supervised === undefined || (await this.#passes(supervised, to))) passed.push(version);
     }
     return passed.filter(([name]) => this.#deps.machine.find(name)?.may.answer !== false);
@@ -89,9 +105,14 @@ export class VersionTrials {
   }
 
   async #passes(supervised: SupervisedMachine, to: number): Promise<boolean> {
-    const { clock, notices } = this.#deps;
-    const { commands, name: machine, version: from } = supervised;
     if (!supervised.may.answer || !this.#isCompared(supervised)) return false;
+    return this.attempt(supervised.name, to, () => this.#migrateCopy(supervised, to));
+  }
+
+  /** Resolves with true if the trial has passed. One that has failed lately is not run again. */
+  async attempt(machine: string, to: number, trial: () => Promise<unknown>): Promise<boolean> {
+    const { clock, notices } = this.#deps;
+    const { commands = 0, version: from = 0 } = this.#deps.machine.find(machine) ?? {};
     const failed = this.#failed.get(machine);
     const isSame = failed?.commands === commands || clock.now() < (failed?.notBeforeMs ?? 0);
     const { machineVersion: keysVersion } = this.#deps.node.status();
@@ -100,14 +121,16 @@ export class VersionTrials {
     const startMs = clock.now();
     this.#running.add(machine);
     try {
-      await this.#migrateCopy(supervised, to);
+      await trial();
       this.#failed.delete(machine);
       this.#wanted.delete(machine);
       return true;
     } catch (err) {
       const message =
-        `version ${from} of the machine '${machine}' stays in force, because its migration to ` +
-        `version ${to} has failed on a copy: ${messageOf(err)}. Correct migrate, or go back`;
+        from === 0
+          ? `the machine '${machine}' cannot start: ${messageOf(err)}. Correct its first state`
+          : `version ${from} of the machine '${machine}' stays in force, because its migration ` +
+            `to version ${to} has failed on a copy: ${messageOf(err)}. Correct migrate, or go back`;
       const notBeforeMs = clock.now() + Math.max(RETRY_MS, PAUSE_FACTOR * (clock.now() - startMs));
       this.#failed.set(machine, { from, to, message, commands, notBeforeMs, keysVersion });
       this.#deps.wake();
@@ -135,30 +158,37 @@ export class VersionTrials {
 
   /** Does nothing if there is no room for a copy, or if the state cannot be copied. */
   async #migrateCopy(supervised: SupervisedMachine, to: number): Promise<void> {
-    const { clock, machine, node } = this.#deps;
+    const { machine } = this.#deps;
     const copy = machine.definedPart(supervised.name)?.createCopy();
     if (copy?.tryMigration === undefined || machine.reachedQuota(supervised.name)) return;
     const captured = await supervised.capture('copy');
     if (captured === undefined || captured.fault !== undefined) return;
-    const { applied: index, machineVersion: keysVersion, term } = node.status();
-    const timeMs = clock.wallMs();
-    const prng = createPrng(index);
-    const random = () => nextFloat(prng);
-    const entry: ApplyContext = {
-      index,
-      term,
-      timeMs,
-      wallMs: timeMs,
-      machineVersion: to,
-      session: undefined,
-      random,
-    };
-    await ReceivedState.load(copy, captured.chunks, entry, clock);
-    const builds = new IndexBuilds();
-    builds.run(keysVersion, () => copy.tryMigration?.(entry), undefined);
-    const [failure] = await builds.finish(() => new Promise((resolve) => clock.soon(resolve)));
-    if (failure !== undefined) throw failure.error;
+    await migrateCopy(this.#deps, copy, captured, trialEntry(this.#deps, to));
   }
+}
+
+/** The context in which a migration to this version is tried. */
+export function trialEntry({ clock, node }: SupervisionDeps, machineVersion: number): ApplyContext {
+  const { applied: index, term } = node.status();
+  const timeMs = clock.wallMs();
+  const prng = createPrng(index);
+  const random = () => nextFloat(prng);
+  return { index, term, timeMs, wallMs: timeMs, machineVersion, session: undefined, random };
+}
+
+/** Gives the state to a machine that the cluster does not run, and migrates it there. */
+export async function migrateCopy(
+  { clock, node }: SupervisionDeps,
+  copy: Instance,
+  { chunks }: CapturedState,
+  entry: ApplyContext,
+): Promise<void> {
+  const { machineVersion: keysVersion } = node.status();
+  await ReceivedState.load(copy, chunks, entry, clock);
+  const builds = new IndexBuilds();
+  builds.run(keysVersion, () => copy.tryMigration?.(entry), undefined);
+  const [failure] = await builds.finish(() => new Promise((resolve) => clock.soon(resolve)));
+  if (failure !== undefined) throw failure.error;
 }
 
 function reasonToWait(keysVersion: number, state: unknown, hasOutbox: boolean): string | undefined {

@@ -73,7 +73,8 @@ export async function callMachine(exchange: ApiExchange): Promise<OutgoingRespon
   if (machine.hasSchema?.(call) === true) requireCheckable(input);
   let value: unknown;
   try {
-    value = await machine.call(call, input, consistency === undefined ? {} : { consistency });
+    const options = consistency === undefined ? {} : { consistency };
+    value = await machine.call(call, input, options, exchange.principal.name);
   } catch (error) {
     if (!(error instanceof CoxswainError)) return thrownResponse(named, error);
     if (error.code !== 'ERR_COMMAND_ENCODING' || error.outcome !== 'unknown') throw error;

@@ -5,7 +5,7 @@
 // snapshot needs a new version here, and a row in docs/reference/formats.md.
 
 /** The version that this code supports. */
-export const NEWEST_KV_VERSION = 12;
+export const NEWEST_KV_VERSION = 13;
 
 /** The first version of `KvMachine` with each feature. */
 export const KV_SINCE = {
@@ -100,4 +100,7 @@ export const KV_SINCE = {
   abridgedCursors: 12,
   /** In `openCluster`: the error for a duplicate has the whole name of its index, however long. */
   wholeIndexNames: 12,
+
+  /** In `openCluster`: transactional machines, with their change sets and starts of versions. */
+  transactions: 13,
 } as const;

@@ -2,6 +2,7 @@
 // `openCluster` do. Any other machine is either sound or stops its member.
 import type { Quota } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
+import type { Evaluator } from './evaluator.ts';
 
 export type GuardReason =
   | 'machine-differs'
@@ -39,6 +40,10 @@ export interface Departure {
 }
 
 export interface MachineGuard {
+  /** Exists if the code has a transactional machine. */
+  readonly evaluator: Evaluator | undefined;
+  /** For a command that stands for a call with other bytes: the checksum of that call. */
+  checksumOfCall(bytes: Uint8Array, at: number, end: number): number | undefined;
   /** When long work last made progress, by the node's clock. Such work is no stall. */
   readonly progressMs: number;
   /** The reasons why the member is not healthy. */

@@ -9,6 +9,11 @@ export interface ExclusiveMachine {
   readonly exclusiveName: string;
 }
 
+/** No node may run this machine by itself. */
+export interface RefusedMachine {
+  readonly nodeRefusal: string;
+}
+
 /** A member that runs this machine runs its inner machines as well. */
 export interface CompositeMachine {
   readonly innerMachines: readonly object[];
@@ -25,6 +30,8 @@ export function claimMachine(machine: object, id: string, warn: (message: string
   const all = withParts(machine);
   let shared: string | undefined;
   for (const each of all) {
+    const { nodeRefusal }: Partial<RefusedMachine> = each;
+    if (typeof nodeRefusal === 'string') throw invalidArgument(nodeRefusal);
     const [other] = MEMBERS.get(each) ?? [];
     if (other === undefined) continue;
     const { exclusiveName: name }: Partial<ExclusiveMachine> = each;

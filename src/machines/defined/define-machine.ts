@@ -19,6 +19,7 @@ import { checkAtOnce } from './input-checks.ts';
 import { findUnrepeatable } from './machine-code.ts';
 import type { MachineParts, ReusedFunction, ReusedMessage } from './machine-parts.ts';
 import type { MessageTypes } from './outbox/outbox-types.ts';
+import { TransactionalMachine } from './transactions/transactional-machine.ts';
 import type {
   MigrationCheck,
   SchemaCheck,
@@ -165,6 +166,7 @@ export function defineMachine(definition: unknown): unknown {
       checkAtOnce(name, handler, input),
     );
   };
-  const create = () => new FunctionMachine(checked);
+  const create = () =>
+    new (checked.transactional ? TransactionalMachine : FunctionMachine)(checked);
   return { version, create, call, on: createBinder(checked), [DEFINITION]: checked };
 }

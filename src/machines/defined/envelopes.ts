@@ -42,6 +42,17 @@ const SMALL_BIGINT = 2n ** 64n;
 
 /** Stands in a query where a command has `since`. */
 export const QUERY = 0;
+export const MALFORMED: MachineReply = [
+  REFUSED,
+  'malformed',
+  'this is no call of a defined machine; call it through on(proposer)',
+];
+/** The answer for a change set that was computed from another state than the one that it meets. */
+export const STALE: MachineReply = [
+  REFUSED,
+  'unknown',
+  'the state has changed since the leader ran this call, so the call was not applied; retry it',
+];
 /** No function has the empty name, so the calls of the library take it. `kindOfCall` lists them. */
 const LIBRARY = '';
 export const MIGRATE: MachineCall = [LIBRARY, 1, undefined];
@@ -51,7 +62,7 @@ export const OUTLOOK: string = LIBRARY;
 
 /**
  * - `command`, `query`: runs a function of the definition.
- * - `migrate`: a command that only lets the state migrate.
+ * - `migrate`: a command that only lets the state migrate, or a transactional machine fire timers.
  * - `patch`: a command with an operator's change of the state.
  * - `outbox`: a command from a consumer, or about dead letters.
  * - `describe`: the query whose answer is a `MachineDescription`.

@@ -18,12 +18,14 @@ import {
   hasItsOwnShape,
   isDeleted,
   oldestVersionOf,
+  requireDefinition,
 } from './definition-chain.ts';
 import {
   inputOfCall,
   isBuiltIn,
   isCall,
   kindOfCall,
+  MALFORMED,
   type MachineCall,
   type MachineCallKind,
   type MachineDescription,
@@ -67,6 +69,7 @@ import { changeCountOf, warnIfPartial } from './partial-steps.ts';
 import { SnapshotLoader } from './snapshot-loader.ts';
 import { StepEffects } from './step-effects.ts';
 import { isPromised, lacksPending, outdated } from './step-faults.ts';
+import type { ChangePosition } from './transactions/change-position.ts';
 
 export type FiredKind = 'timer' | 'message';
 
@@ -88,11 +91,6 @@ export interface MachineRunner {
  */
 const TIMERS_PER_TICK = 1000;
 const TIMERS_PER_COMMAND = 4;
-const MALFORMED: MachineReply = [
-  REFUSED,
-  'malformed',
-  'this is no call of a defined machine; call it through on(proposer)',
-];
 
 export class FunctionMachine
   implements StateMachine<MachineCall, MachineReply, MachineCall, MachineReply>
@@ -103,6 +101,8 @@ export class FunctionMachine
   readonly returnsCopies = true;
   readonly ownCommand?: (context: OwnCommandContext) => MachineCall | undefined;
   runner: MachineRunner | undefined;
+  /** Exists if the version of the state is transactional. */
+  position: ChangePosition | undefined;
   readonly #newest: CheckedDefinition;
   /** The definition that runs the version of the state. */
   #definition: CheckedDefinition;
@@ -300,9 +300,8 @@ export class FunctionMachine
     const contents = loader.finish();
     this.#restoring = contents === undefined ? loader.stores : undefined;
     if (contents === undefined) return;
-    if (isDeleted(this.#newest, contents.version)) {
-      throw deletedTooEarly('the snapshot', contents.version);
-    }
+    requireDefinition(this.#newest, contents.version, contents.position !== undefined);
+    this.position = contents.position;
     this.#index = 0;
     this.#state = contents.state;
     this.#setVersion(contents.version);
@@ -317,7 +316,8 @@ export class FunctionMachine
 
   get contents(): MachineContents {
     const { messages, patches, timers } = this.#effects;
-    return { version: this.#stateVersion, state: this.#state, timers, messages, patches };
+    const { position } = this;
+    return { version: this.#stateVersion, state: this.#state, timers, messages, patches, position };
   }
 
   #applyOther(kind: MachineCallKind, call: MachineCall, context: ApplyContext): MachineReply {

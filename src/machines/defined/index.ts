@@ -27,7 +27,7 @@ export type {
   TimerHandlers,
   Versioned,
 } from './definition.ts';
-export { definitionFor, deletedTooEarly } from './definition-chain.ts';
+export { definitionFor, deletedTooEarly, otherMode } from './definition-chain.ts';
 export {
   DESCRIBE,
   errorIn,
@@ -49,6 +49,7 @@ export {
   REFUSED,
   RETURNED,
   refusalIn,
+  STALE,
   sinceOfCall,
   THREW,
   unwrap,
@@ -150,6 +151,9 @@ export type {
 export { chosenDelayOf, RetryAfterError } from './outbox/retry-after-error.ts';
 export type { SnapshotLoader } from './snapshot-loader.ts';
 export { differencesOf, type StateDifference } from './state-differences.ts';
+export { type LoggedChanges, RECORDED_CALLS, titleOfChanges } from './transactions/change-set.ts';
+export type { TransactionalMachine } from './transactions/transactional-machine.ts';
+export type { CallToRun, RecordedCall, Turn } from './transactions/turn.ts';
 export type {
   IfWrong,
   InputCheck,

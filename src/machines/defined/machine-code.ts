@@ -17,6 +17,7 @@ export interface MachineCode {
   readonly fields?: readonly string[];
   /** The fingerprint of `migrate`. */
   readonly migration?: string;
+  readonly transactional?: true;
   readonly previous?: MachineCode | number | 'self';
 }
 
@@ -54,6 +55,7 @@ export function codeOf(definition: CheckedDefinition): MachineCode {
     ...(messages.length > 0 && { outbox: messages }),
     ...(fields.length <= MAX_FIELDS && { fields }),
     ...(migrate !== undefined && { migration: printOf(migrate) }),
+    ...(definition.transactional && { transactional: true }),
     ...(previous && { previous: typeof previous === 'object' ? codeOf(previous) : previous }),
   };
 }

@@ -5,7 +5,8 @@
 //
 //   1  the state as `msgpackr()` encodes it. A `RaftNode` writes it whenever it can hold the state.
 //   2  the state in slices. `openCluster` writes it once all members read it.
-//   3  frames with timers, messages, patches and each `LargeMap`, and then the state in slices.
+//   3  frames with timers, messages, patches, the position of a transactional machine and each
+//      `LargeMap`, and then the state in slices.
 //
 // Only the plain part of a state is encoded while commands wait. The frames come from views, and
 // are encoded when they are read. In a part of an incremental snapshot, a map may have only its
@@ -19,8 +20,9 @@ import { MapView } from './large-map/map-view.ts';
 import type { MessageStore } from './outbox/message-store.ts';
 import { ChunkPacker } from './slices/chunk-packer.ts';
 import { encodeSlices, type StateSummary } from './slices/encode-slices.ts';
-import { LENGTH_BYTES, OUTBOX, PATCH, SLICES_BEGIN, TIMERS } from './slices/tags.ts';
+import { LENGTH_BYTES, OUTBOX, PATCH, POSITION, SLICES_BEGIN, TIMERS } from './slices/tags.ts';
 import type { PendingTimers } from './timers.ts';
+import type { ChangePosition } from './transactions/change-position.ts';
 
 export const WHOLE_FORMAT = 1;
 export const SLICED_FORMAT = 2;
@@ -33,6 +35,8 @@ export interface MachineContents {
   readonly timers: PendingTimers;
   readonly messages: MessageStore;
   readonly patches: PatchLog;
+  /** Exists if the version is transactional. */
+  readonly position?: ChangePosition | undefined;
   /** The last entry that has changed it. Only `whole` and `changes` need it. */
   readonly index?: number | undefined;
 }
@@ -51,7 +55,10 @@ export interface CapturedState extends StateSummary {
 /** Yields between slices. The state must not change until it returns. */
 export type CaptureSteps = Generator<undefined, CapturedState & { isFramed: boolean }, undefined>;
 
-type TaggedStore = readonly [tag: number, store: MessageStore | PatchLog | PendingTimers];
+type TaggedStore = readonly [
+  tag: number,
+  store: ChangePosition | MessageStore | PatchLog | PendingTimers,
+];
 
 export class MachineSnapshots {
   /** Stands for the last snapshot, if that had a `LargeMap`. */
@@ -162,11 +169,17 @@ export function storesIn(state: unknown): readonly EntryStore[] {
   return stores;
 }
 
-/** The timers, the outbox and the patches with the tags of their frames, if they were ever used. */
-function effectsIn({ messages, patches, timers }: MachineContents): readonly TaggedStore[] {
+/** What is stored beside the state, with the tags of its frames, if it was ever used. */
+function effectsIn({
+  messages,
+  patches,
+  position,
+  timers,
+}: MachineContents): readonly TaggedStore[] {
   const used: TaggedStore[] = timers.lastId > 0 ? [[TIMERS, timers]] : [];
   if (messages.lastNumber > 0) used.push([OUTBOX, messages]);
   if (patches.lastId > 0) used.push([PATCH, patches]);
+  if (position !== undefined) used.push([POSITION, position]);
   return used;
 }
 

@@ -10,6 +10,7 @@ import {
   RETURNED,
   RETURNED_BIGINT,
   refusalIn,
+  STALE,
   valueOfReply,
 } from './envelopes.ts';
 import { MachineError } from './machine-error.ts';
@@ -40,6 +41,10 @@ export function openReply(name: string, reply: MachineReply, index?: number): un
   if (refusal?.isWithheld === true) {
     const details = { outcome: 'unknown', ...(index === undefined ? {} : { index }) } as const;
     throw new CoxswainError('ERR_DIVERGED', `${name}: ${refusal.message}`, details);
+  }
+  if (refusal !== undefined && refusal.message === refusalIn(STALE)?.message) {
+    const details = { outcome: 'not-applied', retryable: true } as const;
+    throw new CoxswainError('ERR_CONDITION', `${name}: ${refusal.message}`, details);
   }
   const { message: what, reason } =
     refusal !== undefined && Object.hasOwn(CODES, refusal.reason) ? refusal : FOREIGN;

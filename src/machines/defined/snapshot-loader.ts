@@ -19,6 +19,7 @@ import { FrameSplitter } from './slices/frame-splitter.ts';
 import { SliceReader } from './slices/slice-reader.ts';
 import * as TAG from './slices/tags.ts';
 import { PendingTimers } from './timers.ts';
+import { ChangePosition } from './transactions/change-position.ts';
 
 export interface LoaderOptions {
   /** The newest version of the state that the code supports. */
@@ -42,6 +43,7 @@ export class SnapshotLoader {
   #isAtSlices = false;
   #maps = 0;
   #state: unknown;
+  #position: ChangePosition | undefined;
 
   constructor(options: LoaderOptions) {
     this.#options = options;
@@ -80,6 +82,7 @@ export class SnapshotLoader {
       timers: this.#timers,
       messages: this.#messages,
       patches: this.#patches,
+      position: this.#position,
     };
   }
 
@@ -127,6 +130,9 @@ export class SnapshotLoader {
         return;
       case TAG.PATCH:
         if (hasMore !== true) this.#patches.load(bytes.subarray(first + 1, end));
+        return;
+      case TAG.POSITION:
+        this.#position = ChangePosition.read(bytes.subarray(first + 1, end));
         return;
       case TAG.SLICES_BEGIN:
         this.#isAtSlices = true;

@@ -15,6 +15,7 @@ import { MessageStore } from './outbox/message-store.ts';
 import { enqueue } from './outbox/outbox.ts';
 import type { EnqueueOptions } from './outbox/outbox-types.ts';
 import { PendingTimers } from './timers.ts';
+import * as RECORDED from './transactions/change-set.ts';
 
 const DELAY = `a number of ms from 0 to ${Number.MAX_SAFE_INTEGER}`;
 /** The reply that hands out a message must fit into a frame and a session. */
@@ -24,7 +25,15 @@ const ENQUEUE = { key: ANYTHING };
 
 type DeclaredNames = Pick<CheckedDefinition, 'outbox' | 'timers'>;
 
+/** Records the effects of a transactional step. */
+export interface EffectListener {
+  /** Returns a copy that holds no draft of the state. */
+  detach(input: unknown): unknown;
+  happened(effect: RECORDED.RecordedEffect): void;
+}
+
 export class StepEffects {
+  listener: EffectListener | undefined;
   timers: PendingTimers = new PendingTimers();
   messages: MessageStore = new MessageStore();
   patches: PatchLog = new PatchLog();
@@ -79,12 +88,19 @@ export class StepEffects {
     // A machine without an outbox stores the cause too, because a later version may get one.
     const source = this.#nextSource(entry, `timer ${name}`);
     const cause = source && causeOfTimer(source[0], name, source[1]);
-    return this.timers.add(Math.ceil(entry.timeMs + delayMs), name, kept, cause);
+    const dueMs = Math.ceil(entry.timeMs + delayMs);
+    const id = this.timers.add(dueMs, name, kept, cause);
+    this.listener?.happened([RECORDED.SET_TIMER, dueMs, name, kept, cause]);
+    return id;
   };
 
   readonly cancel = (timer: number | undefined): boolean => {
     this.#requireCall('cancel');
-    if (typeof timer === 'number') return this.timers.delete(timer);
+    if (typeof timer === 'number') {
+      const wasPending = this.timers.delete(timer);
+      if (wasPending) this.listener?.happened([RECORDED.DELETE_TIMER, timer]);
+      return wasPending;
+    }
     if (timer === undefined || timer === null) return false;
     throw invalidOption(this.#named('context.cancel: timer'), timer, 'a result of context.after');
   };
@@ -104,7 +120,11 @@ export class StepEffects {
     }
     if (this.messages.lastNumber === 0) indexScope()?.admit(this.#named(`the message '${name}'`));
     const source = this.#nextSource(entry, `message ${name}`);
-    return enqueue(this.messages, entry, { name, key, input }, source);
+    const { lastNumber } = this.messages;
+    const id = enqueue(this.messages, entry, { name, key, input }, source);
+    const isAdded = this.messages.lastNumber > lastNumber;
+    if (isAdded) this.listener?.happened([RECORDED.ENQUEUE, id, name, key, input]);
+    return id;
   };
 
   /** Counts a message or a timer. Returns undefined under the first rules of the outbox. */
@@ -128,7 +148,10 @@ export class StepEffects {
 
   #kept(kind: 'message' | 'timer', name: string, input: unknown): unknown {
     try {
-      const wrapped = wrap(input, 'input');
+      const wrapped = wrap(
+        this.listener === undefined ? input : this.listener.detach(input),
+        'input',
+      );
       // The bytes may be a view of a buffer that is much longer.
       return wrapped instanceof Uint8Array ? new Uint8Array(wrapped) : wrapped;
     } catch (cause) {

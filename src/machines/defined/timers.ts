@@ -12,6 +12,7 @@ import { MsgpackReader, MsgpackWriter } from '../../encoding/msgpack/index.ts';
 import { frameError } from '../../lib/bytes.ts';
 import { DueHeap, type HeapItem } from './due-heap.ts';
 import { bytesOf, foldValue } from './fold-value.ts';
+import type { UndoLog } from './transactions/undo-log.ts';
 
 export interface PendingTimer {
   readonly id: number;
@@ -34,6 +35,8 @@ const NODE_BYTES = 150;
 const CAUSE_BYTES = 72;
 
 export class PendingTimers {
+  /** Is set while a leader changes the timers ahead of the commit. */
+  undo: UndoLog | undefined;
   readonly #heap = new DueHeap<TimerNode>();
   readonly #byId = new Map<number, TimerNode>();
   #lastId = 0;
@@ -65,6 +68,7 @@ export class PendingTimers {
   /** Returns the id of the new timer. */
   add(dueMs: number, name: string, input: unknown, cause?: string): number {
     this.#insert({ id: ++this.#lastId, dueMs, name, input, cause, at: 0 });
+    this.undo?.add(() => this.delete(this.#lastId--));
     return this.#lastId;
   }
 
@@ -75,6 +79,7 @@ export class PendingTimers {
     this.#byId.delete(id);
     this.#count(node, -1);
     this.#heap.delete(node);
+    this.undo?.add(() => this.#insert(node));
     return true;
   }
 

@@ -3,6 +3,7 @@
 import type { Codec, LogEntry, StateMachine } from '../../contracts/index.ts';
 import { CoxswainError, type ErrorDetails } from '../../errors.ts';
 import {
+  type Body,
   checksumOfCommand,
   decodeFence,
   decodeSessionBody,
@@ -12,6 +13,7 @@ import {
   nameOfCommand,
   PlacedEntry,
   readStored,
+  SESSION_COMMAND_BYTES,
   type SessionAnswer,
 } from '../../formats/index.ts';
 import type { KeptAnswer, MachineGuard } from '../../machines/abilities/index.ts';
@@ -33,7 +35,7 @@ import { Refusal } from './refusal.ts';
 export interface SessionApplierParts<C, R> {
   readonly machine: Pick<StateMachine<C, R>, 'apply'> & {
     readonly shorten?: unknown;
-    readonly guard?: Pick<MachineGuard, 'recalled'> | undefined;
+    readonly guard?: Pick<MachineGuard, 'checksumOfCall' | 'recalled'> | undefined;
   };
   readonly command: Pick<Codec<C>, 'decode'>;
   readonly result: Pick<Codec<R>, 'encode'>;
@@ -69,6 +71,11 @@ export class SessionApplier<C, R> {
   /** Call it when this member gives a caller a result from the table, without a new entry. */
   recalled(kept: KeptAnswer): void {
     this.#parts.machine.guard?.recalled(kept);
+  }
+
+  /** The checksum by which the table recognises a retry of this `session-command`. */
+  checksumOf({ at, block, length }: Body): number {
+    return this.#checksumOf({ at, block, size: length });
   }
 
   /** Continues with another table, and takes it over. */
@@ -109,7 +116,7 @@ export class SessionApplier<C, R> {
     const { index: at } = entry;
     const placed = PlacedEntry.of(entry);
     const command = readStored('session', at, () => nameOfCommand(placed));
-    const verdict = judgeCommand(this.#sessions, command, checksumOfCommand(placed), entry);
+    const verdict = judgeCommand(this.#sessions, command, this.#checksumOf(placed), entry);
     if (verdict.type === 'apply') return { command };
     if (verdict.type !== 'repeat') return settledAs(refusals[verdict.type](at));
     const { index, result, term } = verdict.kept;
@@ -130,6 +137,13 @@ export class SessionApplier<C, R> {
     }
     recordResult(this.#sessions, command, result);
     return { applied: true, index, term, result };
+  }
+
+  #checksumOf(body: Pick<PlacedEntry, 'at' | 'block' | 'size'>): number {
+    const { at, block, size } = body;
+    const { guard } = this.#parts.machine;
+    const ofCall = guard?.checksumOfCall(block.bytes, at + SESSION_COMMAND_BYTES, at + size);
+    return ofCall ?? checksumOfCommand(body);
   }
 
   #applyOther(entry: LogEntry): Settled {

@@ -274,6 +274,7 @@ class RemoteTicket implements Ticket {
   index = 0;
   term = 0;
   request: number;
+  evaluated: Ticket['evaluated'] = undefined;
   settled = false;
   readonly #delegates: Delegates;
 
@@ -288,6 +289,10 @@ class RemoteTicket implements Ticket {
     this.request = request.request;
     this.origin = origin;
     this.#delegates = delegates;
+  }
+
+  get from(): MemberId {
+    return this.origin.id;
   }
 
   applied(result: unknown, index: number, term: number): void {

@@ -5,12 +5,15 @@ import type { Propose, RaftState } from '../../raft/index.ts';
 import { type DiskOptions, diskOf } from '../log/disk.ts';
 import type { MachineUpkeep } from '../upkeep/machine-upkeep.ts';
 import type { Admission } from './admission.ts';
+import { bodyOf, Evaluation, type EvaluationParts } from './evaluation.ts';
 import type { Proposals } from './proposals.ts';
-import type { RepeatedCommands } from './repeated-commands.ts';
+import { RepeatedCommands, type RepeatedCommandsParts } from './repeated-commands.ts';
 import { SessionOrder, type SessionOrderParts } from './session-order.ts';
 import type { TicketKind } from './ticket.ts';
 
-export interface NextProposalsParts {
+export type NextProposalsParts<C> = EvaluationParts<C> & RepeatedCommandsParts & QueueParts;
+
+interface QueueParts {
   readonly state: RaftState;
   readonly options: DiskOptions & {
     readonly id: MemberId;
@@ -18,7 +21,6 @@ export interface NextProposalsParts {
   };
   readonly proposals: Proposals;
   readonly admission: Pick<Admission<unknown>, 'admit'>;
-  readonly repeats: RepeatedCommands;
   readonly sessions: SessionOrderParts['sessions'];
   readonly upkeep: Pick<MachineUpkeep, 'proposing'>;
 }
@@ -32,28 +34,33 @@ const MAX_STEP_PROPOSALS = 8192;
  */
 const growing: readonly TicketKind[] = ['command', 'session-command', 'session-open'];
 
-export class NextProposals {
-  readonly #parts: NextProposalsParts;
+export class NextProposals<C> {
+  readonly #parts: NextProposalsParts<C>;
+  readonly #evaluation: Evaluation<C>;
+  readonly #repeats: RepeatedCommands;
   readonly #order: SessionOrder;
 
-  constructor(parts: NextProposalsParts) {
+  constructor(parts: NextProposalsParts<C>) {
     this.#parts = parts;
+    this.#evaluation = new Evaluation(parts);
+    this.#repeats = new RepeatedCommands(parts);
     this.#order = new SessionOrder(parts);
   }
 
   /** Undefined when nothing waits, or this member may not append. */
   take(): Propose | undefined {
-    const { admission, options, proposals, repeats, state, upkeep } = this.#parts;
+    const { admission, options, proposals, state, upkeep } = this.#parts;
     const { leading, snapshots } = state;
     if (leading === undefined || leading.handover !== undefined) return undefined;
     // A state machine that differs from the others would give results that are of no use.
     if (snapshots.repairFrom > 0) return undefined;
     if (proposals.queued().length > 0) {
-      repeats.removeFromQueue();
+      this.#repeats.removeFromQueue();
       this.#refuseWithoutRoom();
     }
     upkeep.proposing();
     if (proposals.waiting === 0) return undefined;
+    this.#evaluation.postponeHeld();
     const count = Math.min(admission.admit(), MAX_STEP_PROPOSALS);
     const queued = proposals.queued();
     const admitted = queued.length > count ? queued.slice(0, count) : queued;
@@ -61,8 +68,11 @@ export class NextProposals {
     // The core's entries are matched with the head of the queue, so the refused must leave it.
     if (some !== admitted) proposals.queued();
     if (some.length === 0) return some === admitted ? undefined : this.take();
-    repeats.proposed(some);
-    const bodies = some.map((ticket) => ticket.body);
+    const evaluated = this.#evaluation.run(some);
+    if (evaluated === 0) return undefined;
+    const ready = evaluated < some.length ? some.slice(0, evaluated) : some;
+    this.#repeats.proposed(ready);
+    const bodies = ready.map(bodyOf);
     return { type: 'propose', bodies, wallMs: Math.max(0, Math.floor(options.clock.wallMs())) };
   }
 

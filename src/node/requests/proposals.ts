@@ -72,6 +72,13 @@ export class Proposals {
     return this.#queue;
   }
 
+  /** Moves some proposals to the end of the queue. They keep their order among themselves. */
+  postpone(isPostponed: (ticket: Ticket) => boolean): void {
+    const postponed = this.#queue.filter(isPostponed);
+    if (postponed.length === 0) return;
+    this.#queue = this.#queue.filter((ticket) => !isPostponed(ticket)).concat(postponed);
+  }
+
   /** The first proposals of the queue have entered the log at [from, until). */
   log(from: number, until: number, term: number): readonly Ticket[] {
     const taken = this.#queue.splice(0, until - from);
@@ -96,6 +103,8 @@ export class Proposals {
     this.#queue = this.#queue.filter((ticket) => !originals.has(ticket));
     for (const [ticket, { index, term }] of originals) {
       this.#release(ticket);
+      // It may have been evaluated in a turn in which the core did not take it.
+      ticket.evaluated = undefined;
       ticket.place = 'logged';
       ticket.index = index;
       ticket.term = term;

@@ -7,15 +7,14 @@
 // The rule: a repeat gets the result from the session table, or waits for the entry that the log
 // already has. Only sequences up to the highest that this member has proposed are looked for, so
 // new commands need no search. A repeat that is not found is logged, which is always safe.
-import { checksumOfCommand } from '../../formats/index.ts';
-import type { KeptAnswer } from '../../machines/abilities/index.ts';
-import { keptIn, type SessionRecord, type Sessions } from '../../raft/internal.ts';
+import { keptIn, type SessionRecord } from '../../raft/internal.ts';
+import type { SessionApplier } from '../machine/session-applier.ts';
 import type { Proposals } from './proposals.ts';
 import { nameOfTicket, type Ticket } from './ticket.ts';
 
 export interface RepeatedCommandsParts {
   readonly proposals: Pick<Proposals, 'join' | 'logged' | 'queued'>;
-  readonly sessions: { readonly table: Sessions; recalled(kept: KeptAnswer): void };
+  readonly sessions: Pick<SessionApplier<never, unknown>, 'checksumOf' | 'recalled' | 'table'>;
 }
 
 export class RepeatedCommands {
@@ -50,7 +49,7 @@ export class RepeatedCommands {
       if (record === undefined || sequence > (this.#highest.get(record) ?? 0)) continue;
       const kept = keptIn(record, sequence);
       if (kept?.result === undefined) unapplied.push(ticket);
-      else if (kept.checksum === checksumOf(ticket)) {
+      else if (kept.checksum === sessions.checksumOf(ticket.body)) {
         const { index, result, term } = kept;
         sessions.recalled(kept);
         ticket.applied({ applied: true, index, term, result }, index, term);
@@ -60,7 +59,8 @@ export class RepeatedCommands {
   }
 
   #joinLogged(tickets: readonly Ticket[]): void {
-    const { proposals } = this.#parts;
+    const { proposals, sessions } = this.#parts;
+    const checksumOf = ({ body }: Ticket) => sessions.checksumOf(body);
     const commands = proposals.logged().filter(({ kind }) => kind === 'session-command');
     const logged = new Map(commands.map((ticket) => [keyOf(ticket), ticket]));
     const originals = new Map<Ticket, Ticket>();
@@ -77,8 +77,4 @@ export class RepeatedCommands {
 function keyOf(ticket: Ticket): string {
   const { sequence, session } = nameOfTicket(ticket);
   return `${session}/${sequence}`;
-}
-
-function checksumOf({ body: { at, block, length } }: Ticket): number {
-  return checksumOfCommand({ at, block, size: length });
 }

@@ -1,9 +1,10 @@
 // A ticket stands for one proposal: it is queued, then in a log or sent to the leader, then
 // settled.
-import type { Proposed } from '../../contracts/index.ts';
+import type { MemberId, Proposed } from '../../contracts/index.ts';
 import { CoxswainError, type ErrorCode } from '../../errors.ts';
 import { type Body, type ForwardedKind, nameOfCommand } from '../../formats/index.ts';
 import { whenAborted } from '../../host/index.ts';
+import type { EvaluatedCall } from '../../machines/abilities/index.ts';
 import type { SequenceName } from '../../raft/internal.ts';
 import { Refusal } from '../machine/refusal.ts';
 import type { CallInit, GivenUp } from './call.ts';
@@ -32,6 +33,10 @@ export interface Ticket {
   request: number;
   /** What `nameOfTicket` has read. */
   name?: SequenceName | undefined;
+  /** The member that has forwarded it. */
+  readonly from?: MemberId;
+  /** What the leader has made of a call of a machine. `body` is logged in place of the call. */
+  evaluated?: { readonly call: EvaluatedCall; readonly body: Body | undefined } | undefined;
   readonly settled: boolean;
   /** The entry was applied. A Refusal means that it was in the log but had no effect. */
   applied(result: unknown, index: number, term: number): void;
@@ -106,6 +111,7 @@ export class LocalTicket<R> implements Ticket, Expiring {
   term = 0;
   request = 0;
   name: SequenceName | undefined = undefined;
+  evaluated: Ticket['evaluated'] = undefined;
   dueMs: number = Number.POSITIVE_INFINITY;
   settled = false;
   /** When the proposal was made, if it is timed; the owner's own note. */

@@ -5,6 +5,7 @@
 // A message behind another of its key is in neither. The digest and the sizes are running sums.
 import type { HeapItem } from '../due-heap.ts';
 import { bytesOf, foldValue, mix } from '../fold-value.ts';
+import { UndoableMap, type UndoLog } from '../transactions/undo-log.ts';
 import { DueQueue } from './due-queue.ts';
 import {
   type ConsumerLease,
@@ -29,6 +30,8 @@ interface MessageNode extends HeapItem {
   /** Its neighbours among the messages with its key. */
   previous: MessageNode | undefined;
   next: MessageNode | undefined;
+  /** True if its deletion is going to be undone, so that it has to keep its place in the order. */
+  isDeleted: boolean;
 }
 
 interface NamedMessages {
@@ -41,10 +44,8 @@ interface NamedMessages {
 const NONE: ReadonlySet<number> = new Set();
 
 export class MessageStore {
-  /** The term of the last exchange. */
-  term = 0;
   /** By consumer. */
-  readonly leases: Map<string, ConsumerLease> = new Map();
+  readonly leases: UndoableMap<string, ConsumerLease> = new UndoableMap();
   /** By number, and in that order. */
   readonly #nodes = new Map<number, MessageNode>();
   readonly #byId = new Map<string, MessageNode>();
@@ -53,11 +54,30 @@ export class MessageStore {
   readonly #held = new Map<string, Set<number>>();
   readonly #dead = new Set<number>();
   readonly #cancelled = new Set<MessageNode>();
+  #undo: UndoLog | undefined;
+  #term = 0;
   #lastNumber = 0;
   #hash = 0;
   #heapBytes = 0;
   #errorBytes = 0;
   #outcomeBytes = 0;
+
+  /** Is set while a leader changes the outbox ahead of the commit. */
+  set undo(undo: UndoLog | undefined) {
+    this.#undo = undo;
+    this.leases.undo = undo;
+  }
+
+  /** The term of the last exchange. */
+  get term(): number {
+    return this.#term;
+  }
+
+  set term(term: number) {
+    const before = this.#term;
+    this.#term = term;
+    this.#undo?.add(() => (this.#term = before));
+  }
 
   /** 0 if no message was ever enqueued. */
   get lastNumber(): number {
@@ -89,7 +109,8 @@ export class MessageStore {
   }
 
   get(number: number): StoredMessage | undefined {
-    return this.#nodes.get(number)?.message;
+    const node = this.#nodes.get(number);
+    return node?.isDeleted === false ? node.message : undefined;
   }
 
   find(id: string): StoredMessage | undefined {
@@ -160,7 +181,9 @@ export class MessageStore {
       bytes: 0,
       previous,
       next: undefined,
+      isDeleted: false,
     };
+    const lastNumber = this.#lastNumber;
     this.#lastNumber = Math.max(this.#lastNumber, number);
     this.#nodes.set(number, node);
     this.#byId.set(id, node);
@@ -168,11 +191,17 @@ export class MessageStore {
     if (key !== undefined) this.#lastOfKey.set(key, node);
     if (previous === undefined) this.#enter(node);
     else previous.next = node;
+    this.#undo?.add(() => {
+      this.delete(number);
+      this.#lastNumber = lastNumber;
+    });
   }
 
   /** The message must be the first of its key. */
   change(number: number, changes: Partial<StoredMessage>): StoredMessage {
     const node = this.#nodes.get(number) as MessageNode;
+    const before = node.message;
+    this.#undo?.add(() => this.change(number, before));
     this.#leave(node);
     this.#count(node, -1);
     node.message = { ...node.message, ...changes };
@@ -188,7 +217,9 @@ export class MessageStore {
     if (previous === undefined) this.#leave(node);
     else previous.next = next;
     this.#count(node, -1);
-    this.#nodes.delete(number);
+    node.isDeleted = this.#undo?.isRecording === true;
+    if (node.isDeleted) this.#undo?.add(() => this.#putBack(node));
+    else this.#nodes.delete(number);
     this.#byId.delete(message.id);
     if (next === undefined) {
       if (message.key === undefined) return undefined;
@@ -224,6 +255,20 @@ export class MessageStore {
     this.term = term;
     for (const lease of leases) this.leases.set(lease.consumer, lease);
     for (const message of messages) this.add(message);
+  }
+
+  /** Undoes `delete`. The node still knows its neighbours. */
+  #putBack(node: MessageNode): void {
+    const { message, next, previous } = node;
+    node.isDeleted = false;
+    this.#byId.set(message.id, node);
+    this.#count(node, 1);
+    if (next !== undefined) {
+      if (previous === undefined) this.#leave(next);
+      next.previous = node;
+    } else if (message.key !== undefined) this.#lastOfKey.set(message.key, node);
+    if (previous === undefined) this.#enter(node);
+    else previous.next = node;
   }
 
   #enter(node: MessageNode): void {

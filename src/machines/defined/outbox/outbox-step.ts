@@ -4,6 +4,8 @@ import type { CheckedMessage } from '../check-definition.ts';
 import type { MessageOutcome, StoredMessage } from './message-blocks.ts';
 import type { MessageStore } from './message-store.ts';
 
+export type MessageKinds = Pick<ReadonlyMap<string, CheckedMessage>, 'get' | 'has'>;
+
 export interface OutboxStep {
   readonly store: MessageStore;
   readonly entry: ApplyContext;
@@ -13,7 +15,7 @@ export interface OutboxStep {
    */
   readonly isRevised: boolean;
   /** The messages that the active version declares. */
-  readonly kinds: ReadonlyMap<string, CheckedMessage>;
+  readonly kinds: MessageKinds;
   /** Throws if the code lacks this message. */
   kindOf(name: string): CheckedMessage;
   /** Runs `done` or `failed`, if the definition has that function. Returns what it has thrown. */

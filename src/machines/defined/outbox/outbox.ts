@@ -46,10 +46,20 @@ export function enqueue(
   const number = store.lastNumber + 1;
   const id = source ? messageIdOf(source[0], source[1], message) : numberedIdOf(number, entry);
   // A `done` that is run again repeats the messages and timers from before its throw.
-  if (store.find(id) !== undefined) return id;
+  if (store.find(id) === undefined) addMessage(store, entry, id, message, source ? entry.index : 0);
+  return id;
+}
+
+export function addMessage(
+  store: MessageStore,
+  entry: ApplyContext,
+  id: string,
+  message: NewMessage,
+  turn: number,
+): void {
   const { dueMs, index, wallMs } = dueIn(0, entry);
   store.add({
-    number,
+    number: store.lastNumber + 1,
     id,
     name: message.name,
     key: message.key,
@@ -63,11 +73,10 @@ export function enqueue(
     lapses: 0,
     consumer: undefined,
     error: undefined,
-    turn: source ? index : 0,
+    turn,
     outcome: undefined,
     isCancelled: false,
   });
-  return id;
 }
 
 export function exchange(step: OutboxStep, request: Exchange): ExchangeReply {

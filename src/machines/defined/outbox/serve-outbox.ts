@@ -7,7 +7,7 @@ import type { MessageStore } from './message-store.ts';
 import { serveOperator } from './operator-requests.ts';
 import { exchange } from './outbox.ts';
 import type { ExchangeReply, OperatorReply, OutboxRequest } from './outbox-calls.ts';
-import type { OutboxStep } from './outbox-step.ts';
+import type { MessageKinds, OutboxStep } from './outbox-step.ts';
 
 /** A timer, `done` or `failed`. */
 export interface FiredFunction {
@@ -20,11 +20,17 @@ export interface FiredFunction {
   readonly cause: string;
 }
 
+/** `done` or `failed`. */
+export interface FiredEnd extends FiredFunction {
+  readonly how: 'done' | 'failed';
+  readonly message: string;
+}
+
 export interface OutboxHost {
   readonly store: MessageStore;
   readonly entry: ApplyContext;
-  readonly kinds: ReadonlyMap<string, CheckedMessage>;
-  readonly fire: (fired: FiredFunction) => ReturnType<OutboxStep['run']>;
+  readonly kinds: MessageKinds;
+  readonly fire: (fired: FiredEnd) => ReturnType<OutboxStep['run']>;
   /** Returns the error for a message that the code lacks. */
   readonly lacks: (name: string) => Error;
 }
@@ -49,8 +55,17 @@ export function serveOutbox(
       if (run === undefined) return undefined;
       const field = how === 'done' ? 'result' : 'error';
       const given = () => ({ id, key, input: unwrap(input), [field]: unwrap(value) });
-      const wrapped = [key, input, value];
-      return fire({ name: `${name}.${how}`, run, input: given, wrapped, cause: `${how} ${id}` });
+      const wrapped = [id, key, input, value];
+      const cause = `${how} ${id}`;
+      return fire({
+        name: `${name}.${how}`,
+        run,
+        input: given,
+        wrapped,
+        cause,
+        how,
+        message: name,
+      });
     },
   };
   return request.type === 'exchange' ? exchange(step, request) : serveOperator(step, request);

@@ -46,6 +46,7 @@ export const TIMERS = 130;
 export const SLICES_BEGIN = 131;
 export const OUTBOX = 132;
 export const PATCH = 133;
+export const POSITION = 134;
 /** Follows `MAP_BEGINS` of a whole map: the definitions of its indexes, as JSON. */
 export const INDEXES = 140;
 

@@ -1,0 +1,281 @@
+// Starts the transactional versions of machines. `../machines/version-stages.ts` has the entries.
+//
+// One member, the source, creates the state. `migrate` is synchronous and may run for seconds, so
+// the source is a follower wherever the leader keeps its majority without that follower.
+//
+// 1. When every member has the version, the source tries the migration on a copy. The machine goes
+//    on meanwhile, and a failure changes nothing.
+// 2. The source pauses the machine, and waits until a comparison has shown that all voters have its
+//    state. It migrates that state, and logs the result.
+// 3. The leader activates the version if every member still has it. Any member resumes the earlier
+//    version if the source has gone silent.
+import type { ApplyContext } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { pause } from '../../host/index.ts';
+import { KV_SINCE } from '../../kv/internal.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
+import type { TransactionalMachine } from '../../machines/defined/index.ts';
+import type { NodeStatus } from '../../node/index.ts';
+import { type CapturedState, captureState } from '../machines/capture-state.ts';
+import type { DefinedPart } from '../machines/defined-part.ts';
+import { IndexBuilds } from '../machines/index-builds.ts';
+import { MachineContext } from '../machines/machine-context.ts';
+import type { SupervisedMachine } from '../machines/supervised-machine.ts';
+import type { VersionStage } from '../machines/version-stages.ts';
+import { chooseSource } from '../rules/index.ts';
+import type { MachineChecks } from './checks.ts';
+import type { Comparisons } from './comparisons.ts';
+import { NEVER, type SupervisionDeps } from './dependencies.ts';
+import type { PeerVersions } from './peer-versions.ts';
+import type { Repairs } from './repairs.ts';
+import { sendState } from './send-state.ts';
+import { migrateCopy, trialEntry, type VersionTrials } from './version-trials.ts';
+
+export interface StartDeps extends SupervisionDeps {
+  readonly chunkBytes: number;
+  readonly checks: MachineChecks;
+  readonly comparisons: Comparisons;
+  readonly peers: PeerVersions;
+  readonly repairs: Repairs;
+  readonly trials: VersionTrials;
+}
+
+/** The starts of one version that this member has begun, and that have not activated it. */
+interface FailedStarts {
+  readonly version: number;
+  readonly count: number;
+  readonly notBeforeMs: number;
+}
+
+const LOOK_MS = 100;
+const POLL_MS = 5;
+const ASK_AGAIN_MS = 1000;
+/** The source may be silent for this long, besides three times as long as its trial took. */
+const PATIENCE_MS = 3000;
+/** Each start that was given up doubles the patience and the pause before the next start. */
+const MAX_DOUBLINGS = 5;
+const RETRY_MS = 1000;
+
+export class VersionStarts {
+  readonly #deps: StartDeps;
+  /** The machines whose next state this process is creating or sending. */
+  readonly #running = new Set<string>();
+  /** The stages that this process has begun, and has not given up. */
+  readonly #own = new WeakSet<VersionStage>();
+  readonly #resuming = new WeakSet<VersionStage>();
+  readonly #failed = new Map<string, FailedStarts>();
+
+  constructor(deps: StartDeps) {
+    this.#deps = deps;
+  }
+
+  /** Returns when the next step is due. */
+  step(status: NodeStatus): number {
+    const { clock, machine } = this.#deps;
+    const { all: stages } = machine.stages;
+    const waiting = machine.defined.filter((part) => part.waitsForTransactional);
+    for (const stage of stages) this.#tend(stage, status);
+    for (const part of waiting) this.#consider(part, status);
+    return stages.length + waiting.length === 0 ? NEVER : clock.now() + LOOK_MS;
+  }
+
+  #consider(part: DefinedPart, status: NodeStatus): void {
+    const { clock, machine, peers, self, wake } = this.#deps;
+    const { name, supervised } = part;
+    if (status.machineVersion < KV_SINCE.transactions) return;
+    if (this.#running.has(name) || machine.stages.of(name) !== undefined) return;
+    if (chooseSource(status, supervised !== undefined) !== self) return;
+    const version = peers.commonVersion(name);
+    if (version <= (supervised?.version ?? 0) || !part.isTransactionalAt(version)) return;
+    const failed = this.#failed.get(name);
+    if (failed?.version === version && clock.now() < failed.notBeforeMs) return;
+    if (!peers.agreeOnMode(name, version) || !this.#isSound(supervised)) return;
+    this.#running.add(name);
+    void this.#start(part, version).then((hasPaused) => {
+      this.#running.delete(name);
+      if (hasPaused) wake();
+    });
+  }
+
+  /** States that merely differ are repaired during the pause, when no command changes them. */
+  #isSound(supervised: SupervisedMachine | undefined): boolean {
+    if (supervised === undefined) return true;
+    const { reports = [] } = this.#deps.comparisons.verdictOn(supervised.name) ?? {};
+    return supervised.may.answer && [...reports].every(([, { isSuspended }]) => !isSuspended);
+  }
+
+  /** Resolves with true if it has paused the machine. It never rejects. */
+  async #start(part: DefinedPart, version: number): Promise<boolean> {
+    const { clock, machine, notices, signal, trials } = this.#deps;
+    const { name, supervised } = part;
+    const from = supervised?.version ?? 0;
+    const startMs = clock.now();
+    const trial = () => this.#createState(part, version, trialEntry(this.#deps, version));
+    if (!(await trials.attempt(name, version, trial))) return false;
+    const failed = this.#failed.get(name);
+    const count = failed?.version === version ? failed.count : 0;
+    const factor = 2 ** Math.min(count, MAX_DOUBLINGS);
+    const waitMs = Math.ceil(factor * (PATIENCE_MS + 3 * (clock.now() - startMs)));
+    const stage = await this.#pause(name, from, version, waitMs);
+    const retryLater = () => {
+      const notBeforeMs = clock.now() + factor * RETRY_MS;
+      this.#failed.set(name, { version, count: count + Number(stage !== undefined), notBeforeMs });
+    };
+    if (stage === undefined) return retryLater() ?? false;
+    const isCurrent = () => machine.stages.of(name) === stage && !signal.aborted;
+    this.#own.add(stage);
+    try {
+      await this.#send(part, stage, isCurrent);
+      while (isCurrent()) await pause(clock, LOOK_MS, signal);
+    } catch (err) {
+      this.#own.delete(stage);
+      const subject = `version ${version} of the machine '${name}'`;
+      const message = `${subject} could not start: ${messageOf(err)}`;
+      if (isCurrent()) notices.tell('error', `start ${name}`, { err, machine: name }, message);
+    }
+    retryLater();
+    return true;
+  }
+
+  /** Undefined unless this member is now the source of the paused machine. */
+  async #pause(
+    name: string,
+    from: number,
+    version: number,
+    waitMs: number,
+  ): Promise<VersionStage | undefined> {
+    const { machine, node, peers, self: source, signal } = this.#deps;
+    // A trial takes time, in which a member may have stopped or gone back to earlier code.
+    if (!(await peers.confirm(name, version))) return undefined;
+    try {
+      const command = {
+        type: 'pause-machine',
+        machine: name,
+        from,
+        version,
+        source,
+        waitMs,
+      } as const;
+      const { index } = await node.propose(command, { signal });
+      await node.waitFor({ applied: index }, { signal });
+      const stage = machine.stages.of(name);
+      return stage?.entry.index === index ? stage : undefined;
+    } catch {
+      // If the entry is applied all the same, `#tend` ends that pause.
+      return undefined;
+    }
+  }
+
+  async #send(part: DefinedPart, stage: VersionStage, isCurrent: () => boolean): Promise<void> {
+    const { checks, clock, machine, repairs, signal } = this.#deps;
+    const { name } = part;
+    const {
+      entry,
+      pause: { version },
+    } = stage;
+    repairs.hurry(name);
+    for (let askMs = 0; isCurrent() && !this.#areEqual(part.supervised, entry.index); ) {
+      if (clock.now() >= askMs) {
+        checks.hurry(name);
+        askMs = clock.now() + ASK_AGAIN_MS;
+      }
+      await pause(clock, POLL_MS, signal);
+    }
+    if (!isCurrent()) return;
+    const context = new MachineContext(entry, { name, version, birth: machine.birth });
+    const { chunks } = await this.#createState(part, version, context);
+    const start = { type: 'version-chunk', machine: name, pause: entry.index } as const;
+    await sendState(this.#deps, chunks, (piece) => ({ ...start, ...piece }), isCurrent);
+  }
+
+  /** True if a check after this entry has found the same state on all voters. */
+  #areEqual(supervised: SupervisedMachine | undefined, after: number): boolean {
+    if (supervised === undefined) return true;
+    const { comparisons, self } = this.#deps;
+    const { index = 0, verdict } = comparisons.verdictOn(supervised.name) ?? {};
+    if (index <= after || comparisons.isOutdated(supervised.name, index)) return false;
+    const isEqual = verdict?.isWhole === true && !verdict.isUnequal;
+    return isEqual && verdict.winners.includes(self) && supervised.may.answer;
+  }
+
+  /** Rejects with what `state` or `migrate` throws, or with the rule that their result breaks. */
+  async #createState(
+    part: DefinedPart,
+    version: number,
+    entry: ApplyContext,
+  ): Promise<CapturedState> {
+    const { clock, notices } = this.#deps;
+    const { name: machine, supervised } = part;
+    const copy = part.createCopy();
+    if (supervised === undefined) copy.beginAt?.(version);
+    else await migrateCopy(this.#deps, copy, usable(await supervised.capture('copy')), entry);
+    const scope = new IndexBuilds((kind, message) =>
+      notices.once(
+        'warn',
+        { machine },
+        `in the machine '${machine}', ${message}`,
+        `warned ${machine} ${kind}`,
+      ),
+    );
+    const steps = (copy as TransactionalMachine).startVersion(entry.index);
+    while (scope.run(KV_SINCE.transactions, () => steps.next(), undefined).done !== true) {
+      await new Promise<void>((resolve) => clock.soon(resolve));
+    }
+    return usable(await captureState(copy, 'copy', { clock, progressed: () => undefined }));
+  }
+
+  #tend(stage: VersionStage, { role }: NodeStatus): void {
+    const { clock, peers, repairs, self } = this.#deps;
+    const { machine, source, version, waitMs } = stage.pause;
+    const isLeader = role === 'leader';
+    const lacking = isLeader ? peers.lacking(machine, version) : undefined;
+    const others = lacking?.filter((id) => id !== source).join(', ');
+    if (repairs.isUnderWay(machine)) stage.heardMs = clock.now();
+    if (lacking?.length === 0 && stage.isLoaded) this.#resume(stage, undefined);
+    else if (others) this.#resume(stage, `${others} has stopped, or no longer has that version`);
+    else if (
+      source === self &&
+      !this.#own.has(stage) &&
+      !this.#running.has(machine) &&
+      !stage.loading
+    ) {
+      this.#resume(stage, `${source} has restarted, or could not create the state`);
+    } else if (clock.now() > stage.heardMs + (isLeader ? waitMs : 2 * waitMs)) {
+      this.#resume(stage, `nothing has come from ${source} for ${waitMs} ms`);
+    }
+  }
+
+  /** Activates the version, unless there is an obstacle. */
+  #resume(stage: VersionStage, obstacle: string | undefined): void {
+    const { logger, node, signal } = this.#deps;
+    const { machine, from, version } = stage.pause;
+    if (this.#resuming.has(stage)) return;
+    this.#resuming.add(stage);
+    const isActivated = obstacle === undefined;
+    const command = {
+      type: 'resume-machine',
+      machine,
+      pause: stage.entry.index,
+      isActivated,
+    } as const;
+    const stays = from === 0 ? '' : ` Version ${from} stays active.`;
+    const report = ({ result }: { readonly result: unknown }) => {
+      if (result !== true) return;
+      const subject = `version ${version} of the machine '${machine}'`;
+      if (isActivated) return logger.info({ machine, version }, `${subject} is active`);
+      const next = 'The start is tried again when all members are running';
+      const message = `${subject} has not started, because ${obstacle}.${stays} ${next}`;
+      logger.warn({ machine, version }, message);
+    };
+    // If it fails, a later step tries again.
+    node
+      .propose(command, { signal, timeoutMs: ASK_AGAIN_MS })
+      .then(report, () => this.#resuming.delete(stage));
+  }
+}
+
+function usable(captured: CapturedState | undefined): CapturedState {
+  if (captured !== undefined && captured.fault === undefined) return captured;
+  const why = captured === undefined ? 'the machine is suspended' : captured.fault;
+  throw new CoxswainError('ERR_STATE_MACHINE', `the state cannot be saved: ${why}`);
+}

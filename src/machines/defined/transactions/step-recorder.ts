@@ -1,0 +1,235 @@
+// Runs the steps of one call on the leader, and records what each of them changes. A step that
+// throws leaves nothing behind: no row, no timer and no message.
+//
+// The steps of a call share one entry, and so its size. No step fails because of what other steps
+// have used up: it throws `NoRoom` instead, and runs again in an entry with fewer steps.
+import { UnsupportedValue } from '../../../encoding/msgpackr/index.ts';
+import { CoxswainError } from '../../../errors.ts';
+import { textStart } from '../../../lib/clip.ts';
+import type { NamedFunction } from '../check-definition.ts';
+import { errorIn, type MachineReply, replyOf, THREW, type ThrownError } from '../envelopes.ts';
+import { indexScope } from '../large-map/index-scope.ts';
+import { replyToError } from '../machine-error.ts';
+import { causeOfEntry, type PlacedContext } from '../outbox/message-id.ts';
+import { copyOf, type PendingState, type Recording, StateDamaged } from '../recorder/index.ts';
+import type { EffectListener, StepEffects } from '../step-effects.ts';
+import { isPromised } from '../step-faults.ts';
+import {
+  contextOfStep,
+  encodedBytesOf,
+  MAX_LOGGED_INPUT_BYTES,
+  type RecordedEffect,
+  type RecordedError,
+  type RecordedStep,
+  STEP_KINDS,
+  type StepKind,
+} from './change-set.ts';
+import type { UndoLog } from './undo-log.ts';
+
+export interface StepToRun {
+  readonly kind: StepKind;
+  readonly name: string;
+  readonly run: NamedFunction['run'];
+  readonly input: unknown;
+  /** The input as the history shows it. */
+  readonly wrapped: unknown;
+  /** The IDs of its messages are derived from this. Default: its entry. */
+  readonly cause?: string;
+  /** An effect that has happened before the step, and stays if the step throws. */
+  readonly before?: RecordedEffect;
+  /** Is called when the function has returned. If it throws, the step fails. */
+  readonly finish?: () => void;
+}
+
+/** `reply` is that of a command. */
+export type StepOutcome =
+  | { readonly isFailed: false; readonly reply: MachineReply | undefined }
+  | { readonly isFailed: true; readonly reply: MachineReply; readonly error: unknown };
+
+/** What the calls of one turn share. */
+export interface TurnParts {
+  readonly state: PendingState;
+  readonly effects: StepEffects;
+  readonly undo: UndoLog;
+}
+
+/** The step has not run, because it has to share its entry with too much else. */
+export class NoRoom extends Error {}
+
+/** The lists and numbers of a step, besides its name. */
+const STEP_BYTES = 32;
+/** Each text of an error keeps this many characters if the entry is full. Frames have that room. */
+const SHORT_TEXT = 200;
+const MAX_STACK_LENGTH = 2000;
+
+export class StepRecorder implements EffectListener {
+  readonly steps: RecordedStep[] = [];
+  /** The changes of the state, for each step. */
+  readonly recordings: (Recording | undefined)[] = [];
+  /** True if the entry holds the inputs of later steps too. */
+  isShared = false;
+  readonly #parts: TurnParts;
+  readonly #entry: PlacedContext;
+  readonly #maxBytes: number;
+  #leftBytes: number;
+  #effects: RecordedEffect[] = [];
+
+  /** `entry` has the index of the first step. */
+  constructor(parts: TurnParts, entry: PlacedContext, maxBytes: number) {
+    this.#parts = parts;
+    this.#entry = entry;
+    this.#maxBytes = maxBytes;
+    this.#leftBytes = maxBytes;
+  }
+
+  /** Counts something that the entry holds besides its steps. */
+  reserve(value: unknown): void {
+    this.#leftBytes -= encodedBytesOf(value);
+  }
+
+  /** Throws `NoRoom` or `StateDamaged`. */
+  run(step: StepToRun): StepOutcome {
+    const { effects, state, undo } = this.#parts;
+    const { before, kind, name } = step;
+    const isAlone = this.steps.length === 0 && !this.isShared;
+    const [savepoint, leftBytes] = [undo.length, this.#leftBytes];
+    this.#leftBytes -= STEP_BYTES + encodedBytesOf(name);
+    if (this.#leftBytes < 0 && !isAlone) throw new NoRoom();
+    this.#effects = before === undefined ? [] : [before];
+    effects.listener = this;
+    try {
+      let reply: MachineReply | undefined;
+      const recording = state.record((draft) => (reply = this.#call(step, draft)), this.#room);
+      this.#leftBytes -= recording?.bytes.length ?? 0;
+      this.#add(
+        [STEP_KINDS.indexOf(kind), name, this.#inputOf(step), recording?.bytes, this.#effects],
+        recording,
+      );
+      return { isFailed: false, reply };
+    } catch (error) {
+      if (error instanceof StateDamaged) throw error;
+      undo.rollBackTo(savepoint);
+      this.#leftBytes = leftBytes;
+      if (!isAlone && isTooLarge(error)) throw new NoRoom();
+      return this.fail(step, error);
+    } finally {
+      effects.end();
+    }
+  }
+
+  /** Records a step that has changed nothing, because of this error. */
+  fail(step: StepToRun, error: unknown): StepOutcome {
+    const { before, kind, name } = step;
+    const recorded = this.#errorOf(error, kind !== 'command');
+    const [errorName, message, code] = recorded;
+    this.#leftBytes -= STEP_BYTES + encodedBytesOf(name) + encodedBytesOf(recorded);
+    const effects = before === undefined ? [] : [before];
+    const failed = [
+      STEP_KINDS.indexOf(kind),
+      name,
+      this.#inputOf(step),
+      undefined,
+      effects,
+    ] as const;
+    this.#add(kind === 'command' ? failed : [...failed, recorded], undefined);
+    return { isFailed: true, reply: [THREW, errorName, message, code], error };
+  }
+
+  detach(input: unknown): unknown {
+    return copyOf(input, 'input');
+  }
+
+  happened(effect: RecordedEffect): void {
+    this.#effects.push(effect);
+    this.reserve(effect);
+    this.#requireRoom();
+  }
+
+  readonly #room = (): number => this.#leftBytes;
+
+  #call(
+    { cause, finish, input, kind, name, run }: StepToRun,
+    draft: unknown,
+  ): MachineReply | undefined {
+    const entry = contextOfStep(this.#entry, this.#entry.index + this.steps.length);
+    const session = kind === 'command' ? entry.session : undefined;
+    const context = this.#parts.effects.begin(name, entry, session, cause ?? causeOfEntry(entry));
+    const result = run(draft, input, context);
+    if (isPromised(result)) throw returnedPromise(name);
+    const reply = kind === 'command' ? replyOfResult(result) : undefined;
+    if (reply !== undefined) this.reserve(reply);
+    this.#requireRoom();
+    finish?.();
+    return reply;
+  }
+
+  #requireRoom(): void {
+    if (this.#leftBytes >= 0) return;
+    const message =
+      `the changes, result, timers and messages of this call take more than ${this.#maxBytes} ` +
+      'bytes, which is limits.maxCommandBytes. Do the work in several calls, and read a large ' +
+      'result with a query';
+    throw new CoxswainError('ERR_COMMAND_TOO_LARGE', message, { outcome: 'not-applied' });
+  }
+
+  #add(step: RecordedStep, recording: Recording | undefined): void {
+    this.steps.push(step);
+    this.recordings.push(recording);
+    for (const [path, bytes] of recording?.largeRows ?? []) warnOfLargeRow(path, bytes);
+  }
+
+  #inputOf({ wrapped }: StepToRun): RecordedStep[2] {
+    const bytes = encodedBytesOf(wrapped);
+    if (bytes > Math.min(MAX_LOGGED_INPUT_BYTES, this.#leftBytes)) return bytes;
+    this.#leftBytes -= bytes;
+    return [wrapped];
+  }
+
+  #errorOf(thrown: unknown, keepsStack: boolean): RecordedError {
+    const { code, message, name, stack } = describe(thrown);
+    const whole: RecordedError = [name, message, code, keepsStack ? stack : undefined];
+    if (encodedBytesOf(whole) <= this.#leftBytes) return whole;
+    const shortCode = typeof code === 'string' ? textStart(code, SHORT_TEXT) : code;
+    return [textStart(name, SHORT_TEXT), textStart(message, SHORT_TEXT), shortCode, undefined];
+  }
+}
+
+/** Logs once for each table that a row has grown large. */
+export function warnOfLargeRow(path: string, bytes: number): void {
+  const message =
+    `the row ${path} takes ${Math.round(bytes / 1024)} KiB. A command copies each row that it ` +
+    'reads, logs each row that it changes, and fails when its changes exceed ' +
+    'limits.maxCommandBytes. Move what grows into a top-level Map, Set, array or LargeMap';
+  indexScope()?.warn(`large row ${path.split('[', 1)[0]}`, message);
+}
+
+function replyOfResult(result: unknown): MachineReply {
+  try {
+    return replyOf(copyOf(result, 'result'));
+  } catch (cause) {
+    if (!(cause instanceof UnsupportedValue)) throw cause;
+    throw new CoxswainError('ERR_COMMAND_ENCODING', cause.message, { cause });
+  }
+}
+
+function returnedPromise(name: string): CoxswainError {
+  const message = `${name} has returned a promise, but it must be synchronous. Nothing has changed`;
+  return new CoxswainError('ERR_COMMAND_ENCODING', message, { outcome: 'not-applied' });
+}
+
+function isTooLarge(error: unknown): boolean {
+  return error instanceof CoxswainError && error.code === 'ERR_COMMAND_TOO_LARGE';
+}
+
+/** Anything can be thrown, also a table that must not be read after its step. */
+function describe(thrown: unknown): ThrownError & { readonly stack: string | undefined } {
+  try {
+    const { stack } = Object(thrown);
+    const text = typeof stack === 'string' ? stack.slice(0, MAX_STACK_LENGTH) : undefined;
+    const error = errorIn(replyToError(thrown, false)) as ThrownError;
+    return { ...error, stack: text && Buffer.from(text).toString() };
+  } catch {
+    const message = 'it has thrown a value that cannot be read';
+    return { name: 'Error', message, code: undefined, stack: undefined };
+  }
+}

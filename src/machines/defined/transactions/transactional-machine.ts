@@ -1,0 +1,232 @@
+// The state machine behind `defineMachine({ transactional: true })`. Snapshots, migrations and the
+// versions before the first transactional one are those of `FunctionMachine`.
+//
+// In a cluster, the leader runs calls in a `Turn`, and every member gives the logged change sets to
+// `commit`. `apply` and `tick` do both at once, for tests.
+import type { ApplyContext, StartedMemberInfo } from '../../../contracts/index.ts';
+import { CoxswainError } from '../../../errors.ts';
+import { HostMistakes, silentLogger } from '../../../host/index.ts';
+import { invalidArgument } from '../../../lib/error-helpers.ts';
+import type { CheckedDefinition, NamedFunction } from '../check-definition.ts';
+import { definitionFor, deletedTooEarly, isDeleted, isTransactional } from '../definition-chain.ts';
+import {
+  isCall,
+  kindOfCall,
+  type MachineCall,
+  type MachineReply,
+  MIGRATE,
+  STALE,
+} from '../envelopes.ts';
+import { FunctionMachine } from '../function-machine.ts';
+import { type IndexScope, indexScope, withIndexScope } from '../large-map/index-scope.ts';
+import { cancellationDeadlineOf } from '../outbox/outbox.ts';
+import { applyRows, checkRows, copyOf, RowError, readOnly } from '../recorder/index.ts';
+import { isPromised } from '../step-faults.ts';
+import { applyChanges, errorOf } from './apply-changes.ts';
+import { ChangePosition } from './change-position.ts';
+import {
+  contextOfStep,
+  type LoggedChanges,
+  lastStepOf,
+  RECORDED_CALLS,
+  STEP_KINDS,
+} from './change-set.ts';
+import { warnOfLargeRow } from './step-recorder.ts';
+import { Turn } from './turn.ts';
+
+/** The default of `limits.maxCommandBytes`. */
+const MAX_BYTES = 1024 * 1024;
+const NO_FUNCTIONS = { commands: new Map(), timers: new Map(), outbox: new Map() };
+const NEEDS_CLUSTER =
+  'a machine with transactional: true runs only in the option machines of openCluster, because ' +
+  'only there does the leader turn calls into changes. Give the result of defineMachine to ' +
+  'openCluster, or to createTestCluster in a test';
+
+export class TransactionalMachine extends FunctionMachine {
+  /** Why a `RaftNode` refuses this machine. */
+  readonly nodeRefusal: string = NEEDS_CLUSTER;
+  readonly #newest: CheckedDefinition;
+  readonly #mistakes = new HostMistakes(silentLogger);
+  /** The timer at which this leader has stopped, because its definition lacks that timer. */
+  #lackedTimer = 0;
+  /** Outside of a cluster, the newest rules apply, and an index is built at once. */
+  readonly #ownScope: IndexScope = {
+    supports: () => true,
+    accepts: () => true,
+    admit: () => undefined,
+    warn: (kind, message) => this.#mistakes.warn(kind, message),
+    defer(build) {
+      while (!build());
+    },
+  };
+
+  /** Throws ERR_INVALID_OPTION for a first state that is not accepted. */
+  constructor(definition: CheckedDefinition) {
+    super(withReadOnlyQueries(definition));
+    this.#newest = definition;
+    this.#checkFirstState();
+  }
+
+  override beginAt(version: number): void {
+    super.beginAt(version);
+    this.#checkFirstState();
+  }
+
+  /** Throws ERR_INVALID_OPTION on any member but one of `openCluster`, which passes nothing. */
+  override memberStarted(member?: StartedMemberInfo): void {
+    if (member !== undefined) throw invalidArgument(NEEDS_CLUSTER);
+  }
+
+  override tryMigration(entry: ApplyContext): void {
+    const { version } = this.contents;
+    if (isDeleted(this.#newest, version)) throw deletedTooEarly('the cluster', version);
+    super.tryMigration(contextOfStep(entry, this.#stepAt(entry.index)));
+  }
+
+  /**
+   * Makes the first state or the migrated state that of a transactional version, which begins at
+   * entry `index`. It yields between slices, and throws a `RowError` if the state breaks a rule.
+   */
+  *startVersion(index: number): Generator<undefined, void, undefined> {
+    const largeRows = yield* checkRows(this.state);
+    for (const [path, bytes] of largeRows) warnOfLargeRow(path, bytes);
+    this.position = new ChangePosition(index, this.#stepAt(index));
+  }
+
+  /** The caller must end the turn before anything else uses this machine. */
+  beginTurn(scope: IndexScope): Turn {
+    const { contents, runner } = this;
+    const found = definitionFor(this.#newest, contents.version);
+    // The functions of a later version must not run on the state of a deleted one.
+    const definition = isDeleted(this.#newest, contents.version)
+      ? { ...found, ...NO_FUNCTIONS }
+      : found;
+    const lacksTimer = (id: number, name: string) => {
+      this.#lackedTimer = id;
+      const message =
+        `the timer '${name}' is due, but the leader's definition does not have it. This timer ` +
+        'and all later timers wait until a member with that timer leads. Put the timer back into ' +
+        'the definition if a release has removed it';
+      scope.warn(`lacked timer ${name}`, message);
+    };
+    const position = this.position as ChangePosition;
+    return new Turn({ contents: { ...contents, position }, definition, runner, scope, lacksTimer });
+  }
+
+  /** Applies a committed change set, unless that was computed from another state. */
+  commit(set: LoggedChanges, entry: ApplyContext): MachineReply {
+    if (indexScope() === undefined) return this.#inOwnScope(() => this.commit(set, entry));
+    const { contents, position, runner } = this;
+    if (position?.head !== set[0]) return STALE;
+    position.head = entry.index;
+    position.lastStep = lastStepOf(set);
+    return applyChanges(contents, set, entry, ([number, name, , rows, , thrown]) => {
+      const kind = STEP_KINDS[number];
+      if (rows !== undefined) applyRows(contents.state, rows);
+      if (kind === 'command') return;
+      const failure = thrown && { error: errorOf(thrown) };
+      const title = kind === 'timer' ? name : `${name}.${kind}`;
+      if (runner !== undefined)
+        runner.fired(kind === 'timer' ? kind : 'message', title, entry.index, failure);
+      else if (failure !== undefined)
+        this.#mistakes.tell(`${title} threw, and has changed nothing`, failure.error, {});
+    });
+  }
+
+  /** Runs a call as a leader would, and changes nothing. */
+  record(call: MachineCall, entry: ApplyContext): LoggedChanges {
+    for (let maxSteps = Number.POSITIVE_INFINITY, needsSlices = false; ; ) {
+      const turn = this.beginTurn(indexScope() ?? this.#ownScope);
+      const given = { call, entry, by: '', maxBytes: MAX_BYTES, maxSteps };
+      try {
+        const recorded = needsSlices ? finished(turn.runInSlices(given)) : turn.run(given);
+        if ('set' in recorded) return recorded.set;
+        if ('maxSteps' in recorded) maxSteps = recorded.maxSteps;
+        else needsSlices = true;
+      } finally {
+        turn.end();
+      }
+    }
+  }
+
+  override apply(call: MachineCall, context: ApplyContext, keepsMessages?: boolean): MachineReply {
+    if (this.#logsCommandsAt(context)) return super.apply(call, context, keepsMessages);
+    if (indexScope() === undefined) return this.#inOwnScope(() => this.apply(call, context));
+    this.#migrateTo(context);
+    const kind = isCall(call) ? kindOfCall(call) : 'query';
+    if (RECORDED_CALLS.includes(kind)) return this.commit(this.record(call, context), context);
+    // A patch runs only the library's code, so it is logged as it is.
+    if (kind === 'patch') (this.position as ChangePosition).head = context.index;
+    return super.apply(call, context, true);
+  }
+
+  override tick(context: ApplyContext): void {
+    if (this.#logsCommandsAt(context)) return super.tick(context);
+    const dueMs = this.nextDeadlineMs() ?? Number.POSITIVE_INFINITY;
+    if (dueMs <= context.timeMs) this.apply(MIGRATE, context);
+  }
+
+  override nextDeadlineMs(): number | undefined {
+    if (this.#lackedTimer === 0 || this.contents.timers.first?.id !== this.#lackedTimer) {
+      return super.nextDeadlineMs();
+    }
+    const dueMs = cancellationDeadlineOf(this.contents.messages);
+    return Number.isFinite(dueMs) ? dueMs : undefined;
+  }
+
+  #logsCommandsAt({ machineVersion }: ApplyContext): boolean {
+    return this.position === undefined && !isTransactional(this.#newest, machineVersion);
+  }
+
+  #migrateTo(context: ApplyContext): void {
+    const { version } = this.contents;
+    super.apply(MIGRATE, contextOfStep(context, this.#stepAt(context.index)));
+    if (context.machineVersion > version) finished(this.startVersion(context.index));
+  }
+
+  #stepAt(index: number): number {
+    return Math.max(index, (this.position?.lastStep ?? -1) + 1);
+  }
+
+  #inOwnScope<R>(run: () => R): R {
+    return withIndexScope(this.#ownScope, run, undefined);
+  }
+
+  #checkFirstState(): void {
+    this.position = undefined;
+    if (!isTransactional(this.#newest, this.contents.version)) return;
+    try {
+      finished(this.startVersion(0));
+    } catch (cause) {
+      if (!(cause instanceof RowError)) throw cause;
+      const details = { outcome: 'not-applied', cause } as const;
+      throw new CoxswainError('ERR_INVALID_OPTION', `defineMachine: ${cause.message}`, details);
+    }
+  }
+}
+
+function finished<R>(steps: Generator<undefined, R, undefined>): R {
+  for (;;) {
+    const { done, value } = steps.next();
+    if (done === true) return value;
+  }
+}
+
+function withReadOnlyQueries(definition: CheckedDefinition): CheckedDefinition {
+  if (!definition.transactional) return definition;
+  const { previous, queries } = definition;
+  return {
+    ...definition,
+    queries: new Map([...queries].map(([name, query]) => [name, readOnlyQuery(query)])),
+    previous: typeof previous === 'object' ? withReadOnlyQueries(previous) : previous,
+  };
+}
+
+function readOnlyQuery(query: NamedFunction): NamedFunction {
+  const run: NamedFunction['run'] = (state, input, context) =>
+    readOnly(state, (view) => {
+      const answer = query.run(view, input, context);
+      return isPromised(answer) ? answer : copyOf(answer, 'result');
+    });
+  return { ...query, run };
+}

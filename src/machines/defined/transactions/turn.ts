@@ -1,0 +1,346 @@
+// One turn of the leader on one machine: it turns calls into change sets.
+//
+// The problem: a call must see the changes of the calls before it, which are logged but not yet
+// committed. But nobody else may see those changes, since they may never be committed.
+//
+// The rule: a turn applies the pending change sets again, runs the new calls, and takes everything
+// back before it returns to the event loop. So queries, scans and snapshots see only committed
+// state, and a leader that steps down has nothing to clean up.
+import { CoxswainError } from '../../../errors.ts';
+import type { CheckedDefinition } from '../check-definition.ts';
+import {
+  inputOfCall,
+  kindOfCall,
+  MALFORMED,
+  type MachineCall,
+  type MachineReply,
+  nameOfCall,
+  notInForce,
+  REFUSED,
+  RETURNED,
+  sinceOfCall,
+  subjectOf,
+  unwrap,
+} from '../envelopes.ts';
+import type { MachineRunner } from '../function-machine.ts';
+import { type IndexBuild, type IndexScope, withIndexScope } from '../large-map/index-scope.ts';
+import { replyToError } from '../machine-error.ts';
+import type { MachineContents } from '../machine-snapshot.ts';
+import { causeOfEntry, type PlacedContext } from '../outbox/message-id.ts';
+import { endCancellations } from '../outbox/outbox.ts';
+import { isOutboxRequest, type OutboxRequest } from '../outbox/outbox-calls.ts';
+import { type FiredEnd, serveOutbox } from '../outbox/serve-outbox.ts';
+import { PendingState, type Recording, StateDamaged } from '../recorder/index.ts';
+import { StepEffects } from '../step-effects.ts';
+import { outdated } from '../step-faults.ts';
+import { applyChanges, errorOf, policyOf } from './apply-changes.ts';
+import type { ChangePosition } from './change-position.ts';
+import {
+  contextOfStep,
+  DELETE_TIMER,
+  type LoggedChanges,
+  lastStepOf,
+  type RecordedPolicy,
+} from './change-set.ts';
+import { NoRoom, StepRecorder, type StepToRun, type TurnParts } from './step-recorder.ts';
+import { UndoLog } from './undo-log.ts';
+
+export interface TurnOptions {
+  readonly contents: MachineContents & { readonly position: ChangePosition };
+  readonly definition: CheckedDefinition;
+  readonly runner: MachineRunner | undefined;
+  readonly scope: IndexScope;
+  /** The timer that is due next is not in this definition. */
+  readonly lacksTimer: (id: number, name: string) => void;
+}
+
+export interface CallToRun {
+  readonly call: MachineCall;
+  /** Where its entry will be in the log. */
+  readonly entry: PlacedContext;
+  readonly by: string;
+  readonly maxBytes: number;
+  /** The most timers or dead letters that may share the entry. */
+  readonly maxSteps: number;
+}
+
+export interface RecordedCall {
+  readonly set: LoggedChanges;
+  readonly recordings: readonly (Recording | undefined)[];
+  /** True if no call may run before this one has been applied. The turn has to end. */
+  readonly isBarrier: boolean;
+}
+
+/** The call has no change set yet. The turn has to end, and the call has to run again. */
+export type Postponed =
+  | { readonly maxSteps: number }
+  /** Its command adds an index to a large map, and needs `runInSlices`. */
+  | { readonly needsSlices: true };
+
+/** Each command fires some due timers too, as in a machine that logs commands. */
+const TIMERS_PER_COMMAND = 4;
+const TIMERS_PER_TICK = 1000;
+const NEEDS_SLICES = new Error('this command runs again, to build its index in slices');
+
+export class Turn {
+  readonly #options: TurnOptions;
+  readonly #parts: TurnParts;
+  readonly #scope: IndexScope;
+  /** The indexes that the present step has added to large maps. */
+  #builds: IndexBuild[] = [];
+  #hasBuilt = false;
+  #head: number;
+  #lastStep: number;
+
+  constructor(options: TurnOptions) {
+    const { contents, definition, runner, scope } = options;
+    const effects = new StepEffects(definition, (call) => subjectOf(runner?.name, call));
+    effects.timers = contents.timers;
+    effects.messages = contents.messages;
+    this.#options = options;
+    this.#parts = { state: new PendingState(contents.state), effects, undo: new UndoLog() };
+    this.#head = contents.position.head;
+    this.#lastStep = contents.position.lastStep;
+    this.#scope = {
+      supports: (rule) => scope.supports(rule),
+      accepts: (rule) => scope.accepts(rule),
+      warn: (kind, message) => scope.warn(kind, message),
+      admit: (what) => scope.admit(what),
+      defer: (build) => void this.#builds.push(build),
+    };
+    this.#setUndoLog(this.#parts.undo);
+  }
+
+  /** The base of the next change set. */
+  get head(): number {
+    return this.#head;
+  }
+
+  /** Adds the change set of a logged entry, unless the members are going to refuse it. */
+  redo({ recordings, set }: RecordedCall, entry: Pick<PlacedContext, 'index' | 'term'>): void {
+    if (set[0] !== this.#head) return;
+    const { contents } = this.#options;
+    const takeRows = (_: unknown, at: number) => {
+      const recording = recordings[at];
+      if (recording !== undefined) this.#parts.state.redo(recording);
+    };
+    const place = { term: entry.term, machineVersion: contents.version };
+    withIndexScope(this.#scope, () => applyChanges(contents, set, place, takeRows), undefined);
+    this.#head = entry.index;
+    this.#lastStep = lastStepOf(set);
+  }
+
+  /** Throws only if the state may be damaged. */
+  run(given: CallToRun): RecordedCall | Postponed {
+    const recorded = withIndexScope(this.#scope, () => this.#run(given, false), undefined);
+    if (!('set' in recorded)) return recorded;
+    this.#head = given.entry.index;
+    this.#lastStep = lastStepOf(recorded.set);
+    return recorded;
+  }
+
+  /**
+   * Runs a command, and builds its new indexes to find out whether one has a duplicate. Nothing
+   * else may use the machine until this has returned and the turn has ended.
+   */
+  *runInSlices(given: CallToRun): Generator<undefined, RecordedCall, undefined> {
+    const alone = { ...given, maxSteps: 0 };
+    const recorded = withIndexScope(this.#scope, () => this.#run(alone, true), undefined);
+    const { recordings, set } = recorded as RecordedCall;
+    try {
+      for (const build of this.#builds)
+        while (!withIndexScope(this.#scope, build, undefined)) yield;
+      return { set, recordings, isBarrier: true };
+    } catch (error) {
+      if (!(error instanceof CoxswainError)) throw error;
+      const [base, index, timeMs, aheadMs, by, steps] = set;
+      const failed = steps.map(
+        ([kind, name, input]) => [kind, name, input, undefined, []] as const,
+      );
+      const reply = replyToError(error, false);
+      return {
+        set: [base, index, timeMs, aheadMs, by, failed, reply],
+        recordings: [],
+        isBarrier: true,
+      };
+    }
+  }
+
+  /** Leaves the machine exactly as it was before the turn. */
+  end(): void {
+    this.#parts.undo.rollBackTo(0);
+    this.#setUndoLog(undefined);
+    this.#parts.state.drop();
+  }
+
+  #setUndoLog(undo: UndoLog | undefined): void {
+    const { messages, timers } = this.#options.contents;
+    timers.undo = undo;
+    messages.undo = undo;
+  }
+
+  #run(given: CallToRun, buildsLater: boolean): RecordedCall | Postponed {
+    const { by, call, maxBytes, maxSteps } = given;
+    const entry = contextOfStep(given.entry, Math.max(given.entry.index, this.#lastStep + 1));
+    const { index, timeMs, wallMs = timeMs } = entry;
+    const steps = new StepRecorder(this.#parts, entry, maxBytes);
+    const start = [this.#head, index, timeMs, wallMs - timeMs, by] as const;
+    const kind = kindOfCall(call);
+    const request = inputOfCall(call);
+    const { messages } = this.#options.contents;
+    let set: LoggedChanges;
+    endCancellations(messages, entry);
+    try {
+      if (kind === 'command') {
+        this.#fireTimers(steps, entry, Math.min(maxSteps, TIMERS_PER_COMMAND));
+        const reply = this.#runCommand(steps, call, buildsLater);
+        if (reply === undefined) return { needsSlices: true };
+        set = [...start, steps.steps, reply];
+      } else if (kind === 'migrate') {
+        this.#fireTimers(steps, entry, TIMERS_PER_TICK);
+        set = [...start, steps.steps, [RETURNED, undefined]];
+      } else if (messages.lastNumber === 0) set = [...start, [], [RETURNED, undefined]];
+      else if (!isOutboxRequest(request)) set = [...start, [], MALFORMED];
+      else {
+        const outbox = this.#serveOutbox(steps, entry, narrowed(request, maxSteps));
+        set = [...start, steps.steps, undefined, outbox];
+      }
+      return { set, recordings: steps.recordings, isBarrier: this.#hasBuilt };
+    } catch (error) {
+      if (error instanceof StateDamaged) throw error;
+      const isExchange = isOutboxRequest(request) && request.type === 'exchange';
+      if (error instanceof NoRoom && !(kind === 'outbox' && isExchange)) {
+        return { maxSteps: steps.steps.length >> 1 };
+      }
+      // The turn still has the changes of the earlier steps, which this change set drops.
+      return { set: [...start, [], replyOfFault(error)], recordings: [], isBarrier: true };
+    }
+  }
+
+  /** Returns undefined if the command needs `runInSlices`. */
+  #runCommand(
+    steps: StepRecorder,
+    call: MachineCall,
+    buildsLater: boolean,
+  ): MachineReply | undefined {
+    const { contents, definition, runner } = this.#options;
+    const [name, since, wrapped] = [nameOfCall(call), sinceOfCall(call), inputOfCall(call)];
+    const handler = definition.commands.get(name);
+    if (since > contents.version) return notInForce(since, contents.version);
+    if (handler === undefined) return lacking(`the command '${name}'`);
+    if (since < handler.since && handler.refusesEarlier) return outdated('changed', handler.since);
+    let input: unknown;
+    try {
+      input = unwrap(wrapped);
+    } catch {
+      return MALFORMED;
+    }
+    const finish = () => {
+      if (this.#builds.length > 0 && !buildsLater) throw NEEDS_SLICES;
+    };
+    const outcome = this.#runStep(steps, {
+      kind: 'command',
+      name,
+      run: handler.run,
+      input,
+      wrapped,
+      finish,
+    });
+    if (!outcome.isFailed) return outcome.reply;
+    if (outcome.error === NEEDS_SLICES) return undefined;
+    runner?.threw('command', name, outcome.error);
+    return outcome.reply;
+  }
+
+  /** A timer that does not fit into this entry is the first one of the next entry. */
+  #fireTimers(steps: StepRecorder, entry: PlacedContext, most: number): void {
+    const { contents, definition, lacksTimer } = this.#options;
+    const { undo } = this.#parts;
+    for (let left = most; left > 0; left--) {
+      const timer = contents.timers.first;
+      if (timer === undefined || timer.dueMs > entry.timeMs) return;
+      const { cause = `timer ${timer.id} ${causeOfEntry(entry)}`, id, input, name } = timer;
+      const run = definition.timers.get(name)?.run;
+      if (run === undefined) return lacksTimer(id, name);
+      const savepoint = undo.length;
+      contents.timers.delete(id);
+      try {
+        const step = { name, run, input: unwrap(input), wrapped: input, cause };
+        this.#runStep(steps, {
+          ...step,
+          kind: 'timer',
+          before: [DELETE_TIMER, id],
+          finish: this.#buildNow,
+        });
+      } catch (error) {
+        if (!(error instanceof NoRoom)) throw error;
+        return undo.rollBackTo(savepoint);
+      }
+    }
+  }
+
+  #serveOutbox(
+    steps: StepRecorder,
+    entry: PlacedContext,
+    request: OutboxRequest,
+  ): NonNullable<LoggedChanges[7]> {
+    const { contents, definition } = this.#options;
+    const policies = new Map<string, RecordedPolicy>();
+    const get = (name: string) => {
+      const kind = definition.outbox.get(name);
+      if (kind === undefined || policies.has(name)) return kind;
+      policies.set(name, policyOf(name, kind));
+      steps.reserve(policies.get(name));
+      return kind;
+    };
+    const fire = ({ cause, how: kind, input, message: name, run, wrapped }: FiredEnd) => {
+      const step = { kind, name, run, input: input(), wrapped, cause, finish: this.#buildNow };
+      // The dead letter must get the same error here as on the other members.
+      const error = this.#runStep(steps, step).isFailed ? steps.steps.at(-1)?.[5] : undefined;
+      return error && { error: errorOf(error) };
+    };
+    steps.reserve(request);
+    steps.isShared = request.type === 'exchange' && request.ended.length > 1;
+    const lacks = (name: string) => new LackingCode(`the message '${name}'`);
+    const kinds = { get, has: (name: string) => get(name) !== undefined };
+    serveOutbox({ store: contents.messages, entry, kinds, fire, lacks }, request);
+    return [request, [...policies.values()]];
+  }
+
+  #runStep(steps: StepRecorder, step: StepToRun): ReturnType<StepRecorder['run']> {
+    this.#builds = [];
+    const outcome = steps.run(step);
+    if (outcome.isFailed) this.#builds = [];
+    // Another turn must not build that index again.
+    this.#hasBuilt ||= this.#builds.length > 0;
+    return outcome;
+  }
+
+  /** A timer, `done` or `failed` shares its entry, so its new index is built within the step. */
+  readonly #buildNow = (): void => {
+    for (const build of this.#builds) while (!build());
+  };
+}
+
+class LackingCode extends Error {}
+
+function narrowed(request: OutboxRequest, maxSteps: number): OutboxRequest {
+  if (request.type === 'exchange' || request.limit <= maxSteps) return request;
+  return { ...request, limit: Math.max(1, maxSteps) };
+}
+
+function lacking(what: string): MachineReply {
+  const message =
+    `the leader's definition of this version does not have ${what}. If a release is adding it, ` +
+    'retry when the release is complete';
+  return [REFUSED, 'unknown', message];
+}
+
+/** A consumer that gets ERR_COMMAND_TOO_LARGE sends fewer results at once. */
+function replyOfFault(error: unknown): MachineReply {
+  if (error instanceof LackingCode) return lacking(error.message);
+  const message = 'the changes for these results do not fit into one entry of the log';
+  const fault =
+    error instanceof NoRoom ? new CoxswainError('ERR_COMMAND_TOO_LARGE', message) : error;
+  return replyToError(fault, false);
+}
