@@ -5,17 +5,11 @@ import { needsItsCode } from '../../src/cluster/rules/index.ts';
 import { loadChecksum } from '../../src/lib/checksum.ts';
 import { ClusterRun, type WorkloadContext } from '../../src/testkit/cluster/cluster-run.ts';
 import { RUN_LIMIT_MS } from '../../src/testkit/cluster/simulate-cluster.ts';
+import type { StoryReport } from '../sim/story-command.ts';
 import { BANKS, type BankCalls, type BankName, type Statement } from './banks.ts';
 import { exceptionFor } from './exceptions.ts';
 import { type BankCall, findingsIn } from './model.ts';
 import { mistakeOf, type ReleasesPlan, releasesOf, type Story } from './plan.ts';
-
-export interface ReleasesReport {
-  readonly broken: string | undefined;
-  /** What has happened, for the totals of a search. */
-  readonly counts: Readonly<Record<string, number>>;
-  readonly trace: readonly string[];
-}
 
 type Banks = Readonly<Record<string, BankCalls>>;
 type Sent = Pick<BankCall, 'account' | 'payment'> & { readonly machine: string };
@@ -25,14 +19,14 @@ const MAX_HOLD_MS = 1500;
 const WATCH_MS = 25;
 const LONGEST_CALL_MS = 1000;
 
-export async function simulateReleases(plan: ReleasesPlan): Promise<ReleasesReport> {
+export async function simulateReleases(plan: ReleasesPlan): Promise<StoryReport> {
   await loadChecksum();
   return reportOf(new ReleasesTrial(plan));
 }
 
 export async function reportOf(
   trial: Pick<ReleasesTrial, 'counts' | 'judge' | 'run'>,
-): Promise<ReleasesReport> {
+): Promise<StoryReport> {
   const { clock, events, world } = trial.run;
   const broken = await clock.run(trial.judge(), RUN_LIMIT_MS).catch((error: Error) => error.stack);
   const trace = events.map(({ atMs, kind, message, process, release }) =>

@@ -5,18 +5,19 @@ import { CoxswainError, FinalError } from 'coxswain';
 import type { Cluster, HandlerContext, OwnMachines } from 'coxswain/cluster';
 import { loadChecksum } from '../../src/lib/checksum.ts';
 import { ClusterRun, type WorkloadContext } from '../../src/testkit/cluster/cluster-run.ts';
+import type { StoryReport } from '../sim/story-command.ts';
 import type { ReleasesPlan } from './plan.ts';
 import { type NewOrder, type ShopCalls, type ShopOrder, shopOf } from './shop.ts';
 import { type HandlerRecord, type ScanRecord, shopFindings } from './shop-model.ts';
 import { ShopOperator } from './shop-operator.ts';
 import { ShopSupport } from './shop-support.ts';
-import { type ReleasesReport, reportOf } from './simulate-releases.ts';
+import { reportOf } from './simulate-releases.ts';
 
 const CUSTOMERS = ['ann', 'Ann', 'ben', 'zoe', 'zoë'];
 const WORKER_GRACE_MS = 100;
 const ENDING_MS = 120_000;
 
-export async function simulateShop(plan: ReleasesPlan): Promise<ReleasesReport> {
+export async function simulateShop(plan: ReleasesPlan): Promise<StoryReport> {
   await loadChecksum();
   return reportOf(new ShopTrial(plan));
 }

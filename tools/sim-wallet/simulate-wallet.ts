@@ -1,0 +1,126 @@
+// Takes the wallet through the releases and faults of one plan, and judges what was observed.
+import { isDeepStrictEqual } from 'node:util';
+import { loadChecksum } from '../../src/lib/checksum.ts';
+import { createPrng, nextFloat } from '../../src/lib/prng.ts';
+import type { TestProcess } from '../../src/testkit/cluster/test-process.ts';
+import type { StoryReport } from '../sim/story-command.ts';
+import { Callers } from './callers.ts';
+import { Faults } from './faults.ts';
+import { findingsIn } from './judge.ts';
+import type { WalletPlan } from './plan.ts';
+import type { WalletCalls } from './wallet.ts';
+import { WalletRun } from './wallet-run.ts';
+
+/** How long the wallet is used in its first version, and at the end. */
+const USE_MS = 400;
+const PAUSE_MS = 140;
+const FAULTS_PER_BURST = 0.15;
+const LIMIT_MS = 120_000;
+
+/** It replaces `Math.random` and `Date.now` meanwhile, so that the seed decides everything. */
+export async function simulateWallet(plan: WalletPlan): Promise<StoryReport> {
+  await loadChecksum();
+  const run = new WalletRun(plan);
+  const { alarms, clock, counts, trace, world } = run;
+  const prng = createPrng(plan.seed, 0x6d617468);
+  const [{ random }, { now }] = [Math, Date];
+  Math.random = () => nextFloat(prng);
+  Date.now = () => Math.floor(clock.wallMs());
+  try {
+    await clock.run(play(run), LIMIT_MS).catch((error: Error) => run.alarm(error.message));
+    const report = { broken: alarms[0], counts, trace: [...trace] };
+    for (const id of run.processIds) world.crash(id);
+    await clock.run(world.close(), LIMIT_MS);
+    return report;
+  } finally {
+    Math.random = random;
+    Date.now = now;
+  }
+}
+
+async function play(run: WalletRun): Promise<void> {
+  const { plan, world } = run;
+  const callers = new Callers(run);
+  const faults = new Faults(run);
+  run.onStart = (process) => callers.started(process);
+  run.onMigrate = () => faults.aimAtVersion();
+  for (const id of run.processIds) await run.start(id, { version: 1, edition: run.pick([0, 1]) });
+  // With faults before the first election, a cluster may never begin.
+  await run.until('a leader exists', () => world.leader()?.backend?.member.proposer.isPrepared);
+  Object.assign(world.network, { drop: plan.loss, duplicate: plan.loss });
+  faults.aimAtVersion();
+  let isReleasing = true;
+  const releasing = releaseAll(run, faults).finally(() => {
+    isReleasing = false;
+  });
+  releasing.catch(() => undefined);
+  while (isReleasing && run.alarms.length === 0) {
+    const process = run.pick(run.running);
+    if (process !== undefined) callers.burst(process);
+    await run.wait(PAUSE_MS * run.random() ** 3);
+    if (run.random() < FAULTS_PER_BURST) faults.strike();
+    run.look();
+  }
+  if (run.alarms.length > 0) return;
+  await releasing;
+  await faults.finish();
+  await callers.finish();
+  await settle(run, callers);
+  await judge(run, callers);
+}
+
+async function releaseAll(run: WalletRun, faults: Faults): Promise<void> {
+  await run.until('the wallet is active', () => run.look() > 0);
+  await run.wait(USE_MS);
+  for (let version = 2; version <= run.plan.versions.length; version++) {
+    await faults.release(version);
+  }
+  await run.wait(USE_MS);
+}
+
+/** Calls work again on every process, and all timers and messages come to their end. */
+async function settle(run: WalletRun, callers: Callers): Promise<void> {
+  const isReady = ({ backend }: TestProcess) => backend?.member.obstacle === undefined;
+  await run.until('all members are ready', () => run.running.every(isReady));
+  for (const process of run.running) callers.call(process, true);
+  await callers.finish();
+  const isIdle = async () => {
+    const { backend, cluster } = run.world.leader() ?? {};
+    await cluster?.deadMessages('wallet').retryAll();
+    const [stats] = backend?.member.stats() ?? [];
+    const page = await backend?.data.get('wallet')?.messages({ limit: 1 }, undefined);
+    return stats?.pendingTimers === 0 && page?.entries.length === 0;
+  };
+  const isSettled = async () => run.alarms.length > 0 || ((await isIdle()) && isIdle());
+  await run.until('all timers and messages have ended', isSettled, 60_000, 100);
+}
+
+async function judge(run: WalletRun, callers: Callers): Promise<void> {
+  const members = run.world.memberIds.map((id) => run.world.running.get(id) as TestProcess);
+  const [mine, ...others] = await Promise.all(members.map(readEverything));
+  if (mine === undefined) return;
+  const { final, keys, patches } = mine;
+  if (!others.every((other) => isDeepStrictEqual(other, mine))) run.alarm('the members diverge');
+  if (!callers.keys.every((key) => keys.includes(key))) run.alarm('a confirmed key is lost');
+  const [finding] = findingsIn(run.plan, callers, final, patches);
+  if (finding !== undefined) run.alarm(finding);
+  run.look();
+  run.count(`runs: ${run.plan.story}`);
+  run.count('simulated seconds', Math.round(run.clock.now() / 1000));
+  run.count('patches', patches.length);
+  for (const { kind } of final.steps) run.count(`steps: ${kind}`);
+  for (const { kind, outcome } of callers.observations) {
+    run.count(`calls: ${outcome}`);
+    if (outcome === 'confirmed') run.count(`confirmed: ${kind}`);
+  }
+}
+
+/** The digest covers the timers and the outbox too. */
+async function readEverything({ backend, cluster }: TestProcess) {
+  const final = await (cluster.machines['wallet'] as unknown as WalletCalls).all();
+  const listed = await backend?.data.get('wallet')?.patches({ limit: 1000 });
+  const keys: string[] = [];
+  for await (const { key } of cluster.keys('keys').list()) keys.push(key);
+  const digest = backend?.member.machine.find('wallet')?.machine.digest?.();
+  return { final, keys, digest, patches: [...(listed?.entries ?? [])].reverse() };
+}

@@ -1,0 +1,83 @@
+// The command line of the searches that take whole clusters through a story: one seed after
+// another, or one seed with its trace.
+import { parseArgs } from 'node:util';
+import { runCommand, UsageError, wholeNumber } from './command.ts';
+
+export interface StoryReport {
+  readonly broken: string | undefined;
+  /** What has happened, for the totals of a search. */
+  readonly counts: Readonly<Record<string, number>>;
+  readonly trace: readonly string[];
+}
+
+export interface StorySearch<Story extends string, Plan> {
+  /** Its name in package.json. */
+  readonly script: string;
+  readonly stories: readonly Story[];
+  /** Without a story, the seed chooses one. */
+  planOf(seed: number, story: Story | undefined): Plan;
+  simulate(plan: Plan, story: Story | undefined): Promise<StoryReport>;
+}
+
+const options = {
+  seeds: { type: 'string' },
+  from: { type: 'string' },
+  failures: { type: 'string' },
+  story: { type: 'string' },
+  seed: { type: 'string' },
+} as const;
+
+export function runStories<Story extends string, Plan>(
+  search: StorySearch<Story, Plan>,
+): Promise<void> {
+  const usage = `npm run ${search.script} -- OPTIONS
+  --seeds N [--from F]   searches N seeds (100), from F on (the time of day)
+  --failures N           with --seeds: stops after N failures (5)
+  --story NAME           one of ${search.stories.join(', ')}
+  --seed S               replays one seed with its trace`;
+  return runCommand(usage, () => main(search));
+}
+
+async function main<Story extends string, Plan>(search: StorySearch<Story, Plan>): Promise<number> {
+  const { values } = parseArgs({ options });
+  const numberOf = (name: Exclude<keyof typeof options, 'story'>) =>
+    wholeNumber(name, values[name]);
+  const story = values.story as Story | undefined;
+  if (story !== undefined && !search.stories.includes(story)) {
+    throw new UsageError(`--story takes one of ${search.stories.join(', ')}`);
+  }
+  const [seed, seeds] = [numberOf('seed'), numberOf('seeds')];
+  if (seeds === 0) throw new UsageError('--seeds is 0: that searches nothing');
+  if (seed === undefined) {
+    const from = numberOf('from') ?? Math.floor(Date.now() / 1000) * 1000;
+    const range = { from, seeds: seeds ?? 100, maxFailures: numberOf('failures') ?? 5 };
+    return searchSeeds(search, story, range);
+  }
+  if (seeds !== undefined) throw new UsageError('--seed and --seeds exclude each other');
+  const plan = search.planOf(seed, story);
+  const { broken, trace } = await search.simulate(plan, story);
+  console.log([JSON.stringify(plan), ...trace, `seed ${seed}: ${broken ?? 'passed'}`].join('\n'));
+  return broken === undefined ? 0 : 1;
+}
+
+async function searchSeeds<Story extends string, Plan>(
+  { planOf, script, simulate }: StorySearch<Story, Plan>,
+  story: Story | undefined,
+  { from, maxFailures, seeds }: Readonly<Record<'from' | 'maxFailures' | 'seeds', number>>,
+): Promise<number> {
+  const totals: Record<string, number> = {};
+  const started = performance.now();
+  let [failures, seed] = [0, from];
+  for (; seed < from + seeds && failures < maxFailures; seed++) {
+    const { broken, counts } = await simulate(planOf(seed, story), story);
+    for (const [what, count] of Object.entries(counts)) totals[what] = (totals[what] ?? 0) + count;
+    if (broken === undefined) continue;
+    failures++;
+    const again = `npm run ${script} -- --seed ${seed}${story ? ` --story ${story}` : ''}`;
+    console.log(`seed ${seed}: ${broken}\n  ${again}`);
+  }
+  const seconds = ((performance.now() - started) / 1000).toFixed(1);
+  console.log(`${seed - from} seeds from ${from} in ${seconds} s: ${failures} failed`);
+  for (const [what, count] of Object.entries(totals).sort()) console.log(`  ${what}: ${count}`);
+  return failures === 0 ? 0 : 1;
+}
