@@ -10,9 +10,12 @@ import { decodeChanges, type RowChange } from './change-format.ts';
 import { reshape } from './overlays.ts';
 import { type Fields, pathOfTable, setField, shapeOf, type TableType } from './shapes.ts';
 
-/** Changes `state` in place. Throws ERR_FRAME for bytes that were not recorded on this state. */
-export function applyRows(state: unknown, bytes: Uint8Array): void {
-  for (const change of decodeChanges(bytes)) {
+/**
+ * Changes `state` in place. Give it the bytes of a recording, or on the leader its `changes`, which
+ * need no decoding. Throws ERR_FRAME for changes that do not fit this state.
+ */
+export function applyRows(state: unknown, changes: Uint8Array | readonly RowChange[]): void {
+  for (const change of ArrayBuffer.isView(changes) ? decodeChanges(changes) : changes) {
     const table = change.field === null ? state : (state as Fields)[change.field];
     if (!isObject(table)) throw misfit(change);
     switch (shapeOf(table)) {

@@ -50,6 +50,7 @@ export class ArrayDraft extends DraftTraps implements TableDraft {
   readonly #items: ListOverlay;
   /** A row that is appended needs no splice, so the pushes between two shifts do not part them. */
   readonly #splices: (RowChange & { kind: 'splice' })[] = [];
+  #hadHoles = false;
 
   constructor(access: StateAccess, field: string | null, base: List) {
     super(field, Array.prototype);
@@ -83,7 +84,8 @@ export class ArrayDraft extends DraftTraps implements TableDraft {
   }
 
   override has(target: object, key: string | symbol): boolean {
-    return key === DRAFT || super.has(target, key);
+    // The mark spares a copy its search for holes, which is slow through a proxy.
+    return key === DRAFT ? !this.#hadHoles : super.has(target, key);
   }
 
   ownKeys(): string[] {
@@ -94,8 +96,10 @@ export class ArrayDraft extends DraftTraps implements TableDraft {
   /** Returns the rows that it has removed. */
   splice(at: number, count: number, inserted: readonly unknown[]): unknown[] {
     this.#access.checkWritable(this.field);
-    const removed: unknown[] = [];
-    for (let index = at; index < at + count; index++) removed.push(this.#read(index));
+    const removed: unknown[] = new Array(count);
+    for (let offset = 0; offset < count; offset++) {
+      if (!this.#isHole(at + offset)) removed[offset] = this.#read(at + offset);
+    }
     if (count + inserted.length > 0) this.#replace(at, count, inserted);
     return removed;
   }
@@ -111,9 +115,12 @@ export class ArrayDraft extends DraftTraps implements TableDraft {
 
   protected owns(key: string | symbol): boolean {
     const index = indexIn(key);
-    if (index < 0 || index >= this.#length) return key === 'length';
+    return index >= 0 && index < this.#length ? !this.#isHole(index) : key === 'length';
+  }
+
+  #isHole(index: number): boolean {
     const slot = this.#items.at(index);
-    return !(slot instanceof DraftRow && slot.now === ABSENT);
+    return slot instanceof DraftRow && slot.now === ABSENT;
   }
 
   get #length(): number {
@@ -132,6 +139,7 @@ export class ArrayDraft extends DraftTraps implements TableDraft {
   }
 
   #write(index: number, value: unknown): void {
+    if (value === ABSENT) this.#hadHoles = true;
     const slot = index < this.#items.length ? this.#items.at(index) : ABSENT;
     if (slot instanceof DraftRow) slot.now = value;
     else this.#items.set(index, new DraftRow(slot, value));

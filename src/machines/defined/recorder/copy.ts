@@ -67,7 +67,10 @@ class Copier {
     if (depth > MAX_DEPTH && this.#isChecked) throw new UncopiedPart(TOO_DEEP);
     switch (shapeOf(value)) {
       case 'record':
-        return this.#fields(value, Object.getPrototypeOf(value) ? {} : Object.create(null), depth);
+        if (Object.getPrototypeOf(value) === null) {
+          return this.#fields(value, Object.create(null), depth);
+        }
+        return this.#isChecked ? this.#fields(value, {}, depth) : this.#storedRecord(value, depth);
       case 'array':
         return this.#array(value as unknown[], depth);
       case 'map':
@@ -99,6 +102,15 @@ class Copier {
       } catch (error) {
         throw within(error, propertyStep(key));
       }
+    }
+    return copy;
+  }
+
+  /** The most common row. A spread is several times as fast as setting each field. */
+  #storedRecord(value: object, depth: number): object {
+    const copy = this.#keep<Fields>(value, { ...value });
+    for (const key of Object.keys(copy)) {
+      if (isObject(copy[key])) copy[key] = this.copy(copy[key], depth + 1);
     }
     return copy;
   }

@@ -57,10 +57,12 @@ export function pathOfRow(field: string | null, shape: Shape, key: unknown): str
 }
 
 export function setField(owner: object, key: string, value: unknown): void {
-  const property = { value, writable: true, enumerable: true, configurable: true };
-  // An assignment would set the prototype.
-  if (key === '__proto__') Object.defineProperty(owner, key, property);
-  else (owner as Fields)[key] = value;
+  if (key !== '__proto__') (owner as Fields)[key] = value;
+  else {
+    // An assignment would set the prototype.
+    const property = { value, writable: true, enumerable: true, configurable: true };
+    Object.defineProperty(owner, key, property);
+  }
 }
 
 export function bytesIn(binary: object): Uint8Array {

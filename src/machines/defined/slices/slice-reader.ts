@@ -16,6 +16,9 @@ interface Unfilled {
 
 const CONSTANTS = [undefined, null, false, true] as const;
 const NO_BYTES = Buffer.alloc(0);
+/** Short names by a hash of their bytes. A new string is slow to create, and slow as a key. */
+const RECENT_NAMES: string[] = /* @__PURE__ */ new Array(256).fill('');
+const MAX_RECENT_NAME = 32;
 
 export interface ReaderOptions {
   /** True if all objects are read-only, and not only those that are marked so. */
@@ -94,7 +97,7 @@ export class SliceReader {
         return digits.startsWith('-') ? -BigInt(`0x${digits.slice(1)}`) : BigInt(`0x${digits}`);
       }
       case TAG.NEW_NAME:
-        return this.#names[this.#names.push(this.#text('utf8')) - 1];
+        return this.#names[this.#names.push(this.#name()) - 1];
       case TAG.NAME:
         return this.#names[this.#count()];
       case TAG.KNOWN: {
@@ -175,6 +178,26 @@ export class SliceReader {
     const length = this.#count();
     this.#at += length;
     return this.#bytes.toString(encoding, this.#at - length, this.#at);
+  }
+
+  #name(): string {
+    const bytes = this.#bytes;
+    const length = bytes[this.#at] ?? 0;
+    if (length > MAX_RECENT_NAME) return this.#text('utf8');
+    const start = this.#at + 1;
+    let hash = 0;
+    for (let at = 0; at < length; at++) hash = (31 * hash + (bytes[start + at] as number)) & 0xff;
+    const recent = RECENT_NAMES[hash] as string;
+    let same = 0;
+    while (same < length && recent.charCodeAt(same) === bytes[start + same]) same++;
+    if (same === length && recent.length === length) {
+      this.#at = start + length;
+      return recent;
+    }
+    const name = this.#text('utf8');
+    // Only ASCII has the same numbers as characters and as bytes.
+    if (name.length === length) RECENT_NAMES[hash] = name;
+    return name;
   }
 
   #binary(name: string): object {
