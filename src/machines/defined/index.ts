@@ -152,7 +152,7 @@ export { chosenDelayOf, RetryAfterError } from './outbox/retry-after-error.ts';
 export type { SnapshotLoader } from './snapshot-loader.ts';
 export { differencesOf, type StateDifference } from './state-differences.ts';
 export { type LoggedChanges, RECORDED_CALLS, titleOfChanges } from './transactions/change-set.ts';
-export type { TransactionalMachine } from './transactions/transactional-machine.ts';
+export { TransactionalMachine } from './transactions/transactional-machine.ts';
 export type { CallToRun, RecordedCall, Turn } from './transactions/turn.ts';
 export type {
   IfWrong,

@@ -4,9 +4,15 @@ import type { Codec, Committed, SnapshotSource, StateMachine } from '../../contr
 import { msgpack } from '../../formats/index.ts';
 import { joinBytes } from '../../lib/bytes.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
-import type { FunctionMachine } from '../../machines/defined/index.ts';
+import {
+  type FunctionMachine,
+  type MachineCall,
+  MIGRATE,
+  TransactionalMachine,
+} from '../../machines/defined/index.ts';
 import { EntryContext } from '../../node/index.ts';
 import { migrated, Sandbox } from '../simulator/index.ts';
+import type { SharedChanges } from './shared-changes.ts';
 
 /** What the suite tries on a state machine. */
 export interface MachineSamples<C, Q = never> {
@@ -47,9 +53,20 @@ const ENTRY_MS = 100;
 const behindMs = (index: number) => (1 + (index % 3)) * 3_600_000;
 /** More than a day, so that the hours of two members differ, too. */
 const APART_MS = 90_000_000;
+/** The steps of one entry take the indexes after its own, and must not shift those of the next. */
+const STEPS_PER_ENTRY = 1024;
 
 export type Machine = StateMachine<unknown, unknown, unknown, unknown>;
 export type Samples = MachineSamples<unknown, unknown>;
+
+export interface DriveOptions {
+  /** The active version. Default: the newest. */
+  readonly version?: number;
+  /** The log that a transactional machine shares with the other machines of its case. */
+  readonly changes?: SharedChanges;
+  /** True: all machines see the same clock and random numbers at each entry. */
+  readonly isAligned?: boolean;
+}
 
 export class DrivenMachine implements AppliedPosition {
   readonly machine: Machine;
@@ -62,17 +79,24 @@ export class DrivenMachine implements AppliedPosition {
   readonly #samples: Samples;
   readonly #codec: Codec<unknown>;
   readonly #sandbox: Sandbox;
+  readonly #options: DriveOptions;
   #wallMs: number;
 
   /** `number` is different for each machine of a case. */
-  constructor(machine: Machine, samples: Samples, number: number, version?: number) {
+  constructor(machine: Machine, samples: Samples, number: number, options: DriveOptions = {}) {
     this.machine = machine;
-    this.version = version ?? machine.version ?? 1;
+    this.#options = options;
+    this.version = options.version ?? machine.version ?? 1;
     this.#samples = samples;
     this.#codec = samples.codec ?? msgpack<unknown>();
     this.#sandbox = new Sandbox(number, 'machine');
     this.#wallMs = START_MS + number * APART_MS;
-    this.#sandbox.run(this.#wallMs, () => migrated(machine, this.version));
+    this.#inSandbox(() => {
+      if (!(machine instanceof TransactionalMachine)) return migrated(machine, this.version);
+      // With a runner, a timer that throws is not logged by each machine of each case.
+      machine.runner = { name: 'it', fired() {}, threw() {} };
+      return machine.apply(MIGRATE, this.#context());
+    });
   }
 
   /** Applies the samples up to `index`, and returns their results. */
@@ -95,16 +119,26 @@ export class DrivenMachine implements AppliedPosition {
   }
 
   async apply(command: unknown): Promise<unknown> {
-    const entry = this.#entry(command);
-    return structuredClone(
-      await this.#run('apply', () => this.machine.apply(entry.command, entry.context)),
-    );
+    const { command: given, context } = this.#entry(command);
+    const { machine } = this;
+    const { changes } = this.#options;
+    const apply = () =>
+      changes !== undefined && machine instanceof TransactionalMachine
+        ? changes.apply(machine, given as MachineCall, context)
+        : machine.apply(given, context);
+    return structuredClone(await this.#run('apply', apply));
   }
 
   async tick(timeMs: number): Promise<void> {
     this.timeMs = timeMs;
     this.index++;
-    await this.#run('tick', () => this.machine.tick?.(this.#context()));
+    const { machine } = this;
+    const { changes } = this.#options;
+    await this.#run('tick', () =>
+      changes !== undefined && machine instanceof TransactionalMachine
+        ? changes.tick(machine, this.#context())
+        : machine.tick?.(this.#context()),
+    );
   }
 
   /** Brings a defined machine to its newest version, as the trial of a leader does. */
@@ -113,7 +147,11 @@ export class DrivenMachine implements AppliedPosition {
       machine: Machine & Partial<Pick<FunctionMachine, 'tryMigration'>>;
     };
     this.version = machine.version ?? 1;
-    await this.#run('migrate', () => machine.tryMigration?.(this.#context()));
+    const context = this.#context();
+    await this.#run('migrate', () => {
+      machine.tryMigration?.(context);
+      if (machine instanceof TransactionalMachine) Array.from(machine.startVersion(context.index));
+    });
   }
 
   /** The snapshot, whose bytes have not been read yet. */
@@ -150,6 +188,8 @@ export class DrivenMachine implements AppliedPosition {
 
   async #see(): Promise<unknown> {
     const { queries } = this.#samples;
+    // Its snapshot also names the last entry, even if that has changed nothing.
+    if (queries === undefined && this.machine instanceof TransactionalMachine) return undefined;
     if (queries === undefined) return readSource(await this.snapshot());
     const answers: unknown[] = [];
     for (const query of queries) {
@@ -178,16 +218,21 @@ export class DrivenMachine implements AppliedPosition {
   #context(): EntryContext {
     const { index, timeMs } = this;
     return new EntryContext(
-      { index, term: 1, timeMs },
+      { index: this.#options.isAligned ? index * STEPS_PER_ENTRY : index, term: 1, timeMs },
       { machineVersion: this.version, wallMsOf: () => timeMs - behindMs(index) },
     );
+  }
+
+  #inSandbox<T>(run: () => T): T {
+    if (this.#options.isAligned) return new Sandbox(this.index, 'machine').run(this.timeMs, run);
+    return this.#sandbox.run(this.#wallMs, run);
   }
 
   /** This works only until the method returns: code after an `await` sees the real clock. */
   async #run<T>(name: string, run: () => T | PromiseLike<T>): Promise<T> {
     this.#wallMs++;
     try {
-      return await this.#sandbox.run(this.#wallMs, run);
+      return await this.#inSandbox(run);
     } catch (cause) {
       const message = messageOf(cause);
       throw new Error(`${name} threw at index ${this.index}: ${message}`, { cause });

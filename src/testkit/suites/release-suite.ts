@@ -113,20 +113,23 @@ export function releaseSuite(
     throw invalidArgument('releaseSuite: the earlier machine comes first, and then the later one');
   }
   checkSamples(earlier, samples);
+  const options = { version: earlier.version, isAligned: isTransactional(later) };
   const watched = (definition: AnyDefinedMachine, number: number) =>
-    watch(new DrivenMachine(definition.create() as Machine, samples, number, earlier.version));
+    watch(new DrivenMachine(definition.create() as Machine, samples, number, options));
   const fixture: ReleaseFixture = {
     ...samples,
     start: () => [watched(earlier, 1), watched(later, 2)],
   };
-  return [
-    {
-      name: 'until the version rises, both codes have the same results and the same state',
-      async run() {
-        await agreeBefore(fixture);
-        expectSameCommands(earlier, later);
-      },
+  const before: Case = {
+    name: 'until the version rises, both codes have the same results and the same state',
+    async run() {
+      await agreeBefore(fixture);
+      expectSameCommands(earlier, later);
     },
+  };
+  return [
+    // Only the leader runs the commands of a transactional version, so members need not agree.
+    ...(isTransactional(earlier) ? [] : [before]),
     {
       name: 'after a migration at any index, answers are the same, and old calls and timers work',
       async run() {
@@ -136,6 +139,12 @@ export function releaseSuite(
       },
     },
   ];
+}
+
+function isTransactional(machine: AnyDefinedMachine): boolean {
+  return (
+    (Reflect.get(machine, DEFINITION) as CheckedDefinition | undefined)?.transactional === true
+  );
 }
 
 /** Both codes would refuse such samples alike, so the suite would pass whatever they do. */

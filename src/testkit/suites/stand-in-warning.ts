@@ -28,7 +28,7 @@ async function findMistake(
   late: FunctionMachine,
   samples: Samples,
 ): Promise<string | undefined> {
-  const before = new DrivenMachine(early as Machine, samples, 1, early.version - 1);
+  const before = new DrivenMachine(early as Machine, samples, 1, { version: early.version - 1 });
   const after = new DrivenMachine(late as Machine, samples, 1);
   const bugs: string[] = [];
   const threw = (kind: string, name: string, error: unknown) => {

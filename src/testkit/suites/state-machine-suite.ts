@@ -1,6 +1,7 @@
 // What every StateMachine must do, as far as it can be seen from outside.
 import type { SnapshotSource, StateMachine } from '../../contracts/index.ts';
 import { msgpack } from '../../formats/index.ts';
+import { TransactionalMachine } from '../../machines/defined/index.ts';
 import {
   type AppliedPosition,
   cut,
@@ -11,6 +12,7 @@ import {
   readSource,
   type Samples,
 } from './driven-machine.ts';
+import { SharedChanges } from './shared-changes.ts';
 import { warnOfWrongStandIn } from './stand-in-warning.ts';
 import { type Case, expectEqual, expectTrue } from './suite.ts';
 
@@ -30,6 +32,9 @@ interface MachineFixture {
  * While a method of a machine runs, it sees a `Date` and a `Math.random` of its own, so a machine
  * that uses them is found out. After the first `await` in that method it sees the real ones again.
  *
+ * A transactional machine need not be deterministic: one machine runs each call, and the others
+ * apply its changes.
+ *
  * For a defined machine without `previous`, it emits a warning if the samples go wrong on the state
  * of the version before.
  *
@@ -44,7 +49,15 @@ export function stateMachineSuite<C, R, Q, A>(
     run: async () => {
       if (body === isDeterministic) await warnOfWrongStandIn(make as () => Machine, samples);
       let made = 0;
-      const start = async () => new DrivenMachine((await make()) as Machine, samples, ++made);
+      const changes = new SharedChanges();
+      const start = async () => {
+        const machine = (await make()) as Machine;
+        const driven = new DrivenMachine(machine, samples, ++made, { changes });
+        if (machine instanceof TransactionalMachine) {
+          await driven.restore(changes.firstStateOf(machine), driven);
+        }
+        return driven;
+      };
       return body({ samples, last: samples.commands.length, start });
     },
   }));

@@ -163,3 +163,28 @@ test('the refusal of a patch in a rolling upgrade names the members to upgrade',
     retryable: true,
   });
 });
+
+test('a transactional machine takes a patch between calls, unless it breaks a rule', async () => {
+  const opened = vi.spyOn(MemberBackend, 'open');
+  onTestFinished(() => opened.mockRestore());
+  const Till = defineMachine({
+    transactional: true,
+    state: () => ({ count: 1, calls: 0, rows: [] }),
+    commands: { read: (till) => [++till.calls, till.count] },
+  });
+  const { box, clock, failureOf, run } = await releasing(Till);
+  const data = opened.mock.settledResults[0].value.data.get('box');
+  let isPatched = false;
+  const reading = Array.from({ length: 4 }, async (_, at) => {
+    while (!isPatched) {
+      await box('abca'[at]).read();
+      await new Promise((resolve) => clock.after(at, resolve));
+    }
+  });
+  await run(data.patch(COUNT).finally(() => (isPatched = true)));
+  await run(Promise.all(reading));
+  expect(await run(box('w1').read())).toEqual([expect.any(Number), 2]);
+  const shared = { path: 'rows', old: '[]', value: '[{},{"$same":"0"}]' };
+  const failure = await failureOf(data.patch({ ...COUNT, ...shared }));
+  expect(failure.message).toMatch(/breaks a rule for rows.*same object/);
+});

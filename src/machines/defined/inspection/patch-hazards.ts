@@ -3,6 +3,7 @@
 import { CoxswainError } from '../../../errors.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
 import type { MachineContents } from '../machine-snapshot.ts';
+import { checkRows, RowError } from '../recorder/index.ts';
 import { locatePatch } from './apply-patch.ts';
 import { droppedFields } from './compare-values.ts';
 import { followPath, type PathStep } from './follow-path.ts';
@@ -41,6 +42,7 @@ export function* checkPatch(
   if (!('undo' in order)) {
     requireGuard(chain, order.path, order.guard);
     if (order.changesType !== true) requireFields(last, order.value, firstState);
+    if (contents.position !== undefined) yield* requireRows(chain, order.value);
   }
   const other = order.unshares === true ? undefined : yield* findOtherPath(contents.state, chain);
   if (other === undefined) return 'undo' in request ? request : withReferences(request, last);
@@ -65,6 +67,25 @@ function requireGuard(chain: readonly PathStep[], path: string, guard: string | 
     `${titleOfPath(item)} is a position, which another item may have taken. Read that item, ` +
       'check that it is the right one, and pass the guard that comes with it',
   );
+}
+
+/** In a transactional machine, a value that replaces a top-level field may be a whole table. */
+function* requireRows(
+  chain: readonly PathStep[],
+  value: string | undefined,
+): Generator<undefined, void, undefined> {
+  const last = chain.at(-1) as PathStep;
+  if (value === undefined) return;
+  const given = readTypedJson(value, last);
+  const isField = chain.length === 1 && typeOf(last.container) === 'object';
+  try {
+    yield* checkRows(isField ? { [last.key as string]: given } : { row: { value: given } });
+  } catch (error) {
+    if (!(error instanceof RowError)) throw error;
+    throw invalidArgument(
+      `the value for ${titleOfPath(last)} breaks a rule for rows: ${error.message}`,
+    );
+  }
 }
 
 /** The machine's code reads a missing field as `undefined`, which is another type. */

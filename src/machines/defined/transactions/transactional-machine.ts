@@ -19,6 +19,7 @@ import {
 } from '../envelopes.ts';
 import { FunctionMachine } from '../function-machine.ts';
 import { type IndexScope, indexScope, withIndexScope } from '../large-map/index-scope.ts';
+import { MachineSnapshots } from '../machine-snapshot.ts';
 import { cancellationDeadlineOf } from '../outbox/outbox.ts';
 import { applyRows, checkRows, copyOf, RowError, readOnly } from '../recorder/index.ts';
 import { isPromised } from '../step-faults.ts';
@@ -40,7 +41,7 @@ const NO_FUNCTIONS = { commands: new Map(), timers: new Map(), outbox: new Map()
 const NEEDS_CLUSTER =
   'a machine with transactional: true runs only in the option machines of openCluster, because ' +
   'only there does the leader turn calls into changes. Give the result of defineMachine to ' +
-  'openCluster, or to createTestCluster in a test';
+  'openCluster, or in a test to createTestCluster or simulateCluster';
 
 export class TransactionalMachine extends FunctionMachine {
   /** Why a `RaftNode` refuses this machine. */
@@ -164,6 +165,11 @@ export class TransactionalMachine extends FunctionMachine {
     if (this.#logsCommandsAt(context)) return super.tick(context);
     const dueMs = this.nextDeadlineMs() ?? Number.POSITIVE_INFINITY;
     if (dueMs <= context.timeMs) this.apply(MIGRATE, context);
+  }
+
+  /** It leaves out the position, so a call that changes nothing leaves the digest as it is. */
+  override digest(): string {
+    return new MachineSnapshots().digest({ ...this.contents, position: undefined });
   }
 
   override nextDeadlineMs(): number | undefined {
