@@ -6,6 +6,7 @@ import { clusterCallsTable, measureClusterCalls } from './machines/cluster-calls
 import { largeStateTable, measureLargeStates } from './machines/large-state.ts';
 import { liveQueriesTable, measureLiveQueries } from './machines/live-queries.ts';
 import { machineBuilds } from './machines/machine-builds.ts';
+import { measureMigrations } from './machines/migration.ts';
 import { measureTimers, timersTable } from './machines/timers.ts';
 import { formatNumber } from './report/numbers.ts';
 import { median } from './report/statistics.ts';
@@ -74,3 +75,6 @@ export const machines: Bench = {
 
 /** The last table of `machines`, alone. It runs only when it is named. */
 export const outbox: Bench = { name: 'outbox', run: applications };
+
+/** It takes minutes, so it runs only when it is named. */
+export const migration: Bench = { name: 'migration', run: measureMigrations };

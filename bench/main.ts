@@ -12,7 +12,7 @@ import { failover } from './failover.ts';
 import { idle } from './idle.ts';
 import { keys } from './keys.ts';
 import { locks } from './locks.ts';
-import { machines, outbox } from './machines.ts';
+import { machines, migration, outbox } from './machines.ts';
 import { memory } from './memory.ts';
 import { monitor } from './monitor.ts';
 import { onDisk } from './on-disk.ts';
@@ -28,6 +28,7 @@ import { shared } from './shared.ts';
 import { snapshots } from './snapshots.ts';
 import { store } from './store.ts';
 import { sync } from './sync.ts';
+import { transfers } from './transfers.ts';
 import { versions } from './versions.ts';
 
 const benches: readonly Bench[] = [
@@ -48,6 +49,7 @@ const benches: readonly Bench[] = [
   databases,
   monitor,
   machines,
+  transfers,
   cluster,
   failover,
   overload,
@@ -98,7 +100,7 @@ function readOptions(): BenchOptions | undefined {
 }
 
 function chooseBenches(names: readonly string[]): readonly Bench[] | undefined {
-  const all = [...benches, outbox, onDisk];
+  const all = [...benches, outbox, migration, onDisk];
   const unknown = names.find((name) => !all.some((bench) => bench.name === name));
   if (unknown !== undefined) {
     console.error(`there is no bench '${unknown}'`);

@@ -33,7 +33,8 @@ export interface BenchOptions {
 export const USAGE =
   'npm run bench -- [keys] [clients] [memory] [reads] [snapshots] [core] [idle] [store] ' +
   '[versions] [sync] [reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] ' +
-  '[outbox] [cluster] [failover] [overload] [restart] [shared] [on-disk] [--smoke] [--rounds N] ' +
+  '[transfers] [outbox] [migration] ' +
+  '[cluster] [failover] [overload] [restart] [shared] [on-disk] [--smoke] [--rounds N] ' +
   '[--megabytes N] [--keys N,…] [--rows NAME,…] [--kills N] [--other-kills N] [--checkout PATH] ' +
   '[--negentropy PATH] [--json FILE]';
 

@@ -80,6 +80,7 @@ describe('npm run bench -- --smoke', () => {
       ...names,
       ...services,
       'machines',
+      'transfers',
       'cluster',
       'failover',
       'overload',

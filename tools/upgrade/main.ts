@@ -12,13 +12,14 @@ import { type JournalLine, readJournals } from './journal.ts';
 import { endedCalls, judgeStages } from './judge.ts';
 import { RollingUpgrade } from './rolling-upgrade.ts';
 
-const USAGE = `npm run upgrade -- COMMIT | --built FOLDER [--keep]
+const USAGE = `npm run upgrade -- COMMIT | --built FOLDER [--transactional] [--keep]
 
 Takes two sites and their workers from an earlier build to this one, with a step back on the way.
 
-  COMMIT          the earlier commit, which is built in a temporary folder
-  --built FOLDER  a checkout that is built already, in place of COMMIT; it is only read
-  --keep          keeps the journals, logs and data of a run without findings too`;
+  COMMIT           the earlier commit, which is built in a temporary folder
+  --built FOLDER   a checkout that is built already, in place of COMMIT; it is only read
+  --transactional  the new release moves the defined machine to transactional: true
+  --keep           keeps the journals, logs and data of a run without findings too`;
 
 const SHOWN_FINDINGS = 30;
 const WITHOUT_CLUSTER = `The old build has no openCluster, so it runs plain RaftNodes. Left out:
@@ -52,12 +53,17 @@ function printFigures(journal: readonly JournalLine[]): void {
 await runCommand(USAGE, async () => {
   const { positionals, values } = parseArgs({
     allowPositionals: true,
-    options: { built: { type: 'string' }, keep: { type: 'boolean' } },
+    options: {
+      built: { type: 'string' },
+      keep: { type: 'boolean' },
+      transactional: { type: 'boolean' },
+    },
   });
   if (positionals.length !== (values.built === undefined ? 1 : 0)) {
     throw new UsageError('give either one commit or --built');
   }
-  const current = await describeBuild('new', REPOSITORY);
+  const isTransactional = values.transactional === true;
+  const current = { ...(await describeBuild('new', REPOSITORY)), isTransactional };
   const folder = mkdtempSync(join(tmpdir(), 'coxswain-upgrade-'));
   let findings: readonly string[] = [];
   try {

@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { RaftNode } from 'coxswain';
 import type { Cluster } from 'coxswain/cluster';
 import type { KvAnswer, KvClient, KvCommand, KvQuery, KvResult } from 'coxswain/kv';
-import { importFrom } from './builds.ts';
+import { type Build, importFrom } from './builds.ts';
 import { SHARED } from './journal.ts';
 import type { MemberSettings, ProcessSettings } from './messages.ts';
 
@@ -44,7 +44,7 @@ export async function openService(
     build.folder,
     'cluster',
   );
-  const machines = { ledger: build.age === 'old' ? ledgerV1(library) : ledgerV2(library) };
+  const machines = { ledger: build.age === 'old' ? ledgerV1(library) : ledgerV2(library, build) };
   const role = member && {
     name: site,
     site,
@@ -84,7 +84,8 @@ function ledgerV1({ defineMachine }: Library) {
   return defineMachine({ state, commands: { append }, queries });
 }
 
-function ledgerV2({ defineMachine }: Library) {
+function ledgerV2(library: Library, { isTransactional }: Build) {
+  const { defineMachine } = library;
   const run = ({ counts, ids }: LedgerState, id: string) => {
     if (counts === undefined) throw new Error('the state was not migrated');
     counts.set(id, ids.push(id));
@@ -93,6 +94,10 @@ function ledgerV2({ defineMachine }: Library) {
     ledger.counts = new Map();
   };
   const commands = { append, appendV2: { since: 2, run } };
+  if (isTransactional) {
+    const previous = ledgerV1(library);
+    return defineMachine({ state, previous, transactional: true, migrate, commands, queries });
+  }
   // A stand-in would hand the lead back, and the upgrade has each build lead the other.
   return defineMachine({ state, version: 2, previous: 'self', migrate, commands, queries });
 }

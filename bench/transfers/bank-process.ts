@@ -1,0 +1,14 @@
+// A member or the worker of a cluster with the bank: bank-process.ts MODE OPTIONS-AS-JSON
+import { openCluster } from 'coxswain/cluster';
+import { bankOf, TOKEN } from './bank.ts';
+import { serveTransfers } from './serve-transfers.ts';
+
+const [mode, options = ''] = process.argv.slice(2);
+const machines = { bank: bankOf(mode === 'transactional') };
+const cluster = await openCluster({ ...(JSON.parse(options) as object), token: TOKEN, machines });
+const { bank } = cluster.machines;
+await cluster.ready();
+await serveTransfers({
+  transfer: (transfer) => bank.transfer(transfer),
+  count: () => bank.count(),
+});

@@ -1,0 +1,46 @@
+// The work of `bench -- transfers`: check a balance, change two accounts, and add a row of history.
+import { defineMachine, LargeMap } from 'coxswain';
+import type { ProcessLoad } from '../processes/messages.ts';
+
+export interface Transfer {
+  readonly from: number;
+  readonly to: number;
+  readonly cents: number;
+}
+
+export interface TransferLoad extends ProcessLoad {
+  /** True: every transfer goes to one account. */
+  readonly isHot: boolean;
+}
+
+export const ACCOUNTS = 10_000;
+export const FIRST_CENTS = 1e9;
+export const TOKEN = 'a token for this benchmark';
+
+export function bankOf(isTransactional: boolean) {
+  return defineMachine({
+    // An earlier build refuses the option, even if it is false.
+    ...(isTransactional && { transactional: true }),
+    state: () => ({
+      accounts: new Map<number, number>(),
+      history: new LargeMap<Transfer & { at: number }>(),
+    }),
+    commands: {
+      transfer({ accounts, history }, { cents, from, to }: Transfer, { wallMs }) {
+        const left = (accounts.get(from) ?? FIRST_CENTS) - cents;
+        if (left < 0) throw new Error('not enough money');
+        accounts.set(from, left).set(to, (accounts.get(to) ?? FIRST_CENTS) + cents);
+        history.set(`t${history.size}`, { from, to, cents, at: wallMs });
+        return left;
+      },
+    },
+    queries: { count: ({ history }) => history.size },
+  });
+}
+
+/** The payer has the lower number, so a database takes its locks in one order. */
+export function nextTransfer(isHot: boolean): Transfer {
+  const from = Math.floor(Math.random() * (ACCOUNTS - 1));
+  const to = isHot ? ACCOUNTS : from + 1 + Math.floor(Math.random() * (ACCOUNTS - 1 - from));
+  return { from, to, cents: 1 };
+}

@@ -1,0 +1,35 @@
+// Three members with their default options, and a worker that makes the transfers.
+import { findAddresses } from '../processes/addresses.ts';
+import type { BenchProcess } from '../processes/bench-process.ts';
+import { foldersIn, startScript } from '../processes/contenders.ts';
+import type { ProcessGroup } from '../processes/process-group.ts';
+
+export interface TransferSystem {
+  readonly name: string;
+  /** Resolves with the process that takes a `TransferLoad`. */
+  start(group: ProcessGroup, root: string): Promise<BenchProcess>;
+}
+
+const PROCESS = new URL('./bank-process.ts', import.meta.url);
+
+/** With `nodeFlags`, the processes may load another build. */
+export function coxswainBank(
+  name: string,
+  mode: 'transactional' | 'commands',
+  nodeFlags: readonly string[] = [],
+): TransferSystem {
+  const start: TransferSystem['start'] = async (group, root) => {
+    const folders = foldersIn(root);
+    const addresses = await findAddresses(2 * folders.length);
+    const http = addresses.splice(folders.length);
+    const members = addresses.map((address, at) => ({ id: `m${at}`, address }));
+    const run = (options: object) =>
+      startScript(group, PROCESS, [mode, JSON.stringify(options)], nodeFlags);
+    const started = folders.map((data, at) => run({ id: `m${at}`, data, members, http: http[at] }));
+    await Promise.all(started.map((member) => member.ready()));
+    const worker = run({ urls: http.map((address) => `http://${address}`) });
+    await worker.ready();
+    return worker;
+  };
+  return { name, start };
+}
