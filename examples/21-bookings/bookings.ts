@@ -7,6 +7,7 @@ import {
   type MessageDone,
   type MessageFailed,
   type OutboxMessage,
+  partsOf,
 } from 'coxswain';
 import type { Cluster } from 'coxswain/cluster';
 
@@ -65,22 +66,31 @@ const queries = {
   page: ({ bookings }: State, after?: string) => [...bookings.range({ after, limit: 50 })],
 };
 
-export const First = defineMachine({ state, commands: { hold, buy }, timers, outbox, queries });
+// Each command, timer, done and failed is all or nothing.
+export const First = defineMachine({
+  transactional: true,
+  state,
+  commands: { hold, buy },
+  timers,
+  outbox,
+  queries,
+});
 
-// The second release ignores the case of an address. Members run `First` until all have this code.
+// The second release ignores the case of an address. It changes rows, so it is a new version,
+// and members run `First` until all have this code.
 const normalized = <T extends Order>(order: T): T => ({
   ...order,
   email: order.email.toLowerCase(),
 });
 
 export const Second = defineMachine({
+  ...partsOf(First),
   previous: First,
-  state,
+  transactional: true,
   migrate({ bookings }) {
     for (const [id, booking] of bookings) bookings.set(id, normalized(booking));
   },
   commands: { hold: (it, order: Order, context) => hold(it, normalized(order), context), buy },
-  timers,
   outbox: {
     ...outbox,
     charge: {
