@@ -46,11 +46,13 @@ export interface SnapshotStore {
    * - When `signal` is aborted, it must stop reading `chunks` and reject with the signal's reason.
    * - It rejects with whatever `chunks` throws, and otherwise with ERR_STORE_FAILED or
    *   ERR_DISK_FULL. After ERR_DISK_FULL the node tries again later.
+   * - With `reserveBytes`, it should reject with ERR_DISK_FULL before less space than that is free.
    */
   save(
     info: SnapshotInfo,
     chunks: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
+    reserveBytes?: number,
   ): Promise<StoredSnapshot>;
 
   /**

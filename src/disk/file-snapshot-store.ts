@@ -62,6 +62,7 @@ export class FileSnapshotStore implements SnapshotStore {
     info: SnapshotInfo,
     chunks: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
+    reserveBytes: number = 0,
   ): Promise<StoredSnapshot> {
     return this.#run(async () => {
       assert(!this.#isSaving, 'one snapshot is saved at a time');
@@ -71,7 +72,7 @@ export class FileSnapshotStore implements SnapshotStore {
         return await this.#orNothing(part, async () => {
           const blocks = inBlocks(untilAborted(chunks, signal));
           for await (const block of blocks) {
-            if (part.written > 0) await this.#leaveRoom(part.written);
+            if (part.written > 0) await this.#leaveRoom(part.written, reserveBytes);
             await part.append(block);
           }
           return this.#whole.add(part);
@@ -137,12 +138,12 @@ export class FileSnapshotStore implements SnapshotStore {
   /**
    * Rejects with ERR_DISK_FULL if the snapshot would leave too little space for the log. A snapshot
    * can wait, but a member whose log cannot be written stops. On a small disk a snapshot may take
-   * half of the free space.
+   * half of the free space beyond `reserveBytes`.
    */
-  async #leaveRoom(written: number): Promise<void> {
+  async #leaveRoom(written: number, reserveBytes: number): Promise<void> {
     const { files, folder } = this.#place;
     const free = await files.freeBytes(folder).catch(() => Number.POSITIVE_INFINITY);
-    if (free >= Math.min(LOG_BYTES, written)) return;
+    if (free - reserveBytes >= Math.min(LOG_BYTES, written)) return;
     const text = `could not write a snapshot to ${folder}: the log needs the last ${free} bytes`;
     throw new CoxswainError('ERR_DISK_FULL', text);
   }

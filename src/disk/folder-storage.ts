@@ -40,7 +40,7 @@ export class FolderStorage implements Storage {
       close: () => log().close(),
     };
     this.snapshots = {
-      save: (info, chunks, signal) => snapshots().save(info, chunks, signal),
+      save: (...args) => snapshots().save(...args),
       latest: () => snapshots().latest(),
       read: (id, fromByte) => snapshots().read(id, fromByte),
       receive: (snapshot) => snapshots().receive(snapshot),

@@ -11,9 +11,9 @@ import { CoxswainError } from '../errors.ts';
 export function tellingRoom(storage: Storage, tell: (bytes: number) => void): Storage {
   const { log, snapshots } = storage;
   const openNew = storage.openNew?.bind(storage);
-  const save: SnapshotStore['save'] = async (info, chunks, signal) => {
+  const save: SnapshotStore['save'] = async (...args) => {
     try {
-      const saved = await snapshots.save(info, chunks, signal);
+      const saved = await snapshots.save(...args);
       tell(0);
       return saved;
     } catch (error) {

@@ -137,6 +137,14 @@ describe('whole copies of a machine with shallow snapshots', () => {
     expect(kept.map((list) => list()?.length)).toEqual([1, 1]);
   });
 
+  test('a copy leaves minFreeBytes free, and a shallow snapshot may use them', async () => {
+    await start('a', { options: { minFreeBytes: 1234 } });
+    const save = vi.spyOn(diskOf('a').snapshots, 'save');
+    await snapshot('a');
+    await fleet.world.value(node('a').backup(new Writable({ write: (_, __, done) => done() })));
+    expect(save.mock.calls.slice(0, 2).map((args) => args.at(3))).toEqual([undefined, 1234]);
+  });
+
   test('the log is still compacted while the disk has no room for a copy', async () => {
     const { a, c } = await leaveBehind();
     const { snapshots } = diskOf('a');

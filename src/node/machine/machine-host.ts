@@ -22,7 +22,7 @@ import { Snapshotter } from './snapshotter.ts';
 export interface MachineHostParts<C, R, Q, A> {
   readonly options: Pick<
     CheckedOptions<C, R, Q, A>,
-    'clock' | 'codec' | 'limits' | 'logger' | 'stateMachine' | 'storage'
+    'clock' | 'codec' | 'limits' | 'logger' | 'minFreeBytes' | 'stateMachine' | 'storage'
   >;
   readonly startup: Pick<Startup, 'identity' | 'keptUpTo' | 'lastApplied' | 'snapshot'>;
   readonly state: RaftState;
@@ -74,6 +74,7 @@ export class MachineHost<C, R, Q, A> {
       clock,
       logger: options.logger,
       machine: new MachineState({ machine, applier: this.applier, sessions }),
+      disk: options,
       canBeShallow: machine.syncApplied !== undefined,
       guard: machine.guard,
       origin: originOf(startup.identity),

@@ -44,6 +44,7 @@ export interface SnapshotterParts {
   readonly clock: Pick<Clock, 'after' | 'now' | 'soon'>;
   /** True if the state machine can sync its own state. */
   readonly canBeShallow?: boolean;
+  readonly disk?: { readonly minFreeBytes: number };
   readonly machine: Pick<MachineState, 'applied' | 'capture' | 'restore'>;
   readonly guard?: Pick<MachineGuard, 'snapshotObstacle'> | undefined;
   /** Part of the ids of this run's snapshots, so that no two snapshots have the same id. */
@@ -310,7 +311,7 @@ export class Snapshotter {
     signal: AbortSignal,
   ): Promise<SnapshotHead | undefined> {
     const { at, lastEffect, library } = captured;
-    const { clock, logger, origin, store } = this.#parts;
+    const { canBeShallow, clock, disk, logger, origin, store } = this.#parts;
     const { index, term } = at;
     const id = snapshotId(at, `${origin}-${++this.#taken}`, lastEffect);
     const machine = new LentSource(captured.machine);
@@ -319,7 +320,12 @@ export class Snapshotter {
     try {
       signal.throwIfAborted();
       const info = { id, index, term, header };
-      const stored = await this.#afterPruning(() => store.save(info, content, signal));
+      // Other snapshots free the log, so they may use the reserve. A copy frees nothing.
+      const isCopy = canBeShallow === true && captured.synced === undefined;
+      const reserveBytes = isCopy ? disk?.minFreeBytes : undefined;
+      const stored = await this.#afterPruning(() =>
+        store.save(info, content, signal, reserveBytes),
+      );
       this.#headers.set(id, header);
       if (!signal.aborted) this.#previous = { stored, at };
       return headOf(stored);

@@ -44,7 +44,7 @@ export class Harbour implements Storage {
       close: () => log.close(),
     };
     this.snapshots = {
-      save: (info, chunks, signal) => this.#save(info, chunks, signal),
+      save: (...args) => this.#save(...args),
       latest: () => snapshots.latest(),
       read: (id, from) => this.#read(snapshots.read(id, from)),
       receive: (snapshot) => this.#receive(snapshot),
@@ -79,8 +79,9 @@ export class Harbour implements Storage {
     info: SnapshotInfo,
     chunks: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
+    reserveBytes?: number,
   ): Promise<StoredSnapshot> {
-    const save = this.#inner.snapshots.save(info, this.#read(chunks), signal);
+    const save = this.#inner.snapshots.save(info, this.#read(chunks), signal, reserveBytes);
     save.catch(() => undefined);
     await this.#pass('save', 'begin');
     const stored = await save;
