@@ -211,7 +211,7 @@ export type ErrorCode =
    * The disk is full, or almost full.
    *
    * - `not-applied`, retryable: The leader's disk has less than `minFreeBytes` left, so the leader
-   *   takes no more commands. Make room there, or hand leadership to a member that has more.
+   *   takes no more commands, and no member with more room has taken over. Make room.
    * - `unknown`: A write found no room, and the node stops. Make room, then start the member again.
    */
   | 'ERR_DISK_FULL'

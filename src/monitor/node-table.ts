@@ -95,6 +95,7 @@ export const GAUGES: readonly MetricRow<MetricsGauges>[] = [
   ['machineVersion', 'Active machine version on this member'],
   ['writingMs', 'How long the current write has taken so far; 0 if there is none'],
   ['applyingMs', 'How long the machine has been busy with its current batch; 0 if it is idle'],
+  ['stuckMs', 'How long a stuck member has applied no entry; 0 while it is not stuck'],
   ['freeBytes', 'Free space of the log store; undefined if the store does not report it'],
   [
     'lastSyncMs',

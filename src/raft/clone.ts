@@ -220,7 +220,14 @@ function stallingOf(state: RaftState): readonly unknown[] {
   const times = [keepUntilMs, pauseUntilMs, campaignAtMs, unfitUntilMs].map((atMs) =>
     timeLeft(state, atMs),
   );
-  return [stalled, hasOffered, times];
+  return [stalled, hasOffered, times, ...impairmentOf(state)];
+}
+
+function impairmentOf(state: RaftState): readonly unknown[] {
+  const { impairment, nextRoundMs, offer } = state.stalling;
+  if (impairment === undefined && nextRoundMs === undefined && offer === undefined) return [];
+  const ages = offer && [ageOf(state, offer.firstMs), ageOf(state, offer.lastMs)];
+  return [impairment, timeLeft(state, nextRoundMs ?? state.now), ages, state.leading?.offeredTo];
 }
 
 function askOf([id, { boot, incarnation, upTo }]: [string, ReadAsk]): readonly unknown[] {

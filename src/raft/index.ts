@@ -191,6 +191,7 @@ export {
   createState,
   type Following,
   type Handover,
+  type Impairment,
   type Leading,
   type LogTime,
   type RaftInit,

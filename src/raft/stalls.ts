@@ -15,6 +15,7 @@
 
 import { otherVoters } from './configuration.ts';
 import type { Stall } from './events.ts';
+import { offerIfImpaired } from './impairments.ts';
 import { committedIndex } from './quorum.ts';
 import { becomeFollower, forgetLeader } from './roles.ts';
 import { type Leading, type RaftState, resetElectionDue } from './state.ts';
@@ -42,17 +43,24 @@ const PATIENCE_TIMEOUTS = 2;
  */
 const WRONG_TIMEOUTS = 6;
 
-export function noteStall(state: RaftState, { stalled }: Stall): void {
+export function noteStall(state: RaftState, { impairment, stalled }: Stall): void {
+  const { stalling } = state;
+  if (stalling.stalled && !stalled) endStall(state);
+  stalling.stalled = stalled;
+  stalling.impairment = impairment;
+  offerLeadership(state);
+  offerIfImpaired(state);
+}
+
+function endStall(state: RaftState): void {
   const { leading, now, options, stalling } = state;
-  if (!stalled && stalling.hasOffered) {
+  if (stalling.hasOffered) {
     stalling.hasOffered = false;
     pauseElections(state);
   }
-  if (!stalled) stalling.unfitUntilMs = now + REST_TIMEOUTS * options.electionMaxMs;
+  stalling.unfitUntilMs = now + REST_TIMEOUTS * options.electionMaxMs;
   // The member that was asked last may still take over. No other is asked.
-  if (!stalled && leading !== undefined) leading.asked = [];
-  stalling.stalled = stalled;
-  offerLeadership(state);
+  if (leading !== undefined) leading.asked = [];
 }
 
 /** For a while this member does not campaign, unless nobody else does. */
@@ -98,13 +106,15 @@ export function isUnfit({ now, stalling }: RaftState): boolean {
 export function defersElection(state: RaftState): boolean {
   const { now, options, snapshots, stalling } = state;
   const isWrong = snapshots.repairFrom > 0;
-  if (!stalling.stalled && now >= stalling.pauseUntilMs && !isWrong) return false;
+  const isAble = !stalling.stalled && now >= stalling.pauseUntilMs && !isWrong;
+  if (isAble && stalling.impairment === undefined) return false;
   if (stalling.campaignAtMs === Number.POSITIVE_INFINITY) {
     const timeouts = isWrong ? WRONG_TIMEOUTS : PATIENCE_TIMEOUTS;
-    stalling.campaignAtMs = now + timeouts * options.electionMaxMs;
+    const patienceMs = isAble ? options.electionMinMs : timeouts * options.electionMaxMs;
+    stalling.campaignAtMs = now + patienceMs;
   }
   if (now >= stalling.campaignAtMs) {
-    stalling.keepUntilMs = now + KEEP_TIMEOUTS * options.electionMaxMs;
+    if (!isAble) stalling.keepUntilMs = now + KEEP_TIMEOUTS * options.electionMaxMs;
     return false;
   }
   becomeFollower(state, state.term, undefined);

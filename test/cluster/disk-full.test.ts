@@ -1,5 +1,7 @@
 // Members whose disks have little room left, or none, among others that have enough.
+import { Readable } from 'node:stream';
 import { CoxswainError, MemoryStorage } from 'coxswain';
+import { FileStorage } from 'coxswain/file';
 import { LevelStorage } from 'coxswain/level';
 import { SimulatedDisk } from 'coxswain/testkit';
 import { afterEach, describe, expect, test } from 'vitest';
@@ -32,13 +34,16 @@ function healthOf(id: string) {
   return [health.reasons, gauges.freeBytes, gauges.lastSyncMs];
 }
 
-describe('a leader whose disk is almost full', () => {
+describe('a leader whose disk is almost full, like those of its followers,', () => {
   test('refuses commands of all members, and accepts them when there is room again', async () => {
     const { free, leader } = await start();
     const other = world.node('b');
     const session = await world.value(other.openSession());
     const { last } = leader.status();
+    for (const id of 'bc') free.set(id, 0);
+    await world.clock.advance(400);
     free.set('a', MIN_FREE_BYTES - 1);
+    await world.clock.advance(1000);
     const message = expect.stringMatching(
       /^67108863 bytes .* leader, a; .* minFreeBytes is 67108864$/,
     );
@@ -84,6 +89,8 @@ describe('a leader whose disk is almost full', () => {
 
   test('follows the configured minFreeBytes', async () => {
     const { free, leader } = await start();
+    for (const id of 'bc') free.set(id, 0);
+    await world.clock.advance(400);
     free.set('a', 1000);
     leader.configure({ minFreeBytes: 1001 });
     expect(await world.settled(leader.propose('x'))).toMatchObject({ reason: refused });
@@ -115,7 +122,6 @@ test('a leader on disk notices free space without writing anything', async () =>
   expect(await world.settled(leader.propose('refused'))).toMatchObject({ reason: refused });
   disk.freeBytes = 2 * MIN_FREE_BYTES;
   await world.clock.advance(1000);
-  expect(await world.settled(leader.propose('refused'))).toMatchObject({ reason: refused });
   await world.value(leader.propose('second'));
   expect(await world.value(leader.read(undefined))).toEqual(['first', 'second']);
 });
@@ -153,4 +159,22 @@ test('a disk without room for a snapshot does not stop the node', async () => {
   await world.clock.advance(10_000);
   await world.value(leader.propose('last'));
   expect(leader.status().snapshot?.index).toBeGreaterThan(10);
+});
+
+test('a snapshot store on disk stops before the reserve, and leaves nothing behind', async () => {
+  world = new World('a');
+  const disk = new SimulatedDisk({ clock: world.clock });
+  const storage = await world.value(FileStorage.open('/data/a', { system: disk.system }));
+  const save = (id: string, reserveBytes?: number) => {
+    const chunks = Readable.from([new Uint8Array(3 * 2 ** 20)]);
+    const info = { id, index: 1, term: 1, header: new Uint8Array(1) };
+    return storage.snapshots.save(info, chunks, new AbortController().signal, reserveBytes);
+  };
+  const freeBytes = MIN_FREE_BYTES + 2 * 2 ** 20;
+  disk.freeBytes = freeBytes;
+  const full = { reason: { code: 'ERR_DISK_FULL' } };
+  expect(await world.settled(save('copy', MIN_FREE_BYTES))).toMatchObject(full);
+  expect(disk.freeBytes).toBe(freeBytes);
+  await world.value(save('snapshot'));
+  await world.value(storage.close());
 });

@@ -121,6 +121,7 @@ export class ClusterMachine
   readonly machineGuard: MachineGuard | undefined;
   readonly readHooks: ReadHooks = { route: undefined, queryFeed: undefined };
   readonly shortCommands: ShortCommands;
+  readonly leaseActionOf: KvMachine['leaseActionOf'];
   /** Exists only if a part takes batches, since they cost the keys time. */
   readonly applyBatch?: (
     entries: readonly Committed<ClusterCommand>[],
@@ -178,6 +179,7 @@ export class ClusterMachine
     const evaluator = evaluates ? new CallEvaluator(turns) : undefined;
     this.machineGuard = this.machines.length === 0 ? undefined : guardOf(this, evaluator);
     this.shortCommands = { ...keys.shortCommands, machine: this };
+    this.leaseActionOf = keys.leaseActionOf;
     if (this.machines.some(({ batching }) => batching)) this.applyBatch = this.#applyBatch;
   }
 

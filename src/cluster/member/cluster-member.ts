@@ -5,11 +5,12 @@
 import type { WaitOptions } from '../../contracts/index.ts';
 import type { FolderLabel } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { withDeadline } from '../../host/index.ts';
 import type { Lineage } from '../../http/internal.ts';
 import { KvMachine } from '../../kv/index.ts';
 import { KV_SINCE } from '../../kv/internal.ts';
 import type { MachineStats } from '../../monitor/internal.ts';
-import { defaultLimits, RaftNode } from '../../node/index.ts';
+import { defaultLimits, type MetricsGauges, RaftNode } from '../../node/index.ts';
 import type { SyncEngine } from '../../sync/index.ts';
 import { createMachines } from '../hand-written/create-machines.ts';
 import { HandWrittenPart } from '../hand-written/hand-written-part.ts';
@@ -55,6 +56,7 @@ export interface MemberEvents {
 }
 
 const POLL_MS = 100;
+const FILES_GRACE_MS = 10_000;
 
 export class ClusterMember {
   readonly keys: KvMachine;
@@ -136,7 +138,10 @@ export class ClusterMember {
     if (!this.proposer.isPrepared) return this.#explain();
     const split = this.#split?.reason ?? this.#twins();
     if (split !== undefined) return split;
-    const canCommit = this.node?.metrics().health.cluster.canCommit === true;
+    const metrics = this.node?.metrics();
+    const stuck = metrics && whyStuck(metrics.gauges);
+    if (stuck !== undefined) return stuck;
+    const canCommit = metrics?.health.cluster.canCommit === true;
     return canCommit ? this.supervisor?.states.obstacle : 'no leader with a majority is known';
   }
 
@@ -223,8 +228,9 @@ export class ClusterMember {
     };
     await closeLast().catch(logged);
     this.#supervising.abort();
-    await this.#files?.settled();
-    await this.#birth.settled();
+    const late = () => new Error('the disk does not answer, so a file was not written');
+    const written = () => Promise.all([this.#files?.settled(), this.#birth.settled()]);
+    await withDeadline({ clock, ms: FILES_GRACE_MS, late }, written).catch(logged);
   }
 
   async #openNode(options: ListedOptions, events: MemberEvents): Promise<MemberNode> {
@@ -308,6 +314,12 @@ export class ClusterMember {
     if (this.#lastFailure === undefined) return 'it waits for a leader';
     return node.status().waitsToBeAdded ? NOT_ADDED : this.#lastFailure.message;
   }
+}
+
+function whyStuck({ stuckMs = 0, writingMs }: MetricsGauges): string | undefined {
+  if (stuckMs === 0) return undefined;
+  const what = writingMs >= stuckMs / 2 ? 'a write to its disk' : 'its state machine';
+  return `it is stuck: ${what} has made no progress for ${Math.round(stuckMs / 1000)} s`;
 }
 
 /** The node knows only a hash of the name, and would advise a second recovery. */

@@ -98,11 +98,14 @@ export class EarlySnapshots {
     }
   }
 
-  /** A snapshot waits for every call of a machine that is written by hand, even a stuck one. */
+  /** A snapshot would wait for a hung disk, and for a stuck call of a hand-written machine. */
   async #abortIfStuck(closing: AbortController): Promise<void> {
-    const { clock, handWritten: all } = this.#deps;
+    const { clock, handWritten: all, node } = this.#deps;
     let last = { ended: -1, atMs: 0 };
-    while (all.length > 0 && !closing.signal.aborted) {
+    while (!closing.signal.aborted) {
+      const { stuckMs, writingMs } = node.metrics().gauges;
+      const isHung = Boolean(stuckMs) && writingMs >= STUCK_MS;
+      if (isHung) closing.abort(new CoxswainError('ERR_TIMEOUT', 'the disk does not answer'));
       const ended = all.reduce((sum, { watch }) => sum + watch.ended, 0);
       const busy = all.find(({ watch }) => watch.pending !== undefined);
       if (busy === undefined || ended !== last.ended) last = { ended, atMs: clock.now() };

@@ -11,7 +11,7 @@ import type {
 import { assert } from '../../lib/assert.ts';
 import { checkArgument, FUNCTION } from '../../lib/check-arguments.ts';
 import { type Checksum, loadChecksum } from '../../lib/checksum.ts';
-import type { ShortCommands } from '../../machines/abilities/index.ts';
+import type { LeasingMachine, ShortCommands } from '../../machines/abilities/index.ts';
 import type { SiteLog } from '../../versions/index.ts';
 import type { CheckedWrites } from '../commands/checked-writes.ts';
 import type {
@@ -23,6 +23,7 @@ import type {
   Write,
   WriteCommand,
 } from '../commands/commands.ts';
+import { leaseActionOf } from '../commands/lease-actions.ts';
 import { KV_SINCE, NEWEST_KV_VERSION } from '../commands/machine-versions.ts';
 import { checkChangeArguments, checkGrantArguments } from '../commands/option-rules.ts';
 import { checkSettings, defined, initialSettings, type KvSettings } from '../commands/settings.ts';
@@ -90,6 +91,8 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   readonly exclusiveName = 'KvMachine';
   /** @internal */
   readonly shortCommands: ShortCommands = { machine: this, shorten: shortCommandsOf(this) };
+  /** @internal */
+  readonly leaseActionOf: LeasingMachine['leaseActionOf'] = leaseActionOf;
   /** The settings that this member was started with. */
   readonly #given: Partial<KvSettings>;
   readonly #checksum: Checksum;

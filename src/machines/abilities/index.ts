@@ -1,6 +1,7 @@
 // What the library's own machines and proposers can do beyond their public contracts. Each ability
 // is an optional interface, which a node looks for on the object that it is given.
 export type { CallToEvaluate, CommandRole, EvaluatedCall, Evaluator } from './evaluator.ts';
+export type { LeaseAction, LeasingMachine } from './lease-commands.ts';
 export {
   type Departure,
   type GuardedMachine,

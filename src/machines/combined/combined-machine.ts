@@ -11,6 +11,7 @@ import type {
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { isThenable } from '../../host/index.ts';
+import type { LeaseAction, LeasingMachine } from '../abilities/index.ts';
 import { type PartSnapshot, PartsReader, packParts } from './combined-snapshot.ts';
 import { checkVersions } from './part-versions.ts';
 import type {
@@ -123,6 +124,13 @@ export class CombinedMachine<P extends Parts>
     const part = this.#parts.get(name ?? '');
     const isFull = part?.quotas?.().some(({ limitBytes, usedBytes }) => usedBytes >= limitBytes);
     return isFull !== true || part?.isAllowedOverQuota?.(command) === true;
+  }
+
+  /** @internal */
+  leaseActionOf(envelope: unknown): LeaseAction | undefined {
+    const { command, part: name }: Partial<PartEnvelope> = envelope ?? {};
+    const part = this.#parts.get(name ?? '') as Partial<LeasingMachine> | undefined;
+    return part?.leaseActionOf?.(command);
   }
 
   async tick(context: ApplyContext): Promise<void> {

@@ -35,6 +35,7 @@ export function nodeReadings(node: MonitoredNode): Readings {
         can_commit: Number(canCommit),
         spare_voters: voters < SPARE_FROM ? undefined : faultTolerance,
         has_failed: Number(hasFailed),
+        stuck_ms: gauges.stuckMs,
         machine_differs: Number(health.reasons.includes('machine-differs')),
         machine_faulty: Number(health.reasons.some((reason) => MACHINE_FAULTS.includes(reason))),
         messages_stuck: Number(health.reasons.includes('messages-stuck')),

@@ -169,6 +169,17 @@ function memberRules(): readonly ReadyRule[] {
     },
     {
       rule: {
+        name: 'member-stuck',
+        metric: 'stuck_ms',
+        when: '>',
+        threshold: 0,
+        severity: 'critical',
+        advice: 'The member runs, but applies no entries: its disk or its state machine hangs.',
+      },
+      query: 'max by (cluster_name, member) (coxswain_stuck_seconds)',
+    },
+    {
+      rule: {
         name: 'machine-differs',
         metric: 'machine_differs',
         when: '>',

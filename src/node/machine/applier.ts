@@ -77,11 +77,11 @@ type ApplierState =
 
 export class Applier<C, R, Q, A> {
   readonly slice: ApplySlice;
+  readonly work: WorkWatch;
   readonly #parts: ApplierParts<C, R, Q, A>;
   readonly #point: AppliedPoint;
   readonly #feed: EntryFeed<C, R>;
   readonly #jobs = new JobQueue();
-  readonly #work: WorkWatch;
   #state: ApplierState = 'idle';
   /** The last entry that is committed and durable. */
   #target: number;
@@ -102,7 +102,7 @@ export class Applier<C, R, Q, A> {
     this.#parts = parts;
     this.#point = parts.point;
     this.#feed = new EntryFeed(parts);
-    this.#work = new WorkWatch(parts.clock);
+    this.work = new WorkWatch(parts.clock);
     this.slice = new ApplySlice(parts.clock);
     this.#target = parts.point.index;
   }
@@ -127,7 +127,7 @@ export class Applier<C, R, Q, A> {
    * Infinity while it has none.
    */
   get busySinceMs(): number {
-    const { sinceMs } = this.#work;
+    const { sinceMs } = this.work;
     return Math.max(sinceMs, this.#parts.machine.guard?.progressMs ?? sinceMs);
   }
 
@@ -299,9 +299,9 @@ export class Applier<C, R, Q, A> {
 
   /** Always false: nothing else begins until the state machine has answered. */
   #suspend<T>(pending: PromiseLike<T>, settle: (value: T) => void): false {
-    this.#work.begin();
+    this.work.begin();
     const answered = (value: T) => {
-      this.#work.end();
+      this.work.end();
       if (this.#is('stopped')) return;
       settle(value);
       this.#tellAdvanced();
@@ -311,7 +311,7 @@ export class Applier<C, R, Q, A> {
       this.#runQueries();
     };
     const refused = (cause: unknown) => {
-      this.#work.end();
+      this.work.end();
       this.#fail(cause);
     };
     this.#track(Promise.resolve(pending).then(answered, refused).catch(this.#failed));
@@ -336,7 +336,7 @@ export class Applier<C, R, Q, A> {
       loaded([]);
     };
     const read = storeCall('read', () => store.read(from, until, limits.maxAppendBytes));
-    this.#track(read.then(loaded, refused).catch(this.#failed));
+    this.#track(this.work.during(read).then(loaded, refused).catch(this.#failed));
     return false;
   }
 
@@ -388,7 +388,7 @@ export class Applier<C, R, Q, A> {
       if (!isPending(answer)) return resolve(answer);
       this.#activeQueries++;
       this.#state = 'querying';
-      this.#work.begin();
+      this.work.begin();
       answer.then(resolve, reject);
       const ended = () => this.#queryEnded();
       this.#track(Promise.resolve(answer).then(ended, ended));
@@ -399,7 +399,7 @@ export class Applier<C, R, Q, A> {
 
   #queryEnded(): void {
     this.#activeQueries--;
-    this.#work.end();
+    this.work.end();
     if (this.#activeQueries > 0 || !this.#is('querying')) return;
     this.#state = this.#owesTurn ? 'yielding' : 'idle';
     this.#goOn();
@@ -438,9 +438,9 @@ export class Applier<C, R, Q, A> {
   }
 
   #awaitJob(pending: PromiseLike<unknown>, { done, failed }: ExclusiveJob<unknown>): void {
-    this.#work.begin();
+    this.work.begin();
     const end = (tell: () => void) => {
-      this.#work.end();
+      this.work.end();
       try {
         tell();
       } catch (cause) {

@@ -31,7 +31,7 @@ export interface MachineStateParts {
   > & { readonly progress?: MachineProgress | undefined };
   readonly applier: Pick<
     Applier<never, unknown, never, unknown>,
-    'applied' | 'exclusive' | 'fail' | 'keep' | 'kept' | 'moveTo'
+    'applied' | 'exclusive' | 'fail' | 'keep' | 'kept' | 'moveTo' | 'work'
   >;
   readonly sessions: Pick<SessionApplier<never, unknown>, 'replace' | 'table'>;
 }
@@ -198,8 +198,8 @@ export class MachineState {
   }
 
   async #feed(content: SnapshotContent, meta: SnapshotMeta, isChanges: boolean): Promise<void> {
-    const { machine } = this.#parts;
-    const pieces = new WatchedChunks(content.machine);
+    const { applier, machine } = this.#parts;
+    const pieces = new WatchedChunks(content.machine, () => applier.work.chunkRestored());
     try {
       await (isChanges ? machine.restoreChanges?.(pieces, meta) : machine.restore(pieces, meta));
     } catch (cause) {

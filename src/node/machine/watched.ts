@@ -4,14 +4,20 @@
 export class WatchedChunks implements AsyncIterable<Uint8Array> {
   failure: { readonly cause: unknown } | undefined;
   readonly #pieces: AsyncIterable<Uint8Array>;
+  readonly #taken: (() => void) | undefined;
 
-  constructor(pieces: AsyncIterable<Uint8Array>) {
+  /** `taken` is called for each piece. */
+  constructor(pieces: AsyncIterable<Uint8Array>, taken?: () => void) {
+    this.#taken = taken;
     this.#pieces = pieces;
   }
 
   async *[Symbol.asyncIterator](): AsyncIterator<Uint8Array> {
     try {
-      yield* this.#pieces;
+      for await (const piece of this.#pieces) {
+        this.#taken?.();
+        yield piece;
+      }
     } catch (cause) {
       this.failure = { cause };
       throw cause;

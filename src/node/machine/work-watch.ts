@@ -2,6 +2,8 @@
 import type { Clock } from '../../contracts/index.ts';
 
 export class WorkWatch {
+  /** When a restore last took a chunk of its snapshot. */
+  restoredMs: number = Number.NEGATIVE_INFINITY;
   readonly #clock: Pick<Clock, 'now'>;
   #count = 0;
   #sinceMs = Number.POSITIVE_INFINITY;
@@ -20,6 +22,18 @@ export class WorkWatch {
   begin(): void {
     this.#count++;
     if (this.#count === 1) this.#sinceMs = this.#clock.now();
+  }
+
+  /** Counts `pending` as work until it settles, and returns it. */
+  during<T>(pending: Promise<T>): Promise<T> {
+    const end = () => this.end();
+    this.begin();
+    pending.then(end, end);
+    return pending;
+  }
+
+  chunkRestored(): void {
+    this.restoredMs = this.#clock.now();
   }
 
   end(): void {

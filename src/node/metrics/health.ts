@@ -20,8 +20,10 @@ export type NodeHealth = 'ok' | 'degraded' | 'stopped';
  * - `no-leader`: no leader is known.
  * - `leader-silent`: nothing was heard from the leader for longer than `electionTimeoutMs[0]`.
  * - `quorum-silent`: this member leads but cannot commit: see `canCommit`.
- * - `store-slow`: a write to the log store has taken longer than `electionTimeoutMs[0]`.
- * - `disk-low`: the disk has less free space than `minFreeBytes`. A leader refuses commands then.
+ * - `store-slow`: a write to the log store has taken longer than `electionTimeoutMs[0]`, or the
+ *   disk was much slower than the followers' disks when this member last led.
+ * - `disk-low`: the disk has less free space than `minFreeBytes`. A leader then transfers
+ *   leadership, or refuses commands.
  * - `quota-reached`: the state has reached a quota. A leader refuses commands that add to it then.
  * - `machine-slow`: the state machine has worked on one batch for longer than an election timeout.
  * - `machine-behind`: committed entries that are not applied yet take over half of
@@ -73,7 +75,10 @@ export interface ClusterHealth {
    * other members: the same as `hasLeader`, as they know no more.
    */
   readonly canCommit: boolean;
-  /** How many more voters may fail before the leader can no longer commit. */
+  /**
+   * How many more voters may fail before the leader can no longer commit. A voter that answers, but
+   * has stored none of its new entries for 5 s, counts as failed.
+   */
   readonly faultTolerance: number | undefined;
 }
 
@@ -97,6 +102,9 @@ export interface HealthInputs {
   readonly writingMs: number;
   readonly applyingMs: number;
   readonly disk: Pick<Disk, 'isLow'>;
+  readonly isDiskSlow: boolean;
+  /** True for a voter whose disk seems to hang. */
+  readonly isHung: (id: string) => boolean;
   /** The quota of which the largest share is used. */
   readonly quota?: Quota | undefined;
   readonly guard?: Pick<MachineGuard, 'reasons' | 'waitingVersions'> | undefined;
@@ -109,10 +117,10 @@ export interface HealthInputs {
 export function healthOf(state: RaftState, inputs: HealthInputs): Health {
   const { fault, running } = inputs;
   if (!running) {
-    const cluster = { ...clusterHealth(state, inputs.nowMs), hasLeader: false, canCommit: false };
+    const cluster = { ...clusterHealth(state, inputs), hasLeader: false, canCommit: false };
     return { node: 'stopped', reasons: [fault?.code ?? 'closed'], cluster };
   }
-  const cluster = clusterHealth(state, inputs.nowMs);
+  const cluster = clusterHealth(state, inputs);
   const reasons = reasonsOf(state, inputs, cluster);
   const waitingVersions = [
     ...(inputs.waitingVersions ?? []),
@@ -124,7 +132,7 @@ export function healthOf(state: RaftState, inputs: HealthInputs): Health {
 
 function reasonsOf(
   state: RaftState,
-  { applied, applyingMs, disk, guard, quota, writingMs }: HealthInputs,
+  { applied, applyingMs, disk, guard, isDiskSlow, quota, writingMs }: HealthInputs,
   { canCommit, hasLeader }: ClusterHealth,
 ): HealthReason[] {
   const { commit, leader, log, options, recognition, role, snapshots } = state;
@@ -134,7 +142,7 @@ function reasonsOf(
   if (leader === undefined) reasons.push('no-leader');
   else if (!hasLeader) reasons.push('leader-silent');
   if (role === 'leader' && !canCommit) reasons.push('quorum-silent');
-  if (writingMs > options.electionMinMs) reasons.push('store-slow');
+  if (writingMs > options.electionMinMs || isDiskSlow) reasons.push('store-slow');
   if (disk.isLow) reasons.push('disk-low');
   if (quota !== undefined && quota.usedBytes >= quota.limitBytes) reasons.push('quota-reached');
   if (applyingMs > options.electionMinMs) reasons.push('machine-slow');
@@ -143,7 +151,7 @@ function reasonsOf(
   return [...new Set([...reasons, ...(guard?.reasons() ?? [])])];
 }
 
-function clusterHealth(state: RaftState, nowMs: number): ClusterHealth {
+function clusterHealth(state: RaftState, { isHung, nowMs }: HealthInputs): ClusterHealth {
   const { commit, config, following, id: self, leader, leading, log, options } = state;
   const ids = new Set([...config.voters, ...config.outgoing]);
   if (leading === undefined) {
@@ -167,7 +175,7 @@ function clusterHealth(state: RaftState, nowMs: number): ClusterHealth {
     votersHeard: heard.size,
     votersInSync,
     canCommit: isQuorum && isEstablished(state),
-    faultTolerance: toleranceOf(config, heard),
+    faultTolerance: toleranceOf(config, new Set([...heard].filter((id) => !isHung(id)))),
   };
 }
 

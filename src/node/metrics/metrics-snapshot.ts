@@ -4,6 +4,7 @@ import type { MemberId } from '../../contracts/index.ts';
 import type { ProgressMode, RaftState, Role } from '../../raft/index.ts';
 import { bytesOf, versionOf } from '../../raft/internal.ts';
 import { type StatusParts, standingOf } from '../observe/status.ts';
+import { STUCK_MS } from '../upkeep/stalls.ts';
 import type { PlainCounters, ReadBasis, ReadKind } from './counters.ts';
 import { type Health, type HealthInputs, healthOf } from './health.ts';
 import type { HistogramSnapshot } from './histogram.ts';
@@ -86,6 +87,8 @@ export interface MetricsGauges {
   /** How long the current write to the log, and the current batch of entries, have taken so far. */
   readonly writingMs: number;
   readonly applyingMs: number;
+  /** How long a stall of either has lasted, once it has made the member stuck; otherwise 0. */
+  readonly stuckMs?: number;
   /** Free disk space, and how long the last sync took; undefined if the log store cannot tell. */
   readonly freeBytes: number | undefined;
   readonly lastSyncMs: number | undefined;
@@ -165,8 +168,10 @@ export interface ProcessResources {
 
 /** What the snapshot needs from other parts of the node. */
 export interface SnapshotInputs
-  extends Omit<HealthInputs, 'writingMs' | 'applyingMs' | 'disk'>,
-    StatusParts {}
+  extends Omit<HealthInputs, 'writingMs' | 'applyingMs' | 'disk' | 'isHung'>,
+    StatusParts {
+  readonly stuckMs: number;
+}
 
 export function snapshotOf(
   state: RaftState,
@@ -174,11 +179,15 @@ export function snapshotOf(
   inputs: SnapshotInputs,
 ): MetricsSnapshot {
   const { cluster, member } = meter.origin;
-  const { nowMs } = inputs;
+  const { nowMs, stuckMs } = inputs;
   const busy = { writingMs: meter.writingMs(nowMs), applyingMs: meter.applyingMs(nowMs) };
   const disk = meter.disk();
   const { freeBytes, lastSyncMs } = disk;
-  const measured = { ...busy, freeBytes, lastSyncMs, uptimeMs: nowMs - meter.openedMs };
+  const measured = { ...busy, stuckMs, freeBytes, lastSyncMs, uptimeMs: nowMs - meter.openedMs };
+  const isHung = (id: MemberId) => {
+    if (id === member) return busy.writingMs >= STUCK_MS;
+    return nowMs - (meter.core.peer(id)?.owingSinceMs ?? nowMs) >= STUCK_MS;
+  };
   return {
     cluster,
     member,
@@ -187,7 +196,7 @@ export function snapshotOf(
     gauges: { ...gaugesOf(state, inputs), ...measured },
     peers: peersOf(state, meter, nowMs),
     histograms: histogramsOf(meter),
-    health: healthOf(state, { ...inputs, ...busy, disk }),
+    health: healthOf(state, { ...inputs, ...busy, disk, isHung }),
     resources: resources(),
   };
 }

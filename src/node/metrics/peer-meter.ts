@@ -12,6 +12,8 @@ type SentAppend = Pick<Append, 'from' | 'stream' | 'until'>;
 
 export class PeerMeter {
   readonly replicationMs: Histogram = latencyHistogram();
+  /** Since when it has had entries to store, and has acknowledged none; Infinity for no entries. */
+  owingSinceMs: number = Number.POSITIVE_INFINITY;
   readonly #marks = new IndexTimes(MAX_MARKS);
   /** Appends of an earlier stream were given up. */
   #stream = 0;
@@ -23,6 +25,7 @@ export class PeerMeter {
   sent({ from, stream, until }: SentAppend, nowMs: number, counting: Counting): void {
     counting.appendsSent++;
     this.#follow(stream);
+    this.owingSinceMs = Math.min(this.owingSinceMs, nowMs);
     this.#lowestSent = Math.min(this.#lowestSent, from);
     if (from > this.#highestSent) {
       this.#highestSent = until - 1;
@@ -47,6 +50,7 @@ export class PeerMeter {
     // What it held before this leader sent it anything was not replicated by this one.
     const before = Math.max(this.#match, this.#lowestSent - 1, log.base.index);
     this.#match = match;
+    this.owingSinceMs = match < this.#highestSent ? nowMs : Number.POSITIVE_INFINITY;
     this.#marks.reach(match, nowMs, this.replicationMs, all);
     if (match <= before) return;
     counting.replicatedEntries += match - before;

@@ -110,8 +110,8 @@ export interface RaftNodeOptions<C, R, Q = never, A = never> {
    */
   readonly verifyContinuously?: boolean;
   /**
-   * A leader refuses commands with ERR_DISK_FULL while its disk has less free space than this, in
-   * bytes; 0 for never. It has no effect with a store that cannot tell. Default 64 MiB.
+   * With less free disk space than this, in bytes, a leader transfers leadership, or else refuses
+   * commands with ERR_DISK_FULL; 0 for never. The store must report its space. Default 64 MiB.
    */
   readonly minFreeBytes?: number;
   /** Receives log messages. Default: none are logged. */

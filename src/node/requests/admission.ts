@@ -14,7 +14,6 @@
 // - A machine with a guard may refuse some commands at any time, and limit their number.
 import type { Codec, Logger, MemberId, Quota, StateMachine } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { decodePlaced, SESSION_COMMAND_BYTES } from '../../formats/index.ts';
 import type { MachineGuard } from '../../machines/abilities/index.ts';
 import type { RaftState } from '../../raft/index.ts';
 import { bytesOf } from '../../raft/internal.ts';
@@ -22,6 +21,7 @@ import type { AppliedPoint } from '../machine/applied-point.ts';
 import type { Fence } from './fence.ts';
 import { OwnTicket } from './own-ticket.ts';
 import type { Proposals } from './proposals.ts';
+import { commandOf, MALFORMED, startOf } from './queued-commands.ts';
 import type { Ticket } from './ticket.ts';
 
 export interface AdmissionParts<C> {
@@ -48,8 +48,6 @@ const WARNING_SHARE = 0.8;
 const CLEAR_SHARE = 0.7;
 /** The time between two looks of a follower whose quotas were all below that share. */
 const CALM_LOOK_MS = 100;
-
-const MALFORMED = Symbol('malformed');
 
 /** A command that the guard has let pass. The next ones with the same head need no decoding. */
 interface GuardedCommand {
@@ -164,14 +162,8 @@ export class Admission<C> {
     }
   }
 
-  #commandOf({ body, kind }: Ticket): C | typeof MALFORMED {
-    try {
-      const codec = this.#parts.options.codec.command;
-      const header = headerOf(kind);
-      return decodePlaced(codec, body.block, body.at + header, body.length - header);
-    } catch {
-      return MALFORMED;
-    }
+  #commandOf(ticket: Ticket): C | typeof MALFORMED {
+    return commandOf(this.#parts.options.codec.command, ticket);
   }
 
   #refusal({ advice, limitBytes, name, usedBytes }: Quota, { kind }: Ticket): CoxswainError {
@@ -205,15 +197,6 @@ function hasHeadOf({ headBytes, ticket: first }: GuardedCommand, ticket: Ticket)
     if (bytes[at] !== known[at + offset]) return false;
   }
   return headBytes > 0;
-}
-
-/** Where its command begins in its block. */
-function startOf({ body, kind }: Ticket): number {
-  return body.at + headerOf(kind);
-}
-
-function headerOf(kind: Ticket['kind']): number {
-  return kind === 'command' ? 0 : SESSION_COMMAND_BYTES;
 }
 
 function isHostCommand(ticket: Ticket): boolean {

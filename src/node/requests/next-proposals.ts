@@ -1,24 +1,20 @@
 // Hands the core the proposals that wait, as one event a turn.
-import type { Clock, MemberId } from '../../contracts/index.ts';
-import { CoxswainError } from '../../errors.ts';
+import type { Clock } from '../../contracts/index.ts';
 import type { Propose, RaftState } from '../../raft/index.ts';
-import { type DiskOptions, diskOf } from '../log/disk.ts';
+import type { LowDisk } from '../upkeep/low-disk.ts';
 import type { MachineUpkeep } from '../upkeep/machine-upkeep.ts';
 import type { Admission } from './admission.ts';
 import { bodyOf, Evaluation, type EvaluationParts } from './evaluation.ts';
 import type { Proposals } from './proposals.ts';
 import { RepeatedCommands, type RepeatedCommandsParts } from './repeated-commands.ts';
 import { SessionOrder, type SessionOrderParts } from './session-order.ts';
-import type { TicketKind } from './ticket.ts';
 
 export type NextProposalsParts<C> = EvaluationParts<C> & RepeatedCommandsParts & QueueParts;
 
 interface QueueParts {
   readonly state: RaftState;
-  readonly options: DiskOptions & {
-    readonly id: MemberId;
-    readonly clock: Pick<Clock, 'wallMs'>;
-  };
+  readonly options: { readonly clock: Pick<Clock, 'wallMs'> };
+  readonly lowDisk: Pick<LowDisk, 'screenProposals'>;
   readonly proposals: Proposals;
   readonly admission: Pick<Admission<unknown>, 'admit'>;
   readonly sessions: SessionOrderParts['sessions'];
@@ -27,12 +23,6 @@ interface QueueParts {
 
 /** Proposals handed to the core in one step: a count. */
 const MAX_STEP_PROPOSALS = 8192;
-
-/**
- * The entries that a leader refuses while its disk is almost full. All others are small, and each
- * of them ends something: a doubt, a session, a lease.
- */
-const growing: readonly TicketKind[] = ['command', 'session-command', 'session-open'];
 
 export class NextProposals<C> {
   readonly #parts: NextProposalsParts<C>;
@@ -56,7 +46,7 @@ export class NextProposals<C> {
     if (snapshots.repairFrom > 0) return undefined;
     if (proposals.queued().length > 0) {
       this.#repeats.removeFromQueue();
-      this.#refuseWithoutRoom();
+      if (!this.#parts.lowDisk.screenProposals()) return undefined;
     }
     upkeep.proposing();
     if (proposals.waiting === 0) return undefined;
@@ -74,18 +64,5 @@ export class NextProposals<C> {
     this.#repeats.proposed(ready);
     const bodies = ready.map(bodyOf);
     return { type: 'propose', bodies, wallMs: Math.max(0, Math.floor(options.clock.wallMs())) };
-  }
-
-  /** Refuses the proposals of other members as well: the room on the leader's disk decides. */
-  #refuseWithoutRoom(): void {
-    const { options, proposals } = this.#parts;
-    const { freeBytes, isLow } = diskOf(options);
-    if (!isLow) return;
-    const { id, minFreeBytes } = options;
-    const left = `${freeBytes} bytes are left on the disk of the leader, ${id}`;
-    const message = `${left}; its minFreeBytes is ${minFreeBytes}`;
-    const details = { outcome: 'not-applied', retryable: true } as const;
-    const refused = proposals.queued().filter(({ kind }) => growing.includes(kind));
-    for (const ticket of refused) ticket.fail(new CoxswainError('ERR_DISK_FULL', message, details));
   }
 }

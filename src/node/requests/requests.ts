@@ -16,10 +16,12 @@ import type { EventQueue } from '../event-queue.ts';
 import type { RequestMeter } from '../metrics/request-meter.ts';
 import type { Reach } from '../observe/reach.ts';
 import type { CheckedOptions } from '../options/options.ts';
+import type { Stalls } from '../upkeep/stalls.ts';
 import type { CallInit, PendingCall } from './call.ts';
 import { Deadlines, type Expiring } from './deadlines.ts';
 import type { Forwarding } from './forwarding.ts';
 import type { Proposals } from './proposals.ts';
+import { leaseActionIn } from './queued-commands.ts';
 import { Settling } from './settling.ts';
 import { commandTooLarge, LocalTicket, type Ticket, type TicketOwner } from './ticket.ts';
 import { Waiter, Waiters } from './waiters.ts';
@@ -40,6 +42,17 @@ export interface RequestsParts<C, R> {
   readonly meter: RequestMeter;
   readonly reach: Pick<Reach, 'trouble'>;
   readonly queue: Pick<EventQueue, 'wake'>;
+  readonly stalls: Pick<Stalls, 'stuckMs'>;
+}
+
+/** Its code makes a client turn to another member. A session on this member does not retry it. */
+export class StuckRefusal extends CoxswainError {
+  constructor(stuckMs: number) {
+    const message =
+      `this member has applied no entry for ${Math.round(stuckMs)} ms, ` +
+      'so it takes and renews no lease';
+    super('ERR_TIMEOUT', message, { outcome: 'not-applied', retryable: true });
+  }
 }
 
 export class Requests<C, R> implements TicketOwner {
@@ -116,14 +129,16 @@ export class Requests<C, R> implements TicketOwner {
     return this.#parts.options.stateMachine.copyResult(result);
   }
 
-  /** Queues one entry for the log, here or on the leader. Throws ERR_QUEUE_FULL. */
+  /** Queues one entry for the log, here or on the leader. Throws ERR_QUEUE_FULL, `StuckRefusal`. */
   enqueue<T>(
     entry: { readonly kind: ForwardedKind; readonly body: Body },
     init: CallInit<Proposed<T>>,
     timeoutMs: number,
   ): LocalTicket<T> {
-    const { meter, proposals } = this.#parts;
+    const { meter, options, proposals, stalls } = this.#parts;
     try {
+      const action = stalls.stuckMs > 0 && leaseActionIn(options, entry);
+      if (action === 'take' || action === 'renew') throw new StuckRefusal(stalls.stuckMs);
       proposals.checkRoom(entry.body.length);
     } catch (error) {
       throw this.#refused(error);

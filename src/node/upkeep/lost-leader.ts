@@ -55,7 +55,9 @@ export class LostLeader {
     this.#heartbeats = this.#draw();
     const peers = transport.reachability?.() ?? [];
     const isGone = peers.some(({ connected, id }) => id === state.leader && !connected);
-    if (isGone) queue.push({ type: 'campaign' });
+    // A sick member leaves the first election to the others.
+    const isSick = state.stalling.stalled || state.stalling.impairment !== undefined;
+    if (isGone && !isSick) queue.push({ type: 'campaign' });
   }
 
   #draw(): number {

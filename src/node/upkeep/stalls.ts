@@ -19,7 +19,14 @@
 // Overload is not a stall. The load would follow the leadership, and each election would add to it.
 // So a late turn is no reason to hand over while entries come faster than they can be applied. And
 // a write whose end the event loop is too late to see is not the fault of the disk.
+//
+// A stall that goes on for seconds makes the member stuck. It still hears the leader and forwards
+// commands, but it applies nothing, so it would never learn that it has been granted a lock.
+//
+// A long restore is no fault. The core is told of it, since another member is the better leader
+// meanwhile. The host is told only if the restore stops reading its snapshot.
 import type { Clock, Logger } from '../../contracts/index.ts';
+import type { Impairment } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { Writer } from '../log/writer.ts';
 import type { Applier } from '../machine/applier.ts';
@@ -32,7 +39,7 @@ export interface StallsParts {
   readonly clock: Pick<Clock, 'now'>;
   readonly logger: Logger;
   readonly writer: Pick<Writer, 'busySinceMs'>;
-  readonly applier: Pick<Applier<never, unknown, never, unknown>, 'lateSinceMs' | 'slice'>;
+  readonly applier: Pick<Applier<never, unknown, never, unknown>, 'lateSinceMs' | 'slice' | 'work'>;
   readonly announcer: Pick<Announcer, 'stall'>;
   readonly queue: Pick<EventQueue, 'push'>;
 }
@@ -46,14 +53,20 @@ const names: Readonly<Record<StallEvent['what'], string>> = {
 /** How long a member counts as overloaded after the last sign of it. */
 const OVERLOAD_MS = 10_000;
 
+/** A stall makes the member stuck after this time, or after `STUCK_LIMITS` of its limit. */
+export const STUCK_MS = 5000;
+const STUCK_LIMITS = 3;
+
 /** One thing that can stall. */
 interface StallWatch {
   readonly what: 'store' | 'apply';
   readonly limit: keyof StallLimits;
   /** When the current work began; Infinity while there is none. */
   readonly sinceMs: () => number;
-  /** Start of the stall that was reported; undefined while there is none. */
+  /** Start of the stall that was noticed; undefined while there is none. */
   begunMs: number | undefined;
+  /** True if the host has been told of that stall. */
+  isReported: boolean;
   /** How long the event loop was late during the work that began at `sinceMs`. */
   excused: { readonly sinceMs: number; readonly ms: number } | undefined;
 }
@@ -65,6 +78,8 @@ export class Stalls {
   #lateMs = 0;
   /** The core was told of a stall, and not of its end. */
   #isKnown = false;
+  #wasStuck = false;
+  readonly #impairments = new Set<Impairment>();
   /** The last result of `nextExpiry`. A limit that is exceeded sooner gets another turn. */
   #nextMs = Number.NEGATIVE_INFINITY;
 
@@ -77,6 +92,7 @@ export class Stalls {
         limit: 'storeMs',
         sinceMs: () => writer.busySinceMs,
         begunMs: undefined,
+        isReported: false,
         excused: undefined,
       },
       {
@@ -84,6 +100,7 @@ export class Stalls {
         limit: 'applyMs',
         sinceMs: () => applier.lateSinceMs,
         begunMs: undefined,
+        isReported: false,
         excused: undefined,
       },
     ];
@@ -95,6 +112,18 @@ export class Stalls {
     return this.#watches.some(
       (watch) => clock.now() >= this.#dueMs(watch) - limits[watch.limit] / 2,
     );
+  }
+
+  /** How long the stall has lasted that has made this member stuck; 0 while it is not stuck. */
+  get stuckMs(): number {
+    return this.#isKnown ? this.#stuckMsAt(this.#parts.clock.now()) : 0;
+  }
+
+  /** The core learns of impairments by the same event as of stalls. */
+  setImpaired(impairment: Impairment, isImpaired: boolean): void {
+    if (isImpaired) this.#impairments.add(impairment);
+    else this.#impairments.delete(impairment);
+    this.#pushEvent();
   }
 
   /** The lateness is judged in `expire`: whatever has arrived meanwhile is handled first. */
@@ -120,6 +149,7 @@ export class Stalls {
       if (!isOverloaded) this.#tellCore(true);
     }
     this.#tellCore(isStalled);
+    this.#warnIfStuck(nowMs);
   }
 
   /** When the next limit is exceeded, unless the work ends before; Infinity for never. */
@@ -143,12 +173,19 @@ export class Stalls {
     const { begunMs, what } = watch;
     const busySinceMs = watch.sinceMs();
     if (begunMs !== undefined && begunMs !== busySinceMs) {
+      if (watch.isReported) this.#tell({ what, forMs: nowMs - begunMs, ended: true });
       watch.begunMs = undefined;
-      this.#tell({ what, forMs: nowMs - begunMs, ended: true });
+      watch.isReported = false;
     }
-    if (watch.begunMs !== undefined || nowMs <= busySinceMs || nowMs < this.#dueMs(watch)) return;
+    if (watch.isReported || nowMs <= busySinceMs || nowMs < this.#dueMs(watch)) return;
     watch.begunMs = busySinceMs;
+    if (nowMs < this.#progressMs(watch) + this.#parts.limits[watch.limit]) return;
+    watch.isReported = true;
     this.#tell({ what, forMs: nowMs - busySinceMs, ended: false });
+  }
+
+  #progressMs({ what }: StallWatch): number {
+    return what === 'apply' ? this.#parts.applier.work.restoredMs : Number.NEGATIVE_INFINITY;
   }
 
   #tell(event: StallEvent): void {
@@ -162,7 +199,33 @@ export class Stalls {
   #tellCore(stalled: boolean): void {
     if (stalled === this.#isKnown) return;
     this.#isKnown = stalled;
-    this.#parts.queue.push({ type: 'stall', stalled });
+    this.#pushEvent();
+  }
+
+  #pushEvent(): void {
+    const [any] = this.#impairments;
+    const impairment = this.#impairments.has('low-disk') ? 'low-disk' : any;
+    this.#parts.queue.push({ type: 'stall', stalled: this.#isKnown, impairment });
+  }
+
+  #stuckMsAt(nowMs: number): number {
+    const times = this.#watches.map((watch) => {
+      const limitMs = this.#parts.limits[watch.limit];
+      const forMs = nowMs - Math.max(this.#dueMs(watch) - limitMs, this.#progressMs(watch));
+      return forMs >= Math.max(STUCK_MS, STUCK_LIMITS * limitMs) ? forMs : 0;
+    });
+    return Math.max(...times);
+  }
+
+  #warnIfStuck(nowMs: number): void {
+    const forMs = this.#isKnown ? this.#stuckMsAt(nowMs) : 0;
+    if (forMs > 0 && !this.#wasStuck) {
+      const message =
+        'this member is stuck: it has stopped applying entries, so it is not ready, and takes ' +
+        'and renews no lease. Check its disk and its state machine';
+      this.#parts.logger.warn({ forMs }, message);
+    }
+    this.#wasStuck = forMs > 0;
   }
 }
 

@@ -7,7 +7,11 @@ const never = Number.POSITIVE_INFINITY;
 
 class Bench {
   readonly store = { busySinceMs: never };
-  readonly machine = { lateSinceMs: never, slice: { overrunMs: -never } };
+  readonly machine = {
+    lateSinceMs: never,
+    slice: { overrunMs: -never },
+    work: { restoredMs: -never },
+  };
   readonly limits = { storeMs: 100, applyMs: 200, loopMs: 50 };
   readonly told: StallEvent[] = [];
   readonly warnings: string[] = [];
@@ -56,6 +60,18 @@ describe('a watch over the stalls of an overloaded member', () => {
 });
 
 describe('a watch over stalls', () => {
+  it('tells the host of a long restore only once it stops reading its snapshot', () => {
+    const { core, machine, stalls, warnings } = new Bench();
+    machine.lateSinceMs = 1000;
+    machine.work.restoredMs = 9900;
+    stalls.expire(10_000);
+    expect([core, warnings]).toEqual([[true], []]);
+    stalls.expire(10_100);
+    expect(warnings).toEqual(['the state machine has stalled']);
+    stalls.expire(14_900);
+    expect(warnings.at(-1)).toContain('this member is stuck');
+  });
+
   it('asks to be woken when a bound is passed, the nearest one', () => {
     const { limits, machine, stalls, store } = new Bench();
     expect(stalls.nextExpiry()).toBe(never);
