@@ -30,6 +30,8 @@ export class ClusterWorld {
   /** The processes that run, or are stopping. */
   readonly running: Map<string, TestProcess> = new Map();
   readonly disks: Map<string, MemoryDisk> = new Map();
+  /** By process: how far its wall clock is ahead, in ms. */
+  readonly clockOffsets: Map<string, number> = new Map();
   readonly #options: WorldOptions;
   readonly #isolated = new Set<string>();
   readonly #crashed = new Set<Promise<void>>();
@@ -48,7 +50,8 @@ export class ClusterWorld {
     const { clock, logger, member } = this.#options;
     const { memberIds: members, network } = this;
     const seed = (this.#options.seed % 2 ** 32) * 2 ** 20 + ++this.#starts;
-    const parts = { id, members, machines, clock, logger, seed };
+    const offsetMs = () => this.clockOffsets.get(id) ?? 0;
+    const parts = { id, members, machines, clock, offsetMs, logger, seed };
     let process: TestProcess;
     if (members.includes(id)) {
       const disk = this.disks.get(id) ?? new MemoryDisk();

@@ -24,6 +24,8 @@ export interface ProcessParts {
   readonly members: readonly string[];
   readonly machines: OwnMachines;
   readonly clock: Clock;
+  /** How far its wall clock is ahead of `clock`. */
+  readonly offsetMs: () => number;
   readonly logger: Logger;
   readonly seed: number;
 }
@@ -114,7 +116,7 @@ export class TestProcess implements ListeningMember {
     return process;
   }
 
-  private constructor({ clock, id, logger, seed }: ProcessParts) {
+  private constructor({ clock, id, logger, offsetMs, seed }: ProcessParts) {
     const prng = createPrng(seed);
     const line = (level: keyof Logger) => (fields: object, message: string) => {
       if (!this.ended.aborted) logger[level]({ process: id, ...fields }, message);
@@ -128,7 +130,7 @@ export class TestProcess implements ListeningMember {
     };
     this.clock = {
       now: () => clock.now(),
-      wallMs: () => clock.wallMs(),
+      wallMs: () => clock.wallMs() + offsetMs(),
       after: (delayMs, callback) => clock.after(delayMs, callback),
       soon: (callback) => clock.soon(callback),
       random: () => nextFloat(prng),
