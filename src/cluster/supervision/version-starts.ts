@@ -3,8 +3,8 @@
 // One member, the source, creates the state. `migrate` is synchronous and may run for seconds, so
 // the source is a follower wherever the leader keeps its majority without that follower.
 //
-// 1. When every member has the version, the source tries the migration on a copy. The machine goes
-//    on meanwhile, and a failure changes nothing.
+// 1. When every member has the version, and all voters have been compared, the source tries the
+//    migration on a copy. The machine goes on meanwhile, and a failure changes nothing.
 // 2. The source pauses the machine, and waits until a comparison has shown that all voters have its
 //    state. It migrates that state, and logs the result.
 // 3. The leader activates the version if every member still has it. Any member resumes the earlier
@@ -49,7 +49,6 @@ interface FailedStarts {
 
 const LOOK_MS = 100;
 const POLL_MS = 5;
-const ASK_AGAIN_MS = 1000;
 /** The source may be silent for this long, besides three times as long as its trial took. */
 const PATIENCE_MS = 3000;
 /** Each start that was given up doubles the patience and the pause before the next start. */
@@ -97,10 +96,15 @@ export class VersionStarts {
     });
   }
 
-  /** States that merely differ are repaired during the pause, when no command changes them. */
+  /**
+   * A voter that has not reported may still need a snapshot, which it would not get in the pause.
+   * States that merely differ are repaired during the pause, when no command changes them.
+   */
   #isSound(supervised: SupervisedMachine | undefined): boolean {
+    const { comparisons, trials } = this.#deps;
     if (supervised === undefined) return true;
-    const { reports = [] } = this.#deps.comparisons.verdictOn(supervised.name) ?? {};
+    if (!trials.isCompared(supervised.name)) return false;
+    const { reports = [] } = comparisons.verdictOn(supervised.name) ?? {};
     return supervised.may.answer && [...reports].every(([, { isSuspended }]) => !isSuspended);
   }
 
@@ -177,7 +181,7 @@ export class VersionStarts {
     for (let askMs = 0; isCurrent() && !this.#areEqual(part.supervised, entry.index); ) {
       if (clock.now() >= askMs) {
         checks.hurry(name);
-        askMs = clock.now() + ASK_AGAIN_MS;
+        askMs = clock.now() + stage.pause.waitMs / 3;
       }
       await pause(clock, POLL_MS, signal);
     }
@@ -269,7 +273,7 @@ export class VersionStarts {
     };
     // If it fails, a later step tries again.
     node
-      .propose(command, { signal, timeoutMs: ASK_AGAIN_MS })
+      .propose(command, { signal, timeoutMs: RETRY_MS })
       .then(report, () => this.#resuming.delete(stage));
   }
 }

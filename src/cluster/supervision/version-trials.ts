@@ -105,7 +105,9 @@ export class VersionTrials {
   }
 
   async #passes(supervised: SupervisedMachine, to: number): Promise<boolean> {
-    if (!supervised.may.answer || !this.#isCompared(supervised)) return false;
+    if (!supervised.may.answer) return false;
+    // A member that has just come back may have the only proven state.
+    if (!supervised.condition.isProven && !this.isCompared(supervised.name)) return false;
     return this.attempt(supervised.name, to, () => this.#migrateCopy(supervised, to));
   }
 
@@ -141,10 +143,9 @@ export class VersionTrials {
     }
   }
 
-  /** A member that has just come back may have the only proven state, so all have to report. */
-  #isCompared({ condition, name }: SupervisedMachine): boolean {
+  /** Asks for a comparison. True once all voters have reported, until a trial has passed. */
+  isCompared(name: string): boolean {
     const { clock, node } = this.#deps;
-    if (condition.isProven) return true;
     const { applied } = node.status();
     const wanted = this.#wanted.get(name);
     const { index = 0, verdict } = this.#comparisons.verdictOn(name) ?? {};
