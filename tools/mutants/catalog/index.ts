@@ -27,6 +27,7 @@ import { MERGES } from './merges.ts';
 import { OUTBOX } from './outbox.ts';
 import { PATCHES } from './patches.ts';
 import { READS_MUTANTS } from './reads.ts';
+import { RECORDER } from './recorder.ts';
 import { RELEASES } from './releases.ts';
 import { REQUESTS_MUTANTS } from './requests.ts';
 import { SESSIONS } from './sessions.ts';
@@ -54,6 +55,7 @@ export const CATALOG: readonly Mutant[] = [
   ...MACHINES,
   ...RELEASES,
   ...LARGE_MAP,
+  ...RECORDER,
   ...HAND_WRITTEN,
   ...SHARED_FOLDER,
   ...LIVE_QUERIES,

@@ -1,4 +1,5 @@
 // The limits and the format of the recorder, and what it takes to undo a write to a LargeMap.
+import { createHash } from 'node:crypto';
 import { LargeMap } from 'coxswain';
 import { describe, expect, test, vi } from 'vitest';
 import { withIndexScope } from '../../../../src/machines/defined/index.ts';
@@ -16,7 +17,9 @@ const room = () => 2 ** 20;
 const UNIQUE = { fields: ['n'], unique: true };
 const rows = (length): Untyped[] => Array.from({ length }, (_, n) => [`k${n}`, { n }]);
 const storeOf = (map): Untyped => LargeMap.storeOf(map);
-const exactly = (state) => contentsOf(state) + marksOf(state);
+/** A hash, because the difference of two long texts takes minutes to print. */
+const exactly = (state) =>
+  createHash('sha256').update(contentsOf(state)).update(marksOf(state)).digest('hex');
 
 function record(state, command): Untyped {
   const pending = new PendingState(state);
@@ -176,32 +179,38 @@ describe('the undo of a LargeMap', () => {
   });
 
   test.each([{ sorted: true }, {}])('leaves no trace of a stack overflow, with %j', (options) => {
-    const state = tracked(300, options);
+    const state = tracked(9, options);
     const before = exactly(state);
-    let overflows = 0;
-    // The write is tried at every depth on the way back, so it overflows at each of its calls.
-    const command = ({ large }) => {
-      const descend = () => {
-        try {
-          descend();
-        } catch {
-          overflows++;
-          large.set('k1', { list: [{ n: 1 }] }).delete('k2');
-          large.get('k1');
-        }
-      };
-      descend();
+    const outcomes = new Set();
+    // This stands for a function that V8 compiles in mid-write, which takes 40 KiB of stack.
+    const [page] = storeOf(state.large).pages;
+    const replace = page.replace;
+    let unfinished = 0;
+    page.replace = (...given) => {
+      unfinished++;
+      if (Math.max(...Array(5120).fill(1)) === 1) unfinished--;
+      replace.apply(page, given);
     };
-    for (const _ of [1, 2]) {
+    // The writes begin this many frames above the end of the stack, and the command catches all.
+    for (let frames = 3000; frames > 0; frames -= 1 + (frames >>> 4)) {
+      let left = frames;
+      const descend = (large) => {
+        try {
+          descend(large);
+        } catch {}
+        if (--left === 0) large.set('k1', { list: [{ n: 1 }] }).delete('k2') && large.get('k1');
+      };
       try {
-        applyRows(tracked(300, options), record(state, command).bytes);
+        outcomes.add(record(state, ({ large }) => descend(large)) ? 'recorded' : 'unchanged');
       } catch (error) {
-        expect(error.message).toMatch(/^a stack overflow has interrupted a write to state.large/);
+        outcomes.add(error.message);
       }
       expect(exactly(state)).toBe(before);
+      expect(new LargeMap([['a', { n: 1 }]]).get('a')).toEqual({ n: 1 });
     }
-    expect(overflows).toBeGreaterThan(9);
-    expect(new LargeMap([['a', { n: 1 }]]).get('a')).toEqual({ n: 1 });
+    expect(unfinished).toBe(0);
+    outcomes.delete('a stack overflow has interrupted a write to state.large; use less recursion');
+    expect([...outcomes].sort()).toEqual(['recorded', 'unchanged']);
   });
 
   test('reports an interrupted write, even if the command catches the error', () => {
