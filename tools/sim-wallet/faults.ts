@@ -5,22 +5,29 @@ type Fault = 'crash' | 'partition' | 'transfer' | 'snapshot' | 'edit' | 'lost di
 
 const ORDERLY: readonly Fault[] = ['transfer', 'transfer', 'snapshot', 'snapshot', 'edit'];
 const ALL: readonly Fault[] = [...ORDERLY, 'crash', 'crash', 'partition', 'partition', 'lost disk'];
-const OF_LEADERS: readonly Fault[] = ['crash', 'partition', 'transfer', 'snapshot'];
+const AIMED: readonly Fault[] = ['crash', 'partition', 'transfer', 'snapshot'];
 const EDITIONS = 3;
-/** So many faults are aimed at the start of each version. */
-const AIMED_FAULTS = 2;
+/** Faults are aimed at so many attempts to start a version. */
+const AIMED_PAUSES = 1;
+const NOISY_MS = 200;
+const VERSION_MS = 60_000;
 
 export class Faults {
   readonly #run: WalletRun;
   /** The processes that are down, or are about to be. */
   readonly #busy = new Set<string>();
   readonly #pending = new Set<Promise<unknown>>();
-  #aimedLeft = AIMED_FAULTS;
   #mayLoseDisk: boolean;
+  #quietFromMs = Number.POSITIVE_INFINITY;
 
   constructor(run: WalletRun) {
     this.#run = run;
     this.#mayLoseDisk = run.plan.size > 1;
+  }
+
+  /** A version starts only while all members run, which further faults could put off for long. */
+  get isQuiet(): boolean {
+    return this.#run.clock.now() > this.#quietFromMs;
   }
 
   /** Most faults hit the leader. */
@@ -31,44 +38,56 @@ export class Faults {
     this.#track(this.#suffer(fault, leader ?? run.pick(run.processIds)));
   }
 
-  /** A version is about to begin, so the leader fails at some point among its chunks. */
-  aimAtVersion(): void {
+  /** Resolves when this version is active. Meanwhile it aims faults between its chunks. */
+  async awaitVersion(version: number): Promise<void> {
     const run = this.#run;
-    if (this.#aimedLeft === 0 || run.random() < 0.3) return;
-    this.#aimedLeft--;
-    const fault = run.pick(OF_LEADERS.filter((it) => !run.plan.isCalm || ORDERLY.includes(it)));
-    const strike = async () => {
-      await run.wait(run.random() ** 2 * 12 * run.plan.delayMs[1]);
-      const id = run.world.leader()?.id;
-      if (id !== undefined) await this.#suffer(fault, id);
+    const pauses = new Set<number>();
+    const isActive = () => {
+      const stage = run.world.leader()?.backend?.member.machine.stages.of('wallet');
+      if (stage !== undefined && !pauses.has(stage.entry.index)) {
+        pauses.add(stage.entry.index);
+        run.count('pauses for a version');
+        if (pauses.size <= AIMED_PAUSES) this.#track(this.#interrupt(stage.pause.source));
+      }
+      return run.look() >= version;
     };
-    this.#track(strike());
+    this.#quietFromMs = run.clock.now() + NOISY_MS;
+    await run.until(`version ${version} is active`, isActive, VERSION_MS, run.plan.delayMs[1]);
+    this.#quietFromMs = Number.POSITIVE_INFINITY;
   }
 
   /** Restarts one process after the other with this version, and resolves when it is active. */
   async release(version: number): Promise<void> {
     const run = this.#run;
-    this.#aimedLeft = AIMED_FAULTS;
     const ids = run.processIds.map((id) => [run.random(), id] as const);
     for (const [, id] of ids.sort(([one], [other]) => one - other)) {
       await run.until(`${id} can be restarted`, () => !this.#busy.has(id));
       await this.#restart(id, run.plan.isCalm || run.random() < 0.5, { version });
       await run.wait(100 * run.random());
     }
-    // A move without `migrate` gives no other sign of its start.
-    if (!run.plan.migrations.includes(version)) this.aimAtVersion();
-    await run.until(`version ${version} is active`, () => run.look() >= version);
+    await this.awaitVersion(version);
   }
 
   /** Ends all faults, and gives each process the commands and timers that were added. */
   async finish(): Promise<void> {
     const run = this.#run;
-    this.#aimedLeft = 0;
     Object.assign(run.world.network, { drop: 0, duplicate: 0 });
     while (this.#pending.size > 0) await Promise.all(this.#pending);
     if (run.plan.versions.at(-1) !== 'transactional') return;
     for (const id of run.world.memberIds) {
       if (run.codes.get(id)?.edition === 0) await this.#restart(id, true, { edition: 1 });
+    }
+  }
+
+  async #interrupt(source: string): Promise<void> {
+    const run = this.#run;
+    const faults = AIMED.filter((fault) => !run.plan.isCalm || ORDERLY.includes(fault));
+    for (let left = run.pick([1, 1, 2]); left > 0; left--) {
+      await run.wait(12 * run.plan.delayMs[1] * run.random());
+      const id = run.pick([run.world.leader()?.id ?? source, source, run.pick(run.world.memberIds)]);
+      const isPaused = run.world.leader()?.backend?.member.machine.stages.of('wallet');
+      if (isPaused) run.count('faults during a pause');
+      await this.#suffer(run.pick(faults), id);
     }
   }
 

@@ -16,6 +16,9 @@ export const STORIES = {
 
 export type Story = keyof typeof STORIES;
 
+/** With `chunks`, a state takes several entries. With `slices`, it is also encoded in slices. */
+export type Padding = 'none' | 'chunks' | 'slices';
+
 export interface WalletPlan {
   readonly seed: number;
   readonly story: Story;
@@ -36,15 +39,12 @@ export interface WalletPlan {
   readonly snapshotParts: number;
   /** If false, a member that lags gets a snapshot. */
   readonly keepsLog: boolean;
-  /** The length of an array that makes the state large. */
-  readonly padding: number;
+  readonly padding: Padding;
   /** True if a command fills a `LargeMap` whose indexes are then built in slices. */
   readonly hasArchive: boolean;
 }
 
 const SEARCHED: readonly Story[] = ['new', 'new', 'migrate', 'migrate', 'move', 'move-and-migrate'];
-/** With the first, a state has several chunks. With the second, it is also encoded in slices. */
-const PADDING = { chunks: 1500, slices: 17_000 };
 const SMALL_COMMAND_BYTES = 8192;
 
 export function drawPlan(seed: number, wanted?: Story): WalletPlan {
@@ -55,14 +55,14 @@ export function drawPlan(seed: number, wanted?: Story): WalletPlan {
   const story = wanted ?? drawn;
   const versions: readonly Version[] = STORIES[story];
   const isCalm = happens(0.15);
-  const padding = happens(0.08) ? PADDING.slices : pick([0, PADDING.chunks]);
+  const padding = happens(0.05) ? 'slices' : pick<Padding>(['none', 'chunks']);
   const hasMoveWithoutMigrate = happens(0.5) && versions[0] === 'logged';
   return {
     seed,
     story,
     versions,
     migrations: [2, 3].slice(Number(hasMoveWithoutMigrate), versions.length - 1),
-    size: pick([1, 3, 3, 3, 3, 3, 3, 5]),
+    size: pick([1, 3, 3, 3, 3, 3, 3, 3, 3, 5]),
     isCalm,
     delayMs: pick([
       [1, 4],
@@ -70,13 +70,13 @@ export function drawPlan(seed: number, wanted?: Story): WalletPlan {
       [5, 30],
     ]),
     loss: happens(0.4) && !isCalm ? 0.03 : 0,
-    turnMs: happens(0.3) || padding === PADDING.slices ? 1 : 0,
+    turnMs: happens(0.3) || padding === 'slices' ? 1 : 0,
     sessionIdleMs: happens(0.25) && !isCalm ? 300 : 60_000,
-    maxCommandBytes: padding > 0 ? SMALL_COMMAND_BYTES : 2 ** 20,
+    maxCommandBytes: padding === 'none' ? 2 ** 20 : SMALL_COMMAND_BYTES,
     maxUncommittedBytes: happens(0.25) ? 2048 : undefined,
     snapshotParts: pick([1, 4]),
     keepsLog: happens(0.5),
     padding,
-    hasArchive: happens(0.08) && padding === 0,
+    hasArchive: happens(0.08) && padding === 'none',
   };
 }

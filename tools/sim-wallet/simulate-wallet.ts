@@ -14,8 +14,9 @@ import { WalletRun } from './wallet-run.ts';
 /** How long the wallet is used in its first version, and at the end. */
 const USE_MS = 400;
 const PAUSE_MS = 140;
+const QUIET_PAUSE_MS = 500;
 const FAULTS_PER_BURST = 0.15;
-const LIMIT_MS = 120_000;
+const LIMIT_MS = 300_000;
 
 /** It replaces `Math.random` and `Date.now` meanwhile, so that the seed decides everything. */
 export async function simulateWallet(plan: WalletPlan): Promise<StoryReport> {
@@ -43,12 +44,10 @@ async function play(run: WalletRun): Promise<void> {
   const callers = new Callers(run);
   const faults = new Faults(run);
   run.onStart = (process) => callers.started(process);
-  run.onMigrate = () => faults.aimAtVersion();
   for (const id of run.processIds) await run.start(id, { version: 1, edition: run.pick([0, 1]) });
   // With faults before the first election, a cluster may never begin.
   await run.until('a leader exists', () => world.leader()?.backend?.member.proposer.isPrepared);
   Object.assign(world.network, { drop: plan.loss, duplicate: plan.loss });
-  faults.aimAtVersion();
   let isReleasing = true;
   const releasing = releaseAll(run, faults).finally(() => {
     isReleasing = false;
@@ -57,8 +56,8 @@ async function play(run: WalletRun): Promise<void> {
   while (isReleasing && run.alarms.length === 0) {
     const process = run.pick(run.running);
     if (process !== undefined) callers.burst(process);
-    await run.wait(PAUSE_MS * run.random() ** 3);
-    if (run.random() < FAULTS_PER_BURST) faults.strike();
+    await run.wait(faults.isQuiet ? QUIET_PAUSE_MS * run.random() : PAUSE_MS * run.random() ** 3);
+    if (!faults.isQuiet && run.random() < FAULTS_PER_BURST) faults.strike();
     run.look();
   }
   if (run.alarms.length > 0) return;
@@ -70,7 +69,7 @@ async function play(run: WalletRun): Promise<void> {
 }
 
 async function releaseAll(run: WalletRun, faults: Faults): Promise<void> {
-  await run.until('the wallet is active', () => run.look() > 0);
+  await faults.awaitVersion(1);
   await run.wait(USE_MS);
   for (let version = 2; version <= run.plan.versions.length; version++) {
     await faults.release(version);

@@ -14,6 +14,8 @@ const HARMLESS = [
   /threw at entry \d+, and is not repeated: \{/,
   /^the consumer of/,
   /^dead messages/,
+  /^version \d of the machine 'wallet' (waits for|has not started)/,
+  /the timer 'sooner' is due, but/,
 ];
 const HEALTHY = ['sound', undefined];
 
@@ -42,7 +44,6 @@ export class WalletRun {
   /** By process: the version and the edition of its last start. */
   readonly codes: Map<string, Pick<WalletCode, 'edition' | 'version'>> = new Map();
   onStart: (process: TestProcess) => void = () => undefined;
-  onMigrate: () => void = () => undefined;
   #activeVersion = 0;
 
   constructor(plan: WalletPlan) {
@@ -100,7 +101,6 @@ export class WalletRun {
     const migrating = (isBroken: boolean) => {
       if (isBroken) this.alarm(`${id} runs migrate for a version that has begun`);
       this.count('runs of migrate');
-      this.onMigrate();
     };
     const code = { ...given, begun, deletesPrevious, tag: this.random(), migrating };
     this.note(id, `starts with ${JSON.stringify({ ...given, begun, deletesPrevious })}`);

@@ -1,6 +1,7 @@
 // The state of the wallet, and what one step does to it. The machine draws a step at random, and
 // stores it in the state. So the judge can repeat all steps on a plain state of its own.
 import { CoxswainError, LargeMap } from 'coxswain';
+import type { Padding } from './plan.ts';
 
 export type StepKind = 'command' | 'timer' | 'done' | 'failed' | 'migrate';
 
@@ -50,7 +51,7 @@ export interface WalletState {
   archive: LargeMap<{ from: number }>;
   isIndexed: boolean;
   latestTimer: { readonly id: number; readonly of: string } | null;
-  padding: number[];
+  padding: string[];
 }
 
 export const ACCOUNTS = 4;
@@ -58,8 +59,13 @@ export const SEATS = 5;
 /** An index of so many rows is built in slices. */
 const ARCHIVE_ROWS = 4200;
 const MAX_QUEUE = 5;
+const PADDING: Readonly<Record<Padding, readonly string[]>> = {
+  none: [],
+  chunks: Array.from({ length: 12 }, (_, at) => `${at}`.padEnd(1000)),
+  slices: Array.from({ length: 17_000 }, (_, at) => `${at % 7}`),
+};
 
-export function firstState(tag: number, padding: number): WalletState {
+export function firstState(tag: number, padding: Padding): WalletState {
   const accounts = Array.from({ length: ACCOUNTS }, (_, at) => `a${at}`);
   return {
     last: { number: 0, tag },
@@ -71,7 +77,7 @@ export function firstState(tag: number, padding: number): WalletState {
     archive: new LargeMap(),
     isIndexed: false,
     latestTimer: null,
-    padding: Array.from({ length: padding }, (_, at) => at + 0.1),
+    padding: [...PADDING[padding]],
   };
 }
 

@@ -61,7 +61,7 @@ export interface FinalState {
   readonly view: View;
   readonly steps: readonly Step[];
   readonly note: number;
-  readonly padding: readonly number[];
+  readonly padding: readonly string[];
 }
 
 interface Order extends Pick<Step, 'id' | 'kind'> {
