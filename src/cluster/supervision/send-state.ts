@@ -16,6 +16,11 @@ export interface SendDeps extends Pick<SupervisionDeps, 'clock' | 'node' | 'sign
 }
 
 const RESEND_MS = 100;
+/**
+ * A piece is lost if the link to the leader breaks, and a paused machine cannot wait for long. So
+ * the time for a piece follows the time that the last one took, within these limits.
+ */
+const TIMEOUT_MS = { min: 500, max: 10_000 };
 
 /** A piece may be logged twice. Rejects with an error that no retry can end. */
 export async function sendState(
@@ -25,14 +30,18 @@ export async function sendState(
   isCurrent: () => boolean,
 ): Promise<void> {
   const pieces = piecesOf(chunks, chunkBytes);
+  let timeoutMs = TIMEOUT_MS.min;
   for (let piece = pieces.next().value; piece !== undefined && isCurrent() && !signal.aborted; ) {
+    const startMs = clock.now();
     try {
-      await node.propose(entryOf(piece), { signal });
+      await node.propose(entryOf(piece), { signal, timeoutMs });
       piece = pieces.next().value;
     } catch (error) {
       if (!(error instanceof CoxswainError && error.retryable)) throw error;
       await pause(clock, RESEND_MS, signal);
     }
+    const nextMs = Math.ceil(2 * (clock.now() - startMs));
+    timeoutMs = Math.min(Math.max(nextMs, TIMEOUT_MS.min), TIMEOUT_MS.max);
   }
 }
 

@@ -1,5 +1,5 @@
 // How a transactional version begins: the first state, a migration, and the move from commands.
-import { defineMachine } from 'coxswain';
+import { defineMachine, MemoryNetwork } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { VersionStage } from '../../../src/cluster/machines/version-stages.ts';
 import { VersionTrials } from '../../../src/cluster/supervision/version-trials.ts';
@@ -127,6 +127,27 @@ test.each([
     40,
     [2, 2, 2],
   ]);
+});
+
+test('a chunk that is lost on its way to the leader is sent again in time', async () => {
+  const Old = first();
+  const cluster = await releasing(Old, SMALL_ENTRIES);
+  const lost = atChunk(1, (source) => {
+    const { carry } = MemoryNetwork.prototype;
+    const spy = vi.spyOn(MemoryNetwork.prototype, 'carry');
+    return new Promise((resolve) => {
+      spy.mockImplementation(function (from, to, parts) {
+        const isChunk = from === source && Buffer.concat(parts).includes('version-chunk');
+        if (!isChunk) return carry.call(this, from, to, parts);
+        resolve(spy.mockRestore());
+        return true;
+      });
+    });
+  });
+  await cluster.deploy('abc', next(Old));
+  await cluster.run(lost);
+  expect((await statesOf(cluster)).rows.size).toBe(40);
+  expect(cluster.said(/has not started/)).toEqual([]);
 });
 
 test('no member takes a snapshot between the chunks', async () => {
