@@ -84,7 +84,11 @@ export class Faults {
     const faults = AIMED.filter((fault) => !run.plan.isCalm || ORDERLY.includes(fault));
     for (let left = run.pick([1, 1, 2]); left > 0; left--) {
       await run.wait(12 * run.plan.delayMs[1] * run.random());
-      const id = run.pick([run.world.leader()?.id ?? source, source, run.pick(run.world.memberIds)]);
+      const id = run.pick([
+        run.world.leader()?.id ?? source,
+        source,
+        run.pick(run.world.memberIds),
+      ]);
       const isPaused = run.world.leader()?.backend?.member.machine.stages.of('wallet');
       if (isPaused) run.count('faults during a pause');
       await this.#suffer(run.pick(faults), id);

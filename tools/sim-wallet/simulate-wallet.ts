@@ -1,5 +1,6 @@
 // Takes the wallet through the releases and faults of one plan, and judges what was observed.
 import { isDeepStrictEqual } from 'node:util';
+import type { ClusterMember } from '../../src/cluster/member/cluster-member.ts';
 import { loadChecksum } from '../../src/lib/checksum.ts';
 import { createPrng, nextFloat } from '../../src/lib/prng.ts';
 import type { TestProcess } from '../../src/testkit/cluster/test-process.ts';
@@ -103,6 +104,7 @@ async function judge(run: WalletRun, callers: Callers): Promise<void> {
   if (!callers.keys.every((key) => keys.includes(key))) run.alarm('a confirmed key is lost');
   const [finding] = findingsIn(run.plan, callers, final, patches);
   if (finding !== undefined) run.alarm(finding);
+  await compareDigests(run, members);
   run.look();
   run.count(`runs: ${run.plan.story}`);
   run.count('simulated seconds', Math.round(run.clock.now() / 1000));
@@ -114,12 +116,22 @@ async function judge(run: WalletRun, callers: Callers): Promise<void> {
   }
 }
 
-/** The digest covers the timers and the outbox too. */
+/** A digest covers the timers and the outbox too, whose leases consumers go on renewing. */
+async function compareDigests(run: WalletRun, members: readonly TestProcess[]): Promise<void> {
+  const areEqual = (read: (member: ClusterMember | undefined) => unknown) =>
+    new Set(members.map(({ backend }) => read(backend?.member))).size === 1;
+  const areLevel = () => areEqual((member) => member?.node?.status().applied);
+  do await run.until('all members have applied the same entries', areLevel);
+  while (!areLevel());
+  if (!areEqual((member) => member?.machine.find('wallet')?.machine.digest?.())) {
+    run.alarm('the digests of the members differ');
+  }
+}
+
 async function readEverything({ backend, cluster }: TestProcess) {
   const final = await (cluster.machines['wallet'] as unknown as WalletCalls).all();
   const listed = await backend?.data.get('wallet')?.patches({ limit: 1000 });
   const keys: string[] = [];
   for await (const { key } of cluster.keys('keys').list()) keys.push(key);
-  const digest = backend?.member.machine.find('wallet')?.machine.digest?.();
-  return { final, keys, digest, patches: [...(listed?.entries ?? [])].reverse() };
+  return { final, keys, patches: [...(listed?.entries ?? [])].reverse() };
 }
