@@ -39,7 +39,4 @@ const ROWS: readonly Row[] = [
   ],
 ];
 
-export const RECORDER: readonly Mutant[] = fromRows(
-  'src/machines/defined/recorder/pending-state.ts',
-  ROWS,
-);
+export const RECORDER: readonly Mutant[] = fromRows('docs/guide/transactional.md', ROWS);
