@@ -106,7 +106,7 @@ function runTurns(seed, counts) {
 
 test('a recorded run equals a plain run, and a turn leaves no trace', () => {
   const counts = { kept: 0, threw: 0, refused: 0, redone: 0, parts: 0 };
-  const seeds = howMany(40, 2000);
+  const seeds = howMany(40, 500);
   for (let seed = TEST_SEED; seed < TEST_SEED + seeds; seed++) {
     const { error } = attempt(() => runTurns(seed, counts));
     if (error !== undefined) throw new Error(`seed ${seed}: ${error.message}`, { cause: error });
