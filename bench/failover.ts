@@ -1,5 +1,5 @@
-// Measures the longest gap between confirmed writes when a leader is killed or frozen, beside etcd,
-// NATS and another build, all with their default timeouts.
+// Measures the longest gap between confirmed writes when a leader is killed or frozen, or its disk
+// hangs or fills, beside etcd, NATS and another build, all with their default timeouts.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,6 +8,7 @@ import { findStores, type Store } from './clients/stores.ts';
 import { type CoxswainSetup, CoxswainSystem } from './failover/coxswain-system.ts';
 import { FailoverRow, type LeaderFault, type RowFigures } from './failover/failover-row.ts';
 import { PeerSystem } from './failover/peer-system.ts';
+import { canSickenDisks } from './failover/sick-disk.ts';
 import type { WriterResult } from './failover/steady-writer.ts';
 import type { BenchOptions } from './options.ts';
 import { compileScript } from './processes/compile-script.ts';
@@ -30,28 +31,35 @@ export const failover: Bench = {
   async run(context: BenchContext): Promise<BenchReport> {
     const { checkout, smoke } = context.options;
     const { missing, stores } = await findStores(checkout);
+    const hasSickDisks = canSickenDisks();
     const root = mkdtempSync(join(tmpdir(), 'coxswain-failover-'));
     const figures: RowFigures[] = [];
     try {
       const script = await compileScript(MEMBER, root);
-      for (const group of planGroups(stores, context.options)) {
+      for (const group of planGroups(stores, context.options, hasSickDisks)) {
         figures.push(...(await measureGroup(group, script, root, context)));
       }
     } finally {
       rmSync(root, { recursive: true, force: true });
     }
-    const notes = smoke ? ['without other rows: this is a smoke run'] : missing;
+    const notes = smoke ? ['without other rows: this is a smoke run'] : [...missing];
+    if (!hasSickDisks) notes.push('without hung and full disks: they need Linux and cc');
     return { tables: [tableOf(figures, notes)], records: figures };
   },
 };
 
 /** The clusters of a group run at the same time, and take turns. */
-function planGroups(stores: readonly Store[], options: BenchOptions): readonly PlannedRow[][] {
+function planGroups(
+  stores: readonly Store[],
+  options: BenchOptions,
+  hasSickDisks: boolean,
+): readonly PlannedRow[][] {
   const { kills, otherKills: times, smoke } = options;
   const [store, ...others] = stores as [Store, ...Store[]];
   if (smoke) return [[{ store, fault: 'kill', times: 1 }]];
   const builds = stores.filter(({ kind }) => kind === 'coxswain');
   const setup = { usesLease: true };
+  const diskFaults = hasSickDisks ? (['hung disk', 'full disk'] as const) : [];
   return [
     [
       { store, fault: 'kill', times: kills },
@@ -63,6 +71,7 @@ function planGroups(stores: readonly Store[], options: BenchOptions): readonly P
     ],
     builds.map((build) => ({ store: build, fault: 'kill, lease reads', times, setup })),
     builds.map((build) => ({ store: build, fault: 'freeze', times })),
+    diskFaults.map((fault) => ({ store, fault, times, setup: { hasSickDisks } })),
   ];
 }
 
@@ -134,7 +143,8 @@ function tableOf(rows: readonly RowFigures[], notes: readonly string[]): Table {
     notes: [
       'Three processes on disk with default timeouts. kill is SIGKILL, and freeze SIGSTOP. Each',
       'writer pauses 2 ms between writes. The clients of etcd and NATS call a follower, and give a',
-      'write up after 100 ms, which counts as failed',
+      'write up after 100 ms, which counts as failed. On a hung disk, no durable write returns. A',
+      'full disk reports 50 MB of free space',
       ...notes,
     ],
   };

@@ -9,6 +9,7 @@ import type { Certificates } from 'coxswain/tcp';
 import { findAddresses } from '../processes/addresses.ts';
 import { nextMessage } from '../processes/next-message.ts';
 import type { MemberSetup, MemberTasks } from './failover-member.ts';
+import { type DiskFault, SickDisks } from './sick-disk.ts';
 import { keepWriting } from './steady-writer.ts';
 import type { FailoverSystem, FailoverWriters } from './systems.ts';
 
@@ -17,12 +18,14 @@ export interface CoxswainSetup {
   readonly size?: number;
   readonly hasTls?: boolean;
   readonly usesLease?: boolean;
+  readonly hasSickDisks?: boolean;
 }
 
 export class CoxswainSystem implements FailoverSystem {
   readonly size: number;
   readonly #script: string;
   readonly #setups: readonly MemberSetup[];
+  readonly #disks: SickDisks | undefined;
   readonly #children: ChildProcess[] = [];
   #worker: Cluster | undefined;
 
@@ -37,10 +40,15 @@ export class CoxswainSystem implements FailoverSystem {
       const options = { data: join(root, id), id, members, http: addresses[size + at], tls };
       return { checkout, options, usesLease };
     });
-    return new CoxswainSystem(script, setups);
+    return new CoxswainSystem(script, setups, setup.hasSickDisks ? new SickDisks(root) : undefined);
   }
 
-  private constructor(script: string, setups: readonly MemberSetup[]) {
+  private constructor(
+    script: string,
+    setups: readonly MemberSetup[],
+    disks: SickDisks | undefined,
+  ) {
+    this.#disks = disks;
     this.size = setups.length;
     this.#script = script;
     this.#setups = setups;
@@ -48,13 +56,18 @@ export class CoxswainSystem implements FailoverSystem {
 
   async start(at: number): Promise<void> {
     await endProcess(this.#children[at]);
-    const child = fork(this.#script, [JSON.stringify(this.#setups[at])], { execArgv: [] });
+    const env = this.#disks?.prepare(at) ?? process.env;
+    const child = fork(this.#script, [JSON.stringify(this.#setups[at])], { env, execArgv: [] });
     this.#children[at] = child;
     await nextMessage(child);
   }
 
   signal(at: number, signal: NodeJS.Signals): void {
     this.#children[at]?.kill(signal);
+  }
+
+  sicken(at: number, fault: DiskFault): void {
+    this.#disks?.strike(at, fault);
   }
 
   async leader(): Promise<number | undefined> {

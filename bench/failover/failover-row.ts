@@ -1,9 +1,10 @@
-// One row: a cluster whose leader is killed or frozen again and again.
+// One row: a cluster whose leader is killed, frozen or given a sick disk again and again.
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { DiskFault } from './sick-disk.ts';
 import { sharedMs, type WriterResult } from './steady-writer.ts';
 import type { FailoverSystem } from './systems.ts';
 
-export type LeaderFault = 'kill' | 'kill, lease reads' | 'freeze';
+export type LeaderFault = 'kill' | 'kill, lease reads' | 'freeze' | DiskFault;
 
 export interface RowFigures {
   readonly name: string;
@@ -46,7 +47,12 @@ export class FailoverRow {
     );
     await sleep(WARM_MS + Math.random() * RANDOM_MS);
     const faultMs = sharedMs();
-    system.signal(leader, fault === 'freeze' ? 'SIGSTOP' : 'SIGKILL');
+    if (fault === 'hung disk' || fault === 'full disk') {
+      system.sicken?.(leader, fault);
+      // Writes succeed until the leader has noticed a full disk, so the gap may come late.
+      await this.#findLeader(leader);
+      await sleep(WARM_MS);
+    } else system.signal(leader, fault === 'freeze' ? 'SIGSTOP' : 'SIGKILL');
     const [own, remote] = await Promise.all([writers.follower(faultMs), writers.worker?.(faultMs)]);
     follower.push(own);
     if (remote !== undefined) worker.push(remote);
@@ -59,12 +65,12 @@ export class FailoverRow {
     return this.#system.end();
   }
 
-  async #findLeader(): Promise<number> {
+  async #findLeader(except?: number): Promise<number> {
     let cause: unknown;
     for (const startMs = sharedMs(); sharedMs() - startMs < MAX_MS; await sleep(100)) {
       try {
         const leader = await this.#system.leader();
-        if (leader !== undefined) return leader;
+        if (leader !== undefined && leader !== except) return leader;
       } catch (error) {
         cause = error;
       }

@@ -1,4 +1,5 @@
 // What the bench failover needs from a running cluster, whichever system it is.
+import type { DiskFault } from './sick-disk.ts';
 import type { StopWriter } from './steady-writer.ts';
 
 export interface FailoverWriters {
@@ -13,6 +14,8 @@ export interface FailoverSystem {
   /** Starts a member, also after it was killed. Resolves once it has done most of its start. */
   start(at: number): Promise<void>;
   signal(at: number, signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void;
+  /** The fault lasts until the member is started again. */
+  sicken?(at: number, fault: DiskFault): void;
   /** The place of the leader. It may reject, or be undefined, until all members are up to date. */
   leader(): Promise<number | undefined>;
   writers(follower: number): Promise<FailoverWriters>;
