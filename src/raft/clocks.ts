@@ -30,11 +30,13 @@ export const CLOCK_TOLERANCE_MS = 5;
 export function readClocks(state: RaftState, wallMs: number): void {
   if (wallMs === 0) return;
   const { clocks, leading, now, options } = state;
-  const jumpMs = clocks === undefined ? 0 : Math.abs(wallMs - wallAt(clocks, now));
+  const stepMs = clocks === undefined ? 0 : wallMs - wallAt(clocks, now);
+  const jumpMs = Math.abs(stepMs);
   // Clocks that drift apart slowly do not jump, however far apart they get.
   const isOld = clocks === undefined || now - clocks.nowMs > options.electionMaxMs;
   if (isOld || jumpMs > CLOCK_TOLERANCE_MS) state.clocks = { nowMs: now, wallMs };
   if (jumpMs <= CLOCK_TOLERANCE_MS) return;
+  state.setAheadMs = Math.max(0, (state.setAheadMs ?? 0) + stepMs);
   state.reading.fresh = undefined;
   state.reading.coming = undefined;
   state.reading.jumpedMs = now;

@@ -182,10 +182,12 @@ function logTimeOf({ now }: RaftState, { time }: Leading): readonly unknown[] {
   return [beganMs + (now - beganAtMs), correctionMs, now - correctedAtMs];
 }
 
-function clocksOf({ clocks, now, options }: RaftState): readonly unknown[] {
+function clocksOf(state: RaftState): readonly unknown[] {
+  const { clocks, loggedAheadMs = 0, now, options, setAheadMs, stampOffsetMs } = state;
   if (clocks === undefined) return [];
   const ageMs = now - clocks.nowMs;
-  return [clocks.wallMs + ageMs, Math.min(ageMs, options.electionMaxMs)];
+  const steps = setAheadMs === undefined ? [] : [setAheadMs, now + (stampOffsetMs ?? -now)];
+  return [clocks.wallMs + ageMs, Math.min(ageMs, options.electionMaxMs), loggedAheadMs, ...steps];
 }
 
 function cloneSnapshots(snapshots: Snapshots): Snapshots {

@@ -28,6 +28,8 @@ let machines = new Map<string, Dated>();
 let storages = new Map<string, MemoryStorage>();
 /** By how much the clocks of all members are ahead. */
 let aheadMs = 0;
+/** The members whose clocks have not been set yet. */
+const late = new Set<string>();
 
 afterEach(() => world.close());
 
@@ -39,7 +41,7 @@ async function run(id: string, more: Partial<Options> = {}, version = 1): Promis
   storages.set(id, storage);
   const clock = {
     now: () => world.clock.now(),
-    wallMs: () => world.clock.wallMs() + aheadMs,
+    wallMs: () => world.clock.wallMs() + (late.has(id) ? 0 : aheadMs),
     after: (delayMs: number, callback: () => void) => world.clock.after(delayMs, callback),
     soon: (callback: () => void) => world.clock.soon(callback),
   };
@@ -73,10 +75,10 @@ async function propose(command: string): Promise<{ logMs: number; wallMs: number
   return { logMs: timeMs - rightMs, wallMs: wallMs - rightMs };
 }
 
-/** Log time stays where a clock that was an hour ahead has left it; the time of day does not. */
+/** Log time stays where a start with clocks an hour ahead has left it; the time of day does not. */
 async function setBack(): Promise<void> {
   aheadMs = HOUR_MS;
-  await world.clock.advance(2000);
+  for (const id of world.ids) await run(id, {}, machines.get(id)?.version);
   expect((await propose('ahead')).wallMs).toBeGreaterThan(HOUR_MS - 100);
   aheadMs = 0;
   await world.clock.advance(2000);
@@ -109,7 +111,7 @@ describe('the time of day', () => {
     expect((await leader()).status().last).toBe(last + 2);
   });
 
-  test('is logged once for each change, and never by an idle cluster', async () => {
+  test('is logged once for each change, and an idle cluster does not log the drift', async () => {
     await start('abc');
     await setBack();
     await propose('first');
@@ -135,5 +137,49 @@ describe('the time of day', () => {
     for (const id of 'abc') await run(id);
     for (const machine of machines.values()) machine.times.clear();
     expect(Math.abs((await propose('after all of them')).wallMs)).toBeLessThanOrEqual(1000);
+  });
+});
+
+describe('log time', () => {
+  const restartAll = async (downMs = 0) => {
+    for (const node of world.nodes.values()) await world.settled(node.close());
+    await world.clock.advance(downMs);
+    for (const id of world.ids) await run(id);
+  };
+
+  test('does not follow clocks that are set ahead one after another, under load', async () => {
+    await start('abc');
+    for (const id of 'abc') late.add(id);
+    aheadMs = 3 * HOUR_MS;
+    const first = (await leader()).id;
+    for (const id of [...world.ids.filter((each) => each !== first), first]) {
+      late.delete(id);
+      await world.clock.advance(1000);
+      expect((await propose(id)).logMs).toSatisfy(about(0));
+    }
+  });
+
+  test.each([
+    ['a', 'nothing'],
+    ['abc', 'nothing'],
+    ['a', 'commands'],
+    ['a', 'a snapshot'],
+  ])('ignores such a step after a restart too: members %s, then %s', async (ids, then) => {
+    await start(ids);
+    await propose('before');
+    aheadMs = 3 * HOUR_MS;
+    await world.clock.advance(3000);
+    // These have the size of the entry with the offset.
+    for (const n of then === 'nothing' ? [] : [1, 2]) await propose(`${n}`.repeat(15));
+    if (then === 'a snapshot') await world.value(world.node('a').takeSnapshot());
+    await restartAll(HOUR_MS);
+    expect((await propose('after')).logMs).toSatisfy(about(0));
+  });
+
+  test('counts downtime while it is ahead of the clocks', async () => {
+    await start('abc');
+    await setBack();
+    await restartAll(HOUR_MS / 2);
+    expect((await propose('later')).logMs).toSatisfy(about(HOUR_MS));
   });
 });

@@ -80,7 +80,8 @@ function outagesIn(history: GrayHistory): string[] {
   }
   // A job follows the time of day, so it pauses when all clocks are set back.
   const isSetBack = plan.victims === 'all' && plan.amountMs < 0;
-  if (!isSetBack) checkGaps(worked('job'), LIMITS_MS.job, 'the job did not run');
+  const runs = worked('job').filter(({ earlyMs = 0 }) => earlyMs <= 0 || plan.victims === 'all');
+  if (!isSetBack) checkGaps(runs, LIMITS_MS.job, 'the job did not run at its time');
   const delivered = new Map(
     worked('delivered')
       .toReversed()

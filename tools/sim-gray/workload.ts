@@ -40,6 +40,8 @@ export interface Observation {
   readonly endMs: number;
   readonly hasWorked: boolean;
   readonly message?: string;
+  /** For a job: how far its planned time was ahead of the true time. */
+  readonly earlyMs?: number;
 }
 
 const JOB_EVERY_MS = 5000;
@@ -103,7 +105,9 @@ export class Workload {
     if (cluster.node !== undefined) {
       void repeat(5 * PAUSE_MS, undefined, () => cluster.machines.counter.propose(1));
     }
-    cluster.every('beat', JOB_EVERY_MS, () => note('job'));
+    cluster.every('beat', JOB_EVERY_MS, (dueAt) => {
+      note('job', { earlyMs: dueAt.getTime() - clock.wallMs() });
+    });
     cluster.consume('post', 'letter', (message) => note('delivered', { message: String(message) }));
   }
 

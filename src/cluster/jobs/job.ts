@@ -15,6 +15,7 @@ import { KvClient } from '../../kv/index.ts';
 import type { HeldLock, Locks } from '../../services/index.ts';
 import { JobWritesRefused } from '../../services/internal.ts';
 import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';
+import { ClockCheck } from './clock-check.ts';
 import { type JobAttempt, type RecorderBackend, RunRecorder } from './run-recorder.ts';
 import type { JobSchedule } from './schedule.ts';
 
@@ -53,6 +54,7 @@ export class Job {
   readonly #parts: JobParts;
   readonly #checkpoints: KvClient<number>;
   readonly #recorder: RunRecorder;
+  readonly #clockCheck: ClockCheck;
   readonly #key: string;
   readonly #beganMs: number;
   /** No run up to this planned time is left to this process. Undefined until it is read. */
@@ -71,6 +73,7 @@ export class Job {
     this.#parts = parts;
     this.#checkpoints = new KvClient({ proposer: backend.proposer, namespace: CLUSTER_NAMESPACE });
     this.#recorder = new RunRecorder(name, schedule, backend);
+    this.#clockCheck = new ClockCheck(name, backend);
     this.#key = jobKeys(name).checkpoint;
     this.#beganMs = backend.clock.wallMs();
   }
@@ -117,9 +120,20 @@ export class Job {
       await this.#readCheckpoint();
       // The wait for the lock may have been long, so the planned time is read only now.
       const dueMs = latest();
-      if (this.#isDue(dueMs)) await this.#runOnce(dueMs);
+      if (!this.#isDue(dueMs) || (await this.#clockCheck.isAhead(() => this.#leaderMs()))) return;
+      await this.#runOnce(dueMs);
     };
     await locks.run(jobKeys(name).lock, exclusively, { signal, maxHoldMs });
+  }
+
+  /** Writes the checkpoint again, unchanged: the date of the new version is the leader's. */
+  async #leaderMs(): Promise<number> {
+    const { signal } = this.#parts;
+    const read = () => this.#checkpoints.get(this.#key, { signal });
+    const { content = this.#beganMs, labels, revision = 0 } = (await read()) ?? {};
+    const options = { ifRevision: revision, signal, ...(labels && { labels }) };
+    await this.#checkpoints.set(this.#key, content, options);
+    return (await read())?.createdAt ?? 0;
   }
 
   async #runOnce(dueMs: number): Promise<void> {

@@ -57,6 +57,11 @@ export class AppliedPoint {
     return term === this.#aheadTerm ? timeMs + this.#aheadMs : timeMs;
   }
 
+  /** How far the time of day was ahead of log time at the last entry, in ms. */
+  get aheadMs(): number {
+    return this.#term === this.#aheadTerm ? this.#aheadMs : 0;
+  }
+
   at(): AppliedAt {
     const last = { term: this.#term, timeMs: this.#timeMs };
     return {

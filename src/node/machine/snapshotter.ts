@@ -322,10 +322,8 @@ export class Snapshotter {
       const info = { id, index, term, header };
       // Other snapshots free the log, so they may use the reserve. A copy frees nothing.
       const isCopy = canBeShallow === true && captured.synced === undefined;
-      const reserveBytes = isCopy ? disk?.minFreeBytes : undefined;
-      const stored = await this.#afterPruning(() =>
-        store.save(info, content, signal, reserveBytes),
-      );
+      const reserve = isCopy ? disk?.minFreeBytes : undefined;
+      const stored = await this.#afterPruning(() => store.save(info, content, signal, reserve));
       this.#headers.set(id, header);
       if (!signal.aborted) this.#previous = { stored, at };
       return headOf(stored);

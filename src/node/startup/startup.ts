@@ -26,6 +26,7 @@ import { invalidOption, type SeededClock, storeCall } from '../../host/index.ts'
 import { loadChecksum } from '../../lib/checksum.ts';
 import type { RaftInit, RaftOptions, RaftState } from '../../raft/index.ts';
 import { liveConfigurations } from '../../raft/internal.ts';
+import { readLoggedOffset } from '../log/logged-offset.ts';
 import type { CheckedOptions } from '../options/options.ts';
 import { snapshotOptions } from '../options/snapshot-settings.ts';
 import type { RosterEntry } from '../peers/roster.ts';
@@ -98,7 +99,11 @@ export async function startUp(options: Options): Promise<Startup> {
     const synced = snapshot && decodeSnapshotHeader(snapshot.header).synced;
     const kept = { ...stored, lastApplied, lastEffect, synced };
     const { keptUpTo, restore } = planRestore(kept);
-    const init = withOwnData(initOf(options, opened), kept, restore === 'from-leader');
+    const logged = {
+      ...initOf(options, opened),
+      loggedAheadMs: await readLoggedOffset(stored, log),
+    };
+    const init = withOwnData(logged, kept, restore === 'from-leader');
     const { hardState } = init;
     const { last } = stored.log;
     const committed = Math.min(hardState.commit, last.index);

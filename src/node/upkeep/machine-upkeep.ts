@@ -103,7 +103,7 @@ export class MachineUpkeep {
       reports,
     });
     this.#waiting = new WaitingVersions({ state, options, upgrades: this.#upgrades });
-    this.#timeOfDay = new TimeOfDay({ state, clock, proposals, offset, upgrades: this.#upgrades });
+    this.#timeOfDay = new TimeOfDay({ ...parts, clock, offset, upgrades: this.#upgrades });
     this.#ownCommands = new OwnCommands({
       state,
       machine: stateMachine,
@@ -164,6 +164,7 @@ export class MachineUpkeep {
 
   /** Some entries have been applied. */
   advanced(): void {
+    this.#timeOfDay.advanced();
     this.#upgrades.check();
     this.#ownCommands.check();
     if (this.#parts.options.stateMachine.digest !== undefined) this.#verifier.check();
@@ -171,6 +172,7 @@ export class MachineUpkeep {
 
   /** The state machine was restored from a snapshot of entry `index`. */
   restored(index: number): void {
+    this.#timeOfDay.advanced();
     this.#divergence.restored(index);
     this.#outcomes?.stateReplaced();
   }

@@ -1,9 +1,12 @@
 // Entries carry log time, which need not be the time of day. Where the two differ, the leader logs
 // what its wall clock says, in a `version` entry ahead of the commands that need it. While all wall
-// clocks are right there is no such entry.
+// clocks are right there is no such entry. The next leader begins log time with the same offset, so
+// a large one is logged even if no command follows.
 import type { Clock } from '../../contracts/index.ts';
 import { encodeVersion } from '../../formats/index.ts';
 import type { RaftState } from '../../raft/index.ts';
+import type { EventQueue } from '../event-queue.ts';
+import type { AppliedPoint } from '../machine/applied-point.ts';
 import { OwnTicket } from '../requests/own-ticket.ts';
 import type { Proposals } from '../requests/proposals.ts';
 import type { Upgrades } from './upgrades.ts';
@@ -13,6 +16,8 @@ export interface TimeOfDayParts {
   readonly state: RaftState;
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly proposals: Proposals;
+  readonly applied: Pick<AppliedPoint, 'aheadMs' | 'index'>;
+  readonly queue: Pick<EventQueue, 'push'>;
   readonly offset: WallOffset;
   readonly upgrades: Pick<Upgrades, 'canRaiseAlone' | 'inLog' | 'raiseAlone'>;
 }
@@ -23,8 +28,13 @@ interface ClockEntry {
   readonly aheadMs: number;
 }
 
+/** An idle leader logs the offset only when it has changed by more than this. */
+const IDLE_TOLERANCE_MS = 60_000;
+
 export class TimeOfDay {
   readonly #parts: TimeOfDayParts;
+  /** The last entry at the start, whose offset the core has been given. */
+  readonly #startIndex: number;
   /** The latest such entry in the log. */
   #told: ClockEntry | undefined;
   /** One that waits to enter the log. */
@@ -32,6 +42,17 @@ export class TimeOfDay {
 
   constructor(parts: TimeOfDayParts) {
     this.#parts = parts;
+    this.#startIndex = parts.state.log.last;
+  }
+
+  /** Tells the core the offset at the last applied entry, once the replay of the log is over. */
+  advanced(): void {
+    const { applied, queue, state } = this.#parts;
+    const { aheadMs, index } = applied;
+    if (aheadMs === (state.loggedAheadMs ?? 0)) return;
+    // Entries from before the start may have been replaced by fewer.
+    if (index < Math.min(this.#startIndex, state.log.last)) return;
+    queue.push({ type: 'clocks', wallMs: 0, loggedAheadMs: aheadMs });
   }
 
   /** Called just before the leader appends the proposals that wait. */
@@ -40,7 +61,9 @@ export class TimeOfDay {
     const { clock, offset, proposals, state, upgrades } = this.#parts;
     // Each leader begins log time with its own clock, so an entry counts for its own term only.
     const toldMs = this.#told?.ticket.term === state.term ? this.#told.aheadMs : 0;
-    if (proposals.queued().length === 0 || !offset.differsFrom(toldMs)) return;
+    const isIdle = proposals.queued().length === 0;
+    if (isIdle && Math.abs(offset.lastAheadMs - toldMs) <= IDLE_TOLERANCE_MS) return;
+    if (!offset.differsFrom(toldMs)) return;
     const { features, machineVersion } = upgrades.inLog;
     if (features < 2 && !upgrades.canRaiseAlone) return;
     const wallMs = Math.floor(clock.wallMs());

@@ -22,6 +22,13 @@ export class WallOffset {
     return wallMs - Math.floor(logTimeAt(this.#state, this.#clock.now()));
   }
 
+  /** The same by the core's last reading of the clocks, which costs no new one. */
+  get lastAheadMs(): number {
+    const state = this.#state;
+    if (state.clocks === undefined) return 0;
+    return state.clocks.wallMs + (state.now - state.clocks.nowMs) - logTimeAt(state, state.now);
+  }
+
   /** True on a leader whose log has to say what time of day it is. */
   get mustBeLogged(): boolean {
     return this.#state.role === 'leader' && this.differsFrom(0);

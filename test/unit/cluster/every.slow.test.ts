@@ -192,31 +192,47 @@ test('a process with other rules for the time zone does not repeat a run', async
     ['Etc/GMT+4', [5.2, 6.1, 30.1]],
   ]) {
     rules.timeZone = timeZone;
-    const skew = { ms: hours[0] * 3_600_000 };
-    const cluster = clusterOn(leader, {}, skew);
     const work = (dueAt: Date) => void runs.push(dueAt.getTime() / 3_600_000);
-    cluster.every('invoices', NIGHTLY, work, { timeZone: 'America/Asuncion' });
     for (const hour of hours) {
-      skew.ms = Math.round(hour * 3_600_000);
-      await clock.advance(61_000);
+      const cluster = clusterOn(leader, {}, { ms: Math.round(hour * 3_600_000) });
+      cluster.every('invoices', NIGHTLY, work, { timeZone: 'America/Asuncion' });
+      await clock.advance(1000);
+      await settled(cluster.close());
     }
-    await settled(cluster.close());
   }
   expect([runs, lines]).toEqual([
     [5, 30],
-    [expect.stringContaining('disagree about the time zone')],
+    Array(3).fill(expect.stringContaining('disagree about the time zone')),
   ]);
 });
 
 test('a process whose clock was ahead says once that its job pauses', async () => {
-  const { clock, clusterOn, leader, lines } = await backedWorld({ size: 1 });
-  const skew = { ms: 0 };
+  const { clock, clusterOn, leader, lines, settled } = await backedWorld({ size: 1 });
+  const first = clusterOn(leader);
+  first.every('invoices', NIGHTLY, () => undefined);
+  await clock.advance(1000);
+  await settled(first.close());
+  const skew = { ms: 9 * DAY_MS };
   clusterOn(leader, {}, skew).every('invoices', NIGHTLY, () => undefined);
-  for (const days of [0, 9, 0, 0]) {
+  for (const days of [9, 0, 0]) {
     skew.ms = days * DAY_MS;
     await clock.advance(61_000);
   }
   expect(lines).toEqual([expect.stringContaining('planned for 1970-01-09T02:00:00.000Z')]);
+});
+
+test.each([
+  ['ahead of the leader', 0, 9, 0, 1],
+  ['right', -9, 0, 1, 0],
+])('a clock is set by nine days, and is then %s', async (_, fromDays, toDays, runs, warnings) => {
+  const world = await backedWorld({ size: 1, epochMs: 20 * DAY_MS });
+  const skew = { ms: fromDays * DAY_MS };
+  let count = 0;
+  world.clusterOn(world.leader, {}, skew).every('invoices', NIGHTLY, () => void count++);
+  await world.clock.advance(1000);
+  skew.ms = toDays * DAY_MS;
+  await world.clock.advance(122_000);
+  expect([count, world.lines.length]).toEqual([runs, warnings]);
 });
 
 test('a job says once that it cannot reach the cluster', async () => {

@@ -89,13 +89,34 @@ describe('log time', () => {
     }
   });
 
-  it('begins anew with the wall clock after a jump that ends the leadership', () => {
-    const member = leaderFrom(0);
-    tell(member, HOUR_MS);
-    expect(member.state.role).toBe('follower');
-    member.writeAll();
+  it.each([[[1]], [[-1]], [[1, 0]], [[-7, -4]], [[3, 1]]])(
+    'counts only the time that has passed after the clock was set by %j hours',
+    (steps) => {
+      const member = leaderFrom(0);
+      for (const hours of steps) {
+        tell(member, hours * HOUR_MS);
+        expect(member.state.role).toBe('follower');
+        pass(member, 500, hours * HOUR_MS);
+        member.writeAll();
+        makeLeader(member);
+        expect(stamp(member, hours * HOUR_MS)).toBeCloseTo(member.now, -1);
+        member.step({ type: 'clocks', wallMs: 0, loggedAheadMs: hours * HOUR_MS });
+      }
+    },
+  );
+
+  it.each([
+    ['was 3 h ahead of log time, and 8 h have passed', 3, 11, 8],
+    ['was a week behind log time, and 8 h have passed', -168, -160, 8],
+    ['was a week behind log time, and has been corrected', -168, 0, 0],
+    ['was 3 h ahead of log time, and has been corrected', 3, 1, 0],
+  ])('begins in a new process when the clock %s', (_, loggedHours, wallHours, expectedHours) => {
+    const member = new TestMember({ voters: ['a'] });
+    member.state.log.lastTimeMs = WALL_MS;
+    member.step({ type: 'clocks', wallMs: 0, loggedAheadMs: loggedHours * HOUR_MS });
+    tell(member, wallHours * HOUR_MS);
     makeLeader(member);
-    expect(stamp(member, HOUR_MS)).toBe(member.now + HOUR_MS);
+    expect(stamp(member, wallHours * HOUR_MS) / HOUR_MS).toBeCloseTo(expectedHours, 2);
   });
 
   it('stands still until the leader knows the time of day', () => {

@@ -114,7 +114,7 @@ export const IDENTITY: readonly Mutant[] = [
     edits: [
       {
         file: 'src/raft/replication.ts',
-        find: '    leading.handover = undefined;\n',
+        find: '  if (hasTransferFailed) leading.handover = undefined;\n',
         replace: '',
       },
     ],

@@ -220,7 +220,7 @@ export const SESSIONS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/raft/log-time.ts',
-        find: 'const beganMs = Math.max(log.lastTimeMs, wallNow(state));',
+        find: 'const beganMs = Math.max(log.lastTimeMs, Math.floor(estimateLogTime(state)));',
         replace: 'const beganMs = wallNow(state);',
       },
     ],

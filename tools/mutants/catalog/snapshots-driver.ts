@@ -125,8 +125,8 @@ export const SNAPSHOTS_DRIVER: readonly Mutant[] = [
     edits: [
       {
         file: SNAPSHOTTER,
-        find: 'await this.#afterPruning(() => store.save(info, content, signal));',
-        replace: 'await store.save(info, content, signal);',
+        find: 'await this.#afterPruning(() => store.save(info, content, signal, reserve));',
+        replace: 'await store.save(info, content, signal, reserve);',
       },
     ],
   },

@@ -134,6 +134,54 @@ export const STALLS_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    name: 'impaired-member-takes-over-at-once',
+    bug: 'leadership goes round in circles when every disk is low',
+    source: 'docs/guide/sick-members.md',
+    edits: [
+      {
+        file: 'src/raft/impairments.ts',
+        find: '  if (impairment === undefined) return false;\n',
+        replace: "  if (impairment !== ('none' as string)) return false;\n",
+      },
+    ],
+  },
+  {
+    name: 'low-disk-refuses-renewals',
+    bug: 'a leader with a low disk refuses renewals, so every lock ends',
+    source: 'docs/guide/sick-members.md',
+    edits: [
+      {
+        file: 'src/node/upkeep/low-disk.ts',
+        find: "return action !== 'renew' && action !== 'end';",
+        replace: "return action !== 'end';",
+      },
+    ],
+  },
+  {
+    name: 'stuck-member-renews-leases',
+    bug: 'a member that applies nothing keeps a lock that it does not know it has',
+    source: 'docs/guide/sick-members.md',
+    edits: [
+      {
+        file: 'src/node/requests/requests.ts',
+        find: "if (action === 'take' || action === 'renew') throw",
+        replace: "if (action === 'take') throw",
+      },
+    ],
+  },
+  {
+    name: 'clock-step-counts-as-downtime',
+    bug: 'after the clocks are set ahead, the next leader fires every timer',
+    source: 'docs/guide/sick-members.md',
+    edits: [
+      {
+        file: 'src/raft/log-time.ts',
+        find: 'wallNow(state) - (setAheadMs ?? 0);',
+        replace: 'wallNow(state);',
+      },
+    ],
+  },
+  {
     name: 'lease-kept-when-clocks-may-drift-more',
     bug: 'a lease that was given under a smaller drift outlives the change',
     source: 'Raft thesis §6.4.1',

@@ -34,10 +34,14 @@ export class LogTimeJudge {
   /** The most that a majority of the clocks was off. */
   #worstMs = 0;
   #highestMs = 0;
+  /** The speed of the fastest clock, and the highest stamp less the time by that clock. */
+  readonly #fastestRate: number;
+  #carriedMs = Number.NEGATIVE_INFINITY;
 
   constructor({ clock, network, options }: Plan, standing: ClusterView) {
     this.#standing = standing;
     this.#offsetMs = options.maxClockOffsetMs;
+    this.#fastestRate = 1 + clock.rateSpread;
     const slowestMs = (options.electionMaxMs * (1 + clock.optionSpread)) / (1 - clock.rateSpread);
     this.#slackMs = 4 * slowestMs + 20 * network.delayMeanMs + 100;
   }
@@ -61,7 +65,11 @@ export class LogTimeJudge {
     const isBeginning = this.#flows(member, timeMs, nowUs);
     const isHighest = timeMs > this.#highestMs;
     this.#highestMs = Math.max(this.#highestMs, timeMs);
-    if (isBeginning && isHighest) this.#isInTime(member, timeMs, nowUs, pauseMs);
+    // A member whose wall clock was set counts on from an earlier stamp, even one that was ahead.
+    const carriedMs = timeMs - (this.#fastestRate * nowUs) / 1000;
+    const isCarried = member.state.setAheadMs !== undefined && carriedMs <= this.#carriedMs + 1;
+    this.#carriedMs = Math.max(this.#carriedMs, carriedMs);
+    if (isBeginning && isHighest && !isCarried) this.#isInTime(member, timeMs, nowUs, pauseMs);
   }
 
   /**
