@@ -273,6 +273,7 @@ class RemoteTicket implements Ticket {
   place: TicketPlace = 'queued';
   index = 0;
   term = 0;
+  timeMs: number | undefined = undefined;
   request: number;
   evaluated: Ticket['evaluated'] = undefined;
   settled = false;

@@ -101,13 +101,14 @@ export class Proposals {
   /** Each key is a queued proposal, which from now on waits for the entry of its value. */
   join(originals: ReadonlyMap<Ticket, Ticket>): void {
     this.#queue = this.#queue.filter((ticket) => !originals.has(ticket));
-    for (const [ticket, { index, term }] of originals) {
+    for (const [ticket, { index, term, timeMs }] of originals) {
       this.#release(ticket);
       // It may have been evaluated in a turn in which the core did not take it.
       ticket.evaluated = undefined;
       ticket.place = 'logged';
       ticket.index = index;
       ticket.term = term;
+      ticket.timeMs = timeMs;
     }
     const all = [...this.#logged.clear(), ...originals.keys()];
     for (const ticket of all.sort((a, b) => a.index - b.index)) this.#logged.push(ticket);

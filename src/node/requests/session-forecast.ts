@@ -24,13 +24,14 @@ export class SessionForecast {
   ) {
     this.#table = table;
     this.#now = now;
-    for (const ticket of logged) this.accepts(ticket, ticket.index);
+    // A logged entry has kept its session open, although that might have expired by now.
+    for (const ticket of logged) this.accepts(ticket, ticket.index, ticket.timeMs);
   }
 
   /** True if the entry of this ticket will reach the state machine. Call it in the log's order. */
-  accepts(ticket: Ticket, index: number): boolean {
+  accepts(ticket: Ticket, index: number, timeMs: number = this.#now.timeMs): boolean {
     const { body, kind } = ticket;
-    const { term, timeMs } = this.#now;
+    const { term } = this.#now;
     if (kind === 'session-close') {
       const session = decodeSessionClose(body.bytes);
       closeSession(this.#with(session), session);

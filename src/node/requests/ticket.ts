@@ -29,6 +29,8 @@ export interface Ticket {
   /** Index of the entry once it is `logged`; 0 before. */
   index: number;
   term: number;
+  /** The log time of its entry, if this member has appended that. */
+  timeMs?: number | undefined;
   /** Number of the request that was sent to the leader; 0 before. */
   request: number;
   /** What `nameOfTicket` has read. */
@@ -109,6 +111,7 @@ export class LocalTicket<R> implements Ticket, Expiring {
   place: TicketPlace = 'queued';
   index = 0;
   term = 0;
+  timeMs: number | undefined = undefined;
   request = 0;
   name: SequenceName | undefined = undefined;
   evaluated: Ticket['evaluated'] = undefined;
