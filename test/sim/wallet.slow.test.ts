@@ -15,3 +15,7 @@ test('the judge notices changes that stay after a throw', async () => {
   const { broken } = await simulateWallet(drawPlan(1, 'careless'));
   expect(broken).toMatch(/^step '.*' shows other tables/);
 });
+
+test.each([7, 8, 17, 18])('seed %s of a transactional machine passes', async (seed) => {
+  expect((await simulateWallet(drawPlan(seed))).broken).toBeUndefined();
+});

@@ -95,6 +95,7 @@ const LISTED_SEEDS = 150;
 const STORE_FOLDERS: readonly string[] = ['src/disk/', 'src/file-storage/', 'src/level/'];
 const OF_MACHINES =
   /^src\/(machines\/defined\/|cluster\/(machines\/|supervision\/|member\/member-|rules\/(co|rep)))/;
+const OF_EVALUATION = /^src\/node\/requests\/(evaluation|session-forecast)/;
 const OF_HAND_WRITTEN = /^src\/(cluster\/hand-written\/|http\/(gateway|checked-)|host\/send-order)/;
 const OF_LIVE_QUERIES =
   /^src\/(machines\/live-queries\/|http\/calls\/query-|cluster\/data\/value-schema)/;
@@ -110,6 +111,7 @@ export function layersFor({ edits }: Mutant): readonly Layer[] {
   const isIn = (folder: string) => edits.every(({ file }) => file.startsWith(folder));
   if (STORE_FOLDERS.some(isIn)) return ['stores', 'disks'];
   if (edits.some(({ file }) => OF_MACHINES.test(file))) return ['machines'];
+  if (edits.some(({ file }) => OF_EVALUATION.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_HAND_WRITTEN.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_LIVE_QUERIES.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_APPLICATIONS.test(file))) return ['machines'];
@@ -151,11 +153,13 @@ const TESTS = {
     'test/unit/cluster/outbox.',
     'test/unit/cluster/outbox-control',
     'test/unit/cluster/scan.',
+    'test/unit/cluster/transactional',
     'test/released/outbox',
     'test/unit/machines/defined/',
     'test/unit/encoding/msgpackr/values',
     'test/sim/authors',
     'test/sim/releases',
+    'test/sim/wallet',
   ],
   tcp: ['test/unit/tcp', 'test/unit/encoding/framing', 'test/contracts/tcp'],
   sync: ['test/unit/sync', 'test/unit/kv', 'test/unit/versions', 'test/unit/conflicts'],

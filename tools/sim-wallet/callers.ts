@@ -69,8 +69,9 @@ export class Callers implements History {
   }
 
   /** Calls that pile up during an outage would cost time, and find nothing new. */
-  burst(process: TestProcess): void {
-    const most = this.#pending.size < MAX_PENDING ? this.#run.pick([1, 2, 3, 6]) : 0;
+  burst(process: TestProcess, isUrgent = false): void {
+    if (this.#pending.size >= MAX_PENDING && !isUrgent) return;
+    const most = this.#run.pick(isUrgent ? [2, 3] : [1, 2, 3, 6]);
     for (let left = most; left > 0; left--) this.call(process);
   }
 

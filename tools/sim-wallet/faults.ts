@@ -35,7 +35,11 @@ export class Faults {
     const run = this.#run;
     const leader = run.random() < 0.6 ? run.world.leader()?.id : undefined;
     const fault = run.pick(run.plan.isCalm ? ORDERLY : ALL);
-    this.#track(this.#suffer(fault, leader ?? run.pick(run.processIds)));
+    const id = leader ?? run.pick(run.processIds);
+    // The entries of these calls are then somewhere on their way.
+    run.provoke(id);
+    const delayMs = 2 * run.plan.delayMs[1] * run.random();
+    this.#track(run.wait(delayMs).then(() => this.#suffer(fault, id)));
   }
 
   /** Resolves when this version is active. Meanwhile it aims faults between its chunks. */

@@ -96,8 +96,10 @@ function* judgeSteps(plan: WalletPlan, steps: readonly Step[], byId: StepsById):
 function* judgeTimers(steps: readonly Step[], byId: StepsById): Findings {
   const cancelledBy = new Map(steps.map((step) => [step.cancelled?.of, step]));
   const caused = new Set<Step | undefined>();
+  let count = 0;
   for (const { id, kind, timeMs, timer } of steps) {
     if (timer === undefined) continue;
+    if (timer.id !== ++count) yield `'${id}' has set timer ${timer.id}, which should be ${count}`;
     const fired = byId.get(timerIdOf(id));
     const cancel = cancelledBy.get(id);
     const mustFire = !timer.throws && cancel?.cancelled?.wasPending !== true;

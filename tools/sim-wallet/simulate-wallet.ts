@@ -14,9 +14,9 @@ import { WalletRun } from './wallet-run.ts';
 
 /** How long the wallet is used in its first version, and at the end. */
 const USE_MS = 400;
-const PAUSE_MS = 140;
+const PAUSE_MS = 200;
 const QUIET_PAUSE_MS = 500;
-const FAULTS_PER_BURST = 0.15;
+const FAULTS_PER_BURST = 0.2;
 const LIMIT_MS = 300_000;
 
 /** It replaces `Math.random` and `Date.now` meanwhile, so that the seed decides everything. */
@@ -50,6 +50,10 @@ async function play(run: WalletRun): Promise<void> {
   await run.until('a leader exists', () => world.leader()?.backend?.member.proposer.isPrepared);
   Object.assign(world.network, { drop: plan.loss, duplicate: plan.loss });
   let isReleasing = true;
+  run.provoke = (id) => {
+    const process = run.running.find((each) => each.id === id);
+    if (isReleasing && process !== undefined) callers.burst(process, true);
+  };
   const releasing = releaseAll(run, faults).finally(() => {
     isReleasing = false;
   });

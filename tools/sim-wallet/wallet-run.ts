@@ -44,6 +44,8 @@ export class WalletRun {
   /** By process: the version and the edition of its last start. */
   readonly codes: Map<string, Pick<WalletCode, 'edition' | 'version'>> = new Map();
   onStart: (process: TestProcess) => void = () => undefined;
+  /** Is called at the moments at which calls are most likely to meet a bug. */
+  provoke: (id: string) => void = () => undefined;
   #activeVersion = 0;
 
   constructor(plan: WalletPlan) {
@@ -144,6 +146,7 @@ export class WalletRun {
   #logged(level: keyof Logger, fields: object, message: string): void {
     const { err, machine, process } = fields as { err?: Error; machine?: string; process: string };
     this.note(process, `${level}: ${message}${err === undefined ? '' : ` (${err.message})`}`);
+    if (Reflect.get(fields, 'role') === 'leader') this.clock.soon(() => this.provoke(process));
     if (level === 'info' || (level === 'warn' && machine === undefined)) return;
     if (this.plan.story === 'careless' && message.includes('transactional: true')) return;
     if (!HARMLESS.some((words) => words.test(message))) this.alarm(`${process} logs: ${message}`);

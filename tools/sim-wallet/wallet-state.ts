@@ -35,7 +35,9 @@ export interface Step {
   readonly note: number;
   /** For `done` and `failed`: the result of the handler, or the message of its error. */
   readonly outcome: string | undefined;
-  readonly timer: { readonly delayMs: number; readonly throws: boolean } | undefined;
+  readonly timer:
+    | { readonly id: number; readonly delayMs: number; readonly throws: boolean }
+    | undefined;
   /** `of` is the step that has set the timer. */
   readonly cancelled: { readonly of: string; readonly wasPending: boolean } | undefined;
   readonly message: { readonly id: string; readonly key: string | undefined } | undefined;

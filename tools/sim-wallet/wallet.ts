@@ -200,11 +200,12 @@ function causeEffects(
   const latest = happens(0.1) ? state.latestTimer : null;
   const cancelled = latest ? { of: latest.of, wasPending: context.cancel(latest.id) } : undefined;
   if (latest) state.latestTimer = null;
-  const timer = happens(0.2) ? { delayMs: 400 * random() ** 2, throws: random() < 0.3 } : undefined;
-  if (timer !== undefined) {
+  let timer: Step['timer'];
+  if (happens(0.2)) {
+    const [delayMs, throws] = [400 * random() ** 2, random() < 0.3];
     const name = edition > 0 && random() < 0.1 ? 'sooner' : 'later';
-    const input: TimerInput = { of, throws: timer.throws };
-    state.latestTimer = { of, id: context.after(timer.delayMs, name, input) };
+    timer = { id: context.after(delayMs, name, { of, throws }), delayMs, throws };
+    state.latestTimer = { of, id: timer.id };
   }
   const key = random() < 0.4 ? `k${Math.floor(3 * random())}` : undefined;
   const message = happens(0.2) ? { key, id: context.enqueue('mail', mail, { key }) } : undefined;

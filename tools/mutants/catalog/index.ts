@@ -41,6 +41,7 @@ import { STORAGE } from './storage.ts';
 import { SYNC } from './sync.ts';
 import { TCP } from './tcp.ts';
 import { TIMERS_AND_INPUTS } from './timers.ts';
+import { TRANSACTIONAL } from './transactional.ts';
 import { TRANSACTIONS } from './transactions.ts';
 
 export const CATALOG: readonly Mutant[] = [
@@ -62,6 +63,7 @@ export const CATALOG: readonly Mutant[] = [
   ...TIMERS_AND_INPUTS,
   ...OUTBOX,
   ...PATCHES,
+  ...TRANSACTIONAL,
   ...DRIVER,
   ...READS_MUTANTS,
   ...REQUESTS_MUTANTS,
