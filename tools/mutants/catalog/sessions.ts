@@ -26,8 +26,8 @@ export const SESSIONS: readonly Mutant[] = [
     edits: [
       {
         file: APPLIER,
-        find: 'judgeCommand(this.#sessions, command, checksumOfCommand(placed), entry);',
-        replace: `judgeCommand(this.#sessions, command, checksumOfCommand(placed), {
+        find: 'judgeCommand(this.#sessions, command, this.#checksumOf(placed), entry);',
+        replace: `judgeCommand(this.#sessions, command, this.#checksumOf(placed), {
       index: entry.index,
       term: entry.term,
       timeMs: Date.now(),
