@@ -196,8 +196,8 @@ export type ErrorCode =
   /**
    * The store is damaged: its contents contradict each other or a checksum.
    *
-   * - no command: Run `npx coxswain log verify` on the folder to see what is damaged. Then replace
-   *   the member: remove it, empty its folder, and add it again.
+   * - no command: Run `npx coxswain log verify` on the folder to see what is damaged. Keep the
+   *   folder: the guide "Damaged data" says how the member heals, and what to do if it cannot.
    */
   | 'ERR_STORE_CORRUPT'
   /**
@@ -473,4 +473,9 @@ function escapeAll(text: string, characters: RegExp): string {
     characters,
     (found) => SHORT_FORMS[found] ?? `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
+}
+
+/** True for ERR_STORE_CORRUPT. @internal */
+export function isDamage(error: unknown): error is CoxswainError {
+  return error instanceof CoxswainError && error.code === 'ERR_STORE_CORRUPT';
 }

@@ -112,8 +112,9 @@ function parse<T extends Output>(
   const names = takes.split(' ').filter((name) => name !== '');
   const missing = names[call.args.length];
   const extra = call.args[names.length];
-  if (missing?.startsWith('[') === false) throw new CommandUsageError(`${missing} is missing`);
-  if (extra === undefined) return call;
+  if (missing?.startsWith('[') === false)
+    throw new CommandUsageError(`${missing.replace('...', '')} is missing`);
+  if (extra === undefined || takes.endsWith('...')) return call;
   const lacking = Object.entries(flags)
     .filter(([name, { isRequired }]) => isRequired && !call.has(name))
     .map(([name, { value }]) => `, and --${name} ${value}`);

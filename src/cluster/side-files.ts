@@ -7,7 +7,7 @@ export interface SideFiles {
   /** How messages name the file. */
   pathOf(name: string): string;
   has(name: string): boolean;
-  /** Resolves with undefined if the file does not exist. Rejects with ERR_STORE_CORRUPT. */
+  /** Resolves with undefined if the file is missing or damaged. Rejects with ERR_STORE_CORRUPT. */
   readJson<T>(
     name: string,
     format: number,

@@ -64,6 +64,11 @@ export interface StoredLog {
   readonly configIndexes: readonly number[];
   /** `timeMs` of the last entry; 0 when there are no entries. */
   readonly lastTimeMs: number;
+  /**
+   * Describes damage that has cost nothing, because a verified snapshot covers the entries that
+   * were left out. The node logs it, takes a snapshot, and compacts the whole log.
+   */
+  readonly damage?: string;
 }
 
 /**
@@ -104,7 +109,7 @@ export interface LogStore {
    *
    * It must return the state after the last write that has resolved, or after a later one, and must
    * change nothing. If anything is missing or damaged, it must reject with ERR_STORE_CORRUPT or
-   * ERR_STORE_FORMAT, and never leave anything out.
+   * ERR_STORE_FORMAT. It may leave out only entries that a verified snapshot covers: see `damage`.
    */
   load(): Promise<StoredLog>;
 
@@ -129,8 +134,9 @@ export interface LogStore {
    * as fit into `maxBytes` of bodies, but at least one. It may be called while a write is in
    * progress.
    *
-   * It must return them in order and without a gap. It must reject when an entry is missing or
-   * damaged, and with ERR_COMPACTED when `from` is at or below the base.
+   * It must return them in order and without a gap. It must reject with ERR_STORE_CORRUPT when an
+   * entry is damaged, and with ERR_COMPACTED when `from` is at or below the base. The node replaces
+   * damaged entries with a snapshot, so the store should stay usable after either error.
    */
   read(from: number, until: number, maxBytes: number): Promise<readonly LogEntry[]>;
 
@@ -175,8 +181,7 @@ export interface LogStoreSupports {
   readonly durable: boolean;
   /**
    * The store can name a damaged entry by index and term, and replace it with that of another
-   * member. Without this, the store refuses to load when it is damaged, and the member is replaced.
-   * No store supports it at present.
+   * member. No store supports it at present: a member with such damage is replaced as a whole.
    */
   readonly repair: boolean;
 }

@@ -101,7 +101,8 @@ export function isTrouble(cause: unknown, ...codes: readonly string[]): boolean 
 /** ERR_STORE_CORRUPT, with what is wrong and what an operator can do. */
 export function damaged(what: string, cause?: unknown): CoxswainError {
   const advice =
-    'This member must not go on with it: remove it from the cluster, and add it again with an ' +
-    'empty folder.';
+    'Keep this data directory: it may have the last copy of some data. If the other members have ' +
+    'a majority, move it aside, and add this member again with an empty one. Otherwise use ' +
+    '`coxswain log recover`, or restore a backup';
   return new CoxswainError('ERR_STORE_CORRUPT', `${what}. ${advice}`, { cause });
 }

@@ -1,7 +1,7 @@
 // The file `cluster.json` in a folder that `recover` has made. The store knows its cluster only by
 // a hash, and does not know where its data came from. Earlier releases ignore the file.
 import { join } from 'node:path';
-import { readJsonFile, replaceFile } from './small-files.ts';
+import { jsonFileText, readJsonFile, replaceFile } from './small-files.ts';
 
 const FILE = 'cluster.json';
 const FORMAT = 1;
@@ -14,12 +14,15 @@ export interface FolderLabel {
 }
 
 /** Resolves with undefined if the folder has no label. Rejects with ERR_STORE_CORRUPT. */
-export function readFolderLabel(folder: string): Promise<FolderLabel | undefined> {
+export function readFolderLabel(
+  folder: string,
+  warn: (problem: string) => void,
+): Promise<FolderLabel | undefined> {
   const isLabel = ({ name, restoredFrom }: Partial<FolderLabel>) =>
     typeof name === 'string' && typeof restoredFrom === 'string';
-  return readJsonFile(join(folder, FILE), FORMAT, isLabel);
+  return readJsonFile(join(folder, FILE), FORMAT, isLabel, warn);
 }
 
 export function writeFolderLabel(folder: string, label: FolderLabel): Promise<void> {
-  return replaceFile(join(folder, FILE), `${JSON.stringify({ format: FORMAT, ...label })}\n`);
+  return replaceFile(join(folder, FILE), jsonFileText({ format: FORMAT, ...label }));
 }

@@ -1,4 +1,5 @@
 // Files in a member's folder that are written and read as a whole.
+import { createHash } from 'node:crypto';
 import { open, readFile, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { CoxswainError } from '../errors.ts';
@@ -23,22 +24,44 @@ export async function replaceFile(
   await syncFolder(dirname(path));
 }
 
-/** Resolves with undefined if the file does not exist. Rejects with ERR_STORE_CORRUPT. */
+/** The text of a file for `readJsonFile`. Earlier releases ignore its checksum. */
+export function jsonFileText(value: { readonly format: number; [name: string]: unknown }): string {
+  return `${JSON.stringify({ ...value, checksum: checksumOf(value) })}\n`;
+}
+
+/**
+ * Resolves with undefined if the file does not exist. Such a file holds no data, so a damaged one
+ * counts as missing too, after `warn` was called. Rejects with ERR_STORE_CORRUPT if the file cannot
+ * be read, or has another format.
+ */
 export async function readJsonFile<T>(
   path: string,
   format: number,
   isValid: (value: Partial<T>) => boolean,
+  warn: (problem: string) => void,
 ): Promise<T | undefined> {
   try {
-    const value = JSON.parse(await readFile(path, 'utf8'));
+    const { checksum, ...value } = JSON.parse(await readFile(path, 'utf8'));
+    // Files of earlier releases have no checksum.
+    if (checksum !== undefined && checksum !== checksumOf(value)) {
+      throw new SyntaxError('its checksum is wrong');
+    }
     if (value.format === format && isValid(value)) return value;
     throw new Error(`it is not of format ${format}`);
   } catch (cause) {
-    const { code, message } = cause as NodeJS.ErrnoException;
+    const { code, message, name } = cause as NodeJS.ErrnoException;
     if (code === 'ENOENT' || code === 'ENOTDIR') return undefined;
+    if (name === 'SyntaxError') {
+      warn(`${path} is damaged, and is ignored: ${message}. No data is lost. Check the disk`);
+      return undefined;
+    }
     const advice = 'Delete the file if it is damaged: it holds no data';
     throw new CoxswainError('ERR_STORE_CORRUPT', `${path} cannot be read: ${message}. ${advice}`, {
       cause,
     });
   }
+}
+
+function checksumOf(value: object): string {
+  return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
 }

@@ -1,5 +1,5 @@
-// Stores the log in segments, with one durable record for each write. It never reads past a damaged
-// or missing record.
+// Stores the log in segments, with one durable record for each write. It leaves out a damaged or missing
+// record only if a verified snapshot covers it.
 import type {
   HardState,
   LogEntry,
@@ -25,9 +25,10 @@ import {
   LogUpkeep,
   recordVote,
 } from '../disk/index.ts';
+import { isDamage } from '../errors.ts';
 import { sectionOf } from '../formats/index.ts';
 import { type LogFolder, loadLog } from './load-log.ts';
-import { readSegment } from './read-segment.ts';
+import { readSpans } from './read-segment.ts';
 import { type ChainLink, recordBytes, writeRecord } from './record.ts';
 import { isNear, type RecordLocation } from './record-location.ts';
 import { Segments } from './segments.ts';
@@ -41,6 +42,8 @@ export interface FileLogParts extends LogFolder {
   readonly lock: FolderLock | undefined;
   /** Returns the free space on the disk, in bytes. */
   readonly freeBytes: () => Promise<number>;
+  /** Reads the latest snapshot with all its parts, and returns its index. 0 if there is none. */
+  readonly verifiedUpTo: () => Promise<number>;
 }
 
 /** What the next record has to know about the last one. */
@@ -79,8 +82,11 @@ export class FileLogStore implements LogStore {
     this.#guard.check();
     try {
       await this.#upkeep.look();
-      const { last, map, segments, stored } = await loadLog(this.#parts, this.#parts.voteFile);
-      await this.#segments.load(segments);
+      const { verifiedUpTo, voteFile } = this.#parts;
+      const loaded = await loadLog(this.#parts, voteFile, verifiedUpTo);
+      const { last, map, stored } = loaded;
+      await this.#segments.load(loaded.segments, loaded.oldest);
+      if (stored.damage !== undefined) this.#segments.abandon();
       this.#map = map;
       this.#tail = { ...last, hardState: stored.hardState, meta: stored.meta };
       return stored;
@@ -104,10 +110,12 @@ export class FileLogStore implements LogStore {
     this.#guard.check();
     checkRange(this.#map, from, until);
     try {
-      return await this.#collect(from, until, maxBytes);
+      const seedOf = (segment: number) => this.#segments.seedOf(segment);
+      return await readSpans(this.#parts, this.#map.spansOf(from, until), seedOf, maxBytes);
     } catch (cause) {
       // Its segment may have been removed meanwhile.
       checkBase(this.#map, from);
+      if (isDamage(cause)) this.#segments.abandon();
       throw diskError('read the log', cause);
     }
   }
@@ -149,6 +157,7 @@ export class FileLogStore implements LogStore {
     const most = recordBytes(head, { meta, entries: section });
     // A full disk may allow no later write, so this one has to leave the segment that it empties.
     if (batch.compactTo !== undefined && change.oldest === undefined) this.#segments.finish();
+    const { isAbandoned } = this.#segments;
     if (this.#segments.needsNew(most)) await this.#segments.begin(this.#tail, most);
     const { isEmpty, seed } = this.#segments.current;
     // The first record of a segment repeats the meta, so that earlier segments can be removed.
@@ -162,7 +171,7 @@ export class FileLogStore implements LogStore {
     this.#map.add(change, place, termRuns(entries), isNear(this.#map.lastPlace, place));
     this.#tail = { sequence: last + 1, checksum: sum, hardState, meta };
     await this.#upkeep.written(this.#mark(), tookMs, last === 0);
-    if ((batch.compactTo ?? batch.reset) !== undefined) {
+    if (isAbandoned || (batch.compactTo ?? batch.reset) !== undefined) {
       this.#segments.release(change.oldest?.segment);
     }
   }
@@ -175,23 +184,6 @@ export class FileLogStore implements LogStore {
 
   #termBefore({ base, from }: LogMapChange): number {
     return from - 1 <= base.index ? base.term : this.#map.termAt(from - 1);
-  }
-
-  async #collect(from: number, until: number, maxBytes: number): Promise<readonly LogEntry[]> {
-    const found: LogEntry[] = [];
-    let left = maxBytes;
-    for (const span of this.#map.spansOf(from, until)) {
-      const seed = this.#segments.seedOf(span.place.segment);
-      if (seed === undefined) throw new Error(`segment ${span.place.segment} was removed`);
-      const isFirst = found.length === 0;
-      const { entries, isCut } = await readSegment(this.#parts, span, seed, left, isFirst);
-      for (const entry of entries) {
-        found.push(entry);
-        left -= entry.body.length;
-      }
-      if (isCut || left < 0) break;
-    }
-    return found;
   }
 
   async #close(): Promise<void> {

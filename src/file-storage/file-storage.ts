@@ -11,6 +11,7 @@ import {
   plainLogFiles,
   type Stores,
 } from '../disk/index.ts';
+import { verifyLatest } from '../formats/index.ts';
 import { checkObject } from '../host/index.ts';
 import { checkKnown } from '../lib/check-arguments.ts';
 import { loadChecksum } from '../lib/checksum.ts';
@@ -68,8 +69,9 @@ async function openStores(path: string, system: DiskSystem): Promise<Stores> {
     await files.makeFolder(folder);
     const snapshots = await FileSnapshotStore.open(join(path, 'snapshots'), files);
     const freeBytes = () => files.freeBytes(path);
-    const parts = { folder, files, checksum, clock, logFiles, voteFile, lock, freeBytes };
-    return { log: new FileLogStore(parts), snapshots };
+    const verifiedUpTo = async () => (await verifyLatest(snapshots))?.index ?? 0;
+    const parts = { folder, files, checksum, clock, logFiles, voteFile, lock };
+    return { log: new FileLogStore({ ...parts, freeBytes, verifiedUpTo }), snapshots };
   } catch (cause) {
     await closeAll(opened).catch(() => undefined);
     throw diskError(`open ${path}`, cause);

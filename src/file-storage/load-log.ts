@@ -1,30 +1,29 @@
 // Loads a log from its segments. It changes nothing.
 import { join } from 'node:path';
 import type { LogPosition, StoredLog } from '../contracts/index.ts';
-import {
-  damaged,
-  EMPTY_LOG,
-  type Files,
-  type LogMap,
-  LogReplay,
-  type OpenFile,
-  withVote,
-} from '../disk/index.ts';
-import { CoxswainError } from '../errors.ts';
-import { summarizeSection } from '../formats/index.ts';
+import { damaged, EMPTY_LOG, type Files, LogMap, type OpenFile, withVote } from '../disk/index.ts';
+import { CoxswainError, isDamage } from '../errors.ts';
 import type { Checksum } from '../lib/checksum.ts';
-import type { ChainLink, LogRecord } from './record.ts';
-import { isNear, type RecordLocation } from './record-location.ts';
-import { type RecoveredSegment, recoverLog, type SegmentFile } from './recover-log.ts';
-import type { SegmentHeader } from './segment.ts';
+import { LogPieces } from './log-pieces.ts';
+import type { RecordLocation } from './record-location.ts';
+import {
+  type RecoveredLog,
+  type RecoveryMark,
+  recoverLog,
+  type SegmentFile,
+} from './recover-log.ts';
 import type { FileVoteSlots } from './vote-file.ts';
 
-export interface LoadedFileLog {
+export interface LoadedFileLog extends RecoveredLog {
   readonly stored: StoredLog;
   readonly map: LogMap<RecordLocation>;
-  readonly segments: readonly RecoveredSegment[];
-  /** The last record. */
-  readonly last: ChainLink;
+  /** The number of the oldest file, even if nothing in it could be read. */
+  readonly oldest: number;
+}
+
+export interface ScannedLog extends RecoveredLog {
+  readonly found: LogPieces;
+  readonly oldest: number;
 }
 
 export interface LogFolder {
@@ -40,14 +39,47 @@ export function segmentName(number: number): string {
   return `${String(number).padStart(10, '0')}.seg`;
 }
 
-/** Rejects with ERR_STORE_CORRUPT, with what is wrong and what to do. */
-export async function loadLog(place: LogFolder, voteFile: FileVoteSlots): Promise<LoadedFileLog> {
+/**
+ * `verifiedUpTo` reads the whole snapshot, and returns its index. It is called only if the log is
+ * damaged. Rejects with ERR_STORE_CORRUPT unless that snapshot covers the damage.
+ */
+export async function loadLog(
+  place: LogFolder,
+  voteFile: FileVoteSlots,
+  verifiedUpTo: () => Promise<number>,
+): Promise<LoadedFileLog> {
+  try {
+    const { found, ...scanned } = await scanLog(place, voteFile.record.mark);
+    if (found.newest !== undefined && voteFile.isEmpty) {
+      throw corrupt('there is a log, but the vote file is missing or damaged');
+    }
+    const map = found.pieces.at(-1)?.map ?? new LogMap();
+    const problem = await checkCovered(found, map, verifiedUpTo);
+    const damage = problem && { damage: `${place.folder}: ${problem}` };
+    return { ...scanned, map, stored: { ...storedOf(found, voteFile), ...damage } };
+  } catch (error) {
+    if (!isDamage(error)) throw error;
+    throw damaged(`${place.folder}: ${error.message}`, error.cause);
+  }
+}
+
+/** Reads all sound records. Rejects with ERR_STORE_CORRUPT if they are not from one log. */
+export async function scanLog(
+  place: LogFolder,
+  mark: RecoveryMark | undefined,
+): Promise<ScannedLog> {
   const opened: OpenFile[] = [];
   try {
-    return await replay(await openSegments(place, opened), voteFile, place.checksum);
-  } catch (error) {
-    if (!(error instanceof CoxswainError) || error.code !== 'ERR_STORE_CORRUPT') throw error;
-    throw damaged(`${place.folder}: ${error.message}`, error.cause);
+    const files = await openSegments(place, opened);
+    const found = new LogPieces();
+    const recovered = await recoverLog(
+      files,
+      mark,
+      place.checksum,
+      (record, { number }, at) => found.add(record, { segment: number, at }),
+      (damage) => found.skip(damage),
+    );
+    return { ...recovered, found, oldest: Number.parseInt(files[0]?.name ?? '1', 10) };
   } finally {
     for (const file of opened) await file.close();
   }
@@ -68,44 +100,32 @@ async function openSegments(
   return segments;
 }
 
-async function replay(
-  files: readonly SegmentFile[],
-  { isEmpty, record: known }: FileVoteSlots,
-  checksum: Checksum,
-): Promise<LoadedFileLog> {
-  const entries = new LogReplay<RecordLocation>();
-  let newest: LogRecord | undefined;
-  let meta: Uint8Array | undefined;
-  const { last, segments } = await recoverLog(
-    files,
-    known.mark,
-    checksum,
-    (record, segment, at) => {
-      if (isEmpty) throw corrupt('there is a log, but the vote file is missing or damaged');
-      addRecord(entries, record, segment, at);
-      if (record.meta !== undefined) meta = Uint8Array.from(record.meta);
-      newest = record;
-    },
-  );
-  const { map } = entries;
-  // A first write that was never confirmed may have reached the vote file only.
-  if (newest === undefined) return { stored: EMPTY_LOG, map, segments, last };
-  const hardState = withVote((newest as LogRecord).hardState, known.vote);
-  const positions = entries.positions();
-  checkReached(positions.last, known.reached);
-  return { stored: { meta, hardState, ...positions }, map, segments, last };
+/** Returns the first damage, if all damage is harmless. Throws it otherwise. */
+async function checkCovered(
+  { endsInGap, isMetaUncertain, newest, problems }: LogPieces,
+  { base }: LogMap<RecordLocation>,
+  verifiedUpTo: () => Promise<number>,
+): Promise<string | undefined> {
+  const recorded = newest?.base.index ?? 0;
+  const isShort = base.index > recorded;
+  if (problems.length === 0 && !isShort) return undefined;
+  const [problem = `the log does not begin after entry ${recorded}, as it should`] = problems;
+  if (endsInGap || isMetaUncertain) throw corrupt(problem);
+  const covered = await verifiedUpTo().catch((cause: unknown) => {
+    if (!isDamage(cause)) throw cause;
+    throw corrupt(`${problem}, and the snapshot is damaged too`, cause);
+  });
+  if (covered < base.index) throw corrupt(problem);
+  return problem;
 }
 
-function addRecord(
-  entries: LogReplay<RecordLocation>,
-  { base, count, entries: section, from }: LogRecord,
-  { number: segment }: SegmentHeader,
-  at: number,
-): void {
-  const { runs, sizes } = summarizeSection(section, from);
-  if (sizes.length !== count) throw corrupt(`a record has ${sizes.length} entries, not ${count}`);
-  const place = { segment, at };
-  entries.add({ base, from, runs, sizes }, place, isNear(entries.map.lastPlace, place));
+function storedOf({ meta, newest, pieces }: LogPieces, { record }: FileVoteSlots): StoredLog {
+  const positions = pieces.at(-1)?.positions();
+  // A first write that was never confirmed may have reached the vote file only.
+  if (newest === undefined || positions === undefined) return EMPTY_LOG;
+  const hardState = withVote(newest.hardState, record.vote);
+  checkReached(positions.last, record.reached);
+  return { meta, hardState, ...positions };
 }
 
 /** A later release may have removed damaged entries, which this one cannot replace. */
@@ -115,6 +135,6 @@ function checkReached(last: LogPosition, reached: LogPosition): void {
   throw new CoxswainError('ERR_STORE_FORMAT', `${text}: open the folder with that release`);
 }
 
-function corrupt(message: string): CoxswainError {
-  return new CoxswainError('ERR_STORE_CORRUPT', message);
+function corrupt(message: string, cause?: unknown): CoxswainError {
+  return new CoxswainError('ERR_STORE_CORRUPT', message, { cause });
 }

@@ -1,4 +1,4 @@
-// Reads entries from a segment, beginning at a record whose place is known.
+// Reads entries from segments, beginning at records whose places are known.
 import { join } from 'node:path';
 import type { LogEntry } from '../contracts/index.ts';
 import type { Span } from '../disk/index.ts';
@@ -12,11 +12,33 @@ import type { RecordLocation } from './record-location.ts';
 const MIN_BYTES = 128 * 1024;
 const MAX_BYTES = 2 * 1024 * 1024;
 
+/** Reads as many entries of the spans as fit into `maxBytes` of bodies, but at least one. */
+export async function readSpans(
+  folder: LogFolder,
+  spans: readonly Span<RecordLocation>[],
+  seedOf: (segment: number) => bigint | undefined,
+  maxBytes: number,
+): Promise<readonly LogEntry[]> {
+  const found: LogEntry[] = [];
+  let left = maxBytes;
+  for (const span of spans) {
+    const seed = seedOf(span.place.segment);
+    if (seed === undefined) throw new Error(`segment ${span.place.segment} was removed`);
+    const { entries, isCut } = await readSegment(folder, span, seed, left, found.length === 0);
+    for (const entry of entries) {
+      found.push(entry);
+      left -= entry.body.length;
+    }
+    if (isCut || left < 0) break;
+  }
+  return found;
+}
+
 /**
  * Reads the entries of the span, or as many as fit into `maxBytes` of bodies, but at least one if
  * `isFirst`. Rejects with ERR_STORE_CORRUPT if one is damaged.
  */
-export async function readSegment(
+async function readSegment(
   { checksum, files, folder }: LogFolder,
   { from, place, until }: Span<RecordLocation>,
   seed: bigint,

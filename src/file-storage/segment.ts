@@ -22,6 +22,8 @@ export const HEADER_BYTES = 4096;
 /** `cwsegmnt`. */
 const MAGIC = 0x63777365_676d6e74n;
 const FORMAT = 1;
+const STORE_AT = 8 + 8 + 1;
+const SEED_AT = STORE_AT + 8 + 8;
 
 /**
  * magic u64 · checksum u64 of the rest · format u8 · store u64 · number u53 · seed u64 · before.
@@ -62,6 +64,27 @@ export function decodeHeader(bytes: Uint8Array, checksum: Checksum): SegmentHead
   const seed = reader.u64();
   const before = { sequence: reader.u53(), checksum: reader.u64(), end: reader.u53() };
   return { store, number, seed, before };
+}
+
+/**
+ * Rebuilds a damaged header from the first record of the file. The checksum of that record shows
+ * whether the seed is right: the one in the damaged header, or else the one in `known`.
+ */
+export function rebuildHeader(
+  file: Uint8Array,
+  known: { number: number; store: bigint | undefined; seed: bigint | undefined },
+  checksum: Checksum,
+): SegmentHeader | undefined {
+  if (file.length < HEADER_BYTES) return undefined;
+  const { number, store = new ByteReader(file, STORE_AT).u64() } = known;
+  const stored = new ByteReader(file, SEED_AT).u64();
+  for (const seed of [stored, known.seed ?? stored]) {
+    const first = readRecord(file, HEADER_BYTES, seed, checksum);
+    if (first === undefined || first === 'more') continue;
+    const before = { sequence: first.sequence - 1, checksum: first.previous, end: 0 };
+    return { store, number, seed, before };
+  }
+  return undefined;
 }
 
 export interface RecordScan {
@@ -105,14 +128,14 @@ export function findBeyond(
   last: number,
   seed: bigint,
   checksum: Checksum,
-): LogRecord | undefined {
+): { readonly record: LogRecord; readonly at: number } | undefined {
   for (let at = 0; at < bytes.length; at += ALIGNMENT) {
     // Nearly everything here is zeros.
     if (bytes[at] === 0) continue;
     const record = readRecord(bytes, at, seed, checksum);
     if (record === undefined || record === 'more') continue;
     // The unfinished write may have had several records, of which a later one is whole.
-    if (record.sequence > last + 1 && !record.isJoined) return record;
+    if (record.sequence > last + 1 && !record.isJoined) return { record, at };
   }
   return undefined;
 }

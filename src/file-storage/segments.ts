@@ -67,6 +67,7 @@ export class Segments {
   /** There was no room for a spare file when the current segment ended here. */
   #failedAt: number | undefined;
   #isDone = false;
+  #isAbandoned = false;
   #isClosed = false;
   /** Work that no write waits for. */
   #making: Promise<void> | undefined;
@@ -76,11 +77,14 @@ export class Segments {
     this.#parts = parts;
   }
 
-  /** Takes over what was loaded. */
-  async load(segments: readonly RecoveredSegment[]): Promise<void> {
+  /** Takes over what was loaded. Segments from `oldest` on that could not be read are unused. */
+  async load(segments: readonly RecoveredSegment[], oldest: number): Promise<void> {
     const newest = segments.at(-1);
     this.#store = newest?.header.store ?? randomNumber();
-    this.#known = segments.map(({ header: { number, seed } }) => ({ number, seed }));
+    const seeds = new Map(segments.map(({ header }) => [header.number, header.seed]));
+    for (let number = oldest; number <= (newest?.header.number ?? 0); number++) {
+      this.#known.push({ number, seed: seeds.get(number) ?? 0n });
+    }
     this.#before = newest;
     const { files, folder } = this.#parts;
     if (!(await files.list(folder)).includes(SPARE)) return;
@@ -100,9 +104,18 @@ export class Segments {
     if ((this.#current?.end ?? 0) > MIN_BYTES) this.#isDone = true;
   }
 
+  /** A segment is damaged. The next record begins a new one, so that all others can be removed. */
+  abandon(): void {
+    this.#isAbandoned = true;
+  }
+
+  get isAbandoned(): boolean {
+    return this.#isAbandoned;
+  }
+
   /** True if `begin` has to be called before the next record. */
   needsNew(bytes: number): boolean {
-    if (this.#current === undefined) return true;
+    if (this.#current === undefined || this.#isAbandoned) return true;
     const { end, room } = this.#current;
     if (end === HEADER_BYTES) return false;
     const mayGrow = this.#recordBytes >= LONG_RECORD_BYTES && end + bytes <= this.#mostBytes;
@@ -123,7 +136,8 @@ export class Segments {
     const found = this.#before;
     if (found !== undefined) await this.#storeLast(found);
     this.#before = undefined;
-    const room = found && (await this.#cleanRoom(found, bytes));
+    const room = this.#isAbandoned ? undefined : found && (await this.#cleanRoom(found, bytes));
+    this.#isAbandoned = false;
     if (found === undefined || room === undefined) {
       return this.#beginNew({ ...last, end: this.#current?.end ?? found?.end ?? 0 });
     }

@@ -102,5 +102,6 @@ export {
 } from './snapshots/snapshot-content.ts';
 export { decodeSnapshotHeader, encodeSnapshotHeader, headOf } from './snapshots/snapshot-header.ts';
 export { lastEffectOf, snapshotId } from './snapshots/snapshot-id.ts';
+export { verifyLatest, verifySnapshot } from './snapshots/verify-snapshot.ts';
 export { nameMembers, readMembers, type StoredMembers } from './stored-members.ts';
 export { loadState, type StoredState } from './stored-state.ts';

@@ -49,9 +49,10 @@ function adviceOn(code: ErrorCode): string {
   switch (code) {
     case 'ERR_STORE_CORRUPT':
       return (
-        'do not start a member on this store. If the others have a majority, remove this member, ' +
-        'open it with join: true on a new folder, and add it again. If not, recover from another ' +
-        'member, or from a backup'
+        'keep this data directory. If the other members have a majority, openCluster gets the ' +
+        'data from them; with a RaftNode, remove this member, open it with join: true on a new ' +
+        'directory, and add it again. If not, run `coxswain log recover` with the directories ' +
+        'of all members, or with a backup'
       );
     case 'ERR_STORE_FORMAT':
       return (

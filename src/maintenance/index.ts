@@ -34,6 +34,7 @@ export {
   /** @deprecated */ runCommandLine,
 } from './internal.ts';
 export { type RecoverOptions, type Recovery, recover } from './recover.ts';
+export type { EntryRange, Salvage } from './salvage.ts';
 export {
   type KindSummary,
   type SnapshotSummary,

@@ -96,25 +96,31 @@ const backupCommand: CliCommand<Output> = {
 };
 
 const recoverCommand: CliCommand<Output> = {
-  takes: 'FOLDER',
+  takes: 'FOLDER...',
   summary: 'creates the first member of a new cluster, when a majority is lost for good',
   flags: {
     ...TO_FLAG,
     cluster: { value: 'NAME', help: "the new cluster's name", isRequired: true },
     id: { value: 'ID', help: 'the id of its first member', isRequired: true },
     address: { value: 'ADDRESS', help: "that member's address", isRequired: true },
+    'until-damage': {
+      help: 'drops the first entry that is damaged everywhere, and all later ones',
+    },
   },
   notes:
-    "FOLDER is a member's folder or a backup. Run this for one member only: each run begins a " +
-    'separate cluster. The other members join with empty data directories.',
+    "FOLDER is a member's data directory or a backup. Given several of one cluster, it takes the " +
+    'newest log, and whatever is damaged there from the others. Run this only once: each run ' +
+    'begins a separate cluster. The other members join with empty data directories.',
   async run(call) {
-    const open = await folderOf(call);
+    const sources: OpenStorage[] = [];
+    for (const path of call.args) sources.push(await memberFolder(path, call.terminal.complain));
     const begin = {
       cluster: call.required('cluster'),
       id: call.required('id'),
       address: call.required('address'),
     };
-    const found = await recover(open, call.required('to'), begin);
+    const untilDamage = call.has('until-damage');
+    const found = await recover(sources, call.required('to'), { ...begin, untilDamage });
     return report(call, found, recoveryText(found, begin));
   },
 };

@@ -6,9 +6,11 @@ import type { LogStore, Storage } from '../contracts/index.ts';
 import { diskError, diskSystem, FileSnapshotStore, type FolderLock } from '../disk/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { FileStorage } from '../file-storage/index.ts';
+import { salvageLog } from '../file-storage/internal.ts';
 import { LevelStorage } from '../level/index.ts';
 import { kindOf } from './folder-kind.ts';
 import { readingFiles, unlessMissing } from './reading-files.ts';
+import type { SalvageableStorage } from './remains.ts';
 
 /**
  * Tables are never changed, only removed, so a link is enough. Links to a lock are the same lock.
@@ -31,12 +33,16 @@ export async function openReadOnly(path: string, lock?: FolderLock): Promise<Sto
   }
 }
 
-async function openSegments(path: string, lock: FolderLock | undefined): Promise<Storage> {
+async function openSegments(
+  path: string,
+  lock: FolderLock | undefined,
+): Promise<SalvageableStorage> {
   const files = readingFiles(diskSystem.files);
   const storage = await FileStorage.open(path, { system: { clock: diskSystem.clock, files } });
   const { log, snapshots } = storage;
   const close = () => storage.close().finally(() => lock?.close());
-  return { log, snapshots, openNew: (folder) => FileStorage.open(folder), close };
+  const salvage = () => salvageLog(path, files);
+  return { log, snapshots, openNew: (folder) => FileStorage.open(folder), salvage, close };
 }
 
 /**

@@ -2,6 +2,7 @@
 // cluster has another id, so it ignores old members that come back.
 import type { LogEntry, LogPosition, MemberId } from '../contracts/index.ts';
 import { writeFolderLabel } from '../disk/index.ts';
+import { isDamage } from '../errors.ts';
 import {
   clusterIdOf,
   decodeSnapshotHeader,
@@ -14,7 +15,7 @@ import {
   type MembersEntry,
   newIncarnation,
 } from '../formats/index.ts';
-import { checkMember, checkObject, checkText, invalidOption } from '../host/index.ts';
+import { checkBoolean, checkMember, checkObject, checkText, invalidOption } from '../host/index.ts';
 import { checkArgument, checkKnown, FUNCTION } from '../lib/check-arguments.ts';
 import {
   type CopyChanges,
@@ -23,7 +24,8 @@ import {
   type RecoverProgress,
 } from './copy-member.ts';
 import { type MemberStore, sourceOf, targetOf } from './folder.ts';
-import { lastTimeOf } from './stored-member.ts';
+import { openSalvaged, type Salvage } from './salvage.ts';
+import { lastTimeOf, type OpenStorage, type OpenTarget } from './stored-member.ts';
 
 /** The options with which the first member of the new cluster will be opened. */
 export interface RecoverOptions {
@@ -31,6 +33,11 @@ export interface RecoverOptions {
   readonly cluster: string;
   readonly id: MemberId;
   readonly address: string;
+  /**
+   * True: if damaged entries are in none of the sources, keeps what comes before them, and drops
+   * the rest. Default false, which rejects with ERR_STORE_CORRUPT then.
+   */
+  readonly untilDamage?: boolean | undefined;
   /** Is called at each step, and while the copy grows. */
   readonly onProgress?: ((progress: RecoverProgress) => void) | undefined;
 }
@@ -49,6 +56,8 @@ export interface Recovery {
    * True if its state machine differed from a majority's. Recover from another member if you can.
    */
   readonly isDiverged: boolean;
+  /** Present if there were several sources, or if damage was worked around. */
+  readonly salvage?: Salvage;
 }
 
 /**
@@ -56,23 +65,29 @@ export interface Recovery {
  * new cluster. The original stays as it is. A new folder is for the storage that has written the
  * old one.
  *
+ * Given several members of one cluster, it takes the newest log, and whatever is damaged there from
+ * the others.
+ *
  * Open a node on it with that `cluster` and `bootstrap: [{ id, address }]`. It leads, with all data
  * and every session. Other members join with `join: true`.
  */
 export async function recover(
-  from: MemberStore,
+  from: MemberStore | readonly MemberStore[],
   to: MemberStore,
   options: RecoverOptions,
 ): Promise<Recovery> {
   checkObject('options', options);
-  checkKnown('', options, ['cluster', 'id', 'address', 'onProgress']);
-  const { onProgress } = options;
+  checkKnown('', options, ['cluster', 'id', 'address', 'untilDamage', 'onProgress']);
+  const { onProgress, untilDamage = false } = options;
+  checkBoolean('untilDamage', untilDamage);
   if (onProgress !== undefined) checkArgument('onProgress', onProgress, FUNCTION);
   checkText('cluster', options.cluster, 255);
   checkMember('options', { id: options.id, address: options.address });
-  const source = await sourceOf(from);
-  const target = await targetOf(to);
-  const original = await copyMember(source, target, (found) => begin(found, options), onProgress);
+  const stores: readonly MemberStore[] = Array.isArray(from) ? from : [from];
+  if (stores.length === 0) throw invalidOption('from', from, 'at least one source');
+  const sources: OpenStorage[] = [];
+  for (const store of stores) sources.push(await sourceOf(store));
+  const { original, ...salvaged } = await copyOrSalvage(sources, await targetOf(to), options);
   const { identity, log } = original;
   const label = { name: options.cluster, restoredFrom: identity.clusterId };
   if (typeof to === 'string') await writeFolderLabel(to, label);
@@ -82,7 +97,29 @@ export async function recover(
     lastTimeMs: lastTimeOf(original),
     committed: log.hardState.commit,
     isDiverged: identity.repairFrom > 0,
+    ...salvaged,
   };
+}
+
+async function copyOrSalvage(
+  sources: readonly OpenStorage[],
+  target: OpenTarget,
+  options: RecoverOptions,
+): Promise<{ readonly original: Original; readonly salvage?: Salvage }> {
+  let hasWritten = false;
+  const fill: OpenTarget = (source) => {
+    hasWritten = true;
+    return target(source);
+  };
+  const copy = (source: OpenStorage) =>
+    copyMember(source, fill, (found) => begin(found, options), options.onProgress);
+  try {
+    if (sources.length === 1) return { original: await copy(sources[0] as OpenStorage) };
+  } catch (error) {
+    if (hasWritten || !isDamage(error)) throw error;
+  }
+  const { salvage, storage } = await openSalvaged(sources, options.untilDamage === true);
+  return { original: await copy(async () => storage), salvage };
 }
 
 /** Changes the data as if there had never been another member. */

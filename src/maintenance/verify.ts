@@ -1,14 +1,7 @@
 // Reads everything in a store, and lists all that is wrong with it.
 import type { LogEntry, LogStore, SnapshotStore, Storage, StoredLog } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import {
-  chainOf,
-  decodeContent,
-  rawCodec,
-  readPart,
-  readStored,
-  readTable,
-} from '../formats/index.ts';
+import { rawCodec, readStored, verifySnapshot } from '../formats/index.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 import { decodeBody } from './entry-body.ts';
 import { type Finding, Findings } from './findings.ts';
@@ -20,6 +13,10 @@ import {
   SHALLOW_ADVICE,
   type StoredMember,
 } from './stored-member.ts';
+
+const COVERED =
+  'no data is lost, because the snapshot covers this damage. The member replaces the damaged ' +
+  'file when it starts. Check its disk';
 
 /** The result of `verify`. */
 export interface Verification {
@@ -46,6 +43,8 @@ export async function verify(from: MemberStore): Promise<Verification> {
   const found = storage && (await inspect(storage, findings));
   const missing = missingState(found?.member);
   if (missing !== undefined) findings.add(invalidArgument(missing), SHALLOW_ADVICE);
+  const damage = found?.stored?.damage;
+  if (damage !== undefined) findings.add(new CoxswainError('ERR_STORE_CORRUPT', damage), COVERED);
   if (storage !== undefined) await findings.of('close', () => storage.close());
   return {
     findings: findings.list,
@@ -74,16 +73,7 @@ export async function inspect(storage: Storage, findings: Findings): Promise<Ins
 /** Reads the latest snapshot, and returns its length. 0 if there is none. */
 async function checkSnapshot(snapshots: SnapshotStore): Promise<number> {
   const snapshot = await snapshots.latest();
-  if (snapshot === undefined) return 0;
-  let total = 0;
-  for (const { bytes, id, index } of chainOf(snapshot)) {
-    const { library, machine } = await decodeContent(id, readPart(snapshots, id, snapshot));
-    readTable(library, index);
-    // Reading checks the blocks. Only the state machine knows their content.
-    while (!(await machine.next()).done);
-    total += bytes;
-  }
-  return total;
+  return snapshot === undefined ? 0 : verifySnapshot(snapshots, snapshot);
 }
 
 /** Returns the number of entries that could be read. */

@@ -5,6 +5,7 @@ import { printable } from '../errors.ts';
 import type { Conversion } from './convert.ts';
 import type { DumpedEntry } from './dump.ts';
 import type { RecoverOptions, Recovery } from './recover.ts';
+import type { Salvage } from './salvage.ts';
 import type { StoreSummary } from './stat.ts';
 import type { Verification } from './verify.ts';
 
@@ -76,6 +77,7 @@ export function recoveryText(recovery: Recovery, begun: RecoverOptions): string 
     'Do not recover them too: each recovery begins a separate cluster.',
     '',
     `Everything after entry ${nameOf(last)}, written ${timeText(lastTimeMs)}, is lost.`,
+    ...(recovery.salvage === undefined ? [] : salvageLines(recovery.salvage)),
   ];
   if (last.index > committed) {
     lines.push(
@@ -90,6 +92,17 @@ export function recoveryText(recovery: Recovery, begun: RecoverOptions): string 
   }
   lines.push('Never start an old member again: it would go on as a member of the old cluster.');
   return textOf(lines);
+}
+
+function salvageLines({ dropped, entries, problems, snapshot }: Salvage): readonly string[] {
+  const lines = [
+    ...problems.map((problem) => `Damaged: ${problem}.`),
+    ...(snapshot ? [`The snapshot of entry ${snapshot.index} comes from ${snapshot.of}.`] : []),
+    ...entries.map(({ first, last, of }) => `Entries ${first} to ${last} come from ${of}.`),
+  ];
+  if (dropped === undefined) return lines;
+  const range = `Entries ${dropped.first} to ${dropped.last} were dropped`;
+  return [...lines, `${range}. Callers may have been told that these commands succeeded.`];
 }
 
 export function conversionText({ isNew, last }: Conversion, path: string, isGone: boolean): string {

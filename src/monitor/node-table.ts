@@ -66,6 +66,8 @@ export const COUNTERS: readonly MetricRow<MetricsCounters>[] = [
   ['storeWrittenEntries', 'Entries in the writes of the log store'],
   ['storeWrittenBytes', 'Size of the entries in the writes of the log store'],
   ['storeFailures', 'Failed reads and writes of the log store; the node stops at the first'],
+  ['storeDamages', 'Times that the log or a snapshot was found damaged, and was replaced'],
+  ['scrubs', 'Times that the log and the snapshot were read again to look for damage'],
   ['snapshotsTaken', "Snapshots of this member's own machine that are durable"],
   ['snapshotsReceived', 'Snapshots received from a leader that are durable here'],
   ['snapshotsRefused', 'Received snapshots that were damaged, and were removed'],

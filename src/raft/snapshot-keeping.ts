@@ -26,6 +26,7 @@ const KEPT_ALONE_BYTES = 1024 * 1024;
 export function wantSnapshot(state: RaftState, event: TakeSnapshot): void {
   const { snapshots } = state;
   snapshots.wanted = Math.max(snapshots.wanted, event.index);
+  snapshots.distrusted = event.distrusts ?? snapshots.distrusted;
   if (!event.isWhole || event.index <= (baseOf(snapshots.latest)?.index ?? 0)) return;
   snapshots.wantedWhole = Math.max(snapshots.wantedWhole, event.index);
 }

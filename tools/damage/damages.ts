@@ -20,6 +20,9 @@ export interface Scope {
 
 export interface Damage {
   readonly name: string;
+  readonly path: string;
+  /** A second run undoes a flip. */
+  readonly isFlip?: true;
   /** Damages a copy of the folder. */
   readonly run: (folder: string) => void;
 }
@@ -61,6 +64,8 @@ function filesIn(folder: string): string[] {
 function flip(path: string, at: number): Damage {
   return {
     name: `one bit of byte ${at} of ${path} flipped`,
+    path,
+    isFlip: true,
     run: (folder) => {
       const bytes = readFileSync(join(folder, path));
       bytes[at] = (bytes[at] ?? 0) ^ (1 << (at % 8));
@@ -70,16 +75,24 @@ function flip(path: string, at: number): Damage {
 }
 
 function cut(path: string, at: number): Damage {
-  return { name: `${path} cut at ${at}`, run: (folder) => truncateSync(join(folder, path), at) };
+  return {
+    name: `${path} cut at ${at}`,
+    path,
+    run: (folder) => truncateSync(join(folder, path), at),
+  };
 }
 
 function remove(path: string): Damage {
-  return { name: `${path} gone`, run: (folder) => rmSync(join(folder, path)) };
+  return { name: `${path} gone`, path, run: (folder) => rmSync(join(folder, path)) };
 }
 
 /** The file as it was when the folder was half written. */
 function olderOf(folder: string, path: string): Damage | undefined {
   const older = join(`${folder}-older`, path);
   if (!existsSync(older)) return undefined;
-  return { name: `an older copy of ${path}`, run: (copy) => copyFileSync(older, join(copy, path)) };
+  return {
+    name: `an older copy of ${path}`,
+    path,
+    run: (copy) => copyFileSync(older, join(copy, path)),
+  };
 }

@@ -1,13 +1,12 @@
 // npm run hosts: installs the packed package into a real project for each runtime, framework and
 // tool of the guide on platforms, and takes it through a write, a watch, a lock, a job and a stop.
 import { execFileSync, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { runCommand, UsageError } from '../sim/command.ts';
+import { freePorts } from '../sim/free-ports.ts';
 import type { Host } from './host.ts';
 import { HOSTS } from './hosts.ts';
 import { Project } from './project.ts';
@@ -55,7 +54,7 @@ async function tryHost(host: Host, folder: string, tarball: string): Promise<Ver
     console.log(`skipped  ${host.title}: ${host.needs} is not installed`);
     return 'skipped';
   }
-  const project = new Project({ folder, tarball, ports: await freePorts() });
+  const project = new Project({ folder, tarball, ports: await freePorts(2) });
   const killPrograms = () => project.killPrograms();
   process.prependListener('exit', killPrograms);
   const startedMs = Date.now();
@@ -70,14 +69,6 @@ async function tryHost(host: Host, folder: string, tarball: string): Promise<Ver
     killPrograms();
     process.off('exit', killPrograms);
   }
-}
-
-async function freePorts(): Promise<[number, number]> {
-  const servers = [0, 0].map((any) => createServer().listen(any, '127.0.0.1'));
-  await Promise.all(servers.map((server) => once(server, 'listening')));
-  const [one = 0, other = 0] = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => once(server.close(), 'close')));
-  return [one, other];
 }
 
 await runCommand(usage, main);

@@ -5,6 +5,7 @@
 // catches up, its state may have the id of an ancestor. So it trusts its state only once it has
 // caught up, and keeps the id in a file for its next start.
 import type { Clock, Logger } from '../../contracts/index.ts';
+import { jsonFileText } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import type { KvMachine, KvProposer } from '../../kv/index.ts';
@@ -54,6 +55,11 @@ export class Birth {
     await this.#writing;
   }
 
+  /** The birth id in the file, whichever store has written it. */
+  get stored(): string | undefined {
+    return this.#known?.birth;
+  }
+
   readonly of = (store: string): string | undefined =>
     this.#known?.store === store ? this.#known.birth : undefined;
 
@@ -79,7 +85,7 @@ export class Birth {
     if (birth === undefined || birth === this.of(store)) return birth !== undefined;
     signal.throwIfAborted();
     this.#known = { store, birth };
-    const text = `${JSON.stringify({ format: FORMAT, store, birth })}\n`;
+    const text = jsonFileText({ format: FORMAT, store, birth });
     this.#writing = files?.write(FILE, text).catch((err: unknown) => {
       logger.warn({ err }, 'the birth id of the cluster could not be written into the folder');
     });

@@ -15,9 +15,10 @@ import type { SyncEngine } from '../../sync/index.ts';
 import { createMachines } from '../hand-written/create-machines.ts';
 import { HandWrittenPart } from '../hand-written/hand-written-part.ts';
 import { ClusterMachine } from '../machines/cluster-machine.ts';
+import { type Healing, startOrHeal } from '../membership/healing.ts';
 import type { ListedNode } from '../membership/reconciler.ts';
 import { SplitWatch } from '../membership/split-watch.ts';
-import { type ListedOptions, type StartedMember, startMember } from '../membership/start-member.ts';
+import type { ListedOptions, StartedMember, StartOptions } from '../membership/start-member.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
 import { MachineFiles } from '../supervision/machine-files.ts';
 import { Supervisor } from '../supervision/supervisor.ts';
@@ -179,14 +180,14 @@ export class ClusterMember {
     const writable = new Promise<void>((resolve) => {
       caughtUp = resolve;
     });
-    this.#started = await startMember({
+    const options: StartOptions<MemberNode & ListedNode> = {
       pollMs: POLL_MS,
       ...this.#settings,
       storage: await host.openStorage(),
       createTransport: () => host.createTransport(),
-      openNode: async (options) => {
-        const node = await this.#openNode(options, events);
-        this.#supervise(node, options, writable);
+      openNode: async (listed) => {
+        const node = await this.#openNode(listed, events);
+        this.#supervise(node, listed, writable);
         void this.#prepare(node, events, caughtUp);
         return node as MemberNode & ListedNode;
       },
@@ -195,7 +196,8 @@ export class ClusterMember {
       machineVersions: this.machine,
       supervision: () => this.supervisor,
       signal: this.signal,
-    });
+    };
+    this.#started = await startOrHeal(options, this.#healing());
     this.#started.node.catch((error: Error) => {
       this.#settings.logger.error({ err: error }, 'the member could not start');
       events.failed(error);
@@ -231,6 +233,19 @@ export class ClusterMember {
     const late = () => new Error('the disk does not answer, so a file was not written');
     const written = () => Promise.all([this.#files?.settled(), this.#birth.settled()]);
     await withDeadline({ clock, ms: FILES_GRACE_MS, late }, written).catch(logged);
+  }
+
+  #healing(): Healing | undefined {
+    const { setStoreAside } = this.#host;
+    if (setStoreAside === undefined) return undefined;
+    const setAside = async () => {
+      const path = await setStoreAside();
+      this.#label = undefined;
+      // The files beside the store have moved with it.
+      await this.#files?.checkCode();
+      return path;
+    };
+    return { birth: this.#birth.stored, setAside, openStorage: () => this.#host.openStorage() };
   }
 
   async #openNode(options: ListedOptions, events: MemberEvents): Promise<MemberNode> {

@@ -11,9 +11,12 @@ const OWNER_ONLY = { recursive: true, mode: 0o700 } as const;
 
 export class FolderFiles implements SideFiles {
   readonly #folder: string;
+  readonly #warn: (problem: string) => void;
 
-  constructor(folder: string) {
+  /** `warn` hears of each damaged file, which then counts as missing. */
+  constructor(folder: string, warn: (problem: string) => void) {
     this.#folder = folder;
+    this.#warn = warn;
   }
 
   get hasStore(): boolean {
@@ -33,7 +36,7 @@ export class FolderFiles implements SideFiles {
     format: number,
     isValid: (value: Partial<T>) => boolean,
   ): Promise<T | undefined> {
-    return readJsonFile(this.pathOf(name), format, isValid);
+    return readJsonFile(this.pathOf(name), format, isValid, this.#warn);
   }
 
   async write(name: string, content: string | Iterable<Uint8Array>): Promise<void> {

@@ -13,6 +13,8 @@ export interface MemberHost {
   /** The clock for the calls of clients. Default: that of the system, since they use it too. */
   readonly apiClock?: Clock;
   openStorage(): Promise<Storage>;
+  /** Moves a damaged store out of the way. Resolves with its new path. Absent if not allowed. */
+  readonly setStoreAside?: (() => Promise<string>) | undefined;
   /** Is called again after the earlier transport was closed. */
   createTransport(): Transport;
   /** Resolves with the label of a folder that `recover` has made. */

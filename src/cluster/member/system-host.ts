@@ -10,9 +10,10 @@ import { FolderFiles } from './folder-files.ts';
 import type { MemberHost } from './member-host.ts';
 import { checkMemberPort, closeServer, listenForHttp } from './ports.ts';
 import { ProcessClaim } from './process-claim.ts';
+import { finishSettingAside, setStoreAside } from './set-aside.ts';
 
 export function systemHost(settings: ClusterSettings): MemberHost {
-  const { clock, compression, folder, memoryBytes, self, tcp } = settings;
+  const { clock, compression, folder, healFromPeers, logger, memoryBytes, self, tcp } = settings;
   const gauge = processGauge(memoryBytes);
   if (folder === undefined) {
     const network = new MemoryNetwork({ clock, maxFrameBytes: tcp.maxFrameBytes });
@@ -25,20 +26,23 @@ export function systemHost(settings: ClusterSettings): MemberHost {
     };
   }
   const claim = new ProcessClaim(settings);
+  const ignored = (problem: string) => logger.warn({}, problem);
   let server: Server | undefined;
   return {
     gauge,
-    files: new FolderFiles(folder),
+    files: new FolderFiles(folder, ignored),
     openStorage: () => FileStorage.open(folder),
+    setStoreAside: healFromPeers ? () => setStoreAside(folder, clock.wallMs()) : undefined,
     createTransport: () => {
       const transport = new TcpTransport(tcp);
       return compression ? compressed(transport, { clock }) : transport;
     },
-    readLabel: () => readFolderLabel(folder),
+    readLabel: () => readFolderLabel(folder, ignored),
     occupy: (endpoints, start) =>
       claim.take(async () => {
         await checkMemberPort(settings, folder);
         server = await listenForHttp(settings, endpoints);
+        await finishSettingAside(folder, clock.wallMs());
         await start();
       }),
     release: async () => {

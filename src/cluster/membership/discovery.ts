@@ -80,7 +80,8 @@ export class Discovery {
     const silent = ({ address, id }: Member) =>
       `${id} at ${address} is silent (${this.#transport.faultOf(id) ?? 'no answer yet'})`;
     const disagrees = ({ address, id }: Member) => {
-      const { address: announced, founders = [], phase } = heard.get(id) ?? {};
+      const { address: announced, founders = [], isDamaged, phase } = heard.get(id) ?? {};
+      if (isDamaged) return `${id} has a damaged data directory, so a cluster exists already`;
       if (phase === 'member') return describeStranger(id, announced as string);
       if (announced !== address)
         return `${id} is at ${announced} in its own list, and at ${address} here`;

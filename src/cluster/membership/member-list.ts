@@ -1,11 +1,13 @@
 // What discovery and reconciliation both know about this process and its list of members.
 import type { Clock, Logger, Member } from '../../contracts/index.ts';
+import type { Departure } from '../../machines/abilities/index.ts';
 import type { MachineVersions } from '../machines/commands.ts';
 import type { Announcement } from '../rules/index.ts';
 
 export interface MachineSupervision {
   /** For the announcement. */
   readonly guards: { served(): readonly string[] } | undefined;
+  readonly states: { healingObstacle(departure: Departure): string | undefined };
   /** Resolves with those of the versions that this leader may bring into force now. */
   vet(versions: MachineVersions): Promise<MachineVersions>;
 }

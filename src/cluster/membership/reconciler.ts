@@ -60,7 +60,7 @@ export class Reconciler {
       const isLeader = isWritable && node.status().role === 'leader';
       const hasTwins = this.#watchTwins();
       transport.callListed('leader', isLeader);
-      if (!isLeader) transport.refusals = new Map();
+      if (!isLeader) Object.assign(transport, { refusals: new Map(), removed: [] });
       const isBusy =
         isLeader && (await this.#reconcile(signal).catch((error) => this.#fail(error)));
       const idlePolls = isLeader || hasTwins ? IDLE_POLLS : FOLLOWER_POLLS;
@@ -91,8 +91,9 @@ export class Reconciler {
     const { committed, effective, version } = node.members();
     if (status.role !== 'leader' || status.term !== term) return true;
     if (committed.version !== version || effective.outgoing.length > 0) return true;
-    const { ask, refusals, step } = planMembers(this.#viewOf(status, effective, known));
+    const { ask, refusals, removed, step } = planMembers(this.#viewOf(status, effective, known));
     transport.refusals = refusals;
+    transport.removed = removed;
     for (const id of ask) transport.ask(id);
     for (const refusal of refusals.values()) this.#warn(refusal);
     for (const id of transport.inOtherClusters()) this.#warn(splitBrain(id));
@@ -134,13 +135,18 @@ export class Reconciler {
 
   #viewOf(
     { electionTimeoutMs, followers, id: self }: NodeStatus,
-    { learners, voters }: Membership['effective'],
+    { joining, learners, voters }: Membership['effective'],
     { records }: StoredRecords,
   ): LeaderView {
-    const { listed, pollMs, replaceAfterMs } = this.#parts.list;
+    const { listed, pollMs, replaceAfterMs, supervision } = this.#parts.list;
     const heard = this.#parts.transport.heard(ANNOUNCEMENT_POLLS * pollMs);
     const [liveMs] = electionTimeoutMs;
-    return { self, listed, voters, learners, followers, records, heard, replaceAfterMs, liveMs };
+    const stateObstacle = (id: string) => {
+      const staying = voters.flatMap((voter) => (voter.id === id ? [] : voter.id));
+      return supervision?.()?.states.healingObstacle({ leaving: [id], replaced: [], staying });
+    };
+    const members = { voters, learners, joining: joining.map(({ id }) => id), followers };
+    return { self, listed, ...members, records, heard, replaceAfterMs, liveMs, stateObstacle };
   }
 
   async #change(

@@ -5,6 +5,7 @@
 //   empty store ── discovery ── all others are empty: bootstrap ─┼── node ── reconciler
 //                            └─ a cluster exists: join ──────────┘
 import type { Identity, Storage, StoredLog, Transport } from '../../contracts/index.ts';
+import { verifyLatest } from '../../formats/index.ts';
 import { storeCall, Wakeup } from '../../host/index.ts';
 import type { RaftNodeOptions } from '../../node/index.ts';
 import type { Announcement } from '../rules/index.ts';
@@ -27,6 +28,8 @@ export interface StartOptions<N extends ListedNode> extends MemberList {
   readonly openNode: (options: ListedOptions) => Promise<N>;
   /** Returns the birth id of the cluster that this store belongs to, once that is certain. */
   readonly birthOf?: (store: string) => string | undefined;
+  /** True: a damaged snapshot fails the start, instead of stopping the node during its restore. */
+  readonly verifiesSnapshot?: boolean;
   /** Reconciliation writes keys, so it begins only when this has resolved. Default: at once. */
   readonly writable?: Promise<void>;
   /** Ends discovery and reconciliation. The caller closes the node. */
@@ -52,6 +55,9 @@ export async function startMember<N extends ListedNode>(
     throw error;
   };
   const stored = await storeCall('load', () => storage.log.load()).catch(closeAfter);
+  if (options.verifiesSnapshot) {
+    await storeCall('read a snapshot', () => verifyLatest(storage.snapshots)).catch(closeAfter);
+  }
   const open = (how: 'bootstrap' | 'join') =>
     openListed(options, preloaded(storage, stored), how, stored.last.index === 0).catch(closeAfter);
   if (stored.meta !== undefined || listed.length === 1) {

@@ -21,6 +21,7 @@ const NAMES = [
   'maxClockOffsetMs',
   'verifyEveryEntries',
   'minFreeBytes',
+  'scrubEveryMs',
   'seed',
   'checkInvariants',
   'trace',

@@ -66,6 +66,7 @@ export interface ClusterSettings extends MachineSettings {
   readonly sites: SiteSettings;
   readonly backups: BackupSettings | undefined;
   readonly replaceAfterMs: number;
+  readonly healFromPeers: boolean;
   readonly node: ClusterNodeOptions;
   readonly logger: Logger;
   /** False if the log goes to stderr. */
@@ -142,6 +143,7 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
   const { http, name = 'default', replaceAfterMs = 10_000, token } = options;
   const {
     compression = false,
+    healFromPeers = true,
     insecure = false,
     listen,
     secret,
@@ -161,6 +163,7 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
   checkBoolean('insecure', insecure);
   checkBoolean('compression', compression);
   checkBoolean('showValues', showValues);
+  checkBoolean('healFromPeers', healFromPeers);
   if (given.ca !== undefined)
     throw invalidArgument('ca is for workers; members take theirs in tls');
   if (token !== undefined) checkToken(nameOf('token'), token);
@@ -194,6 +197,7 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
     sites: sitesOf(options, nameOf),
     backups: checkBackups(options.backups, folder, env),
     replaceAfterMs,
+    healFromPeers,
     node: canPause ? { maxClockOffsetMs: MAX_TIMER_MS, ...node } : node,
     logger,
     hasOwnLogger: options.logger !== undefined,

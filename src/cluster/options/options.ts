@@ -197,6 +197,11 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
    * ms, at least 1000. Default 10 000.
    */
   readonly replaceAfterMs?: number | undefined;
+  /**
+   * True: a member whose data directory is damaged moves the data aside and joins again, once the
+   * others have removed it. False: it fails with ERR_STORE_CORRUPT instead. Default true.
+   */
+  readonly healFromPeers?: boolean | undefined;
   /** A pino logger fits, and so does `console`. Default: warnings and errors go to stderr. */
   readonly logger?: Logger | undefined;
   /**

@@ -8,7 +8,14 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 const PREFIX = 'COXSWAIN_';
 const FROM_FILES: readonly string[] = ['secret', 'peerSecret', 'token', 'ca'];
-const SWITCHES: readonly string[] = ['compression', 'insecure', 'shared', 'showValues', 'edit'];
+const SWITCHES: readonly string[] = [
+  'compression',
+  'insecure',
+  'shared',
+  'showValues',
+  'edit',
+  'healFromPeers',
+];
 const NUMBERS: readonly string[] = ['memoryBytes', 'replaceAfterMs', 'snapshotParts'];
 export const VARIABLE_OPTIONS: readonly (keyof ClusterOptions)[] = [
   'data',
@@ -33,6 +40,7 @@ export const VARIABLE_OPTIONS: readonly (keyof ClusterOptions)[] = [
   'peerSecret',
   'replicate',
   'replaceAfterMs',
+  'healFromPeers',
   'snapshotParts',
   'memoryBytes',
 ];

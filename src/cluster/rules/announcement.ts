@@ -43,6 +43,10 @@ export interface Announcement {
   readonly serves?: readonly string[];
   /** Why the sender, as the leader, does not admit the receiver. Earlier releases do not say. */
   readonly refusal?: string | undefined;
+  /** True if its store is damaged. It runs no node, and waits until it is removed. */
+  readonly isDamaged?: true | undefined;
+  /** True if the sender, as the leader, has committed the removal of the damaged receiver. */
+  readonly isRemoved?: true | undefined;
 }
 
 /** True if the sender of the announcement is at the address that the list has for it. */

@@ -8,6 +8,8 @@
 //   prove a loss, because a second process may have been started by mistake. So the old store must
 //   have been silent for `replaceAfterMs`, and the other voters must be a live majority. A store
 //   that was replaced never displaces another, so two processes cannot replace each other in turn.
+// - A member that announces a damaged store is removed under the same conditions, one at a time,
+//   and only if the others have a sound state. It then comes back with an empty store.
 //
 // A replacement is a removal and an addition, and leadership may change between them. The record
 // that is written before both tells the next leader that this removal was not meant to last.
@@ -41,6 +43,8 @@ export interface LeaderView {
   readonly listed: readonly ListedMember[];
   readonly voters: readonly ListedMember[];
   readonly learners: readonly ListedMember[];
+  /** The learners that will become voters. */
+  readonly joining?: readonly string[];
   readonly followers: readonly FollowerView[];
   readonly records: readonly MemberRecord[];
   /** The recent announcements, by the id of their sender. */
@@ -48,6 +52,8 @@ export interface LeaderView {
   readonly replaceAfterMs: number;
   /** A follower counts as live if it was heard within this time. */
   readonly liveMs: number;
+  /** Why the others may lack a machine's sound state without this member. */
+  readonly stateObstacle?: (id: string) => string | undefined;
 }
 
 /** The records are written first. The change is made only if that has succeeded. */
@@ -67,12 +73,14 @@ export interface MembersPlan {
   readonly ask: readonly string[];
   /** Why processes that answer are not admitted, by id. */
   readonly refusals: ReadonlyMap<string, string>;
+  /** The damaged processes that are no members any more, and may join with an empty store. */
+  readonly removed: readonly string[];
 }
 
 /** What one listed member needs. */
 type MemberNeed =
-  | { readonly type: 'nothing' | 'answer' | 'move' }
-  | { readonly type: 'add' | 'replace'; readonly store: string }
+  | { readonly type: 'nothing' | 'answer' | 'move' | 'removed' }
+  | { readonly type: 'add' | 'replace'; readonly store: string | undefined }
   | { readonly type: 'refuse'; readonly why: string };
 
 /** The oldest stores of an id are forgotten beyond this number. */
@@ -85,7 +93,8 @@ export function planMembers(view: LeaderView): MembersPlan {
   );
   const refusals = new Map<string, string>();
   for (const { member, need } of needs) if ('why' in need) refusals.set(member.id, need.why);
-  return { step: stepOf(view, needs), ask: ask.map(({ member }) => member.id), refusals };
+  const removed = needs.flatMap(({ member, need }) => (need.type === 'removed' ? member.id : []));
+  return { step: stepOf(view, needs), ask: ask.map(({ member }) => member.id), refusals, removed };
 }
 
 function stepOf(
@@ -105,8 +114,7 @@ function stepOf(
   for (const { member, need } of admitted) {
     // The store that has joined may be another one than that which had announced itself.
     const lost = view.followers.find(({ id }) => id === member.id)?.incarnation;
-    if (need.type === 'replace' && lost !== undefined)
-      records = withJoining(records, member.id, lost);
+    if (need.type === 'replace') records = withJoining(records, member.id, lost);
     if ('store' in need) records = withJoining(records, member.id, need.store);
   }
   const members = admitted.map(({ member }) => member);
@@ -119,8 +127,9 @@ function needOf(view: LeaderView, { address, id }: ListedMember): MemberNeed {
   if (id === view.self) return { type: present?.address === address ? 'nothing' : 'move' };
   const follower = present && view.followers.find((one) => one.id === id);
   const isLost = follower?.stranger === true;
-  if (present?.address === address && !isLost) return { type: 'nothing' };
   const announced = view.heard.get(id);
+  if (announced?.isDamaged && announced.address === address) return needOfDamaged(view, id);
+  if (present?.address === address && !isLost) return { type: 'nothing' };
   if (announced?.store === undefined) return { type: 'answer' };
   if (announced.address !== address) {
     const lists = `${id} is at ${announced.address} in its own list, and at ${address} in this one`;
@@ -129,15 +138,38 @@ function needOf(view: LeaderView, { address, id }: ListedMember): MemberNeed {
   if (present !== undefined && !isLost) return { type: 'move' };
   const { isJoiner, store } = announced;
   const record = view.records.find((one) => one.id === id);
-  if (present === undefined && record?.isJoining === false) {
-    return refuse(`${id} was removed from the cluster. Add it with changeMembers, or stop it`);
-  }
+  if (present === undefined && record?.isJoining === false) return removedOnPurpose(id);
   if (!isJoiner || record?.stores.slice(0, -1).includes(store) === true) {
     const advice = `Stop that process. If it is the only ${id}, start it with an empty folder`;
     return refuse(`${id} answers with a store that this cluster does not use. ${advice}`);
   }
   if (follower === undefined) return { type: 'add', store };
   return mayReplace(view, follower) ? { type: 'replace', store } : { type: 'answer' };
+}
+
+function needOfDamaged(view: LeaderView, id: string): MemberNeed {
+  const { followers, heard, joining = [], learners, listed, records, voters } = view;
+  const isMember = (other: string) => [...voters, ...learners].some((one) => one.id === other);
+  const recordOf = (other: string) => records.find((one) => one.id === other);
+  if (!isMember(id)) {
+    return recordOf(id)?.isJoining === false ? removedOnPurpose(id) : { type: 'removed' };
+  }
+  const follower = followers.find((one) => one.id === id);
+  if (follower === undefined || !mayReplace(view, follower)) return { type: 'answer' };
+  // A damaged member that has not been removed yet waits for its own turn.
+  const earlier = listed.find(({ id: other }) => {
+    const isWaiting = isMember(other) && heard.get(other)?.isDamaged === true;
+    return !isWaiting && (recordOf(other)?.isJoining === true || joining.includes(other));
+  });
+  const obstacle = earlier
+    ? `${earlier.id} has to join the cluster first. Start it if it is down`
+    : view.stateObstacle?.(id);
+  if (obstacle === undefined) return { type: 'replace', store: undefined };
+  return refuse(`The damaged data directory of ${id} is not replaced yet, because ${obstacle}`);
+}
+
+function removedOnPurpose(id: string): MemberNeed {
+  return refuse(`${id} was removed from the cluster. Add it with changeMembers, or stop it`);
 }
 
 function refuse(why: string): MemberNeed {
@@ -154,10 +186,10 @@ function mayReplace(view: LeaderView, lost: FollowerView): boolean {
 function withJoining(
   records: readonly MemberRecord[],
   id: string,
-  store: string,
+  store: string | undefined,
 ): readonly MemberRecord[] {
   const earlier = records.find((one) => one.id === id)?.stores.filter((one) => one !== store) ?? [];
-  const stores = [...earlier, store].slice(-MAX_STORES);
+  const stores = [...earlier, ...(store === undefined ? [] : [store])].slice(-MAX_STORES);
   return [...records.filter((one) => one.id !== id), { id, isJoining: true, stores }];
 }
 

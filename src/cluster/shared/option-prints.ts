@@ -45,6 +45,8 @@ export function printOptions(settings: ClusterSettings): OptionPrints {
     peerSecret: sites.secrets,
     replicate: sites.namespaces,
     replaceAfterMs: settings.replaceAfterMs,
+    // Earlier releases do not know the option, so its default must look absent.
+    ...(!settings.healFromPeers && { healFromPeers: false }),
   };
   const digests = Object.entries(values).map(([option, value]) => {
     return [option, secretDigest(JSON.stringify([value]))] as const;

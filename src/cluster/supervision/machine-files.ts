@@ -5,6 +5,7 @@
 //   before-replay/first, last      copies of the store, each a whole folder of a member
 import { createHash } from 'node:crypto';
 import type { Logger } from '../../contracts/index.ts';
+import { jsonFileText } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { deletedTooEarly, otherMode } from '../../machines/defined/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
@@ -64,6 +65,7 @@ export class MachineFiles implements MachineArchive {
     const path = files.pathOf(RECORDS);
     const stored = files.hasStore ? await files.readJson(RECORDS, FORMAT, isRecordFile) : undefined;
     this.#records = stored?.machines ?? [];
+    this.#changed.clear();
     for (const { code: earlier, inForce, isHandWritten, name } of this.#records) {
       requireMachines(this.#machine.supported, [
         isHandWritten ? [name, inForce, { hasDigest: false }] : [name, inForce],
@@ -123,7 +125,7 @@ export class MachineFiles implements MachineArchive {
     });
     if (JSON.stringify(records) === JSON.stringify(this.#records)) return;
     this.#records = records;
-    const text = `${JSON.stringify({ format: FORMAT, machines: records })}\n`;
+    const text = jsonFileText({ format: FORMAT, machines: records });
     void this.#writes.run(() =>
       this.#files.write(RECORDS, text).catch((err: unknown) => {
         this.#logger.warn({ err }, `${RECORDS} could not be written, so a change of code may pass`);

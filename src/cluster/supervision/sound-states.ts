@@ -58,6 +58,22 @@ export class SoundStates {
     return undefined;
   }
 
+  /**
+   * Why a damaged member must not give up its store. It has not taken part in the latest comparison,
+   * so its state may be the sound one if the others are in doubt.
+   */
+  healingObstacle(departure: Departure): string | undefined {
+    const doubtful = this.#deps.machine.inForce.find(({ may, name }) => {
+      const { isUnequal, winners = [] } = this.#comparisons.verdictOn(name)?.verdict ?? {};
+      return !may.answer || (isUnequal === true && winners.length === 0);
+    });
+    if (doubtful === undefined) return this.removalObstacle(departure);
+    return (
+      `the machine '${doubtful.name}' is suspended or has diverged on the other members, and the ` +
+      'damaged directory may have its last sound state. Repair that machine first'
+    );
+  }
+
   /** False while a member runs a release that does not compare machines. */
   get #areCompared(): boolean {
     return this.#deps.node.status().machineVersion >= KV_SINCE.supervision;

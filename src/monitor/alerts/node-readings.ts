@@ -42,6 +42,7 @@ export function nodeReadings(node: MonitoredNode): Readings {
         leader_changes_per_voter: changes.count(snapshot),
         store_write_p99_ms: recentP99(storeWrites, histograms.storeWriteMs, gauges.uptimeMs),
         loop_lateness_p99_ms: recentP99(lateness, histograms.turnLatenessMs, gauges.uptimeMs),
+        store_damages: snapshot.counters.storeDamages,
         free_bytes: gauges.freeBytes,
         quota_used_ratio: quotaRatio(snapshot),
       };

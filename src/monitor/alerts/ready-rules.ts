@@ -180,6 +180,17 @@ function memberRules(): readonly ReadyRule[] {
     },
     {
       rule: {
+        name: 'store-damaged',
+        metric: 'store_damages',
+        when: '>',
+        threshold: 0,
+        severity: 'warning',
+        advice: 'The member has replaced damaged data. Check its disk, then restart the member.',
+      },
+      query: 'max by (cluster_name, member) (coxswain_store_damages_total)',
+    },
+    {
+      rule: {
         name: 'machine-differs',
         metric: 'machine_differs',
         when: '>',

@@ -79,6 +79,10 @@ export interface PlainCounters {
   readonly storeWrittenEntries: number;
   readonly storeWrittenBytes: number;
   readonly storeFailures: number;
+  /** How often the log or a snapshot was found damaged, and replaced with a new snapshot. */
+  readonly storeDamages?: number;
+  /** How often the log and the snapshot were read again completely: see `scrubEveryMs`. */
+  readonly scrubs?: number;
   /** Snapshots taken by this member; received from a leader; received, but damaged. */
   readonly snapshotsTaken: number;
   readonly snapshotsReceived: number;
@@ -92,7 +96,7 @@ export interface PlainCounters {
   readonly turns: number;
 }
 
-export type Counting = { -readonly [Name in keyof PlainCounters]: PlainCounters[Name] };
+export type Counting = { -readonly [Name in keyof PlainCounters]-?: number };
 
 export function createCounting(): Counting {
   return {
@@ -131,6 +135,8 @@ export function createCounting(): Counting {
     storeWrittenEntries: 0,
     storeWrittenBytes: 0,
     storeFailures: 0,
+    storeDamages: 0,
+    scrubs: 0,
     snapshotsTaken: 0,
     snapshotsReceived: 0,
     snapshotsRefused: 0,

@@ -114,6 +114,8 @@ export interface RaftNodeOptions<C, R, Q = never, A = never> {
    * commands with ERR_DISK_FULL; 0 for never. The store must report its space. Default 64 MiB.
    */
   readonly minFreeBytes?: number;
+  /** How often stored data is read again to find damage, in ms; 0 for never. Default: a day. */
+  readonly scrubEveryMs?: number;
   /** Receives log messages. Default: none are logged. */
   readonly logger?: Logger;
   /** Checks the core's invariants after each step, which doubles its cost. Default false. */
@@ -242,6 +244,7 @@ export interface CheckedOptions<C, R, Q, A> {
   readonly verifyEveryEntries: number;
   readonly verifyContinuously: boolean;
   readonly minFreeBytes: number;
+  readonly scrubEveryMs: number;
   readonly clock: Clock;
   readonly seed: number;
   readonly logger: Logger;
@@ -276,6 +279,7 @@ export const knownOptions: readonly string[] = [
   'verifyEveryEntries',
   'verifyContinuously',
   'minFreeBytes',
+  'scrubEveryMs',
   'checkInvariants',
   'trace',
 ];
@@ -302,11 +306,13 @@ export function checkNodeOptions<C, R, Q, A>(
     maxClockOffsetMs = 60_000,
     quickElection = true,
     requestTimeoutMs = 10_000,
+    scrubEveryMs = 86_400_000,
     trace,
   } = options;
   checkFunctions('clock', clock, ['now', 'wallMs', 'after', 'soon']);
   checkBoolean('checkInvariants', checkInvariants);
   checkBoolean('quickElection', quickElection);
+  checkInteger('scrubEveryMs', scrubEveryMs, 0, Number.MAX_SAFE_INTEGER);
   if (trace !== undefined && typeof trace !== 'function') {
     throw invalidOption('trace', trace, 'a function');
   }
@@ -338,6 +344,7 @@ export function checkNodeOptions<C, R, Q, A>(
     verifyEveryEntries: checkVerifyEvery(options.verifyEveryEntries ?? 10_000),
     verifyContinuously: checkContinuous(options.verifyContinuously ?? false, options.stateMachine),
     minFreeBytes: checkMinFree(options.minFreeBytes ?? 64 * 1024 * 1024),
+    scrubEveryMs,
     clock,
     seed,
     logger: checkLogger(options.logger),

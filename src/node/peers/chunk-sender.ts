@@ -1,9 +1,11 @@
 // Sends chunks of snapshots. For each follower the chunks are read from the store one after
 // another. They use the transport's `bulk` lane, so that they delay nothing else.
 import type { MemberId, SnapshotStore, Transport } from '../../contracts/index.ts';
+import { isDamage } from '../../errors.ts';
 import type { FrameCodec } from '../../formats/index.ts';
 import { storeError } from '../../host/index.ts';
 import type { RaftState, SnapshotChunk } from '../../raft/index.ts';
+import type { DamageRepair } from '../log/damage-repair.ts';
 import type { Snapshotter } from '../machine/snapshotter.ts';
 import { SnapshotReader } from './snapshot-reader.ts';
 
@@ -13,6 +15,7 @@ export interface ChunkSenderParts {
   readonly codec: Pick<FrameCodec, 'encodeChunk'>;
   readonly store: SnapshotStore;
   readonly snapshotter: Pick<Snapshotter, 'headerOf'>;
+  readonly repair: Pick<DamageRepair, 'snapshotIsDamaged'>;
   /** Stops this member. */
   readonly failed: (cause: unknown) => void;
 }
@@ -58,8 +61,9 @@ export class ChunkSender {
       if (until > from) bytes = await reader.read(head.id, from, until);
     } catch (cause) {
       // The snapshot may have been replaced meanwhile, and removed from the store.
-      if (this.#isWanted(to, chunk)) throw storeError('read a snapshot', cause);
-      return;
+      if (!this.#isWanted(to, chunk)) return;
+      if (!isDamage(cause)) throw storeError('read a snapshot', cause);
+      return this.#parts.repair.snapshotIsDamaged(head.id, cause.message);
     }
     const { codec, snapshotter, transport } = this.#parts;
     const header = snapshotter.headerOf(head.id);

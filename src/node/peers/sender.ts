@@ -1,9 +1,11 @@
 // Sends the core's messages. Some must wait until a write is durable, such as a vote; append
 // messages get their entries here.
 import type { LogEntry, LogStore, MemberId, Transport } from '../../contracts/index.ts';
+import { isDamage } from '../../errors.ts';
 import type { FrameCodec } from '../../formats/index.ts';
 import { storeError } from '../../host/index.ts';
 import type { Append, RaftState, Send } from '../../raft/index.ts';
+import type { DamageRepair } from '../log/damage-repair.ts';
 import type { LogWindow } from '../log/log-window.ts';
 import type { Limits } from '../options/options.ts';
 import type { ChunkSender } from './chunk-sender.ts';
@@ -16,6 +18,7 @@ export interface SenderParts {
   readonly store: LogStore;
   readonly limits: Pick<Limits, 'maxAppendBytes'>;
   readonly chunks: Pick<ChunkSender, 'send'>;
+  readonly repair: Pick<DamageRepair, 'logIsDamaged'>;
   readonly failed: (cause: unknown) => void;
 }
 
@@ -100,7 +103,7 @@ export class Sender {
     for (let append = queue[0]; append !== undefined; append = queue[0]) {
       const entries = this.#isCurrent(to, append) ? await this.#read(to, append) : [];
       // Meanwhile the term or the stream may have changed, or the log may have been truncated.
-      if (this.#isCurrent(to, append)) {
+      if (entries !== undefined && this.#isCurrent(to, append)) {
         this.#sendAppend(to, append, [this.#parts.codec.encodeEntries(entries)]);
       }
       queue.shift();
@@ -108,10 +111,13 @@ export class Sender {
     this.#cold.delete(to);
   }
 
-  /** An error counts only while the entries are wanted: a truncation may have removed them. */
-  async #read(to: MemberId, append: Append): Promise<readonly LogEntry[]> {
+  /**
+   * An error counts only while the entries are wanted: a truncation may have removed them. Resolves
+   * with undefined if committed entries are damaged. The follower then gets a snapshot instead.
+   */
+  async #read(to: MemberId, append: Append): Promise<readonly LogEntry[] | undefined> {
     const { from, until } = append;
-    const { limits, store, window } = this.#parts;
+    const { limits, repair, state, store, window } = this.#parts;
     let entries: readonly LogEntry[] = [];
     for (let next = from; next < until; next = from + entries.length) {
       const recent = window.slice(next, until);
@@ -120,8 +126,10 @@ export class Sender {
       try {
         entries = entries.concat(recent ?? (await store.read(next, stored, limits.maxAppendBytes)));
       } catch (cause) {
-        if (this.#isCurrent(to, append)) throw storeError('read', cause);
-        return entries;
+        if (!this.#isCurrent(to, append)) return undefined;
+        if (!isDamage(cause) || stored - 1 > state.commit) throw storeError('read', cause);
+        repair.logIsDamaged(cause.message);
+        return undefined;
       }
     }
     return entries;

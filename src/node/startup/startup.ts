@@ -50,6 +50,8 @@ export interface Startup {
   readonly replayTo: number;
   /** No other member can lead, so this one need not wait for an election timeout. */
   readonly isLoneVoter: boolean;
+  /** Damage to the log that the snapshot covers. */
+  readonly damage: string | undefined;
   readonly init: Omit<RaftInit, 'now'>;
 }
 
@@ -120,6 +122,7 @@ export async function startUp(options: Options): Promise<Startup> {
       lastApplied: lastApplied?.index ?? 0,
       replayTo: identity.boot === 1 ? 0 : Math.max(committed, stored.snapshot?.index ?? 0),
       isLoneVoter,
+      damage: found.damage,
       // A promise not to vote only binds towards a leader. One that has committed its own removal
       // has stepped down in the same step.
       init: isLoneVoter ? { ...init, silentMs: 0 } : init,

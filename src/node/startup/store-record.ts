@@ -13,6 +13,8 @@ export class StoreRecord {
   readonly #options: StoreRecordOptions;
   #identity: StoreIdentity;
   #isUnwritten = false;
+  /** The latest snapshot when the record was last written. */
+  #snapshot: string | undefined;
 
   constructor(
     identity: StoreIdentity,
@@ -22,6 +24,7 @@ export class StoreRecord {
     this.#identity = identity;
     this.#state = state;
     this.#options = options;
+    this.#snapshot = state.snapshots.latest?.id;
   }
 
   get identity(): StoreIdentity {
@@ -62,6 +65,11 @@ export class StoreRecord {
     // Once the promises of earlier runs have expired, only the promise of this run is left.
     if (this.#identity.patienceMs !== electionMinMs && clock.now() >= silentUntilMs) {
       this.#identity = { ...this.#identity, patienceMs: electionMinMs };
+      this.#isUnwritten = true;
+    }
+    // A store can drop damaged records before a snapshot only if none has the last identity record.
+    if (this.#snapshot !== snapshots.latest?.id) {
+      this.#snapshot = snapshots.latest?.id;
       this.#isUnwritten = true;
     }
     // The core may ask for a newer snapshot than the one with which the repair began.

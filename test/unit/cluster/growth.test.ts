@@ -59,3 +59,36 @@ test('a replaced store does not return, although another one had announced itsel
   expect(later.step).toBeUndefined();
   expect(later.refusals.get('e')).toContain('a store that this cluster does not');
 });
+
+/** The leader a, where the given members announce damaged stores. */
+function damagedView(ids: string): LeaderView {
+  const before = view(0, 0, 0);
+  const said = (id) => ({ phase: 'empty', address: id, founders: [], isDamaged: true });
+  return {
+    ...before,
+    followers: before.followers.map((one) => {
+      return { ...one, stranger: false, silentMs: ids.includes(one.id) ? 10_000 : 0 };
+    }),
+    heard: new Map([...ids].map((id) => [id, said(id)])),
+  };
+}
+
+test('damaged members are removed one at a time, and each hears of it only afterwards', () => {
+  const both = damagedView('de');
+  const first = planMembers(both);
+  expect([first.step.change, first.removed]).toEqual([{ remove: ['d'] }, []]);
+  const voters = members.filter(({ id }) => id !== 'd');
+  const second = planMembers({ ...both, voters, records: first.step.records });
+  expect([second.step, second.removed]).toEqual([undefined, ['d']]);
+  expect(second.refusals.get('e')).toContain('d has to join the cluster first');
+  const learning = planMembers({ ...damagedView('e'), joining: ['d'] });
+  expect(learning.step).toBeUndefined();
+});
+
+test('a damaged member stays while it may have the last sound state, or its store answers', () => {
+  const before = damagedView('e');
+  const plan = planMembers({ ...before, stateObstacle: () => 'it has the last state' });
+  expect([plan.step, plan.refusals.get('e')]).toEqual([undefined, expect.stringContaining('last')]);
+  const followers = before.followers.map((one) => ({ ...one, silentMs: 0 }));
+  expect(planMembers({ ...before, followers }).step).toBeUndefined();
+});

@@ -1,0 +1,2 @@
+// What the offline tools need beyond the public classes.
+export { type SalvagedLog, type SoundPiece, salvageLog } from './salvage-log.ts';

@@ -1,0 +1,119 @@
+// Decides how one log is put together from the sound parts of several damaged ones.
+//
+// Two logs that have an entry with the same index and term are equal up to that entry (Raft's Log
+// Matching). So the plan begins at the newest entry, and works backwards: it looks for a piece with
+// that entry, then for one with the entry before that piece, until it reaches a sound snapshot.
+import type { LogPosition } from '../contracts/index.ts';
+import type { SoundPiece } from '../file-storage/internal.ts';
+
+/** What is sound in one data directory. */
+export interface Remains {
+  /** The oldest first. */
+  readonly pieces: readonly SoundPiece[];
+  readonly snapshot: LogPosition | undefined;
+  readonly isDiverged: boolean;
+  readonly commit: number;
+  /** The log is known to have reached this entry. Undefined unless its end is damaged. */
+  readonly lostEnd: LogPosition | undefined;
+}
+
+/** Entries [from, until) of a piece. */
+export interface SalvageStep<R> {
+  readonly source: R;
+  readonly piece: SoundPiece;
+  readonly from: number;
+  readonly until: number;
+}
+
+export interface SalvagePlan<R> {
+  readonly last: LogPosition;
+  /** Whose snapshot comes first. Undefined if the steps begin at entry 1. */
+  readonly snapshotOf: R | undefined;
+  readonly steps: readonly SalvageStep<R>[];
+}
+
+export interface SalvageChoice<R> {
+  /** The newest entry that any of the logs had. */
+  readonly newest: LogPosition;
+  /** The newest entry on the way to it that no log has. Undefined if nothing is lost. */
+  readonly missing: number | undefined;
+  /** The longest log that can be put together. Undefined if even its beginning is lost. */
+  readonly plan: SalvagePlan<R> | undefined;
+}
+
+export function planSalvage<R extends Remains>(sources: readonly R[]): SalvageChoice<R> {
+  const ends = sources.flatMap(({ lostEnd, pieces, snapshot }) =>
+    [pieces.at(-1)?.last, snapshot, lostEnd].filter((end) => end !== undefined),
+  );
+  const current = ends.filter((end) => !isOverruled(end, sources));
+  const [newest = { index: 0, term: 0 }] = (current.length > 0 ? current : ends).sort(newestFirst);
+  const whole = linkBack(newest, sources);
+  if (typeof whole !== 'number') return { newest, missing: undefined, plan: whole };
+  const shorter = [...ends, ...sources.flatMap(earlierEnds)].sort(newestFirst);
+  for (const end of shorter) {
+    const plan = end.index > 0 && end.index < newest.index ? linkBack(end, sources) : 0;
+    if (typeof plan !== 'number') return { newest, missing: whole, plan };
+  }
+  return { newest, missing: whole, plan: undefined };
+}
+
+/** Returns the plan that ends at `last`, or the index of an entry that it would lack. */
+function linkBack<R extends Remains>(
+  last: LogPosition,
+  sources: readonly R[],
+): SalvagePlan<R> | number {
+  const pieces = sources.flatMap((source) => source.pieces.map((piece) => ({ source, piece })));
+  const donors = sources.toSorted(
+    (one, other) =>
+      Number(one.isDiverged) - Number(other.isDiverged) ||
+      (other.snapshot?.index ?? 0) - (one.snapshot?.index ?? 0),
+  );
+  const steps: SalvageStep<R>[] = [];
+  for (let needed = last; needed.index > 0; ) {
+    const { index, term } = needed;
+    const found = pieces.find(({ piece }) => index > piece.base.index && has(piece, needed));
+    const snapshotOf = donors.find(({ snapshot }) => {
+      if (snapshot === undefined || snapshot.index > index) return false;
+      return found
+        ? has(found.piece, snapshot)
+        : snapshot.index === index && snapshot.term === term;
+    });
+    const before = snapshotOf?.snapshot ?? found?.piece.base;
+    if (before === undefined) return index;
+    if (found !== undefined && before.index < index) {
+      steps.unshift({ ...found, from: before.index + 1, until: index + 1 });
+    }
+    if (snapshotOf !== undefined) return { last, snapshotOf, steps };
+    needed = before;
+  }
+  return { last, snapshotOf: undefined, steps };
+}
+
+/** Where the pieces before a gap end. Later pieces have replaced the entries that they have too. */
+function earlierEnds({ pieces }: Remains): readonly LogPosition[] {
+  return pieces.slice(0, -1).flatMap((piece, at) => {
+    const later = pieces.slice(at + 1);
+    const index = later.reduce((least, { base }) => Math.min(least, base.index), piece.last.index);
+    return index < piece.base.index ? [] : [{ index, term: piece.termAt(index) }];
+  });
+}
+
+/** A deposed leader's log can end in a high term, and still lack an entry that was committed. */
+function isOverruled(end: LogPosition, sources: readonly Remains[]): boolean {
+  const holder = sources.flatMap(({ pieces }) => pieces).find((piece) => has(piece, end));
+  return sources.some(({ commit: index, pieces }) => {
+    const own = pieces.at(-1);
+    if (index > end.index) return true;
+    if (own === undefined || holder === undefined || index > own.last.index) return false;
+    if (index < Math.max(own.base.index, holder.base.index)) return false;
+    return own.termAt(index) !== holder.termAt(index);
+  });
+}
+
+function has(piece: SoundPiece, { index, term }: LogPosition): boolean {
+  return index >= piece.base.index && index <= piece.last.index && piece.termAt(index) === term;
+}
+
+function newestFirst(one: LogPosition, other: LogPosition): number {
+  return other.term - one.term || other.index - one.index;
+}

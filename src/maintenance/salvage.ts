@@ -1,0 +1,158 @@
+// Presents the sound parts of one or more damaged data directories as one sound storage, which can
+// only be read. `salvage-plan.ts` decides which parts.
+import type { LogStore, MemberId, Storage, StoredLog } from '../contracts/index.ts';
+import { closeAll, LogReplay } from '../disk/index.ts';
+import { CoxswainError } from '../errors.ts';
+import { encodeIdentity } from '../formats/index.ts';
+import { checkOneCluster, type MemberRemains, readRemains } from './remains.ts';
+import { planSalvage, type SalvageChoice, type SalvagePlan } from './salvage-plan.ts';
+import { type OpenStorage, readEntries } from './stored-member.ts';
+
+/** The entries from index `first` to index `last`, both included. */
+export interface EntryRange {
+  readonly first: number;
+  readonly last: number;
+}
+
+/** What was done about damage. */
+export interface Salvage {
+  /** The damage that was found. */
+  readonly problems: readonly string[];
+  /** Whose snapshot was used. Undefined if the log is complete from entry 1. */
+  readonly snapshot: { readonly of: MemberId; readonly index: number } | undefined;
+  /** Whose entries follow the snapshot, in order. */
+  readonly entries: readonly (EntryRange & { readonly of: MemberId })[];
+  /** The entries that `untilDamage` has dropped. Clients may have been told that they succeeded. */
+  readonly dropped: EntryRange | undefined;
+}
+
+type Plan = SalvagePlan<MemberRemains>;
+
+/** Closing the storage closes all sources. Rejects with ERR_STORE_CORRUPT or ERR_WRONG_CLUSTER. */
+export async function openSalvaged(
+  opens: readonly OpenStorage[],
+  untilDamage: boolean,
+): Promise<{ readonly storage: Storage; readonly salvage: Salvage }> {
+  const opened: Storage[] = [];
+  try {
+    for (const open of opens) opened.push(await open());
+    const sources: MemberRemains[] = [];
+    for (const storage of opened) sources.push(await readRemains(storage));
+    checkOneCluster(sources);
+    const choice = planSalvage(sources);
+    const { missing, newest, plan } = choice;
+    if (plan === undefined || (missing !== undefined && !untilDamage))
+      throw refusal(choice, sources);
+    const { last, snapshotOf, steps } = plan;
+    const salvage = {
+      problems: sources.flatMap(({ problems }) => problems),
+      snapshot: snapshotOf?.snapshot && {
+        of: nameOf(snapshotOf),
+        index: snapshotOf.snapshot.index,
+      },
+      entries: steps.map(({ from, source, until }) => {
+        return { of: nameOf(source), first: from, last: until - 1 };
+      }),
+      dropped: missing === undefined ? undefined : { first: last.index + 1, last: newest.index },
+    };
+    return { storage: storageOf(plan, sources), salvage };
+  } catch (error) {
+    await closeAll(opened).catch(() => undefined);
+    throw error;
+  }
+}
+
+function storageOf(plan: Plan, sources: readonly MemberRemains[]): Storage {
+  const { snapshotOf, steps } = plan;
+  const { openNew, snapshots } = (snapshotOf ?? (sources[0] as MemberRemains)).storage;
+  const readOnly = () => Promise.reject(new Error('salvaged data can only be read'));
+  const log: LogStore = {
+    supports: { durable: true, repair: false },
+    load: () => describeLog(plan, sources, log),
+    write: readOnly,
+    read: async (from, until, maxBytes) => {
+      const step = steps.find((each) => from < each.until);
+      return (await step?.piece.read(from, Math.min(until, step.until), maxBytes)) ?? [];
+    },
+    close: async () => undefined,
+  };
+  return {
+    log,
+    snapshots: {
+      latest: async () => snapshotOf?.snapshot,
+      read: (id, fromByte) => snapshots.read(id, fromByte),
+      save: readOnly,
+      receive: readOnly,
+      prune: readOnly,
+      close: async () => undefined,
+    },
+    ...(openNew && { openNew }),
+    close: () => closeAll(sources.map(({ storage }) => storage)),
+  };
+}
+
+async function describeLog(
+  { last, snapshotOf, steps }: Plan,
+  sources: readonly MemberRemains[],
+  log: LogStore,
+): Promise<StoredLog> {
+  const base = { index: snapshotOf?.snapshot?.index ?? 0, term: snapshotOf?.snapshot?.term ?? 0 };
+  const replay = new LogReplay<undefined>();
+  replay.add({ base, from: base.index + 1, runs: [], sizes: [] }, undefined);
+  for await (const entries of readEntries(log, base.index + 1, last.index + 1)) {
+    const runs = entries.map(({ index, kind, term, timeMs }) => {
+      return { from: index, count: 1, term, timeMs, kind };
+    });
+    const sizes = entries.map(({ body }) => body.length);
+    replay.add({ base, from: replay.map.last.index + 1, runs, sizes }, undefined);
+  }
+  const owners = [steps.at(-1)?.source, snapshotOf, ...sources];
+  const identity = owners.find((source) => source?.identity !== undefined)?.identity;
+  const repairFrom = snapshotOf?.identity?.repairFrom ?? 0;
+  const term = Math.max(last.term, ...sources.map((source) => source.term));
+  const commit = Math.min(last.index, Math.max(...sources.map((source) => source.commit)));
+  return {
+    ...replay.positions(),
+    meta: identity && encodeIdentity({ ...identity, repairFrom }),
+    hardState: { term, votedFor: undefined, commit },
+  };
+}
+
+function refusal(
+  { missing, newest, plan }: SalvageChoice<MemberRemains>,
+  sources: readonly MemberRemains[],
+): CoxswainError {
+  const kept = plan?.last.index;
+  const otherwise =
+    kept === undefined
+      ? 'Nothing can be recovered without one of these'
+      : `Or pass --until-damage (untilDamage: true), which keeps everything up to entry ${kept}, ` +
+        `and drops entries ${kept + 1} to ${newest.index}`;
+  const sentences = [
+    `the data is damaged, and no given data directory has entry ${missing}`,
+    ...sources.flatMap(({ problems }) => problems),
+    `What is sound: ${sources.map(describeSource).join('; ')}`,
+    'Add the data directories of other members, or a backup',
+    otherwise,
+  ];
+  return new CoxswainError('ERR_STORE_CORRUPT', sentences.join('. '));
+}
+
+const MAX_NAMED_PIECES = 10;
+
+function describeSource(source: MemberRemains): string {
+  const { pieces, snapshot } = source;
+  const ranges = pieces
+    .filter(({ base, last }) => last.index > base.index)
+    .map(({ base, last }) => `entries ${base.index + 1} to ${last.index}`);
+  const parts = [
+    ...(snapshot === undefined ? [] : [`a snapshot of entry ${snapshot.index}`]),
+    ...ranges.slice(0, MAX_NAMED_PIECES),
+    ...(ranges.length > MAX_NAMED_PIECES ? ['more'] : []),
+  ];
+  return `${nameOf(source)} has ${parts.join(', ') || 'nothing'}`;
+}
+
+function nameOf({ identity }: MemberRemains): MemberId {
+  return identity?.id ?? 'an unknown member';
+}
