@@ -9,5 +9,6 @@ export {
   type Terminal,
   wholeNumberIn,
 } from './command.ts';
+export { parseTime } from './parse-time.ts';
 export { type Program, runProgram } from './run-program.ts';
 export { jsonLine, printTable, table } from './table.ts';

@@ -6,10 +6,12 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { diskError, makeFolder, syncFolder } from '../disk/index.ts';
 import { checkArgument, type Rule } from '../lib/check-arguments.ts';
-import { parseBackupName } from './backup-name.ts';
+import { parseBackupName, parseLogName } from './backup-name.ts';
 import type { BackupStore } from './backup-store.ts';
 
 const PARTIAL = '.partial';
+/** A log file is written while a backup begins, so only an older one is left from a crash. */
+const LONGEST_WRITE_MS = 600_000;
 const FILE_NAME: Rule = {
   accepted: 'the name of a file, without a path',
   accepts: (value) => typeof value === 'string' && /^[^/\\\0]+$/.test(value),
@@ -58,13 +60,16 @@ async function writeWhole(path: string, content: Readable, signal: AbortSignal):
   }
 }
 
-/** Removes what a crash has left of earlier backups with the same prefix. */
+/** Removes what a crash has left of earlier backups and log files with the same prefix. */
 async function removeLeftovers(folder: string, name: string): Promise<void> {
   const own = parseBackupName(name);
   if (own === undefined) return;
   for (const file of await filesIn(folder)) {
-    const other = file.endsWith(PARTIAL) && parseBackupName(file.slice(0, -PARTIAL.length));
-    if (!other || other.prefix !== own.prefix || other.atMs > own.atMs) continue;
+    const whole = file.endsWith(PARTIAL) ? file.slice(0, -PARTIAL.length) : '';
+    const log = parseLogName(whole);
+    const other = log ?? parseBackupName(whole);
+    const beforeMs = own.atMs - (log === undefined ? 0 : LONGEST_WRITE_MS);
+    if (other?.prefix !== own.prefix || other.atMs > beforeMs) continue;
     await rm(join(folder, file), { force: true });
   }
 }

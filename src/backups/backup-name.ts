@@ -1,5 +1,6 @@
-// The names of scheduled backups, such as `shop_20260102T030405.678Z.backup`. The name has the
-// time, so a store needs no metadata, and a copy to another store keeps the order.
+// The names of scheduled backups, such as `shop_20260102T030405.678Z.backup`, and of the files of
+// the log archive, such as `shop_20260102T030415.001Z_101-250.log`. The name has the time, so a
+// store needs no metadata, and a copy to another store keeps the order.
 
 export interface NamedBackup {
   readonly name: string;
@@ -8,15 +9,40 @@ export interface NamedBackup {
   readonly atMs: number;
 }
 
-const NAME = /^(.+)_(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\d\.\d{3}Z)\.backup$/;
+/** A backup with this time or a later one covers the entries of the file. */
+export interface NamedLog extends NamedBackup {
+  readonly first: number;
+  readonly last: number;
+  /** True if the entry before `first` was not archived, so that the file needs a later backup. */
+  readonly isStart: boolean;
+}
+
+const STAMPED = /^(.+)_(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\d\.\d{3}Z)\.backup$/;
+const LOG = /^(.+)_(\d{1,15})-(\d{1,15})(\.start)?\.log$/;
 
 export function backupName(prefix: string, atMs: number): string {
-  return `${prefix}_${new Date(atMs).toISOString().replace(/[-:]/g, '')}.backup`;
+  return `${prefix}_${stampOf(atMs)}.backup`;
+}
+
+export function logName({ atMs, first, isStart, last, prefix }: Omit<NamedLog, 'name'>): string {
+  return `${prefix}_${stampOf(atMs)}_${first}-${last}${isStart ? '.start' : ''}.log`;
 }
 
 /** Returns undefined for a name that `backupName` has not made. */
 export function parseBackupName(name: string): NamedBackup | undefined {
-  const [, prefix, year, month, dayAndHour, minute, seconds] = NAME.exec(name) ?? [];
+  const [, prefix, year, month, dayAndHour, minute, seconds] = STAMPED.exec(name) ?? [];
   const atMs = Date.parse(`${year}-${month}-${dayAndHour}:${minute}:${seconds}`);
   return prefix === undefined || Number.isNaN(atMs) ? undefined : { name, prefix, atMs };
+}
+
+/** Returns undefined for a name that `logName` has not made. */
+export function parseLogName(name: string): NamedLog | undefined {
+  const [, stamped, first, last, start] = LOG.exec(name) ?? [];
+  const parsed = stamped === undefined ? undefined : parseBackupName(`${stamped}.backup`);
+  const range = { first: Number(first), last: Number(last), isStart: start !== undefined };
+  return parsed && { ...parsed, name, ...range };
+}
+
+function stampOf(atMs: number): string {
+  return new Date(atMs).toISOString().replace(/[-:]/g, '');
 }

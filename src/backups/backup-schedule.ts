@@ -2,15 +2,15 @@
 //
 // The store is the only record of what was backed up. A timer in the process would start again
 // with each restart and election, and frequent ones would put the backup off for ever.
-import type { Writable } from 'node:stream';
+import type { Readable, Writable } from 'node:stream';
 import type { Clock, Logger, WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import {
   checkText,
   guardLogger,
-  pause,
   silentLogger,
   systemClock,
+  Wakeup,
   withDeadline,
 } from '../host/index.ts';
 import {
@@ -29,6 +29,7 @@ import { invalidArgument } from '../lib/error-helpers.ts';
 import type { Metric, MetricSource, Reading, Readings } from '../monitor/index.ts';
 import { backupName, type NamedBackup, parseBackupName } from './backup-name.ts';
 import type { BackupStore } from './backup-store.ts';
+import { LogArchive, type LogArchiveOptions } from './log-archive.ts';
 import { uploadBackup } from './upload-backup.ts';
 
 /** The part of a `RaftNode` or a `FileVersionStore` that a schedule uses. */
@@ -107,8 +108,15 @@ export function scheduleBackups(options: BackupScheduleOptions): BackupSchedule 
   return new Schedule({ ...options });
 }
 
-class Schedule implements BackupSchedule {
+/** A schedule whose options have been checked. It can also archive the log. */
+export class Schedule implements BackupSchedule {
   lastBackupAt: number | undefined;
+  readonly archive: LogArchive | undefined;
+  readonly #wakeup: Wakeup;
+  /** When the latest upload began, which may still be under way. */
+  #uploadMs = 0;
+  /** All names in the store when it was last listed. */
+  #names: readonly string[] = [];
   readonly #options: BackupScheduleOptions;
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -116,10 +124,26 @@ class Schedule implements BackupSchedule {
   readonly #failed = new Set<string>();
   #signal: AbortSignal | undefined;
 
-  constructor(options: BackupScheduleOptions) {
+  constructor(options: BackupScheduleOptions, archive?: LogArchiveOptions) {
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
     this.#logger = guardLogger(options.logger ?? silentLogger);
+    this.#wakeup = new Wakeup(this.#clock);
+    this.archive =
+      archive &&
+      new LogArchive({
+        ...archive,
+        clusterId: () => options.node.status().cluster,
+        prefix: () => this.#prefix(),
+        store: {
+          list: (signal) => this.#list(signal).then(() => this.#names),
+          put: (name, content, signal) => this.#putLog(name, content, signal),
+        },
+        clock: this.#clock,
+        logger: this.#logger,
+        backupAtMs: () => Math.max(this.lastBackupAt ?? 0, this.#uploadMs),
+        restarted: this.#wakeup.wake,
+      });
   }
 
   async run(until: { readonly signal: AbortSignal }): Promise<void> {
@@ -128,18 +152,27 @@ class Schedule implements BackupSchedule {
       throw invalidArgument('run: this schedule is running already');
     }
     const { signal } = until;
-    const { everyMs } = this.#options;
     this.#signal = signal;
+    // An archive that starts anew needs a backup after its first file.
+    if (this.archive !== undefined) await this.archive.tryFlush(signal);
+    await Promise.all([this.#runBackups(signal), this.archive?.run(signal)]);
+  }
+
+  async #runBackups(signal: AbortSignal): Promise<void> {
+    const { everyMs } = this.#options;
     for (let doneMs: number | undefined; !signal.aborted; ) {
       const startMs = this.#periodStart();
+      // A time in a later period is from a clock that was wrong.
+      const neededMs = this.archive?.needsBackupFromMs ?? 0;
+      const dueMs = neededMs < startMs + everyMs ? Math.max(startMs, neededMs) : startMs;
       try {
-        if (startMs !== doneMs) await this.#backUpPeriod(startMs, signal);
-        doneMs = startMs;
+        if (dueMs !== doneMs) await this.#backUpFrom(dueMs, signal);
+        doneMs = dueMs;
       } catch (err) {
         if (!signal.aborted) this.#logger.error({ err }, 'a backup failed, and will be repeated');
       }
       const untilNextMs = startMs + everyMs - this.#clock.wallMs();
-      await pause(this.#clock, Math.max(1, Math.min(untilNextMs, LONGEST_PAUSE_MS)), signal);
+      await this.#wakeup.pause(Math.max(1, Math.min(untilNextMs, LONGEST_PAUSE_MS)), signal);
     }
   }
 
@@ -147,7 +180,13 @@ class Schedule implements BackupSchedule {
     const { everyMs, node } = this.#options;
     const ageMs = this.#ageMs();
     const { id } = node.status();
+    const { archive } = this;
+    const overdue: readonly Reading[] =
+      archive === undefined
+        ? []
+        : [['backup_log_overdue', ageMs === undefined ? 'gone' : overdueShare(archive), id]];
     return [
+      ...overdue,
       ['backup_age_ms', ageMs ?? 'gone', id],
       ['backup_age_periods', ageMs === undefined ? 'gone' : ageMs / everyMs, id],
     ];
@@ -162,9 +201,16 @@ class Schedule implements BackupSchedule {
     const gauge = (name: string, help: string, value: number): Metric => {
       return { name, type: 'gauge', help, divisor: 1000, samples: [{ labels, value }] };
     };
-    return [
+    const ofBackups = [
       gauge('coxswain_backup_age_seconds', 'Age of the last backup; since 1970 if none', ageMs),
       gauge('coxswain_backup_period_seconds', 'Planned time between two backups', everyMs),
+    ];
+    if (this.archive === undefined) return ofBackups;
+    const { ageMs: logAgeMs, everyMs: logEveryMs } = this.archive;
+    return [
+      ...ofBackups,
+      gauge('coxswain_backup_log_age_seconds', 'Age of the oldest unarchived entry', logAgeMs),
+      gauge('coxswain_backup_log_period_seconds', 'Planned time between log files', logEveryMs),
     ];
   }
 
@@ -188,10 +234,11 @@ class Schedule implements BackupSchedule {
     return encodeURIComponent(prefix ?? node.status().cluster);
   }
 
-  async #backUpPeriod(startMs: number, signal: AbortSignal): Promise<void> {
+  /** Makes a backup, unless one has begun at `startMs` or later. */
+  async #backUpFrom(startMs: number, signal: AbortSignal): Promise<void> {
     let backups = await this.#list(signal);
     if (!backups.some(({ atMs }) => atMs >= startMs)) {
-      const name = await this.#upload(signal);
+      const name = await this.#upload(startMs, signal);
       backups = await this.#list(signal);
       if (!backups.some((backup) => backup.name === name)) {
         // More uploads would only fill the store, so the next one waits for the next period.
@@ -201,7 +248,9 @@ class Schedule implements BackupSchedule {
       this.#logger.info({ name }, 'a backup was stored');
     }
     const oldest = backups.slice(this.#options.keep).map(({ name }) => name);
-    for (const name of [...this.#failed, ...oldest]) await this.#remove(name, signal);
+    const keptFromMs = backups.slice(0, this.#options.keep).at(-1)?.atMs ?? 0;
+    const logs = this.archive?.expired(this.#names, keptFromMs) ?? [];
+    for (const name of [...this.#failed, ...oldest, ...logs]) await this.#remove(name, signal);
   }
 
   /** Returns the complete backups with this prefix, the newest first. */
@@ -212,6 +261,7 @@ class Schedule implements BackupSchedule {
       accepted: 'a list of names',
       accepts: (value) => Array.isArray(value) && value.every(TEXT.accepts),
     });
+    this.#names = names;
     const listed = new Set(names);
     for (const name of this.#failed) {
       if (listed.has(name)) listed.delete(name);
@@ -229,12 +279,13 @@ class Schedule implements BackupSchedule {
   }
 
   /** Returns the name of the new backup. */
-  async #upload(signal: AbortSignal): Promise<string> {
+  async #upload(fromMs: number, signal: AbortSignal): Promise<string> {
     const { node, timeoutMs = HOUR_MS, to } = this.#options;
-    const firstMs = this.#clock.wallMs();
+    const firstMs = Math.max(fromMs, this.#clock.wallMs());
     for (let attempt = 0; ; attempt++) {
       // Each attempt has a name of its own, because the previous `put` may still be cleaning up.
-      const name = backupName(this.#prefix(), Math.max(firstMs + attempt, this.#clock.wallMs()));
+      this.#uploadMs = Math.max(firstMs + attempt, this.#clock.wallMs());
+      const name = backupName(this.#prefix(), this.#uploadMs);
       try {
         await this.#limited(`the backup ${name}`, signal, (limited) =>
           uploadBackup(
@@ -253,6 +304,13 @@ class Schedule implements BackupSchedule {
         if (!isReplaced || attempt + 1 === ATTEMPTS) throw error;
       }
     }
+  }
+
+  async #putLog(name: string, content: Readable, signal: AbortSignal): Promise<void> {
+    const { to } = this.#options;
+    await this.#limited(`the log file ${name}`, signal, (own) => to.put(name, content, own));
+    if (content.readableEnded) return;
+    throw new CoxswainError('ERR_STORE_FAILED', 'put resolved before it had read the whole file');
   }
 
   /** Only logs a failure, because the next period's backup does not depend on it. */
@@ -275,4 +333,9 @@ class Schedule implements BackupSchedule {
       new CoxswainError('ERR_TIMEOUT', `${what} took over ${ms} ms`, { retryable: true });
     return withDeadline({ clock: this.#clock, ms, late, signal }, work);
   }
+}
+
+/** Above 1 after ten periods, but not within a minute. */
+function overdueShare({ ageMs, everyMs }: LogArchive): number {
+  return ageMs / Math.max(10 * everyMs, 60_000);
 }

@@ -1,5 +1,6 @@
 // The names that other folders of this library use, and that are not part of the API.
 export { memberCluster, workerCluster } from './assemble.ts';
+export { HistoryReplay } from './machines/history-replay.ts';
 export { MemberBackend } from './member/member-backend.ts';
 export type { MemberHost } from './member/member-host.ts';
 export { checkClusterOptions, checkWorkerOptions } from './options/check-options.ts';

@@ -1,5 +1,5 @@
-// Stores the log in segments, with one durable record for each write. It leaves out a damaged or missing
-// record only if a verified snapshot covers it.
+// Stores the log in segments, with one durable record for each write. It leaves out a damaged or
+// missing record only if a verified snapshot covers it.
 import type {
   HardState,
   LogEntry,

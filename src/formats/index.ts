@@ -17,6 +17,7 @@ export {
   encodeCommand,
   placeSessionCommand,
 } from './encode-anew.ts';
+export { type ArchiveFile, decodeArchiveFile, encodeArchiveFile } from './entries/archive-file.ts';
 export {
   decodeMembers,
   encodeMembers,

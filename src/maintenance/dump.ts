@@ -55,7 +55,8 @@ export async function* dump(
   }
 }
 
-function dumped(entry: LogEntry, codec: Codec<unknown>): DumpedEntry {
+/** @internal */
+export function dumped(entry: LogEntry, codec: Codec<unknown>): DumpedEntry {
   const { index, kind, term, timeMs, body: bytes } = entry;
   let body: unknown = bytes;
   try {

@@ -2,18 +2,22 @@
 // must not do by mistake.
 import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
+import type { Storage } from '../contracts/index.ts';
 import { diskSystem, type FolderLock } from '../disk/index.ts';
 import { type CoxswainError, printable } from '../errors.ts';
 import { FileStorage } from '../file-storage/index.ts';
 import { invalidOption } from '../host/index.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
+import { Archive } from './archive/archive.ts';
+import { isArchive, listArchive } from './archive/archive-listing.ts';
 import { backupFile } from './backup-file.ts';
 import { openReadOnly } from './read-only-folder.ts';
 import type { OpenStorage, OpenTarget } from './stored-member.ts';
 
 /**
  * The path of a folder that `FileStorage` or `LevelStorage` has written, or of a file that
- * `RaftNode.backup` has written, or a function that opens a storage.
+ * `RaftNode.backup` has written, or of a folder of scheduled backups, or a function that opens a
+ * storage.
  */
 export type MemberStore = string | OpenStorage;
 
@@ -40,6 +44,8 @@ export async function memberFolder(
   const backup = await backupFile(path);
   if (backup !== undefined) return backup;
   const names = await list(path);
+  const archive = await archiveAt(path, undefined);
+  if (archive !== undefined) return () => wholeArchive(archive);
   if (!isOfMember(names)) throw invalidArgument(await whyNoMember(path, names));
   return async () => {
     let lock: FolderLock | undefined;
@@ -53,6 +59,32 @@ export async function memberFolder(
     }
     return openReadOnly(path, lock);
   };
+}
+
+/** Undefined unless `from` is the path of a folder of scheduled backups. */
+export async function archiveAt(
+  from: unknown,
+  source: string | undefined,
+): Promise<Archive | undefined> {
+  const isFolder =
+    typeof from === 'string' && (await stat(from).catch(() => undefined))?.isDirectory();
+  const names = isFolder ? await list(from) : [];
+  if (isOfMember(names) || !isArchive(names)) return undefined;
+  return new Archive(await listArchive(from as string, names, source));
+}
+
+/** The longest log without a gap that ends at the last archived entry. */
+async function wholeArchive(archive: Archive): Promise<ArchiveStorage> {
+  const { last } = await archive.cutAt({});
+  const first = archive.entries.ranges.at(-1)?.first ?? last;
+  const backup = await archive
+    .backupUpTo({ index: first })
+    .catch(() => archive.backupUpTo({ index: last }));
+  return { ...archive.storageOf({ backup, last }), archive };
+}
+
+export interface ArchiveStorage extends Storage {
+  readonly archive?: Archive;
 }
 
 function isOfMember(names: readonly string[]): boolean {

@@ -20,6 +20,14 @@ export {
   backupFolder,
   scheduleBackups,
 } from '../backups/index.ts';
+export type { ChangedRow, HistoryRecord } from '../machines/defined/index.ts';
+export type { RestoreTarget } from './archive/archive.ts';
+export {
+  type HistoryOptions,
+  type HistorySummary,
+  machineHistory,
+} from './archive/machine-history.ts';
+export { previewRestore, type RestorePreview } from './archive/preview-restore.ts';
 export { backup } from './backup.ts';
 export { type Conversion, type ConvertOptions, convert } from './convert.ts';
 export type { RecoverProgress } from './copy-member.ts';

@@ -10,10 +10,11 @@ import {
   table,
 } from '../argument-parser/index.ts';
 import { type ErrorCode, printable } from '../errors.ts';
+import { historyCommand } from './archive/archive-commands.ts';
 import { backup } from './backup.ts';
 import { convert } from './convert.ts';
 import { dump } from './dump.ts';
-import { memberFolder } from './folder.ts';
+import { archiveAt, type MemberStore, memberFolder } from './folder.ts';
 import { ownVersion } from './own-version.ts';
 import { recover } from './recover.ts';
 import { stat } from './stat.ts';
@@ -112,8 +113,11 @@ const recoverCommand: CliCommand<Output> = {
     'newest log, and whatever is damaged there from the others. Run this only once: each run ' +
     'begins a separate cluster. The other members join with empty data directories.',
   async run(call) {
-    const sources: OpenStorage[] = [];
-    for (const path of call.args) sources.push(await memberFolder(path, call.terminal.complain));
+    const sources: MemberStore[] = [];
+    for (const path of call.args) {
+      const isArchive = (await archiveAt(path, undefined)) !== undefined;
+      sources.push(isArchive ? path : await memberFolder(path, call.terminal.complain));
+    }
     const begin = {
       cluster: call.required('cluster'),
       id: call.required('id'),
@@ -142,6 +146,7 @@ const COMMANDS: ReadonlyMap<string, CliCommand<Output>> = new Map([
   ['log verify', verifyCommand],
   ['log stat', statCommand],
   ['log dump', dumpCommand],
+  ['log history', historyCommand],
   ['log backup', backupCommand],
   ['log recover', recoverCommand],
   ['log convert', convertCommand],
@@ -159,7 +164,7 @@ const PROGRAM: Program<Output> = {
   overview: () => `npx coxswain log COMMAND FOLDER [OPTIONS]
 
 Works on the folder of a member that is not running, written by FileStorage or by
-LevelStorage.
+LevelStorage, on a backup, or on a folder of scheduled backups.
 
 ${table([...COMMANDS].map(([name, { summary }]) => ['', name.slice('log '.length), summary]))}
 

@@ -17,6 +17,13 @@ import {
 } from '../formats/index.ts';
 import { checkBoolean, checkMember, checkObject, checkText, invalidOption } from '../host/index.ts';
 import { checkArgument, checkKnown, FUNCTION } from '../lib/check-arguments.ts';
+import type { RestoreTarget } from './archive/archive.ts';
+import {
+  openTarget,
+  previewOf,
+  type RestorePreview,
+  TARGET_OPTIONS,
+} from './archive/preview-restore.ts';
 import {
   type CopyChanges,
   copyMember,
@@ -28,7 +35,7 @@ import { openSalvaged, type Salvage } from './salvage.ts';
 import { lastTimeOf, type OpenStorage, type OpenTarget } from './stored-member.ts';
 
 /** The options with which the first member of the new cluster will be opened. */
-export interface RecoverOptions {
+export interface RecoverOptions extends RestoreTarget {
   /** The name of the new cluster. It must differ from that of the old one. */
   readonly cluster: string;
   readonly id: MemberId;
@@ -58,6 +65,8 @@ export interface Recovery {
   readonly isDiverged: boolean;
   /** Present if there were several sources, or if damage was worked around. */
   readonly salvage?: Salvage;
+  /** Present if the source was a folder of scheduled backups. */
+  readonly restored?: RestorePreview;
 }
 
 /**
@@ -68,6 +77,9 @@ export interface Recovery {
  * Given several members of one cluster, it takes the newest log, and whatever is damaged there from
  * the others.
  *
+ * Given a folder of scheduled backups, it takes the newest backup before the target, and the
+ * archived entries up to that target. Rejects with ERR_COMPACTED if the archive has a gap there.
+ *
  * Open a node on it with that `cluster` and `bootstrap: [{ id, address }]`. It leads, with all data
  * and every session. Other members join with `join: true`.
  */
@@ -77,7 +89,14 @@ export async function recover(
   options: RecoverOptions,
 ): Promise<Recovery> {
   checkObject('options', options);
-  checkKnown('', options, ['cluster', 'id', 'address', 'untilDamage', 'onProgress']);
+  checkKnown('', options, [
+    'cluster',
+    'id',
+    'address',
+    'untilDamage',
+    'onProgress',
+    ...TARGET_OPTIONS,
+  ]);
   const { onProgress, untilDamage = false } = options;
   checkBoolean('untilDamage', untilDamage);
   if (onProgress !== undefined) checkArgument('onProgress', onProgress, FUNCTION);
@@ -86,7 +105,11 @@ export async function recover(
   const stores: readonly MemberStore[] = Array.isArray(from) ? from : [from];
   if (stores.length === 0) throw invalidOption('from', from, 'at least one source');
   const sources: OpenStorage[] = [];
-  for (const store of stores) sources.push(await sourceOf(store));
+  const archive = await openTarget(stores.length === 1 ? stores[0] : undefined, options);
+  const cut = await archive?.cutAt(options);
+  const restored = archive && cut && { restored: await previewOf(archive, cut) };
+  if (archive && cut) sources.push(async () => archive.storageOf(cut));
+  else for (const store of stores) sources.push(await sourceOf(store));
   const { original, ...salvaged } = await copyOrSalvage(sources, await targetOf(to), options);
   const { identity, log } = original;
   const label = { name: options.cluster, restoredFrom: identity.clusterId };
@@ -98,6 +121,7 @@ export async function recover(
     committed: log.hardState.commit,
     isDiverged: identity.repairFrom > 0,
     ...salvaged,
+    ...restored,
   };
 }
 

@@ -10,6 +10,7 @@ import {
   verifySnapshot,
 } from '../formats/index.ts';
 import type { Remains } from './salvage-plan.ts';
+import { areTwins } from './twins.ts';
 
 /** A storage that can also read a damaged log. */
 export interface SalvageableStorage extends Storage {
@@ -63,13 +64,7 @@ export async function readRemains(storage: SalvageableStorage): Promise<MemberRe
 export function checkOneCluster(sources: readonly MemberRemains[]): void {
   const identities = sources.flatMap(({ identity }) => identity ?? []);
   const clusters = new Set(identities.map(({ clusterId }) => clusterId));
-  // A cluster that was created again has the same id, but its first members have other stores.
-  const firstStores = new Map<string, number>();
-  const hasTwins = identities
-    .flatMap(({ id, incarnation, pins }) => [[id, incarnation] as const, ...pins])
-    .filter(([, store]) => store > 0 && store % 2 === 0)
-    .some(([id, store]) => (firstStores.get(id) ?? firstStores.set(id, store).get(id)) !== store);
-  if (clusters.size <= 1 && !hasTwins) return;
+  if (clusters.size <= 1 && !areTwins(identities)) return;
   const owners = identities.map(({ clusterId, id }) => `${id} of cluster ${clusterId}`).join(', ');
   const why = clusters.size > 1 ? '' : ', one of which was created again with the same name';
   const message = `the data directories are from different clusters${why}: ${owners}`;

@@ -1,12 +1,13 @@
 // Presents the sound parts of one or more damaged data directories as one sound storage, which can
 // only be read. `salvage-plan.ts` decides which parts.
-import type { LogStore, MemberId, Storage, StoredLog } from '../contracts/index.ts';
-import { closeAll, LogReplay } from '../disk/index.ts';
+import type { MemberId, Storage } from '../contracts/index.ts';
+import { closeAll } from '../disk/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { encodeIdentity } from '../formats/index.ts';
+import { joinedStorage } from './joined-storage.ts';
 import { checkOneCluster, type MemberRemains, readRemains } from './remains.ts';
 import { planSalvage, type SalvageChoice, type SalvagePlan } from './salvage-plan.ts';
-import { type OpenStorage, readEntries } from './stored-member.ts';
+import type { OpenStorage } from './stored-member.ts';
 
 /** The entries from index `first` to index `last`, both included. */
 export interface EntryRange {
@@ -26,7 +27,7 @@ export interface Salvage {
   readonly dropped: EntryRange | undefined;
 }
 
-type Plan = SalvagePlan<MemberRemains>;
+type JoinPlan = SalvagePlan<MemberRemains>;
 
 /** Closing the storage closes all sources. Rejects with ERR_STORE_CORRUPT or ERR_WRONG_CLUSTER. */
 export async function openSalvaged(
@@ -62,60 +63,29 @@ export async function openSalvaged(
   }
 }
 
-function storageOf(plan: Plan, sources: readonly MemberRemains[]): Storage {
-  const { snapshotOf, steps } = plan;
+function storageOf(
+  { last, snapshotOf, steps }: JoinPlan,
+  sources: readonly MemberRemains[],
+): Storage {
   const { openNew, snapshots } = (snapshotOf ?? (sources[0] as MemberRemains)).storage;
-  const readOnly = () => Promise.reject(new Error('salvaged data can only be read'));
-  const log: LogStore = {
-    supports: { durable: true, repair: false },
-    load: () => describeLog(plan, sources, log),
-    write: readOnly,
+  const owners = [steps.at(-1)?.source, snapshotOf, ...sources];
+  const identity = owners.find((source) => source?.identity !== undefined)?.identity;
+  const repairFrom = snapshotOf?.identity?.repairFrom ?? 0;
+  const term = Math.max(...sources.map((source) => source.term));
+  const commit = Math.min(last.index, Math.max(...sources.map((source) => source.commit)));
+  const joined = joinedStorage({
+    snapshots,
+    snapshot: snapshotOf?.snapshot,
+    last: last.index,
     read: async (from, until, maxBytes) => {
       const step = steps.find((each) => from < each.until);
       return (await step?.piece.read(from, Math.min(until, step.until), maxBytes)) ?? [];
     },
-    close: async () => undefined,
-  };
-  return {
-    log,
-    snapshots: {
-      latest: async () => snapshotOf?.snapshot,
-      read: (id, fromByte) => snapshots.read(id, fromByte),
-      save: readOnly,
-      receive: readOnly,
-      prune: readOnly,
-      close: async () => undefined,
-    },
-    ...(openNew && { openNew }),
-    close: () => closeAll(sources.map(({ storage }) => storage)),
-  };
-}
-
-async function describeLog(
-  { last, snapshotOf, steps }: Plan,
-  sources: readonly MemberRemains[],
-  log: LogStore,
-): Promise<StoredLog> {
-  const base = { index: snapshotOf?.snapshot?.index ?? 0, term: snapshotOf?.snapshot?.term ?? 0 };
-  const replay = new LogReplay<undefined>();
-  replay.add({ base, from: base.index + 1, runs: [], sizes: [] }, undefined);
-  for await (const entries of readEntries(log, base.index + 1, last.index + 1)) {
-    const runs = entries.map(({ index, kind, term, timeMs }) => {
-      return { from: index, count: 1, term, timeMs, kind };
-    });
-    const sizes = entries.map(({ body }) => body.length);
-    replay.add({ base, from: replay.map.last.index + 1, runs, sizes }, undefined);
-  }
-  const owners = [steps.at(-1)?.source, snapshotOf, ...sources];
-  const identity = owners.find((source) => source?.identity !== undefined)?.identity;
-  const repairFrom = snapshotOf?.identity?.repairFrom ?? 0;
-  const term = Math.max(last.term, ...sources.map((source) => source.term));
-  const commit = Math.min(last.index, Math.max(...sources.map((source) => source.commit)));
-  return {
-    ...replay.positions(),
     meta: identity && encodeIdentity({ ...identity, repairFrom }),
-    hardState: { term, votedFor: undefined, commit },
-  };
+    hardState: { term, commit },
+  });
+  const close = () => closeAll(sources.map(({ storage }) => storage));
+  return { ...joined, ...(openNew && { openNew }), close };
 }
 
 function refusal(
@@ -129,7 +99,7 @@ function refusal(
       : `Or pass --until-damage (untilDamage: true), which keeps everything up to entry ${kept}, ` +
         `and drops entries ${kept + 1} to ${newest.index}`;
   const sentences = [
-    `the data is damaged, and no given data directory has entry ${missing}`,
+    `the store is damaged: none of the given sources has entry ${missing}`,
     ...sources.flatMap(({ problems }) => problems),
     `What is sound: ${sources.map(describeSource).join('; ')}`,
     'Add the data directories of other members, or a backup',

@@ -5,7 +5,7 @@ import { rawCodec, readStored, verifySnapshot } from '../formats/index.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 import { decodeBody } from './entry-body.ts';
 import { type Finding, Findings } from './findings.ts';
-import { type MemberStore, sourceOf } from './folder.ts';
+import { type ArchiveStorage, type MemberStore, sourceOf } from './folder.ts';
 import {
   missingState,
   readEntries,
@@ -17,6 +17,10 @@ import {
 const COVERED =
   'no data is lost, because the snapshot covers this damage. The member replaces the damaged ' +
   'file when it starts. Check its disk';
+
+const IN_ARCHIVE =
+  'a restore uses the files of other members in its place, and refuses a target that it cannot ' +
+  'reach. Make a new backup, and check the store';
 
 /** The result of `verify`. */
 export interface Verification {
@@ -43,6 +47,9 @@ export async function verify(from: MemberStore): Promise<Verification> {
   const found = storage && (await inspect(storage, findings));
   const missing = missingState(found?.member);
   if (missing !== undefined) findings.add(invalidArgument(missing), SHALLOW_ADVICE);
+  for await (const problem of (storage as ArchiveStorage | undefined)?.archive?.problems() ?? []) {
+    findings.add(problem, IN_ARCHIVE);
+  }
   const damage = found?.stored?.damage;
   if (damage !== undefined) findings.add(new CoxswainError('ERR_STORE_CORRUPT', damage), COVERED);
   if (storage !== undefined) await findings.of('close', () => storage.close());

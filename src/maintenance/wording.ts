@@ -2,6 +2,13 @@
 import { inspect } from 'node:util';
 import type { LogPosition, Member, Members } from '../contracts/index.ts';
 import { printable } from '../errors.ts';
+import {
+  describeChanges,
+  inputOfCall,
+  isCall,
+  type LoggedChanges,
+  unwrap,
+} from '../machines/defined/index.ts';
 import type { Conversion } from './convert.ts';
 import type { DumpedEntry } from './dump.ts';
 import type { RecoverOptions, Recovery } from './recover.ts';
@@ -62,8 +69,33 @@ export function summaryText(summary: StoreSummary): string {
 
 export function entryText({ body, bytes, index, kind, term, timeMs }: DumpedEntry): string {
   const line = [nameOf({ index, term }), timeText(timeMs), kind, `${bytes} bytes`];
-  if (body !== undefined) line.push(inspect(body, { breakLength: Infinity, compact: true }));
+  if (body !== undefined) line.push(inspect(withInputs(body), IN_FULL));
   return textOf([line.join(' ')]);
+}
+
+const IN_FULL = {
+  breakLength: Infinity,
+  compact: true,
+  depth: Infinity,
+  maxArrayLength: Infinity,
+  maxStringLength: Infinity,
+};
+
+/** Decodes the inputs in a call of a defined machine, and in the changes of a transactional one. */
+function withInputs(body: unknown): unknown {
+  const { call, command, set, type } = (body ?? {}) as Record<string, unknown>;
+  try {
+    if (command !== undefined) return { ...(body as object), command: withInputs(command) };
+    if (type === 'changes') {
+      const { machine } = body as { machine: string };
+      return { type, machine, ...describeChanges(set as LoggedChanges) };
+    }
+    if (type !== 'machine' || !isCall(call)) return body;
+    return { ...(body as object), call: call.with(2, unwrap(inputOfCall(call))) };
+  } catch {
+    // The command of a custom state machine only looks like one of those.
+    return body;
+  }
 }
 
 export function recoveryText(recovery: Recovery, begun: RecoverOptions): string {

@@ -1,7 +1,9 @@
 export { AnswerCopier } from './machine/answer-copier.ts';
+export { type AppliedAt, AppliedPoint, appliedAt } from './machine/applied-point.ts';
 export type { BackupTarget } from './machine/backing-up.ts';
 export { EntryContext, type LogSays } from './machine/entry-context.ts';
 export { type HostMachine, hostMachine } from './machine/host-machine.ts';
+export { SessionApplier } from './machine/session-applier.ts';
 export type { PlainCounters, ReadBasis, ReadKind } from './metrics/counters.ts';
 export type { ClusterHealth, Health, HealthReason, NodeHealth } from './metrics/health.ts';
 export type { HistogramBucket, HistogramSnapshot } from './metrics/histogram.ts';

@@ -25,6 +25,7 @@ import {
 import { checkKnown } from '../lib/check-arguments.ts';
 import { claimMachine, type StateChanges } from '../machines/abilities/index.ts';
 import { Engine } from './engine.ts';
+import type { AppliedLog } from './log/applied-log.ts';
 import {
   type BackupTarget,
   runBackup,
@@ -128,6 +129,8 @@ export class RaftNode<C, R, Q = never, A = never>
   readonly stateChanges: StateChanges;
   /** @internal */
   readonly fence: Fence;
+  /** @internal */
+  readonly appliedLog: AppliedLog;
   readonly #engine: Engine<C, R, Q, A>;
   readonly #options: CheckedOptions<C, R, Q, A>;
   readonly #mistakes: HostMistakes;
@@ -145,6 +148,7 @@ export class RaftNode<C, R, Q = never, A = never>
     });
     this.#defaultWait = { signal: undefined, timeoutMs: options.requestTimeoutMs };
     this.fence = this.#engine.fence;
+    this.appliedLog = this.#engine.appliedLog;
     this.stateChanges = nodeChanges(this, options.clock, options.stateMachine.readHooks);
   }
 

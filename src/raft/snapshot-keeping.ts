@@ -241,11 +241,11 @@ function removeUpTo(state: RaftState, index: number): void {
 }
 
 /**
- * Where the entries begin that are kept for followers which were sent a snapshot and are catching
- * up.
+ * Where the entries begin that are kept for the host's archive, and for followers which were sent a
+ * snapshot and are catching up.
  */
-function heldFrom({ leading, log }: RaftState): number {
-  let from = Number.POSITIVE_INFINITY;
+function heldFrom({ leading, log, snapshots: { archivedUpTo = -1 } }: RaftState): number {
+  let from = archivedUpTo >= log.base.index ? archivedUpTo : Number.POSITIVE_INFINITY;
   for (const progress of leading?.progress.values() ?? []) {
     const next = Math.max(progress.heldFrom, progress.match);
     // The entry that it needs next is gone, so the rest is of no use to it.

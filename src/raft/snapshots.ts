@@ -139,6 +139,8 @@ export interface Snapshots {
    * The state machine itself has everything up to here on disk; Infinity when it stores nothing.
    */
   machineDurable: number;
+  /** See `SnapshotReleased`. */
+  archivedUpTo?: number;
   /** The snapshot that is being received. */
   incoming: Incoming | undefined;
   /** The snapshot that replaces the log and the state machine as soon as that write is durable. */

@@ -5,8 +5,6 @@ import { runCommand, UsageError, wholeNumber } from '../sim/command.ts';
 import { CASES, drawPlan, FAILURES, VICTIMS } from './plan.ts';
 import { simulateGray } from './simulate-gray.ts';
 
-const USUAL_CASES = CASES.filter(({ failure }) => failure !== 'rotting-disk');
-
 const usage = `npm run sim:gray -- OPTIONS
   --seeds N [--from F]   searches N seeds (one for each case), from F on (the time of day)
   --seed S               replays one seed with its trace
@@ -20,9 +18,7 @@ async function main(): Promise<number> {
   const { values } = parseArgs({ options });
   const [seed, seeds] = [wholeNumber('seed', values.seed), wholeNumber('seeds', values.seeds)];
   const filters = (['failure', 'victims'] as const).filter((name) => values[name] !== undefined);
-  const all = values.failure === undefined ? USUAL_CASES : CASES;
-  const cases = all.filter((each) => filters.every((name) => each[name] === values[name]));
-  if (all !== CASES) console.log('rotting-disk is left out: a leader stops at a damaged record');
+  const cases = CASES.filter((each) => filters.every((name) => each[name] === values[name]));
   const flags = filters.map((name) => ` --${name} ${values[name]}`).join('');
   if (cases.length === 0) throw new UsageError(`no case fits${flags}`);
   if (seeds === 0) throw new UsageError('--seeds is 0: that searches nothing');

@@ -130,6 +130,9 @@ export const IMPORT_TABLE: ImportTable = {
     imports: [
       'argument-parser',
       'backups',
+      'cluster',
+      'machines/defined',
+      'node',
       'file-storage',
       'level',
       'disk',

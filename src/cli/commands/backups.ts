@@ -8,6 +8,7 @@ import {
   type CliCommand,
   CommandUsageError,
   type Invocation,
+  parseTime,
 } from '../../argument-parser/index.ts';
 import { CoxswainError, printable } from '../../errors.ts';
 import { parseAddress } from '../../host/index.ts';
@@ -91,18 +92,33 @@ export const restore: CliCommand = {
   takes: 'FILE',
   summary: 'creates the first member of a new cluster from a backup; - is stdin',
   flags: {
-    data: { value: 'FOLDER', help: 'the new, empty folder of that member', isRequired: true },
-    name: {
-      value: 'NAME',
-      help: "the new cluster's name, not that of the old one",
-      isRequired: true,
-    },
+    data: { value: 'FOLDER', help: 'the new, empty folder of that member' },
+    name: { value: 'NAME', help: "the new cluster's name, not that of the old one" },
     id: { value: 'ID', help: 'the id of the member; default a' },
     address: { value: 'HOST:PORT', help: 'its address for other members; default 127.0.0.1:7400' },
+    until: { value: 'INDEX', help: 'stops before this entry' },
+    'until-time': {
+      value: 'TIME',
+      help: "stops after this time, such as '2030-01-31 14:05 +01:00'",
+    },
+    source: { value: 'ID', help: 'chooses a cluster if the folder has files of several' },
+    'dry-run': { help: 'shows what would be restored, and writes nothing' },
   },
-  optionNames: { cluster: '--name' },
+  notes:
+    'FILE can also be the folder of scheduled backups, which the last four options need. --data ' +
+    'and --name are required, except with --dry-run.',
+  optionNames: { cluster: '--name', untilMs: '--until-time' },
   async run(call) {
-    const { recover } = await import('../../maintenance/index.ts');
+    const { previewRestore, recover } = await import('../../maintenance/index.ts');
+    const { previewLines } = await import('../../maintenance/internal.ts');
+    const [file = ''] = call.args;
+    const time = call.text('until-time');
+    const untilMs = time === undefined ? undefined : parseTime('--until-time', time);
+    const target = { until: call.number('until'), untilMs, source: call.text('source') };
+    if (call.has('dry-run')) {
+      const preview = await previewRestore(file, target);
+      return call.report(preview, previewLines(preview).join('\n'));
+    }
     const data = call.required('data');
     const cluster = call.required('name');
     const id = call.text('id') ?? 'a';
@@ -112,13 +128,14 @@ export const restore: CliCommand = {
       const size = step === 'copy' ? `: ${Math.floor(bytes / 1e6)} MB` : '';
       call.terminal.progress(`${STEPS[step]}${size}`);
     };
-    const from = (path: string) => recover(path, data, { cluster, id, address, onProgress });
-    const [file = ''] = call.args;
+    const options = { cluster, id, address, onProgress, ...target };
+    const from = (path: string) => recover(path, data, options);
     const fromStdin = (path: string) =>
       writeFile(path, call.terminal.stdin()).then(() => from(path));
     const found = await (file === '-' ? withTemporaryFile(fromStdin) : from(file));
     const serve = ['--data', data, '--name', cluster, '--members', `${id}=${address}`];
     const lines = [
+      ...(found.restored === undefined ? [] : previewLines(found.restored)),
       `${printable(data)} has the data up to entry ${found.last.index}. Start the member with:`,
       `  npx coxswain serve ${serve.map(shellWord).join(' ')}`,
       'If the cluster had machines of its own, add --machines with the module that exports them.',

@@ -50,6 +50,7 @@ const BACKUPS: Flags = {
   'backup-folder': { value: 'FOLDER', help: 'backs up this member there, on a schedule' },
   'backup-every-ms': { value: 'MS', help: 'the time between two backups; 86400000 is a day' },
   'backup-keep': { value: 'COUNT', help: 'the number of backups to keep' },
+  'backup-log-every-ms': { value: 'MS', help: 'also archives new log entries there, this often' },
 };
 
 const CERTIFICATES: Flags = {
@@ -125,6 +126,7 @@ function backupsOf(call: Invocation): ClusterBackups | undefined {
     folder: call.text('backup-folder'),
     everyMs: call.number('backup-every-ms'),
     keep: call.number('backup-keep'),
+    logEveryMs: call.number('backup-log-every-ms'),
   };
 }
 

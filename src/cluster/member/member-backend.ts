@@ -1,5 +1,4 @@
 // The backend of a member's process: a `ClusterMember`, and around it sites, backups and HTTP.
-import { type BackedUpNode, type BackupSchedule, scheduleBackups } from '../../backups/index.ts';
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { backgroundClock, HostMistakes } from '../../host/index.ts';
@@ -17,6 +16,7 @@ import { stderrLogger } from '../options/stderr-logger.ts';
 import { ScanViews } from '../scans/scan-views.ts';
 import { ClusterMember } from './cluster-member.ts';
 import { loadSites } from './load-sites.ts';
+import { MemberBackups } from './member-backups.ts';
 import type { MemberHost } from './member-host.ts';
 import type { MemberNode } from './member-proposer.ts';
 import { serveMachines } from './serve-machines.ts';
@@ -45,8 +45,7 @@ export class MemberBackend implements Backend {
   readonly #callers: CallerParts;
   readonly #scans: ScanViews;
   #state: 'open' | 'closing' | 'stopped' = 'open';
-  #backups: BackupSchedule | undefined;
-  #backingUp: Promise<void> | undefined;
+  readonly #backups: MemberBackups | undefined;
   #reportFault: (fault: Error) => void = () => undefined;
 
   /** Resolves when the folder and the ports are open. It waits for no other member. */
@@ -114,12 +113,14 @@ export class MemberBackend implements Backend {
     this.fault = new Promise((resolve) => {
       this.#reportFault = resolve;
     });
+    const { backups } = settings;
+    this.#backups = backups && new MemberBackups(backups, { member, clock, logger });
     this.endpoints = new Endpoints({
       node: () => this.node,
       isLive: () => this.#state !== 'stopped',
       obstacle: () => this.obstacle,
       sites: this.sites,
-      backups: () => this.#backups,
+      backups: () => this.#backups?.schedule,
       tokens: hasTokens
         ? new Authenticator(api, backgroundClock, new HostMistakes(logger))
         : undefined,
@@ -163,7 +164,7 @@ export class MemberBackend implements Backend {
   async close(): Promise<void> {
     this.beginClosing();
     await this.member.close(async () => {
-      await this.#backingUp;
+      await this.#backups?.close();
       await this.sites?.engine.close();
     });
     await this.#host.release?.();
@@ -184,26 +185,16 @@ export class MemberBackend implements Backend {
   #start(): Promise<void> {
     return this.member.start({
       engine: this.sites?.engine,
-      opened: (node) => this.sites?.opened(node),
+      opened: (node) => {
+        this.#backups?.opened(node);
+        this.sites?.opened(node);
+      },
       prepared: (node, lineage) => {
         this.#serveClients(node, lineage);
-        this.#startBackups(node);
+        this.#backups?.start(node);
       },
       failed: (error) => this.#fail(error),
     });
-  }
-
-  /**
-   * The names have the incarnation of the store, so a member that bootstraps its cluster again
-   * after it has lost its disk cannot push out the earlier backups. The id of the cluster would be
-   * the same.
-   */
-  #startBackups(node: MemberNode): void {
-    const { backups, clock, logger } = this.#settings;
-    if (backups === undefined) return;
-    const prefix = `${node.id}_${this.member.store}`;
-    this.#backups = scheduleBackups({ ...backups, node: upToDate(node), prefix, clock, logger });
-    this.#backingUp = this.#backups.run({ signal: this.member.signal });
   }
 
   #served(node: MemberNode): ApiHandlerOptions {
@@ -237,20 +228,4 @@ export class MemberBackend implements Backend {
     if (error instanceof CoxswainError) this.member.proposer.close(error);
     this.#reportFault(error);
   }
-}
-
-/**
- * Catches up before each backup. A member that is cut off would otherwise store its old state under
- * new names, which would push out its other backups and keep `backup-overdue` from firing.
- */
-function upToDate(node: MemberNode): BackedUpNode {
-  return {
-    status: () => node.status(),
-    metrics: () => node.metrics(),
-    backup: async (to, options) => {
-      const query = { type: 'get', namespace: '.cluster', key: 'any' } as const;
-      await node.read(query, { signal: options.signal });
-      return node.backup(to, options);
-    },
-  };
 }

@@ -12,14 +12,23 @@ import {
   checkOptions,
   MILLISECONDS,
   type Rules,
+  wholeNumber,
 } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { ClusterOptions } from './options.ts';
 import { BACKUP_VARIABLES, type Environment } from './variables.ts';
 
-export type BackupSettings = Pick<BackupScheduleOptions, 'everyMs' | 'keep' | 'timeoutMs' | 'to'>;
+export interface BackupSettings
+  extends Pick<BackupScheduleOptions, 'everyMs' | 'keep' | 'timeoutMs' | 'to'> {
+  readonly logEveryMs: number | undefined;
+}
 
-const RULES: Rules = { folder: BACKUP_FOLDER, ...SCHEDULE_RULES, timeoutMs: MILLISECONDS };
+const RULES: Rules = {
+  folder: BACKUP_FOLDER,
+  ...SCHEDULE_RULES,
+  timeoutMs: MILLISECONDS,
+  logEveryMs: wholeNumber(1000),
+};
 
 /** `data` is undefined for a process without a folder. Throws ERR_INVALID_OPTION. */
 export function checkBackups(
@@ -45,10 +54,12 @@ export function checkBackups(
     checkArgument(variable, value, RULES[field] ?? BACKUP_FOLDER);
     return value;
   };
+  const archives = given?.logEveryMs !== undefined || env[BACKUP_VARIABLES.logEveryMs]?.trim();
   return {
     to: given?.to ?? backupFolder(outside(data, String(required('folder')))),
     everyMs: Number(required('everyMs')),
     keep: Number(required('keep')),
+    logEveryMs: archives ? Number(required('logEveryMs')) : undefined,
     timeoutMs: given?.timeoutMs,
   };
 }

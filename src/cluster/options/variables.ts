@@ -45,10 +45,13 @@ export const VARIABLE_OPTIONS: readonly (keyof ClusterOptions)[] = [
   'memoryBytes',
 ];
 /** The variable for each field of the option `backups`. */
-export const BACKUP_VARIABLES: Readonly<Record<'folder' | 'everyMs' | 'keep', string>> = {
+export const BACKUP_VARIABLES: Readonly<
+  Record<'folder' | 'everyMs' | 'keep' | 'logEveryMs', string>
+> = {
   folder: 'COXSWAIN_BACKUP_FOLDER',
   everyMs: 'COXSWAIN_BACKUP_EVERY_MS',
   keep: 'COXSWAIN_BACKUP_KEEP',
+  logEveryMs: 'COXSWAIN_BACKUP_LOG_EVERY_MS',
 };
 /** Kubernetes sets these in every pod, for each service whose name begins with `coxswain`. */
 const SERVICE_LINK = /_SERVICE_(HOST|PORT(_\w+)?)$|_PORT_\d+_(TCP|UDP|SCTP)(_[A-Z]+)?$/;

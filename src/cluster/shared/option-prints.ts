@@ -38,6 +38,7 @@ export function printOptions(settings: ClusterSettings): OptionPrints {
     settings: settings.kv,
     memoryBytes: settings.memoryBytes,
     backups: backups && [backups.everyMs, backups.keep, backups.timeoutMs],
+    ...(backups?.logEveryMs !== undefined && { 'backups.logEveryMs': backups.logEveryMs }),
     node: settings.node,
     transport: settings.transport,
     site: sites.site,

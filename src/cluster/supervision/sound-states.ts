@@ -59,7 +59,7 @@ export class SoundStates {
   }
 
   /**
-   * Why a damaged member must not give up its store. It has not taken part in the latest comparison,
+   * Why a damaged member must not give up its store. It was absent from the latest comparison,
    * so its state may be the sound one if the others are in doubt.
    */
   healingObstacle(departure: Departure): string | undefined {

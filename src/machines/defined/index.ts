@@ -76,7 +76,7 @@ export {
   pageOf,
   type StatePage,
 } from './inspection/state-page.ts';
-export { titleOfPath } from './inspection/state-path.ts';
+export { requireSteps, titleOfPath } from './inspection/state-path.ts';
 export { readTypedInput } from './inspection/typed-json-reader.ts';
 export { NotWhole, TypedJsonWriter } from './inspection/typed-json-writer.ts';
 export { entriesIn } from './large-map/entry-codec.ts';
@@ -152,6 +152,13 @@ export { chosenDelayOf, RetryAfterError } from './outbox/retry-after-error.ts';
 export type { SnapshotLoader } from './snapshot-loader.ts';
 export { differencesOf, type StateDifference } from './state-differences.ts';
 export { type LoggedChanges, RECORDED_CALLS, titleOfChanges } from './transactions/change-set.ts';
+export {
+  describeChanges,
+  type HistoryRecord,
+  RecordedMachine,
+  type StepObserver,
+} from './transactions/recorded-machine.ts';
+export { type ChangedRow, pathFilter } from './transactions/row-changes.ts';
 export { TransactionalMachine } from './transactions/transactional-machine.ts';
 export type { CallToRun, RecordedCall, Turn } from './transactions/turn.ts';
 export type {

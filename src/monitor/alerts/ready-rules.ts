@@ -59,6 +59,7 @@ export function readyRules(call: string, options: AlertRulesOptions): readonly R
     ...slownessRules(timeoutMs),
     ...capacityRules(minFreeBytes),
     BACKUP_RULE,
+    ARCHIVE_RULE,
     ...SYNC_RULES,
     ...presenceRules(options.maxSilenceMs ?? 5 * MINUTE_MS),
   ].map((row) => ({ ...row, rule: { keepMs: MINUTE_MS, ...row.rule } }));
@@ -180,17 +181,6 @@ function memberRules(): readonly ReadyRule[] {
     },
     {
       rule: {
-        name: 'store-damaged',
-        metric: 'store_damages',
-        when: '>',
-        threshold: 0,
-        severity: 'warning',
-        advice: 'The member has replaced damaged data. Check its disk, then restart the member.',
-      },
-      query: 'max by (cluster_name, member) (coxswain_store_damages_total)',
-    },
-    {
-      rule: {
         name: 'machine-differs',
         metric: 'machine_differs',
         when: '>',
@@ -261,6 +251,17 @@ function capacityRules(minFreeBytes: number): readonly ReadyRule[] {
   return [
     {
       rule: {
+        name: 'store-damaged',
+        metric: 'store_damages',
+        when: '>',
+        threshold: 0,
+        severity: 'warning',
+        advice: 'The member has replaced damaged data. Check its disk, then restart the member.',
+      },
+      query: 'max by (cluster_name, member) (coxswain_store_damages_total)',
+    },
+    {
+      rule: {
         name: 'disk-low',
         metric: 'free_bytes',
         when: '<',
@@ -301,6 +302,20 @@ const BACKUP_RULE: ReadyRule = {
   },
   query:
     'max by (cluster_name, member) (coxswain_backup_age_seconds / coxswain_backup_period_seconds)',
+};
+
+const ARCHIVE_RULE: ReadyRule = {
+  rule: {
+    name: 'backup-log-overdue',
+    metric: 'backup_log_overdue',
+    when: '>',
+    threshold: 1,
+    severity: 'warning',
+    advice: "New entries are not being archived: the member's log says why.",
+  },
+  query:
+    'max by (cluster_name, member) (coxswain_backup_log_age_seconds' +
+    ' / clamp_min(10 * coxswain_backup_log_period_seconds, 60))',
 };
 
 const SYNC_RULES: readonly ReadyRule[] = [

@@ -1,8 +1,14 @@
 // The position of the state machine in the log, and what the log says at that position: versions,
 // the time of day, the members. A snapshot that is taken there contains all of it.
-import type { LogEntry } from '../../contracts/index.ts';
+import type { LogEntry, StoredSnapshot } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { decodeVersion, readStored, type VersionEntry } from '../../formats/index.ts';
+import {
+  decodeSnapshotHeader,
+  decodeVersion,
+  encodeMembers,
+  readStored,
+  type VersionEntry,
+} from '../../formats/index.ts';
 
 /** What the log says up to one entry. */
 export interface AppliedAt {
@@ -118,4 +124,19 @@ export function checkVersion(wanted: VersionEntry, supported: number, index: num
       : `the log wants the machine at version ${machineVersion} from entry ${index} on; ` +
         `this one has ${supported}`;
   throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { index, outcome: 'unknown' });
+}
+
+/** What the log says up to the entry of a snapshot. */
+export function appliedAt({ header, index, term }: StoredSnapshot): AppliedAt {
+  const { added, configIndex, machineVersion, members, timeMs } = decodeSnapshotHeader(header);
+  const body = encodeMembers(members);
+  return {
+    index,
+    term,
+    timeMs,
+    wallMs: added?.wallMs ?? timeMs,
+    features: added?.features ?? 1,
+    machineVersion,
+    members: { index: configIndex, body },
+  };
 }

@@ -15,7 +15,6 @@ import {
   decodeMembers,
   decodeSnapshotHeader,
   encodeContent,
-  encodeMembers,
   encodeSnapshotHeader,
   headOf,
   lastEffectOf,
@@ -32,7 +31,7 @@ import type { EventQueue } from '../event-queue.ts';
 import type { Meter } from '../metrics/meter.ts';
 import type { Roster } from '../peers/roster.ts';
 import type { MachineUpkeep } from '../upkeep/machine-upkeep.ts';
-import type { AppliedAt } from './applied-point.ts';
+import { type AppliedAt, appliedAt } from './applied-point.ts';
 import { IncomingSnapshot } from './incoming-snapshot.ts';
 import { LentSource } from './lent-source.ts';
 import type { Captured, ChainPart, MachineState } from './machine-state.ts';
@@ -381,18 +380,4 @@ function headerAt({ at, synced }: Captured, previous: StoredSnapshot | undefined
     ...(synced && { synced }),
   };
   return encodeSnapshotHeader(previous === undefined ? header : withPrevious(header, previous));
-}
-
-function appliedAt({ header, index, term }: StoredSnapshot): AppliedAt {
-  const { added, configIndex, machineVersion, members, timeMs } = decodeSnapshotHeader(header);
-  const body = encodeMembers(members);
-  return {
-    index,
-    term,
-    timeMs,
-    wallMs: added?.wallMs ?? timeMs,
-    features: added?.features ?? 1,
-    machineVersion,
-    members: { index: configIndex, body },
-  };
 }

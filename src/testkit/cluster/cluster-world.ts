@@ -9,7 +9,7 @@ import { type MemberParts, TestProcess } from './test-process.ts';
 
 type MemberOptions = Pick<
   MemberParts,
-  'memoryBytes' | 'node' | 'replaceAfterMs' | 'settings' | 'snapshotParts'
+  'backups' | 'memoryBytes' | 'node' | 'replaceAfterMs' | 'settings' | 'snapshotParts'
 >;
 
 export interface WorldOptions {

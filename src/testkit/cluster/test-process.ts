@@ -32,7 +32,10 @@ export interface ProcessParts {
 
 export interface MemberParts
   extends ProcessParts,
-    Pick<ClusterOptions, 'memoryBytes' | 'node' | 'replaceAfterMs' | 'settings' | 'snapshotParts'> {
+    Pick<
+      ClusterOptions,
+      'backups' | 'memoryBytes' | 'node' | 'replaceAfterMs' | 'settings' | 'snapshotParts'
+    > {
   readonly disk: MemoryDisk;
   readonly network: MemoryNetwork;
 }
@@ -69,6 +72,7 @@ export class TestProcess implements ListeningMember {
       memoryBytes,
       replaceAfterMs,
       clock,
+      backups: parts.backups,
       settings: parts.settings,
       snapshotParts: parts.snapshotParts,
       logger: process.#logger,

@@ -126,7 +126,7 @@ describe('other damage', () => {
     expect(damaged.equals(readFileSync(filesOf(join(dataOf('c'), aside))[0]))).toBe(true);
   });
 
-  test('on a majority, or without healFromPeers, fails the member and changes nothing', async () => {
+  test('on a majority, or without healFromPeers, is fatal and changes nothing', async () => {
     const { dataOf, optionsOf } = await stopped('abc');
     for (const id of 'bc') flipText(dataOf(id), value(15));
     await expect(open({ ...optionsOf('c'), healFromPeers: false })).rejects.toMatchObject(CORRUPT);

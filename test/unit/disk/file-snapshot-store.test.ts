@@ -57,7 +57,7 @@ describe('a damaged snapshot', () => {
 
   test('is refused with an error that says what to do', async () => {
     const store = await changed(() => new Uint8Array(5));
-    await expect(store.latest()).rejects.toThrow(/only 5 bytes.*add it again with an empty folder/);
+    await expect(store.latest()).rejects.toThrow(/only 5 bytes.*Keep this data directory/);
   });
 
   test('does not affect other snapshots, and can be pruned', async () => {

@@ -72,7 +72,7 @@ describe('a log that was closed', () => {
       const copy = copyOf(disk);
       const rest = pairs.filter((pair) => pair !== missing);
       copy.put(LOG, rest);
-      await expectRefused(copy, /missing|were durable.*add it again/);
+      await expectRefused(copy, /missing|were durable.*Keep this data directory/);
     }
   });
 

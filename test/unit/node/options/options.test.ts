@@ -221,6 +221,7 @@ describe('options that are accepted', () => {
       verifyEveryEntries: 10_000,
       verifyContinuously: false,
       minFreeBytes: 64 * 1024 * 1024,
+      scrubEveryMs: 86_400_000,
       stall: { storeMs: 1000, applyMs: 1000, loopMs: 1000 },
       snapshot: defaultSnapshotSettings,
     });

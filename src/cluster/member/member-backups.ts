@@ -1,0 +1,81 @@
+// The scheduled backups of a member, and its log archive.
+import { type BackedUpNode, Schedule } from '../../backups/index.ts';
+import type { Clock, Logger } from '../../contracts/index.ts';
+import { withDeadline } from '../../host/index.ts';
+import type { BackupSettings } from '../options/check-backups.ts';
+import type { ClusterMember } from './cluster-member.ts';
+import type { MemberNode } from './member-proposer.ts';
+
+export interface MemberBackupsParts {
+  readonly member: Pick<ClusterMember, 'keys' | 'signal' | 'store'>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** A closing member waits this long for its last log file. The next start archives the rest. */
+const LAST_FILE_MS = 10_000;
+
+export class MemberBackups {
+  schedule: Schedule | undefined;
+  readonly #settings: BackupSettings;
+  readonly #parts: MemberBackupsParts;
+  #running: Promise<void> | undefined;
+  #node: MemberNode | undefined;
+
+  constructor(settings: BackupSettings, parts: MemberBackupsParts) {
+    this.#settings = settings;
+    this.#parts = parts;
+  }
+
+  /** Until the store has been listed, nobody knows which entries the archive lacks. */
+  opened(node: MemberNode): void {
+    this.#node = node;
+    if (this.#settings.logEveryMs !== undefined) node.appliedLog.keepAfter(node.appliedLog.base);
+  }
+
+  /**
+   * The names have the incarnation of the store, so a member that bootstraps its cluster again
+   * after it has lost its disk cannot push out the earlier backups. The id of the cluster would be
+   * the same.
+   */
+  start(node: MemberNode): void {
+    const { logEveryMs: everyMs, ...settings } = this.#settings;
+    const { clock, logger, member } = this.#parts;
+    const prefix = `${node.id}_${member.store}`;
+    const birth = () => member.keys.birth;
+    const archive = everyMs === undefined ? undefined : { log: node.appliedLog, everyMs, birth };
+    const options = { ...settings, node: upToDate(node), prefix, clock, logger };
+    this.schedule = new Schedule(options, archive);
+    this.#running = this.schedule.run({ signal: member.signal });
+  }
+
+  /** Call it after the member's signal has aborted, while its node is still open. */
+  async close(): Promise<void> {
+    const { clock, logger } = this.#parts;
+    await this.#running;
+    const archive = this.schedule?.archive;
+    if (archive === undefined || this.#node?.status().running !== true) return;
+    const late = () => new Error('the store for backups does not answer');
+    await withDeadline({ clock, ms: LAST_FILE_MS, late }, (signal) =>
+      archive.tryFlush(signal),
+    ).catch((err: unknown) =>
+      logger.error({ err }, 'the last entries are archived at the next start'),
+    );
+  }
+}
+
+/**
+ * Catches up before each backup. A member that is cut off would otherwise store its old state under
+ * new names, which would push out its other backups and keep `backup-overdue` from firing.
+ */
+function upToDate(node: MemberNode): BackedUpNode {
+  return {
+    status: () => node.status(),
+    metrics: () => node.metrics(),
+    backup: async (to, options) => {
+      const query = { type: 'get', namespace: '.cluster', key: 'any' } as const;
+      await node.read(query, { signal: options.signal });
+      return node.backup(to, options);
+    },
+  };
+}

@@ -1,0 +1,86 @@
+// Finds out what a restore from a log archive would contain.
+import type { LogEntry } from '../../contracts/index.ts';
+import { msgpack } from '../../formats/index.ts';
+import { checkInteger, checkObject, checkText } from '../../host/index.ts';
+import { checkKnown } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
+import { appliedAt } from '../../node/index.ts';
+import { type DumpedEntry, dumped } from '../dump.ts';
+import { archiveAt } from '../folder.ts';
+import type { Archive, ArchiveCut, RestoreTarget } from './archive.ts';
+
+/** What a restore contains. */
+export interface RestorePreview {
+  /** The backup with which it begins. */
+  readonly backup: { readonly path: string; readonly index: number };
+  /** The number of log files that have entries after that backup. */
+  readonly logFiles: number;
+  /** The last entry that is restored, and its time of day in ms since 1970. */
+  readonly last: { readonly index: number; readonly atMs: number };
+  /** The first entry that is left out, if the archive has it. */
+  readonly next: DumpedEntry | undefined;
+  /** The last entry in the archive. */
+  readonly archivedUpTo: number;
+}
+
+export const TARGET_OPTIONS: readonly string[] = ['until', 'untilMs', 'source'];
+/** The latest time that a `Date` can have. */
+const MAX_TIME_MS = 8.64e15;
+
+/**
+ * Reads what `recover` would read from a folder of scheduled backups, and writes nothing. Rejects
+ * like `recover`.
+ */
+export async function previewRestore(
+  folder: string,
+  target: RestoreTarget = {},
+): Promise<RestorePreview> {
+  checkObject('target', target);
+  checkKnown('', target, TARGET_OPTIONS);
+  checkText('folder', folder, 4096);
+  const archive = await openTarget(folder, target);
+  if (archive === undefined) throw noArchive('a preview');
+  return previewOf(archive, await archive.cutAt(target));
+}
+
+/** Undefined if `from` is no archive, and there is no target. Rejects with ERR_INVALID_OPTION. */
+export async function openTarget(
+  from: unknown,
+  { source, until, untilMs }: RestoreTarget,
+): Promise<Archive | undefined> {
+  if (until !== undefined) checkInteger('until', until, 1, Number.MAX_SAFE_INTEGER);
+  if (untilMs !== undefined) checkInteger('untilMs', untilMs, 0, MAX_TIME_MS);
+  if (source !== undefined) checkText('source', source, 2048);
+  if (until !== undefined && untilMs !== undefined) {
+    throw invalidArgument('the target has both an index and a time; give one of them');
+  }
+  const archive = await archiveAt(from, source);
+  if (archive !== undefined || (until ?? untilMs ?? source) === undefined) return archive;
+  throw noArchive(source === undefined ? 'a restore to a point in time' : 'a source');
+}
+
+export async function previewOf(archive: Archive, cut: ArchiveCut): Promise<RestorePreview> {
+  const { backup, last: index } = cut;
+  const { entries } = archive;
+  let atMs = appliedAt(backup.snapshot).wallMs;
+  await archive.scan(backup, index + 1, (_, wallMs) => {
+    atMs = wallMs;
+    return false;
+  });
+  // The target may be just before a gap or a damaged file.
+  const [next] = await entries.read(index + 1, index + 2).catch((): readonly LogEntry[] => []);
+  return {
+    backup: { path: backup.path, index: backup.snapshot.index },
+    logFiles: entries.countFiles(backup.snapshot.index + 1, index),
+    last: { index, atMs },
+    next: next && dumped(next, msgpack()),
+    archivedUpTo: entries.last,
+  };
+}
+
+export function noArchive(what: string): Error {
+  return invalidArgument(
+    `${what} needs the one folder with the scheduled backups and their log archive ` +
+      '(the option backups.logEveryMs), and not a data directory or a single backup',
+  );
+}

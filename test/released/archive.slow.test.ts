@@ -1,0 +1,22 @@
+// A log archive, and the checksummed files of a data directory, as release 0.4.0 wrote them.
+import { join } from 'node:path';
+import { verify } from 'coxswain/maintenance';
+import { expect, test } from 'vitest';
+import { readJsonFile } from '../../src/disk/index.ts';
+import { historyOf } from '../support/maintenance/archive.ts';
+import { unpack } from './unpack.ts';
+
+test('the archive is whole, and has its history', async () => {
+  const folder = join(unpack('archive-0.4'), 'backups');
+  expect((await verify(folder)).findings).toEqual([]);
+  const records = await historyOf(folder, { command: 'pay' });
+  expect(records.map(({ by, input }) => [by, input])).toEqual([
+    ['a', 'one'],
+    ['a', 'two'],
+  ]);
+});
+
+test.each(['birth.json', 'machines.json'])('the checksum of %s is accepted', async (name) => {
+  const path = join(unpack('archive-0.4'), 'a', name);
+  expect(await readJsonFile(path, 1, Boolean, expect.unreachable)).toMatchObject({ format: 1 });
+});
