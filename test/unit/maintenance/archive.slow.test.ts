@@ -221,7 +221,7 @@ describe('the history', () => {
   test('goes on through a migration, and lists its changes', async () => {
     const { clock, pay, run, start, store, world } = await archiving();
     await pay('before');
-    const migrate = (state) => void (state.accounts.get('z').cents = 0);
+    const migrate = (state) => void state.accounts.set('z', { cents: 0 });
     const Second = defineMachine({ ...WALLET, version: 2, previous: Wallet, migrate });
     for (const id of 'abc') {
       await run(world.stop(id));
