@@ -2,6 +2,7 @@
 // time. `options.ts` has the options.
 import { writeFileSync } from 'node:fs';
 import { cpus, loadavg } from 'node:os';
+import { archive } from './archive.ts';
 import { balancing } from './balancing.ts';
 import type { Bench, BenchReport } from './bench.ts';
 import { clients } from './clients.ts';
@@ -100,7 +101,7 @@ function readOptions(): BenchOptions | undefined {
 }
 
 function chooseBenches(names: readonly string[]): readonly Bench[] | undefined {
-  const all = [...benches, outbox, migration, onDisk];
+  const all = [...benches, archive, outbox, migration, onDisk];
   const unknown = names.find((name) => !all.some((bench) => bench.name === name));
   if (unknown !== undefined) {
     console.error(`there is no bench '${unknown}'`);

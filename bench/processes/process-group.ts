@@ -7,6 +7,7 @@ const TICKS_PER_SECOND = 100;
 
 export class ProcessGroup {
   readonly #all: BenchProcess[] = [];
+  readonly #cleanups: (() => unknown)[] = [];
 
   start(command: string, args: readonly string[]): BenchProcess {
     return this.#add(new BenchProcess(command, args));
@@ -33,6 +34,12 @@ export class ProcessGroup {
 
   async end(): Promise<void> {
     await Promise.all(this.#all.map((each) => each.end()));
+    for (const cleanUp of this.#cleanups.splice(0).reverse()) await cleanUp();
+  }
+
+  /** Is called after the processes have ended, the last one first. */
+  atEnd(cleanUp: () => unknown): void {
+    this.#cleanups.push(cleanUp);
   }
 
   #add(started: BenchProcess): BenchProcess {

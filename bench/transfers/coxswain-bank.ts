@@ -6,17 +6,25 @@ import type { ProcessGroup } from '../processes/process-group.ts';
 
 export interface TransferSystem {
   readonly name: string;
+  /** True if its servers have processes whose CPU time is not counted. */
+  readonly hidesCpu?: boolean;
   /** Resolves with the process that takes a `TransferLoad`. */
   start(group: ProcessGroup, root: string): Promise<BenchProcess>;
 }
 
 const PROCESS = new URL('./bank-process.ts', import.meta.url);
 
-/** With `nodeFlags`, the processes may load another build. */
+export interface BankVariant {
+  /** With these, the processes may load another build. */
+  readonly nodeFlags?: readonly string[];
+  /** More options for each member, given the folder of the system. */
+  readonly options?: (root: string) => object;
+}
+
 export function coxswainBank(
   name: string,
   mode: 'transactional' | 'commands',
-  nodeFlags: readonly string[] = [],
+  { nodeFlags = [], options: more }: BankVariant = {},
 ): TransferSystem {
   const start: TransferSystem['start'] = async (group, root) => {
     const folders = foldersIn(root);
@@ -25,7 +33,7 @@ export function coxswainBank(
     const members = addresses.map((address, at) => ({ id: `m${at}`, address }));
     const run = (options: object) =>
       startScript(group, PROCESS, [mode, JSON.stringify(options)], nodeFlags);
-    const started = folders.map((data, at) => run({ id: `m${at}`, data, members, http: http[at] }));
+    const started = folders.map((data, at) => run({ id: `m${at}`, data, members, http: http[at], ...more?.(root) }));
     await Promise.all(started.map((member) => member.ready()));
     const worker = run({ urls: http.map((address) => `http://${address}`) });
     await worker.ready();

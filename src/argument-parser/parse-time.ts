@@ -14,7 +14,8 @@ export function parseTime(flag: string, text: string): number {
   const refuse = (why: string) => new CommandUsageError(`${flag}: '${text}' ${why}`);
   const [, date, hour = '', minute, second = '00', fraction = '', zone] =
     TIME.exec(text.trim()) ?? [];
-  const local = `${date}T${hour.padStart(2, '0')}:${minute}:${second}.${fraction.padEnd(3, '0').slice(0, 3)}Z`;
+  const millis = fraction.padEnd(3, '0').slice(0, 3);
+  const local = `${date}T${hour.padStart(2, '0')}:${minute}:${second}.${millis}Z`;
   const localMs = Date.parse(local);
   // `Date.parse` takes 30 February for a day in March.
   if (Number.isNaN(localMs) || new Date(localMs).toISOString() !== local) {

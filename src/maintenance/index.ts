@@ -23,7 +23,7 @@ export {
 export type { ChangedRow, HistoryRecord } from '../machines/defined/index.ts';
 export type { RestoreTarget } from './archive/archive.ts';
 export {
-  type HistoryOptions,
+  type MachineHistoryOptions,
   type HistorySummary,
   machineHistory,
 } from './archive/machine-history.ts';

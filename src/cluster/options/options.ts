@@ -50,8 +50,8 @@ export interface ClusterBackups {
   /** The number of backups to keep. Required, here or in `COXSWAIN_BACKUP_KEEP`. */
   readonly keep?: number | undefined;
   /**
-   * Also archives new log entries this often, in ms, at least 1000. That allows a restore to a point
-   * in time, and a history. Its variable is `COXSWAIN_BACKUP_LOG_EVERY_MS`. Default: no archive.
+   * Also archives new log entries this often, in ms, at least 1000. That allows a restore to a
+   * point in time. Its variable is `COXSWAIN_BACKUP_LOG_EVERY_MS`. Default: no archive.
    */
   readonly logEveryMs?: number | undefined;
   /** The time limit for one backup. Default: an hour. */

@@ -95,7 +95,7 @@ function recordLines(record: HistoryRecord): readonly string[] {
 }
 
 function summaryText({ callers, first, last, names }: HistorySummary, count: number): string {
-  const range = `${first.index} (${timeText(first.atMs)}) to ${last.index} (${timeText(last.atMs)})`;
+  const range = [first, last].map(({ atMs, index }) => `${index} (${timeText(atMs)})`).join(' to ');
   const found = `${count} ${count === 1 ? 'record' : 'records'} in the entries ${range}`;
   if (count > 0) return linesOf([found]);
   const listed = (all: readonly string[]) => all.toSorted().join(', ') || 'none';

@@ -22,7 +22,7 @@ export interface ArchivedBackup {
   readonly identity: StoreIdentity;
 }
 
-export interface LogFile extends NamedLog {
+export interface ArchivedLogFile extends NamedLog {
   readonly path: string;
 }
 
@@ -30,7 +30,7 @@ export interface ArchiveListing {
   readonly folder: string;
   /** The newest first. */
   readonly backups: readonly ArchivedBackup[];
-  readonly logs: readonly LogFile[];
+  readonly logs: readonly ArchivedLogFile[];
   /** The backups whose heads cannot be read. */
   readonly problems: readonly CoxswainError[];
 }
@@ -39,7 +39,7 @@ export interface ArchiveListing {
 interface MemberFiles {
   readonly prefix: string;
   readonly backups: ArchivedBackup[];
-  readonly logs: LogFile[];
+  readonly logs: ArchivedLogFile[];
   clusterId?: string | undefined;
   birth?: string | undefined;
 }
@@ -74,7 +74,7 @@ export async function listArchive(
 }
 
 /** Rejects with ERR_STORE_CORRUPT unless the file has the entries that its name says. */
-export async function readLogFile({ first, last, path }: LogFile): Promise<ArchiveFile> {
+export async function readLogFile({ first, last, path }: ArchivedLogFile): Promise<ArchiveFile> {
   const bytes = await readFile(path).catch((cause: unknown) => {
     throw diskError(`read ${path}`, cause);
   });

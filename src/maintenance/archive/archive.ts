@@ -84,7 +84,7 @@ export class Archive {
     }
   }
 
-  /** Calls `visit` with each entry after the backup and its time of day, until that returns true. */
+  /** Calls `visit` with each entry after the backup and its time, until that returns true. */
   async scan(
     backup: ArchivedBackup,
     until: number,

@@ -2,7 +2,7 @@
 // entry, they are compared, and a sound one stands in for a damaged one.
 import type { LogEntry } from '../../contracts/index.ts';
 import { CoxswainError, isDamage } from '../../errors.ts';
-import { type ArchiveListing, type LogFile, readLogFile } from './archive-listing.ts';
+import { type ArchiveListing, type ArchivedLogFile, readLogFile } from './archive-listing.ts';
 
 /** The state at any entry from `first` to `last` can be restored. */
 export interface RestorableRange {
@@ -16,11 +16,11 @@ export class ArchivedEntries {
   /** The last entry in any file or backup. */
   readonly last: number;
   /** By their first entries. */
-  readonly #files: readonly LogFile[];
+  readonly #files: readonly ArchivedLogFile[];
   /** For each file: the last entry in it or in a file before it. */
   readonly #reaches: readonly number[];
   /** The files that have the entry which was read last. */
-  #open = new Map<LogFile, readonly LogEntry[] | CoxswainError>();
+  #open = new Map<ArchivedLogFile, readonly LogEntry[] | CoxswainError>();
 
   constructor({ backups, logs }: ArchiveListing) {
     let reach = 0;
@@ -60,12 +60,12 @@ export class ArchivedEntries {
     return new CoxswainError('ERR_COMPACTED', `the archive lacks ${what}. ${choices}`);
   }
 
-  /** Returns entries from `from` on, at least one. Rejects with ERR_COMPACTED or ERR_STORE_CORRUPT. */
+  /** Returns at least one entry. Rejects with ERR_COMPACTED or ERR_STORE_CORRUPT. */
   async read(from: number, until: number): Promise<readonly LogEntry[]> {
     const count = this.#countUpTo(from);
-    const open = new Map<LogFile, readonly LogEntry[] | CoxswainError>();
+    const open = new Map<ArchivedLogFile, readonly LogEntry[] | CoxswainError>();
     for (let at = count - 1; (this.#reaches[at] ?? 0) >= from; at--) {
-      const file = this.#files[at] as LogFile;
+      const file = this.#files[at] as ArchivedLogFile;
       if (file.last >= from) open.set(file, this.#open.get(file) ?? (await entriesOf(file)));
     }
     this.#open = open;
@@ -91,14 +91,14 @@ export class ArchivedEntries {
     let [low, high] = [0, this.#files.length];
     while (low < high) {
       const middle = (low + high) >> 1;
-      if ((this.#files[middle] as LogFile).first <= index) low = middle + 1;
+      if ((this.#files[middle] as ArchivedLogFile).first <= index) low = middle + 1;
       else high = middle;
     }
     return low;
   }
 }
 
-async function entriesOf(file: LogFile): Promise<readonly LogEntry[] | CoxswainError> {
+async function entriesOf(file: ArchivedLogFile): Promise<readonly LogEntry[] | CoxswainError> {
   try {
     return (await readLogFile(file)).entries;
   } catch (error) {

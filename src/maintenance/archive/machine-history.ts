@@ -11,7 +11,7 @@ import {
 import { noArchive, openTarget } from './preview-restore.ts';
 
 /** The options of `machineHistory`. A record has to match all that are given. */
-export interface HistoryOptions {
+export interface MachineHistoryOptions {
   /** The name of the machine in the option `machines`. */
   readonly machine: string;
   /** Lists only changes at, below or above this path, such as `accounts/ann`. */
@@ -55,7 +55,7 @@ const NEVER = Number.POSITIVE_INFINITY;
  */
 export async function* machineHistory(
   folder: string,
-  options: HistoryOptions,
+  options: MachineHistoryOptions,
 ): AsyncGenerator<HistoryRecord, HistorySummary, undefined> {
   checkOptions(options);
   const { from, fromMs, limit = NEVER, machine, source, until = NEVER, untilMs = NEVER } = options;
@@ -102,9 +102,9 @@ class Search implements StepObserver {
   readonly callers = new Set<string>();
   readonly wantsPath: StepObserver['wantsPath'];
   count = 0;
-  readonly #options: HistoryOptions;
+  readonly #options: MachineHistoryOptions;
 
-  constructor(options: HistoryOptions) {
+  constructor(options: MachineHistoryOptions) {
     this.#options = options;
     this.wantsPath = options.path === undefined ? () => true : pathFilter(options.path);
   }
@@ -130,7 +130,7 @@ class Search implements StepObserver {
   }
 }
 
-function checkOptions(options: HistoryOptions): void {
+function checkOptions(options: MachineHistoryOptions): void {
   checkObject('options', options);
   checkKnown('', options, [...TEXTS, ...NUMBERS]);
   for (const name of TEXTS) {

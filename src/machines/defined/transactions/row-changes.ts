@@ -19,8 +19,8 @@ export interface ChangedRow {
 
 export type PathFilter = (path: string) => boolean;
 
-type Row = { -readonly [Field in keyof ChangedRow]: ChangedRow[Field] };
-type Keyed = Map<unknown, unknown>;
+type ComparedRow = { -readonly [Field in keyof ChangedRow]: ChangedRow[Field] };
+type AnyTable = Map<unknown, unknown>;
 
 /** Accepts the paths at, below and above `path`. As in a patch, digits also match a number. */
 export function pathFilter(path: string): PathFilter {
@@ -58,13 +58,13 @@ export function compareStates(
   return rows.changed;
 }
 
-const ABSENT = (): Pick<Row, 'old'> => ({});
+const ABSENT = (): Pick<ComparedRow, 'old'> => ({});
 
 /** A step may write a row several times. Only its first and its last value count. */
 class RowComparison {
   readonly #isWanted: PathFilter;
-  readonly #rows: Row[] = [];
-  readonly #byPath = new Map<string, Row>();
+  readonly #rows: ComparedRow[] = [];
+  readonly #byPath = new Map<string, ComparedRow>();
 
   constructor(isWanted: PathFilter) {
     this.#isWanted = isWanted;
@@ -77,12 +77,12 @@ class RowComparison {
   }
 
   /** The state keeps the new row, and a patch may change it in place. So the caller gets a copy. */
-  put(path: string, before: () => Pick<Row, 'old'>, value: () => unknown): void {
+  put(path: string, before: () => Pick<ComparedRow, 'old'>, value: () => unknown): void {
     const row = this.#rowAt(path, before);
     if (row !== undefined) row.value = copyOf(value(), 'row');
   }
 
-  remove(path: string, before: () => Pick<Row, 'old'>): void {
+  remove(path: string, before: () => Pick<ComparedRow, 'old'>): void {
     delete this.#rowAt(path, before)?.value;
   }
 
@@ -91,7 +91,7 @@ class RowComparison {
     this.#byPath.clear();
   }
 
-  #rowAt(path: string, before: () => Pick<Row, 'old'>): Row | undefined {
+  #rowAt(path: string, before: () => Pick<ComparedRow, 'old'>): ComparedRow | undefined {
     const known = this.#byPath.get(path);
     if (known !== undefined || !this.#isWanted(path)) return known;
     const row = { path, ...before() };
@@ -128,7 +128,7 @@ function noteChange(rows: RowComparison, table: unknown, change: RowChange): voi
   else rows.put(path, before, () => (tableShapeOf(table) === 'set' ? key : change.row));
 }
 
-function rowIn(table: unknown, key: unknown): Pick<Row, 'old'> {
+function rowIn(table: unknown, key: unknown): Pick<ComparedRow, 'old'> {
   const shape = tableShapeOf(table);
   if (shape === undefined || shape === 'array') {
     const old = (table as Fields)[key as string];
@@ -136,8 +136,8 @@ function rowIn(table: unknown, key: unknown): Pick<Row, 'old'> {
     const exists = shape ? old !== undefined : Object.hasOwn(table as Fields, key as string);
     return exists ? { old } : {};
   }
-  if (!(table as Keyed).has(key)) return {};
-  return { old: shape === 'set' ? key : (table as Keyed).get(key) };
+  if (!(table as AnyTable).has(key)) return {};
+  return { old: shape === 'set' ? key : (table as AnyTable).get(key) };
 }
 
 function* rowsOfState(state: unknown): Generator<readonly [string, unknown]> {
@@ -149,7 +149,7 @@ function* rowsOfState(state: unknown): Generator<readonly [string, unknown]> {
 }
 
 function* rowsOfTable(prefix: string, table: unknown): Generator<readonly [string, unknown]> {
-  for (const [key, row] of (table as Keyed).entries()) {
+  for (const [key, row] of (table as AnyTable).entries()) {
     yield [prefix + stepOf(Array.isArray(table) ? String(key) : key), row];
   }
 }

@@ -1,0 +1,90 @@
+// Measures several systems beside each other. All of them run at once and take short turns, and
+// each ratio is from turns of one round, so a drift in the host's speed cancels out.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { BenchContext } from '../bench.ts';
+import { ProcessGroup } from '../processes/process-group.ts';
+import { formatNumber } from '../report/numbers.ts';
+import { median, medianRatio } from '../report/statistics.ts';
+import type { TransferSystem } from './coxswain-bank.ts';
+
+export interface TransferRow {
+  readonly clients: number;
+  readonly isHot: boolean;
+  /** For each system, one figure for each turn. */
+  readonly perSecond: number[][];
+  readonly cpuUs: number[][];
+}
+
+export async function measureSystems(
+  context: BenchContext,
+  systems: readonly TransferSystem[],
+  loads: readonly Pick<TransferRow, 'clients' | 'isHot'>[],
+  windowMs: number,
+): Promise<readonly TransferRow[]> {
+  const perSystem = () => systems.map((): number[] => []);
+  const rows = loads.map((load) => ({ ...load, perSecond: perSystem(), cpuUs: perSystem() }));
+  for (let round = 1; round <= context.options.rounds; round++) {
+    context.progress(`transfers, round ${round}`);
+    await measureRound(context, rotated([...systems.entries()], round), rows, windowMs);
+  }
+  return rows;
+}
+
+/** The load, the system, its rate, the first system's rate divided by that, and its CPU time. */
+export function cellsOf(systems: readonly TransferSystem[], rows: readonly TransferRow[]): string[][] {
+  return rows.flatMap(({ clients, cpuUs, isHot, perSecond }) =>
+    systems.map(({ hidesCpu, name }, at) => [
+      isHot ? `${clients}, one hot account` : String(clients),
+      name,
+      formatNumber(median(perSecond[at] ?? [])),
+      medianRatio(perSecond[0] ?? [], perSecond[at] ?? []).toFixed(2),
+      hidesCpu ? '' : formatNumber(median(cpuUs[at] ?? [])),
+    ]),
+  );
+}
+
+/** Each round starts all systems anew. */
+async function measureRound(
+  { options }: BenchContext,
+  systems: readonly (readonly [number, TransferSystem])[],
+  rows: readonly TransferRow[],
+  windowMs: number,
+): Promise<void> {
+  const { turns, warmMs, ...times } = options.smoke
+    ? { turns: 1, warmMs: 20, settleMs: 20, windowMs: 50 }
+    : { turns: 3, warmMs: 1500, settleMs: 100, windowMs };
+  const root = mkdtempSync(join(tmpdir(), 'coxswain-transfers-'));
+  const groups = systems.map(() => new ProcessGroup());
+  try {
+    const running = [];
+    for (const [place, [at, system]] of systems.entries()) {
+      const group = groups[place] as ProcessGroup;
+      const client = await system.start(group, mkdtempSync(join(root, 'system-')));
+      const warmUp = { clients: 16, isHot: false, ...times, settleMs: warmMs };
+      await client.measure(warmUp);
+      running.push({ at, client, group });
+    }
+    for (const { cpuUs, perSecond, ...load } of rows) {
+      for (let turn = 0; turn < turns; turn++) {
+        for (const { at, client, group } of rotated(running, turn)) {
+          const beforeUs = group.cpuUs();
+          const result = await client.measure({ ...load, ...times });
+          group.check();
+          cpuUs[at]?.push((group.cpuUs() - beforeUs) / result.answered);
+          perSecond[at]?.push(result.perSecond);
+        }
+      }
+    }
+  } finally {
+    await Promise.all(groups.map((group) => group.end()));
+    rmSync(root, { recursive: true, force: true });
+  }
+}
+
+/** The system that goes first is at a disadvantage, so the systems take turns in that. */
+function rotated<T>(all: readonly T[], turn: number): readonly T[] {
+  const at = turn % all.length;
+  return [...all.slice(at), ...all.slice(0, at)];
+}
