@@ -39,6 +39,8 @@ function ownBanks({ options: { checkout } }: BenchContext): readonly TransferSys
   return [
     coxswainBank('coxswain, transactional', 'transactional', { nodeFlags: own }),
     coxswainBank('coxswain, logging commands', 'commands', { nodeFlags: own }),
-    ...(checkout === undefined ? [] : [coxswainBank(checkout, 'commands', { nodeFlags: flagsOf(checkout) })]),
+    ...(checkout === undefined
+      ? []
+      : [coxswainBank(checkout, 'commands', { nodeFlags: flagsOf(checkout) })]),
   ];
 }

@@ -33,7 +33,9 @@ export function coxswainBank(
     const members = addresses.map((address, at) => ({ id: `m${at}`, address }));
     const run = (options: object) =>
       startScript(group, PROCESS, [mode, JSON.stringify(options)], nodeFlags);
-    const started = folders.map((data, at) => run({ id: `m${at}`, data, members, http: http[at], ...more?.(root) }));
+    const started = folders.map((data, at) =>
+      run({ id: `m${at}`, data, members, http: http[at], ...more?.(root) }),
+    );
     await Promise.all(started.map((member) => member.ready()));
     const worker = run({ urls: http.map((address) => `http://${address}`) });
     await worker.ready();

@@ -13,7 +13,8 @@ const SCHEMA = `
   create table history (
     id bigserial primary key, payer int, payee int, cents bigint, at timestamptz default now());
   insert into accounts select generate_series(0, ${ACCOUNTS}), ${FIRST_CENTS};
-  create function transfer(payer int, payee int, amount bigint) returns bigint language plpgsql as $$
+  create function transfer(payer int, payee int, amount bigint) returns bigint
+  language plpgsql as $$
   declare rest bigint;
   begin
     update accounts set cents = cents - amount where id = payer returning cents into rest;
@@ -44,7 +45,8 @@ async function openPostgres(): Promise<TransferClient> {
     pool.query({ name: 'call', text: 'select transfer($1, $2, $3)', values: [from, to, cents] });
   const transact = async ({ cents, from, to }: Transfer) => {
     const client = await pool.connect();
-    const run = (text: string, ...values: number[]) => client.query({ name: text.slice(0, 60), text, values });
+    const run = (text: string, ...values: number[]) =>
+      client.query({ name: text.slice(0, 60), text, values });
     await client.query('begin');
     await run('update accounts set cents = cents - $2 where id = $1 returning cents', from, cents);
     await run('insert into history (payer, payee, cents) values ($1, $2, $3)', from, to, cents);
@@ -53,7 +55,8 @@ async function openPostgres(): Promise<TransferClient> {
     await client.query('commit');
     client.release();
   };
-  const count = async () => Number((await pool.query('select count(*) from history')).rows[0].count);
+  const count = async () =>
+    Number((await pool.query('select count(*) from history')).rows[0].count);
   return { transfer: mode === 'function' ? call : transact, count };
 }
 
@@ -63,7 +66,8 @@ async function openRedis(): Promise<TransferClient> {
   redis.on('error', () => undefined);
   const hash = String(await redis.script('LOAD', SCRIPT));
   return {
-    transfer: ({ cents, from, to }) => redis.evalsha(hash, 2, 'accounts', 'history', from, to, cents),
+    transfer: ({ cents, from, to }) =>
+      redis.evalsha(hash, 2, 'accounts', 'history', from, to, cents),
     count: () => redis.xlen('history'),
   };
 }

@@ -33,7 +33,10 @@ export async function measureSystems(
 }
 
 /** The load, the system, its rate, the first system's rate divided by that, and its CPU time. */
-export function cellsOf(systems: readonly TransferSystem[], rows: readonly TransferRow[]): string[][] {
+export function cellsOf(
+  systems: readonly TransferSystem[],
+  rows: readonly TransferRow[],
+): string[][] {
   return rows.flatMap(({ clients, cpuUs, isHot, perSecond }) =>
     systems.map(({ hidesCpu, name }, at) => [
       isHot ? `${clients}, one hot account` : String(clients),

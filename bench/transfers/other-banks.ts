@@ -3,7 +3,11 @@
 import { spawnSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { copyData, createData, startPostgres } from '../../test/support/databases/postgres-process.ts';
+import {
+  copyData,
+  createData,
+  startPostgres,
+} from '../../test/support/databases/postgres-process.ts';
 import { findPrograms } from '../../test/support/databases/postgres-programs.ts';
 import { startScript } from '../processes/contenders.ts';
 import { startDurableRedis } from '../processes/durable-redis.ts';
@@ -26,7 +30,10 @@ export function otherBanks(): { systems: readonly TransferSystem[]; missing: rea
     name: 'one Redis, not replicated',
     start: async (group, root) => connect(group, 'redis', await startDurableRedis(group, root)),
   };
-  const both = [postgres('a transaction', 'transaction'), postgres('a stored function', 'function')];
+  const both = [
+    postgres('a transaction', 'transaction'),
+    postgres('a stored function', 'function'),
+  ];
   return {
     systems: [...(programs === undefined ? [] : both), ...(hasRedis ? [redis] : [])],
     missing: [...(programs === undefined ? ['PostgreSQL'] : []), ...(hasRedis ? [] : ['Redis'])],

@@ -1,4 +1,4 @@
-// Copies a member's applied entries into the store that has its backups.
+// Copies a member's committed entries into the store that has its backups.
 //
 // As for backups, the store is the only record of what was archived. The archive never delays a
 // write. If the member has compacted entries that the archive lacks, the archive starts again at
@@ -10,7 +10,7 @@ import { pause } from '../host/index.ts';
 import { logName, type NamedLog, parseLogName } from './backup-name.ts';
 import type { BackupStore } from './backup-store.ts';
 
-/** The applied entries of a node. */
+/** The committed entries of a node. A backup has to catch up with them before it begins. */
 export interface ArchivedLog {
   readonly base: number;
   readonly last: number;
@@ -50,7 +50,7 @@ export class LogArchive {
   readonly #parts: LogArchiveParts;
   /** The last archived entry, or 0. Undefined until the store has been listed. */
   #upTo: number | undefined;
-  /** When the archive was last seen to have every applied entry. */
+  /** When the archive was last seen to have every committed entry. */
   #completeMs: number;
   #errorMs = Number.NEGATIVE_INFINITY;
 

@@ -23,8 +23,8 @@ export {
 export type { ChangedRow, HistoryRecord } from '../machines/defined/index.ts';
 export type { RestoreTarget } from './archive/archive.ts';
 export {
-  type MachineHistoryOptions,
   type HistorySummary,
+  type MachineHistoryOptions,
   machineHistory,
 } from './archive/machine-history.ts';
 export { previewRestore, type RestorePreview } from './archive/preview-restore.ts';

@@ -25,7 +25,7 @@ import {
 import { checkKnown } from '../lib/check-arguments.ts';
 import { claimMachine, type StateChanges } from '../machines/abilities/index.ts';
 import { Engine } from './engine.ts';
-import type { AppliedLog } from './log/applied-log.ts';
+import type { CommittedLog } from './log/committed-log.ts';
 import {
   type BackupTarget,
   runBackup,
@@ -130,7 +130,7 @@ export class RaftNode<C, R, Q = never, A = never>
   /** @internal */
   readonly fence: Fence;
   /** @internal */
-  readonly appliedLog: AppliedLog;
+  readonly committedLog: CommittedLog;
   readonly #engine: Engine<C, R, Q, A>;
   readonly #options: CheckedOptions<C, R, Q, A>;
   readonly #mistakes: HostMistakes;
@@ -148,7 +148,7 @@ export class RaftNode<C, R, Q = never, A = never>
     });
     this.#defaultWait = { signal: undefined, timeoutMs: options.requestTimeoutMs };
     this.fence = this.#engine.fence;
-    this.appliedLog = this.#engine.appliedLog;
+    this.committedLog = this.#engine.committedLog;
     this.stateChanges = nodeChanges(this, options.clock, options.stateMachine.readHooks);
   }
 

@@ -30,7 +30,8 @@ export class MemberBackups {
   /** Until the store has been listed, nobody knows which entries the archive lacks. */
   opened(node: MemberNode): void {
     this.#node = node;
-    if (this.#settings.logEveryMs !== undefined) node.appliedLog.keepAfter(node.appliedLog.base);
+    if (this.#settings.logEveryMs !== undefined)
+      node.committedLog.keepAfter(node.committedLog.base);
   }
 
   /**
@@ -43,7 +44,7 @@ export class MemberBackups {
     const { clock, logger, member } = this.#parts;
     const prefix = `${node.id}_${member.store}`;
     const birth = () => member.keys.birth;
-    const archive = everyMs === undefined ? undefined : { log: node.appliedLog, everyMs, birth };
+    const archive = everyMs === undefined ? undefined : { log: node.committedLog, everyMs, birth };
     const options = { ...settings, node: upToDate(node), prefix, clock, logger };
     this.schedule = new Schedule(options, archive);
     this.#running = this.schedule.run({ signal: member.signal });

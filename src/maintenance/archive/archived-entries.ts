@@ -2,7 +2,7 @@
 // entry, they are compared, and a sound one stands in for a damaged one.
 import type { LogEntry } from '../../contracts/index.ts';
 import { CoxswainError, isDamage } from '../../errors.ts';
-import { type ArchiveListing, type ArchivedLogFile, readLogFile } from './archive-listing.ts';
+import { type ArchivedLogFile, type ArchiveListing, readLogFile } from './archive-listing.ts';
 
 /** The state at any entry from `first` to `last` can be restored. */
 export interface RestorableRange {

@@ -8,7 +8,7 @@ import { parseTime } from '../../../src/argument-parser/index.ts';
 import { start as cli } from '../../support/cli.ts';
 import { clusterWorld } from '../../support/cluster/cluster-world.ts';
 import { flipAt } from '../../support/disk/flip.ts';
-import { tempFolder } from '../../support/front-door/members.ts';
+import { listOf, open, PATIENTLY, tempFolder } from '../../support/front-door/members.ts';
 import {
   historyOf,
   MemoryBackups,
@@ -59,6 +59,17 @@ test('an idle cluster writes nothing, and a closing member archives the rest', a
   expect(store.files.size).toBe(count);
   await run(all[0].keys('shop').set('last', 1));
   await run(world.close());
+  const read = (one) => one.keys('shop').get('last');
+  expect(await restored(store.folder(), {}, {}, read)).toMatchObject({ content: 1 });
+});
+
+test('the only member archives a write that was confirmed just before it closed', async () => {
+  const store = new MemoryBackups();
+  const backups = { to: store, everyMs: 2 ** 40, keep: 1, logEveryMs: 3_600_000 };
+  const member = await open({ ...(await listOf('a'))('a'), backups });
+  await expect.poll(() => store.names('.backup'), PATIENTLY).toHaveLength(1);
+  await member.keys('shop').set('last', 1);
+  await member.close();
   const read = (one) => one.keys('shop').get('last');
   expect(await restored(store.folder(), {}, {}, read)).toMatchObject({ content: 1 });
 });

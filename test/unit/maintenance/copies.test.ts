@@ -92,7 +92,9 @@ describe('a recovered store', () => {
 
 describe.each(Object.entries(tools))('%s', (_, copy) => {
   it('makes nothing out of a damaged store', async () => {
-    const storage = await withSnapshot(await stoppedMember(), (content) => content.subarray(1));
+    const storage = await withSnapshot(await stoppedMember({ compactTo: 2 }), (bytes) =>
+      bytes.subarray(1),
+    );
     const to = () => Promise.reject(new Error('it was opened'));
     for (const __ of [1, 2]) {
       await expect(copy(opening(storage), to)).rejects.toMatchObject({

@@ -1,4 +1,4 @@
-// Lets the log archive read the entries that this member has applied, and keeps them for it.
+// Lets the log archive read the committed entries on this member's disk, and keeps them for it.
 import type { LogEntry, Storage } from '../../contracts/index.ts';
 import { isDamage } from '../../errors.ts';
 import type { RaftState } from '../../raft/index.ts';
@@ -6,17 +6,17 @@ import { bytesOf } from '../../raft/internal.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { DamageRepair } from './damage-repair.ts';
 
-export interface AppliedLogParts {
-  readonly state: Pick<RaftState, 'applied' | 'log'>;
+export interface CommittedLogParts {
+  readonly state: Pick<RaftState, 'commit' | 'log'>;
   readonly options: { readonly storage: Pick<Storage, 'log'> };
   readonly queue: Pick<EventQueue, 'push'>;
   readonly repair: Pick<DamageRepair, 'logIsDamaged'>;
 }
 
-export class AppliedLog {
-  readonly #parts: AppliedLogParts;
+export class CommittedLog {
+  readonly #parts: CommittedLogParts;
 
-  constructor(parts: AppliedLogParts) {
+  constructor(parts: CommittedLogParts) {
     this.#parts = parts;
   }
 
@@ -26,8 +26,8 @@ export class AppliedLog {
   }
 
   get last(): number {
-    const { applied, log } = this.#parts.state;
-    return Math.min(applied, log.durable);
+    const { commit, log } = this.#parts.state;
+    return Math.min(commit, log.durable);
   }
 
   bytesAfter(index: number): number {
