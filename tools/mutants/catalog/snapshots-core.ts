@@ -79,7 +79,7 @@ export const SNAPSHOTS_CORE: readonly Mutant[] = [
     ],
   },
   {
-    name: 'unapplied-log-goes',
+    name: 'uncommitted-log-goes',
     bug: 'entries go with a received snapshot though the machine has yet to apply them',
     source: 'Raft §7',
     edits: [
