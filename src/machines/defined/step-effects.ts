@@ -14,6 +14,7 @@ import { causeOfEntry, causeOfTimer } from './outbox/message-id.ts';
 import { MessageStore } from './outbox/message-store.ts';
 import { enqueue } from './outbox/outbox.ts';
 import type { EnqueueOptions } from './outbox/outbox-types.ts';
+import { requireStackRoom } from './stack-room.ts';
 import { PendingTimers } from './timers.ts';
 import * as RECORDED from './transactions/change-set.ts';
 
@@ -161,8 +162,9 @@ export class StepEffects {
     }
   }
 
-  /** Only this member would have the effect, because no entry of the log causes it. */
+  /** Precedes each effect. Outside of a step, only this member would have the effect. */
   #requireCall(method: string): ApplyContext {
+    if (this.listener !== undefined) requireStackRoom();
     if (this.#entry !== undefined) return this.#entry;
     const message = `${this.#subjectOf(`context.${method}`)} was called outside of its command`;
     throw new CoxswainError('ERR_INVALID_OPTION', message);

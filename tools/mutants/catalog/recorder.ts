@@ -34,7 +34,7 @@ const ROWS: readonly Row[] = [
     'write-begins-without-stack',
     'a stack overflow interrupts a write to a LargeMap, which cannot then be undone',
     'src/machines/defined/recorder/store-journal.ts',
-    'Reflect.apply(Function.prototype, undefined, HEADROOM);',
+    'requireStackRoom();',
     '',
   ],
 ];

@@ -6,15 +6,10 @@
 import { CoxswainError } from '../../../errors.ts';
 import type { EntryStore } from '../large-map/entry-store.ts';
 import { hashOfKey } from '../large-map/sequence-index.ts';
+import { requireStackRoom } from '../stack-room.ts';
 import { changeStore } from './apply-rows.ts';
 import type { RowChange } from './change-format.ts';
 import { StateDamaged } from './refusals.ts';
-
-/**
- * A write that a stack overflow interrupts cannot be undone. A call with these 48 KiB of arguments
- * overflows first. V8 needs 40 KiB to compile a function at its first call.
- */
-const HEADROOM: readonly number[] = /* @__PURE__ */ Array.from({ length: 6144 }, () => 0);
 
 export class StoreJournal {
   readonly #writes: (readonly [store: EntryStore, change: RowChange])[] = [];
@@ -43,7 +38,7 @@ export class StoreJournal {
   flush(): void {
     this.checkIntact();
     if (this.#undos.length === this.#writes.length) return;
-    Reflect.apply(Function.prototype, undefined, HEADROOM);
+    requireStackRoom();
     this.#waiting = undefined;
     for (const [store, change] of this.#writes.slice(this.#undos.length)) {
       try {

@@ -39,3 +39,21 @@ test('a transactional command may read the clock, but is warned about setTimeout
   warn.mockRestore();
   expect(messages).toEqual([expect.stringMatching(/^defineMachine: the command 'later' calls/)]);
 });
+
+test('a stack overflow within context.enqueue changes nothing', () => {
+  // Each level has a little more stack than the one below, so enqueue overflows at many places.
+  const descend = (context, ids) => {
+    try {
+      descend(context, ids);
+    } finally {
+      if (ids.length < 10) ids.push(context.enqueue('mail'));
+    }
+  };
+  const commands = { recurse: (_state, _input, context) => descend(context, []) };
+  const Box = define({ transactional: true, commands, outbox: { mail: {} } });
+  const machine = Box.create();
+  const before = machine.digest();
+  const entry = { index: 1, term: 1, timeMs: 0, machineVersion: 1, random: Math.random };
+  expect(machine.apply(Box.call('recurse'), entry)).toContain('RangeError');
+  expect(machine.digest()).toBe(before);
+});
