@@ -33,6 +33,7 @@ import { migrateCopy, trialEntry, type VersionTrials } from './version-trials.ts
 
 export interface StartDeps extends SupervisionDeps {
   readonly chunkBytes: number;
+  readonly maxCommandBytes: number;
   readonly checks: MachineChecks;
   readonly comparisons: Comparisons;
   readonly peers: PeerVersions;
@@ -208,7 +209,7 @@ export class VersionStarts {
     version: number,
     entry: ApplyContext,
   ): Promise<CapturedState> {
-    const { clock, notices } = this.#deps;
+    const { clock, maxCommandBytes, notices } = this.#deps;
     const { name: machine, supervised } = part;
     const copy = part.createCopy();
     if (supervised === undefined) copy.beginAt?.(version);
@@ -221,7 +222,7 @@ export class VersionStarts {
         `warned ${machine} ${kind}`,
       ),
     );
-    const steps = (copy as TransactionalMachine).startVersion(entry.index);
+    const steps = (copy as TransactionalMachine).startVersion(entry.index, maxCommandBytes);
     while (scope.run(KV_SINCE.transactions, () => steps.next(), undefined).done !== true) {
       await new Promise<void>((resolve) => clock.soon(resolve));
     }

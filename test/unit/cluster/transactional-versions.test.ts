@@ -180,6 +180,19 @@ test('a state that breaks the rules for rows keeps the earlier version active', 
   expect([await run(box('w1').pay()), await versionsOf(cluster)]).toEqual([1, [1, 1, 1]]);
 });
 
+test('a row that no call could change keeps the machine from moving', async () => {
+  const grow = (till) => void Object.assign(till, { names: { all: 'x'.repeat(5000) } });
+  const Old = first({ commands: { grow } });
+  const cluster = await releasing(Old, SMALL_ENTRIES);
+  const { box, clock, deploy, run, said } = cluster;
+  await run(box('w1').grow());
+  await deploy('abc', next(Old, { migrate: undefined, commands: { grow } }));
+  await clock.advance(3000);
+  expect(said(/stays in force.*state\.names takes 5\d+ bytes.*maxCommandBytes/)).not.toEqual([]);
+  await run(box('w1').grow());
+  expect(await versionsOf(cluster)).toEqual([1, 1, 1]);
+});
+
 test("the move takes the majority's state, although the source has diverged", async () => {
   const withFee = (fee) => first({ commands: { pay: (till) => (till.sum += fee()) } });
   const fees = { a: 1, b: 1, c: 1 };

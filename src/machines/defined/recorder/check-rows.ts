@@ -14,6 +14,7 @@ import {
   sharedObject,
   TOO_DEEP,
   USE_PLAIN_DATA,
+  unchangeableRow,
 } from './refusals.ts';
 import {
   type Fields,
@@ -41,14 +42,18 @@ const HOLDERS_PER_MAP = 2 ** 20;
 type Holder = readonly [field: string | null, shape: Shape, key: unknown];
 
 /**
- * Yields every few ms, and returns the first rows over 64 KiB. Throws `RowError`.
+ * Yields every few ms, and returns the first rows over 64 KiB. Throws `RowError`, also for a row
+ * over `maxRowBytes`.
  *
  * It replaces some parts of the state by equal copies: a row that shares a Date or a frozen object
  * with another row, and a table that is frozen or read-only. A snapshot keeps objects shared but
  * not frozen, so the next version would otherwise be refused.
  */
-export function* checkRows(state: unknown): Generator<undefined, readonly LargeRow[], undefined> {
-  const check = new RowCheck();
+export function* checkRows(
+  state: unknown,
+  maxRowBytes: number = Number.POSITIVE_INFINITY,
+): Generator<undefined, readonly LargeRow[], undefined> {
+  const check = new RowCheck(maxRowBytes);
   if (isObject(state)) yield* check.state(state);
   else copyOf(state, 'state');
   return check.largeRows;
@@ -62,6 +67,14 @@ class RowCheck {
   #row: Holder = [null, 'record', ''];
   #value: unknown;
   #isRowShared = false;
+  readonly #maxBytes: number;
+  /** A longer row gets a warning, or is refused. */
+  readonly #usualBytes: number;
+
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
+    this.#usualBytes = Math.min(LARGE_ROW_BYTES, maxBytes);
+  }
 
   *state(state: object): CheckSteps {
     const shape = tableShapeOf(state);
@@ -130,7 +143,7 @@ class RowCheck {
       if (fault !== undefined) throw new RowError(`${fault}; ${USE_PLAIN_DATA}`);
       if (this.#isRowShared) replace(key, storedCopy(row as object, new Map()));
       const bytes = walk.writer.length;
-      if (bytes <= LARGE_ROW_BYTES) walk.reset();
+      if (bytes <= this.#usualBytes) walk.reset();
       else {
         this.#noteLarge(path(), bytes);
         this.#walk = this.#newWalk();
@@ -142,8 +155,8 @@ class RowCheck {
   /** The entries of a LargeMap were checked when they were set. */
   *#entries(field: string | null, map: object): CheckSteps {
     for (const page of (LargeMap.storeOf(map) as EntryStore).pages) {
-      for (let slot = 0; page.liveBytes > LARGE_ROW_BYTES && slot < page.count; slot++) {
-        if (page.lengthOf(slot) <= LARGE_ROW_BYTES) continue;
+      for (let slot = 0; page.liveBytes > this.#usualBytes && slot < page.count; slot++) {
+        if (page.lengthOf(slot) <= this.#usualBytes) continue;
         const key = decodeKey(page.bytes, page.startOf(slot));
         this.#noteLarge(pathOfRow(field, 'largeMap', key), page.lengthOf(slot));
       }
@@ -178,6 +191,7 @@ class RowCheck {
   }
 
   #noteLarge(path: string, bytes: number): void {
+    if (bytes > this.#maxBytes) throw unchangeableRow(path, bytes, this.#maxBytes);
     if (this.largeRows.length < MAX_LARGE_ROWS) this.largeRows.push([path, bytes]);
   }
 

@@ -34,6 +34,14 @@ export function sharedObject(path: string, other: string): RowError {
   return new RowError(`${path} and ${other} hold the same object; store a copy, or its key`);
 }
 
+export function unchangeableRow(path: string, bytes: number, maxBytes: number): RowError {
+  return new RowError(
+    `${path} takes ${bytes} bytes, and limits.maxCommandBytes is ${maxBytes}, so no call could ` +
+      'change that row; move its contents into a top-level Map, Set, array or LargeMap',
+    'ERR_COMMAND_TOO_LARGE',
+  );
+}
+
 export function holes(path: string): RowError {
   return new RowError(
     `${path} is a top-level array, which cannot have holes or named properties; fill the holes, ` +

@@ -87,9 +87,16 @@ export class TransactionalMachine extends FunctionMachine {
   /**
    * Makes the first state or the migrated state that of a transactional version, which begins at
    * entry `index`. It yields between slices, and throws a `RowError` if the state breaks a rule.
+   *
+   * The move from logged commands also refuses a row over `maxBytes`. The commands that change such
+   * a row have worked so far, and would all fail afterwards, with no way back.
    */
-  *startVersion(index: number): Generator<undefined, void, undefined> {
-    const largeRows = yield* checkRows(this.state);
+  *startVersion(
+    index: number,
+    maxBytes: number = MAX_BYTES,
+  ): Generator<undefined, void, undefined> {
+    const isMove = this.position === undefined && index > 0;
+    const largeRows = yield* checkRows(this.state, isMove ? maxBytes : undefined);
     for (const [path, bytes] of largeRows) warnOfLargeRow(path, bytes);
     this.position = new ChangePosition(index, this.#stepAt(index));
   }
