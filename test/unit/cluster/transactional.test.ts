@@ -265,6 +265,21 @@ test('an edited command needs no version, and a replay does not run it', async (
   expect(said(/other code|replay/)).toEqual([]);
 });
 
+test('a field that is added to the first state without a version gets a warning', async () => {
+  const withState = (state) => defineMachine({ transactional: true, state, commands: {} });
+  const { deploy, said } = await releasing(withState(() => ({ sum: 0, old: 0 })));
+  await deploy(
+    'a',
+    withState(() => ({ sum: 1 })),
+  );
+  expect(said(/first state/)).toEqual([]);
+  await deploy(
+    'b',
+    withState(() => ({ sum: 0, refunds: new Map() })),
+  );
+  expect(said(/first state of the machine 'box' has gained refunds.*migrate/)).toHaveLength(1);
+});
+
 test('an added command and timer wait for a leader that has them', async () => {
   const cluster = await releasing(tillWith(1));
   const { box, clock, deploy, failureOf, lead, run, said } = cluster;
