@@ -70,7 +70,7 @@ async function measureRelease(
   rows: number,
 ): Promise<Measured> {
   const folders = foldersIn(root);
-  const addresses = await findAddresses(2 * folders.length);
+  const addresses = [...(await findAddresses(2 * folders.length))];
   const http = addresses.splice(folders.length);
   const listed = addresses.map((address, at) => ({ id: `m${at}`, address }));
   const run = async (release: number, given: object) => {

@@ -28,7 +28,7 @@ export function coxswainBank(
 ): TransferSystem {
   const start: TransferSystem['start'] = async (group, root) => {
     const folders = foldersIn(root);
-    const addresses = await findAddresses(2 * folders.length);
+    const addresses = [...(await findAddresses(2 * folders.length))];
     const http = addresses.splice(folders.length);
     const members = addresses.map((address, at) => ({ id: `m${at}`, address }));
     const run = (options: object) =>

@@ -1,5 +1,5 @@
 export { AnswerCopier } from './machine/answer-copier.ts';
-export { type AppliedAt, AppliedPoint, appliedAt } from './machine/applied-point.ts';
+export { AppliedPoint, appliedAt } from './machine/applied-point.ts';
 export type { BackupTarget } from './machine/backing-up.ts';
 export { EntryContext, type LogSays } from './machine/entry-context.ts';
 export { type HostMachine, hostMachine } from './machine/host-machine.ts';

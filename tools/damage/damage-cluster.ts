@@ -6,9 +6,10 @@
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { defineMachine, openCluster } from '../../src/cluster/index.ts';
+import { openCluster } from '../../src/cluster/index.ts';
 import { readJsonFile } from '../../src/disk/index.ts';
 import { silentLogger } from '../../src/host/index.ts';
+import { defineMachine } from '../../src/index.ts';
 import { verify } from '../../src/maintenance/index.ts';
 import { openReadOnly } from '../../src/maintenance/read-only-folder.ts';
 import { freePorts } from '../sim/free-ports.ts';

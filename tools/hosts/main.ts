@@ -54,7 +54,8 @@ async function tryHost(host: Host, folder: string, tarball: string): Promise<Ver
     console.log(`skipped  ${host.title}: ${host.needs} is not installed`);
     return 'skipped';
   }
-  const project = new Project({ folder, tarball, ports: await freePorts(2) });
+  const [service = 0, member = 0] = await freePorts(2);
+  const project = new Project({ folder, tarball, ports: [service, member] });
   const killPrograms = () => project.killPrograms();
   process.prependListener('exit', killPrograms);
   const startedMs = Date.now();
