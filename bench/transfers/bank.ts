@@ -15,7 +15,7 @@ export interface TransferLoad extends ProcessLoad {
 
 export const ACCOUNTS = 10_000;
 export const FIRST_CENTS = 1e9;
-export const TOKEN = 'a token for this benchmark';
+export const TOKEN = 'a-token-for-this-benchmark';
 
 export function bankOf(isTransactional: boolean) {
   return defineMachine({
