@@ -99,7 +99,10 @@ export class WalletRun {
     const active = this.look();
     const begun = this.random() < 0.5 ? active : 0;
     const mayDelete = begun === given.version && plan.versions[0] === 'transactional';
-    const deletesPrevious = mayDelete && begun > 1 && this.random() < 0.5;
+    const wantsToDelete = mayDelete && begun > 1 && this.random() < 0.5;
+    // A member that has not seen the version yet would rightly refuse to start.
+    const recorded = this.world.disks.get(id)?.files.get('machines.json')?.toString();
+    const deletesPrevious = wantsToDelete && recorded?.includes(`"inForce":${begun - 1}`) !== true;
     const migrating = (isBroken: boolean) => {
       if (isBroken) this.alarm(`${id} runs migrate for a version that has begun`);
       this.count('runs of migrate');

@@ -124,9 +124,9 @@ export const DRIVER: readonly Mutant[] = [
     edits: [
       {
         file: SENDER,
-        find: `      if (this.#isCurrent(to, append)) {
+        find: `      if (entries !== undefined && this.#isCurrent(to, append)) {
         this.#sendAppend(`,
-        replace: `      if (append.until > append.from) {
+        replace: `      if (entries !== undefined && append.until > append.from) {
         this.#sendAppend(`,
       },
     ],

@@ -41,8 +41,32 @@ export const FILES: readonly Mutant[] = [
     edits: [
       {
         file: RECOVER,
-        find: '  if (findBeyond(rest, last.sequence, seed, checksum) === undefined) return;\n',
-        replace: '  if (findBeyond(rest, last.sequence, seed, checksum) !== null) return;\n',
+        find: 'if (found === undefined || found.record.sequence > until) return false;',
+        replace: 'if (found === undefined || found.record.sequence > 0) return false;',
+      },
+    ],
+  },
+  {
+    name: 'replaced-entries-return-after-damage',
+    bug: 'entries from before a damaged record count, although that record had replaced them',
+    source: "Protocol-Aware Recovery, FAST'18, 2018",
+    edits: [
+      {
+        file: 'src/file-storage/log-pieces.ts',
+        find: ' && map.termAt(index) === term;',
+        replace: ' && term >= 0;',
+      },
+    ],
+  },
+  {
+    name: 'older-identity-used-after-damage',
+    bug: 'a member starts with an identity record that a damaged record may have replaced',
+    source: "Protocol-Aware Recovery, FAST'18, 2018",
+    edits: [
+      {
+        file: 'src/file-storage/log-pieces.ts',
+        find: '    this.isMetaUncertain = true;\n',
+        replace: '',
       },
     ],
   },

@@ -231,7 +231,7 @@ export const SESSIONS: readonly Mutant[] = [
     source: 'benweet/stackedit#683',
     edits: [
       {
-        file: 'src/node/machine/snapshotter.ts',
+        file: 'src/node/machine/applied-point.ts',
         find: 'wallMs: added?.wallMs ?? timeMs',
         replace: 'wallMs: timeMs',
       },
