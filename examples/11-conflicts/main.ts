@@ -86,6 +86,7 @@ const all: readonly (readonly [string, ConflictResolver<JsonValue>])[] = [
   ['acceptTarget', resolvers.acceptTarget()],
   ['lastWriterWins', resolvers.lastWriterWins()],
   ['siteWins', resolvers.siteWins(['paris', 'tokyo'])],
+  ['defaultMerge', resolvers.defaultMerge({ arrays: 'set' })],
   ['threeWayJson', resolvers.threeWayJson({ arrays: 'set' })],
   ['keepBoth', resolvers.keepBoth()],
   ['manual', resolvers.manual()],

@@ -55,6 +55,7 @@ export { acceptSource } from './resolvers/accept-source.ts';
 export { acceptTarget } from './resolvers/accept-target.ts';
 export { chain } from './resolvers/chain.ts';
 export { custom } from './resolvers/custom.ts';
+export { type DefaultMergeOptions, defaultMerge } from './resolvers/default-merge.ts';
 export { keepBoth } from './resolvers/keep-both.ts';
 export { type LastWriterWinsOptions, lastWriterWins } from './resolvers/last-writer-wins.ts';
 export { manual } from './resolvers/manual.ts';

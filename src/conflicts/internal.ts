@@ -2,9 +2,19 @@
 export { checkResolver } from './check-resolver.ts';
 export { idOf } from './conflict-detector.ts';
 export { isEqual } from './json.ts';
-export { deriveMarks, follows, type MarksHistory, mayHaveFields } from './marks/derive-marks.ts';
+export type { ListRules } from './list-rules.ts';
+export {
+  deriveInSteps,
+  deriveMarks,
+  follows,
+  MarksChain,
+  type MarksHistory,
+  mayHaveFields,
+  valueForMarks,
+} from './marks/derive-marks.ts';
 export { droppedFields, mayDropFields } from './marks/dropped-fields.ts';
 export type { MarkedObject } from './marks/field-marks.ts';
+export { withLists } from './marks/list-items.ts';
 export {
   isMarked,
   type Labels,
@@ -13,6 +23,10 @@ export {
   withMarks,
 } from './marks/marks-label.ts';
 export { type Ancestor, mergeByMarks } from './marks/merge-by-marks.ts';
+export { exactJson, numberTextsIn } from './number-texts.ts';
+export { NO_BASE } from './resolver.ts';
+export { rulesOfDefaultMerge } from './resolvers/default-merge.ts';
+export { restoreNumbers } from './restore-numbers.ts';
 export { sideOfEqual } from './side-of-equal.ts';
 export { sideOfKnown } from './side-of-known.ts';
 export { newerSide, otherSide } from './sides.ts';

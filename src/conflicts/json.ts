@@ -1,11 +1,23 @@
 // Fields of plain objects. A missing field is undefined, even if the object inherits one.
 import { isPlainObject } from '../lib/check-arguments.ts';
+import { isSameNumber, NumberText } from './number-texts.ts';
 
 export type JsonFields = Readonly<Record<string, unknown>>;
 
 /** True for plain objects, but not for lists and instances of classes. */
 export function isFields(value: unknown): value is JsonFields {
   return isPlainObject(value);
+}
+
+const ITEMS = Symbol('items');
+
+/** Makes the object that stands for a list: see `marks/list-items.ts`. */
+export function toItems(items: Iterable<readonly [string, unknown]>): JsonFields {
+  return Object.defineProperty(Object.fromEntries(items), ITEMS, { value: true });
+}
+
+export function isItems(value: unknown): boolean {
+  return typeof value === 'object' && value !== null && ITEMS in value;
 }
 
 export function fieldOf(value: unknown, key: string): unknown {
@@ -37,6 +49,7 @@ export class Comparer {
 
   isEqual(a: unknown, b: unknown): boolean {
     if (a === b) return true;
+    if (a instanceof NumberText || b instanceof NumberText) return isSameNumber(a, b);
     if (typeof a !== 'object' || typeof b !== 'object') return false;
     const others = this.#different.get(a);
     if (others?.includes(b) === true) return false;
@@ -50,7 +63,7 @@ export class Comparer {
     if (Array.isArray(a) && Array.isArray(b)) {
       return a.length === b.length && a.every((item, at) => this.isEqual(item, b[at]));
     }
-    if (!isFields(a) || !isFields(b)) return false;
+    if (!isFields(a) || !isFields(b) || isItems(a) !== isItems(b)) return false;
     const keys = Object.keys(a).filter((key) => a[key] !== undefined);
     const others = Object.keys(b).filter((key) => b[key] !== undefined);
     if (keys.length !== others.length) return false;

@@ -17,6 +17,9 @@ export type Resolution<V> =
   /** This resolver cannot decide it. `chain` asks its next resolver. */
   | { readonly type: 'passed'; readonly reason: string };
 
+/** The reason with which a resolver passes if it needs a common ancestor. @internal */
+export const NO_BASE = 'no-base';
+
 /** Makes the same decision at every site, without waiting, so every site can run it on its own. */
 export interface DeterministicResolver<V> {
   readonly name: string;

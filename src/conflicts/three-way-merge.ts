@@ -19,7 +19,7 @@ export interface MergeInputs {
 export type ArrayMerge = 'replace' | 'set' | { readonly keyBy: string };
 
 export interface MergeRules {
-  readonly arrays: ArrayMerge;
+  readonly arraysAt: (pathOf: () => readonly string[]) => ArrayMerge;
   /**
    * Decides about a part that the two sides have changed in different ways. `pathOf` takes as long
    * as the path is, so call it only if the path is needed.
@@ -53,9 +53,10 @@ function mergeAt(parts: MergeInputs, rules: Merge, path: Path): unknown {
       return mergeAt(fields, rules, { step: key, parent: path });
     });
   }
-  if (Array.isArray(older) && Array.isArray(newer) && rules.arrays !== 'replace') {
+  if (Array.isArray(older) && Array.isArray(newer)) {
+    const arrays = rules.arraysAt(() => stepsOf(path));
     const lists = { base: Array.isArray(base) ? base : [], older, newer };
-    const merged = mergeLists(lists, rules, rules.arrays, path);
+    const merged = arrays === 'replace' ? undefined : mergeLists(lists, rules, arrays, path);
     if (merged !== undefined) return merged;
   }
   return rules.settle(parts, () => stepsOf(path));

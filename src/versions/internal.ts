@@ -6,13 +6,15 @@ export { hasSameContent } from './compare-versions.ts';
 export { knows } from './knows.ts';
 export {
   isLastIn,
+  isResolverMerge,
   type Labelled,
   labelsOfMerge,
   withOtherWrites,
+  withOtherWritesInFull,
   writesIn,
 } from './merged-writes.ts';
 export { countRetained, type RetainedVersion } from './retention.ts';
 export { compareAges } from './stamp.ts';
 export { addVector, covers, dotText, includes, isSameDot, isSiteId } from './vector.ts';
 export { readVersions, VersionEncoder } from './version-block.ts';
-export { faultOfLimits } from './version-limits.ts';
+export { faultOfLimits, MAX_LABELS } from './version-limits.ts';

@@ -3,6 +3,7 @@
 // they would merge each other's merges forever, and they would not find the common ancestor of two
 // merges that were made independently. So a merge carries a label that names the writes behind it.
 // A person's decision has no such label, because it is news to every site.
+import { encodeUtf8 } from '../lib/encodings.ts';
 import type { Stamp } from './stamp.ts';
 import {
   covers,
@@ -14,6 +15,7 @@ import {
   type Vector,
 } from './vector.ts';
 import type { VersionKind } from './version.ts';
+import { MAX_LABELS } from './version-limits.ts';
 
 /**
  * The fields of a version that these functions need.
@@ -27,7 +29,13 @@ export interface Labelled {
 }
 
 const LABEL = 'merge-of';
-/** In characters. A label has at most 1024 bytes, and a character has at most three. */
+/**
+ * A list that is too long for one label is split into `merge-of-1`, `merge-of-2` and so on. Earlier
+ * releases ignore those, whereas they would take a first part in `merge-of` for the whole list.
+ */
+const PARTS = Array.from({ length: 48 }, (_, at) => `${LABEL}-${at + 1}`);
+const LABEL_BYTES = 1024;
+/** In characters: the longest label that `withOtherWrites` keeps. */
 const MAX_LABEL = 340;
 /** A star marks a write that none of the other writes in the label was based on. */
 const WRITES = /^(\S+@\S+:[1-9]\d{0,14}\*?( |$))+$/;
@@ -61,7 +69,7 @@ export function isLastIn(version: Labelled, dot: Dot): boolean {
 }
 
 /**
- * The labels for a resolver's merge of `a` and `b`. It has none if its sites are too many for one.
+ * The labels for a resolver's merge of `a` and `b`. It has none beyond several hundred sites.
  *
  * @internal
  */
@@ -75,13 +83,21 @@ export function labelsOfMerge(a: Labelled, b: Labelled): Readonly<Record<string,
     });
     return dotText(dot) + (isLast ? '*' : '');
   });
-  const label = texts.join(' ');
-  return label.length <= MAX_LABEL ? { [LABEL]: label } : {};
+  return inLabels(texts);
+}
+
+/**
+ * True if the labels name the writes behind the version.
+ *
+ * @internal
+ */
+export function isResolverMerge(version: Labelled): boolean {
+  return textsIn(version) !== undefined;
 }
 
 /**
  * The labels of a merge once its writes have other dots. A write is left out if `other` returns
- * undefined for it.
+ * undefined for it. Machine versions before 13 use this, which handles only short lists.
  *
  * @internal
  */
@@ -91,17 +107,67 @@ export function withOtherWrites(
 ): Readonly<Record<string, string>> {
   const { [LABEL]: label, ...rest } = labels;
   if (label === undefined || !WRITES.test(label)) return labels;
-  const texts = label.split(' ').flatMap((text) => {
-    const dot = other(dotIn(text));
-    return dot === undefined ? [] : [dotText(dot) + (text.endsWith('*') ? '*' : '')];
-  });
-  const changed = texts.join(' ');
+  const changed = withOtherDots(label.split(' '), other).join(' ');
   return changed === '' || changed.length > MAX_LABEL ? rest : { ...rest, [LABEL]: changed };
 }
 
-function textsIn({ kind, labels }: Labelled): readonly string[] | undefined {
-  const label = kind === 'merge' ? labels?.[LABEL] : undefined;
-  return label !== undefined && WRITES.test(label) ? label.split(' ') : undefined;
+/**
+ * Like `withOtherWrites`, for a list of any length.
+ *
+ * @internal
+ */
+export function withOtherWritesInFull(
+  labels: Readonly<Record<string, string>>,
+  other: (dot: Dot) => Dot | undefined,
+): Readonly<Record<string, string>> {
+  const texts = textsInLabels(labels);
+  if (texts === undefined) return labels;
+  const rest = Object.entries(labels).filter(([name]) => name !== LABEL && !PARTS.includes(name));
+  const changed = inLabels(withOtherDots(texts, other));
+  const fits = rest.length + Object.keys(changed).length <= MAX_LABELS;
+  return { ...Object.fromEntries(rest), ...(fits && changed) };
+}
+
+function withOtherDots(
+  texts: readonly string[],
+  other: (dot: Dot) => Dot | undefined,
+): readonly string[] {
+  return texts.flatMap((text) => {
+    const dot = other(dotIn(text));
+    return dot === undefined ? [] : [dotText(dot) + (text.endsWith('*') ? '*' : '')];
+  });
+}
+
+function inLabels(texts: readonly string[]): Readonly<Record<string, string>> {
+  const parts: string[][] = [];
+  let room = 0;
+  for (const text of texts) {
+    const bytes = encodeUtf8(text).length + 1;
+    if (bytes > room) {
+      parts.push([]);
+      room = LABEL_BYTES;
+    }
+    parts.at(-1)?.push(text);
+    room -= bytes;
+  }
+  if (parts.length > PARTS.length) return {};
+  const names = parts.length === 1 ? [LABEL] : PARTS;
+  return Object.fromEntries(parts.map((part, at) => [names[at], part.join(' ')]));
+}
+
+function textsIn({ kind, labels, stamp }: Labelled): readonly string[] | undefined {
+  if (kind !== 'merge' || labels === undefined) return undefined;
+  const texts = textsInLabels(labels);
+  if (LABEL in labels) return texts;
+  // Before machine version 13, a new epoch renames dots in the stamp, but not in a split list.
+  return texts?.every((text) => covers(stamp.ctx, dotIn(text))) ? texts : undefined;
+}
+
+function textsInLabels(labels: Readonly<Record<string, string>>): readonly string[] | undefined {
+  const whole = labels[LABEL];
+  const parts = whole === undefined ? PARTS.flatMap((name) => labels[name] ?? []) : [whole];
+  const isList = parts.length > 0 && parts.every((part) => WRITES.test(part));
+  return isList ? parts.join(' ').split(' ') : undefined;
 }
 
 function dotIn(text: string): Dot {

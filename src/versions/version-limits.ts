@@ -6,7 +6,8 @@ import type { Version } from './version.ts';
 const MAX_KEY_BYTES = 1400;
 const MAX_TEXT_BYTES = 1024;
 const MAX_CONTENT_BYTES = 4 * 1024 * 1024;
-const MAX_LABELS = 64;
+/** @internal */
+export const MAX_LABELS = 64;
 /** As many as a context may have sites. */
 const MAX_PARENTS = 1000;
 const HALF_PAIR = /\p{Surrogate}/u;

@@ -23,6 +23,7 @@ describe.each<[string, ConflictResolver<unknown>]>([
   ],
   ['manual', manual()],
   ['mergeNonNull', mergeNonNull()],
+  ['defaultMerge', resolvers.defaultMerge({ arrays: 'set' })],
   ['perFieldLww', perFieldLww()],
   ['siteWins', siteWins(['c', 'b'])],
   ['threeWayJson', threeWayJson()],

@@ -58,7 +58,7 @@ class MergingSite implements Editor, KvProposer {
       ...(objects?.maxConflicts && { maxConflicts: objects.maxConflicts }),
     });
     const clock = { soon: queueMicrotask };
-    const marker = new VersionMarker(machine.siteLog, resolver ? [] : [NAMESPACE], clock);
+    const marker = new VersionMarker(machine.siteLog, [receiver], clock);
     this.process = { machine, receiver, marker };
     const entries = this.#entries.slice(0, Math.ceil(this.#entries.length * share));
     this.#entries = [];

@@ -1,11 +1,18 @@
 // Finds the marks of a version. A local write stores none, so that it costs nothing: its marks
 // follow from a comparison with the versions before it, back to one that has marks.
-import { decodeUtf8 } from '../../lib/encodings.ts';
 import type { Vector, Version } from '../../versions/index.ts';
 import { includes, isLastIn, isSameDot } from '../../versions/internal.ts';
-import { isFields } from '../json.ts';
+import type { ListRules } from '../list-rules.ts';
+import { parseContent } from '../parse-content.ts';
 import { withDoubts } from './doubts.ts';
-import { type Doubt, type MarkedObject, markChanges, markOf } from './field-marks.ts';
+import {
+  type Doubt,
+  type MarkedObject,
+  markChanges,
+  markOf,
+  withTimesUpTo,
+} from './field-marks.ts';
+import { withItems } from './list-items.ts';
 import { isMarked, readDoubts, readMarks } from './marks-label.ts';
 
 /** @internal */
@@ -14,13 +21,12 @@ export interface MarksHistory {
   readonly older: Iterable<Version>;
   /** True for a version that was written at this site. */
   readonly isLocal: (version: Version) => boolean;
+  readonly lists?: ListRules | undefined;
 }
 
 /** The most versions, and bytes, that are compared. All older marks are vague. */
 const MAX_VERSIONS = 1000;
 const MAX_BYTES = 8 * 1024 * 1024;
-/** As deep as the values of `jsonValues`. Only bytes from elsewhere can be deeper. */
-const MAX_DEPTH = 1000;
 const OPEN_OBJECT = 0x7b;
 /** JSON may begin with white space, which is this byte and some lower ones. */
 const SPACE = 0x20;
@@ -33,17 +39,60 @@ export function mayHaveFields({ content, contentType = 'application/json' }: Ver
   return content[at] === OPEN_OBJECT;
 }
 
+/** Collects one version, and as many before it as its marks need. @internal */
+export class MarksChain {
+  /** The newest first. */
+  readonly versions: Version[];
+  isComplete: boolean;
+  #bytes = 0;
+
+  constructor(version: Version) {
+    this.versions = [version];
+    this.isComplete = isMarked(version);
+  }
+
+  /** Offers the next older version. Returns false once the chain is complete. */
+  add(previous: Version): boolean {
+    const isNext = follows(this.versions.at(-1) as Version, previous);
+    if (isNext) this.versions.push(previous);
+    this.#bytes += previous.content?.length ?? 0;
+    const isLong = this.versions.length > MAX_VERSIONS || this.#bytes > MAX_BYTES;
+    this.isComplete = !isNext || isLong || !mayHaveFields(previous) || isMarked(previous);
+    return !this.isComplete;
+  }
+}
+
 /** Undefined unless the version is a JSON object. @internal */
 export function deriveMarks(version: Version, history: MarksHistory): MarkedObject | undefined {
-  if (!mayHaveFields(version)) return undefined;
+  const chain = new MarksChain(version);
+  if (!chain.isComplete) for (const previous of history.older) if (!chain.add(previous)) break;
+  const steps = deriveInSteps(chain, history);
+  for (let step = steps.next(); ; step = steps.next()) if (step.done) return step.value;
+}
+
+/** Like `deriveMarks`, but yields the size of each step in bytes before taking it. @internal */
+export function* deriveInSteps(
+  { versions }: MarksChain,
+  { isLocal, lists }: Omit<MarksHistory, 'older'>,
+): Generator<number, MarkedObject | undefined, undefined> {
   let marked: MarkedObject | undefined;
   let previous: Version | undefined;
-  for (const each of chainOf(version, history.older)) {
-    const value = objectIn(each);
-    marked = value && (readMarks(each, value) ?? markNext(each, value, previous, marked, history));
+  for (const each of [...versions].reverse()) {
+    const bytes = each.content?.length ?? 0;
+    yield bytes;
+    const value = mayHaveFields(each) ? valueForMarks(each, lists) : undefined;
+    yield bytes;
+    if (value === undefined) marked = undefined;
+    else marked = readMarks(each, value, lists) ?? markNext(each, value, previous, marked, isLocal);
     previous = each;
   }
   return marked;
+}
+
+/** The content in the form that marks refer to. Undefined unless it is JSON. @internal */
+export function valueForMarks(version: Version, lists: ListRules | undefined): unknown {
+  const value = parseContent(version);
+  return lists === undefined ? value : withItems(value, lists);
 }
 
 /** The doubts of a version that replaces `local`. It does not parse their contents. */
@@ -64,32 +113,19 @@ export function follows(next: Version, previous: Version): boolean {
   return includes({ ...previous.stamp.ctx, [dot.site]: dot.revision }, ctx);
 }
 
-/** The versions to compare, the oldest first. */
-function chainOf(version: Version, older: Iterable<Version>): readonly Version[] {
-  const chain = [version];
-  if (isMarked(version)) return chain;
-  let bytes = 0;
-  for (const previous of older) {
-    if (!follows(chain.at(-1) as Version, previous)) break;
-    chain.push(previous);
-    bytes += previous.content?.length ?? 0;
-    if (!mayHaveFields(previous) || isMarked(previous)) break;
-    if (chain.length > MAX_VERSIONS || bytes > MAX_BYTES) break;
-  }
-  return chain.reverse();
-}
-
 /** `before` has the marks of `previous`, if that is an object. */
 function markNext(
   version: Version,
   value: unknown,
   previous: Version | undefined,
   before: MarkedObject | undefined,
-  { isLocal }: MarksHistory,
+  isLocal: MarksHistory['isLocal'],
 ): MarkedObject {
   const { parents, settled, stamp } = version;
   const isVague = previous === undefined && parents.length > 0;
-  const root = markChanges(value, before?.root, markOf(stamp, isVague));
+  const changed = markChanges(value, before?.root, markOf(stamp, isVague));
+  const isSetBack = previous !== undefined && previous.stamp.hlc > stamp.hlc;
+  const root = isSetBack ? withTimesUpTo(stamp.hlc, changed) : changed;
   const doubts = before?.doubts ?? [];
   const isWrite = settled !== true && (parents.length < 2 || previous !== undefined);
   const isOwnWrite = isWrite && isLocal(version);
@@ -107,21 +143,4 @@ function doubtsOfUnmarked(
   if (Object.keys(ctx).length === 1) return doubts;
   const seen = { ...ctx, [dot.site]: parents.length === 0 ? 0 : dot.revision - 1 };
   return withDoubts(doubts, merged, seen);
-}
-
-function objectIn(version: Version): object | undefined {
-  const { content } = version;
-  if (content === undefined || !mayHaveFields(version)) return undefined;
-  try {
-    const value: unknown = JSON.parse(decodeUtf8(content));
-    const isTooDeep = content.length > 2 * MAX_DEPTH && isDeeperThan(MAX_DEPTH, value);
-    return isFields(value) && !isTooDeep ? value : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-function isDeeperThan(depth: number, value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return false;
-  return depth === 0 || Object.values(value).some((part) => isDeeperThan(depth - 1, part));
 }

@@ -1,9 +1,16 @@
 // Finds the fields that a version may have lost at a site which does not merge by marks. Such a
 // version includes the local one, so it replaces it without a conflict, and would do so in silence.
 import type { Version } from '../../versions/index.ts';
-import { Comparer } from '../json.ts';
+import { Comparer, isItems } from '../json.ts';
 import { doubtsAfter, mayHaveFields } from './derive-marks.ts';
-import { type MarkedObject, type MarkedPart, marksIn, NEWS, newsOfMark } from './field-marks.ts';
+import {
+  isDoubted,
+  type MarkedObject,
+  type MarkedPart,
+  marksIn,
+  NEWS,
+  newsOfMark,
+} from './field-marks.ts';
 import { Guesses, type PartPath } from './guesses.ts';
 
 /** False if `droppedFields` would find none. It parses nothing. @internal */
@@ -11,7 +18,8 @@ export function mayDropFields(local: Version, remote: Version): boolean {
   if (!mayHaveFields(local) || !mayHaveFields(remote)) return false;
   // A key that only one site has written has never been in a conflict.
   if (Object.keys(remote.stamp.ctx).length === 1) return false;
-  return doubtsAfter(local, remote).some(({ after, site }) => after < (local.stamp.ctx[site] ?? 0));
+  // Older doubts do not matter if the other version was made from this one, field by field.
+  return isDoubted(local.stamp.dot, doubtsAfter(local, remote));
 }
 
 /**
@@ -25,7 +33,10 @@ export function droppedFields(loser: MarkedObject, winner: MarkedObject): readon
   const comparer = new Comparer();
   const visit = (own: MarkedPart, other: MarkedPart | undefined, parent: PartPath): void => {
     if (own.fields !== undefined && other?.fields !== undefined) {
-      for (const [name, part] of own.fields) visit(part, other.fields.get(name), { name, parent });
+      const isItem = isItems(own.value);
+      for (const [name, part] of own.fields) {
+        visit(part, other.fields.get(name), { name, parent, isItem });
+      }
       return;
     }
     if (!marksIn(own).some((mark) => newsOfMark(mark, winner) === NEWS.doubted)) return;

@@ -10,7 +10,7 @@
 // may be true. A mark in a doubted range never removes a field in silence.
 import type { Dot, HybridTime, Stamp } from '../../versions/index.ts';
 import { covers } from '../../versions/internal.ts';
-import { isEqual, isFields } from '../json.ts';
+import { isEqual, isFields, isItems } from '../json.ts';
 
 export interface FieldMark extends Dot {
   readonly hlc: HybridTime;
@@ -22,7 +22,7 @@ export interface FieldMark extends Dot {
 export interface MarkedPart {
   readonly value: unknown;
   readonly mark: FieldMark;
-  /** Undefined unless the value is an object. A list is one part. */
+  /** Undefined unless the value is an object. A list is one part, unless it has items. */
   readonly fields: ReadonlyMap<string, MarkedPart> | undefined;
 }
 
@@ -50,23 +50,43 @@ export function markChanges(
   own: FieldMark,
 ): MarkedPart {
   if (!isFields(value)) {
-    if (before !== undefined && isEqual(value, before.value)) return before;
-    return { value, mark: own, fields: undefined };
+    if (before !== undefined && value === before.value) return before;
+    const isSame = before !== undefined && isEqual(value, before.value);
+    return { value, mark: isSame ? before.mark : own, fields: undefined };
   }
+  const old = isItems(value) === isItems(before?.value) ? before : undefined;
   const fields = new Map<string, MarkedPart>();
   for (const name of Object.keys(value)) {
-    fields.set(name, markChanges(value[name], before?.fields?.get(name), own));
+    fields.set(name, markChanges(value[name], old?.fields?.get(name), own));
   }
-  return { value, mark: before?.fields === undefined ? own : before.mark, fields };
+  return { value, mark: old?.fields === undefined ? own : old.mark, fields };
 }
 
 export function newsOfMark(mark: FieldMark, { doubts, stamp }: MarkedObject): number {
   if (!covers(stamp.ctx, mark)) return mark.isVague ? NEWS.perhaps : NEWS.certain;
-  const { revision } = mark;
-  const isDoubted = doubts.some(({ after, site, upTo }) => {
-    return site === mark.site && revision > after && revision <= upTo;
+  return isDoubted(mark, doubts) ? NEWS.doubted : NEWS.known;
+}
+
+export function isDoubted({ revision, site }: Dot, doubts: readonly Doubt[]): boolean {
+  return doubts.some(
+    (doubt) => doubt.site === site && revision > doubt.after && revision <= doubt.upTo,
+  );
+}
+
+/**
+ * No mark may be later than its version. A time from a clock that was far ahead would otherwise
+ * outlive the correction, and the write that replaces the field would be the earlier one.
+ */
+export function withTimesUpTo(
+  hlc: HybridTime,
+  { fields, mark, value }: MarkedPart,
+  capped: Map<FieldMark, FieldMark> = new Map(),
+): MarkedPart {
+  if (mark.hlc > hlc && !capped.has(mark)) capped.set(mark, { ...mark, hlc });
+  const parts = [...(fields ?? [])].map(([name, part]) => {
+    return [name, withTimesUpTo(hlc, part, capped)] as const;
   });
-  return isDoubted ? NEWS.doubted : NEWS.known;
+  return { value, mark: capped.get(mark) ?? mark, fields: fields && new Map(parts) };
 }
 
 /** The strongest news in a part and all parts inside it. */

@@ -1,7 +1,9 @@
 // Collects the paths of the fields about which a decision had to guess, as JSON Pointers.
 
 /** The last step on the way to a part. Undefined for the whole value. */
-export type PartPath = { readonly name: string; readonly parent: PartPath } | undefined;
+export type PartPath =
+  | { readonly name: string; readonly parent: PartPath; readonly isItem: boolean }
+  | undefined;
 
 /** In characters, for all pointers together. */
 const MAX_LENGTH = 16 * 1024;
@@ -15,8 +17,12 @@ export class Guesses {
     if (this.#length > MAX_LENGTH) return;
     let pointer = '';
     for (let at = path; at !== undefined; at = at.parent) {
-      pointer = `/${at.name.replaceAll('~', '~0').replaceAll('/', '~1')}${pointer}`;
+      // An item has no fixed position, so the pointer names its list.
+      pointer = at.isItem
+        ? ''
+        : `/${at.name.replaceAll('~', '~0').replaceAll('/', '~1')}${pointer}`;
     }
+    if (pointer === this.pointers.at(-1)) return;
     this.#length += pointer.length;
     // JSON can hold half of a surrogate pair, but a record cannot.
     this.pointers.push(

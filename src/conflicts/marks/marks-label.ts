@@ -1,6 +1,7 @@
 // Field marks as labels, which earlier releases store and pass on like any others. The text is in
 // `field-marks`, and continues in `field-marks-2` and so on. After its format, it is numbers:
 //
+//   lists    only in the format m2: a hash of the rules by which lists have a part for each item
 //   owner    a hash of the labelled write, or 0 for a merge, whose dot is not known in advance
 //   sites    for each: a hash of its id, its revision in the version vector, and its doubts
 //   writes   for each site: revision, time and vagueness, each relative to the write before
@@ -13,6 +14,7 @@ import { fingerprint } from '../../lib/fingerprint.ts';
 import { hybridTimeMs, type Stamp, type Vector, type Version } from '../../versions/index.ts';
 import { covers } from '../../versions/internal.ts';
 import { isFields } from '../json.ts';
+import type { ListRules } from '../list-rules.ts';
 import { withDoubts } from './doubts.ts';
 import {
   compareMarks,
@@ -29,6 +31,8 @@ import { NumberReader, numbersToText } from './number-text.ts';
 export type Labels = Readonly<Record<string, string>>;
 
 const FORMAT = 'm1:';
+/** Earlier releases take this for a label of the writer's own, and the version for unmarked. */
+const FORMAT_WITH_ITEMS = 'm2:';
 const LABEL_BYTES = 1024;
 /** A version has at most 64 labels, those of its writer included. */
 const MAX_LABELS = 64;
@@ -44,15 +48,17 @@ const SCRATCH = new Uint8Array(512);
 export interface MarksOwner {
   readonly ctx: Vector;
   readonly version?: Version;
+  readonly lists?: ListRules | undefined;
 }
 
 /** Undefined if the labels of the version's writer leave no room. @internal */
 export function labelsOfMarks(
   { doubts, root }: Pick<MarkedObject, 'doubts' | 'root'>,
-  { ctx, version }: MarksOwner,
+  { ctx, lists, version }: MarksOwner,
 ): Labels | undefined {
   const maxBytes = freeLabels(version?.labels ?? {}) * LABEL_BYTES;
   const sites = Object.entries(ctx);
+  const format = lists === undefined ? FORMAT : FORMAT_WITH_ITEMS + numbersToText([lists.hash]);
   const head = [version === undefined ? 0 : ownerOf(version), sites.length];
   for (const [site, revision] of sites) {
     const own = doubts.filter((doubt) => doubt.site === site);
@@ -72,7 +78,7 @@ export function labelsOfMarks(
       count === undefined
         ? [...sites.map(() => 0), 1, marks.length]
         : numbersOf(roundedUp(marks, new Set(newest.slice(newest.length - count))), ctx);
-    const text = FORMAT + numbersToText(head) + numbersToText(body);
+    const text = format + numbersToText(head) + numbersToText(body);
     if (text.length <= maxBytes) return inLabels(text);
   }
   return undefined;
@@ -97,9 +103,13 @@ export function readDoubts(version: Version): readonly Doubt[] | undefined {
 }
 
 /** Undefined unless the version has marks that fit `value`, which is its parsed content. */
-export function readMarks(version: Version, value: unknown): MarkedObject | undefined {
+export function readMarks(
+  version: Version,
+  value: unknown,
+  lists: ListRules | undefined,
+): MarkedObject | undefined {
   const head = readHead(version);
-  if (head === undefined) return undefined;
+  if (head === undefined || head.listsHash !== lists?.hash) return undefined;
   const { stamp } = version;
   try {
     const root = readParts(head.reader, readWrites(head, stamp), value);
@@ -113,8 +123,12 @@ export function readMarks(version: Version, value: unknown): MarkedObject | unde
 function freeLabels(labels: Labels): number {
   const names = Object.keys(labels);
   const taken = names.filter((name) => NAMES.includes(name));
-  if (taken.length > 0 && !textIn(labels).startsWith(FORMAT)) return 0;
+  if (taken.length > 0 && !hasFormat(textIn(labels))) return 0;
   return Math.min(NAMES.length, MAX_LABELS - names.length + taken.length);
+}
+
+function hasFormat(text = ''): boolean {
+  return text.startsWith(FORMAT) || text.startsWith(FORMAT_WITH_ITEMS);
 }
 
 function inLabels(text: string): Labels {
@@ -177,6 +191,7 @@ function numbersOf(marks: readonly FieldMark[], ctx: Vector): readonly number[] 
 
 interface Head {
   readonly reader: NumberReader;
+  readonly listsHash: number | undefined;
   /** In the order of the label. A site that the stamp no longer has is an empty string. */
   readonly sites: readonly string[];
   readonly doubts: readonly Doubt[];
@@ -184,12 +199,13 @@ interface Head {
 
 function readHead(version: Version): Head | undefined {
   const { labels, settled, stamp } = version;
-  if (labels?.[FIRST]?.startsWith(FORMAT) !== true) return undefined;
+  if (labels === undefined || !hasFormat(labels[FIRST])) return undefined;
   const reader = new NumberReader(textIn(labels).slice(FORMAT.length));
   const known = new Map(Object.keys(stamp.ctx).map((site) => [hashOf(site), site]));
   const merged: Record<string, number> = {};
   const doubts: Doubt[] = [];
   try {
+    const listsHash = labels[FIRST]?.startsWith(FORMAT) ? undefined : reader.next();
     if (reader.next() !== ownerOf(version)) return undefined;
     const sites = reader.list(() => {
       const site = known.get(reader.next()) ?? '';
@@ -197,10 +213,10 @@ function readHead(version: Version): Head | undefined {
       doubts.push(...reader.list(() => ({ site, after: reader.next(), upTo: reader.next() })));
       return site;
     });
-    if (settled !== true) return { reader, sites, doubts };
+    if (settled !== true) return { reader, listsHash, sites, doubts };
     // The version has won a conflict as a whole since it was marked.
     merged[stamp.dot.site] = Math.max(merged[stamp.dot.site] ?? 0, stamp.dot.revision);
-    return { reader, sites, doubts: withDoubts(doubts, merged, stamp.ctx) };
+    return { reader, listsHash, sites, doubts: withDoubts(doubts, merged, stamp.ctx) };
   } catch {
     return undefined;
   }
@@ -219,7 +235,9 @@ function readWrites({ reader, sites }: Head, stamp: Stamp): readonly FieldMark[]
       ms += isBack ? -stepMs : stepMs;
       if (ms < 0 || ms >= 2 ** 48 || counter >= 2 ** 16) throw new RangeError('a time is wrong');
       const hlc = ms.toString(16).padStart(12, '0') + counter.toString(16).padStart(4, '0');
-      const mark = { site, revision, hlc, isVague };
+      // See `withTimesUpTo`. Earlier releases send such times.
+      const isAhead = hlc > stamp.hlc;
+      const mark = { site, revision, hlc: isAhead ? stamp.hlc : hlc, isVague };
       if (covers(stamp.ctx, mark)) return mark;
       return isRenamed && revision <= own.revision ? { ...mark, site: own.site } : own;
     });

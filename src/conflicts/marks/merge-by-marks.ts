@@ -13,14 +13,15 @@
 //
 // A vague or doubted mark proves nothing, so the common ancestor decides then. Without one, the
 // field is kept, and the result lists it as a guess.
-import { type Stamp, siteNameOf } from '../../versions/index.ts';
+import { type Dot, type Stamp, siteNameOf } from '../../versions/index.ts';
 import { compareAges } from '../../versions/internal.ts';
-import { Comparer, fieldOf } from '../json.ts';
+import { Comparer, fieldOf, isItems, toItems } from '../json.ts';
 import { doubtsOfMerge } from './doubts.ts';
 import {
   compareMarks,
   type Doubt,
   type FieldMark,
+  isDoubted,
   type MarkedObject,
   type MarkedPart,
   marksIn,
@@ -33,6 +34,7 @@ import { Guesses, type PartPath } from './guesses.ts';
 /** @internal */
 export interface Ancestor {
   readonly value: unknown;
+  readonly dot?: Dot;
   /** Both sides were made from this very version. */
   readonly isExact: boolean;
   /** A field may be removed on the evidence of this ancestor, although that is a guess. */
@@ -88,14 +90,21 @@ class MarkMerge {
     base: unknown,
     path: PartPath,
   ): MarkedPart | undefined {
-    if (x?.fields !== undefined && y?.fields !== undefined) {
+    if (
+      x?.fields !== undefined &&
+      y?.fields !== undefined &&
+      isItems(x.value) === isItems(y.value)
+    ) {
       const fields = new Map<string, MarkedPart>();
-      for (const name of new Set([...x.fields.keys(), ...y.fields.keys()])) {
-        const step = { name, parent: path };
+      const isItem = isItems(x.value);
+      const names = isItem ? this.#orderOfItems(x, y) : [...x.fields.keys(), ...y.fields.keys()];
+      for (const name of new Set(names)) {
+        const step = { name, parent: path, isItem };
         const part = this.at(x.fields.get(name), y.fields.get(name), fieldOf(base, name), step);
         if (part !== undefined) fields.set(name, part);
       }
-      const value = Object.fromEntries([...fields].map(([name, part]) => [name, part.value]));
+      const values = [...fields].map(([name, part]) => [name, part.value] as const);
+      const value = isItem ? toItems(values) : Object.fromEntries(values);
       return { value, mark: this.#ofEqual(x, y).mark, fields };
     }
     if (x && y && this.#areBothGone(x, y)) {
@@ -106,12 +115,27 @@ class MarkMerge {
       const kept = this.#ofEqual(x, y);
       return kept === x ? winnerOver(x, y, this.#a) : winnerOver(y, x, this.#b);
     }
-    const ofA = { side: this.#a, part: x, news: x === undefined ? -1 : newsOf(x, this.#b) };
-    const ofB = { side: this.#b, part: y, news: y === undefined ? -1 : newsOf(y, this.#a) };
+    const ofA = { side: this.#a, part: x, news: this.#newsFor(this.#b, x, base) };
+    const ofB = { side: this.#b, part: y, news: this.#newsFor(this.#a, y, base) };
     const [first, second] = isStronger(ofA, ofB) ? [ofA, ofB] : [ofB, ofA];
     return second.part === undefined
       ? this.#ofOneSide(first, second, base, path)
       : this.#ofDifferent(first, second, base, path);
+  }
+
+  /** The items of the earlier side come first, in their order. */
+  #orderOfItems(x: MarkedPart, y: MarkedPart): readonly string[] {
+    const lists = compareAges(this.#a.stamp, this.#b.stamp) < 0 ? [x, y] : [y, x];
+    return lists.flatMap(({ value }) => Object.keys(value as object));
+  }
+
+  /** A side that was made from the ancestor, field by field, has seen all that the ancestor has. */
+  #newsFor(other: MarkedObject, part: MarkedPart | undefined, base: unknown): number {
+    if (part === undefined) return -1;
+    const news = newsOf(part, other);
+    const { dot, isExact } = this.#ancestor ?? {};
+    if (news !== NEWS.doubted || !isExact || !dot || isDoubted(dot, other.doubts)) return news;
+    return this.#comparer.isEqual(part.value, base) ? NEWS.known : news;
   }
 
   /** Each side has seen the write that the other one holds, and no longer has it. */

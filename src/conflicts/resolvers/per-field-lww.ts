@@ -1,5 +1,5 @@
 import { fieldOf, isEqual, isFields, mergeFields } from '../json.ts';
-import type { DeterministicResolver } from '../resolver.ts';
+import { type DeterministicResolver, NO_BASE } from '../resolver.ts';
 import { newerSide, otherSide } from '../sides.ts';
 
 /**
@@ -12,7 +12,7 @@ export function perFieldLww<V>(): DeterministicResolver<V> {
     name: 'perFieldLww',
     deterministic: true,
     resolve: (conflict) => {
-      if (conflict.base === undefined) return { type: 'passed', reason: 'no-base' };
+      if (conflict.base === undefined) return { type: 'passed', reason: NO_BASE };
       const side = newerSide(conflict);
       const base = conflict.base.content;
       const newer: unknown = conflict[side].content;

@@ -2,6 +2,7 @@ import { acceptSource } from './accept-source.ts';
 import { acceptTarget } from './accept-target.ts';
 import { chain } from './chain.ts';
 import { custom } from './custom.ts';
+import { defaultMerge } from './default-merge.ts';
 import { keepBoth } from './keep-both.ts';
 import { lastWriterWins } from './last-writer-wins.ts';
 import { manual } from './manual.ts';
@@ -17,6 +18,7 @@ export const resolvers: {
   readonly acceptTarget: typeof acceptTarget;
   readonly chain: typeof chain;
   readonly custom: typeof custom;
+  readonly defaultMerge: typeof defaultMerge;
   readonly keepBoth: typeof keepBoth;
   readonly lastWriterWins: typeof lastWriterWins;
   readonly manual: typeof manual;
@@ -32,6 +34,7 @@ export const resolvers: {
   acceptTarget,
   chain,
   custom,
+  defaultMerge,
   keepBoth,
   lastWriterWins,
   manual,

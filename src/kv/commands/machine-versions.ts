@@ -103,4 +103,10 @@ export const KV_SINCE = {
 
   /** In `openCluster`: transactional machines, with their change sets and starts of versions. */
   transactions: 13,
+  /** A resolver's merge and an expiry have the time of the latest write that they stand for. */
+  inheritedTimes: 13,
+  /** At a named site, a TTL travels in a label. A merge keeps the TTL or the lease of its sides. */
+  travellingTtls: 13,
+  /** A new epoch renames the writes behind a merge, however many sites they are from. */
+  longMergeLabels: 13,
 } as const;

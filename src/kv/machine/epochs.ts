@@ -8,8 +8,9 @@ import {
   siteNameOf,
   type Version,
 } from '../../versions/index.ts';
-import { withOtherWrites } from '../../versions/internal.ts';
+import { withOtherWrites, withOtherWritesInFull } from '../../versions/internal.ts';
 import type { KvCommand } from '../commands/commands.ts';
+import { KV_SINCE } from '../commands/machine-versions.ts';
 import { DEFAULT_SITE } from '../commands/settings.ts';
 import type { KeyHistory } from '../state/history.ts';
 import { nameOf } from '../state/key-name.ts';
@@ -27,7 +28,14 @@ export function beginEpoch(state: KvState, command: EpochCommand): void {
   const ended = withClosed(closed, { site: from, end: since });
   state.epochs = { closed: ended, cluster: cluster === '' ? state.epochs.cluster : cluster };
   state.settings = { ...state.settings, site };
-  if (since < state.revision) changeDots(state, { from, site, since });
+  if (since < state.revision) changeDots(state, { from, site, since, relabel: relabelIn(state) });
+}
+
+type Relabel = typeof withOtherWrites;
+
+/** The function that renames the writes behind a merge, under the machine version in force. */
+export function relabelIn({ machineVersion }: KvState): Relabel {
+  return machineVersion < KV_SINCE.longMergeLabels ? withOtherWrites : withOtherWritesInFull;
 }
 
 /**
@@ -60,6 +68,7 @@ interface EpochChange {
   readonly from: SiteId;
   readonly site: SiteId;
   readonly since: number;
+  readonly relabel: Relabel;
 }
 
 function changeDots({ hash, histories, log, pins }: KvState, change: EpochChange): void {
@@ -95,7 +104,8 @@ function knownAt(history: KeyHistory, { from, since }: EpochChange): number {
  * Other sites' version vectors may cover lost writes, whose revisions are now reused. They must not
  * count as covering the new writes, so a context is cut back to its value at the end of the epoch.
  */
-function withNewDots(version: Version, { from, site, since }: EpochChange, known: number): Version {
+function withNewDots(version: Version, change: EpochChange, known: number): Version {
+  const { from, relabel, since, site } = change;
   const { labels, parents, stamp } = version;
   const isLate = ({ revision, site }: Dot) => site === from && revision > since;
   const isOwn = isLate(stamp.dot);
@@ -116,6 +126,6 @@ function withNewDots(version: Version, { from, site, since }: EpochChange, known
     ...version,
     parents: parents.flatMap((parent) => changed(parent) ?? []),
     stamp: { ...stamp, dot, ctx },
-    ...(labels === undefined ? {} : { labels: withOtherWrites(labels, changed) }),
+    ...(labels === undefined ? {} : { labels: relabel(labels, changed) }),
   };
 }

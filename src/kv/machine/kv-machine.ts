@@ -37,7 +37,7 @@ import { nameOf, splitName } from '../state/key-name.ts';
 import { readChanges, writeChanges } from '../state/kv-changes.ts';
 import { readState, writeState } from '../state/kv-snapshot.ts';
 import { KvState } from '../state/kv-state.ts';
-import type { WriteOrigin } from '../state/new-version.ts';
+import { EXPIRY, type WriteOrigin } from '../state/new-version.ts';
 import { changeAfter } from './changes.ts';
 import { type ClosingListener, ClosingListeners } from './closing-listeners.ts';
 import { copyVersion } from './copy-version.ts';
@@ -232,7 +232,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     this.#grantWaiters(locks, { timeMs, dateMs });
     for (let count = 0; count < EXPIRY_TRANSACTIONS; count++) {
       const names = this.#state.expiries.due(timeMs, EXPIRY_WRITES);
-      this.#delete(names, { timeMs: dateMs, by: 'expiry', reason: 'keepMs is over' });
+      this.#delete(names, { timeMs: dateMs, ...EXPIRY });
       if (names.length < EXPIRY_WRITES) break;
     }
   }

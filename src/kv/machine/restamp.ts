@@ -7,12 +7,11 @@ import {
   siteNameOf,
   type Version,
 } from '../../versions/index.ts';
-import { withOtherWrites } from '../../versions/internal.ts';
 import type { KvCommand } from '../commands/commands.ts';
 import { DEFAULT_SITE } from '../commands/settings.ts';
 import { nameOf } from '../state/key-name.ts';
 import type { KvState } from '../state/kv-state.ts';
-import { beginEpoch } from './epochs.ts';
+import { beginEpoch, relabelIn } from './epochs.ts';
 
 /** The history hashes change, so a new epoch begins: peers do not compare those of a closed one. */
 export function restamp(state: KvState, { epoch, from }: KvCommand & { type: 'restamp' }): void {
@@ -27,12 +26,12 @@ export function restamp(state: KvState, { epoch, from }: KvCommand & { type: 're
   for (const { tag, version } of pins.all()) {
     const name = nameOf(version);
     if (!isUnsent(histories.get(name)?.latest ?? version)) continue;
-    pins.put(name, { tag, version: withSite(version, site) });
+    pins.put(name, { tag, version: withSite(state, version, site) });
   }
   for (const history of histories.values()) {
     if (!isUnsent(history.latest)) continue;
     history.replaceAfter(0, (version) => {
-      const changed = withSite(version, site);
+      const changed = withSite(state, version, site);
       hash.version(-1, version);
       hash.version(1, changed);
       return changed;
@@ -54,7 +53,7 @@ function unsentIn({ epochs, settings }: KvState): (latest: Version) => boolean {
   };
 }
 
-function withSite(version: Version, site: SiteId): Version {
+function withSite(state: KvState, version: Version, site: SiteId): Version {
   const { labels, parents, stamp } = version;
   const { [DEFAULT_SITE]: revision, ...others } = stamp.ctx;
   if (revision === undefined) return version;
@@ -63,6 +62,6 @@ function withSite(version: Version, site: SiteId): Version {
     ...version,
     parents: parents.length === 0 ? parents : parents.map(changed),
     stamp: { ...stamp, dot: changed(stamp.dot), ctx: { ...others, [site]: revision } },
-    ...(labels === undefined ? {} : { labels: withOtherWrites(labels, changed) }),
+    ...(labels === undefined ? {} : { labels: relabelIn(state)(labels, changed) }),
   };
 }

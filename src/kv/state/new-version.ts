@@ -4,11 +4,14 @@ import {
   checkVersion,
   createStamp,
   type HybridTime,
+  hybridTimeMs,
+  nextHybridTime,
   type Version,
 } from '../../versions/index.ts';
-import { includes } from '../../versions/internal.ts';
+import { includes, isResolverMerge } from '../../versions/internal.ts';
 import type { Write } from '../commands/commands.ts';
 import { KV_SINCE } from '../commands/machine-versions.ts';
+import type { SiteTime } from './lifetimes.ts';
 import { ownContent } from './rows/row.ts';
 
 /** The author, time and reason of a write, for the history. */
@@ -18,7 +21,11 @@ export interface WriteOrigin {
   readonly by: string;
   readonly reason?: string | undefined;
   readonly labels?: Readonly<Record<string, string>> | undefined;
+  readonly isExpiry?: true;
 }
+
+/** The origin of the deletions of keys whose TTL is over. @internal */
+export const EXPIRY = { by: 'expiry', reason: 'keepMs is over', isExpiry: true } as const;
 
 /** A write may override the origin of its transaction. */
 export function originOf(write: Write, common: WriteOrigin): WriteOrigin {
@@ -76,6 +83,25 @@ export function createVersion(
   if (reason !== undefined) version.reason = reason;
   if (labels !== undefined) version.labels = labels;
   return version;
+}
+
+/**
+ * A resolver's merge and an expiry only follow from earlier writes, so they get the time just after
+ * the latest of those. With the time of day, they would beat a user's later write at another site.
+ */
+export function withInheritedTime(
+  version: Version,
+  sides: readonly (Version | undefined)[],
+  { isExpiry }: WriteOrigin,
+  { latestMs }: SiteTime,
+): Version {
+  if (isExpiry !== true && !isResolverMerge(version)) return version;
+  const latest = sides
+    .flatMap((side) => side?.stamp.hlc ?? [])
+    .sort()
+    .at(-1);
+  if (latest === undefined || hybridTimeMs(latest) > latestMs) return version;
+  return { ...version, stamp: { ...version.stamp, hlc: nextHybridTime(latest, 0) } };
 }
 
 /**

@@ -11,13 +11,16 @@ import type { CheckedWrites } from '../commands/checked-writes.ts';
 import type { Write } from '../commands/commands.ts';
 import { contentChecksum } from '../commands/content-checksum.ts';
 import { KV_SINCE } from '../commands/machine-versions.ts';
+import { DEFAULT_SITE } from '../commands/settings.ts';
 import { nameOf } from './key-name.ts';
+import { lifetimeOfReceived, type ReceivedLifetime, type SiteTime, withTtl } from './lifetimes.ts';
 import {
   createVersion,
   mergeReceived,
   originOf,
   type VersionPosition,
   type WriteOrigin,
+  withInheritedTime,
 } from './new-version.ts';
 import { COUNTED_OVERHEAD_BYTES, type Retention } from './retention.ts';
 import type { Attributes } from './rows/attributes.ts';
@@ -75,14 +78,14 @@ export class VersionWriter {
       const write = writes[at] as Write;
       const parts = write.content && checked.parts?.get(write.content);
       const known = rows.find(write);
-      const id = this.#isPlain(known, write, origin)
-        ? this.#addPlain(known, write, origin)
-        : this.#add(known, this.#create(known, write, origin, checked.received[at], parts));
+      const version = this.#isPlain(known, write, origin)
+        ? undefined
+        : this.#create(known, write, origin, checked.received[at], parts);
+      this.#setLifetime(known, write, version, origin);
+      const id = version ? this.#add(known, version) : this.#addPlain(known, write, origin);
       const row = rows.latest(id);
       numbers.push(row.number);
       log.push(id, row, before + writes.length);
-      // If the local version wins, it keeps its lease and its expiry.
-      if (write.received?.take !== 'target') this.#setLifetime(write, rows.table.isDeleted(id));
     }
     this.#retention.afterWrite(before);
     return numbers;
@@ -119,6 +122,7 @@ export class VersionWriter {
     if (rare !== undefined || machineVersion < KV_SINCE.writeOrigins || !fitsRow(write))
       return false;
     if (settings.checksumAlgorithm !== 'xxh64') return false;
+    if ((write.keepMs ?? origin.isExpiry) && this.#isNamedFrom('travellingTtls')) return false;
     if (!fitsCreatedAt(origin.timeMs, clock.ms)) return false;
     if (id === NO_KEY) return true;
     const previous = rows.latest(id);
@@ -193,7 +197,12 @@ export class VersionWriter {
     const content = old === undefined ? write.content : old.content;
     const checksum = contentChecksum(content, checksumAlgorithm, state.checksum);
     const own = state.machineVersion < KV_SINCE.writeOrigins ? origin : originOf(write, origin);
-    const version = createVersion(write, old, position, own, { checksum, checksumAlgorithm });
+    let version = createVersion(write, old, position, own, { checksum, checksumAlgorithm });
+    const time = this.#timeOfDay(origin);
+    if (this.#isNamedFrom('inheritedTimes')) {
+      version = withInheritedTime(version, [previous, received], origin, time);
+    }
+    if (this.#isNamedFrom('travellingTtls')) version = withTtl(version, write, previous, time);
     // A short content takes less memory in a row than as a list of parts.
     return parts === undefined || fitsRow(version) ? version : withParts(version, parts);
   }
@@ -226,12 +235,37 @@ export class VersionWriter {
     else this.#sizes.set(namespace, size);
   }
 
-  #setLifetime(write: Write, isDeletion: boolean): void {
-    const { expiries, leases, timeMs } = this.#state;
-    if (leases.size > 0) leases.attach(nameOf(write), isDeletion ? undefined : write.lease);
-    const keepMs = isDeletion ? undefined : write.keepMs;
+  /** Call it before the key gets its next version, which is undefined for a plain write. */
+  #setLifetime(id: number, write: Write, next: Version | undefined, origin: WriteOrigin): void {
+    const { expiries, leases, rows, settings, timeMs } = this.#state;
+    // If the local version wins, it keeps its lease and its expiry.
+    if (write.received?.take === 'target') return;
+    const isDeletion = next?.deleted ?? write.content === undefined;
+    let lifetime: ReceivedLifetime | undefined;
+    if (next && write.received && !isDeletion && this.#isNamedFrom('travellingTtls')) {
+      const isTemporary =
+        (leases.size > 0 && leases.of(nameOf(write)) !== undefined) ||
+        (expiries.size > 0 && expiries.has(nameOf(write)));
+      const previous = isTemporary ? rows.latest(id).version() : undefined;
+      lifetime = lifetimeOfReceived(next, previous, settings.site, this.#timeOfDay(origin));
+    }
+    if (leases.size > 0 && (write.lease !== undefined || !lifetime?.keepsLease)) {
+      leases.attach(nameOf(write), isDeletion ? undefined : write.lease);
+    }
+    if (write.keepMs === undefined && lifetime?.keepsExpiry) return;
+    const keepMs = isDeletion ? undefined : (write.keepMs ?? lifetime?.keepMs);
     if (timeMs === undefined || (keepMs === undefined && expiries.size === 0)) return;
     expiries.set(nameOf(write), keepMs === undefined ? undefined : Math.ceil(timeMs + keepMs));
+  }
+
+  /** A site without a name replicates nothing, so its writes do not pay for these rules. */
+  #isNamedFrom(rule: 'inheritedTimes' | 'travellingTtls'): boolean {
+    const { machineVersion, settings } = this.#state;
+    return machineVersion >= KV_SINCE[rule] && settings.site !== DEFAULT_SITE;
+  }
+
+  #timeOfDay({ timeMs }: WriteOrigin): SiteTime {
+    return { nowMs: timeMs, latestMs: timeMs + this.#state.settings.maxClockAheadMs };
   }
 
   /**

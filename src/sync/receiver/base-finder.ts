@@ -10,6 +10,7 @@ import {
   type KvClientOptions,
   type ValueCodec,
 } from '../../kv/index.ts';
+import { decodeAmongOthers } from '../../kv/internal.ts';
 import { type Checksum, loadChecksum } from '../../lib/checksum.ts';
 import type { Base, Dot, Version } from '../../versions/index.ts';
 import {
@@ -20,12 +21,14 @@ import {
   labelsOfMerge,
   writesIn,
 } from '../../versions/internal.ts';
+import { pagedHistory } from './paged-history.ts';
 import {
   type ConflictRecord,
   conflictRecords,
   conflictsOf,
   recordsNear,
 } from './stored-conflict.ts';
+import type { WorkPause } from './work-slices.ts';
 
 /** The number of versions to search, which is one page. Older versions count as pruned. */
 const DEPTH = 1000;
@@ -33,6 +36,8 @@ const DEPTH = 1000;
 const QUICK_DEPTHS = [4, 16, 64, DEPTH];
 /** The maximum number of merges in one search. */
 const MAX_MERGES = 100;
+/** Comparing the stamp of a version takes about as long as parsing this many bytes. */
+const STAMP_BYTES = 200;
 
 export interface SearchOptions {
   readonly isQuick?: boolean;
@@ -41,18 +46,22 @@ export interface SearchOptions {
    * has: sites that keep editing a key would otherwise read its whole backlog for each conflict.
    */
   readonly isOptional?: boolean;
+  readonly pause?: WorkPause;
 }
 
 export class BaseFinder<V> {
   readonly #codec: ValueCodec<V>;
   readonly #keys: KvClient<Uint8Array>;
   readonly #records: KvClient<ConflictRecord>;
+  readonly #recordCodec = conflictRecords();
+  readonly #recordBytes: KvClient<Uint8Array>;
 
   constructor({ codec = jsonValues<V>(), namespace, proposer }: KvClientOptions<V>) {
     this.#codec = codec;
     this.#keys = new KvClient({ proposer, namespace, codec: byteValues() });
-    const records = { proposer, namespace: conflictsOf(namespace), codec: conflictRecords() };
+    const records = { proposer, namespace: conflictsOf(namespace), codec: this.#recordCodec };
     this.#records = new KvClient(records);
+    this.#recordBytes = new KvClient({ ...records, codec: byteValues() });
   }
 
   /**
@@ -78,23 +87,27 @@ export class BaseFinder<V> {
   async #find(
     a: Version<unknown>,
     b: Version<unknown>,
-    { isOptional = false, isQuick = false }: SearchOptions,
+    { isOptional = false, isQuick = false, pause = () => undefined }: SearchOptions,
   ): Promise<{ readonly base: Base<Version>; readonly isExact: boolean }> {
     const isShared = (version: Version) => {
       return [a, b].every(({ stamp }) => includes(stamp.ctx, writesIn(version)));
     };
     let versions: readonly Version[] = [];
     for (const depth of isQuick ? QUICK_DEPTHS : [DEPTH]) {
-      const read = await this.#versionsOf(a.key, depth);
+      const read = await this.#versionsOf(a.key, depth, pause);
       versions = read.versions;
       if (read.oldest.every(isShared)) break;
       if (isOptional && versions.some((each) => each.kind === 'merge' && !isShared(each))) break;
     }
+    await pause(versions.length * STAMP_BYTES);
     const { latest, missing } = findShared(a, b, versions);
     const [newest, other] = latest;
     const isOne = newest !== undefined && other === undefined && missing.length === 0;
     const isExact = isOne && [a, b].every(({ stamp }) => covers(stamp.ctx, newest.stamp.dot));
     const search = new AncestorSearch(this.#codec, await loadChecksum(), versions);
+    // A virtual merge decodes and encodes its versions.
+    const bytes = other === undefined ? 0 : 4 * (other.content?.length ?? 0);
+    await pause(bytes + versions.length * STAMP_BYTES);
     return { base: baseOf(a, b, search, missing), isExact };
   }
 
@@ -102,16 +115,23 @@ export class BaseFinder<V> {
   async #versionsOf(
     key: string,
     limit: number,
+    pause: WorkPause,
   ): Promise<{ readonly versions: readonly Version[]; readonly oldest: readonly Version[] }> {
-    const versions = [...(await this.#keys.history(key, { limit }))];
+    const versions: Version[] = [];
+    for await (const version of pagedHistory(this.#keys, { key }, pause)) {
+      if (versions.push(version) === limit) break;
+    }
     const oldest = versions.slice(limit - 1);
     for await (const { content, key: id } of recordsNear(this.#records, key)) {
       if (content?.conflict.key !== key) continue;
-      for (const [at, { content }] of (await this.#records.history(id, { limit })).entries()) {
-        if (content === undefined) continue;
-        const { base, source, target } = content.conflict;
-        versions.push(source, target, ...(base === undefined ? [] : [base]));
-        if (at === limit - 1) oldest.push(source);
+      let left = limit;
+      for await (const stored of pagedHistory(this.#recordBytes, { key: id }, pause)) {
+        const { base, source, target } =
+          decodeAmongOthers(stored, this.#recordCodec).content?.conflict ?? {};
+        versions.push(...[source, target, base].flatMap((side) => side ?? []));
+        if (--left > 0) continue;
+        if (source !== undefined) oldest.push(source);
+        break;
       }
     }
     return { versions, oldest };

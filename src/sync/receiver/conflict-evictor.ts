@@ -13,6 +13,7 @@ import { siteNameOf } from '../../versions/index.ts';
 import { METADATA_NAMESPACE } from '../stream/index.ts';
 import { withSuffix } from './derived-name.ts';
 import { conflictRecords, conflictsOf, isOpenOutcome } from './stored-conflict.ts';
+import type { WorkPause } from './work-slices.ts';
 
 export interface EvictorOptions {
   readonly proposer: KvProposer;
@@ -36,6 +37,8 @@ interface ResolvedRecord {
 const MAX_REMOVED = 1000;
 /** Each eviction frees this share of a bound, so that the scan of all records is rare. */
 const SHARE = 0.1;
+/** Reading a record takes about as long as parsing this many bytes. */
+const RECORD_BYTES = 500;
 const REASON = 'removed to make room for new conflicts';
 
 /** The key in `.sync` that counts the evicted losers of a namespace. */
@@ -50,6 +53,7 @@ export function decodeEvictions(content: Uint8Array | undefined): Map<string, nu
 }
 
 export class ConflictEvictor {
+  pause: WorkPause | undefined;
   readonly #options: EvictorOptions;
   /** The bytes that may be added before the superseded records are measured again. */
   #slackBytes = 0;
@@ -73,8 +77,11 @@ export class ConflictEvictor {
     if (missing <= 0 || resolved.length === 0) return false;
     const lossless = resolved.filter(({ loserWith }) => loserWith === undefined);
     const losers = resolved.filter(({ loserWith }) => loserWith !== undefined);
-    const candidates = lossless.length >= missing ? lossless : [...lossless, ...losers];
-    await this.#remove(candidates.slice(0, Math.max(missing, Math.ceil(maxConflicts * SHARE))));
+    const share = Math.ceil(maxConflicts * SHARE);
+    // If only a few records were freed, the next conflict would have to read all of them again.
+    const isEnough = lossless.length >= Math.max(missing, share / 2);
+    const candidates = isEnough ? lossless : [...lossless, ...losers];
+    await this.#remove(candidates.slice(0, Math.max(missing, share)));
     return true;
   }
 
@@ -120,6 +127,7 @@ export class ConflictEvictor {
     let size = 0;
     for await (const { content, createdAt, key, revision } of records.list()) {
       size++;
+      await this.pause?.(RECORD_BYTES);
       // A conflict that cannot be decoded may be open.
       if (content === undefined || isOpenOutcome(content.record.outcome)) continue;
       const { conflict, decidedAt, isLossless } = content.record;

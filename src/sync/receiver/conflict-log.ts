@@ -1,5 +1,6 @@
 // Logs the conflicts that need a person's attention, and the eviction of losers. A split between
 // sites may end in thousands of them, so each message appears at a limited rate.
+import { NO_BASE } from '../../conflicts/internal.ts';
 import type { Clock, Logger } from '../../contracts/index.ts';
 import { siteNameOf } from '../../versions/index.ts';
 import { type ConflictRecord, EQUAL_CONTENTS, isOpenOutcome } from './stored-conflict.ts';
@@ -16,6 +17,9 @@ const MESSAGES = {
   guessed:
     'a decision about a conflict had to guess whether fields were removed or changed; check them ' +
     'against both sides in its record',
+  unmerged:
+    'two values were not merged because their common ancestor is missing, so the changes of one ' +
+    'side are only in the record of the conflict; defaultMerge needs no ancestor, also for lists',
   equal:
     'two sites have made the same change, which counts once although the resolver would decide ' +
     "otherwise; to ask the resolver, use a ConflictDetector with equalContents: 'conflict'",
@@ -51,6 +55,8 @@ export class ConflictLog {
       this.#log(outcome === 'deferred' && isFailed !== true ? 'deferred' : 'failed', about);
     } else if (guesses !== undefined) {
       this.#log('guessed', { ...about, fields: guesses.slice(0, MAX_FIELDS) });
+    } else if (reason === NO_BASE) {
+      this.#log('unmerged', about);
     } else if (by === EQUAL_CONTENTS && !this.#warned.has(namespace)) {
       this.#warned.add(namespace);
       this.#log('equal', about);

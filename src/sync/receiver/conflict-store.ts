@@ -44,6 +44,7 @@ import {
   supersededIdOf,
   supersededRecord,
 } from './stored-conflict.ts';
+import type { WorkPause } from './work-slices.ts';
 
 /** The options of a `ConflictStore`. */
 export interface ConflictStoreOptions<V> extends KvClientOptions<V> {
@@ -190,8 +191,7 @@ export class ConflictStore<V> {
     if (record.decidedAt !== undefined) throw superseded(id);
     // If it is resolved, the key was written just before the record.
     const seen = stored.isOpen ? stored.conflict.target.revision : revision - 1;
-    const { source } = record.conflict;
-    const decided = { conflict: stored.conflict, decision, source, seen };
+    const decided = { conflict: record.conflict, decision, seen };
     const next = { conflict: record.conflict, by, outcome, reason, openedAt: stored.openedAt };
     const writes = [...writesOfPerson(decided, this.#codec), this.#recordOf(id, next)];
     const conditions: KeyCondition[] = [{ namespace: this.#namespace, key: id, revision }];
@@ -303,6 +303,11 @@ export class ConflictStore<V> {
    */
   makeRoom(count: number): Promise<boolean> {
     return this.#evictor.makeRoom(count);
+  }
+
+  /** Lets evictions pause while they read the records. @internal */
+  pauseWith(pause: WorkPause): void {
+    this.#evictor.pause = pause;
   }
 
   /** Used by `VersionReceiver` after it has written records. Enforces `maxConflictBytes`. */

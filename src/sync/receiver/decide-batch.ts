@@ -1,12 +1,12 @@
 // Decides the outcome of each version in a batch. Most versions have no conflict and take a fast
 // path, which reads the local machine synchronously. The others are decided concurrently, because
-// their resolvers may be slow.
+// their resolvers may be slow, and with pauses, because a merge may take long.
 import type { KeyCondition, Write } from '../../kv/index.ts';
 import { checkVersion, type Vector, type Version } from '../../versions/index.ts';
 import type { RecordedConflict } from './conflict-store.ts';
 import type { LocalKeys } from './local-keys.ts';
 import { type VersionDecider, type VersionVerdict, writeOfReceived } from './version-decider.ts';
-import type { Reception } from './version-planner.ts';
+import type { Reception, SharedWork } from './version-planner.ts';
 
 /** The maximum number of versions to compare, and of resolvers to run, concurrently. */
 const MAX_AT_ONCE = 100;
@@ -30,6 +30,25 @@ interface SlowPathVersion {
   readonly writesBefore: number;
 }
 
+interface FastPath {
+  readonly writes: readonly Write[];
+  /** Those of the slow path are still to be replaced. */
+  readonly receptions: Reception[];
+  readonly slowPath: readonly SlowPathVersion[];
+}
+
+interface SlowVerdict {
+  readonly verdict: VersionVerdict;
+  /** The revision of the key before the decision began. */
+  readonly seen: number | undefined;
+}
+
+/**
+ * A key that is written during a pause would make the site refuse the whole batch, so it is decided
+ * again. The last round has no pauses, or a key that is written all the time would never be merged.
+ */
+const MAX_ROUNDS = 3;
+
 const TAKEN: Reception = { type: 'taken' };
 const KNOWN: Reception = { type: 'known' };
 
@@ -39,7 +58,41 @@ export async function decideBatch<V>(
   known: Vector,
   decider: VersionDecider<V>,
   localKeys: LocalKeys | undefined,
+  work: SharedWork,
 ): Promise<DecidedBatch> {
+  const decided = new Map<number, SlowVerdict>();
+  const revisionOf = ({ key }: Version) => localKeys?.latest(key)?.revision;
+  const isStale = ({ at, version }: SlowPathVersion) => {
+    return !decided.has(at) || decided.get(at)?.seen !== revisionOf(version);
+  };
+  for (let round = 1; ; round++) {
+    const revision = localKeys?.revision;
+    const fastPath = decideFastPath(versions, known, decider, localKeys);
+    if (!fastPath.slowPath.some(isStale)) return joined(fastPath, decided);
+    // Each round chooses the keys of all copies anew.
+    const due = fastPath.slowPath.filter((each) => {
+      return isStale(each) || decided.get(each.at)?.verdict.record?.outcome === 'both';
+    });
+    const isLast = round === MAX_ROUNDS;
+    const scope = decider.scopeOf(
+      versions,
+      known,
+      isLast ? { ...work, pause: () => undefined } : work,
+    );
+    await mapConcurrently(due, async ({ at, version }) => {
+      const seen = revisionOf(version);
+      decided.set(at, { seen, verdict: await decider.decide(checkVersion(version), scope) });
+    });
+    if (isLast || revision === localKeys?.revision) return joined(fastPath, decided);
+  }
+}
+
+function decideFastPath<V>(
+  versions: readonly Version[],
+  known: Vector,
+  decider: VersionDecider<V>,
+  localKeys: LocalKeys | undefined,
+): FastPath {
   const receptions: Reception[] = [];
   const writes: Write[] = [];
   const slowPath: SlowPathVersion[] = [];
@@ -54,10 +107,16 @@ export async function decideBatch<V>(
     } else if (decided === 'source') writes.push(writeOfReceived(version, local, 'source'));
     receptions.push(decided === 'source' ? TAKEN : KNOWN);
   }
+  return { writes, receptions, slowPath };
+}
+
+function joined(
+  { receptions, slowPath, writes }: FastPath,
+  decided: ReadonlyMap<number, SlowVerdict>,
+): DecidedBatch {
   if (slowPath.length === 0) return { writes, receptions, records: [], conditions: [], open: [] };
-  const scope = decider.scopeOf(versions, known);
-  const verdicts = await mapConcurrently(slowPath, async ({ at, version }) => {
-    const verdict = await decider.decide(checkVersion(version), scope);
+  const verdicts = slowPath.map(({ at }) => {
+    const { verdict } = decided.get(at) as SlowVerdict;
     receptions[at] = verdict.reception;
     return verdict;
   });

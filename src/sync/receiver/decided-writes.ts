@@ -5,15 +5,13 @@
 // another message. A person's choice is a new write: two people may choose differently, and the
 // later choice is newer than both.
 import type { Conflict, Decision } from '../../conflicts/index.ts';
-import { newerSide } from '../../conflicts/internal.ts';
+import { newerSide, restoreNumbers } from '../../conflicts/internal.ts';
 import type { KeyName, ValueCodec, Write } from '../../kv/index.ts';
 import type { Version } from '../../versions/index.ts';
 
 export interface Decided<V> {
-  readonly conflict: Conflict<V>;
+  readonly conflict: Conflict<Uint8Array>;
   readonly decision: Decision<V>;
-  /** The source as it was received. */
-  readonly source: Version;
   /** See `Received.seen`. */
   readonly seen: number;
 }
@@ -31,7 +29,7 @@ export function writesOfResolver<V>(
   if (type === 'deferred' || type === 'passed') return [];
   const take = type === 'both' ? newerSide(conflict) : type;
   const received = { version: conflict.source, take, seen: conflict.target.revision };
-  const content = decision.type === 'merged' ? contentOf(decision.value, codec) : {};
+  const content = decision.type === 'merged' ? contentOf(decision.value, codec, conflict) : {};
   return [{ ...nameOf(conflict), ...content, received }];
 }
 
@@ -39,29 +37,45 @@ export function writesOfResolver<V>(
  * The writes for a person's decision: a new version, which is newer than any choice of a resolver.
  */
 export function writesOfPerson<V>(decided: Decided<V>, codec: ValueCodec<V>): readonly Write[] {
-  const { conflict, decision, seen, source } = decided;
-  const write = (value: V | undefined): Write => ({
+  const { conflict, decision, seen } = decided;
+  const write = (content: Partial<Write>): Write => ({
     ...nameOf(conflict),
-    ...contentOf(value, codec),
-    received: { version: source, take: 'merged', seen },
+    ...content,
+    received: { version: conflict.source, take: 'merged', seen },
   });
   switch (decision.type) {
     case 'source':
     case 'target':
-      return [write(conflict[decision.type].content)];
+      return [write(contentOfSide(conflict[decision.type]))];
     case 'merged':
-      return [write(decision.value)];
+      return [write(contentOf(decision.value, codec, conflict))];
     case 'both':
-      return [write(conflict[newerSide(conflict)].content)];
+      return [write(contentOfSide(conflict[newerSide(conflict)]))];
     default:
       return [];
   }
 }
 
-function contentOf<V>(value: V | undefined, codec: ValueCodec<V>): Partial<Write> {
+function contentOf<V>(
+  value: V | undefined,
+  codec: ValueCodec<V>,
+  conflict: Conflict<Uint8Array>,
+): Partial<Write> {
   if (value === undefined) return {};
   const { contentType } = codec;
-  return { content: codec.encode(value), ...(contentType === undefined ? {} : { contentType }) };
+  const encoded = codec.encode(value);
+  // Bytes that a resolver has put together itself are exact already.
+  const isBytes = (value as unknown) === encoded;
+  const content = isBytes ? encoded : restoreNumbers({ content: encoded, contentType }, conflict);
+  return contentOfSide({ content, contentType });
+}
+
+function contentOfSide({
+  content,
+  contentType,
+}: Pick<Version, 'content' | 'contentType'>): Partial<Write> {
+  if (content === undefined) return {};
+  return contentType === undefined ? { content } : { content, contentType };
 }
 
 function nameOf({ key, namespace }: Conflict<unknown>): KeyName {

@@ -3,25 +3,37 @@
 import type { Conflict } from '../../conflicts/index.ts';
 import {
   type Ancestor,
-  deriveMarks,
+  deriveInSteps,
   droppedFields,
+  exactJson,
   follows,
   isEqual,
   isMarked,
   type Labels,
+  type ListRules,
   labelsOfMarks,
   type MarkedObject,
+  MarksChain,
   mayDropFields,
   mayHaveFields,
   mergeByMarks,
+  numberTextsIn,
+  valueForMarks,
+  withLists,
 } from '../../conflicts/internal.ts';
 import { decodeVersion, jsonValues, type KvClient, type ValueCodec } from '../../kv/index.ts';
+import { encodeUtf8 } from '../../lib/encodings.ts';
 import { joinVectors, siteNameOf, type Version } from '../../versions/index.ts';
 import { covers, isLastIn } from '../../versions/internal.ts';
+import { pagedHistory } from './paged-history.ts';
+import type { SharedWork } from './version-planner.ts';
+import { runSteps, type WorkPause } from './work-slices.ts';
 
 export interface FieldMergerOptions<V> {
   readonly keys: KvClient<Uint8Array>;
-  readonly codec: ValueCodec<V>;
+  /** Undefined for `jsonValues`. */
+  readonly codec: ValueCodec<V> | undefined;
+  readonly lists: ListRules | undefined;
   /** The id of this site, if the receiver can read it. */
   readonly site: () => string | undefined;
 }
@@ -31,8 +43,8 @@ export interface MarkedSides {
   readonly target: MarkedObject;
 }
 
-export interface MergedFields<V> {
-  readonly value: V;
+export interface MergedFields {
+  readonly content: Uint8Array;
   readonly marks: Labels | undefined;
   readonly hasLoser: boolean;
   readonly guesses: readonly string[];
@@ -40,8 +52,10 @@ export interface MergedFields<V> {
 
 type Sides = Pick<Conflict<Uint8Array>, 'source' | 'target'>;
 
-/** The versions to read at first, and if none of those has marks. */
-const HISTORY_LIMITS = [8, 1000];
+/** The most versions among which the parent of a version without marks is looked for. */
+const MAX_SEARCHED = 1000;
+/** Marks are cached if they took more versions than this to derive. */
+const SHORT_CHAIN = 3;
 
 export class FieldMerger<V> {
   readonly #options: FieldMergerOptions<V>;
@@ -51,58 +65,105 @@ export class FieldMerger<V> {
   }
 
   /** Undefined unless both sides are JSON objects, and the codec reads them as such. */
-  async marksOf({ source, target }: Sides): Promise<MarkedSides | undefined> {
+  async marksOf(sides: Sides, work: SharedWork): Promise<MarkedSides | undefined> {
+    const { source, target } = sides;
     if (!mayHaveFields(source) || !mayHaveFields(target)) return undefined;
-    const history = await this.#historyOf(target, isMarked(source));
+    for (const side of [source, target]) if (!(await this.#isPlain(side, work))) return undefined;
+    const { lists } = this.#options;
     const site = this.#options.site();
     const isLocal = (version: Version) => version !== source && isWrittenAt(site, version);
-    // A version without marks may follow directly on one that is stored here.
-    const parentAt = history.findIndex((version) => follows(source, version));
-    const theirs = deriveMarks(source, {
-      older: parentAt < 0 ? [] : history.slice(parentAt),
-      isLocal,
-    });
-    const ours = deriveMarks(target, { older: history.slice(1), isLocal });
-    if (theirs === undefined || ours === undefined) return undefined;
-    const arePlain =
-      this.#readsAs(source, theirs.root.value) && this.#readsAs(target, ours.root.value);
-    return arePlain ? { source: theirs, target: ours } : undefined;
+    const derive = (chain: MarksChain) =>
+      runSteps(deriveInSteps(chain, { isLocal, lists }), work.pause);
+    const remember = work.cache?.slotFor(target);
+    const chain = await this.#chainOfStored(target, work);
+    const ours = await derive(chain);
+    if (ours === undefined) return undefined;
+    if (remember !== undefined && chain.versions.length > SHORT_CHAIN) {
+      await work.pause(bytesOf(target));
+      const marks = labelsOfMarks(ours, { ctx: target.stamp.ctx, lists, version: target });
+      if (marks !== undefined) remember(marks);
+    }
+    const theirs = await derive(await this.#chainOfReceived(sides, work));
+    return theirs && { source: theirs, target: ours };
   }
 
-  merge(conflict: Conflict<Uint8Array>, sides: MarkedSides): MergedFields<V> {
-    const ctx = joinVectors(conflict.source.stamp.ctx, conflict.target.stamp.ctx);
-    const merged = mergeByMarks(sides.source, sides.target, ancestorOf(conflict));
-    const { guesses, hasLoser, root } = merged;
-    return { value: root.value as V, marks: labelsOfMarks(merged, { ctx }), hasLoser, guesses };
+  async merge(
+    conflict: Conflict<Uint8Array>,
+    sides: MarkedSides,
+    pause: WorkPause,
+  ): Promise<MergedFields> {
+    const { base, source, target } = conflict;
+    const { codec = jsonValues<V>(), lists } = this.#options;
+    const bytes = bytesOf(source, target);
+    await pause(bytesOf(base));
+    const ancestor = ancestorOf(conflict, lists);
+    await pause(bytes);
+    const merged = mergeByMarks(sides.source, sides.target, ancestor);
+    await pause(bytes);
+    const marks = labelsOfMarks(merged, {
+      ctx: joinVectors(source.stamp.ctx, target.stamp.ctx),
+      lists,
+    });
+    await pause(bytes);
+    const value = lists === undefined ? merged.root.value : withLists(merged.root.value);
+    const isExact = numberTextsIn(value).length > 0;
+    const content = isExact ? encodeUtf8(exactJson(value)) : codec.encode(value as V);
+    return { content, marks, hasLoser: merged.hasLoser, guesses: merged.guesses };
   }
 
   /** The fields of `target` that `source`, which replaces it, may have lost at another site. */
-  async droppedBy({ source, target }: Sides): Promise<readonly string[]> {
-    const sides = mayDropFields(target, source)
-      ? await this.marksOf({ source, target })
-      : undefined;
+  async droppedBy({ source, target }: Sides, work: SharedWork): Promise<readonly string[]> {
+    if (!mayDropFields(target, source)) return [];
+    const sides = await this.marksOf({ source, target }, work);
+    await work.pause(bytesOf(source, target));
     return sides === undefined ? [] : droppedFields(sides.target, sides.source);
   }
 
-  /** Begins with `target`. */
-  async #historyOf(target: Version, isSourceMarked: boolean): Promise<readonly Version[]> {
-    if (isSourceMarked && isMarked(target)) return [target];
-    let older: readonly Version[] = [];
-    for (const limit of HISTORY_LIMITS) {
-      older = await this.#options.keys.history(target.key, { limit, before: target.version });
-      if (older.length < limit || (isSourceMarked && older.some(isMarked))) break;
+  async #chainOfStored(version: Version, work: SharedWork): Promise<MarksChain> {
+    const chain = new MarksChain(work.cache?.marked(version) ?? version);
+    if (chain.isComplete || version.version === 1) return chain;
+    for await (const previous of this.#before(version, work)) if (!chain.add(previous)) break;
+    return chain;
+  }
+
+  /** A version without marks may follow directly on one that is stored here. */
+  async #chainOfReceived({ source, target }: Sides, work: SharedWork): Promise<MarksChain> {
+    const chain = new MarksChain(source);
+    const [parent] = source.parents;
+    if (chain.isComplete || parent === undefined) return chain;
+    let searched = 0;
+    for await (const stored of this.#before({ ...target, version: target.version + 1 }, work)) {
+      if (chain.versions.length > 1 || follows(source, stored)) {
+        if (!chain.add(stored)) break;
+      } else if (++searched > MAX_SEARCHED || !covers(stored.stamp.ctx, parent)) break;
     }
-    return [target, ...older];
+    return chain;
+  }
+
+  async *#before({ key, version }: Version, { cache, pause }: SharedWork): AsyncGenerator<Version> {
+    for await (const stored of pagedHistory(this.#options.keys, { key, before: version }, pause)) {
+      yield cache?.marked(stored) ?? stored;
+    }
   }
 
   /** A codec may give the JSON another meaning, as one that encrypts does. */
-  #readsAs(version: Version, value: unknown): boolean {
+  async #isPlain(version: Version, { pause }: SharedWork): Promise<boolean> {
+    const { codec } = this.#options;
+    if (codec === undefined) return true;
+    await pause(3 * bytesOf(version));
     try {
-      return isEqual(decodeVersion(version, this.#options.codec).content, value);
+      return isEqual(
+        decodeVersion(version, codec).content,
+        decodeVersion(version, jsonValues()).content,
+      );
     } catch {
       return false;
     }
   }
+}
+
+export function bytesOf(...versions: readonly (Version | undefined)[]): number {
+  return versions.reduce((sum, version) => sum + (version?.content?.length ?? 0), 0);
 }
 
 /** A version from another site is stored under a revision of this site, and keeps its own dot. */
@@ -125,16 +186,16 @@ export function needsAncestor({ source, target }: Sides, sides: MarkedSides): bo
   return mergeByMarks(sides.source, sides.target).guesses.length > 0;
 }
 
-function ancestorOf(conflict: Conflict<Uint8Array>): Ancestor | undefined {
+function ancestorOf(
+  conflict: Conflict<Uint8Array>,
+  lists: ListRules | undefined,
+): Ancestor | undefined {
   const { base, isBaseExact, source, target } = conflict;
   if (base === undefined) return undefined;
   // Without marks there is no better evidence. But a settled version may have won as a whole.
   const mayRemove = !isMarked(source) && source.settled !== true;
   const nextWrites = [source, target].flatMap((side) => (follows(side, base) ? side.stamp : []));
-  try {
-    const { content: value } = decodeVersion(base, jsonValues());
-    return { value, isExact: isBaseExact === true, mayRemove, nextWrites };
-  } catch {
-    return undefined;
-  }
+  const value = valueForMarks(base, lists);
+  if (value === undefined && !base.deleted) return undefined;
+  return { value, dot: base.stamp.dot, isExact: isBaseExact === true, mayRemove, nextWrites };
 }

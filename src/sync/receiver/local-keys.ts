@@ -29,6 +29,10 @@ export class LocalKeys {
     return this.#log.site;
   }
 
+  get revision(): number {
+    return this.#log.revision;
+  }
+
   /** The latest version, which may be a deletion. It belongs to the machine: do not change it. */
   latest(key: string): Version | undefined {
     return this.#log.latest(this.#namespace, key);

@@ -70,7 +70,9 @@ export class ResolverRunner<V> {
     const { content } = decodeVersion(raw.target, codec);
     const kept = content === undefined ? undefined : codec.encode(content);
     const merged = writes[0]?.content;
-    const isSame = kept && merged ? Buffer.compare(kept, merged) === 0 : kept === merged;
+    const isSame = [kept, raw.target.content].some((bytes) => {
+      return bytes && merged ? Buffer.compare(bytes, merged) === 0 : bytes === merged;
+    });
     return isSame ? undefined : `${resolver.name} would have merged them to another value`;
   }
 

@@ -7,6 +7,7 @@ import {
   idOf,
   isMarked,
   type Labels,
+  type ListRules,
   labelsOfMarks,
   mayDropFields,
   mergeByMarks,
@@ -23,11 +24,11 @@ import {
 } from '../../kv/index.ts';
 import { receivedWrite } from '../../kv/internal.ts';
 import { compareStamps, joinVectors, type Vector, type Version } from '../../versions/index.ts';
-import { includes, knows, labelsOfMerge } from '../../versions/internal.ts';
+import { includes, isResolverMerge, knows, labelsOfMerge } from '../../versions/internal.ts';
 import { BaseFinder } from './base-finder.ts';
 import { type ConflictOrigin, ConflictStore, type RecordedConflict } from './conflict-store.ts';
 import { CopyKeys } from './copy-keys.ts';
-import { FieldMerger, type MarkedSides, needsAncestor } from './field-merger.ts';
+import { bytesOf, FieldMerger, type MarkedSides, needsAncestor } from './field-merger.ts';
 import {
   type DecisionWrites,
   decided,
@@ -42,7 +43,7 @@ import {
   isOpenOutcome,
   type StoredConflict,
 } from './stored-conflict.ts';
-import type { Reception } from './version-planner.ts';
+import type { Reception, SharedWork } from './version-planner.ts';
 
 export interface DeciderOptions<V> extends RunnerOptions<V> {
   /** Used only for reads. */
@@ -51,12 +52,15 @@ export interface DeciderOptions<V> extends RunnerOptions<V> {
   readonly detector: ConflictDetector;
   /** True for the default resolver, which merges JSON objects by their field marks. */
   readonly mergesFields: boolean;
+  readonly lists: ListRules | undefined;
+  /** False if the codec is `jsonValues`. */
+  readonly hasOwnCodec: boolean;
   /** The id of this site, if the receiver can read it. */
   readonly site: () => string | undefined;
 }
 
 /** What the decisions of one transaction share. */
-export interface DecisionScope {
+export interface DecisionScope extends SharedWork {
   /** This site's version vector. */
   readonly known: Vector;
   readonly copies: CopyKeys;
@@ -90,6 +94,8 @@ type MarkedDecision = DecisionWrites & { readonly marks?: Labels | undefined };
 const KNOWN: VersionOutcome = { reception: { type: 'known' }, writes: [] };
 /** The author of decisions that need no resolver. */
 const KNOWN_WRITES = 'known-writes';
+/** Reading a key and its records takes about as long as parsing this many bytes. */
+const DECISION_BYTES = 4096;
 const DROPPED = 'a site that does not merge by field marks may have dropped fields';
 
 export class VersionDecider<V> {
@@ -102,18 +108,19 @@ export class VersionDecider<V> {
   readonly #fields: FieldMerger<V> | undefined;
 
   constructor(options: DeciderOptions<V>) {
-    const { codec, mergesFields, namespace, proposer, site } = options;
+    const { codec, hasOwnCodec, lists, mergesFields, namespace, proposer, site } = options;
     this.#options = options;
     this.#keys = new KvClient({ proposer, namespace, codec: byteValues() });
     this.#conflicts = new ConflictStore({ proposer, namespace, codec: byteValues() });
     this.#bases = new BaseFinder({ proposer, namespace, codec });
     this.#runner = new ResolverRunner(options);
-    this.#fields = mergesFields ? new FieldMerger({ keys: this.#keys, codec, site }) : undefined;
+    const merging = { keys: this.#keys, codec: hasOwnCodec ? codec : undefined, lists, site };
+    this.#fields = mergesFields ? new FieldMerger(merging) : undefined;
   }
 
   /** Begins a transaction that applies these versions. */
-  scopeOf(versions: readonly Version[], known: Vector): DecisionScope {
-    return { known, copies: new CopyKeys(this.#keys, versions) };
+  scopeOf(versions: readonly Version[], known: Vector, work: SharedWork): DecisionScope {
+    return { ...work, known, copies: new CopyKeys(this.#keys, versions) };
   }
 
   /**
@@ -131,6 +138,7 @@ export class VersionDecider<V> {
   }
 
   async decide(remote: Version, scope: DecisionScope): Promise<VersionVerdict> {
+    await scope.pause(DECISION_BYTES);
     const [[local], about] = await Promise.all([
       this.#keys.history(remote.key, { limit: 1 }),
       this.#conflicts.about(remote.key),
@@ -185,7 +193,7 @@ export class VersionDecider<V> {
   /** Takes a newer version. If it may have lost fields on its way, the local one is recorded. */
   async #replace(target: Version, source: Version, scope: KeyScope): Promise<VersionOutcome> {
     const taken = outcomeOf(source, target, 'source');
-    const guesses = (await this.#fields?.droppedBy({ source, target })) ?? [];
+    const guesses = (await this.#fields?.droppedBy({ source, target }, scope)) ?? [];
     if (guesses.length === 0) return taken;
     const conflict = conflictOf('versionConflict', source, target);
     const record = { conflict, outcome: 'source', by: KNOWN_WRITES, reason: DROPPED } as const;
@@ -199,13 +207,19 @@ export class VersionDecider<V> {
     const found = conflictOf('concurrentModification', source, target);
     // Each side has marks of its own for the same fields, and a later merge may need either.
     const hasMarks = isMarked(source) || isFirst(source);
-    const sides = hasMarks ? await this.#fields?.marksOf(found) : undefined;
-    const merged = sides && this.#mergeFields(found, sides);
+    const sides = hasMarks ? await this.#fields?.marksOf(found, scope) : undefined;
+    const merged = sides && (await this.#mergeFields(found, sides, scope));
     // The marks may show that both sides have an outdated field.
     if (merged?.isLossless === false) return this.#settle(found, scope);
-    if (sides !== undefined && isFirst(source) && isFirst(target)) return keepFirst(found, sides);
-    if (merged?.decision.type === 'merged') {
-      const labels = { ...labelsOfMerge(source, target), ...merged.marks };
+    if (sides !== undefined && isFirst(source) && isFirst(target)) {
+      await scope.pause(bytesOf(source, target));
+      return keepFirst(found, sides, this.#options.lists);
+    }
+    const writes = labelsOfMerge(source, target);
+    // A merge that does not name its writes is news to every site, and would be answered for ever.
+    const mayMerge = Object.keys(writes).length > 0 && ![source, target].some(hidesItsWrites);
+    if (mayMerge && merged?.decision.type === 'merged') {
+      const labels = { ...writes, ...merged.marks };
       const origin = { by: EQUAL_CONTENTS, reason: '', labels };
       return { reception: { type: 'taken' }, writes: merged.writes, origin };
     }
@@ -214,7 +228,7 @@ export class VersionDecider<V> {
     const areChanges = source.parents.length > 0 && target.parents.length > 0;
     const { mergesFields, resolver } = this.#options;
     if (!areChanges || mergesFields || !resolver.deterministic) return kept;
-    const conflict = await this.#bases.addTo(found);
+    const conflict = await this.#bases.addTo(found, { pause: scope.pause });
     const isShared = Object.keys(source.stamp.ctx).some((site) => site in target.stamp.ctx);
     if (!isShared || conflict.base?.checksum === source.checksum) return kept;
     const reason = await this.#runner.objectionToEqual(conflict);
@@ -233,12 +247,15 @@ export class VersionDecider<V> {
     const isConcurrent = found.type === 'concurrentModification';
     const side = isConcurrent ? sideOfKnown(source, target) : undefined;
     if (side === 'target' && includes(target.stamp.ctx, source.stamp.ctx)) return KNOWN;
-    const sides = isConcurrent ? await this.#fields?.marksOf(found) : undefined;
+    const sides = isConcurrent ? await this.#fields?.marksOf(found, scope) : undefined;
+    const { pause } = scope;
+    await pause(bytesOf(source, target));
     const search = sides && { isQuick: true, isOptional: !needsAncestor(found, sides) };
-    const conflict = await this.#bases.addTo(found, search);
+    const conflict = await this.#bases.addTo(found, { ...search, pause });
+    await pause(bytesOf(source, target, conflict.base));
     let resolved: MarkedDecision;
     if (side !== undefined) resolved = keepKnown(conflict, side, sides);
-    else if (sides !== undefined) resolved = this.#mergeFields(conflict, sides);
+    else if (sides !== undefined) resolved = await this.#mergeFields(conflict, sides, scope);
     else resolved = await this.#runner.resolve(conflict);
     const { decision, marks, writes, ...notes } = resolved;
     const { by, type: outcome } = decision;
@@ -257,12 +274,18 @@ export class VersionDecider<V> {
     };
   }
 
-  #mergeFields(conflict: Conflict<Uint8Array>, sides: MarkedSides): MarkedDecision {
+  async #mergeFields(
+    conflict: Conflict<Uint8Array>,
+    sides: MarkedSides,
+    { pause }: SharedWork,
+  ): Promise<MarkedDecision> {
     const by = 'threeWayJson';
     try {
       const fields = this.#fields as FieldMerger<V>;
-      const { guesses, hasLoser, marks, value } = fields.merge(conflict, sides);
-      const merged = decided(conflict, { type: 'merged', by, value }, this.#options.codec);
+      const { content, guesses, hasLoser, marks } = await fields.merge(conflict, sides, pause);
+      const { contentType } = this.#options.codec;
+      const codec = { ...byteValues(), ...(contentType !== undefined && { contentType }) };
+      const merged = decided(conflict, { type: 'merged', by, value: content }, codec);
       return { ...merged, marks, isLossless: !hasLoser, ...(guesses.length > 0 && { guesses }) };
     } catch (error) {
       return undecided(by, error);
@@ -288,6 +311,11 @@ function keepKnown(
   return { ...kept, isLossless: conflict[loser].kind === 'merge' };
 }
 
+/** True for a merge by marks from release 0.3, which names at most a few sites in its label. */
+function hidesItsWrites(version: Version): boolean {
+  return version.kind === 'merge' && !isResolverMerge(version) && isMarked(version);
+}
+
 function isFirst({ parents }: Version): boolean {
   return parents.length === 0;
 }
@@ -297,12 +325,20 @@ function isFirst({ parents }: Version): boolean {
  * merges. It gets the marks of both: without them it would seem to have won as a whole, and a later
  * removal of a field would be doubted.
  */
-function keepFirst(conflict: Conflict<Uint8Array>, sides: MarkedSides): VersionOutcome {
+function keepFirst(
+  conflict: Conflict<Uint8Array>,
+  sides: MarkedSides,
+  lists: ListRules | undefined,
+): VersionOutcome {
   const { source, target } = conflict;
   const isSource = newerSide(conflict) === 'source';
   const [kept, other] = isSource ? [source, target] : [target, source];
   const ctx = joinVectors(kept.stamp.ctx, other.stamp.ctx);
-  const marks = labelsOfMarks(mergeByMarks(sides.source, sides.target), { ctx, version: kept });
+  const marks = labelsOfMarks(mergeByMarks(sides.source, sides.target), {
+    ctx,
+    lists,
+    version: kept,
+  });
   const marked = marks === undefined ? kept : withMarks(kept, marks);
   if (isSource) return outcomeOf(marked, target, 'source');
   // Machine versions before 11 ignore these labels.

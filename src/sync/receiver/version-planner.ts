@@ -1,7 +1,10 @@
 // The interface between a sync engine and a receiver. The engine applies whole transactions from
 // another site in one command, so planning the writes and proposing them are separate steps.
+import type { ListRules } from '../../conflicts/internal.ts';
 import type { Condition, Write } from '../../kv/index.ts';
 import type { Vector, Version } from '../../versions/index.ts';
+import type { MarksCache } from './marks-cache.ts';
+import type { WorkPause } from './work-slices.ts';
 
 /** The outcome of a received version. */
 export type Reception =
@@ -32,12 +35,22 @@ export interface VersionPlan {
 /** The signature of the default resolver, for which a sync engine adds field marks to versions. */
 export const DEFAULT_RESOLVER = '(default)';
 
+/** What the sending and the receiving side of one engine have in common. @internal */
+export interface SharedWork {
+  readonly pause: WorkPause;
+  readonly cache?: MarksCache | undefined;
+}
+
 /** Plans the writes for versions from other sites. `VersionReceiver` implements it. */
 export interface VersionPlanner {
   /** The namespace of all keys. */
   readonly namespace: string;
   /** Describes how it resolves conflicts. Peers warn if theirs differs. Default: unknown. */
   readonly resolverSignature?: string;
+  /** Set if it has the default merge, with lists that are merged item by item. @internal */
+  readonly lists?: ListRules | undefined;
+  /** A sync engine calls it before the first plan. @internal */
+  share?(work: SharedWork): void;
   /**
    * Plans the writes for versions from another site, and writes nothing. Each key may occur once.
    * `known` is this site's version vector. If it covers a version whose key does not exist here,

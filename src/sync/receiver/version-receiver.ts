@@ -1,7 +1,12 @@
 // Receives versions that other sites have written: one by one, or planned as a batch that a sync
 // engine writes together.
 import { ConflictDetector, type ConflictResolver, resolvers } from '../../conflicts/index.ts';
-import { checkResolver, signatureOf } from '../../conflicts/internal.ts';
+import {
+  checkResolver,
+  type ListRules,
+  rulesOfDefaultMerge,
+  signatureOf,
+} from '../../conflicts/internal.ts';
 import type { Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { guardLogger, systemClock } from '../../host/index.ts';
@@ -18,17 +23,19 @@ import { VersionDecider, type VersionVerdict } from './version-decider.ts';
 import {
   DEFAULT_RESOLVER,
   type Reception,
+  type SharedWork,
   type VersionPlan,
   type VersionPlanner,
 } from './version-planner.ts';
+import { WorkSlices } from './work-slices.ts';
 
 /** The options of a `VersionReceiver`. */
 export interface VersionReceiverOptions<V> extends ConflictStoreOptions<V> {
   /**
    * Resolves conflicts. The losing side is kept in the conflict record. Give every site the same.
-   * By default, JSON objects are merged field by field, with or without a common ancestor, and the
-   * later write wins wherever both sides have changed the same thing. With your own resolver,
-   * conflicts between values that `codec` cannot decode stay open.
+   * With `defaultMerge`, the default, JSON objects are merged field by field, with or without a
+   * common ancestor, and the later write wins wherever both sides have changed the same thing. With
+   * any other resolver, conflicts between values that `codec` cannot decode stay open.
    */
   readonly resolver?: ConflictResolver<V>;
   /**
@@ -54,6 +61,7 @@ export interface VersionReceiverOptions<V> extends ConflictStoreOptions<V> {
 
 /** The maximum number of attempts for a version whose key is written concurrently. */
 const MAX_ATTEMPTS = 10;
+const MAX_PAUSED_ATTEMPTS = 3;
 
 /**
  * Applies versions from other sites to one namespace, and detects and resolves their conflicts.
@@ -69,6 +77,8 @@ export class VersionReceiver<V> implements VersionPlanner {
   readonly namespace: string;
   readonly conflicts: ConflictStore<V>;
   readonly resolverSignature: string;
+  /** @internal */
+  readonly lists: ListRules | undefined;
   readonly #options: VersionReceiverOptions<V>;
   readonly #log: ConflictLog | undefined;
   readonly #decider: VersionDecider<V>;
@@ -77,6 +87,8 @@ export class VersionReceiver<V> implements VersionPlanner {
   readonly #planner: VersionDecider<V>;
   /** The highest number of new conflicts in any plan so far. */
   #maxNew = 1;
+  /** Undefined without a sync engine. */
+  #shared: SharedWork | undefined;
 
   /** Throws ERR_INVALID_OPTION for an option that is wrong, missing or misspelt. */
   constructor(options: VersionReceiverOptions<V>) {
@@ -84,25 +96,26 @@ export class VersionReceiver<V> implements VersionPlanner {
     if (options.resolver !== undefined) {
       checkResolver('VersionReceiver: resolver', options.resolver);
     }
-    const { lastWriterWins, threeWayJson } = resolvers;
-    const { machine, namespace, proposer } = options;
+    const { machine, namespace, proposer, resolver = resolvers.defaultMerge<V>() } = options;
+    const rules = rulesOfDefaultMerge(resolver);
     const localKeys = LocalKeys.of(machine, namespace);
     const deciding = {
-      mergesFields: options.resolver === undefined,
+      mergesFields: rules !== undefined,
+      lists: rules?.lists,
+      hasOwnCodec: options.codec !== undefined,
       site: () => localKeys?.site,
       proposer,
       namespace,
       codec: options.codec ?? jsonValues<V>(),
       detector: options.detector ?? new ConflictDetector(),
-      resolver:
-        options.resolver ??
-        resolvers.chain<V>(threeWayJson<V>({ onOverlap: lastWriterWins() }), lastWriterWins<V>()),
-      resolverOfBytes: options.resolver === undefined ? lastWriterWins<Uint8Array>() : undefined,
+      resolver,
+      resolverOfBytes: rules && resolvers.lastWriterWins<Uint8Array>(),
       resolverTimeoutMs: options.resolverTimeoutMs ?? 5000,
       clock: options.clock ?? systemClock,
     };
     this.namespace = namespace;
-    this.resolverSignature = options.resolver ? signatureOf(options.resolver) : DEFAULT_RESOLVER;
+    this.lists = rules?.lists;
+    this.resolverSignature = rules && !rules.lists ? DEFAULT_RESOLVER : signatureOf(resolver);
     this.#log = options.logger && new ConflictLog(guardLogger(options.logger), systemClock);
     this.conflicts = new ConflictStore(options);
     this.#options = options;
@@ -127,7 +140,9 @@ export class VersionReceiver<V> implements VersionPlanner {
     let mayBeginEpoch = true;
     for (let attempt = 1; ; attempt++) {
       try {
-        const verdict = await this.#decider.decide(version, this.#decider.scopeOf([], {}));
+        // A key that is written all the time must not outrun the decision for ever.
+        const work = attempt < MAX_PAUSED_ATTEMPTS ? workAlone() : { pause: () => undefined };
+        const verdict = await this.#decider.decide(version, this.#decider.scopeOf([], {}, work));
         if (verdict.writes.length > 0 || verdict.recorded !== undefined) await this.#write(verdict);
         for (const id of verdict.open) await this.conflicts.renew(id);
         return verdict.reception;
@@ -151,11 +166,18 @@ export class VersionReceiver<V> implements VersionPlanner {
     for (const version of versions) {
       this.#checkOrigin(isWhole(version) ? version : checkVersion(version));
     }
-    const batch = await decideBatch(versions, known, this.#planner, this.#localKeys);
+    const work = this.#shared ?? workAlone();
+    const batch = await decideBatch(versions, known, this.#planner, this.#localKeys, work);
     const { open, receptions, records, writes } = batch;
     const conditions = [...this.conflicts.conditionsFor(records), ...batch.conditions];
     this.#maxNew = Math.max(this.#maxNew, countNew(records));
     return { writes, conditions, receptions, open };
+  }
+
+  /** @internal */
+  share(work: SharedWork): void {
+    this.#shared = work;
+    this.conflicts.pauseWith(work.pause);
   }
 
   async renew(ids: readonly string[]): Promise<void> {
@@ -223,6 +245,11 @@ function isWhole(version: Version | undefined): boolean {
   const { checksum, key, stamp } = version ?? {};
   const isNamed = typeof key === 'string' && typeof checksum === 'string';
   return isNamed && typeof stamp?.dot?.site === 'string' && typeof stamp.ctx === 'object';
+}
+
+/** Each call has a budget of its own, so that only a long one ever waits for the system clock. */
+function workAlone(): SharedWork {
+  return { pause: new WorkSlices(systemClock).pause };
 }
 
 function isRefused(error: unknown, code: CoxswainError['code']): boolean {

@@ -57,6 +57,14 @@ export class BatchBudget {
     this.#messageBytes = messageBytes;
     return true;
   }
+
+  /**
+   * A later version has replaced this one, so its content is not sent. It still counts towards the
+   * size of a message, which keeps the history of one batch short enough for exact field marks.
+   */
+  release({ content }: Version): void {
+    this.#bytes -= content?.length ?? 0;
+  }
 }
 
 /** True if these versions fit into one message, binary or JSON. A single version always fits. */

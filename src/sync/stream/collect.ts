@@ -174,6 +174,8 @@ class LogTail {
     const { versionVector, namespaces } = this.#filter;
     if (!namespaces.includes(version.namespace)) return;
     const name = `${version.namespace}/${version.key}`;
+    const replaced = this.versions.get(name);
+    if (replaced !== undefined) this.#budget.release(replaced);
     this.versions.delete(name);
     if (isNeeded(version, versionVector)) this.versions.set(name, version);
   }

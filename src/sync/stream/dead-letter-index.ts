@@ -11,6 +11,7 @@ import {
   FIRST_DEAD_LETTER_KEY,
   isDeadLetterKey,
   keyOfPart,
+  writeOfDeadLetter,
 } from './dead-letter.ts';
 import { METADATA_NAMESPACE } from './peer-record.ts';
 
@@ -30,6 +31,8 @@ export class DeadLetterIndex {
   #lowest: Record<SiteId, number> | undefined = {};
   /** `#lowest` has been the same since this revision. */
   #lowestSince = 0;
+  /** For each site, its earliest write among the dead letters. Undefined if it is outdated. */
+  #earliest: Record<SiteId, number> | undefined;
   /** Roughly the number of keys that a rebuild would visit, including deleted ones. */
   #keys = 0;
   #additions = 0;
@@ -79,6 +82,17 @@ export class DeadLetterIndex {
     return decodeDeadLetter(id, all.every((part) => part !== undefined) ? joinBytes(all) : stored);
   }
 
+  /** True if a dead letter is from this peer, or is a write that the peer's vector covers. */
+  hasAnyOf(peer: string, vector: Vector): boolean {
+    if (this.size === 0) return false;
+    if (this.countFrom(peer) > 0) return true;
+    if (this.#earliest === undefined) {
+      this.#earliest = {};
+      for (const id of this.#entries.keys()) lower(this.#earliest, writeOfDeadLetter(id));
+    }
+    return Object.entries(this.#earliest).some(([site, at]) => at <= (vector[site] ?? 0));
+  }
+
   /** The lowest revision of each site in any dead letter's context, now or as of `revision`. */
   lowest(revision: number = this.#log.revision): Vector {
     this.#follow();
@@ -117,6 +131,7 @@ export class DeadLetterIndex {
     this.#byKey.clear();
     this.#counts.clear();
     this.#lowest = {};
+    this.#earliest = undefined;
     this.#keys = 0;
     let since = 0;
     for (const version of this.#stored()) {
@@ -133,6 +148,7 @@ export class DeadLetterIndex {
     if (entry !== known) this.#additions++;
     const name = nameOf(entry);
     this.#entries.set(entry.id, entry);
+    if (this.#earliest !== undefined) lower(this.#earliest, writeOfDeadLetter(entry.id));
     this.#byKey.set(name, [...(this.#byKey.get(name) ?? []), entry]);
     this.#counts.set(entry.from, (this.#counts.get(entry.from) ?? 0) + 1);
     if (this.#lowest === undefined || lower(this.#lowest, entry.ctx)) {
@@ -148,6 +164,8 @@ export class DeadLetterIndex {
     if (others.length === 0) this.#byKey.delete(name);
     else this.#byKey.set(name, others);
     this.#entries.delete(id);
+    const writes = Object.entries(writeOfDeadLetter(id));
+    if (writes.some(([site, at]) => this.#earliest?.[site] === at)) this.#earliest = undefined;
     this.#counts.set(entry.from, (this.#counts.get(entry.from) ?? 0) - 1);
     const lowest = this.#lowest;
     if (lowest && Object.entries(entry.ctx).every(([site, at]) => lowest[site] !== at)) return;

@@ -64,6 +64,12 @@ export function isDeadLetterKey(key: string): boolean {
   return key.startsWith(DEAD_LETTER);
 }
 
+/** The write that the id of a dead letter names, as a vector. Empty if its stamp was malformed. */
+export function writeOfDeadLetter(id: string): Vector {
+  const [, site, revision] = / (\S+):(\d+)$/.exec(id) ?? [];
+  return site === undefined ? {} : { [site]: Number(revision) };
+}
+
 /** `digest` shortens the version's key, which may already have the maximum key length. */
 export function keyOfDeadLetter(
   { key, namespace, stamp }: Version,

@@ -24,6 +24,8 @@ export interface SiteHeader extends HashedVector {
   readonly resolvers?: readonly (readonly [namespace: string, signature: string])[] | undefined;
   /** The receiver has never read the sender's log, and that log has nothing which it lacks. */
   readonly isMirror?: true | undefined;
+  /** The sender has set aside a version that the receiver has. Earlier releases omit it. */
+  readonly hasDeadLetters?: true | undefined;
   /** The revision of the sender's log. */
   readonly revision: number;
   /** The sender's wall clock, in ms since 1970. */

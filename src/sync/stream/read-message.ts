@@ -89,6 +89,7 @@ const SITE_HEADER = objectOf<SiteHeader>({
   namespaces: NAMESPACES,
   resolvers: optional(listOf(pairOf(NAME, NAME), MAX_NAMESPACES)),
   isMirror: FLAG,
+  hasDeadLetters: FLAG,
   revision: COUNT,
   wallMs: WHOLE,
   cursorHistory: optional(listOf(CURSOR, MAX_CURSORS)),

@@ -13,7 +13,7 @@ test.each(['replace', { keyBy: 'id' }])('a merge reads each level a few times: %
   });
   const deep = (a: number, b: number) => Array.from({ length: 300 }).reduce(level, { id: 1, a, b });
   const parts = { base: deep(0, 0), older: deep(1, 0), newer: deep(0, 1) };
-  const merged = mergeParts(parts, { arrays, settle: () => expect.unreachable() });
+  const merged = mergeParts(parts, { arraysAt: () => arrays, settle: () => expect.unreachable() });
   expect(reads).toBeLessThan(300 * 40);
   expect(merged).toEqual(deep(1, 1));
 });

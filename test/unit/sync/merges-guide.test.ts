@@ -67,7 +67,7 @@ test("the guide's counter records a guess if pruning lowers a third count", asyn
 });
 
 test.each([
-  ['the default resolver', 'us', {}],
+  ['the default resolver', 'eu', {}],
   ['lastWriterWins', 'eu', { receiver: { resolver: resolvers.lastWriterWins() } }],
 ])('with %s, a late string and a decision between two earlier ones end as %s', async (...row) => {
   const [, winner, options] = row;

@@ -172,7 +172,7 @@ export const MERGES: readonly Mutant[] = fromRows('docs/guide/conflicts.md', [
     'loser-is-evicted-first',
     'a loser is evicted although a record without one could go',
     EVICTOR,
-    'lossless.length >= missing ? lossless : [...lossless, ...losers]',
+    'isEnough ? lossless : [...lossless, ...losers]',
     '[...losers, ...lossless]',
   ],
   [

@@ -4,6 +4,7 @@
 //
 // A mirror with several peers also decides their conflicts. Such a merge has a dot of the mirror,
 // which no peer will ever know, but it is no news to a peer that has the writes behind it.
+import { EXPIRY } from '../../../kv/internal.ts';
 import { siteNameOf, type Vector, type Version } from '../../../versions/index.ts';
 import { addVector, includes, isLastIn } from '../../../versions/internal.ts';
 import type { SiteHeader, SyncMetadata } from '../../stream/index.ts';
@@ -68,7 +69,7 @@ export class HeldWrites {
   /** A decision also stands for the writes that it has merged or beaten. */
   #writesOf(version: Version, { unread }: HeldProgress): Vector {
     const { ctx, dot } = version.stamp;
-    if (version.settled !== true && !isByResolver(version)) return { [dot.site]: dot.revision };
+    if (version.settled !== true && !isDerived(version)) return { [dot.site]: dot.revision };
     const name = siteNameOf(this.#metadata.log.site);
     const writes = Object.entries(ctx).filter(([site]) => siteNameOf(site) !== name);
     // The log is read in full, but of the earlier versions only the latest of each key.
@@ -87,13 +88,15 @@ export class HeldWrites {
       at = log.latest(namespace, key, at.revision - 1)
     ) {
       const { revision, site } = at.stamp.dot;
-      if (siteNameOf(site) === name && !isByResolver(at)) return { [site]: revision };
+      if (siteNameOf(site) === name && !isDerived(at)) return { [site]: revision };
     }
     return {};
   }
 }
 
-/** A person's decision is a merge too, but it is news to every site. */
-function isByResolver(version: Version): boolean {
+/** True for a resolver's merge and an expiry. A person's decision is news to every site. */
+function isDerived(version: Version): boolean {
+  if (version.deleted && version.createdBy === EXPIRY.by && version.reason === EXPIRY.reason)
+    return true;
   return version.kind === 'merge' && !isLastIn(version, version.stamp.dot);
 }

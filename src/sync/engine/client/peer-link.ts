@@ -9,7 +9,6 @@ import {
   type Checkpoint,
   type CompareRequest,
   detectRestore,
-  hasChanges,
   type Lag,
   revisionAfter,
   type SiteHeader,
@@ -245,7 +244,7 @@ export class PeerLink {
   }
 
   #hasChangesFor(header: SiteHeader): boolean {
-    return hasChanges(this.#site.metadata, header) && !this.peer.isMirrored();
+    return this.unsent.areAnyFor(header) && !this.peer.isMirrored();
   }
 
   /** See `PeerSession.isMirrored`. The first copy must be complete, or it would be read twice. */
@@ -375,7 +374,7 @@ export class PeerLink {
     return {
       site,
       state: this.#state(),
-      reason: why ?? describeGap(this.#site, this.peer),
+      reason: why ?? describeGap(this.#site, this.peer) ?? this.#whyDifferent(),
       isLost: this.#failureDetector.reason !== undefined,
       ...namespaceGap(this.#site, this.peer),
       sent: this.peer.acknowledged,
@@ -388,6 +387,13 @@ export class PeerLink {
       clockOffsetMs,
       heardAt: hasContact ? Math.round(clock.wallMs() - (clock.now() - lastContactMs)) : 0,
     };
+  }
+
+  #whyDifferent(): string | undefined {
+    const { header, site } = this.peer;
+    const isHere = this.#site.hasDeadLettersOf(this.peer);
+    if (!isHere && header?.hasDeadLetters !== true) return undefined;
+    return `dead letters at ${isHere ? this.#site.name : site} keep the two sites different`;
   }
 
   #errors(): readonly CoxswainError[] {
@@ -406,6 +412,7 @@ export class PeerLink {
     const { header } = this.peer;
     if (header === undefined || !(this.#isPushOnly() || this.#hasReceivedAll())) return 'syncing';
     if (isCutOff(this.#site, this.peer, 'push')) return 'syncing';
+    if (this.#whyDifferent() !== undefined) return 'syncing';
     // Revisions cannot be compared directly: the peer got many of these changes elsewhere.
     return this.#hasChangesFor(header) ? 'syncing' : 'current';
   }

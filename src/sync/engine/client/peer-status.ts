@@ -5,7 +5,8 @@ import type { ResolverMismatch } from '../site/resolver-signatures.ts';
 /**
  * The state of replication with a peer.
  *
- * - `syncing`: changes are in flight, or may be because the peer is lost.
+ * - `syncing`: changes are in flight, or may be because the peer is lost, or a dead letter at
+ *   either site keeps the two different.
  * - `current`: as far as this member knows, neither side lacks anything.
  * - `resting`: the retries are exhausted. The peer is tried again after a minute.
  * - `full`: this site has reached a quota, and receives nothing until it has room. It still sends.
@@ -24,7 +25,7 @@ export type SyncPeerState =
 export interface SyncPeerStatus extends NamespaceGap {
   readonly site: string;
   readonly state: SyncPeerState;
-  /** The current failure, if there is one. Otherwise, a namespace that one of the sites lacks. */
+  /** The current failure, if there is one. Otherwise, a missing namespace or dead letters. */
   readonly reason?: string | undefined;
   /** True from the event `lost` until the event `back`. */
   readonly isLost: boolean;

@@ -31,6 +31,9 @@ const FINAL: readonly unknown[] = ['ERR_PEER_REFUSED', 'ERR_VERSION_UNSUPPORTED'
 /** A smaller batch may fit: into a command, the conflict store, or the dead letters. */
 const SHRINK_ERRORS: readonly ErrorCode[] = ['ERR_COMMAND_TOO_LARGE', 'ERR_QUEUE_FULL'];
 
+/** After a batch was too large, this many succeed at the smaller size before it grows again. */
+const PATIENCE = 4;
+
 export class StreamDriver {
   readonly strategy: SyncStrategy;
   readonly #work: StreamWork;
@@ -41,6 +44,7 @@ export class StreamDriver {
   #inFlight: AbortController | undefined;
   /** Halved while a batch is too large for one command. */
   #maxKeys: number;
+  #successes = PATIENCE;
   /** The last failure, until an exchange succeeds. */
   error: CoxswainError | undefined;
 
@@ -95,7 +99,9 @@ export class StreamDriver {
     try {
       const { isMore } = await this.#work.exchange(this.#maxKeys, request.signal);
       if (isOver()) return;
-      this.#maxKeys = Math.min(this.strategy.batch.maxKeys, this.#maxKeys * 2);
+      if (++this.#successes > PATIENCE) {
+        this.#maxKeys = Math.min(this.strategy.batch.maxKeys, this.#maxKeys * 2);
+      }
       this.error = undefined;
       event = { type: 'succeeded', isMore, lag: this.#work.lag() };
     } catch (error) {
@@ -114,6 +120,7 @@ export class StreamDriver {
     const lag = this.#work.lag();
     if (SHRINK_ERRORS.includes(known.code) && this.#maxKeys > 1) {
       this.#maxKeys = Math.ceil(this.#maxKeys / 2);
+      this.#successes = 0;
       // A receiver that is only temporarily full gets a backoff as well.
       if (!known.retryable) return { type: 'succeeded', isMore: true, lag };
     }

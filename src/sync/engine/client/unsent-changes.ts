@@ -4,7 +4,12 @@
 // the changes that came from the peer itself.
 import type { Vector } from '../../../versions/index.ts';
 import { covers } from '../../../versions/internal.ts';
-import { revisionAfter, type SiteHeader, type SyncMetadata } from '../../stream/index.ts';
+import {
+  hasChanges,
+  revisionAfter,
+  type SiteHeader,
+  type SyncMetadata,
+} from '../../stream/index.ts';
 import type { PeerSession } from '../site/peer-session.ts';
 
 /** One call reads at most this many revisions. The next one continues. */
@@ -24,10 +29,21 @@ export class UnsentChanges {
   readonly #metadata: SyncMetadata;
   readonly #peer: PeerSession;
   #running: RunningCount | undefined;
+  #last: { readonly header: SiteHeader; readonly at: string; readonly areAny: boolean } | undefined;
 
   constructor(metadata: SyncMetadata, peer: PeerSession) {
     this.#metadata = metadata;
     this.#peer = peer;
+  }
+
+  /** Every status and every wait asks, and an answer may take reading thousands of revisions. */
+  areAnyFor(header: SiteHeader): boolean {
+    const { floor, revision, site } = this.#metadata.log;
+    const at = `${site} ${floor} ${revision}`;
+    if (this.#last?.header !== header || this.#last.at !== at) {
+      this.#last = { header, at, areAny: hasChanges(this.#metadata, header) };
+    }
+    return this.#last.areAny;
   }
 
   /** A revision that has not been read, or is no longer stored, counts as a change. */

@@ -23,6 +23,7 @@ import { isOverQuota, pauseReceiving, resumeReceiving } from './full-site.ts';
 import type { LocalSite } from './local-site.ts';
 import type { PeerSession } from './peer-session.ts';
 import {
+  checkConflictCount,
   isCausedByVersions,
   maySplit,
   refusalOf,
@@ -139,6 +140,7 @@ export class BatchApplier {
       const validated = validateVersions(this.#site, peer.site, batch.versions, isThorough);
       checkDeadLetterLimit(this.#site, peer.site, validated.deadLetters);
       try {
+        checkConflictCount(this.#site.log, batch, validated.versions);
         const versions = [...validated.versions, ...inferDeletions(batch, this.#site.log)];
         return await this.#write(peer, batch, runId, { ...validated, versions });
       } catch (error) {
@@ -172,6 +174,7 @@ export class BatchApplier {
         : undefined;
     };
     const write = async (validated: Validated) => {
+      checkConflictCount(site.log, batch, validated.versions);
       checkDeadLetterLimit(site, peer.site, validated.deadLetters);
       return (await this.#writeDetached(peer.site, validated, guard)) !== undefined;
     };

@@ -9,7 +9,7 @@ import { KV_SINCE } from '../../../kv/internal.ts';
 import type { Checksum } from '../../../lib/checksum.ts';
 import { type SiteLog, siteNameOf } from '../../../versions/index.ts';
 import { byReference } from '../../receiver/by-reference.ts';
-import { DEFAULT_RESOLVER, type VersionPlanner } from '../../receiver/version-planner.ts';
+import type { VersionPlanner } from '../../receiver/version-planner.ts';
 import {
   type Checkpoint,
   type Digests,
@@ -88,10 +88,7 @@ export class LocalSite {
     this.planners = new Map(options.planners.map((planner) => [planner.namespace, planner]));
     this.metadata = new SyncMetadata(options.machine.siteLog, [...this.planners.keys()]);
     this.#resolvers = new ResolverSignatures(options.planners);
-    const merged = options.planners.flatMap(({ namespace, resolverSignature }) => {
-      return resolverSignature === DEFAULT_RESOLVER ? [namespace] : [];
-    });
-    this.marker = new VersionMarker(this.log, merged, options.clock);
+    this.marker = new VersionMarker(this.log, options.planners, options.clock);
   }
 
   get log(): SiteLog {
@@ -170,11 +167,17 @@ export class LocalSite {
       wallMs: Math.floor(this.#options.clock.wallMs()),
       resolvers: this.#resolvers.forHeader,
       ...(peer.isMirrored() ? { isMirror: true } : {}),
+      ...(this.hasDeadLettersOf(peer) ? { hasDeadLetters: true } : {}),
       ...(scan === undefined ? {} : { digests: this.#digestsAfter(scan) }),
       ...(peer.owesCursorHistory
         ? { cursorHistory: this.metadata.recordOf(peer.site).record?.cursorHistory ?? [] }
         : {}),
     };
+  }
+
+  /** True if this site has set aside a version that the peer has, whoever delivered it. */
+  hasDeadLettersOf({ header, site }: PeerSession): boolean {
+    return this.metadata.deadLetters.hasAnyOf(site, header?.versionVector ?? {});
   }
 
   /** Cached: several messages carry the same scan position, and each would read a thousand keys. */

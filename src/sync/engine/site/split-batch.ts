@@ -4,7 +4,7 @@
 
 import { CoxswainError, type ErrorCode } from '../../../errors.ts';
 import { textStart } from '../../../lib/clip.ts';
-import type { Version } from '../../../versions/index.ts';
+import { compareStamps, type SiteLog, type Version } from '../../../versions/index.ts';
 import { isSameCheckpoint, MAX_BATCH_VERSIONS, type VersionBatch } from '../../stream/index.ts';
 import type { PeerSession } from './peer-session.ts';
 import type { VersionFault } from './validate-versions.ts';
@@ -13,6 +13,11 @@ import type { VersionFault } from './validate-versions.ts';
 const MAX_REFUSALS = 11;
 /** In characters. */
 const MAX_MESSAGE = 2000;
+
+/** A member applies a command in one turn of its event loop, and each conflict adds a record. */
+const MAX_CONFLICTS = 100;
+/** Conflicts are estimated from every so many versions, because most batches have none. */
+const SAMPLE_STEP = 16;
 
 const SIZE_ERRORS: readonly ErrorCode[] = ['ERR_COMMAND_TOO_LARGE', 'ERR_INVALID_OPTION'];
 const FORMAT_ERRORS: readonly ErrorCode[] = ['ERR_COMMAND_ENCODING', 'ERR_VERSION_RECORD'];
@@ -24,6 +29,25 @@ export function isCausedByVersions(error: unknown): error is CoxswainError {
   // There are more new conflicts than an empty conflict store can hold.
   if (code === 'ERR_QUEUE_FULL') return !retryable;
   return SIZE_ERRORS.includes(code) || FORMAT_ERRORS.includes(code);
+}
+
+/**
+ * Throws ERR_COMMAND_TOO_LARGE if these versions of a batch have too many conflicts for one
+ * command. A single transaction stays whole, however many it has.
+ */
+export function checkConflictCount(
+  log: SiteLog,
+  { page, transactions = 1 }: VersionBatch,
+  versions: readonly Version[],
+): void {
+  if (versions.length <= MAX_CONFLICTS || (page === undefined && transactions <= 1)) return;
+  let count = 0;
+  for (let at = 0; at < versions.length; at += SAMPLE_STEP) {
+    const { key, namespace, stamp } = versions[at] as Version;
+    const local = log.latest(namespace, key);
+    if (local && compareStamps(stamp, local.stamp) === 'concurrent') count += SAMPLE_STEP;
+  }
+  if (count > MAX_CONFLICTS) throw tooLarge(`the batch has about ${count} conflicts`);
 }
 
 /** Counts a refusal. Returns false if the peer can be expected to send a smaller batch. */

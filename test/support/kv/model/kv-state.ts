@@ -5,9 +5,11 @@ import type { CheckedWrites } from '../../../../src/kv/commands/checked-writes.t
 import type { KeyName, Write } from '../../../../src/kv/commands/commands.ts';
 import { contentChecksum } from '../../../../src/kv/commands/content-checksum.ts';
 import type { KvSettings } from '../../../../src/kv/commands/settings.ts';
+import { DEFAULT_SITE } from '../../../../src/kv/commands/settings.ts';
 import { ChunkedTransactions } from '../../../../src/kv/state/chunks.ts';
 import { Expiries } from '../../../../src/kv/state/expiries.ts';
 import { Leases } from '../../../../src/kv/state/leases.ts';
+import { lifetimeOfReceived, withTtl } from '../../../../src/kv/state/lifetimes.ts';
 import { LockTable } from '../../../../src/kv/state/lock-table.ts';
 import {
   createVersion,
@@ -15,6 +17,7 @@ import {
   originOf,
   type VersionPosition,
   type WriteOrigin,
+  withInheritedTime,
 } from '../../../../src/kv/state/new-version.ts';
 import { Pins } from '../../../../src/kv/state/pins.ts';
 import type { Epochs } from '../../../../src/kv/state/records.ts';
@@ -330,6 +333,9 @@ export class KvState {
       previous,
       revision: ++this.revision,
     };
+    const { maxClockAheadMs, site } = this.settings;
+    const hasSiteRules = this.machineVersion >= 13 && site !== DEFAULT_SITE;
+    const time = { nowMs: origin.timeMs, latestMs: origin.timeMs + maxClockAheadMs };
     let version: Version;
     if (received !== undefined && copy !== undefined && received.take !== 'merged') {
       version = mergeReceived(write, copy, place, this.machineVersion);
@@ -340,14 +346,27 @@ export class KvState {
       const checksum = contentChecksum(content, checksumAlgorithm, this.checksum);
       const own = this.machineVersion < 3 ? origin : originOf(write, origin);
       version = createVersion(write, old, place, own, { checksum, checksumAlgorithm });
+      if (hasSiteRules) {
+        version = withInheritedTime(version, [previous, copy], origin, time);
+        version = withTtl(version, write, previous, time);
+      }
       if (parts !== undefined) version = withParts(version, parts);
     }
     this.add(history, version);
     this.log.push(history, version, end);
     // If the local version wins, it keeps its lease and its expiry.
     if (received?.take !== 'target') {
-      this.leases.attach(name, version.deleted ? undefined : write.lease);
-      this.#expire(name, version.deleted ? undefined : write.keepMs);
+      const isTemporary = this.leases.of(name) !== undefined || this.expiries.has(name);
+      const { keepMs, keepsExpiry, keepsLease } =
+        hasSiteRules && received !== undefined && !version.deleted
+          ? lifetimeOfReceived(version, isTemporary ? previous : undefined, site, time)
+          : { keepMs: undefined, keepsExpiry: false, keepsLease: false };
+      if (write.lease !== undefined || !keepsLease) {
+        this.leases.attach(name, version.deleted ? undefined : write.lease);
+      }
+      if (write.keepMs !== undefined || !keepsExpiry) {
+        this.#expire(name, version.deleted ? undefined : (write.keepMs ?? keepMs));
+      }
     }
     return version;
   }

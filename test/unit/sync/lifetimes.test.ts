@@ -1,0 +1,89 @@
+// Keys with a TTL or a lease that several sites write.
+import { expect, test } from 'vitest';
+import { MergingSites } from '../../support/sync/merging-sites.ts';
+
+async function set(sites, name, value, options) {
+  await sites.world.clock.advance(1);
+  await sites.at[name].keys().set('k', value, options);
+}
+
+/** Lets time pass, and then each site deletes what is due. */
+async function pass(sites, ms) {
+  await sites.world.clock.advance(ms);
+  const timeMs = sites.world.clock.wallMs();
+  for (const { machine, machineVersion } of Object.values(sites.at)) {
+    machine.tick({ index: 0, term: 1, timeMs, machineVersion, random: () => 0 });
+  }
+}
+
+test.each(['eu', 'ap'])('a merge at %s expires at the later deadline', async (merger) => {
+  const sites = await MergingSites.open({ eu: {}, us: {}, ap: {} });
+  await set(sites, 'us', { us: 1 }, { ttlMs: 9000 });
+  await set(sites, 'eu', { eu: 1 }, { ttlMs: 3000 });
+  await pass(sites, 2000);
+  await sites.send('us', merger);
+  await sites.send('eu', 'ap');
+  await sites.exchange(1);
+  await pass(sites, 6000);
+  expect(await sites.settled()).toEqual({ eu: 1, us: 1 });
+  await pass(sites, 1100);
+  expect(await sites.settled()).toBeUndefined();
+});
+
+test('a merge with a permanent write is permanent, even one with copied labels', async () => {
+  const sites = await MergingSites.open({ eu: {}, us: {} });
+  await set(sites, 'eu', { eu: 1 }, { ttlMs: 3000 });
+  await set(sites, 'us', { us: 1 }, { labels: sites.at.eu.latest('k').labels });
+  await sites.send('us', 'eu');
+  await pass(sites, 9000);
+  expect(await sites.settled()).toEqual({ eu: 1, us: 1 });
+});
+
+test('a write that has won at another site still expires', async () => {
+  const sites = await MergingSites.open({ eu: {}, us: {} });
+  await set(sites, 'us', 'earlier');
+  await set(sites, 'eu', 'later', { ttlMs: 3000 });
+  await sites.send('eu', 'us');
+  expect(await sites.settled()).toBe('later');
+  await pass(sites, 3000);
+  expect(await sites.settled()).toBeUndefined();
+});
+
+test('an expiry does not beat a refresh that had not arrived yet', async () => {
+  const sites = await MergingSites.open({ eu: {}, us: {} });
+  await set(sites, 'eu', 'old', { ttlMs: 3000 });
+  await sites.exchange(1);
+  await set(sites, 'us', 'refreshed', { ttlMs: 9000 });
+  await pass(sites, 4000);
+  expect(sites.at.eu.get('k')).toBeUndefined();
+  expect(await sites.settled()).toBe('refreshed');
+});
+
+test.each([
+  ['ends with its lease', undefined, undefined],
+  ['leaves its lease when it is written again', { later: 1 }, { later: 1 }],
+])('a key that a third site has merged %s', async (_, later, expected) => {
+  const sites = await MergingSites.open({ eu: {}, us: {}, ap: {} });
+  const lease = await sites.at.eu.keys().grant(60_000);
+  await set(sites, 'eu', { eu: 1 }, { lease });
+  await set(sites, 'us', { us: 1 });
+  await sites.send('eu', 'ap');
+  await sites.send('us', 'ap');
+  await sites.send('ap', 'eu', 'us');
+  if (later !== undefined) await set(sites, 'us', later);
+  await sites.exchange(1);
+  await sites.at.eu.keys().revoke(lease);
+  expect(await sites.settled()).toEqual(expected);
+});
+
+test('before version 13, a write has no label, and a merge has the time of day', async () => {
+  const sites = await MergingSites.open({ eu: { machineVersion: 12 }, us: {} });
+  await set(sites, 'eu', { eu: 1 }, { ttlMs: 3000 });
+  await set(sites, 'us', { us: 1 }, { ttlMs: 3000 });
+  expect(sites.at.eu.latest('k').labels).toBeUndefined();
+  await sites.world.clock.advance(1000);
+  await sites.send('us', 'eu');
+  const { createdAt, stamp } = sites.at.eu.latest('k');
+  expect(Number.parseInt(stamp.hlc.slice(0, 12), 16)).toBe(createdAt);
+  expect(sites.at.eu.machine.nextDeadlineMs()).toBeUndefined();
+});
