@@ -3,6 +3,7 @@
 import { parseArgs } from 'node:util';
 import { runCommand, UsageError, wholeNumber } from '../sim/command.ts';
 import { drawPlan } from './draw-plan.ts';
+import { simulateFleet } from './fleet/simulate-fleet.ts';
 import { simulateMerges } from './simulate-merges.ts';
 import { type SitesReport, simulateSites } from './simulate-sites.ts';
 
@@ -11,6 +12,7 @@ const usage = `npm run sim:sites -- OPTIONS
   --failures N           with --seeds: stops after N failures (5)
   --objects              users edit the fields of objects in every run, not in one of four
   --merges               the same without engines, which is many times faster
+  --fleet                up to 12 devices that go offline; checks the default merge's guarantees
   --seed S               replays one seed with its trace`;
 
 const options = {
@@ -20,9 +22,11 @@ const options = {
   seed: { type: 'string' },
   objects: { type: 'boolean' },
   merges: { type: 'boolean' },
+  fleet: { type: 'boolean' },
 } as const;
 
-type Mode = 'mixed' | 'objects' | 'merges';
+const MODES = ['fleet', 'merges', 'objects'] as const;
+type Mode = (typeof MODES)[number] | 'mixed';
 
 const PROGRESS_EVERY_MS = 10_000;
 
@@ -33,7 +37,7 @@ async function main(): Promise<number> {
   const seed = numberOf('seed');
   const seeds = numberOf('seeds');
   if (seeds === 0) throw new UsageError('--seeds is 0: that searches nothing');
-  const mode = values.merges ? 'merges' : values.objects ? 'objects' : 'mixed';
+  const mode = MODES.find((name) => values[name]) ?? 'mixed';
   if (seed !== undefined) {
     if (seeds !== undefined) throw new UsageError('--seed and --seeds exclude each other');
     return replay(seed, mode);
@@ -43,6 +47,7 @@ async function main(): Promise<number> {
 }
 
 function simulate(seed: number, mode: Mode, trace?: (line: string) => void): Promise<SitesReport> {
+  if (mode === 'fleet') return simulateFleet(seed, trace);
   const plan = mode === 'mixed' ? drawPlan(seed) : drawPlan(seed, true);
   trace?.(JSON.stringify(plan));
   return (mode === 'merges' ? simulateMerges : simulateSites)(plan, trace);
