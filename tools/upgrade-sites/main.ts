@@ -1,51 +1,49 @@
-// npm run upgrade:sites: upgrades three sites one at a time, as real processes, while all three
-// edit one object. At each stage the sites must converge. A field that a new site has added may be
-// missing only if a new site has it in a conflict record, and only while an old site is left.
-import { randomBytes } from 'node:crypto';
+// npm run upgrade:sites: runs sites of different builds as real processes, while all of them edit
+// one object. The sites must converge and then stop writing: at each stage of a rolling upgrade,
+// and in every pairing of the builds. A field that a new site has added may be missing only if a
+// new site has it in a conflict record, and only while an old site is left.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { findAddresses } from '../../bench/processes/addresses.ts';
 import { buildMember } from '../chaos/build-member.ts';
-import { ServiceProcess } from '../processes/service-process.ts';
 import { runCommand, UsageError } from '../sim/command.ts';
 import { buildCommit, describeBuild, REPOSITORY } from '../upgrade/builds.ts';
-import type { SiteRequest, SiteSettings, SiteState } from './site-messages.ts';
+import { SiteGroup, type Workplace } from './site-group.ts';
 
-type SiteProcess = ServiceProcess<SiteSettings, SiteRequest>;
+interface NamedBuild {
+  readonly name: string;
+  readonly folder: string;
+}
 
-const USAGE = `npm run upgrade:sites -- COMMIT | --built FOLDER
+const USAGE = `npm run upgrade:sites -- [COMMIT …] [--built FOLDER …]
 
-Takes three sites that edit one object from an earlier build to this one, one site at a time.
+Takes three sites that edit one object from each earlier build to this one, one site at a time.
+Then it runs two sites for every pairing of different builds, and for this build with itself.
 
-  COMMIT          the earlier commit, which has openCluster and is built in a temporary folder
-  --built FOLDER  a checkout that is built already, in place of COMMIT; it is only read`;
+  COMMIT          an earlier commit, which has openCluster and is built in a temporary folder
+  --built FOLDER  a checkout that is built already, in place of a commit; it is only read`;
 
+const NEW: NamedBuild = { name: 'this build', folder: REPOSITORY };
 const SITES = ['ap', 'eu', 'us'];
 const FIELDS_PER_SITE = 40;
-const MAX_WAITS = 30;
+/** With these names and epochs, the writers of the object fit no label of earlier releases. */
+const LONG_NAMES = ['a', 'b'].map((letter) => letter.repeat(60));
+const EPOCHS = 4;
 
-/** Returns the states once they are equal, and undefined if that does not happen. */
-async function converge(sites: readonly SiteProcess[]): Promise<SiteState[] | undefined> {
-  for (let waits = 0; waits < MAX_WAITS; waits++) {
-    for (const site of sites) await site.ask({ type: 'wait' });
-    const states = await Promise.all(sites.map((site) => site.ask<SiteState>({ type: 'state' })));
-    if (new Set(states.map(({ versions }) => versions.join())).size === 1) return states;
-  }
-  return undefined;
+function fieldsOf(prefix: string, count: number): readonly string[] {
+  return Array.from({ length: count }, (_, at) => `${prefix}.${at}`);
 }
 
 /** The first `upgraded` sites run the new build. Returns the findings. */
-async function runStage(sites: readonly SiteProcess[], upgraded: number): Promise<string[]> {
-  const added = SITES.map((site) => {
-    return Array.from({ length: FIELDS_PER_SITE }, (_, at) => `${site} ${upgraded}.${at}`);
-  });
+async function runStage(sites: SiteGroup, old: NamedBuild, upgraded: number): Promise<string[]> {
+  const added = SITES.map((site) => fieldsOf(`${site} ${upgraded}`, FIELDS_PER_SITE));
   // A site that has just been started must be connected, or its edits would not overlap.
-  await converge(sites);
-  await Promise.all(sites.map((site, at) => site.ask({ type: 'edit', fields: added[at] ?? [] })));
-  const stage = `${upgraded} of ${SITES.length} sites new`;
-  const states = await converge(sites);
+  await sites.converge();
+  await sites.ask((at) => ({ type: 'edit', fields: added[at] ?? [] }));
+  const stage = `from ${old.name}, ${upgraded} of ${SITES.length} sites new`;
+  if (!(await sites.comesToRest())) return [`${stage}: the sites keep writing`];
+  const states = await sites.converge();
   if (states === undefined) return [`${stage}: the sites do not converge`];
   const kept = new Set(states[0]?.fields);
   const count = added.flat().filter((name) => kept.has(name)).length;
@@ -56,44 +54,70 @@ async function runStage(sites: readonly SiteProcess[], upgraded: number): Promis
   return lost.map((name) => `${stage}: the field '${name}' is lost`);
 }
 
-async function upgradeSites(folder: string, old: string): Promise<readonly string[]> {
-  const program = await buildMember(folder, '../upgrade-sites/site-worker.ts');
-  const addresses = await findAddresses(2 * SITES.length);
-  const secret = randomBytes(24).toString('hex');
-  const start = (at: number, build: string): SiteProcess => {
-    const [site = '', http = ''] = [SITES[at], addresses[at]];
-    const all = SITES.map((name, index) => `${name}=http://${addresses[index]}`);
-    const peers = all.filter((_, index) => index !== at).join();
-    const data = join(folder, site);
-    const members = `a=${addresses[SITES.length + at]}`;
-    const settings = { build, site, data, http, members, peers, secret };
-    return new ServiceProcess(program, { name: site, journals: folder, ...settings });
-  };
-  const sites = SITES.map((_, at) => start(at, old));
+async function upgradeSites(workplace: Workplace, old: NamedBuild): Promise<readonly string[]> {
+  const builds = SITES.map(() => old.folder);
+  const sites = await SiteGroup.open(workplace, SITES, builds);
   try {
-    const findings = await runStage(sites, 0);
-    for (const [at, site] of sites.entries()) {
-      await site.stop();
-      sites[at] = start(at, REPOSITORY);
-      findings.push(...(await runStage(sites, at + 1)));
+    const findings = await runStage(sites, old, 0);
+    for (const at of SITES.keys()) {
+      await sites.restart(at, NEW.folder);
+      findings.push(...(await runStage(sites, old, at + 1)));
     }
     return findings;
   } finally {
-    await Promise.allSettled(sites.map((site) => site.stop()));
+    await sites.close();
   }
 }
 
-await runCommand(USAGE, async () => {
-  const options = { built: { type: 'string' } } as const;
-  const { positionals, values } = parseArgs({ allowPositionals: true, options });
-  if (positionals.length !== (values.built === undefined ? 1 : 0)) {
-    throw new UsageError('give either one commit or --built');
+async function runPair(workplace: Workplace, pair: readonly NamedBuild[]): Promise<string[]> {
+  const name = pair.map((build) => build.name).join(' with ');
+  const builds = pair.map(({ folder }) => folder);
+  const sites = await SiteGroup.open(workplace, LONG_NAMES, builds);
+  try {
+    for (let epoch = 0; epoch < EPOCHS; epoch++) {
+      await sites.converge();
+      await sites.ask(() => ({ type: 'epoch' }));
+      await sites.ask((at) => ({ type: 'edit', fields: fieldsOf(`${at} ${epoch}`, 10) }));
+    }
+    if (!(await sites.comesToRest())) return [`${name}: the sites keep writing`];
+    if ((await sites.converge()) === undefined) return [`${name}: the sites do not converge`];
+    console.log(`${name}: they converge, and come to rest`);
+    return [];
+  } finally {
+    await sites.close();
   }
+}
+
+async function runAll(folder: string, olds: readonly NamedBuild[]): Promise<readonly string[]> {
+  const workplace = {
+    folder,
+    program: await buildMember(folder, '../upgrade-sites/site-worker.ts'),
+  };
+  const builds = [...olds, NEW];
+  const pairs = builds.flatMap((one, at) => builds.slice(at + 1).map((other) => [one, other]));
+  const runs = [
+    ...olds.map((old) => () => upgradeSites(workplace, old)),
+    ...[...pairs, [NEW, NEW]].map((pair) => () => runPair(workplace, pair)),
+  ];
+  const findings: string[] = [];
+  for (const run of runs) findings.push(...(await run().catch((error: Error) => [error.message])));
+  return findings;
+}
+
+await runCommand(USAGE, async () => {
+  const options = { built: { type: 'string', multiple: true } } as const;
+  const { positionals, values } = parseArgs({ allowPositionals: true, options });
+  const { built = [] } = values;
+  if (positionals.length + built.length === 0) throw new UsageError('give a commit or --built');
   const folder = mkdtempSync(join(tmpdir(), 'coxswain-upgrade-sites-'));
-  const built = values.built ?? join(folder, 'old');
-  if (positionals[0] !== undefined) buildCommit(positionals[0], built);
-  const old = await describeBuild('old', built);
-  const findings = await upgradeSites(folder, old.folder).catch((error: Error) => [error.message]);
+  const olds: NamedBuild[] = [];
+  for (const [at, name] of [...positionals, ...built].entries()) {
+    const isCommit = at < positionals.length;
+    const checkout = isCommit ? join(folder, `old-${at}`) : name;
+    if (isCommit) buildCommit(name, checkout);
+    olds.push({ name, folder: (await describeBuild('old', checkout)).folder });
+  }
+  const findings = await runAll(folder, olds);
   for (const finding of findings) console.log(finding);
   console.log(`Findings: ${findings.length}`);
   if (findings.length > 0) console.log(`Logs and data: ${folder}`);

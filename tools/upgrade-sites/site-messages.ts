@@ -18,12 +18,15 @@ export interface SiteSettings {
 export type SiteRequest =
   /** Adds these fields to one object, one write for each, and overwrites one text as often. */
   | { readonly type: 'edit'; readonly fields: readonly string[] }
+  | { readonly type: 'epoch' }
   | { readonly type: 'wait' }
   | { readonly type: 'state' };
 
 export interface SiteState {
   /** Equal sites have the same lines. */
   readonly versions: readonly string[];
+  /** The number of versions that the keys have had at this site. */
+  readonly written: number;
   /** The names of the fields in the object, and in the sides of all conflict records. */
   readonly fields: readonly string[];
   readonly recorded: readonly string[];

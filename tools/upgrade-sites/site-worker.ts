@@ -36,7 +36,9 @@ async function addField(name: string): Promise<void> {
 
 async function readState(): Promise<SiteState> {
   const versions: string[] = [];
-  for await (const { checksum, key, stamp } of keys.list()) {
+  let written = 0;
+  for await (const { checksum, key, stamp, version } of keys.list()) {
+    written += version;
     versions.push(`${key} ${checksum} ${stamp.hlc}`);
   }
   const conflicts = new ConflictStore({ proposer: cluster.proposer, namespace: NAMESPACE });
@@ -47,13 +49,14 @@ async function readState(): Promise<SiteState> {
     }
   }
   const fields = Object.keys((await keys.get('object'))?.content ?? {});
-  return { versions, fields, recorded: [...recorded] };
+  return { versions, written, fields, recorded: [...recorded] };
 }
 
 async function answer(request: SiteRequest): Promise<unknown> {
   // In release 0.2, a wait for peers fails until the member is ready.
   await cluster.ready();
   if (request.type === 'state') return readState();
+  if (request.type === 'epoch') return void (await cluster.sync?.beginEpoch());
   if (request.type === 'wait') return void (await cluster.sync?.waitForAll());
   for (const name of request.fields) await Promise.all([addField(name), keys.set('text', name)]);
   return undefined;
