@@ -8,6 +8,7 @@ import { median, medianRatio } from './report/statistics.ts';
 import type { Cell, Table } from './report/table.ts';
 import type { SyncCost, SyncMedium, SyncResult, SyncSpec, SyncSystem } from './rows/row-types.ts';
 import { syncBuilds, syncEdits } from './sync-builds.ts';
+import { syncConflicts } from './sync-conflicts.ts';
 import { syncLayouts } from './sync-layouts.ts';
 
 type Work = Exclude<keyof SyncResult, 'writesInVain'>;
@@ -60,9 +61,10 @@ export const sync: Bench = {
     if (options.keys !== undefined) return { tables, records: rows };
     const layouts = await syncLayouts(context, media);
     const edits = await syncEdits(context, [['this build', runner]]);
+    const conflicts = await syncConflicts(context);
     return {
-      tables: [...tables, ...layouts.tables, ...edits.tables],
-      records: [...rows, ...layouts.records, ...edits.records],
+      tables: [...tables, ...layouts.tables, ...edits.tables, ...conflicts.tables],
+      records: [...rows, ...layouts.records, ...edits.records, ...conflicts.records],
     };
   },
 };

@@ -1,6 +1,7 @@
 // The process of a row: it measures what it is told to, answers, and ends when nobody asks any
 // more.
 import { measureBalancing } from './balancing-row.ts';
+import { measureConflicts } from './conflicts-row.ts';
 import { measureCore } from './core-row.ts';
 import { measureEdits } from './edits-row.ts';
 import { measureIdle } from './idle-row.ts';
@@ -36,6 +37,8 @@ async function measure(spec: RowSpec): Promise<object> {
       return measureLoad(spec);
     case 'core':
       return measureCore(spec);
+    case 'conflicts':
+      return measureConflicts(spec);
     case 'edits':
       return measureEdits(spec);
     case 'idle':

@@ -223,6 +223,21 @@ export interface LayoutSpec {
   readonly idleMs: number;
 }
 
+export interface ConflictsSpec {
+  readonly kind: 'conflicts';
+  readonly keys: number;
+  readonly warmKeys: number;
+  /** The fields of each object, of about 10 bytes each. */
+  readonly fields: number;
+  /** How often one of the two sites writes each object while they are apart. */
+  readonly versions: number;
+}
+
+export interface ConflictsResult {
+  readonly cpuMs: number;
+  readonly longestTurnMs: number;
+}
+
 export interface EditsSpec {
   readonly kind: 'edits';
   readonly objects: number;
@@ -392,6 +407,7 @@ export type RowSpec =
   | CoreSpec
   | IdleSpec
   | KeyStateSpec
+  | ConflictsSpec
   | EditsSpec
   | LayoutSpec
   | MachineSpec
@@ -411,6 +427,7 @@ export interface RowResults {
   readonly core: CoreResult;
   readonly idle: IdleResult;
   readonly 'key-state': KeyStateResult;
+  readonly conflicts: ConflictsResult;
   readonly edits: EditsResult;
   readonly layout: LayoutResult;
   readonly machine: MachineResult;
