@@ -16,6 +16,8 @@ import type { LogDamage } from './recover-log.ts';
 export class LogPieces {
   /** The oldest first. */
   readonly pieces: LogReplay<RecordLocation>[] = [];
+  /** For each piece: the commit index in its last record. */
+  readonly commits: number[] = [];
   readonly problems: string[] = [];
   /** What the last sound record says. */
   newest: { readonly hardState: HardState; readonly base: LogPosition } | undefined;
@@ -55,6 +57,7 @@ export class LogPieces {
     const base = record.base.index >= this.#floor.index ? record.base : this.#floor;
     const isReachable = !this.#isCutOff && isNear(piece.map.lastPlace, place);
     piece.add({ base, from, runs, sizes }, place, isReachable);
+    this.commits[this.pieces.length - 1] = hardState.commit;
     this.newest = { hardState, base: record.base };
     this.endsInGap = false;
     if (count > 0) this.#isCutOff = false;

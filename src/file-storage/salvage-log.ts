@@ -11,6 +11,8 @@ import { openVoteFile } from './vote-file.ts';
 export interface SoundPiece {
   readonly base: LogPosition;
   readonly last: LogPosition;
+  /** The commit index when the log ended at `last`. Later entries may have been replaced since. */
+  readonly commit: number;
   termAt(index: number): number;
   read(from: number, until: number, maxBytes: number): Promise<readonly LogEntry[]>;
 }
@@ -34,9 +36,10 @@ export async function salvageLog(path: string, files: Files): Promise<SalvagedLo
   const { found, last, segments } = await scanLog(place, mark);
   const seeds = new Map(segments.map(({ header }) => [header.number, header.seed]));
   const pieces = found.pieces.map(
-    ({ map }): SoundPiece => ({
+    ({ map }, at): SoundPiece => ({
       base: map.base,
       last: map.last,
+      commit: found.commits[at] ?? 0,
       termAt: (index) => map.termAt(index),
       read: (from, until, maxBytes) =>
         readSpans(place, map.spansOf(from, until), (segment) => seeds.get(segment), maxBytes),

@@ -74,7 +74,8 @@ export function checkOneCluster(sources: readonly MemberRemains[]): void {
 function wholeLog({ base, hardState, last, meta, runs }: StoredLog, log: LogStore): SalvagedLog {
   const termAt = (index: number) => runs.findLast(({ from }) => from <= index)?.term ?? base.term;
   const read: LogStore['read'] = (from, until, maxBytes) => log.read(from, until, maxBytes);
-  return { pieces: [{ base, last, termAt, read }], meta, hardState, lostEnd: undefined };
+  const piece = { base, last, commit: hardState.commit, termAt, read };
+  return { pieces: [piece], meta, hardState, lostEnd: undefined };
 }
 
 function isShallow({ header }: StoredSnapshot): boolean {

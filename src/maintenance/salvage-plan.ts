@@ -48,20 +48,19 @@ export function planSalvage<R extends Remains>(sources: readonly R[]): SalvageCh
   const current = ends.filter((end) => !isOverruled(end, sources));
   const [newest = { index: 0, term: 0 }] = (current.length > 0 ? current : ends).sort(newestFirst);
   const whole = linkBack(newest, sources);
-  if (typeof whole !== 'number') return { newest, missing: undefined, plan: whole };
-  const shorter = [...ends, ...sources.flatMap(earlierEnds)].sort(newestFirst);
-  for (const end of shorter) {
-    const plan = end.index > 0 && end.index < newest.index ? linkBack(end, sources) : 0;
-    if (typeof plan !== 'number') return { newest, missing: whole, plan };
+  if ('steps' in whole) return { newest, missing: undefined, plan: whole };
+  for (const end of earlierEnds(whole, sources).sort(newestFirst)) {
+    const plan = end.index > 0 && end.index < newest.index ? linkBack(end, sources) : end;
+    if ('steps' in plan) return { newest, missing: whole.index, plan };
   }
-  return { newest, missing: whole, plan: undefined };
+  return { newest, missing: whole.index, plan: undefined };
 }
 
-/** Returns the plan that ends at `last`, or the index of an entry that it would lack. */
+/** Returns the plan that ends at `last`, or an entry that it would lack. */
 function linkBack<R extends Remains>(
   last: LogPosition,
   sources: readonly R[],
-): SalvagePlan<R> | number {
+): SalvagePlan<R> | LogPosition {
   const pieces = sources.flatMap((source) => source.pieces.map((piece) => ({ source, piece })));
   const donors = sources.toSorted(
     (one, other) =>
@@ -79,7 +78,7 @@ function linkBack<R extends Remains>(
         : snapshot.index === index && snapshot.term === term;
     });
     const before = snapshotOf?.snapshot ?? found?.piece.base;
-    if (before === undefined) return index;
+    if (before === undefined) return needed;
     if (found !== undefined && before.index < index) {
       steps.unshift({ ...found, from: before.index + 1, until: index + 1 });
     }
@@ -89,13 +88,23 @@ function linkBack<R extends Remains>(
   return { last, snapshotOf: undefined, steps };
 }
 
-/** Where the pieces before a gap end. Later pieces have replaced the entries that they have too. */
-function earlierEnds({ pieces }: Remains): readonly LogPosition[] {
-  return pieces.slice(0, -1).flatMap((piece, at) => {
-    const later = pieces.slice(at + 1);
-    const index = later.reduce((least, { base }) => Math.min(least, base.index), piece.last.index);
-    return index < piece.base.index ? [] : [{ index, term: piece.termAt(index) }];
+/**
+ * Where a shorter log can end. A lost record may have replaced the last entries of a piece, and
+ * keeping those would hide the loss of the entries that took their places. But nobody replaces a
+ * committed entry, and a leader never replaces its own.
+ */
+function earlierEnds(missing: LogPosition, sources: readonly Remains[]): LogPosition[] {
+  const pieces = sources.flatMap((source) => source.pieces);
+  const snapshots = sources.flatMap(({ snapshot }) => snapshot ?? []);
+  const bases = pieces.flatMap(({ base, commit }) => (commit >= base.index ? base : []));
+  const certain = [missing, ...snapshots, ...bases];
+  const ends = pieces.flatMap((piece) => {
+    const { base, commit, last } = piece;
+    const isCertain = certain.some(({ index, term }) => term === last.term && index >= last.index);
+    const index = isCertain ? last.index : Math.min(last.index, commit);
+    return index < base.index ? [] : { index, term: piece.termAt(index) };
   });
+  return [...snapshots, ...ends];
 }
 
 /** A deposed leader's log can end in a high term, and still lack an entry that was committed. */

@@ -83,3 +83,21 @@ test('a salvage prefers a committed entry to a higher term', async () => {
   const sources = [await remains([write(1, 1, 3)]), await remains([write(1, 1, 2)], undefined, 2)];
   expect(await textOf(planSalvage(sources))).toBe('<1@1><2@2>');
 });
+
+test('a shortened salvage keeps no entry that a lost record may have replaced', async () => {
+  const committed = { hardState: { term: 9, commit: 1 } };
+  const damaged = await remains([replaced[0], committed, ...replaced.slice(1)], '<2@2>');
+  expect(await textOf(planSalvage([damaged]))).toBe('<1@1>');
+  const behind = await remains([write(1, 1, 1)]);
+  expect(await textOf(planSalvage([damaged, behind]))).toBe('<1@1>');
+});
+
+test('a shortened salvage keeps the entries before a committed one of their term', async () => {
+  const committed = { hardState: { term: 9, commit: 4 } };
+  const writes = [write(1, 1, 1), write(3, 1), write(4, 1), committed, write(5, 2), write(6, 2)];
+  const folder = await written(writes, '<3@1>');
+  flipText(folder, '<5@2>');
+  const log = await salvageLog(folder, diskSystem.files);
+  const source = { ...log, commit: 4, snapshot: undefined, isDiverged: false };
+  expect(await textOf(planSalvage([source]))).toBe('<1@1><2@1>');
+});
