@@ -44,9 +44,14 @@ export async function readRemains(storage: SalvageableStorage): Promise<MemberRe
     });
   const stored = await unlessDamaged(storage.log.load());
   const log = stored ? wholeLog(stored, storage.log) : await unlessDamaged(storage.salvage?.());
-  const { hardState, lostEnd, meta, pieces } = log ?? NOTHING;
+  const { hardState, meta, pieces } = log ?? NOTHING;
   const identity = meta && decodeIdentity(meta);
   const latest = await unlessDamaged(storage.snapshots.latest());
+  const isLogLost = latest !== undefined && pieces.every(({ last }) => last.index === 0);
+  if (isLogLost && stored !== undefined) problems.push('a snapshot has no log');
+  // Nothing says what a lost log had after the snapshot, so that counts as one entry.
+  const afterSnapshot = isLogLost ? { index: latest.index + 1, term: latest.term } : undefined;
+  const lostEnd = log?.lostEnd ?? afterSnapshot;
   let snapshot: StoredSnapshot | undefined;
   // The log may stand in for the last parts of an incremental snapshot.
   for (const part of latest === undefined || isShallow(latest)

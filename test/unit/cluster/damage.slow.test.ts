@@ -1,6 +1,7 @@
 // Members with damaged data directories, on real disks.
 import {
   cpSync,
+  createWriteStream,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -187,6 +188,18 @@ describe('recover', () => {
     const { first, last } = salvage.dropped;
     expect([keys, last - first + 1 >= 5]).toEqual([15, true]);
     expect(refusal.message).toContain(`drops entries ${first} to ${last}`);
+  });
+
+  test('does not take a snapshot for the end of a log that cannot be read', async () => {
+    const { all, dataOf } = await running('a');
+    const backup = join(tempFolder(), 'old.backup');
+    await all[0].node.backup(createWriteStream(backup));
+    await all[0].keys('orders').set('20', value(20));
+    await all[0].close();
+    for (const part of ['vote', 'segments']) rmSync(join(dataOf('a'), part), { recursive: true });
+    await expect(recovered([dataOf('a'), backup])).rejects.toThrow('--until-damage');
+    const { keys, salvage } = await recovered([dataOf('a'), backup], { untilDamage: true });
+    expect([keys, salvage.dropped]).toEqual([20, expect.any(Object)]);
   });
 
   test('refuses the directories of a cluster and its twin', async () => {
