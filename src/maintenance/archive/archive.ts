@@ -91,10 +91,13 @@ export class Archive {
     visit: (entry: LogEntry, wallMs: number) => boolean,
   ): Promise<LogEntry | undefined> {
     const point = new AppliedPoint(appliedAt(backup.snapshot));
+    let { wallMs } = point.at();
     for await (const batch of this.after(backup, until)) {
       for (const entry of batch) {
         if (entry.kind === 'version') point.raise(entry, Number.POSITIVE_INFINITY);
-        if (visit(entry, point.wallMsOf(entry))) return entry;
+        // A new leader logs the time of day only after its first entry, which changes nothing.
+        if (entry.kind !== 'noop') wallMs = point.wallMsOf(entry);
+        if (visit(entry, wallMs)) return entry;
       }
     }
     return undefined;

@@ -80,7 +80,9 @@ export async function* machineHistory(
     Math.min(until, archive.entries.last + 1),
   )) {
     for (const entry of batch) {
-      if (replay.point.wallMsOf(entry) > untilMs + LATE_MS) break reading;
+      // The first entries of a new leader come before it has logged the time of day.
+      const hasTime = entry.kind !== 'noop' && entry.kind !== 'version';
+      if (hasTime && replay.point.wallMsOf(entry) > untilMs + LATE_MS) break reading;
       replay.take(entry);
       first ??= replay.machine && here();
       if (search.records.length === 0) continue;
