@@ -54,16 +54,19 @@ export class Archive {
     return { backup, last };
   }
 
-  /** The newest sound backup up to that entry or time. Without either, the oldest sound one. */
+  /**
+   * The newest sound backup up to that entry or time. Without either, the oldest sound one since
+   * the log has been archived.
+   */
   async backupUpTo(limit?: { index: number } | { wallMs: number }): Promise<ArchivedBackup> {
     const { backups, problems } = this.#listing;
-    const isEarly = ({ snapshot }: ArchivedBackup) =>
-      limit === undefined ||
-      ('index' in limit
-        ? snapshot.index <= limit.index
-        : appliedAt(snapshot).wallMs <= limit.wallMs);
+    const fits = ({ snapshot }: ArchivedBackup) => {
+      if (limit === undefined) return snapshot.index >= this.entries.beginsAt;
+      if ('index' in limit) return snapshot.index <= limit.index;
+      return appliedAt(snapshot).wallMs <= limit.wallMs;
+    };
     const isDiverged = ({ identity }: ArchivedBackup) => Number(identity.repairFrom > 0);
-    const candidates = (limit === undefined ? backups.toReversed() : backups).filter(isEarly);
+    const candidates = (limit === undefined ? backups.toReversed() : backups).filter(fits);
     let [damage] = problems;
     for (const backup of candidates.sort((one, other) => isDiverged(one) - isDiverged(other))) {
       const found = await damageOf(backup);
@@ -119,7 +122,7 @@ export class Archive {
   /** Reads every file, and yields all damage and every gap. */
   async *problems(): AsyncGenerator<unknown> {
     const { backups, logs, problems } = this.#listing;
-    const { last, ranges } = this.entries;
+    const { beginsAt, last, ranges } = this.entries;
     yield* problems;
     for (const backup of backups) yield* [await damageOf(backup)].filter(Boolean);
     for (const log of logs)
@@ -127,8 +130,8 @@ export class Archive {
         () => [],
         (error) => [error],
       );
-    for (const range of ranges)
-      if (range.last < last) yield this.entries.lacks(`entry ${range.last + 1}`);
+    const beforeGaps = ranges.filter((range) => range.last >= beginsAt && range.last < last);
+    for (const range of beforeGaps) yield this.entries.lacks(`entry ${range.last + 1}`);
   }
 
   async #cutAtTime(untilMs: number): Promise<ArchiveCut> {

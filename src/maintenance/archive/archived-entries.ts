@@ -15,6 +15,8 @@ export class ArchivedEntries {
   readonly ranges: readonly RestorableRange[];
   /** The last entry in any file or backup. */
   readonly last: number;
+  /** Backups of earlier entries were made before the log was archived. Infinity if it never was. */
+  readonly beginsAt: number;
   /** By their first entries. */
   readonly #files: readonly ArchivedLogFile[];
   /** For each file: the last entry in it or in a file before it. */
@@ -30,6 +32,9 @@ export class ArchivedEntries {
       return reach;
     });
     this.last = Math.max(reach, backups[0]?.snapshot.index ?? 0);
+    const [oldest] = this.#files;
+    this.beginsAt = oldest === undefined ? Number.POSITIVE_INFINITY : 0;
+    if (oldest?.isStart === true) this.beginsAt = oldest.first - 1;
     const ranges: RestorableRange[] = [];
     for (const { index: first } of backups.map(({ snapshot }) => snapshot).reverse()) {
       if (first > (ranges.at(-1)?.last ?? 0)) ranges.push({ first, last: this.reachFrom(first) });

@@ -60,7 +60,9 @@ export async function* machineHistory(
   checkOptions(options);
   const { from, fromMs, limit = NEVER, machine, source, until = NEVER, untilMs = NEVER } = options;
   const archive = await openTarget(folder, { source });
-  if (archive === undefined) throw noArchive('a history');
+  if (archive === undefined || !Number.isFinite(archive.entries.beginsAt)) {
+    throw noArchive('a history');
+  }
   // The tools for members' folders do without the code of a cluster.
   const { HistoryReplay } = await import('../../cluster/internal.ts');
   const start = fromMs === undefined ? undefined : { wallMs: fromMs - 1 };
