@@ -48,6 +48,8 @@ export class LogArchive {
   /** The archive can be restored only once a backup has begun at this time or later. */
   needsBackupFromMs = 0;
   readonly #parts: LogArchiveParts;
+  /** The last entry when the member had caught up. It cannot have archived a later one before. */
+  readonly #caughtUpTo: number;
   /** The last archived entry, or 0. Undefined until the store has been listed. */
   #upTo: number | undefined;
   /** When the archive was last seen to have every committed entry. */
@@ -56,6 +58,7 @@ export class LogArchive {
 
   constructor(parts: LogArchiveParts) {
     this.#parts = parts;
+    this.#caughtUpTo = Math.max(parts.log.base, parts.log.last);
     this.#completeMs = parts.clock.now();
   }
 
@@ -131,7 +134,14 @@ export class LogArchive {
       return isStart || first > (logs[at - 1]?.last ?? first) + 1;
     });
     this.#needBackup(start?.atMs ?? 0);
-    return logs.at(-1)?.last ?? 0;
+    const upTo = logs.at(-1)?.last ?? 0;
+    if (upTo <= this.#caughtUpTo) return upTo;
+    const message =
+      `the archive has entries up to ${upTo}, but the log ended at ${this.#caughtUpTo}, so the ` +
+      'data directory was replaced by an older copy. The archive starts again. Move the files ' +
+      `of ${this.#parts.prefix()} from before this start out of the store`;
+    this.#parts.logger.error({}, message);
+    return 0;
   }
 
   /** Even if the clock was set back, a file must not look older than the backup before it. */

@@ -68,6 +68,7 @@ export async function listArchive(
   }
   for (const own of members.values()) await identify(own);
   const chosen = choose(folder, clustersOf([...members.values()]), source);
+  for (const own of chosen) checkOneHistory(own);
   const backups = chosen.flatMap((own) => own.backups);
   backups.sort((one, other) => other.snapshot.index - one.snapshot.index);
   return { folder, backups, logs: chosen.flatMap((own) => own.logs), problems };
@@ -106,6 +107,21 @@ async function identify(own: MemberFiles): Promise<void> {
     if (file === undefined) continue;
     Object.assign(own, { clusterId: file.clusterId, birth: file.birth || undefined });
     return;
+  }
+}
+
+/** A member that starts its archive again at an earlier index has other entries from there on. */
+function checkOneHistory({ logs, prefix }: MemberFiles): void {
+  let reach = 0;
+  for (const { first, isStart, last, name } of logs) {
+    if (isStart && first < reach) {
+      const message =
+        `the files of ${prefix} have two histories, because its data directory was replaced by ` +
+        `an older copy. The second one begins with ${name}. Move that member's earlier files, ` +
+        'or its files from that one on, to another folder';
+      throw new CoxswainError('ERR_WRONG_CLUSTER', message);
+    }
+    reach = Math.max(reach, last);
   }
 }
 
