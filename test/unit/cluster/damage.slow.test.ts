@@ -131,8 +131,8 @@ describe('other damage', () => {
     const { dataOf, optionsOf } = await stopped('abc');
     for (const id of 'bc') flipText(dataOf(id), value(15));
     await expect(open({ ...optionsOf('c'), healFromPeers: false })).rejects.toMatchObject(CORRUPT);
-    const [, ...damaged] = await Promise.all([...'abc'].map((id) => open(optionsOf(id))));
-    const failure = Promise.race(damaged.map((member) => member.closed));
+    await open(optionsOf('a'));
+    const failure = Promise.race([...'bc'].map(async (id) => (await open(optionsOf(id))).closed));
     await expect(failure).rejects.toThrow('of b, c are damaged');
     expect([...'bc'].flatMap((id) => asideIn(dataOf(id)))).toEqual([]);
   });
