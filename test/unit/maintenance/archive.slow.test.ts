@@ -8,7 +8,13 @@ import { parseTime } from '../../../src/argument-parser/index.ts';
 import { start as cli } from '../../support/cli.ts';
 import { clusterWorld } from '../../support/cluster/cluster-world.ts';
 import { flipAt } from '../../support/disk/flip.ts';
-import { listOf, open, PATIENTLY, tempFolder } from '../../support/front-door/members.ts';
+import {
+  listOf,
+  open,
+  PATIENTLY,
+  recordingLogger,
+  tempFolder,
+} from '../../support/front-door/members.ts';
 import {
   historyOf,
   MemoryBackups,
@@ -49,6 +55,74 @@ test('a restore stops at a time, with keys and machines together', async () => {
   expect([code, out]).toEqual([0, expect.stringContaining('left out')]);
   const late = previewRestore(folder, { untilMs: untilMs + 3_600_000 });
   await expect(late).rejects.toMatchObject(coded('ERR_INVALID_OPTION', 'The last one is from'));
+});
+
+test('an election ends no range early while log time is ahead of the clocks', async () => {
+  const { clock, run, store, world } = await archiving({ everyMs: 2 ** 40 });
+  const pay = async (id) => {
+    const { wallet } = world.leader().cluster.machines;
+    await run(wallet.transfer({ id, from: 'x', to: 'y', cents: 1 }));
+    await clock.advance(5000);
+  };
+  const backMs = 100_000;
+  for (const id of 'abc') world.clockOffsets.set(id, -backMs);
+  await clock.advance(backMs);
+  await pay('first');
+  await run(world.leader().cluster.node.transferLeadership());
+  await clock.advance(5000);
+  await pay('second');
+  const untilMs = Math.floor(clock.wallMs()) - backMs - 1000;
+  await pay('wrong');
+  const folder = store.folder();
+  const history = await historyOf(folder, { command: 'transfer', untilMs });
+  expect(history.map(({ input }) => input.id)).toEqual(['first', 'second']);
+  expect(await restored(folder, { untilMs }, machines, idsIn)).toEqual(['first', 'second']);
+});
+
+test('an archive that begins after the first backups has no gap', async () => {
+  const store = new MemoryBackups();
+  const options = { ...(await listOf('a'))('a'), machines };
+  const backups = { to: store, everyMs: 2 ** 40, keep: 5 };
+  const pay = (one, id) => one.machines.wallet.transfer({ id, from: 'x', to: 'y', cents: 1 });
+  const before = await open({ ...options, backups });
+  await expect.poll(() => store.names('.backup'), PATIENTLY).toHaveLength(1);
+  await pay(before, 'before');
+  await before.close();
+  await expect(historyOf(store.folder())).rejects.toThrow('logEveryMs');
+  const after = await open({ ...options, backups: { ...backups, logEveryMs: 1000 } });
+  await expect.poll(() => store.names('.backup'), PATIENTLY).toHaveLength(2);
+  await pay(after, 'after');
+  await after.close();
+  expect(await historyOf(store.folder())).toMatchObject([{ input: { id: 'after' } }]);
+  expect((await verify(store.folder())).findings).toEqual([]);
+});
+
+test('a data directory that was replaced by an older copy is noticed', async () => {
+  const [store, copy, { lines, logger }] = [new MemoryBackups(), tempFolder(), recordingLogger()];
+  const backups = { to: store, everyMs: 2 ** 40, keep: 5, logEveryMs: 1000 };
+  const options = { ...(await listOf('a'))('a'), machines, backups, logger };
+  async function live(name, payments, backupCount) {
+    const one = await open(options);
+    await expect.poll(() => store.names('.backup'), PATIENTLY).toHaveLength(backupCount);
+    for (let at = 0; at < payments; at++) {
+      await one.machines.wallet.transfer({ id: name, from: 'x', to: 'y', cents: 1 });
+    }
+    await one.close();
+  }
+  await live('shared', 1, 1);
+  cpSync(options.data, copy, { recursive: true });
+  await live('abandoned', 10, 1);
+  const older = [...store.files.keys()];
+  rmSync(options.data, { recursive: true });
+  cpSync(copy, options.data, { recursive: true });
+  await live('present', 20, 2);
+  expect(lines.join()).toContain('older copy');
+  await expect(previewRestore(store.folder())).rejects.toMatchObject(
+    coded('ERR_WRONG_CLUSTER', 'older copy'),
+  );
+  for (const name of older) store.files.delete(name);
+  const ids = await restored(store.folder(), {}, machines, idsIn);
+  expect(ids).toEqual(['shared', ...Array(20).fill('present')]);
 });
 
 test('an idle cluster writes nothing, and a closing member archives the rest', async () => {
@@ -248,6 +322,33 @@ describe('the history', () => {
         { name: 'transfer', changes: [{ old: { cents: 0 }, value: { cents: 5 } }] },
       ],
     );
+  });
+
+  test('lists patches and their undo, and goes on after them', async () => {
+    const { all, clock, pay, run, store, world } = await archiving();
+    const data = world.running.get('b').backend.data.get('wallet');
+    const patch = (order) => run(data.patch({ by: 'ops', reason: 'why', ...order }));
+    await run(all[0].keys('shop').set('mode', 'on'));
+    await pay('first');
+    const { id } = await patch({ path: '/accounts/x/cents', old: '99', value: '50' });
+    await patch({ undo: id });
+    await patch({ path: 'ledger/0', old: '"first"', value: '"patched"' });
+    await patch({ path: 'accounts/x', old: '{"cents":99}', value: '{"cents":7}' });
+    await pay('second');
+    await clock.advance(2000);
+    const folder = store.folder();
+    const [cents, row] = ['accounts/x/cents', 'accounts/x'];
+    const history = (await historyOf(folder, { path: row })).slice(1);
+    expect(history.map(({ by, changes, name }) => [by, name, changes])).toEqual([
+      ['a', 'transfer', [{ path: row, old: { cents: 100 }, value: { cents: 99 } }]],
+      ['ops', 'patch', [{ path: cents, old: 99, value: 50 }]],
+      ['ops', 'patch', [{ path: cents, old: 50, value: 99 }]],
+      ['ops', 'patch', [{ path: row, old: { cents: 99 }, value: { cents: 7 } }]],
+      ['a', 'transfer', [{ path: row, old: { cents: 7 }, value: { cents: 6 } }]],
+    ]);
+    expect(await historyOf(folder, { path: 'ledger/0', by: 'ops' })).toMatchObject([
+      { input: { reason: 'why' }, changes: [{ old: 'first', value: 'patched' }] },
+    ]);
   });
 
   test.each([
