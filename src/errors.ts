@@ -151,7 +151,7 @@ export type ErrorCode =
   /**
    * A session has repeated a command that was applied, but no member at hand has its result any
    * more. A state machine with `lastApplied` keeps the effects of a command over a restart, but not
-   * its result.
+   * its result. A purge removes the results of all earlier commands.
    *
    * - `applied`: The command was applied once, at `index`. Do not send it again; read the state
    *   instead.

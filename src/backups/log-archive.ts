@@ -55,6 +55,7 @@ export class LogArchive {
   /** When the archive was last seen to have every committed entry. */
   #completeMs: number;
   #errorMs = Number.NEGATIVE_INFINITY;
+  #flushing: Promise<void> = Promise.resolve();
 
   constructor(parts: LogArchiveParts) {
     this.#parts = parts;
@@ -85,8 +86,13 @@ export class LogArchive {
     }
   }
 
-  /** Logs a failure, but at most once a minute. */
-  async tryFlush(signal: AbortSignal): Promise<void> {
+  /** Begins after the earlier calls have ended. Logs a failure, but at most once a minute. */
+  tryFlush(signal: AbortSignal): Promise<void> {
+    this.#flushing = this.#flushing.then(() => this.#tryFlush(signal));
+    return this.#flushing;
+  }
+
+  async #tryFlush(signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#parts;
     try {
       await this.#flush(signal);

@@ -25,6 +25,7 @@ import {
 } from './commands/machine.ts';
 import { addMember, locks, members, removeMember, status, transfer } from './commands/operators.ts';
 import { outbox } from './commands/outbox.ts';
+import { purge } from './commands/purge.ts';
 import { resolve } from './commands/resolve.ts';
 import { serve } from './commands/serve.ts';
 
@@ -43,6 +44,7 @@ export const COMMANDS: ReadonlyMap<string, CliCommand> = new Map([
   ['export', exportFile],
   ['settings', settings],
   ['compact', compact],
+  ['purge', purge],
   ['locks', locks],
   ['jobs', jobs],
   ['members', members],

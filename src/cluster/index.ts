@@ -17,6 +17,7 @@
 
 export type { JobRun, JobStatus } from '../job-status/index.ts';
 export type { DeadMessage, DeadMessages, OutboxMessages } from '../machines/defined/index.ts';
+export type { PurgeOptions, PurgeResult } from '../purge/index.ts';
 export type { Cluster, KeysOptions, KeysSchemaOptions } from './cluster.ts';
 export type { LiveKeys, LiveOptions, LiveSchemaOptions, LiveState } from './data/live-keys.ts';
 export type {
@@ -60,6 +61,7 @@ export type {
   MessagesOf,
 } from './outbox/consume-options.ts';
 export { outboxOf } from './outbox/outbox-of.ts';
+export { purge } from './purge.ts';
 export type { ScannedField, ScannedValue, StateOfMachine } from './scans/read-scan.ts';
 export type {
   KeyTransaction,

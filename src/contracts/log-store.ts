@@ -151,6 +151,14 @@ export interface LogStore {
   health?(): LogStoreHealth;
 
   /**
+   * Writes later entries to new files, for a purge. The result tells whether the earlier files have
+   * been deleted, which happens once their entries are compacted.
+   *
+   * @internal
+   */
+  seal?(): Promise<() => boolean>;
+
+  /**
    * Closes the store. It must wait for a write that is in progress, and do nothing when called
    * twice.
    */

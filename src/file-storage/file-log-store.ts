@@ -52,6 +52,9 @@ interface LastRecord extends ChainLink {
   readonly meta: Uint8Array | undefined;
 }
 
+/** A write that changes nothing, and begins a new segment. */
+const SEAL: LogWrite = {};
+
 export class FileLogStore implements LogStore {
   readonly supports: LogStoreSupports = { durable: true, repair: false };
   readonly #parts: FileLogParts;
@@ -120,6 +123,12 @@ export class FileLogStore implements LogStore {
     }
   }
 
+  async seal(): Promise<() => boolean> {
+    await this.write(SEAL);
+    const { number } = this.#segments.current;
+    return () => this.#segments.oldest >= number;
+  }
+
   health(): LogStoreHealth {
     return this.#upkeep.health;
   }
@@ -157,6 +166,7 @@ export class FileLogStore implements LogStore {
     const most = recordBytes(head, { meta, entries: section });
     // A full disk may allow no later write, so this one has to leave the segment that it empties.
     if (batch.compactTo !== undefined && change.oldest === undefined) this.#segments.finish();
+    if (batch === SEAL) this.#segments.abandon();
     const { isAbandoned } = this.#segments;
     if (this.#segments.needsNew(most)) await this.#segments.begin(this.#tail, most);
     const { isEmpty, seed } = this.#segments.current;

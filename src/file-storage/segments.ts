@@ -104,13 +104,18 @@ export class Segments {
     if ((this.#current?.end ?? 0) > MIN_BYTES) this.#isDone = true;
   }
 
-  /** A segment is damaged. The next record begins a new one, so that all others can be removed. */
+  /** After damage or for a purge: the next record begins a new segment, so all others can go. */
   abandon(): void {
     this.#isAbandoned = true;
   }
 
   get isAbandoned(): boolean {
     return this.#isAbandoned;
+  }
+
+  /** The number of the first segment whose file exists. */
+  get oldest(): number {
+    return this.#unneeded[0] ?? this.#known[0]?.number ?? 0;
   }
 
   /** True if `begin` has to be called before the next record. */
@@ -223,7 +228,7 @@ export class Segments {
     this.finish();
     const until = Math.min(oldest ?? current.number, current.number);
     const old = this.#known.filter(({ number }) => number < until);
-    if (old.length === 0) return;
+    if (old.length === 0 && this.#unneeded.length === 0) return;
     this.#known = this.#known.filter(({ number }) => number >= until);
     this.#failedAt = undefined;
     this.#unneeded.push(...old.map(({ number }) => number));

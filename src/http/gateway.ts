@@ -131,8 +131,10 @@ export class Gateway {
     options: ReadOptions,
   ): Promise<unknown> | undefined {
     const isVersions = isPlainObject(query) && query['type'] === 'machine-versions';
+    const isPurge = isPlainObject(query) && query['type'] === 'purge-status';
+    if (isPurge) requireRight(principal, 'admin');
     const defined = this.#definedCall(principal, query);
-    if (!isVersions && defined === undefined) return undefined;
+    if (!isVersions && !isPurge && defined === undefined) return undefined;
     const answer = this.node.read(query as never, options);
     return defined?.handWritten === undefined ? answer : answer.catch(asReply);
   }

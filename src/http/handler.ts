@@ -30,6 +30,7 @@ import {
   getNamespaces,
   getSettings,
   postSettings,
+  purge,
 } from './paths/housekeeping.ts';
 import { getJobs } from './paths/jobs.ts';
 import { deleteKey, getHistory, getKeys, putKey, rollBack } from './paths/keys.ts';
@@ -105,6 +106,7 @@ const RESOURCES = [
   'namespaces',
   'settings',
   'compact',
+  'purge',
   'import',
   'export',
 ] as const;
@@ -218,6 +220,7 @@ class ApiRouter {
       ['namespaces', { GET: getNamespaces }],
       ['settings', { GET: getSettings, POST: postSettings }],
       ['compact', { POST: compact }],
+      ['purge', { POST: purge }],
       ['import', { POST: importFile }],
       ['export', { GET: exportFile }],
     ]);

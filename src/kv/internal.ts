@@ -10,9 +10,11 @@ export {
 export { untilKeysExpire, writeRefusalError } from './client/expiry-version.ts';
 export { FailureLog, isRefusal } from './client/failure-log.ts';
 export {
+  ask,
   type Compacted,
   type CompactOptions,
   compactHistory,
+  isUnknownQuery,
   listNamespaces,
   readSettings,
   storedRevision,

@@ -26,6 +26,7 @@ import { checkKnown } from '../lib/check-arguments.ts';
 import { claimMachine, type StateChanges } from '../machines/abilities/index.ts';
 import { Engine } from './engine.ts';
 import type { CommittedLog } from './log/committed-log.ts';
+import type { Eraser } from './log/eraser.ts';
 import {
   type BackupTarget,
   runBackup,
@@ -131,6 +132,8 @@ export class RaftNode<C, R, Q = never, A = never>
   readonly fence: Fence;
   /** @internal */
   readonly committedLog: CommittedLog;
+  /** @internal */
+  readonly eraser: Eraser;
   readonly #engine: Engine<C, R, Q, A>;
   readonly #options: CheckedOptions<C, R, Q, A>;
   readonly #mistakes: HostMistakes;
@@ -149,6 +152,7 @@ export class RaftNode<C, R, Q = never, A = never>
     this.#defaultWait = { signal: undefined, timeoutMs: options.requestTimeoutMs };
     this.fence = this.#engine.fence;
     this.committedLog = this.#engine.committedLog;
+    this.eraser = this.#engine.createEraser();
     this.stateChanges = nodeChanges(this, options.clock, options.stateMachine.readHooks);
   }
 

@@ -75,11 +75,11 @@ export function keepSnapshot(state: RaftState, head: SnapshotHead): void {
 }
 
 /** The disk is short of space, so no entries are kept for followers that are a little behind. */
-export function trimLog(state: RaftState, { isLow }: TrimLog): void {
+export function trimLog(state: RaftState, { isLow, upTo }: TrimLog): void {
   const { latest } = state.snapshots;
   if (latest === undefined) return;
   // Commands are refused by now. A follower that is catching up can take the snapshot instead.
-  if (isLow) removeUpTo(state, latest.index);
+  if (isLow) removeUpTo(state, Math.min(latest.index, upTo ?? latest.index));
   else compact(state, () => latest.index);
 }
 

@@ -217,10 +217,12 @@ export const IMPORT_TABLE: ImportTable = {
     ],
   },
   'job-status': { imports: [], types: ['contracts', 'kv', 'versions'], packages: [] },
+  purge: { imports: ['host', 'kv', ...LEAVES], types: ['contracts'], packages: [] },
   http: {
     imports: [
       'config',
       'job-status',
+      'purge',
       'http/common',
       'http/protocol',
       'encoding/framing',
@@ -280,6 +282,7 @@ export const IMPORT_TABLE: ImportTable = {
       'memory',
       'monitor',
       'node',
+      'purge',
       'services',
       'sync',
       'tcp',
@@ -311,6 +314,7 @@ export const IMPORT_TABLE: ImportTable = {
       'kv',
       'machines/defined',
       'maintenance',
+      'purge',
       ...LEAVES,
     ],
     types: ['contracts', 'job-status', 'node', 'versions'],

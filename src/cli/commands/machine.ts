@@ -163,7 +163,8 @@ export const machinePatches: CliCommand = {
       'patches',
       Object.keys(PAGING),
     );
-    const rows = page.entries.map(({ atMs, by, id, old, path, reason, value }) => {
+    const rows = page.entries.map(({ atMs, by, id, isPurged, old, path, reason, value }) => {
+      if (isPurged) return [String(id), dateOf(atMs), by, '(purged)'];
       const values = [old, value].map((each) => clip(JSON.stringify(each) ?? '(none)', MAX_CELL));
       return [String(id), dateOf(atMs), by, shownPath(path), ...values, reason];
     });

@@ -37,7 +37,6 @@ import {
   type WaitingVersion,
 } from '../../machines/abilities/index.ts';
 import type { AnyDefinedMachine } from '../../machines/defined/index.ts';
-import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';
 import type { CodePrints } from '../rules/index.ts';
 import { applyBatch } from './apply-batch.ts';
 import { CallEvaluator } from './call-evaluator.ts';
@@ -51,6 +50,7 @@ import {
   type ClusterQuery,
   isStageCommand,
   isSupervision,
+  isUpkeep,
   type MachineVersions,
   type StageCommand,
   type SupervisionCommand,
@@ -61,6 +61,7 @@ import { MachineChanges } from './machine-changes.ts';
 import type { MachineObserver } from './machine-observer.ts';
 import { MachineQuota, type MemoryGauge } from './machine-quota.ts';
 import { processGauge } from './process-gauge.ts';
+import { PurgeEntries } from './purge-entries.ts';
 import { requireMachines } from './require-machine.ts';
 import type { SupervisedMachine } from './supervised-machine.ts';
 import { VersionStage, VersionStages } from './version-stages.ts';
@@ -117,6 +118,7 @@ export class ClusterMachine
   readonly supported: MachineVersions;
   readonly code: readonly (readonly [name: string, prints: CodePrints])[];
   readonly changes: MachineChanges = new MachineChanges();
+  readonly purges: PurgeEntries;
   readonly innerMachines: readonly object[];
   readonly machineGuard: MachineGuard | undefined;
   readonly readHooks: ReadHooks = { route: undefined, queryFeed: undefined };
@@ -151,6 +153,7 @@ export class ClusterMachine
     const { checksEachCommand = false, clock = systemClock, parts: others = [] } = options;
     this.#clock = clock;
     this.#keys = new KeysPart(keys);
+    this.purges = new PurgeEntries(keys);
     this.#parts = [this.#keys];
     this.#quota = new MachineQuota(options.gauge ?? processGauge(undefined), clock);
     const shared: DefinedPartDeps = {
@@ -226,6 +229,9 @@ export class ClusterMachine
         isHeld: command.isHeld === true,
       });
     }
+    if (command?.type === 'purge' && context.machineVersion >= KV_SINCE.purge) {
+      return this.purges.apply(this.inForce, this.stages.paused, context);
+    }
     if (command?.type === 'raise-machines' && areVersions(command.versions)) {
       return this.#raise(command.versions, context);
     }
@@ -237,6 +243,7 @@ export class ClusterMachine
 
   query(query: ClusterQuery): unknown {
     if (query?.type === 'machine-versions') return this.versions;
+    if (query?.type === 'purge-status') return this.purges.observer?.status(query) ?? null;
     const part = this.#partOf(query);
     if (query?.type !== 'machine' || part !== this.#keys) return part.query(query);
     const who = this.observer?.whoLacks(query.machine, 1) ?? '';
@@ -278,8 +285,7 @@ export class ClusterMachine
 
   /** A full part does not stop the others, and none stops the repair of the cluster. */
   isAllowedOverQuota(command: ClusterCommand): boolean {
-    if (command.type === 'raise-machines' || command.type === 'hold-timers') return true;
-    if (isSupervision(command) || isStageCommand(command) || isBookkeeping(command)) return true;
+    if (isUpkeep(command)) return true;
     const part = this.#partOf(command);
     return !part.quotas().some(isReached) || part.isAllowedOverQuota(command);
   }
@@ -485,11 +491,6 @@ function attempt(call: () => Eventually<void>): PromiseLike<void> | undefined {
   } catch (error) {
     return Promise.reject(error);
   }
-}
-
-function isBookkeeping(command: ClusterCommand): boolean {
-  if (command.type !== 'write' || command.writes.length !== 1) return false;
-  return command.writes[0]?.namespace === CLUSTER_NAMESPACE;
 }
 
 function isReached({ limitBytes, usedBytes }: Quota): boolean {

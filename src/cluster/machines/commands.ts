@@ -3,6 +3,8 @@
 import type { Proposer } from '../../contracts/index.ts';
 import type { KvCommand, KvQuery } from '../../kv/index.ts';
 import { isCall, type LoggedChanges, type MachineCall } from '../../machines/defined/index.ts';
+import type { PurgeQuery } from '../../purge/index.ts';
+import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';
 import type { MachineReport, MachineVersion, Provenance } from '../rules/index.ts';
 
 /** The versions of custom machines, by name. A list, because a name may be `__proto__`. */
@@ -115,6 +117,11 @@ export interface HoldTimers {
   readonly isHeld: boolean;
 }
 
+/** `purge-entries.ts` says what it does. */
+export interface PurgeCommand {
+  readonly type: 'purge';
+}
+
 /** Only members log these. They change no replicated state, and have no result. */
 export type SupervisionCommand = CheckMachines | ReportMachines | RepairMachine | MachineChunk;
 
@@ -127,11 +134,12 @@ export type ClusterCommand =
   | KvCommand
   | CustomCall
   | HoldTimers
+  | PurgeCommand
   | ChangesEntry
   | StageCommand
   | RaiseMachines
   | SupervisionCommand;
-export type ClusterQuery = KvQuery | CustomCall | VersionsQuery;
+export type ClusterQuery = KvQuery | CustomCall | PurgeQuery | VersionsQuery;
 export type ClusterProposer = Proposer<ClusterCommand, unknown, ClusterQuery, unknown>;
 
 export function areVersions(given: unknown): given is MachineVersions {
@@ -158,6 +166,15 @@ export function isSupervision(command: ClusterCommand): command is SupervisionCo
 export function isStageCommand(command: ClusterCommand): command is StageCommand {
   const type = command?.type;
   return type === 'pause-machine' || type === 'version-chunk' || type === 'resume-machine';
+}
+
+/** True for the commands with which a cluster looks after itself. No quota stops them. */
+export function isUpkeep(command: ClusterCommand): boolean {
+  const { type } = command;
+  if (type === 'raise-machines' || type === 'hold-timers' || type === 'purge') return true;
+  if (isSupervision(command) || isStageCommand(command)) return true;
+  if (command.type !== 'write' || command.writes.length !== 1) return false;
+  return command.writes[0]?.namespace === CLUSTER_NAMESPACE;
 }
 
 export function isCustomCall(command: unknown): command is CustomCall {

@@ -107,6 +107,8 @@ export class HistoryReplay {
     const machine = this.#stage === undefined ? this.machine : undefined;
     if (command?.type === 'changes' && command.machine === this.#name && isFromLeader(command)) {
       machine?.commit(command.set, context, this.#observer);
+    } else if (command?.type === 'purge' && context.machineVersion >= KV_SINCE.purge) {
+      machine?.purge();
     } else if (isCustomCall(command) && command.machine === this.#name) {
       const { call } = command;
       if (kindOfCall(call) === 'patch') machine?.patch(inputOfCall(call), context, this.#observer);

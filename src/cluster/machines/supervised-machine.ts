@@ -199,9 +199,13 @@ export class SupervisedMachine {
   }
 
   /** Takes a step without a result, such as a migration. */
-  change(step: (context: ApplyContext) => unknown, context: MachineContext): void {
+  change(
+    step: (context: ApplyContext) => unknown,
+    context: MachineContext,
+    runsCode: boolean = true,
+  ): void {
     this.#deps.changed(this.name);
-    void this.#mutex.run(() => this.#take((entry) => void step(entry), context));
+    void this.#mutex.run(() => this.#take((entry) => void step(entry), context, runsCode));
   }
 
   /** A tick for a lease or another machine is no change, unless the state is being replaced. */

@@ -19,6 +19,7 @@ import { loadSites } from './load-sites.ts';
 import { MemberBackups } from './member-backups.ts';
 import type { MemberHost } from './member-host.ts';
 import type { MemberNode } from './member-proposer.ts';
+import { Purger } from './purger.ts';
 import { serveMachines } from './serve-machines.ts';
 import type { Sites } from './sites.ts';
 
@@ -183,15 +184,20 @@ export class MemberBackend implements Backend {
   }
 
   #start(): Promise<void> {
-    return this.member.start({
+    const { clock, logger, member } = this;
+    const parts = { member, files: this.#host.oldFiles, backups: this.#backups, clock, logger };
+    let purger: Purger | undefined;
+    return member.start({
       engine: this.sites?.engine,
       opened: (node) => {
+        purger = new Purger({ ...parts, node });
         this.#backups?.opened(node);
         this.sites?.opened(node);
       },
       prepared: (node, lineage) => {
         this.#serveClients(node, lineage);
         this.#backups?.start(node);
+        void purger?.run();
       },
       failed: (error) => this.#fail(error),
     });

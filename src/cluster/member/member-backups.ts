@@ -14,6 +14,9 @@ export interface MemberBackupsParts {
 
 /** A closing member waits this long for its last log file. The next start archives the rest. */
 const LAST_FILE_MS = 10_000;
+/** A purge waits this long for the archive. Then the archive gets a gap, and a new backup. */
+const PURGED_LOG_MS = 60_000;
+const MAX_DATE_MS = 8.64e15;
 
 export class MemberBackups {
   schedule: Schedule | undefined;
@@ -50,17 +53,31 @@ export class MemberBackups {
     this.#running = this.schedule.run({ signal: member.signal });
   }
 
+  /** When the backups so far will have been removed, provided that later ones succeed. */
+  get expiryMs(): number {
+    const { everyMs, keep } = this.#settings;
+    return Math.min(MAX_DATE_MS, Math.ceil(this.#parts.clock.wallMs()) + (keep + 1) * everyMs);
+  }
+
+  /** Archives the applied entries before a purge removes them. It never rejects. */
+  flush(): Promise<void> {
+    const consequence = 'the purge goes on, and may leave a gap in the log archive';
+    return this.#flush(PURGED_LOG_MS, consequence, this.#parts.member.signal);
+  }
+
   /** Call it after the member's signal has aborted, while its node is still open. */
   async close(): Promise<void> {
-    const { clock, logger } = this.#parts;
     await this.#running;
+    await this.#flush(LAST_FILE_MS, 'the last entries are archived at the next start');
+  }
+
+  async #flush(ms: number, consequence: string, signal?: AbortSignal): Promise<void> {
+    const { clock, logger } = this.#parts;
     const archive = this.schedule?.archive;
     if (archive === undefined || this.#node?.status().running !== true) return;
     const late = () => new Error('the store for backups does not answer');
-    await withDeadline({ clock, ms: LAST_FILE_MS, late }, (signal) =>
-      archive.tryFlush(signal),
-    ).catch((err: unknown) =>
-      logger.error({ err }, 'the last entries are archived at the next start'),
+    await withDeadline({ clock, ms, late, signal }, (own) => archive.tryFlush(own)).catch(
+      (err: unknown) => signal?.aborted || logger.error({ err }, consequence),
     );
   }
 }

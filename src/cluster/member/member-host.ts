@@ -5,11 +5,14 @@ import type { FolderLabel } from '../../disk/index.ts';
 import type { Endpoints } from '../endpoints.ts';
 import type { MemoryGauge } from '../machines/machine-quota.ts';
 import type { SideFiles } from '../side-files.ts';
+import type { OldFiles } from './old-files.ts';
 
 export interface MemberHost {
   readonly gauge: MemoryGauge;
   /** Undefined if nothing outlives the process. */
   readonly files: SideFiles | undefined;
+  /** What a purge deletes beside the store. @internal */
+  readonly oldFiles?: OldFiles;
   /** The clock for the calls of clients. Default: that of the system, since they use it too. */
   readonly apiClock?: Clock;
   openStorage(): Promise<Storage>;

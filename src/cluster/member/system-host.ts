@@ -8,6 +8,7 @@ import { processGauge } from '../machines/process-gauge.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
 import { FolderFiles } from './folder-files.ts';
 import type { MemberHost } from './member-host.ts';
+import { OldFiles } from './old-files.ts';
 import { checkMemberPort, closeServer, listenForHttp } from './ports.ts';
 import { ProcessClaim } from './process-claim.ts';
 import { finishSettingAside, setStoreAside } from './set-aside.ts';
@@ -31,6 +32,7 @@ export function systemHost(settings: ClusterSettings): MemberHost {
   return {
     gauge,
     files: new FolderFiles(folder, ignored),
+    oldFiles: new OldFiles(folder),
     openStorage: () => FileStorage.open(folder),
     setStoreAside: healFromPeers ? () => setStoreAside(folder, clock.wallMs()) : undefined,
     createTransport: () => {

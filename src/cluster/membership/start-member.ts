@@ -131,6 +131,7 @@ function preloaded(storage: Storage, stored: StoredLog): Storage {
       write: (batch) => log.write(batch),
       read: (from, until, maxBytes) => log.read(from, until, maxBytes),
       health: () => log.health?.() ?? {},
+      ...(log.seal && { seal: log.seal.bind(log) }),
       close: () => log.close(),
     },
     snapshots,

@@ -218,6 +218,11 @@ export class Supervisor implements ClusterObserver {
     return patchRefusal({ ...this.#deps, ...checks }, supervised);
   }
 
+  /** True while some member has another state, or is being repaired. */
+  diverges({ may, name }: SupervisedMachine): boolean {
+    return this.#comparisons.isUnequal(name) || this.#repairs.isUnderWay(name) || !may.answer;
+  }
+
   isBehind(): boolean {
     if (this.#electedAt > 0 && this.#deps.node.status().applied >= this.#electedAt)
       this.#electedAt = 0;

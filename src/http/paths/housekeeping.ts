@@ -1,11 +1,18 @@
 // The paths for whole namespaces and for the cluster's history: listing, deleting, rolling back,
-// settings and compaction.
+// settings, compaction and purges.
 import { CoxswainError } from '../../errors.ts';
-import { changeSettings, KvClient, type PrefixOptions, type PrefixResult } from '../../kv/index.ts';
+import {
+  changeSettings,
+  KvClient,
+  type KvProposer,
+  type PrefixOptions,
+  type PrefixResult,
+} from '../../kv/index.ts';
 import { compactHistory, readSettings } from '../../kv/internal.ts';
+import { runPurge } from '../../purge/index.ts';
 import { requireKey, requireRight } from '../access/rights.ts';
 import { badRequest, HttpError, type OutgoingResponse } from '../common/index.ts';
-import { type ApiExchange, readFields } from '../exchange.ts';
+import { type ApiExchange, principalOf, readFields } from '../exchange.ts';
 import { proposerOf } from '../request-proposer.ts';
 import { jsonResponse } from '../responses.ts';
 import {
@@ -107,6 +114,20 @@ export async function compact(exchange: ApiExchange): Promise<OutgoingResponse> 
   requireAdmin(exchange);
   const options = await readFields(exchange, ['revision']);
   return jsonResponse(JSON.stringify(await compactHistory(proposerOf(exchange), options)));
+}
+
+export async function purge(exchange: ApiExchange): Promise<OutgoingResponse> {
+  requireAdmin(exchange);
+  const { ended, parts, request } = exchange;
+  const options = await readFields(exchange, ['keys', 'dryRun', 'timeoutMs']);
+  const ofKeys = proposerOf(exchange);
+  const read = async (query: never, wait = {}) =>
+    parts.gateway.readDefined(principalOf(parts, request), query, wait) ?? ofKeys.read(query);
+  const hangUp = new AbortController();
+  void ended.then(() => hangUp.abort());
+  const proposer = { ...ofKeys, read } as KvProposer;
+  const result = await runPurge(proposer, { ...options, signal: hangUp.signal }, parts.clock);
+  return jsonResponse(JSON.stringify(result));
 }
 
 function requireAdmin(exchange: ApiExchange): void {

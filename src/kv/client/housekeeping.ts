@@ -113,9 +113,12 @@ export function ask(
   { signal, timeoutMs }: WaitOptions,
 ): Promise<KvAnswer> {
   return proposer.read(query, { signal, timeoutMs }).catch((cause: unknown) => {
-    if (!(cause instanceof CoxswainError && cause.message.startsWith(UNKNOWN_QUERY))) throw cause;
-    throw needsUpgrade(cause);
+    throw isUnknownQuery(cause) ? needsUpgrade(cause) : cause;
   });
+}
+
+export function isUnknownQuery(error: unknown): boolean {
+  return error instanceof CoxswainError && error.message.startsWith(UNKNOWN_QUERY);
 }
 
 export function needsUpgrade(cause: unknown): CoxswainError {

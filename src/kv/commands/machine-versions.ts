@@ -109,4 +109,6 @@ export const KV_SINCE = {
   travellingTtls: 13,
   /** A new epoch renames the writes behind a merge, however many sites they are from. */
   longMergeLabels: 13,
+  /** In `openCluster`: the command `purge`. */
+  purge: 13,
 } as const;

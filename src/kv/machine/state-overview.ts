@@ -14,10 +14,12 @@ export interface StateOverview {
   expires(key: KeyName): boolean;
   /** `range.revision` must not be later than the state's. */
   changes(range: ChangeRange): ChangeSummaries;
+  /** The number of pinned versions in these namespaces. */
+  countPins(namespaces: readonly string[]): number;
 }
 
 /** @internal */
-export function overviewOf({ expiries, leases, locks, log, writer }: KvState): StateOverview {
+export function overviewOf({ expiries, leases, locks, log, pins, writer }: KvState): StateOverview {
   const expires = (key: KeyName) =>
     leases.of(nameOf(key)) !== undefined || expiries.has(nameOf(key));
   return {
@@ -25,5 +27,6 @@ export function overviewOf({ expiries, leases, locks, log, writer }: KvState): S
     waiters: (lock) => locks.waiters(lock),
     expires,
     changes: (range) => recentChanges(log, range),
+    countPins: (names) => pins.all().filter((pin) => names.includes(pin.version.namespace)).length,
   };
 }

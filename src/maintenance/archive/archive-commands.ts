@@ -54,7 +54,7 @@ export const historyCommand: CliCommand<Output> = {
 
 /** What a restore contains, and what its operator must expect. */
 export function previewLines(preview: RestorePreview): readonly string[] {
-  const { archivedUpTo, backup, last, logFiles, next } = preview;
+  const { archivedUpTo, backup, last, logFiles, next, purgedAt } = preview;
   return [
     `backup      ${printable(backup.path)}, up to entry ${backup.index}`,
     `log files   ${logFiles}`,
@@ -65,6 +65,9 @@ export function previewLines(preview: RestorePreview): readonly string[] {
     ...(next === undefined ? [] : [`the first   ${entryText(next).trimEnd()}`]),
     'Timers that have become due since then fire at once, and pending messages are sent again.',
     'A machine without transactional: true needs the code that it had at that time.',
+    ...(purgedAt === undefined
+      ? []
+      : [`Warning: entry ${purgedAt} is a purge. Erased data may come back, so erase it again.`]),
   ];
 }
 

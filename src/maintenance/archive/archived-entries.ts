@@ -51,6 +51,11 @@ export class ArchivedEntries {
     }
   }
 
+  /** The first entry of the next file that begins after entry `index`. */
+  nextFileAfter(index: number): number {
+    return this.#files[this.#countUpTo(index)]?.first ?? Number.POSITIVE_INFINITY;
+  }
+
   /** The number of files that have some of the entries from `first` to `last`. */
   countFiles(first: number, last: number): number {
     if (first > last) return 0;

@@ -21,11 +21,15 @@ export interface RestorePreview {
   readonly next: DumpedEntry | undefined;
   /** The last entry in the archive. */
   readonly archivedUpTo: number;
+  /** The first purge that is left out. The restore may bring back data that was erased. */
+  readonly purgedAt: number | undefined;
 }
 
 export const TARGET_OPTIONS: readonly string[] = ['until', 'untilMs', 'source'];
 /** The latest time that a `Date` can have. */
 const MAX_TIME_MS = 8.64e15;
+/** How the command `purge` ends in MessagePack. */
+const PURGE = Buffer.from('\xa4type\xa5purge', 'latin1');
 
 /**
  * Reads what `recover` would read from a folder of scheduled backups, and writes nothing. Rejects
@@ -75,7 +79,26 @@ export async function previewOf(archive: Archive, cut: ArchiveCut): Promise<Rest
     last: { index, atMs },
     next: next && dumped(next, msgpack()),
     archivedUpTo: entries.last,
+    purgedAt: await findPurge(archive, index + 1),
   };
+}
+
+/** Passes over gaps and damaged files, which do not concern a restore that ends before them. */
+async function findPurge({ entries }: Archive, start: number): Promise<number | undefined> {
+  const codec = msgpack();
+  const isPurge = (entry: LogEntry) => {
+    // Decoding every entry would take longer than the restore.
+    if (!Buffer.from(entry.body.subarray(-PURGE.length)).equals(PURGE)) return false;
+    const body = dumped(entry, codec).body as { type?: unknown; command?: { type?: unknown } };
+    return (body?.command ?? body)?.type === 'purge';
+  };
+  for (let from = start; from <= entries.last; ) {
+    const batch = await entries.read(from, entries.last + 1).catch((): readonly LogEntry[] => []);
+    const found = batch.find(isPurge);
+    if (found !== undefined) return found.index;
+    from = batch.length > 0 ? from + batch.length : entries.nextFileAfter(from);
+  }
+  return undefined;
 }
 
 export function noArchive(what: string): Error {

@@ -2,9 +2,9 @@
 // entry, so a new snapshot replaces a damaged one, and makes the log before it unnecessary.
 import type { Logger } from '../../contracts/index.ts';
 import type { RaftState } from '../../raft/index.ts';
-import { baseOf } from '../../raft/internal.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { Meter } from '../metrics/meter.ts';
+import { firstPartOf, LogReplacement } from './log-replacement.ts';
 
 export interface DamageRepairParts {
   readonly state: Pick<RaftState, 'applied' | 'log' | 'options' | 'snapshots'>;
@@ -14,19 +14,11 @@ export interface DamageRepairParts {
   readonly startup: { readonly damage: string | undefined };
 }
 
-interface DamagedLog {
-  /** The last entry when the damage was found. A store writes later ones to other files. */
-  upTo: number;
-  hasAsked: boolean;
-  /** The snapshot up to which the log was last trimmed. */
-  trimmedTo?: string;
-}
-
 const ADVICE = 'Check the disk of this member';
 
 export class DamageRepair {
   readonly #parts: DamageRepairParts;
-  #log: DamagedLog | undefined;
+  #log: LogReplacement | undefined;
   /** The first part of the damaged snapshot. */
   #snapshot: string | undefined;
 
@@ -38,7 +30,7 @@ export class DamageRepair {
   /** The damaged entries must be committed. */
   logIsDamaged(problem: string): void {
     if (this.#log !== undefined) return;
-    this.#log = { upTo: this.#parts.state.log.last, hasAsked: false };
+    this.#log = new LogReplacement(this.#parts);
     this.#report(problem, 'the log is damaged, so this member replaces it with a snapshot');
   }
 
@@ -59,26 +51,11 @@ export class DamageRepair {
     if (this.#log !== undefined) this.#replaceLog(this.#log);
   }
 
-  #replaceLog(damaged: DamagedLog): void {
-    const { logger, queue, state } = this.#parts;
-    const { applied, log, options } = state;
-    // A new leader may have removed uncommitted entries.
-    damaged.upTo = Math.min(damaged.upTo, log.last);
-    const index = damaged.upTo;
-    if (log.base.index >= index) {
-      this.#log = undefined;
-      return logger.info({ index }, 'the damaged part of the log has been replaced');
-    }
-    if (Math.min(applied, log.durable) < index) return;
-    const snapshot = firstPartOf(state);
-    if (snapshot !== undefined && snapshot.index >= index) {
-      if (damaged.trimmedTo !== snapshot.id) queue.push({ type: 'trim-log', isLow: true });
-      damaged.trimmedTo = snapshot.id;
-    } else if (!damaged.hasAsked) {
-      damaged.hasAsked = true;
-      // An incremental snapshot would build on files from the same disk.
-      queue.push({ type: 'take-snapshot', index, isWhole: options.snapshot.isShallow !== true });
-    }
+  #replaceLog(replacement: LogReplacement): void {
+    if (!replacement.isTrimmed) return replacement.advance();
+    this.#log = undefined;
+    const { upTo: index } = replacement;
+    this.#parts.logger.info({ index }, 'the damaged part of the log has been replaced');
   }
 
   #report(problem: string, consequence: string): void {
@@ -87,11 +64,4 @@ export class DamageRepair {
     logger.warn({ problem }, `${consequence}. No data is lost. ${ADVICE}`);
     queue.wake();
   }
-}
-
-/** The latest snapshot, or the one on which it builds if it is incremental. */
-export function firstPartOf({
-  snapshots: { latest },
-}: Pick<RaftState, 'snapshots'>): { readonly id: string; readonly index: number } | undefined {
-  return baseOf(latest) ?? latest;
 }

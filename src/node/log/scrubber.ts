@@ -7,7 +7,8 @@ import { pause } from '../../host/index.ts';
 import type { RaftState } from '../../raft/index.ts';
 import type { Snapshotter } from '../machine/snapshotter.ts';
 import type { Meter } from '../metrics/meter.ts';
-import { type DamageRepair, firstPartOf } from './damage-repair.ts';
+import type { DamageRepair } from './damage-repair.ts';
+import { firstPartOf } from './log-replacement.ts';
 
 export interface ScrubberParts {
   readonly state: Pick<RaftState, 'applied' | 'log' | 'snapshots'>;

@@ -53,6 +53,8 @@ export type Judged =
 export class SessionApplier<C, R> {
   readonly #parts: SessionApplierParts<C, R>;
   #sessions: Sessions = createSessions();
+  /** The entry of the latest purge. No result from before it is kept. */
+  #purgedAt = 0;
 
   constructor(parts: SessionApplierParts<C, R>) {
     this.#parts = parts;
@@ -81,6 +83,15 @@ export class SessionApplier<C, R> {
   /** Continues with another table, and takes it over. */
   replace(sessions: Sessions): void {
     this.#sessions = sessions;
+  }
+
+  /** The commands still count as applied, so a retry gets ERR_RESULT_LOST. */
+  dropResultsBefore(index: number): void {
+    if (index <= this.#purgedAt) return;
+    this.#purgedAt = index;
+    for (const { kept } of this.#sessions.open.values()) {
+      for (const each of kept.values()) if (each.index < index) each.result = undefined;
+    }
   }
 
   /** Throws what the state machine throws. */
@@ -122,7 +133,8 @@ export class SessionApplier<C, R> {
     const { index, result, term } = verdict.kept;
     this.#parts.machine.guard?.recalled(verdict.kept, entry.term);
     if (result !== undefined) return settledAs({ applied: true, index, term, result });
-    return index >= pendingFrom ? undefined : settledAs(unkept(index));
+    if (index >= pendingFrom) return undefined;
+    return settledAs(unkept(index, index < this.#purgedAt ? PURGED : NOT_KEPT));
   }
 
   /** Keeps the result of a command that was applied, for repeats. */
@@ -135,7 +147,8 @@ export class SessionApplier<C, R> {
     } catch (cause) {
       return unencodable(index, cause);
     }
-    recordResult(this.#sessions, command, result);
+    // The results of a batch arrive after all its commands, one of which may be a purge.
+    if (index >= this.#purgedAt) recordResult(this.#sessions, command, result);
     return { applied: true, index, term, result };
   }
 
@@ -221,15 +234,20 @@ function unencodable(index: number, cause: unknown): Refusal {
 
 /** All releases send this text with ERR_COMMAND_ENCODING, so the caller's member recognises it. */
 const NOT_KEPT = 'but its result was not kept';
+const PURGED = 'but a purge has removed its result';
 
 /** True for the answer to the repeat of a command that was applied, and whose result is gone. */
 export function isResultLost({ code, message }: CoxswainError): boolean {
   return code === 'ERR_COMMAND_ENCODING' && message.endsWith(NOT_KEPT);
 }
 
-/** The result could not be encoded, or was lost in a restart while its effects were kept. */
-function unkept(index: number): Refusal {
-  const message = `applied at index ${index}, ${NOT_KEPT}`;
+export function isResultPurged({ code, message }: CoxswainError): boolean {
+  return code === 'ERR_COMMAND_ENCODING' && message.endsWith(PURGED);
+}
+
+/** The result could not be encoded, was purged, or was lost in a restart that kept its effects. */
+function unkept(index: number, why: string): Refusal {
+  const message = `applied at index ${index}, ${why}`;
   return new Refusal(
     new CoxswainError('ERR_COMMAND_ENCODING', message, { index, outcome: 'unknown' }),
   );

@@ -293,10 +293,10 @@ describe('rights', () => {
   };
 
   it('are tested for every command that calls a member', () => {
-    // The commands that need a machine have their rights in their own test files.
+    // The commands that need `openCluster` have their rights in their own test files.
     expect(
       [...COMMANDS.keys()].filter((name) => !TABLE[name] && !/^(serve|machine )/.test(name)),
-    ).toEqual(['outbox', 'resolve', 'restore']);
+    ).toEqual(['purge', 'outbox', 'resolve', 'restore']);
   });
 
   it.each(Object.entries(TABLE))('decide which tokens may run %s', async (name, [rest, may]) => {

@@ -125,6 +125,7 @@ export function applyPatch(
 function toUndo(patches: PatchLog, request: PatchRequest & { undo: number }) {
   const patch = patches.get(request.undo);
   if (patch === undefined) throw conditionFailed(`the list has no patch ${request.undo}`);
+  if (patch.isPurged) throw conditionFailed(`a purge has removed the values of patch ${patch.id}`);
   // A caller without an answer repeats its undo, and by then a command may have set the same value.
   const undo = patches.undoOf(patch.id);
   if (undo !== undefined) throw conditionFailed(`patch ${patch.id} was undone by patch ${undo}`);

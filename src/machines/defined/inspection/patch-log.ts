@@ -23,6 +23,8 @@ export interface PatchRecord {
   readonly length?: number | undefined;
   /** If the patch had a guard: the digest of the rest of its item, which an undo checks. */
   readonly around?: string | undefined;
+  /** A purge has removed the values, and has emptied the path and the reason. */
+  readonly isPurged?: true;
 }
 
 const MAX_PATCHES = 1000;
@@ -68,6 +70,17 @@ export class PatchLog {
     const id = this.lastId + 1;
     this.#keep(id, Buffer.from(JSON.stringify({ id, ...patch, undoes })));
     return id;
+  }
+
+  /** Keeps of each patch only who has made it, and when. */
+  blank(): void {
+    this.#hash = 0;
+    this.#heapBytes = 0;
+    for (const { bytes } of this.#blocks.splice(0)) {
+      const { atMs, by, id, index, undoes, version }: PatchRecord = JSON.parse(bytes.toString());
+      const left = { id, index, atMs, version, by, reason: '', path: '', isPurged: true, undoes };
+      this.#keep(id, Buffer.from(JSON.stringify(left)));
+    }
   }
 
   view(): Iterable<Uint8Array> {

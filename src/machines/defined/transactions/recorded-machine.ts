@@ -102,6 +102,10 @@ export class RecordedMachine {
     for (const step of steps) withIndexScope(SCOPE, take, step);
   }
 
+  purge(): void {
+    this.#contents.patches.blank();
+  }
+
   patch(request: unknown, entry: ApplyContext, observer: StepObserver): void {
     const contents = this.#contents;
     if (contents.position !== undefined) contents.position.head = entry.index;

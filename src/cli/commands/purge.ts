@@ -1,0 +1,61 @@
+// The command that removes what the members still have of deleted data.
+import { type CliCommand, CommandUsageError } from '../../argument-parser/index.ts';
+import { printable } from '../../errors.ts';
+import { systemClock } from '../../host/index.ts';
+import { PURGE_TIMEOUT_MS, type PurgeResult, runPurge } from '../../purge/index.ts';
+import { CONNECTION_FLAGS, withClient } from '../connection.ts';
+
+const MAX_WAIT_SECONDS = 86_400;
+
+export const purge: CliCommand = {
+  takes: '',
+  summary: 'erases deleted data from the files of all members; needs an admin',
+  flags: {
+    keys: {
+      value: 'NAMESPACES',
+      help: 'also the history of these namespaces, separated by commas',
+    },
+    'dry-run': { help: 'shows what would be removed, and removes nothing' },
+    wait: { value: 'SECONDS', help: 'how long to wait for all members; default 600' },
+    ...CONNECTION_FLAGS,
+  },
+  notes: `Delete the data first. Afterwards no earlier patch can be undone, and with --keys no key
+can be rolled back to an earlier revision. Backups are not changed.`,
+  async run(call) {
+    const keys = call
+      .text('keys')
+      ?.split(',')
+      .map((name) => name.trim());
+    const dryRun = call.has('dry-run');
+    const seconds = call.number('wait') ?? PURGE_TIMEOUT_MS / 1000;
+    if (seconds < 1 || seconds > MAX_WAIT_SECONDS) {
+      throw new CommandUsageError(`--wait takes 1 to ${MAX_WAIT_SECONDS} seconds`);
+    }
+    const options = { keys, dryRun, timeoutMs: seconds * 1000 };
+    const result = await withClient(call, (proposer) => runPurge(proposer, options, systemClock));
+    return call.report(result, linesOf(result, keys).map(printable).join('\n'));
+  },
+};
+
+function dateOf(ms: number): string {
+  return new Date(ms).toISOString();
+}
+
+function linesOf(result: PurgeResult, keys: readonly string[] | undefined): readonly string[] {
+  const { backupsUntilMs, directories, index, members, pinnedVersions } = result;
+  const who = members.join(', ');
+  return [
+    index === 0
+      ? `A purge would remove from ${who}:`
+      : `The purge at entry ${index} has removed from ${who}:`,
+    '  the log, earlier snapshots, the results that sessions keep, and the values in patches',
+    ...(keys ? [`  deleted keys, and the earlier versions of the keys in ${keys.join(', ')}`] : []),
+    ...directories.map(({ member, path }) => `  ${path} on ${member}`),
+    ...(index === 0 && members.length > 1 ? ['Other members may have such directories too.'] : []),
+    ...(keys ? [] : ['Deleted keys stay in their history. To remove them, add --keys.']),
+    ...(pinnedVersions > 0 ? [`Pinned versions stay: ${pinnedVersions}.`] : []),
+    backupsUntilMs === undefined
+      ? 'No member makes scheduled backups. Your own backups still have the data.'
+      : `If later backups succeed, no backup has the data after ${dateOf(backupsUntilMs)}.`,
+  ];
+}

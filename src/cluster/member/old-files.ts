@@ -1,0 +1,59 @@
+// The files in a data directory that a purge has to find: copies of old data, and old snapshots.
+import { readdirSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { diskError, diskSystem } from '../../disk/index.ts';
+
+/** `machine-files.ts` and `set-aside.ts` create these. */
+const COPY = /^(lost|before-replay|damaged\.partial|damaged-\d{8}T\d+Z)$/;
+/** `log convert` leaves LevelDB's files in `log`. A directory with other files is the user's. */
+const OF_LEVEL_DB = /^(CURRENT|LOCK|LOG(\.old)?|MANIFEST-\d+|\d+\.(log|ldb|sst|dbtmp))$/;
+
+export class OldFiles {
+  readonly #folder: string;
+
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  /** The paths of the subdirectories with old data. */
+  copies(): readonly string[] {
+    const isOldLog = (path: string) => {
+      const names = readdirSync(path);
+      return names.length > 0 && names.every((name) => OF_LEVEL_DB.test(name));
+    };
+    return readdirSync(this.#folder, { withFileTypes: true }).flatMap((entry) => {
+      const path = join(this.#folder, entry.name);
+      if (COPY.test(entry.name)) return path;
+      return entry.name === 'log' && entry.isDirectory() && isOldLog(path) ? path : [];
+    });
+  }
+
+  /** The snapshots from before this entry that the store has not deleted yet. */
+  snapshotsBefore(index: number): readonly string[] {
+    return this.#inSnapshots(index).filter((path) => !path.endsWith('.part'));
+  }
+
+  /** Deletes the copies and what an unfinished transfer has left. Resolves with the copies. */
+  async remove(index: number): Promise<readonly string[]> {
+    try {
+      const copies = this.copies();
+      for (const path of [...copies, ...this.#inSnapshots(index)]) {
+        await rm(path, { recursive: true, force: true });
+      }
+      await diskSystem.files.syncFolder(join(this.#folder, 'snapshots'));
+      await diskSystem.files.syncFolder(this.#folder);
+      return copies;
+    } catch (cause) {
+      throw diskError(`delete old data from ${this.#folder}`, cause);
+    }
+  }
+
+  /** The name of a snapshot begins with its index. */
+  #inSnapshots(before: number): readonly string[] {
+    const folder = join(this.#folder, 'snapshots');
+    const isOld = (name: string) =>
+      Number(/^(\d+)-.*\.(snapshot|saving|part)$/.exec(name)?.[1]) < before;
+    return readdirSync(folder).flatMap((name) => (isOld(name) ? join(folder, name) : []));
+  }
+}

@@ -1,0 +1,152 @@
+// One member's part in a purge. If its report is older than the latest purge, the member replaces
+// its log and snapshots, deletes the copies beside them, and then writes a new report.
+import type { Clock, Logger } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { pause, Wakeup } from '../../host/index.ts';
+import { type KvResult, refusalError } from '../../kv/index.ts';
+import { KV_SINCE } from '../../kv/internal.ts';
+import type { PurgeQuery, PurgeReport, PurgeStatus } from '../../purge/index.ts';
+import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';
+import { PURGE_KEY, type PurgeObserver, reportCommand } from '../machines/purge-entries.ts';
+import type { ClusterMember } from './cluster-member.ts';
+import type { MemberBackups } from './member-backups.ts';
+import type { MemberNode } from './member-proposer.ts';
+import type { OldFiles } from './old-files.ts';
+
+export interface PurgerParts {
+  readonly member: Pick<ClusterMember, 'keys' | 'machine' | 'signal' | 'supervisor'>;
+  readonly node: MemberNode;
+  /** Undefined without a data directory. */
+  readonly files: OldFiles | undefined;
+  readonly backups: Pick<MemberBackups, 'expiryMs' | 'flush'> | undefined;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+const WATCHED = { name: `${CLUSTER_NAMESPACE}/${PURGE_KEY}`, isPrefix: false };
+const IDLE_MS = 3_600_000;
+const POLL_MS = 50;
+/** A backup or a follower may still be reading an earlier snapshot. */
+const DELETION_MS = 60_000;
+const FIRST_RETRY_MS = 500;
+const LONGEST_RETRY_MS = 60_000;
+
+export class Purger implements PurgeObserver {
+  readonly #parts: PurgerParts;
+  #isRunning = false;
+  /** The report, from when the files are gone until it has been logged. */
+  #report: PurgeReport | undefined;
+
+  /** Call it as soon as the node is open, before the node applies its first entry. */
+  constructor(parts: PurgerParts) {
+    this.#parts = parts;
+    parts.member.machine.purges.observer = this;
+  }
+
+  applied(index: number): void {
+    this.#parts.node.eraser.dropResultsBefore(index);
+  }
+
+  status({ keys }: PurgeQuery): PurgeStatus | null {
+    const { backups, files, member, node } = this.#parts;
+    if (!this.#isRunning) return null;
+    const { learners, outgoing, voters } = node.members().effective;
+    const ids = [...new Set([...voters, ...outgoing, ...learners].map(({ id }) => id))].sort();
+    const { cluster } = node.status();
+    const { purges } = member.machine;
+    const members = ids.map((id) => ({ ...purges.reportOf({ cluster, id }), member: id }));
+    if (!Array.isArray(keys)) return { members };
+    const refusal = this.#refusal();
+    const expiry = backups && { backupsUntilMs: backups.expiryMs };
+    return {
+      members,
+      preview: { member: node.id, index: 0, directories: files?.copies() ?? [], ...expiry },
+      pinnedVersions: member.keys.overview.countPins(keys),
+      ...(refusal && { refusal }),
+    };
+  }
+
+  /** Call it once the member has caught up. Resolves when the member stops. */
+  async run(): Promise<void> {
+    const { clock, logger, member, node } = this.#parts;
+    const { keys, machine, signal } = member;
+    const wakeup = new Wakeup(clock);
+    const isOver = () => signal.aborted || !node.status().running;
+    this.#isRunning = true;
+    for (let delayMs = FIRST_RETRY_MS; !isOver(); ) {
+      const { index } = machine.purges;
+      // A restart or a snapshot may have passed over the entry.
+      this.applied(index);
+      if (!this.#isBehind()) {
+        const cancel = keys.onChange(WATCHED, wakeup.wake);
+        await wakeup.pause(IDLE_MS, signal).finally(cancel);
+        continue;
+      }
+      try {
+        await this.#purge(index);
+        delayMs = FIRST_RETRY_MS;
+      } catch (err) {
+        if (isOver()) return;
+        logger.warn({ err, index, delayMs }, 'this member has not finished the purge, and retries');
+        await pause(clock, delayMs, signal);
+        delayMs = Math.min(2 * delayMs, LONGEST_RETRY_MS);
+      }
+    }
+  }
+
+  #isBehind(): boolean {
+    const { member, node } = this.#parts;
+    const { purges } = member.machine;
+    return purges.reportOf(node.status()).index < purges.index;
+  }
+
+  #refusal(): PurgeStatus['refusal'] {
+    const { member, node } = this.#parts;
+    if (node.status().machineVersion < KV_SINCE.purge) {
+      const message =
+        'a purge needs coxswain 0.4 or later on every member: finish the upgrade first';
+      return { code: 'ERR_VERSION_UNSUPPORTED', message };
+    }
+    const obstacle = member.machine.snapshotObstacle();
+    const diverged = member.machine.inForce.find((each) => member.supervisor?.diverges(each));
+    const fault =
+      obstacle?.retryable === false
+        ? obstacle.message
+        : diverged && `the members' states of the machine '${diverged.name}' diverge`;
+    if (fault !== undefined) {
+      const message = `a purge would remove what a repair needs: ${fault}`;
+      return { code: 'ERR_CONDITION', message };
+    }
+    if (!this.#isBehind()) return undefined;
+    const message = `the member ${node.id} is still working on an earlier purge`;
+    return { code: 'ERR_QUEUE_FULL', message };
+  }
+
+  async #purge(index: number): Promise<void> {
+    const { logger, member, node } = this.#parts;
+    const { signal } = member;
+    const report = this.#report?.index === index ? this.#report : await this.#erase(index);
+    this.#report = report;
+    const logged = await node.propose(reportCommand(node.status(), report), { signal });
+    const result = logged.result as KvResult;
+    if (!result.ok) throw refusalError(result);
+    await node.waitFor({ applied: logged.index }, { signal });
+    logger.info({ ...report }, 'this member has finished the purge');
+  }
+
+  async #erase(index: number): Promise<PurgeReport> {
+    const { backups, clock, files, member, node } = this.#parts;
+    const { signal } = member;
+    const isLogGone = await node.eraser.replaceLog(async () => backups?.flush(), signal);
+    for (const untilMs = clock.now() + DELETION_MS; ; await pause(clock, POLL_MS, signal)) {
+      signal.throwIfAborted();
+      const [left] = isLogGone() ? (files?.snapshotsBefore(index) ?? []) : ['a file of the log'];
+      if (left === undefined) break;
+      if (clock.now() < untilMs) continue;
+      throw new CoxswainError('ERR_TIMEOUT', `${left} is still in use, or cannot be deleted`);
+    }
+    // The copies go last. A machine that cannot be saved never gets here, and may need them.
+    const directories = (await files?.remove(index)) ?? [];
+    return { index, directories, ...(backups && { backupsUntilMs: backups.expiryMs }) };
+  }
+}

@@ -1,0 +1,10 @@
+// The caller's side of a purge, for `openCluster`, the endpoint and the command line.
+export {
+  PURGE_TIMEOUT_MS,
+  type PurgeOptions,
+  type PurgeQuery,
+  type PurgeReport,
+  type PurgeResult,
+  type PurgeStatus,
+  runPurge,
+} from './run-purge.ts';

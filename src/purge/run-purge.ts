@@ -1,0 +1,199 @@
+// The caller's side of a purge: it removes the history of keys, logs the command `purge`, and waits
+// for the report of every member. It needs only a proposer, so it outlasts the loss of a member.
+import type { Clock, WaitOptions } from '../contracts/index.ts';
+import { CoxswainError } from '../errors.ts';
+import { pause, withDeadline } from '../host/index.ts';
+import { type KvProposer, type KvResult, refusalError } from '../kv/index.ts';
+import { ask, compactHistory, INTERNAL_NAMESPACES, isUnknownQuery } from '../kv/internal.ts';
+import { BOOLEAN, checkOptions, type Rules, WAIT } from '../lib/check-arguments.ts';
+import { invalidArgument } from '../lib/error-helpers.ts';
+
+/** The options of `purge`. `timeoutMs` limits the whole call, and is 10 minutes by default. */
+export interface PurgeOptions extends WaitOptions {
+  /**
+   * The namespaces whose keys lose their earlier versions. With any namespace, the history of all
+   * keys is compacted too. Default: none, so deleted keys stay in their history.
+   */
+  readonly keys?: readonly string[] | undefined;
+  /** True: makes all checks, and removes nothing. */
+  readonly dryRun?: boolean | undefined;
+}
+
+/** What a purge has removed, or would remove. */
+export interface PurgeResult {
+  /** The entry of the purge. 0 in a dry run. */
+  readonly index: number;
+  /** The IDs of all members, including learners. */
+  readonly members: readonly string[];
+  /** The subdirectories with old data. A dry run lists only those of the member that answers. */
+  readonly directories: readonly { readonly member: string; readonly path: string }[];
+  /** The number of pinned versions in the namespaces `keys`. They are not removed. */
+  readonly pinnedVersions: number;
+  /**
+   * When the last scheduled backup from before the purge expires, in ms since 1970, provided that
+   * later backups succeed. Undefined if no member has the option `backups`.
+   */
+  readonly backupsUntilMs: number | undefined;
+}
+
+/** A member answers it with a `PurgeStatus`, or with null while it is starting. */
+export interface PurgeQuery {
+  readonly type: 'purge-status';
+  /** Before a purge, the namespaces to examine. Afterwards it is missing. */
+  readonly keys?: readonly string[];
+}
+
+/** What a member has removed for the purge at `index`. */
+export interface PurgeReport {
+  readonly index: number;
+  readonly directories: readonly string[];
+  readonly backupsUntilMs?: number;
+}
+
+export interface PurgeStatus {
+  /** The latest report of each member. */
+  readonly members: readonly (PurgeReport & { readonly member: string })[];
+  /** These three exist if the query has `keys`. */
+  readonly refusal?: Pick<CoxswainError, 'code' | 'message'>;
+  readonly preview?: PurgeReport & { readonly member: string };
+  readonly pinnedVersions?: number;
+}
+
+export const PURGE_TIMEOUT_MS = 600_000;
+const POLL_MS = 100;
+const RULES: Rules = {
+  ...WAIT,
+  dryRun: BOOLEAN,
+  keys: {
+    accepted: "a list of namespaces without '/', other than the internal ones",
+    accepts: (keys) => Array.isArray(keys) && keys.every(isUserNamespace),
+  },
+};
+
+export async function runPurge(
+  proposer: KvProposer,
+  options: PurgeOptions,
+  clock: Clock,
+): Promise<PurgeResult> {
+  checkOptions('purge', options, RULES);
+  const { signal, timeoutMs: ms = PURGE_TIMEOUT_MS } = options;
+  const run = new PurgeRun(proposer, clock);
+  const late = () => run.error('ERR_TIMEOUT', `the purge has not finished after ${ms} ms`);
+  const aborted = () => run.error('ERR_ABORTED', 'the caller has stopped waiting for the purge');
+  return withDeadline({ clock, ms, late, signal, aborted }, (own) => run.run(options, own));
+}
+
+class PurgeRun {
+  readonly #proposer: KvProposer;
+  readonly #clock: Clock;
+  #hasBegun = false;
+  #waitsFor = 'a leader';
+
+  constructor(proposer: KvProposer, clock: Clock) {
+    this.#proposer = proposer;
+    this.#clock = clock;
+  }
+
+  error(code: 'ERR_TIMEOUT' | 'ERR_ABORTED', what: string): CoxswainError {
+    const outcome = this.#hasBegun ? 'unknown' : 'not-applied';
+    const message = `${what}: it waits for ${this.#waitsFor}`;
+    return new CoxswainError(code, message, { outcome, retryable: true });
+  }
+
+  async run({ dryRun, keys = [] }: PurgeOptions, signal: AbortSignal): Promise<PurgeResult> {
+    const { members, pinnedVersions = 0, preview, refusal } = await this.#status(signal, keys);
+    if (refusal !== undefined) {
+      const details = {
+        outcome: 'not-applied',
+        retryable: refusal.code !== 'ERR_CONDITION',
+      } as const;
+      throw new CoxswainError(refusal.code, refusal.message, details);
+    }
+    for (const namespace of keys) await this.#requireKnown(namespace, signal);
+    if (dryRun)
+      return { ...summaryOf(members, preview ? [preview] : []), index: 0, pinnedVersions };
+    this.#hasBegun = true;
+    this.#waitsFor = 'the removal of the history of keys';
+    for (const namespace of keys) await this.#prune(namespace, signal);
+    if (keys.length > 0) await compactHistory(this.#proposer, { signal });
+    const index = await this.#log(signal);
+    for (;;) {
+      const { members: reports } = await this.#status(signal);
+      const late = reports.filter((report) => report.index < index).map(({ member }) => member);
+      if (late.length === 0) return { ...summaryOf(reports, reports), index, pinnedVersions };
+      this.#waitsFor = `${late.join(', ')}. A member that is down finishes when it starts again`;
+      await pause(this.#clock, POLL_MS, signal);
+    }
+  }
+
+  /** Outlasts elections, and the start of the member. */
+  async #status(signal: AbortSignal, keys?: readonly string[]): Promise<PurgeStatus> {
+    const query: PurgeQuery = { type: 'purge-status', ...(keys && { keys }) };
+    for (; ; await pause(this.#clock, POLL_MS, signal)) {
+      signal.throwIfAborted();
+      try {
+        const status: unknown = await this.#proposer.read(query as never, { signal });
+        if (status) return status as PurgeStatus;
+      } catch (cause) {
+        if (isUnknownQuery(cause)) throw unsupported(cause);
+        if (!this.#hasBegun || !(cause instanceof CoxswainError)) throw cause;
+        if (!cause.retryable) throw new CoxswainError(cause.code, cause.message, unknown(cause));
+      }
+    }
+  }
+
+  /** A typing error must not look like an erasure. */
+  async #requireKnown(namespace: string, signal: AbortSignal): Promise<void> {
+    const query = { type: 'changes', namespace, prefix: '' } as const;
+    if ((await ask(this.#proposer, query, { signal })).changes?.lastRevision) return;
+    throw invalidArgument(`purge: the namespace '${namespace}' has no keys and no history`);
+  }
+
+  async #prune(namespace: string, signal: AbortSignal): Promise<void> {
+    const command = { type: 'prune', namespace, policy: { maxVersions: 1 } } as const;
+    for (let from: { after?: string } | undefined = {}; from !== undefined; ) {
+      const { result }: { result: KvResult } = await this.#proposer.propose(
+        { ...command, ...from },
+        { signal },
+      );
+      if (!result.ok) throw refusalError(result);
+      from = result.after === undefined ? undefined : { after: result.after };
+    }
+  }
+
+  /** The result of the command is false while a machine is paused. */
+  async #log(signal: AbortSignal): Promise<number> {
+    for (this.#waitsFor = 'a leader'; ; await pause(this.#clock, 10 * POLL_MS, signal)) {
+      const { index, result } = await this.#proposer.propose({ type: 'purge' } as never, {
+        signal,
+      });
+      if (result.ok) return index;
+      if ((result as unknown) !== false) throw refusalError(result);
+      this.#waitsFor = 'the start of a new version of a machine';
+    }
+  }
+}
+
+function summaryOf(members: PurgeStatus['members'], reports: PurgeStatus['members']) {
+  const ends = reports.flatMap(({ backupsUntilMs }) => backupsUntilMs ?? []);
+  return {
+    members: members.map(({ member }) => member),
+    directories: reports.flatMap(({ directories, member }) =>
+      directories.map((path) => ({ member, path })),
+    ),
+    backupsUntilMs: ends.length === 0 ? undefined : Math.max(...ends),
+  };
+}
+
+function isUserNamespace(name: unknown): boolean {
+  return typeof name === 'string' && /^[^/]+$/.test(name) && !INTERNAL_NAMESPACES.includes(name);
+}
+
+function unknown(cause: unknown) {
+  return { outcome: 'unknown', cause } as const;
+}
+
+function unsupported(cause: unknown): CoxswainError {
+  const message = 'a purge needs members from openCluster or serve, with coxswain 0.4 or later';
+  return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { outcome: 'not-applied', cause });
+}
