@@ -41,9 +41,9 @@ test('the README starts with the two commands', async () => {
   expect(tests?.text).toMatch(/^npm ci && npm test #/);
 });
 
-/** The pages about databases need servers, so `test/databases/guide.long.test.ts` runs theirs. */
+/** The pages about databases need servers, so the tests in `test/databases` run theirs. */
 const PAGES = (await readdir(join(root, 'docs'), { recursive: true }))
-  .filter((path) => path.endsWith('.md') && !/^api|database/.test(path))
+  .filter((path) => path.endsWith('.md') && !/^api|database|growing-data/.test(path))
   .map((path) => `docs/${path}`)
   .concat('README.md');
 
