@@ -401,7 +401,7 @@ export class ClusterMachine
     else if (command.type === 'pause-machine') {
       const [, active = 0] = this.#byName.get(name)?.inForce ?? [];
       if (stage !== undefined || command.from !== active || command.version <= active) return false;
-      const deps = { clock: this.#clock, progressed: this.#progressed };
+      const deps = { clock: this.#clock, progressed: this.#progressed, birth: this.birth };
       this.stages.begin(new VersionStage(command, context, part?.createCopy(), deps));
     } else if (stage?.entry.index === command.pause) {
       this.stages.end(name);

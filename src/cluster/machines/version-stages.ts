@@ -15,6 +15,7 @@ import { ReceivedState } from './received-state.ts';
 export interface StageDeps {
   readonly clock: Pick<Clock, 'now' | 'soon'>;
   readonly progressed: () => void;
+  readonly birth: string | undefined;
 }
 
 /** One paused machine, and what has arrived of its next state. */
@@ -24,6 +25,8 @@ export class VersionStage {
   readonly entry: ApplyContext;
   /** It receives the state. Undefined if this member's code lacks the machine. */
   readonly machine: Instance | undefined;
+  /** The cluster instance ID at that entry. A restored cluster has another one. */
+  readonly birth: string | undefined;
   /** When the stage last made progress, by this member's clock. */
   heardMs: number;
   /** Exists once the last chunk has been applied. It resolves with an error, if there is one. */
@@ -42,6 +45,7 @@ export class VersionStage {
     this.pause = pause;
     this.entry = entry;
     this.machine = machine;
+    this.birth = deps.birth;
     this.heardMs = deps.clock.now();
     this.#deps = deps;
     this.#received = machine && new ReceivedState(machine, deps.clock);

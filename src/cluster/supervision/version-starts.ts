@@ -236,7 +236,10 @@ export class VersionStarts {
     const lacking = isLeader ? peers.lacking(machine, version) : undefined;
     const others = lacking?.filter((id) => id !== source).join(', ');
     if (repairs.isUnderWay(machine)) stage.heardMs = clock.now();
-    if (lacking?.length === 0 && stage.isLoaded) this.#resume(stage, undefined);
+    // The logged state may be the very mistake that a restore is meant to undo.
+    const isRestored = stage.birth !== this.#deps.machine.birth;
+    if (isRestored) this.#resume(stage, 'the cluster was restored during that start');
+    else if (lacking?.length === 0 && stage.isLoaded) this.#resume(stage, undefined);
     else if (others) this.#resume(stage, `${others} has stopped, or no longer has that version`);
     else if (
       source === self &&

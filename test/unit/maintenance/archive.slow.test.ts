@@ -79,6 +79,30 @@ test('an election ends no range early while log time is ahead of the clocks', as
   expect(await restored(folder, { untilMs }, machines, idsIn)).toEqual(['first', 'second']);
 });
 
+test('a restore to just before a wrong migration runs the corrected one', async () => {
+  const { clock, pay, run, start, store, world } = await archiving();
+  await pay('before');
+  const second = (migrate) => ({
+    wallet: defineMachine({ ...WALLET, version: 2, previous: Wallet, migrate }),
+  });
+  const wrong = second((state) => void state.ledger.clear());
+  for (const id of 'abc') {
+    await run(world.stop(id));
+    await run((await start(id, wrong)).ready());
+  }
+  await clock.advance(5000);
+  const folder = store.folder();
+  const { index, input } = (await historyOf(folder, { command: 'migrate' })).at(-1);
+  expect(input).toEqual({ from: 1, to: 2 });
+  const corrected = second((state) => void state.ledger.set('1', 'migrated'));
+  const migrated = async (one) => {
+    await expect.poll(() => idsIn(one), PATIENTLY).not.toEqual(['before']);
+    return idsIn(one);
+  };
+  const ids = await restored(folder, { until: index }, corrected, migrated);
+  expect(ids).toEqual(['before', 'migrated']);
+});
+
 test('an archive that begins after the first backups has no gap', async () => {
   const store = new MemoryBackups();
   const options = { ...(await listOf('a'))('a'), machines };
