@@ -61,7 +61,7 @@ export async function* machineHistory(
   const { from, fromMs, limit = NEVER, machine, source, until = NEVER, untilMs = NEVER } = options;
   const archive = await openTarget(folder, { source });
   if (archive === undefined || !Number.isFinite(archive.entries.beginsAt)) {
-    throw noArchive('a history');
+    throw noArchive('a history', folder);
   }
   // The tools for members' folders do without the code of a cluster.
   const { HistoryReplay } = await import('../../cluster/internal.ts');

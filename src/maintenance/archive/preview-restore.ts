@@ -1,4 +1,5 @@
 // Finds out what a restore from a log archive would contain.
+import { existsSync } from 'node:fs';
 import type { LogEntry } from '../../contracts/index.ts';
 import { msgpack } from '../../formats/index.ts';
 import { checkInteger, checkObject, checkText } from '../../host/index.ts';
@@ -43,7 +44,7 @@ export async function previewRestore(
   checkKnown('', target, TARGET_OPTIONS);
   checkText('folder', folder, 4096);
   const archive = await openTarget(folder, target);
-  if (archive === undefined) throw noArchive('a preview');
+  if (archive === undefined) throw noArchive('a preview', folder);
   return previewOf(archive, await archive.cutAt(target));
 }
 
@@ -60,7 +61,7 @@ export async function openTarget(
   }
   const archive = await archiveAt(from, source);
   if (archive !== undefined || (until ?? untilMs ?? source) === undefined) return archive;
-  throw noArchive(source === undefined ? 'a restore to a point in time' : 'a source');
+  throw noArchive(source === undefined ? 'a restore to a point in time' : 'a source', from);
 }
 
 export async function previewOf(archive: Archive, cut: ArchiveCut): Promise<RestorePreview> {
@@ -101,7 +102,10 @@ async function findPurge({ entries }: Archive, start: number): Promise<number | 
   return undefined;
 }
 
-export function noArchive(what: string): Error {
+export function noArchive(what: string, from: unknown): Error {
+  if (typeof from === 'string' && !existsSync(from)) {
+    return invalidArgument(`the folder ${from} does not exist`);
+  }
   return invalidArgument(
     `${what} needs the one folder with the scheduled backups and their log archive ` +
       '(the option backups.logEveryMs), and not a data directory or a single backup',

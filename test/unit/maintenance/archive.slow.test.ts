@@ -257,6 +257,14 @@ test('a target is refused for anything but an archive', async () => {
   });
 });
 
+test('a mistyped folder is named as missing', async () => {
+  const folder = join(tempFolder(), 'bakcups');
+  const missing = coded('ERR_INVALID_OPTION', `${folder} does not exist`);
+  await expect(previewRestore(folder)).rejects.toMatchObject(missing);
+  await expect(previewRestore(folder, { until: 3 })).rejects.toMatchObject(missing);
+  await expect(historyOf(folder)).rejects.toMatchObject(missing);
+});
+
 describe('the history', () => {
   const first = {
     transactional: true,
