@@ -103,6 +103,12 @@ class MarkMerge {
         const part = this.at(x.fields.get(name), y.fields.get(name), fieldOf(base, name), step);
         if (part !== undefined) fields.set(name, part);
       }
+      // Two sites have created this object, and each side has removed the other side's.
+      if (path !== undefined && this.#areBothDropped(x.mark, y.mark)) {
+        this.hasLoser ||= fields.size === 0;
+        if (fields.size === 0) return undefined;
+        if (path.isItem) this.#keepEqualFields(x, y, fields);
+      }
       const values = [...fields].map(([name, part]) => [name, part.value] as const);
       const value = isItem ? toItems(values) : Object.fromEntries(values);
       return { value, mark: this.#ofEqual(x, y).mark, fields };
@@ -140,11 +146,22 @@ class MarkMerge {
 
   /** Each side has seen the write that the other one holds, and no longer has it. */
   #areBothGone(x: MarkedPart, y: MarkedPart): boolean {
-    if (x.fields !== undefined || y.fields !== undefined) return false;
-    const [ofX, ofY] = [x.mark, y.mark];
+    return x.fields === undefined && y.fields === undefined && this.#areBothDropped(x.mark, y.mark);
+  }
+
+  #areBothDropped(ofX: FieldMark, ofY: FieldMark): boolean {
     // After a restore, one write may have two dots.
     if (ofX.isVague || ofY.isVague || siteNameOf(ofX.site) === siteNameOf(ofY.site)) return false;
     return newsOfMark(ofX, this.#b) === NEWS.known && newsOfMark(ofY, this.#a) === NEWS.known;
+  }
+
+  /** An item that stays because of a later change must not lose the field that identifies it. */
+  #keepEqualFields(x: MarkedPart, y: MarkedPart, fields: Map<string, MarkedPart>): void {
+    for (const [name, part] of x.fields ?? []) {
+      const other = y.fields?.get(name);
+      if (other === undefined || !this.#comparer.isEqual(part.value, other.value)) continue;
+      if (!fields.has(name)) fields.set(name, this.#ofEqual(part, other));
+    }
   }
 
   /** Equal values keep the mark that would have won if they differed. */

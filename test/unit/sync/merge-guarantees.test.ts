@@ -110,6 +110,25 @@ test('chosen lists are merged by item without an ancestor, and others as a whole
   expect(await sites.guesses()).toEqual([]);
 });
 
+test.each([
+  ['stays removed', undefined, []],
+  ['keeps its ID if it has changed since', { id: 1, count: 2 }, [{ id: 1, count: 2 }]],
+])('an item that two sites added and two others removed %s', async (_, changed, rows) => {
+  const options = withResolver(resolvers.defaultMerge({ arrays: { keyBy: 'id' } }));
+  const sites = await MergingSites.open({ eu: options, us: options, ap: options, sa: options });
+  await sites.set('eu', { rows: [] });
+  await sites.exchange(1);
+  for (const [adder, remover] of Object.entries({ eu: 'ap', us: 'sa' })) {
+    await sites.change(adder, { rows: [{ id: 1, count: 1 }] });
+    await sites.send(adder, remover);
+    await sites.change(remover, { rows: [] });
+  }
+  if (changed) await sites.change('eu', { rows: [changed] });
+  await sites.send('sa', 'eu');
+  await sites.send('ap', 'us');
+  expect(await sites.settled()).toEqual({ rows });
+});
+
 test('a list and an object in one field, or items without a key, are whole values', async () => {
   const resolver = resolvers.defaultMerge({ arrays: { keyBy: 'id' } });
   const ofUs = { kind: { a: 1 }, odd: ['us'] };
