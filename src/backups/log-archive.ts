@@ -79,7 +79,9 @@ export class LogArchive {
     const { clock, everyMs, log } = this.#parts;
     for (let dueMs = clock.now() + everyMs; !signal.aborted; ) {
       await pause(clock, Math.max(1, Math.min(LOOK_MS, Math.ceil(dueMs - clock.now()))), signal);
-      const isFull = log.bytesAfter(this.#upTo ?? log.last) >= FILE_BYTES;
+      // A store that fails is tried only once in a period.
+      const isFailing = Number.isFinite(this.#errorMs);
+      const isFull = !isFailing && log.bytesAfter(this.#upTo ?? log.last) >= FILE_BYTES;
       if (signal.aborted || (clock.now() < dueMs && !isFull)) continue;
       dueMs = clock.now() + everyMs;
       await this.tryFlush(signal);
