@@ -8,6 +8,8 @@ export interface TransferSystem {
   readonly name: string;
   /** True if its servers have processes whose CPU time is not counted. */
   readonly hidesCpu?: boolean;
+  /** True if its servers run in Node.js, and so need a longer warm-up. */
+  readonly isCompiledLate?: boolean;
   /** Resolves with the process that takes a `TransferLoad`. */
   start(group: ProcessGroup, root: string): Promise<BenchProcess>;
 }
@@ -41,5 +43,5 @@ export function coxswainBank(
     await worker.ready();
     return worker;
   };
-  return { name, start };
+  return { name, start, isCompiledLate: true };
 }

@@ -65,8 +65,11 @@ async function measureRound(
     for (const [place, [at, system]] of systems.entries()) {
       const group = groups[place] as ProcessGroup;
       const client = await system.start(group, mkdtempSync(join(root, 'system-')));
-      const warmUp = { clients: 16, isHot: false, ...times, settleMs: warmMs };
-      await client.measure(warmUp);
+      // V8 needs many seconds on two cores to compile the code of four processes.
+      const settleMs = (system.isCompiledLate ? 4 : 0.5) * warmMs;
+      for (const clients of [64, 1, 512, 64]) {
+        await client.measure({ clients, isHot: false, ...times, settleMs });
+      }
       running.push({ at, client, group });
     }
     for (const { cpuUs, perSecond, ...load } of rows) {

@@ -17,6 +17,7 @@ import {
 
 const CHANGES_START = Buffer.from('\xde\x00\x04\xa4type\xa7changes\xa7machine', 'latin1');
 const PAUSE_START = Buffer.from('\xde\x00\x06\xa4type\xadpause-machine', 'latin1');
+const CODEC = /* @__PURE__ */ msgpack();
 const CHECKSUM = new DataView(new ArrayBuffer(8));
 const CHECKSUM_BYTES = new Uint8Array(CHECKSUM.buffer);
 
@@ -33,7 +34,7 @@ export function isFromLeader(entry: ChangesEntry): boolean {
 /** Adds the name of the caller's token, which the leader records in the change set. */
 export function signCall({ call, machine }: CustomCall, by: string): CustomCall {
   const plain = { type: 'machine', machine, call } as const;
-  const bytes = msgpack().encode(plain);
+  const bytes = CODEC.encode(plain);
   return { ...plain, by, of: bytesOf(fingerprint(bytes, 0, bytes.length)) };
 }
 
