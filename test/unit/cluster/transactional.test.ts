@@ -11,6 +11,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { SupervisedMachine } from '../../../src/cluster/machines/supervised-machine.ts';
 import { MemberGuards } from '../../../src/cluster/rerun/member-guards.ts';
 import { releasing } from '../../support/cluster/releasing.ts';
+import { seededRandom } from '../../support/seed.ts';
 
 const walletWith = (commands = {}, more = {}) =>
   defineMachine({
@@ -351,4 +352,36 @@ test('a RaftNode refuses a transactional machine by name', async () => {
     code: 'ERR_INVALID_OPTION',
     message: expect.stringMatching(/transactional: true.*openCluster/),
   });
+});
+
+test('the size of a LargeMap counts the uncommitted writes of earlier calls', async () => {
+  const edit = (map, { throws, writes }) => {
+    const sizes = writes.map(([key, keeps]) => {
+      if (keeps) map.set(key, 1);
+      else map.delete(key);
+      return map.size;
+    });
+    if (throws) throw new Error('dropped');
+    return sizes;
+  };
+  const state = () => new LargeMap();
+  const { box, run } = await releasing(
+    defineMachine({ transactional: true, state, commands: { edit } }),
+  );
+  const random = seededRandom();
+  const model = new Map();
+  for (let round = 0; round < 30; round++) {
+    const write = () => [`${Math.floor(random() * 12)}`, random() < 0.7];
+    const calls = [1, 2, 3].map(() => ({ throws: random() < 0.3, writes: [write(), write()] }));
+    const expected = calls.map((call) => {
+      if (call.throws) return 'dropped';
+      return edit(model, call);
+    });
+    const results = calls.map((call) =>
+      box('a')
+        .edit(call)
+        .catch(({ message }) => message),
+    );
+    expect(await run(Promise.all(results))).toEqual(expected);
+  }
 });

@@ -34,7 +34,8 @@ export class StoreDraft implements TableDraft, UsedStore {
   }
 
   get size(): number {
-    return this.#flushed.size;
+    this.#access.checkOpen(this.#field);
+    return this.#access.journal.sizeOf(this.#store);
   }
 
   get digest(): readonly number[] {

@@ -17,6 +17,10 @@ export class StoreJournal {
   readonly #undos: (() => void)[] = [];
   /** The hashes of the keys of the waiting writes. */
   #waiting: Set<number> | undefined;
+  /** By how many entries the waiting writes before `#counted` would change each map. */
+  readonly #growth = new Map<EntryStore, number>();
+  #counted = 0;
+  #hasDropped = false;
   #damage: StateDamaged | undefined;
 
   get length(): number {
@@ -35,11 +39,29 @@ export class StoreJournal {
     if (this.#waiting?.has(hash)) this.flush();
   }
 
+  /** Commands often derive a key from the size, which should not make them write. */
+  sizeOf(store: EntryStore): number {
+    this.checkIntact();
+    const made = this.#undos.length;
+    // Two waiting writes may have one key.
+    if (this.#hasDropped || this.#waiting?.size !== this.#writes.length - made) this.flush();
+    for (let at = Math.max(this.#counted, this.#undos.length); at < this.#writes.length; at++) {
+      const [written, change] = this.#writes[at] as readonly [EntryStore, RowChange];
+      const before = 'entry' in change && written.find(change.entry, 0) !== undefined ? 1 : 0;
+      const after = change.kind === 'putEntry' ? 1 : 0;
+      this.#growth.set(written, (this.#growth.get(written) ?? 0) + after - before);
+      this.#counted = at + 1;
+    }
+    return store.size + (this.#growth.get(store) ?? 0);
+  }
+
   flush(): void {
     this.checkIntact();
     if (this.#undos.length === this.#writes.length) return;
     requireStackRoom();
     this.#waiting = undefined;
+    this.#hasDropped = false;
+    this.#forgetCounts();
     for (const [store, change] of this.#writes.slice(this.#undos.length)) {
       try {
         this.#undos.push('entry' in change ? store.undoOfEntry(change.entry) : store.undoOfWhole());
@@ -59,7 +81,10 @@ export class StoreJournal {
     } catch (error) {
       this.damage(error);
     }
+    // The hashes of the dropped writes stay, so the number of hashes no longer proves anything.
+    if (length < this.#writes.length) this.#hasDropped = true;
     this.#writes.length = length;
+    this.#forgetCounts();
   }
 
   damage(cause: unknown): never {
@@ -69,5 +94,11 @@ export class StoreJournal {
 
   checkIntact(): void {
     if (this.#damage !== undefined) throw this.#damage;
+  }
+
+  #forgetCounts(): void {
+    if (this.#counted === 0) return;
+    this.#counted = 0;
+    this.#growth.clear();
   }
 }
