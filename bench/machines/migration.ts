@@ -27,7 +27,7 @@ export interface MigrationResult extends ProcessResult {
 type Measured = Pick<MigrationResult, 'keyMs' | 'pauseMs'> & { readonly elections: number };
 
 const PROCESS = new URL('./migration-process.ts', import.meta.url);
-const TOKEN = 'a token for this benchmark';
+const TOKEN = 'a-token-for-this-benchmark';
 
 export async function measureMigrations({ options, progress }: BenchContext): Promise<BenchReport> {
   const rows = options.smoke ? 1000 : 1_000_000;
