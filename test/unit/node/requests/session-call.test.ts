@@ -61,6 +61,7 @@ class Bench {
           knowsLeader: () => this.leader,
         },
         state: { options: { electionMaxMs: 300, heartbeatMs: 20 } },
+        options: {},
       },
     );
     this.call.attempt();
