@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { CATALOG } from '../../tools/mutants/catalog/index.ts';
 
-test('the total and the table of planted bugs agree with the catalog', () => {
+test('the total and the table of mutants agree with the catalog', () => {
   const page = readFileSync(
-    new URL('../../docs/concepts/planted-bugs.md', import.meta.url),
+    new URL('../../docs/concepts/mutation-testing.md', import.meta.url),
     'utf8',
   );
   const rows = [...page.matchAll(/^\|[^|]+\| (\d+) +\|/gm)].map(([, count]) => Number(count));
