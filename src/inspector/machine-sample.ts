@@ -8,27 +8,29 @@ type MachineWords = Pick<MachineSample, 'level' | 'text' | 'todo'>;
 
 const MAX_MACHINES = 50;
 const MAX_CALLS = 50;
+/** How long a machine needs attention after an error that points to a bug. */
+const BUG_MINUTES = 15;
 
 const WORDS: Readonly<Record<Exclude<MachineStats['state'], 'ok'>, MachineWords>> = {
   waiting: {
     level: 'warn',
-    text: 'It is not in force yet.',
-    todo: 'Every member must be running, with this name in its option machines.',
+    text: 'The machine is not active yet.',
+    todo: 'Every member must be running, with this machine in its option machines.',
   },
   unsaved: {
     level: 'bad',
-    text: 'Its state cannot be saved, so snapshots and backups fail.',
-    todo: "Remove the value that this member's log names.",
+    text: 'The state cannot be saved, so snapshots and backups fail.',
+    todo: "Remove the value that cannot be saved. This member's log output names it.",
   },
   outvoted: {
     level: 'bad',
-    text: 'Its state differs from that of a majority, so it gives no results here.',
-    todo: "It is being repaired. This member's log has the details.",
+    text: 'The state on this member has diverged from the majority, so calls fail here.',
+    todo: "The repair is automatic. This member's log output has the details.",
   },
   suspended: {
     level: 'bad',
-    text: 'It is suspended on this member.',
-    todo: "This member's log has the cause. If no member can repair it, correct the code.",
+    text: 'The machine is suspended on this member.',
+    todo: "This member's log output has the cause. If no member can repair it, deploy a fix.",
   },
 };
 
@@ -67,14 +69,32 @@ function wordsOf(stats: MachineStats): MachineWords {
   const { codeVersion, comparison, isHandWritten, state, version } = stats;
   if (state !== 'ok') return WORDS[state];
   if (comparison?.isUnequal === true) {
-    const todo = "It is being repaired. The members' logs have the details.";
-    return { level: 'warn', text: 'The last comparison found different states.', todo };
+    const todo = "The repair is automatic. The members' log output has the details.";
+    return { level: 'warn', text: 'The last comparison found diverged states.', todo };
   }
+  const bug = bugWords(stats.calls);
+  if (bug !== undefined) return bug;
   if (codeVersion > version) {
-    const text = `Version ${codeVersion} is not in force yet.`;
-    return { level: 'warn', text, todo: 'It waits until every member runs code that has it.' };
+    const text = `Version ${codeVersion} is not active yet.`;
+    return { level: 'warn', text, todo: 'It is activated once every member runs the new build.' };
   }
   return { level: 'good', text: isHandWritten ? 'It is written by hand.' : 'It works normally.' };
+}
+
+function bugWords(calls: readonly CallStats[]): MachineWords | undefined {
+  const [latest, ...others] = calls
+    .flatMap(({ kind, lastBug, name }) => (lastBug ? [{ ...lastBug, kind, call: name }] : []))
+    .filter(({ ageMs }) => ageMs < BUG_MINUTES * 60_000)
+    .sort((one, other) => one.ageMs - other.ageMs);
+  if (latest === undefined) return undefined;
+  const { call, kind, name } = latest;
+  const thrown = `The ${kind} '${shortName(call)}' threw a ${name}`;
+  const more = others.length === 0 ? '' : ` Other calls with such errors: ${others.length}.`;
+  return {
+    level: 'warn',
+    text: `${thrown} in the last ${BUG_MINUTES} minutes.${more}`,
+    todo: "This usually means a bug in the machine's code, or an input that it does not check.",
+  };
 }
 
 function comparedText({ comparison, isHandWritten, isInDigest }: MachineStats): string {
@@ -82,7 +102,7 @@ function comparedText({ comparison, isHandWritten, isInDigest }: MachineStats): 
   if (comparison === undefined) return 'none yet';
   const { differing, isUnequal } = comparison;
   if (!isUnequal) return 'equal';
-  return differing.length === 0 ? 'different' : short(`different on ${differing.join(', ')}`);
+  return differing.length === 0 ? 'diverged' : short(`diverged on ${differing.join(', ')}`);
 }
 
 function callSample(stats: CallStats, showValues: boolean): CallSample {

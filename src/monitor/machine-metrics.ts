@@ -39,6 +39,8 @@ export interface CallStats {
   readonly lastError?:
     | { readonly name: string; readonly message: string; readonly ageMs: number }
     | undefined;
+  /** The last error that points to a bug. A later error of another kind does not replace it. */
+  readonly lastBug?: { readonly name: string; readonly ageMs: number } | undefined;
 }
 
 /** @internal */

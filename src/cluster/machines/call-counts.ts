@@ -15,7 +15,11 @@ interface CallCount {
   calls: number;
   errors: number;
   lastError: { readonly name: string; readonly message: string; readonly atMs: number } | undefined;
+  lastBug: { readonly name: string; readonly atMs: number } | undefined;
 }
+
+/** JavaScript throws these for a mistake in the code. Other errors usually refuse a call. */
+const BUGS: readonly string[] = ['TypeError', 'ReferenceError'];
 
 export class CallCounts {
   readonly #clock: Pick<Clock, 'now'>;
@@ -37,7 +41,7 @@ export class CallCounts {
     if (refusal !== undefined && refusal.reason !== 'result') return;
     let count = this.#counts[kind].get(name);
     if (count === undefined) {
-      count = { calls: 0, errors: 0, lastError: undefined };
+      count = { calls: 0, errors: 0, lastError: undefined, lastBug: undefined };
       this.#counts[kind].set(name, count);
     }
     count.calls++;
@@ -46,6 +50,7 @@ export class CallCounts {
     if (error === undefined) return;
     count.errors++;
     count.lastError = { name: error.name, message: error.message, atMs: this.#clock.now() };
+    if (BUGS.includes(error.name)) count.lastBug = count.lastError;
   }
 
   read(): readonly CallStats[] {
@@ -53,13 +58,14 @@ export class CallCounts {
     return (['command', 'query', 'timer', 'message'] as const).flatMap((kind) =>
       [...this.#counts[kind]]
         .sort(([one], [other]) => (one < other ? -1 : 1))
-        .map(([name, { calls, errors, lastError: last }]) => {
+        .map(([name, { calls, errors, lastBug: bug, lastError: last }]) => {
           const lastError = last && {
             name: last.name,
             message: last.message,
             ageMs: nowMs - last.atMs,
           };
-          return { kind, name, calls, errors, lastError };
+          const lastBug = bug && { name: bug.name, ageMs: nowMs - bug.atMs };
+          return { kind, name, calls, errors, lastError, lastBug };
         }),
     );
   }

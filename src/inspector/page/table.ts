@@ -7,8 +7,9 @@ import { html, type TemplateResult } from './html.ts';
 export function table(
   head: readonly string[],
   rows: readonly (readonly (string | TemplateResult)[])[],
+  look: 'texts' | 'rows' = 'texts',
 ): TemplateResult {
-  return html`<table class="texts"><thead><tr>${head.map(
+  return html`<table class=${look}><thead><tr>${head.map(
     (name) => html`<th scope="col" data-name=${name}>${name}</th>`,
   )}</tr></thead><tbody>${rows.map(
     (row) => html`<tr>${row.map((text, at) => html`<td data-name=${head[at]}>${text}</td>`)}</tr>`,

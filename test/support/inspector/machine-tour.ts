@@ -37,7 +37,7 @@ export async function tourMachines(browser: Browser, size): Promise<void> {
   await anna.choose('Search by', 1);
   await anna.fill('Search for', 'be');
   await anna.enter();
-  await anna.sees(/Reverse 4712/);
+  await anna.sees(/Reverse (Key email cents at note )?4712/);
   await look(anna, 'search');
   await anna.press('4712');
   await anna.press('Add');

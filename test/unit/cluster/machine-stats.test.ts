@@ -84,3 +84,38 @@ test('the inspector marks a machine whose state cannot be saved', async () => {
   const [first] = await report();
   expect(first).toMatchObject({ level: 'bad', text: expect.stringContaining('cannot be saved') });
 });
+
+test.each([false, true])(
+  'the inspector warns for 15 minutes after a TypeError, with transactional: %s',
+  async (transactional) => {
+    const Till = defineMachine({
+      transactional: transactional as true,
+      state: () => ({}),
+      commands: {
+        pay(_, order?: { secret: number }) {
+          if (order.secret < 0) throw new Error('refused');
+        },
+      },
+    });
+    const { clock, cluster, settled } = await onManualClock(0, { machines: { till: Till } });
+    const { url } = await listen(cluster.handler);
+    const pay = (order) => settled(Promise.allSettled([cluster.machines.till.pay(order)]));
+    const verdict = async () => {
+      await clock.advance(5000);
+      const events = await stream(url, '/inspector/events');
+      const sent = () => /event: report\ndata: (.*)\n/.exec(events.text)[1];
+      const [{ level, text }] = JSON.parse(await until(sent)).machines.shown;
+      return `${level}: ${text}`;
+    };
+    await pay({ secret: -1 });
+    expect(await verdict()).toBe('good: It works normally.');
+    await pay(undefined);
+    await pay({ secret: -1 });
+    await pay({ secret: 1 });
+    expect(await verdict()).toBe(
+      "warn: The command 'pay' threw a TypeError in the last 15 minutes.",
+    );
+    await clock.advance(15 * 60_000);
+    expect(await verdict()).toBe('good: It works normally.');
+  },
+);

@@ -65,14 +65,14 @@ test('of a million entries, the page holds one page, and finds any of them', asy
   await look(anna, 'million');
   await anna.fill('Search for', 'n999998');
   await anna.enter();
-  await anna.sees(/Search n999998x object \(1\) \{"at":999998\} Edit Delete Read at/);
+  await anna.sees(/Search Key at n999998x 999998 Edit Delete Read at/);
   await anna.fill('Search for', 'n765432x');
   await anna.enter();
   await anna.press('Edit notes/n765432x');
   await anna.fill('Value', '{"at":1}');
   await anna.press('Review');
   await confirm(anna, 'one of many');
-  await anna.sees(/Saved as patch 1.*n765432x object \(1\) \{"at":1\}/);
+  await anna.sees(/Saved as patch 1.*n765432x 1 Edit/);
   expect(await read('notes/n765432x')).toBe('{"at":1}');
 }, 180_000);
 
@@ -215,7 +215,7 @@ test('a search for the beginning of a number in an index says how to find it', a
   await anna.sees(/Nothing was found\. Only a text has a beginning/);
   await anna.choose('Match', 1);
   await anna.press('Search');
-  await anna.sees(/r object \(1\)/);
+  await anna.sees(/Key seat r 12/);
 });
 
 test('a page from another origin changes nothing, even with the token', async () => {

@@ -1,13 +1,13 @@
 // The tab for machines in a real browser.
 import { execFileSync } from 'node:child_process';
-import { defineMachine } from 'coxswain';
+import { defineMachine, LargeMap } from 'coxswain';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { Browser, findBrowser } from '../../support/browser/browser.ts';
 import { open } from '../../support/front-door/members.ts';
 import { listen } from '../../support/http/served.ts';
 import { secret } from '../../support/inspector/editing.ts';
 import { editableOffice } from '../../support/inspector/office.ts';
-import { look, MARKUP, signIn } from '../../support/inspector/visits.ts';
+import { DESK, look, MARKUP, PHONE, signIn } from '../../support/inspector/visits.ts';
 
 const path = findBrowser();
 let browser: Browser;
@@ -40,7 +40,7 @@ test('the tab for machines shows their figures on a telephone, and markup as tex
   const { url } = await listen(cluster.handler);
   const tab = await browser.open(`${url}/inspector/#tab=Machines`, { width: 390, height: 800 });
   const words =
-    /has no tokens.*onerror.*Version 1 .*Pending timers 1 Last comparison equal.*refund.*onerror/;
+    /onerror.*Version 1 .*Pending timers 1 Last comparison equal.*refund.*onerror.*has no tokens/;
   await tab.until(`${words}.test((document.body?.innerText ?? '').replace(/\\s+/g, ' '))`);
   expect(await tab.read(`document.querySelectorAll('img').length`)).toBe(0);
   expect(await tab.read('document.documentElement.scrollWidth')).toBeLessThanOrEqual(390);
@@ -50,7 +50,7 @@ test('the tab for machines shows their figures on a telephone, and markup as tex
 test('without edit, an admin reads the data only with showValues, and has no buttons', async () => {
   const hidden = await editableOffice({ edit: false });
   const first = await signIn(browser, hidden.url, 'anna', { tab: 'Machines' });
-  await first.sees(/The data of machines is hidden.*Version/);
+  await first.sees(/Version.*The data of machines is hidden/);
   await look(first, 'hidden');
   expect(first.tab.requests.filter((one) => one.includes('/v1/'))).toEqual([]);
   const shown = await editableOffice({ edit: false, showValues: true });
@@ -67,4 +67,47 @@ test("a token that is not an admin's sees no data of machines, and is told why",
   const rita = await signIn(browser, url, 'rita', { tab: 'Machines' });
   await rita.sees(/shown only for an admin's token/);
   expect(rita.tab.requests.filter((one) => one.includes('/v1/machine'))).toEqual([]);
+});
+
+const Bank = defineMachine({
+  transactional: true,
+  state: () => ({ accounts: new LargeMap<Record<string, unknown>>() }),
+  commands: {
+    open: ({ accounts }, [id, account]) => void accounts.set(id, account),
+    close: ({ accounts }, id: string) => accounts.get(id).owner,
+  },
+  queries: { all: ({ accounts }) => [...accounts.values()] },
+});
+
+test.each([DESK, PHONE])('health is above similar rows in columns at $width px', async (size) => {
+  const { office: bank, url } = await editableOffice({ machines: { office: Bank } });
+  await bank.open(['a-1', { owner: 'Ann Lee', cents: 900n, since: new Date(0), tags: ['vip'] }]);
+  await bank.open(['a-2', { owner: MARKUP, cents: 5n, since: new Date(1e12), [MARKUP]: 1 }]);
+  const anna = await signIn(browser, url, 'anna', { tab: 'Machines', path: 'accounts' }, size);
+  await anna.sees(/It works normally.*Ann Lee/);
+  const cells = `[...document.querySelector('.rows').rows].map((row) =>
+    [...row.querySelectorAll('th, [data-name]')].map((cell) => cell.textContent.trim()))`;
+  const rows = [
+    ['Key', 'owner', 'cents', 'since', 'tags', MARKUP],
+    ['a-1', 'Ann Lee', '900n', '1970-01-01T00:00:00.000Z', '["vip"]', ''],
+    ['a-2', MARKUP, '5n', '2001-09-09T01:46:40.000Z', '', '1'],
+  ];
+  expect(await anna.tab.read(cells)).toEqual(rows);
+  const edge = (selector: string, side: string) =>
+    anna.tab.read<number>(`document.querySelector('${selector}').getBoundingClientRect().${side}`);
+  expect(await edge('article', 'bottom')).toBeLessThanOrEqual(await edge('.browser', 'top'));
+  await look(anna, 'columns');
+
+  await expect(bank.close('a-3')).rejects.toMatchObject({ name: 'TypeError' });
+  await anna.sees(/The command 'close' threw a TypeError/);
+  expect(await anna.text()).not.toMatch(/works normally/);
+  await anna.press('Parts of accounts/a-2');
+  await anna.sees(/cents bigint 5/);
+  await look(anna, 'columns-unfolded');
+
+  await anna.press('Query');
+  await anna.press('Run');
+  await anna.sees(/Ann Lee.*JSON/);
+  expect(await anna.tab.read(cells)).toEqual(rows.map((row) => row.slice(1)));
+  await look(anna, 'columns-query');
 });

@@ -1,4 +1,4 @@
-// The data of the defined machines, beside their cards. The URL's fragment holds what it shows.
+// The data of the defined machines, below their cards. The URL's fragment holds what it shows.
 
 import { printable } from '../../../errors.ts';
 import type { MachineDataAccess } from '../../messages.ts';
@@ -74,10 +74,9 @@ export class MachineBrowser {
     this.#machines = new ViewLoader(load, redraw);
   }
 
-  /** Adds the data to the tab with the cards. A machine that needs attention comes first. */
-  around({ alarms, body }: Tab): TemplateResult {
-    return html`<div class=${alarms > 0 ? 'machines ill' : 'machines'}>${this.#render()}
-      <div>${body}</div></div>`;
+  /** Adds the data to the tab, below the cards that show each machine's health. */
+  around({ body }: Tab): TemplateResult {
+    return html`<div class="machines"><div>${body}</div>${this.#render()}</div>`;
   }
 
   /** Drops all data, and ends a search. */

@@ -7,7 +7,7 @@ import { selectField } from '../edit/text-field.ts';
 import { typedIn } from '../edit/value-field.ts';
 import { html, type TemplateResult } from '../html.ts';
 import type { MachinePanel, PanelParts } from './machine-panel.ts';
-import { valueBlock } from './value-views.ts';
+import { resultBlock } from './value-views.ts';
 
 export class QueryPanel implements MachinePanel {
   readonly #parts: PanelParts;
@@ -45,7 +45,7 @@ export class QueryPanel implements MachinePanel {
       <button class="primary">Run</button></form>
       ${isBusy ? html`<p class="soft">Running…</p>` : ''}
       ${problem ? html`<p class="alarm" role="alert">${printable(problem)}</p>` : ''}
-      ${result === undefined ? '' : valueBlock(result, true)}`;
+      ${result === undefined ? '' : resultBlock(result)}`;
   }
 
   async #run(): Promise<void> {

@@ -1,4 +1,5 @@
-// The state of a machine as a tree. A link makes a part the root, which can then be searched.
+// The state of a machine as a tree, with similar objects in columns. A link makes a part the root,
+// which can then be searched.
 
 import { live } from 'lit-html/directives/live.js';
 import { repeat } from 'lit-html/directives/repeat.js';
@@ -7,11 +8,19 @@ import { clip } from '../../../lib/clip.ts';
 import { checkbox, selectField } from '../edit/text-field.ts';
 import { typedIn } from '../edit/value-field.ts';
 import { html, type TemplateResult } from '../html.ts';
+import { type Columns, columnsOf } from './columns.ts';
 import type { SeenEntry, SeenPage } from './machine-api.ts';
 import { type MachinePanel, machineLink, type PanelParts } from './machine-panel.ts';
 import { StateBranch, type TreeSearch } from './state-branch.ts';
 import { hasParts, keyOfStep } from './typed-values.ts';
-import { pagerButtons, pagerStatus, typeText, valueBlock, valueLine } from './value-views.ts';
+import {
+  omittedFields,
+  pagerButtons,
+  pagerStatus,
+  typeText,
+  valueBlock,
+  valueLine,
+} from './value-views.ts';
 
 /** Deeper parts are reached by their links, because each level takes room on a phone. */
 const MAX_LEVELS = 6;
@@ -26,6 +35,8 @@ const MATCHES = [
 const AS_JSON =
   'A number or other JSON is searched as that. To search for a text, put it in quotes.';
 const ONLY_TEXTS = 'Only a text has a beginning. For a number, choose "equals".';
+/** The page is drawn twice a second, and its values are parsed once. */
+const columnsOfPages = new WeakMap<SeenPage, Columns | undefined>();
 
 export class StatePanel implements MachinePanel {
   readonly pager: StateBranch;
@@ -147,13 +158,41 @@ export class StatePanel implements MachinePanel {
     const { index, match, text } = this.#search;
     const hint = isSearch && index !== '' && text !== '' && match === 'prefix' ? ONLY_TEXTS : '';
     const row = (entry: SeenEntry) => this.#row(branch, entry, level);
-    return html`<ul class="tree" aria-busy=${branch.isLoading}
-      >${repeat(entries, ({ path }, at) => path ?? at, row)}</ul>
-      ${entries.length === 0 ? html`<p class="soft">${empty} ${hint}</p>` : ''}
+    const columns = branch.page && columnsOfPage(branch.page);
+    const list = columns
+      ? this.#table(branch, columns, level)
+      : html`<ul class="tree" aria-busy=${branch.isLoading}>${repeat(entries, identity, row)}</ul>`;
+    return html`${list}${entries.length === 0 ? html`<p class="soft">${empty} ${hint}</p>` : ''}
       ${pagerButtons(branch, level === 1 ? '' : branch.path)}`;
   }
 
+  #table(parent: StateBranch, { names, omitted, rows }: Columns, level: number): TemplateResult {
+    const row = (entry: SeenEntry, at: number) => {
+      const { fold, name, parts, tools } = this.#piecesOf(parent, entry, level);
+      const cells =
+        rows[at]?.map((text, column) => html`<td data-name=${names[column]}>${text}</td>`) ??
+        html`<td colspan=${names.length}><span class="soft">${typeText(entry)}</span>
+          ${valueLine(entry)}</td>`;
+      return html`<tr><th scope="row"><div>${fold}${name}</div></th>${cells}
+        <td class="buttons">${tools}</td></tr>
+        ${parts && html`<tr class="parts"><td colspan=${names.length + 2}>${parts}</td></tr>`}`;
+    };
+    return html`<div class="tree" aria-busy=${parent.isLoading}><div class="scrolls">
+      <table class="rows"><thead><tr><th scope="col">Key</th>
+      ${names.map((name) => html`<th scope="col">${name}</th>`)}<td></td></tr></thead>
+      <tbody>${repeat(parent.page?.entries ?? [], identity, row)}</tbody></table></div>
+      ${omittedFields(omitted, 'Unfold a row to see all of its fields.')}</div>`;
+  }
+
   #row(parent: StateBranch, entry: SeenEntry, level: number): TemplateResult {
+    const { fold, name, parts, tools } = this.#piecesOf(parent, entry, level);
+    return html`<li><div class="entry">${fold}
+      <span class="name">${name} <span class="soft">${typeText(entry)}</span></span>
+      <span class="value">${parts ? '' : valueLine(entry)}</span>${tools}</div>${parts}</li>`;
+  }
+
+  /** What an entry has both in a list and in a table. `parts` is undefined while it is folded. */
+  #piecesOf(parent: StateBranch, entry: SeenEntry, level: number) {
     const { key, path, type } = entry;
     const branch = path === undefined ? undefined : parent.unfolded.get(path);
     const isReachable = path !== undefined && type !== 'unread';
@@ -164,13 +203,13 @@ export class StatePanel implements MachinePanel {
     const folder = html`<button class="fold" aria-label="Parts of ${path}"
       aria-expanded=${branch !== undefined} @click=${toggle}></button>`;
     const name = keyText(key);
-    return html`<li><div class="entry">
-      ${isReachable && hasParts(type) && level < MAX_LEVELS ? folder : html`<b class="fold"></b>`}
-      <span class="name">${isReachable ? html`<a href=${this.#linkTo(path)}>${name}</a>` : name}
-        <span class="soft">${typeText(entry)}</span></span>
-      <span class="value">${branch ? '' : valueLine(entry)}</span>
-      ${isReachable ? this.#rowTools(path, entry, parent) : ''}</div>
-      ${branch && pagerStatus(branch)}${branch?.page && this.#tree(branch, level + 1)}</li>`;
+    const canUnfold = isReachable && hasParts(type) && level < MAX_LEVELS;
+    return {
+      fold: canUnfold ? folder : html`<b class="fold"></b>`,
+      name: isReachable ? html`<a href=${this.#linkTo(path)}>${name}</a>` : name,
+      tools: isReachable ? this.#rowTools(path, entry, parent) : '',
+      parts: branch && html`${pagerStatus(branch)}${branch.page && this.#tree(branch, level + 1)}`,
+    };
   }
 
   #rowTools(path: string, { guard, type }: SeenEntry, parent: StateBranch): TemplateResult | '' {
@@ -183,6 +222,21 @@ export class StatePanel implements MachinePanel {
       >Edit</button><button class="removal" aria-label="Delete ${path}"
       @click=${() => actions.patch({ kind: 'delete', path, guard })}>Delete</button></span>`;
   }
+}
+
+function identity({ path }: SeenEntry, at: number): string | number {
+  return path ?? at;
+}
+
+function columnsOfPage(page: SeenPage): Columns | undefined {
+  if (!columnsOfPages.has(page)) {
+    const { entries = [], type } = page;
+    // An object with one field is not a collection, and the key of a set's item is its value.
+    const isTable = type !== 'Set' && (type !== 'object' || entries.length > 1);
+    const values = entries.map(({ value = 'null' }) => JSON.parse(value));
+    columnsOfPages.set(page, isTable ? columnsOf(values) : undefined);
+  }
+  return columnsOfPages.get(page);
 }
 
 /** A key that is empty, or has white space at an end, is put in quotes. */

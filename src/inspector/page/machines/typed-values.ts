@@ -56,7 +56,7 @@ export function typeChanges(old: string, value: string, path: string): readonly 
 }
 
 /** Returns the type of a value in typed JSON, and its parts by their steps. */
-function open(json: unknown): readonly [string, ReadonlyMap<string, unknown>] {
+export function open(json: unknown): readonly [string, ReadonlyMap<string, unknown>] {
   if (typeof json !== 'object' || json === null) {
     return [json === null ? 'null' : typeof json, new Map()];
   }

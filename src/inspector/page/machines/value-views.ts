@@ -7,12 +7,15 @@ import { diffLines, jsonLines } from '../diff.ts';
 import { hunkList } from '../edit/difference.ts';
 import { amount, count, size as sizeText } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
+import { table } from '../table.ts';
+import { columnsOf } from './columns.ts';
 import type { DataPage, SeenValue } from './machine-api.ts';
 import type { Pager } from './pager.ts';
 import { hasParts, joinTags } from './typed-values.ts';
 
 const LINE_LENGTH = 200;
 const MAX_LINES = 2000;
+const MAX_ROWS = 200;
 /** The type stands beside such a value, so its tag is left out. */
 const TAGGED = /^\{"\$(?:bigint|number|date)":"([^"]*)"\}$/;
 
@@ -44,6 +47,26 @@ export function valueBlock(text: string, isJson: boolean): unknown {
       ><code>${lines.slice(0, MAX_LINES).join('\n')}</code
       >${hidden > 0 ? html`<code class="soft">${rest}</code>` : ''}</div>`;
   });
+}
+
+/** Shows an array of similar objects as a table with its JSON folded below, and others as JSON. */
+export function resultBlock(json: string): unknown {
+  return guard([json], () => {
+    const items: unknown[] = json.startsWith('[') ? JSON.parse(json) : [];
+    const { length } = items;
+    const columns = columnsOf(items.slice(0, MAX_ROWS));
+    if (!columns?.rows.every((row) => row !== undefined)) return valueBlock(json, true);
+    const more = length > MAX_ROWS ? html`<p>And ${count(length - MAX_ROWS)} more.</p>` : '';
+    const rows = table(columns.names, columns.rows as string[][], 'rows');
+    return html`<div class="scrolls">${rows}</div>${more}
+      ${omittedFields(columns.omitted, 'The JSON has all fields.')}
+      <details><summary>JSON</summary>${valueBlock(json, true)}</details>`;
+  });
+}
+
+export function omittedFields(omitted: number, advice: string): TemplateResult | '' {
+  const fields = amount(omitted, 'more field has', 'more fields have');
+  return omitted === 0 ? '' : html`<p class="soft">${fields} no column. ${advice}</p>`;
 }
 
 /** Undefined stands for a path that does not exist. */

@@ -3,15 +3,19 @@
 import type { CallSample, MachineSample } from '../../messages.ts';
 import { banner } from '../cluster/banner.ts';
 import { facts } from '../cluster/detail.ts';
-import { count, size, span } from '../format.ts';
+import { amount, count, size, span } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
 import { rest, table } from '../table.ts';
 
 const UNKNOWN = '–';
+/** More calls of a healthy machine are folded, so that its data stays in view. */
+const MAX_OPEN_CALLS = 3;
 
 export function machineCard(machine: MachineSample): TemplateResult {
   const { bytes, calls, compared, comparedAgeMs, member, name, pendingTimers, version } = machine;
   const rows = calls.shown.map(callRow);
+  const isOpen = machine.level !== 'good' || rows.length <= MAX_OPEN_CALLS;
+  const errors = calls.shown.reduce((sum, call) => sum + (call.errors ?? 0), 0);
   return html`<article>${banner({ ...machine, title: name }, 'heading')}${facts([
     ['Member', member],
     ['Version', version === 0 ? UNKNOWN : count(version)],
@@ -21,7 +25,8 @@ export function machineCard(machine: MachineSample): TemplateResult {
   ])}<section class="feed">${
     rows.length === 0
       ? html`<p>No calls since this member started.</p>`
-      : table(['Call', 'Kind', 'Calls', 'Errors', 'Last error'], rows)
+      : html`<details ?open=${isOpen}><summary>Calls, with ${amount(errors, 'error', 'errors')}
+        </summary>${table(['Call', 'Kind', 'Calls', 'Errors', 'Last error'], rows)}</details>`
   }${rest([calls])}</section></article>`;
 }
 
