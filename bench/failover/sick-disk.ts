@@ -53,6 +53,10 @@ export class SickDisks {
     writeFileSync(this.#fileOf(member, fault), '');
   }
 
+  heal(member: number, fault: DiskFault): void {
+    rmSync(this.#fileOf(member, fault));
+  }
+
   #fileOf(member: number, fault: DiskFault): string {
     return join(this.#root, `${fault} ${member}`);
   }

@@ -14,6 +14,7 @@ const STEADY: Required<Measures> = {
   sessions: 7,
   snapshotBytes: MIB / 4,
   files: 8,
+  archiveFiles: 90,
   fileBytes: 8 * MIB,
 };
 

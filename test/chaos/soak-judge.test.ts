@@ -8,6 +8,7 @@ import type {
   LineOf,
   MachineEvent,
   Outcome,
+  Payment,
   Value,
 } from '../../tools/soak/journal.ts';
 import { judge } from '../../tools/soak/judge.ts';
@@ -24,6 +25,13 @@ function call(atMs: number, id: string, kind: CallKind, outcome?: Outcome, token
   return outcome ? [begun, line(atMs + 1, { type: 'ending', id, outcome, code })] : [begun];
 }
 
+const PAYMENTS: readonly Payment[] = [
+  { number: 1, id: 'lone', from: 0, to: 1, cents: 5, left: -5, receipt: 'x' },
+  { number: 2, id: 'first', from: 1, to: 0, cents: 2, left: 3, receipt: 'y' },
+  { number: 3, id: 'second', from: 1, to: 0, cents: 1, left: 2, receipt: 'z' },
+];
+const LEDGER = { count: 3, balances: [-2, 2], payments: PAYMENTS };
+
 const CALLS = [
   line(0, { type: 'begin' }),
   ...call(10, 'set', 'set', 'confirmed'),
@@ -34,6 +42,10 @@ const CALLS = [
   ...call(60, 'cancel', 'cancel-timer', 'confirmed'),
   ...call(65, 'letter', 'send', 'confirmed'),
   line(66, { type: 'handled', id: 'letter', receipt: 'signed' }),
+  ...call(67, 'lone', 'payment', 'confirmed'),
+  ...call(69, 'first', 'burst', 'confirmed'),
+  ...call(69, 'second', 'burst', 'confirmed'),
+  ...PAYMENTS.map((payment) => line(70, { type: 'paid', payment })),
   ...call(70, 'run', 'job-run'),
   ...call(80, 'repeated-run', 'job-run'),
   ...call(90, 'timed-out', 'set', 'unknown'),
@@ -47,7 +59,7 @@ const CALLS = [
 ];
 
 type Write = Readonly<Record<string, Value>>;
-type Event = Omit<MachineEvent, 'number' | 'version'> & { version?: number };
+type Event = Omit<MachineEvent, 'index' | 'number' | 'version'> & { version?: number };
 
 const WRITES: readonly Write[] = [
   { key: { id: 'set' } },
@@ -76,18 +88,24 @@ function runOf(writes = WRITES, unnumbered = [...COMMANDS, FIRE]): readonly Jour
     });
     return { type: 'watched', versions };
   });
-  const events = unnumbered.map((event, at) => ({ version: 1, ...event, number: at + 1 }));
-  const state = { keys: [...current.values()], events, pending: 0 };
+  const events = unnumbered.map((event, at) => ({
+    version: 1,
+    ...event,
+    number: at + 1,
+    index: 10 * at,
+  }));
+  const state = { keys: [...current.values()], events, ledger: LEDGER, pending: 0 };
   const live = Object.fromEntries(state.keys.map(({ key, value }) => [key, value]));
   const followed: Entry[] = [
     ...watched,
     { type: 'events', count: events.length, events },
+    { type: 'statement', watched: 3, ledger: LEDGER },
     { type: 'state', live, ...state },
   ];
   return [
     ...CALLS,
     ...['a', 'b'].flatMap((process) => followed.map((entry) => line(210, entry, process))),
-    line(220, { type: 'restored', backupMs: 100, ...state }, 'r'),
+    line(220, { type: 'restored', point: { backupMs: 100 }, ...state }, 'r'),
   ];
 }
 
@@ -226,24 +244,66 @@ describe('the judge of a soak test', () => {
     ],
     ['b ends with another state of the machine', changed('state', 'b', () => ({ pending: 1 }))],
     [
-      'the restored keys are not those of revision 4',
+      'r: the restored keys are not those of revision 4',
       changed('restored', 'r', ({ keys }) => ({ keys: keys.slice(1) })),
     ],
     [
-      'the restored machine is not that of event 6',
+      'r: the restored machine is not that of event 6',
       changed('restored', 'r', ({ events }) => ({ events: events.toSpliced(1, 1) })),
     ],
     [
-      'the backup lacks move, confirmed before it',
+      'r: the restore lacks move, confirmed before its target',
       changed('restored', 'r', ({ keys }) => ({ keys: keys.slice(0, 1) })),
     ],
     [
-      'the backup lacks cancel, confirmed before it',
+      'r: the restore lacks cancel, confirmed before its target',
       changed('restored', 'r', ({ events }) => ({ events: events.slice(0, 3) })),
     ],
     ['no job-run was ever applied', runOf(WRITES.toSpliced(2, 1))],
     ['no job-run was applied for over 120 s', changed('end', 'a', () => ({ atMs: 121_000 }))],
     ['a: no set was applied for over 120 s', changed('end', 'a', () => ({ atMs: 121_000 }))],
+  ])('reports "%s"', (finding, journal) => {
+    expect(findingsOf(journal)).toContain(finding);
+  });
+});
+
+describe('the judge of the ledger and of restores', () => {
+  const read = (change: object) =>
+    changed('statement', 'a', () => ({ ledger: { ...LEDGER, ...change } }));
+  const restored = (change: object) => changed('restored', 'r', () => change);
+  const called = (id: string, change: object) =>
+    changed('call', 'a', (one) => (one.id === id ? change : {}));
+  const paid = (change: (payment: Payment) => object) =>
+    changed('state', 'b', () => ({ ledger: { ...LEDGER, payments: PAYMENTS.map(change) } }));
+  const early = { count: 1, balances: [-5, 5], payments: PAYMENTS.slice(0, 1) };
+
+  it.each([{ until: 51 }, { untilMs: 140 }])('accepts a sound restore to %j', (point) => {
+    expect(findingsOf(restored({ point }))).toEqual([]);
+  });
+
+  it.each([
+    ['lone was applied, although its command throws', called('lone', { throws: true })],
+    ['the result of lone differs from the history', paid((one) => ({ ...one, receipt: '' }))],
+    ['payment 1 has seen a wrong balance', paid((one) => ({ ...one, left: 0 }))],
+    [
+      'second was applied before first, which was called first',
+      paid((one) => ({ ...one, number: 4 - one.number })),
+    ],
+    ['a: the balances of the ledger add up to -1', read({ balances: [-3, 2] })],
+    ['a: the balances are not those after payment 3', read({ balances: [-3, 3] })],
+    ['a: the payments up to 3 differ from the history', read({ payments: early.payments })],
+    ['a: a read lacks the watched payment 3', read(early)],
+    ['b ends with another ledger', changed('state', 'b', () => ({ ledger: early }))],
+    ['r: the restore ends at event 6, and not at 5', restored({ point: { until: 50 } })],
+    [
+      'r: the restore lacks first, but has a later call',
+      restored({ point: { until: 51 }, ledger: early }),
+    ],
+    [
+      'r: the restore lacks first, confirmed before its target',
+      restored({ point: { untilMs: 1000 }, ledger: early }),
+    ],
+    ['r: the restore has fresh, called after its target', restored({ point: { untilMs: -400 } })],
   ])('reports "%s"', (finding, journal) => {
     expect(findingsOf(journal)).toContain(finding);
   });

@@ -10,9 +10,10 @@ const soak = (...args: string[]) =>
   runTool('tsx', [join(REPOSITORY, 'tools/soak/main.ts'), ...args], REPOSITORY);
 
 describe('npm run soak', { timeout: TIMEOUT_MS }, () => {
-  it('fences a paused holder, restores a backup, and judges kept journals again', async () => {
+  it('fences a paused holder, restores twice, and judges kept journals again', async () => {
     const { code, output } = await soak('--minutes', '0.25', '--seed', '1', '--keep');
     expect(output).toContain('1 writes of paused holders fenced');
+    expect(output).toContain('Restores: 1 of a backup, 1 to an index');
     expect(output).toContain('The run is too short to judge growth');
     expect([code, output]).toEqual([0, expect.stringContaining('Findings: 0')]);
 
@@ -25,6 +26,7 @@ describe('npm run soak', { timeout: TIMEOUT_MS }, () => {
 
   it.each([
     [['--minutes', 'ten'], '--minutes is ten'],
+    [['--faults', 'kill,flood'], '--faults is kill,flood'],
     [['--judge', REPOSITORY], 'has no journals of a soak test'],
     [['--judge', REPOSITORY, '--seed', '1'], '--judge takes no other option'],
   ])('refuses the options %j', async (args, message) => {

@@ -23,10 +23,10 @@ export class ServiceProcess<Settings extends Named, Request extends { readonly t
   readonly #waiting = new Map<number, (reply: Reply & { type: 'reply' }) => void>();
   #lastId = 0;
 
-  constructor(program: string, settings: Settings, execArgv: string[] = []) {
+  constructor(program: string, settings: Settings, execArgv: string[] = [], env = process.env) {
     this.settings = settings;
     const output = openSync(join(settings.journals, `${settings.name}.log`), 'a');
-    const variables = Object.entries(process.env).filter(([name]) => !name.startsWith('COXSWAIN_'));
+    const variables = Object.entries(env).filter(([name]) => !name.startsWith('COXSWAIN_'));
     const child = fork(program, [JSON.stringify(settings)], {
       env: Object.fromEntries(variables),
       execArgv,

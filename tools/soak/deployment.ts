@@ -5,6 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { canSickenDisks, type DiskFault, SickDisks } from '../../bench/failover/sick-disk.ts';
 import { ProcessEnded, ServiceProcess } from '../processes/service-process.ts';
 import type { ProcessSettings, ProcessStatus, Request } from './messages.ts';
 
@@ -33,10 +34,17 @@ const RETENTION = {
     limits: { memoryWindowBytes: 256 * 1024 },
     // The log is so short that a member which was down often needs a snapshot.
     snapshot: { everyEntries: 500, expansionFactor: 0, keepEntries: 50 },
+    scrubEveryMs: 3000,
   },
 };
 
+/** The archive reaches back for at least a minute. */
+const SCHEDULE = { everyMs: 15_000, keep: 5, logEveryMs: 2000 };
+
 export const memberOf = (slot: Slot): string => slot.charAt(0);
+
+/** It is -1 for a worker. */
+const placeOf = (slot: Slot): number => (MEMBERS as readonly string[]).indexOf(memberOf(slot));
 
 export class Deployment {
   readonly folder: string;
@@ -45,7 +53,8 @@ export class Deployment {
   readonly #addresses: readonly string[];
   readonly #secret = randomBytes(24).toString('hex');
   readonly #token = randomBytes(24).toString('hex');
-  readonly #slots = new Map<Slot | 'restored', SoakProcess>();
+  readonly #slots = new Map<string, SoakProcess>();
+  readonly #disks: SickDisks | undefined;
   #started = 0;
   #version = 1;
 
@@ -55,6 +64,12 @@ export class Deployment {
     this.folder = folder;
     this.#addresses = addresses;
     this.#seed = seed;
+    this.#disks = canSickenDisks() ? new SickDisks(folder) : undefined;
+  }
+
+  /** The version of the last release. */
+  get version(): number {
+    return this.#version;
   }
 
   in(slot: Slot): SoakProcess {
@@ -84,6 +99,13 @@ export class Deployment {
       await this.restart(slot);
     }
     return this.#version;
+  }
+
+  /** Returns the function that heals the disk. It needs `canSickenDisks()`. */
+  spoilDisk(slot: Slot, fault: DiskFault): () => void {
+    const disks = this.#disks as SickDisks;
+    disks.strike(placeOf(slot), fault);
+    return () => disks.heal(placeOf(slot), fault);
   }
 
   /** Starts a cluster of one on a folder that `recover` has made. */
@@ -149,15 +171,18 @@ export class Deployment {
       options,
     };
     const flags = [...NODE_FLAGS, `--diagnostic-dir=${this.folder}`];
-    const forked: SoakProcess = new ServiceProcess(this.#program, settings, flags);
-    this.#slots.set(slot, forked);
+    const isMember = slot !== 'restored' && placeOf(slot) >= 0;
+    const env = isMember ? this.#disks?.prepare(placeOf(slot)) : undefined;
+    const forked: SoakProcess = new ServiceProcess(this.#program, settings, flags, env);
+    // Several restored clusters may run at once.
+    this.#slots.set(slot === 'restored' ? name : slot, forked);
     return forked;
   }
 
   #optionsOf(slot: Slot): ProcessSettings['options'] {
     const ports = this.#addresses.slice(MEMBERS.length);
     const id = memberOf(slot);
-    const at = (MEMBERS as readonly string[]).indexOf(id);
+    const at = placeOf(slot);
     if (at < 0) return { urls: ports.map((port) => `http://${port}`), token: this.#token };
     return {
       id,
@@ -167,7 +192,7 @@ export class Deployment {
       http: ports[at],
       secret: this.#secret,
       token: this.#token,
-      backups: { folder: join(this.folder, BACKUPS), everyMs: 20_000, keep: 3 },
+      backups: { folder: join(this.folder, BACKUPS), ...SCHEDULE },
       ...RETENTION,
     };
   }

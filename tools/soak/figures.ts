@@ -24,6 +24,13 @@ export function printCounts(history: History): void {
   console.log(`Faults: ${struck.join(', ') || 'none'}.`);
   console.log(`Timers: ${fired} fired, ${cancelled} cancelled.`);
   console.log(`Lock: ${grants} grants, ${fenced} writes of paused holders fenced.`);
+  const thrown = calls.filter(({ outcome, throws }) => throws && outcome === 'not-applied').length;
+  console.log(`Ledger: ${history.payments.length} payments, ${thrown} refused.`);
+  const points = linesOf(journal, 'restored').map(({ point }) => point);
+  const [backups, indexes, times] = (['backupMs', 'until', 'untilMs'] as const).map(
+    (field) => points.filter((point) => point[field] !== undefined).length,
+  );
+  console.log(`Restores: ${backups} of a backup, ${indexes} to an index, ${times} to a time.`);
 }
 
 export function printGrowth(growth: Growth | undefined): void {

@@ -30,6 +30,8 @@ export const MAY_RISE: Readonly<Record<Measure, number>> = {
   sessions: 8,
   snapshotBytes: 16 * KIB,
   files: 3,
+  // Backups and log files. The members add 100 in a minute, but a sick one adds none.
+  archiveFiles: 60,
   // A member's two segments begin with 1 MiB each, and double twice under this load.
   fileBytes: 8 * MIB,
 };

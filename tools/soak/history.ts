@@ -1,5 +1,5 @@
 // Puts the journals of a soak test together: every call with its outcome, every transaction on the
-// keys, and every event of the machine. It uses nothing from src.
+// keys, every event and every payment. It uses nothing from src.
 import { groupBy } from '../processes/group-by.ts';
 import {
   type JournalLine,
@@ -8,6 +8,7 @@ import {
   linesOf,
   type MachineEvent,
   type Outcome,
+  type Payment,
 } from './journal.ts';
 
 export interface EndedCall extends LineOf<'call'> {
@@ -15,7 +16,7 @@ export interface EndedCall extends LineOf<'call'> {
   readonly code: string | undefined;
   /** Infinity for a call that has not ended. */
   readonly endedMs: number;
-  /** The revisions, or the numbers of the events, at which it was applied. */
+  /** The revisions, or the numbers of the events or payments, at which it was applied. */
   readonly appliedAt: readonly number[];
 }
 
@@ -26,6 +27,7 @@ export interface History {
   readonly writes: readonly (readonly KeyVersion[])[];
   /** In the order of their numbers. */
   readonly events: readonly MachineEvent[];
+  readonly payments: readonly Payment[];
   /** The ids that were applied, and are in no journal. */
   readonly strayIds: readonly string[];
 }
@@ -47,7 +49,11 @@ export function readHistory(journal: readonly JournalLine[]): History {
   const ofMachine = events.flatMap(({ id, kind, number }) =>
     kind === 'fire' || kind === 'delivered' ? [] : { id, at: number },
   );
-  const applied = groupBy([...ofKeys, ...ofMachine], ({ id }) => id);
+  const statements = [...linesOf(journal, 'statement'), ...linesOf(journal, 'state')];
+  const paid = statements.flatMap(({ ledger }) => ledger.payments);
+  const payments = distinct(paid, ({ number }) => number);
+  const ofLedger = payments.map(({ id, number }) => ({ id, at: number }));
+  const applied = groupBy([...ofKeys, ...ofMachine, ...ofLedger], ({ id }) => id);
   const endings = new Map(linesOf(journal, 'ending').map((ending) => [ending.id, ending]));
   const calls = linesOf(journal, 'call').map((call) => {
     const { atMs = Infinity, code, outcome = 'unknown' } = endings.get(call.id) ?? {};
@@ -55,7 +61,7 @@ export function readHistory(journal: readonly JournalLine[]): History {
     applied.delete(call.id);
     return { ...call, outcome, code, endedMs: atMs, appliedAt };
   });
-  return { journal, calls, writes, events, strayIds: [...applied.keys()] };
+  return { journal, calls, writes, events, payments, strayIds: [...applied.keys()] };
 }
 
 /** The keys after the transaction at `revision`. */

@@ -1,7 +1,7 @@
 // What the processes of a soak test write down, and what the judge reads. It uses nothing from src.
 //
 // The data must stay bounded, so the cluster cannot keep a record of each call. Instead, every
-// process copies each version of a key, and each event of the machine, to its journal, before the
+// process copies each version of a key, and each event and payment, to its journal, before the
 // cluster forgets it. Together the journals have the whole history.
 import { appendLine, readLines } from '../processes/journal-files.ts';
 
@@ -35,6 +35,8 @@ export interface MachineEvent {
   /** The call that has caused it, or has set its timer or sent its message. */
   readonly id: string;
   readonly timeMs: number;
+  /** The index of its log entry. */
+  readonly index: number;
   /** For `set-timer`. */
   readonly delayMs?: number;
   /** For `cancel-timer`: the id of the call that has set the timer, if the timer was pending. */
@@ -42,6 +44,39 @@ export interface MachineEvent {
   /** For `delivered`: what the handler has returned. */
   readonly receipt?: string;
 }
+
+export interface Payment {
+  /** It counts the payments of the ledger. */
+  readonly number: number;
+  readonly id: string;
+  readonly from: number;
+  readonly to: number;
+  readonly cents: number;
+  /** The balance of `from` after the debit. */
+  readonly left: number;
+  readonly receipt: string;
+}
+
+/** One read of the ledger: its balances after `count` payments, and the latest of those. */
+export interface Statement {
+  readonly count: number;
+  readonly balances: readonly number[];
+  readonly payments: readonly Payment[];
+}
+
+/** One field is set: when the restored backup began, or the target of a point-in-time restore. */
+export interface RestorePoint {
+  readonly backupMs?: number;
+  readonly until?: number;
+  readonly untilMs?: number;
+}
+
+/** The last two flip a bit in the snapshot of a member that is running, or is stopped. */
+export const SICKNESSES = ['hung-disk', 'full-disk', 'flip-running', 'flip-stopped'] as const;
+export const ACTIONS = ['kill', 'stop', 'pause', ...SICKNESSES] as const;
+
+export type Sickness = (typeof SICKNESSES)[number];
+export type Action = (typeof ACTIONS)[number];
 
 export const CALL_KINDS = [
   'set',
@@ -54,6 +89,9 @@ export const CALL_KINDS = [
   'set-timer',
   'cancel-timer',
   'send',
+  // A lone call of the transactional machine, and one of several that are made in one tick.
+  'payment',
+  'burst',
 ] as const;
 
 export type CallKind = (typeof CALL_KINDS)[number];
@@ -66,6 +104,7 @@ export interface State {
   readonly events: readonly MachineEvent[];
   /** The number of timers and messages that have not ended. */
   readonly pending: number;
+  readonly ledger: Statement;
 }
 
 export type Measure =
@@ -78,6 +117,7 @@ export type Measure =
   | 'sessions'
   | 'snapshotBytes'
   | 'files'
+  | 'archiveFiles'
   | 'fileBytes';
 
 export type Measures = Readonly<Partial<Record<Measure, number>>>;
@@ -90,6 +130,8 @@ export type Entry =
       readonly kind: CallKind;
       /** The fencing token of a fenced write. */
       readonly token?: number | undefined;
+      /** True for a payment that is told to throw halfway. */
+      readonly throws?: boolean | undefined;
     }
   | {
       readonly type: 'ending';
@@ -103,25 +145,29 @@ export type Entry =
   | { readonly type: 'watched'; readonly versions: readonly KeyVersion[] }
   /** The process's live query has given `count`, and then it has read the new events. */
   | { readonly type: 'events'; readonly count: number; readonly events: readonly MachineEvent[] }
+  /** The result of a confirmed payment. */
+  | { readonly type: 'paid'; readonly payment: Payment }
+  /** The process's live query has counted `watched` payments, and then it has read the ledger. */
+  | { readonly type: 'statement'; readonly watched: number; readonly ledger: Statement }
   /** The sum of all balances in `live`, after a change. */
   | { readonly type: 'live'; readonly total: number }
   /** What the process has at the end. `live` has the values in its `live`. */
   | ({ readonly type: 'state'; readonly live: Readonly<Record<string, Value>> } & State)
-  /** What a new cluster has that was restored from the backup which began at `backupMs`. */
-  | ({ readonly type: 'restored'; readonly backupMs: number } & State)
+  /** What a new cluster has that was restored to that point. */
+  | ({ readonly type: 'restored'; readonly point: RestorePoint } & State)
   /** `of` is a process or a folder. */
   | { readonly type: 'sample'; readonly of: string; readonly measures: Measures }
   /** It is written when the signal is sent. `token` is that of a victim which holds the lock. */
   | {
       readonly type: 'fault';
-      readonly action: 'kill' | 'stop' | 'pause';
+      readonly action: Action;
       readonly target: string;
       readonly victim: string;
       readonly token?: number | undefined;
     }
   /** A handler is about to return this receipt for the message of a call. */
   | { readonly type: 'handled'; readonly id: string; readonly receipt: string }
-  /** Every process has been given code with this version of the machine. */
+  /** Every process has been given code with this version of the machines. */
   | { readonly type: 'release'; readonly version: number }
   /** The load has begun, or is about to stop. */
   | { readonly type: 'begin' | 'end' }

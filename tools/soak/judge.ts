@@ -3,6 +3,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { groupBy } from '../processes/group-by.ts';
 import { byKey, type EndedCall, type History, keysAt, revisionOf } from './history.ts';
 import { CALL_KINDS, linesOf } from './journal.ts';
+import { judgePayments, judgeStatements } from './judge-ledger.ts';
+import { judgeRestores } from './judge-restores.ts';
 
 /** No fault lasts nearly as long. A load that has stopped would hide both mistakes and leaks. */
 const LONGEST_STALL_MS = 120_000;
@@ -23,7 +25,9 @@ const RULES: readonly Rule[] = [
   judgeWatches,
   judgeLiveQueries,
   judgeStates,
-  judgeRestore,
+  judgePayments,
+  judgeStatements,
+  judgeRestores,
   judgeProgress,
 ];
 
@@ -206,27 +210,6 @@ function* judgeStates(history: History): Generator<string> {
     if (!isDeepStrictEqual(live, values)) yield `${process} ends with other values in live`;
     if (pending > 0 || !isDeepStrictEqual(events, history.events.slice(-kept))) {
       yield `${process} ends with another state of the machine`;
-    }
-  }
-}
-
-function* judgeRestore(history: History): Generator<string> {
-  for (const { backupMs, events, keys } of linesOf(history.journal, 'restored')) {
-    const revision = Math.max(0, ...keys.map((version) => version.revision));
-    if (!isDeepStrictEqual(byKey(keys), keysAt(history, revision))) {
-      yield `the restored keys are not those of revision ${revision}`;
-    }
-    // The timers that were pending go on to fire in the new cluster.
-    const number = events.findLast(({ kind }) => kind !== 'fire')?.number ?? 0;
-    const restored = events.filter((event) => event.number <= number);
-    const original = history.events.filter((event) => event.number <= number);
-    if (!isDeepStrictEqual(restored, original.slice(-restored.length))) {
-      yield `the restored machine is not that of event ${number}`;
-    }
-    for (const { appliedAt, endedMs, id, kind, outcome } of history.calls) {
-      if (outcome !== 'confirmed' || endedMs >= backupMs) continue;
-      const last = /^(command|send|.*-timer)$/.test(kind) ? number : revision;
-      if (appliedAt.some((at) => at > last)) yield `the backup lacks ${id}, confirmed before it`;
     }
   }
 }

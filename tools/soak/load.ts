@@ -1,16 +1,21 @@
 // The calls of one process. Each is in its journal before it is made. They write to a fixed set of
 // keys, so the data does not grow.
 import { setTimeout } from 'node:timers/promises';
-import type { CoxswainError } from 'coxswain';
+import { type CoxswainError, MachineError } from 'coxswain';
 import type { JobHandle } from 'coxswain/cluster';
 import type { KvClient } from 'coxswain/kv';
 import type { HeldLock } from 'coxswain/services';
 import { Random } from 'coxswain/testkit';
-import { type CallKind, type Journal, NAMESPACE, type Value } from './journal.ts';
+import { type CallKind, type Journal, type LineOf, NAMESPACE, type Value } from './journal.ts';
+import { LEDGER_ACCOUNTS, refusalOf } from './ledger.ts';
 import type { ProcessSettings } from './messages.ts';
 import type { SoakCluster } from './recorder.ts';
 
 const STEP_PAUSE_MS = 400;
+const PAYMENT_PAUSE_MS = 2500;
+const LONGEST_BURST = 10;
+/** The share of payments that throw halfway. */
+const THROWING = 0.25;
 const LOCK_PAUSE_MS = 4000;
 const SCAN_PAUSE_MS = 20_000;
 const JOB_PERIOD_MS = 3000;
@@ -21,6 +26,8 @@ const KEYS = 50;
 const ACCOUNTS = [0, 1, 2, 3, 4, 5, 6, 7].map((number) => `accounts/${number}`);
 const LOCK = 'report';
 const FENCED_ATTEMPTS = 5;
+
+type CallDetails = Pick<LineOf<'call'>, 'throws' | 'token'>;
 
 export class Load {
   readonly #name: string;
@@ -46,7 +53,7 @@ export class Load {
   start(): void {
     const steps = [
       () => Promise.all([this.#set(), this.#set(), this.#set()]),
-      () => this.#call('command', (id) => this.#cluster.machines.recorder.command(id)),
+      () => this.#command(),
       () => this.#transfer(),
       () => this.#setTimer(),
       () => this.#cancelTimer(),
@@ -55,6 +62,7 @@ export class Load {
     ];
     this.#running = Promise.all([
       this.#repeat(STEP_PAUSE_MS, () => this.#random.pick(steps)()),
+      this.#repeat(PAYMENT_PAUSE_MS, () => this.#payAloneThenInBurst()),
       this.#repeat(LOCK_PAUSE_MS, () => this.#workUnderLock()),
       this.#repeat(JOB_RECORD_MS, () => this.#deleteJobRecords()),
       this.#repeat(SCAN_PAUSE_MS, () => this.#scan()),
@@ -71,6 +79,12 @@ export class Load {
   async stop(): Promise<void> {
     this.#stopping.abort();
     await Promise.all([this.#running, this.#job?.stop(), this.#kept?.release()]);
+  }
+
+  async write(): Promise<void> {
+    const codes = await Promise.all([this.#set(), this.#command(), this.#pay('payment', false)]);
+    const failed = codes.filter((code) => code !== undefined);
+    if (failed.length > 0) throw new Error(failed.join(', '));
   }
 
   async holdLock(): Promise<number> {
@@ -102,6 +116,34 @@ export class Load {
   #set(): Promise<unknown> {
     const key = `keys/${this.#random.integer(1, KEYS)}`;
     return this.#call('set', (id) => this.#keys.set(key, { id }));
+  }
+
+  #command(): Promise<unknown> {
+    return this.#call('command', (id) => this.#cluster.machines.recorder.command(id));
+  }
+
+  async #payAloneThenInBurst(): Promise<void> {
+    const pay = (kind: CallKind) => this.#pay(kind, this.#random.unit() < THROWING);
+    await pay('payment');
+    const length = this.#random.integer(2, LONGEST_BURST);
+    if (this.#random.unit() < 0.5) await Promise.all(Array.from({ length }, () => pay('burst')));
+  }
+
+  #pay(kind: CallKind, throws: boolean): Promise<unknown> {
+    const account = () => this.#random.integer(0, LEDGER_ACCOUNTS - 1);
+    const order = { from: account(), to: account(), cents: this.#random.integer(1, 1000), throws };
+    const pay = async (id: string) => {
+      try {
+        const payment = await this.#cluster.machines.ledger.pay({ id, ...order });
+        this.#journal({ type: 'paid', payment });
+      } catch (error) {
+        if (!(error instanceof MachineError)) throw error;
+        if (!throws || error.message !== refusalOf(id)) this.#fail(`payment ${id}`, error);
+        // A transactional command that has thrown has changed nothing.
+        throw Object.assign(error, { outcome: 'not-applied' });
+      }
+    };
+    return this.#call(kind, pay, { throws });
   }
 
   #transfer(): Promise<unknown> {
@@ -203,16 +245,16 @@ export class Load {
 
   #writeFenced({ condition, token }: HeldLock): Promise<string | undefined> {
     const write = (id: string) => this.#keys.set('fenced', { id, token }, { condition });
-    return this.#call('fenced-write', write, token);
+    return this.#call('fenced-write', write, { token });
   }
 
   /** Resolves with the code of the error, if the call has failed. */
   async #call(
     kind: CallKind,
     make: (id: string) => Promise<unknown>,
-    token?: number,
+    details?: CallDetails,
   ): Promise<string | undefined> {
-    const id = this.#begin(kind, token);
+    const id = this.#begin(kind, details);
     try {
       await make(id);
     } catch (error) {
@@ -225,9 +267,9 @@ export class Load {
     return undefined;
   }
 
-  #begin(kind: CallKind, token?: number): string {
+  #begin(kind: CallKind, details?: CallDetails): string {
     const id = `${this.#name}.${++this.#lastId}`;
-    this.#journal({ type: 'call', id, kind, token });
+    this.#journal({ type: 'call', id, kind, ...details });
     return id;
   }
 

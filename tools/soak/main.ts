@@ -4,21 +4,24 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { canSickenDisks } from '../../bench/failover/sick-disk.ts';
 import { runCommand, UsageError, wholeNumber } from '../sim/command.ts';
 import { printCounts, printGrowth } from './figures.ts';
 import { judgeGrowth, LEAST_MINUTES } from './growth.ts';
 import { readHistory } from './history.ts';
-import { readJournals } from './journal.ts';
+import { ACTIONS, type Action, readJournals } from './journal.ts';
 import { judge } from './judge.ts';
 import { soak } from './soak.ts';
 
-const USAGE = `npm run soak -- [--minutes N] [--seed N] [--keep] | --judge FOLDER
+const USAGE = `npm run soak -- [--minutes N] [--seed N] [--faults LIST] [--keep] | --judge FOLDER
 
 Runs three members, one of them a shared folder, and two workers, with a fault every half minute.
-It then restores a backup, and checks the journals for broken promises and for leaks.
+It restores points in time and a backup, and checks the journals for broken promises and for leaks.
 
   --minutes N     how long the load runs. Default 10; growth is judged from ${LEAST_MINUTES} on
   --seed N        chooses the faults and the calls, but not their timing. Default: a random one
+  --faults LIST   the faults that follow the first pause, with commas. Default: all of
+                  ${ACTIONS.join(',')}
   --keep          keeps the journals, logs and data of a run without findings too
   --judge FOLDER  runs nothing, and judges the journals that an earlier run has kept
 
@@ -38,11 +41,20 @@ function report(folder: string): number {
   return findings.length === 0 ? 0 : 1;
 }
 
+function chooseActions(list: string | undefined): readonly Action[] {
+  const possible = ACTIONS.filter((action) => !action.endsWith('-disk') || canSickenDisks());
+  if (possible.length < ACTIONS.length) console.log('Hung and full disks need Linux and cc.');
+  const chosen = (list?.split(',') ?? possible) as readonly Action[];
+  if (chosen.every((action) => possible.includes(action))) return chosen;
+  throw new UsageError(`--faults is ${list}; accepted: some of ${possible.join(',')}`);
+}
+
 await runCommand(USAGE, async () => {
   const { values } = parseArgs({
     options: {
       minutes: { type: 'string' },
       seed: { type: 'string' },
+      faults: { type: 'string' },
       keep: { type: 'boolean' },
       judge: { type: 'string' },
     },
@@ -57,9 +69,10 @@ await runCommand(USAGE, async () => {
     throw new UsageError(`--minutes is ${values.minutes}; accepted: a number from 0.25`);
   }
   const seed = wholeNumber('seed', values.seed) ?? randomInt(2 ** 31);
+  const actions = chooseActions(values.faults);
   const folder = mkdtempSync(join(tmpdir(), 'coxswain-soak-'));
   console.log(`Seed ${seed}, ${minutes} minutes, in ${folder}`);
-  await soak(folder, minutes, seed);
+  await soak(folder, { minutes, seed, actions });
   const code = report(folder);
   if (code !== 0 || values.keep) console.log(`Journals, logs and data: ${folder}`);
   else rmSync(folder, { recursive: true, force: true });

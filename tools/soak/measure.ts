@@ -47,10 +47,17 @@ export class ProcessMeter {
 /** Returns undefined if the folder is missing, or a subfolder is removed meanwhile. */
 export function measureFolder(folder: string): Measures | undefined {
   try {
-    const sizes = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map(
+    const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
+    const sizes = names.map(
       (name) => statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0,
     );
-    return { files: sizes.length, fileBytes: sizes.reduce((sum, size) => sum + size, 0) };
+    const archiveFiles = names.filter((name) => /\.(backup|log)$/.test(name)).length;
+    const fileBytes = sizes.reduce((sum, size) => sum + size, 0);
+    return {
+      files: names.length - archiveFiles,
+      fileBytes,
+      ...(archiveFiles > 0 && { archiveFiles }),
+    };
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw error;

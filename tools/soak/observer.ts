@@ -1,4 +1,4 @@
-// Follows the keys with a watch and with `live`, and the machine with a live query, for as long as
+// Follows the keys with a watch and with `live`, and each machine with a live query, for as long as
 // the process runs. It copies what they deliver to the journal.
 import { setTimeout } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
@@ -25,7 +25,8 @@ export async function readState(
     keys.push(toKeyVersion(stored));
   }
   const events = await recorder.eventsAfter(0, { consistency });
-  return { keys, events, pending: await recorder.pending(undefined, { consistency }) };
+  const ledger = await cluster.machines.ledger.statementAfter(0, { consistency });
+  return { keys, events, ledger, pending: await recorder.pending(undefined, { consistency }) };
 }
 
 export class Observer {
@@ -51,8 +52,10 @@ export class Observer {
     });
     this.#revision = await this.#cluster.keys(NAMESPACE).list('').revision();
     this.#lastEvent = await this.#cluster.machines.recorder.count();
+    const lastPayment = await this.#cluster.machines.ledger.count();
     void this.#untilClosed('the watch', this.#watchKeys());
     void this.#untilClosed('the live query', this.#watchMachine());
+    void this.#untilClosed('the live query of the ledger', this.#watchLedger(lastPayment));
   }
 
   /** Call it when nothing changes any more. If the process does not catch up, the judge says so. */
@@ -86,6 +89,17 @@ export class Observer {
       this.#journal({ type: 'events', count, events });
       this.#lastEvent = events.at(-1)?.number ?? this.#lastEvent;
       this.#count = count;
+      await setTimeout(READ_PAUSE_MS);
+    }
+  }
+
+  async #watchLedger(after: number): Promise<void> {
+    const { count, statementAfter } = this.#cluster.machines.ledger;
+    let last = after;
+    for await (const watched of count.watch()) {
+      const ledger = await statementAfter(last).catch(() => undefined);
+      if (ledger !== undefined) this.#journal({ type: 'statement', watched, ledger });
+      last = ledger?.count ?? last;
       await setTimeout(READ_PAUSE_MS);
     }
   }

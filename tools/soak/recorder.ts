@@ -1,8 +1,9 @@
-// The state machine of a soak test. It keeps the latest commands, fired timers and delivered
-// messages, and reads them through an index. Each release stores their times in another way.
+// The machine of a soak test that logs its commands. It keeps the latest commands, fired timers and
+// delivered messages, and reads them through an index. Each release stores their times differently.
 import { defineMachine, type GivenContext, LargeMap, type MessageDone } from 'coxswain';
 import type { Cluster } from 'coxswain/cluster';
 import type { MachineEvent } from './journal.ts';
+import type { Ledger } from './ledger.ts';
 
 /** Enough for two minutes, so a process that was paused misses none. */
 const KEPT_EVENTS = 1000;
@@ -18,7 +19,7 @@ interface RecorderState {
   readonly timers: Map<string, number>;
 }
 
-type NewEvent = Omit<MachineEvent, 'number' | 'timeMs' | 'version'>;
+type NewEvent = Omit<MachineEvent, 'index' | 'number' | 'timeMs' | 'version'>;
 
 const state = (): RecorderState => ({
   count: 0,
@@ -28,10 +29,10 @@ const state = (): RecorderState => ({
 });
 
 function partsOf(version: number) {
-  const record = (state: RecorderState, event: NewEvent, context: Pick<GivenContext, 'timeMs'>) => {
+  const record = (state: RecorderState, event: NewEvent, context: GivenContext) => {
     const number = ++state.count;
     const timeMs = context.timeMs + version * SHIFT_MS;
-    state.events.set(`e${number}`, { ...event, number, timeMs, version });
+    state.events.set(`e${number}`, { ...event, number, timeMs, index: context.index, version });
     state.events.delete(`e${number - KEPT_EVENTS}`);
   };
   const commands = {
@@ -63,6 +64,7 @@ function partsOf(version: number) {
   };
   const queries = {
     count: ({ count }: RecorderState) => count,
+    newestIndex: ({ count, events }: RecorderState) => events.get(`e${count}`)?.index ?? 0,
     pending: ({ timers, undelivered }: RecorderState) => timers.size + undelivered,
     eventsAfter: ({ events }: RecorderState, gt: number): MachineEvent[] =>
       Array.from(events.range({ index: 'number', gt }), ([, event]) => {
@@ -88,4 +90,4 @@ export function recorderOf(version: number): typeof First {
   }) as never;
 }
 
-export type SoakCluster = Cluster<{ recorder: typeof First }>;
+export type SoakCluster = Cluster<{ recorder: typeof First; ledger: Ledger }>;

@@ -2,9 +2,10 @@
 import { openCluster } from 'coxswain/cluster';
 import { answerParent, fail } from '../processes/answer-parent.ts';
 import { openJournal } from './journal.ts';
+import { ledgerOf } from './ledger.ts';
 import { Load } from './load.ts';
 import { ProcessMeter, SAMPLE_PERIOD_MS } from './measure.ts';
-import type { ProcessSettings, ProcessStatus, Request } from './messages.ts';
+import type { ProcessHealth, ProcessSettings, ProcessStatus, Request } from './messages.ts';
 import { Observer, readState } from './observer.ts';
 import { recorderOf } from './recorder.ts';
 
@@ -19,7 +20,7 @@ const log = (level: string) => (fields: object, text: string) => {
 const logger = { debug() {}, info: log('info'), warn: log('warn'), error: log('error') };
 const cluster = await openCluster({
   ...settings.options,
-  machines: { recorder: recorderOf(settings.version) },
+  machines: { recorder: recorderOf(settings.version), ledger: ledgerOf(settings.version) },
   logger,
 });
 cluster.closed.catch(fail);
@@ -43,6 +44,13 @@ async function readStatus(): Promise<ProcessStatus> {
   return { role: cluster.node?.status().role, pending };
 }
 
+function readHealth(): ProcessHealth {
+  if (cluster.node === undefined) throw new Error('this process runs no member');
+  const { counters, health } = cluster.node.metrics();
+  const damages = counters.storeDamages ?? 0;
+  return { reasons: health.reasons, voters: health.cluster.voters, damages };
+}
+
 async function answer(request: Request): Promise<unknown> {
   switch (request.type) {
     case 'observe':
@@ -54,6 +62,14 @@ async function answer(request: Request): Promise<unknown> {
       return load.stop();
     case 'status':
       return readStatus();
+    case 'health':
+      return readHealth();
+    case 'newest-index':
+      return cluster.machines.recorder.newestIndex();
+    case 'ledger-version':
+      return cluster.machines.ledger.version();
+    case 'write':
+      return load.write();
     case 'hold-lock':
       return load.holdLock();
     case 'use-lock':
@@ -65,7 +81,7 @@ async function answer(request: Request): Promise<unknown> {
     case 'record-restored': {
       await cluster.keys('restored').set('writable', true);
       const state = await readState(cluster, 'linearizable');
-      return journal({ type: 'restored', backupMs: request.backupMs, ...state });
+      return journal({ type: 'restored', point: request.point, ...state });
     }
   }
 }

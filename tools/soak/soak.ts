@@ -1,24 +1,31 @@
-// One soak test, from the start of its processes to the restore of a backup. All that it learns
+// One soak test, from the start of its processes to the end of its load. All that it learns
 // goes into the journals.
-import { copyFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { findAddresses } from '../../bench/processes/addresses.ts';
 import { compileScript } from '../../bench/processes/compile-script.ts';
-import { recover } from '../../src/maintenance/index.ts';
 import { Random } from '../../src/testkit/index.ts';
 import { BACKUPS, Deployment, LAST_VERSION, MEMBERS, SLOTS } from './deployment.ts';
 import { drawFaults, strike } from './faults.ts';
-import { type Journal, openJournal } from './journal.ts';
+import { type Action, type Journal, openJournal } from './journal.ts';
 import { measureFolder, SAMPLE_PERIOD_MS } from './measure.ts';
+import { restoreNextBackup, restorePoint } from './restores.ts';
 
 const FIRST_FAULT_MS = 5000;
 const FAULT_PERIOD_MS = 30_000;
 /** A short run has one release all the same. */
 const MIN_RELEASE_PERIOD_MS = 5 * 60_000;
-const BACKUP_TIME = /_(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\d\.\d{3}Z)\.backup$/;
+/** A point-in-time restore follows each fault with a number that is a multiple of this. */
+const FAULTS_PER_RESTORE = 3;
 
-export async function soak(folder: string, minutes: number, seed: number): Promise<void> {
+export interface SoakPlan {
+  readonly minutes: number;
+  readonly seed: number;
+  readonly actions: readonly Action[];
+}
+
+export async function soak(folder: string, plan: SoakPlan): Promise<void> {
+  const { seed } = plan;
   const program = await compileScript(new URL('soak-worker.ts', import.meta.url), folder);
   const deployment = new Deployment(program, folder, await findAddresses(2 * MEMBERS.length), seed);
   const journal = openJournal(folder, 'parent');
@@ -29,11 +36,11 @@ export async function soak(folder: string, minutes: number, seed: number): Promi
   try {
     await deployment.open();
     journal({ type: 'begin' });
-    await strikeFor(deployment, journal, minutes * 60_000, seed);
+    await strikeFor(deployment, journal, plan);
     journal({ type: 'end' });
-    const backup = await keepNewestBackup(deployment);
+    const random = new Random(seed, 'last restore');
+    await Promise.all([restoreNextBackup(deployment), restorePoint(deployment, 'index', random)]);
     await recordStates(deployment);
-    await restore(deployment, backup);
   } catch (error) {
     journal({ type: 'failure', message: `the run has stopped: ${(error as Error).message}` });
   } finally {
@@ -49,15 +56,21 @@ function sampleFolders(folder: string, journal: Journal): void {
   }
 }
 
-async function strikeFor(deployment: Deployment, journal: Journal, runMs: number, seed: number) {
+async function strikeFor(deployment: Deployment, journal: Journal, plan: SoakPlan) {
+  const { actions, minutes, seed } = plan;
+  const runMs = minutes * 60_000;
   const beginMs = performance.now();
   const elapsedMs = () => performance.now() - beginMs;
-  const faults = drawFaults(new Random(seed, 'faults'));
+  const faults = drawFaults(new Random(seed, 'faults'), actions);
+  const restores = new Random(seed, 'restores');
   const releasePeriodMs = Math.max(MIN_RELEASE_PERIOD_MS, runMs / (LAST_VERSION - 1));
-  for (let [dueMs, releaseMs] = [FIRST_FAULT_MS, 0]; dueMs < runMs; ) {
+  for (let [dueMs, releaseMs, count] = [FIRST_FAULT_MS, 0, 1]; dueMs < runMs; count++) {
     await setTimeout(Math.max(0, dueMs - elapsedMs()));
     const struck = await strike(deployment, journal, faults.next().value);
     console.log(`${(dueMs / 60_000).toFixed(1).padStart(6)} min: ${struck}`);
+    if (count % FAULTS_PER_RESTORE === 0) {
+      await restorePoint(deployment, count % 2 === 0 ? 'index' : 'time', restores);
+    }
     if (dueMs >= releaseMs) {
       journal({ type: 'release', version: await deployment.release() });
       releaseMs += releasePeriodMs;
@@ -66,29 +79,9 @@ async function strikeFor(deployment: Deployment, journal: Journal, runMs: number
   }
   await setTimeout(Math.max(0, runMs - elapsedMs()));
   await deployment.settle();
-}
-
-interface Backup {
-  readonly path: string;
-  readonly backupMs: number;
-}
-
-/** Copies the next scheduled backup, which is made under load, before the schedule removes it. */
-function keepNewestBackup(deployment: Deployment): Promise<Backup> {
-  const sinceMs = Date.now();
-  const [backups, path] = [
-    join(deployment.folder, BACKUPS),
-    join(deployment.folder, 'kept.backup'),
-  ];
-  return deployment.until('no backup was made', async () => {
-    for (const name of readdirSync(backups)) {
-      const [, year, month, dayAndHour, minute, seconds] = BACKUP_TIME.exec(name) ?? [];
-      const backupMs = Date.parse(`${year}-${month}-${dayAndHour}:${minute}:${seconds}`);
-      if (!(backupMs >= sinceMs)) continue;
-      copyFileSync(join(backups, name), path);
-      return { path, backupMs };
-    }
-    throw new Error(`${backups} has none from after ${new Date(sinceMs).toISOString()}`);
+  await deployment.until(`version ${deployment.version} of the ledger never ran`, async () => {
+    const active = await deployment.in('a').ask<number>({ type: 'ledger-version' });
+    if (active !== deployment.version) throw new Error(`version ${active} is active`);
   });
 }
 
@@ -100,20 +93,4 @@ async function recordStates(deployment: Deployment): Promise<void> {
   });
   await deployment.askAll({ type: 'record-state' });
   for (const slot of [...SLOTS].reverse()) await deployment.in(slot).stop();
-}
-
-async function restore(deployment: Deployment, { backupMs, path }: Backup): Promise<void> {
-  const [address = ''] = await findAddresses(1);
-  const data = join(deployment.folder, 'restored');
-  await recover(path, data, { cluster: 'restored', id: 'r', address });
-  const restored = deployment.openRestored({
-    name: 'restored',
-    id: 'r',
-    data,
-    members: `r=${address}`,
-  });
-  await deployment.until('the restored cluster did not answer', () =>
-    restored.ask({ type: 'record-restored', backupMs }),
-  );
-  await restored.stop();
 }
