@@ -13,7 +13,7 @@ import {
   TEXT,
   WAIT,
 } from '../lib/check-arguments.ts';
-import type { AnyDefinedMachine } from '../machines/defined/index.ts';
+import { type AnyDefinedMachine, DEFINITION } from '../machines/defined/index.ts';
 import { queryFeedOf } from '../machines/live-queries/index.ts';
 import { Locks, ServiceRegistry } from '../services/index.ts';
 import type { Backend, ChangeFeed } from './backend.ts';
@@ -106,7 +106,12 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     this.locks = new Locks({ proposer, grants: feed, clock, logger, about: processName() });
     this.services = new ServiceRegistry({ proposer, machine: feed, clock, logger });
     const proposerOf = (name: string) => watchableProposer(name, backend, this.signal);
-    const calls = [...machines].map(([name, machine]) => [name, machine.on(proposerOf(name))]);
+    const calls = [...machines].map(([name, machine]) => {
+      const own = proposerOf(name);
+      const isTransactional = Reflect.get(machine, DEFINITION)?.transactional === true;
+      if (isTransactional) own.shareCalls(backend.requestTimeoutMs, this.signal);
+      return [name, machine.on(own)];
+    });
     this.#consumers = new Consumers({ backend, machines, proposerOf, closing: this.signal });
     this.machines = Object.fromEntries([...calls, ...handWritten]) as Cluster<M>['machines'];
     this.closed = new Promise((resolve, reject) => {

@@ -12,6 +12,8 @@ export type ChangeFeed = WatchedMachine & GrantFeed;
 export interface Backend {
   /** Applies each command of keys and of custom machines exactly once. */
   readonly proposer: KvProposer & ClusterProposer;
+  /** The timeout of a call that has none of its own, if the host has set one. */
+  readonly requestTimeoutMs: number | undefined;
   /** No longer command is accepted. A client knows that once a member has answered. */
   readonly maxCommandBytes?: number | undefined;
   /** `birth` is the birth id of the cluster, as far as this process knows it. */

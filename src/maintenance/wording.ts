@@ -73,6 +73,17 @@ export function entryText({ body, bytes, index, kind, term, timeMs }: DumpedEntr
   return textOf([line.join(' ')]);
 }
 
+/** Describes an entry. If several calls share it, each gets a line of its own. */
+export function entryLines(entry: DumpedEntry): readonly string[] {
+  const body = Object(withInputs(entry.body));
+  const { by, machine, steps } = Object(body.command ?? body);
+  if (!Array.isArray(steps) || steps.length < 2) return [entryText(entry).trimEnd()];
+  const title = entryText({ ...entry, body: { machine, by, steps: steps.length } });
+  return [title, ...steps.map((step) => textOf([inspect(step, IN_FULL)]))].map((line) =>
+    line.trimEnd(),
+  );
+}
+
 const IN_FULL = {
   breakLength: Infinity,
   compact: true,

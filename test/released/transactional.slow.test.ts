@@ -1,6 +1,7 @@
-// The data directory from make-transactional.ts.
+// The data directories from make-transactional.ts and make-shared-entry.ts.
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { start as cli } from '../support/cli.ts';
 import { freeAddress, open } from '../support/front-door/members.ts';
 import { walletsOf } from './transactional.ts';
 import { unpack } from './unpack.ts';
@@ -22,4 +23,14 @@ test('a snapshot, the start of a version and change sets replay without user cod
   });
   const { value } = await member.deadMessages('wallet').list().next();
   expect(value).toMatchObject({ input: 'bad', threwIn: 'done', result: 'sent' });
+});
+
+test('an entry that several commands share replays without user code', async () => {
+  const data = join(unpack('shared-entry-0.4'), 'a');
+  const { out } = await cli(['log', 'dump', data]).ended;
+  expect(out).toMatch(/input: 'two'.*input: 'two'.*failed/);
+  const machines = { wallet: walletsOf(true)[0] };
+  const member = await open({ data, members: `a=${await freeAddress()}`, machines });
+  const { receipts } = await member.machines.wallet.all();
+  expect(receipts.map(([, { code }]) => code)).toEqual([...'abcde', 'one', 'two', 'three']);
 });

@@ -72,15 +72,17 @@ export class Callers implements History {
   burst(process: TestProcess, isUrgent = false): void {
     if (this.#pending.size >= MAX_PENDING && !isUrgent) return;
     const most = this.#run.pick(isUrgent ? [2, 3] : [1, 2, 3, 6]);
-    for (let left = most; left > 0; left--) this.call(process);
+    // Only commands with the same timeout share an entry.
+    const timeoutMs = this.#run.random() < 0.5 ? this.#run.pick(TIMEOUTS_MS) : undefined;
+    for (let left = most; left > 0; left--) this.call(process, false, timeoutMs);
   }
 
   /** With `isPatient`, the call is a command that must not fail. */
-  call(process: TestProcess, isPatient = false): void {
+  call(process: TestProcess, isPatient = false, givenMs?: number): void {
     const run = this.#run;
     const kind: CallKind = isPatient ? 'pay' : run.pick(KINDS);
     const name = this.#names.get(process);
-    const timeoutMs = isPatient ? PATIENT_MS : run.pick(TIMEOUTS_MS);
+    const timeoutMs = isPatient ? PATIENT_MS : (givenMs ?? run.pick(TIMEOUTS_MS));
     // A command whose version is not active may be overtaken.
     const isOrdered = kind === 'pay' || kind === 'look' || kind === 'breakIndex';
     const observation: Observation = {

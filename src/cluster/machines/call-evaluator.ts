@@ -4,6 +4,7 @@ import type { Clock } from '../../contracts/index.ts';
 import type { CallToEvaluate, EvaluatedCall, Evaluator } from '../../machines/abilities/index.ts';
 import {
   type CallToRun,
+  callsIn,
   kindOfCall,
   RECORDED_CALLS,
   type RecordedCall,
@@ -16,11 +17,17 @@ import { MachineContext } from './machine-context.ts';
 import type { SupervisedMachine } from './supervised-machine.ts';
 
 export interface EvaluatorDeps {
-  readonly clock: Pick<Clock, 'soon'>;
+  readonly clock: Pick<Clock, 'now' | 'soon'>;
   readonly progressed: () => void;
-  readonly active: () => readonly SupervisedMachine[];
+}
+
+/** Implemented by `ClusterMachine`. */
+export interface EvaluatedMachines {
+  readonly inForce: readonly SupervisedMachine[];
   /** The machines that are paused for a new version. */
-  readonly paused: () => readonly string[];
+  readonly stages: { readonly paused: readonly string[] };
+  /** How many commands of this machine may be logged before its memory is measured again. */
+  maxUnapplied(machine: string): number;
 }
 
 interface EvaluatedChanges extends EvaluatedCall {
@@ -34,12 +41,16 @@ interface EarlierAttempt {
   readonly inSlices?: Pick<EvaluatedChanges, 'recorded' | 'supervised'> & { readonly term: number };
 }
 
-const UNCHANGED: EvaluatedCall = { command: undefined, isBarrier: false };
+/** A shared call begins no further command after this time, so that heartbeats go on. */
+const SHARED_MS = 25;
+
+const UNCHANGED: EvaluatedCall = { command: undefined, isBarrier: false, steps: 0 };
 /** A patch is logged as it is, so later calls can see its change only once it has been applied. */
-const PATCH: EvaluatedCall = { command: undefined, isBarrier: true };
+const PATCH: EvaluatedCall = { command: undefined, isBarrier: true, steps: 0 };
 
 export class CallEvaluator implements Evaluator {
   readonly roleOf: Evaluator['roleOf'] = roleOfCommand;
+  readonly #machines: EvaluatedMachines;
   readonly #deps: EvaluatorDeps;
   readonly #turns = new Map<SupervisedMachine, Turn>();
   readonly #attempts = new WeakMap<object, EarlierAttempt>();
@@ -47,13 +58,14 @@ export class CallEvaluator implements Evaluator {
   #pending: (readonly [changes: EvaluatedChanges, index: number, term: number])[] = [];
   #index = 0;
 
-  constructor(deps: EvaluatorDeps) {
+  constructor(machines: EvaluatedMachines, deps: EvaluatorDeps) {
+    this.#machines = machines;
     this.#deps = deps;
   }
 
   held(wake: () => void): readonly string[] {
-    let held = this.#deps.paused();
-    for (const supervised of this.#deps.active()) {
+    let held = this.#machines.stages.paused;
+    for (const supervised of this.#machines.inForce) {
       if (!supervised.isTransactional || !supervised.isBusy) continue;
       held = [...held, supervised.name];
       this.#wakeWhenIdle(supervised, wake);
@@ -73,7 +85,7 @@ export class CallEvaluator implements Evaluator {
     const { checksum, command, context, maxBytes, member, proposal } = given;
     if (!isCustomCall(command)) return UNCHANGED;
     const { by, call, machine } = command;
-    const supervised = this.#deps.active().find(({ name }) => name === machine);
+    const supervised = this.#machines.inForce.find(({ name }) => name === machine);
     if (supervised?.isTransactional !== true) return UNCHANGED;
     // Admission may have begun to measure the state since `held` was asked.
     if (supervised.isBusy) return this.#wakeWhenIdle(supervised, wake);
@@ -82,7 +94,9 @@ export class CallEvaluator implements Evaluator {
     if (!RECORDED_CALLS.includes(kind)) return kind === 'patch' ? PATCH : UNCHANGED;
     const { maxSteps = Number.POSITIVE_INFINITY, inSlices } = this.#attempts.get(proposal) ?? {};
     const entry = new MachineContext(context, supervised);
-    const toRun = { call, entry, by: typeof by === 'string' ? by : member, maxBytes, maxSteps };
+    const caller = typeof by === 'string' ? by : member;
+    const mayGoOn = callsIn(call) && this.#limitOfShared(machine);
+    const toRun = { call, entry, by: caller, maxBytes, maxSteps, mayGoOn };
     this.#index = context.index;
     try {
       const turn = this.#turnOf(supervised, entry);
@@ -92,8 +106,17 @@ export class CallEvaluator implements Evaluator {
         isReady && inSlices.recorded.set[0] === head ? inSlices.recorded : turn.run(toRun);
       if ('set' in recorded) {
         const changes = changesEntry(machine, recorded.set, checksum);
-        const { isBarrier } = recorded;
-        const evaluated: EvaluatedChanges = { command: changes, isBarrier, recorded, supervised };
+        const {
+          isBarrier,
+          recordings: { length: steps },
+        } = recorded;
+        const evaluated: EvaluatedChanges = {
+          command: changes,
+          isBarrier,
+          steps,
+          recorded,
+          supervised,
+        };
         return evaluated;
       }
       if ('maxSteps' in recorded) {
@@ -122,6 +145,13 @@ export class CallEvaluator implements Evaluator {
       }
     }
     this.#turns.clear();
+  }
+
+  #limitOfShared(machine: string): (stepsOfTurn: number) => boolean {
+    const { clock } = this.#deps;
+    const most = this.#machines.maxUnapplied(machine);
+    const untilMs = clock.now() + SHARED_MS;
+    return (steps) => steps < most && clock.now() < untilMs;
   }
 
   #turnOf(supervised: SupervisedMachine, entry: MachineContext): Turn {

@@ -177,9 +177,8 @@ export class ClusterMachine
     this.code = defined.flatMap(({ code, name }) => (code ? [[name, code] as const] : []));
     this.returnsCopies = defined.every(({ returnsCopies }) => returnsCopies);
     this.innerMachines = this.#all.flatMap(({ inner }) => inner ?? []);
-    const turns = { ...shared, active: () => this.inForce, paused: () => this.stages.paused };
     const evaluates = defined.some(({ code }) => code?.transactional);
-    const evaluator = evaluates ? new CallEvaluator(turns) : undefined;
+    const evaluator = evaluates ? new CallEvaluator(this, shared) : undefined;
     this.machineGuard = this.machines.length === 0 ? undefined : guardOf(this, evaluator);
     this.shortCommands = { ...keys.shortCommands, machine: this };
     this.leaseActionOf = keys.leaseActionOf;

@@ -4,9 +4,10 @@
 
 import type { Clock, Proposed, Proposer, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { pause } from '../../host/index.ts';
+import { pause, whenAborted } from '../../host/index.ts';
 import { DESCRIBE, type MachineCall, type MachineReply } from '../../machines/defined/index.ts';
 import type { QueryFeed, WatchableProposer } from '../../machines/live-queries/index.ts';
+import { type CallSender, CallSharer } from './call-sharer.ts';
 import type { ClusterProposer, MachineVersions } from './commands.ts';
 import { otherKind } from './require-machine.ts';
 
@@ -25,6 +26,7 @@ export class CustomProposer
   readonly #isHandWritten: boolean;
   /** A machine that is in force stays in force. */
   #isInForce = false;
+  #sharer: CallSharer | undefined;
 
   constructor(machine: string, proposer: ClusterProposer, clock: Clock, isHandWritten = false) {
     this.#isHandWritten = isHandWritten;
@@ -45,12 +47,23 @@ export class CustomProposer
     return this.#isInForce;
   }
 
+  /** Only for a proposer that sends nothing but the commands of a transactional machine. */
+  shareCalls(defaultMs: number | undefined, closing: AbortSignal): void {
+    const sharer = new CallSharer(this.#send, this.#clock, defaultMs);
+    whenAborted(closing, () => sharer.stopSharing());
+    this.#sharer = sharer;
+  }
+
   propose(call: MachineCall, options?: WaitOptions): Promise<Proposed<MachineReply>> {
     if (!this.#isInForce)
       return this.awaitMachine(options).then((left) => this.propose(call, left));
+    return this.#sharer?.propose(call, options) ?? this.#send(call, options);
+  }
+
+  readonly #send: CallSender = (call, options) => {
     const command = { type: 'machine', machine: this.#machine, call } as const;
     return this.#proposer.propose(command, options) as Promise<Proposed<MachineReply>>;
-  }
+  };
 
   read(call: MachineCall, options?: ReadOptions): Promise<MachineReply> {
     if (!this.#isInForce) return this.awaitMachine(options).then((left) => this.read(call, left));

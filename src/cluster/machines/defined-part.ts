@@ -8,16 +8,20 @@ import { invalidArgument } from '../../lib/error-helpers.ts';
 import { SnapshotDeferred } from '../../machines/abilities/index.ts';
 import {
   type AnyDefinedMachine,
+  callsIn,
   DEFINITION,
   deletedTooEarly,
   isBuiltIn,
   isQuery,
+  isShared,
   kindOfCall,
   type LoggedChanges,
   type MachineCall,
   type MachineReply,
   nameOfCall,
   otherMode,
+  repliesIn,
+  replyOfStep,
   STALE,
   type TransactionalMachine,
   titleOfChanges,
@@ -134,7 +138,8 @@ export class DefinedPart implements MachinePart {
     if (running?.isTransactional !== true || this.#isPaused) return STALE;
     const step = (entry: ApplyContext) =>
       (running.machine as TransactionalMachine).commit(set, entry);
-    return running.apply(titleOfChanges(set), new MachineContext(context, running), step);
+    const reply = running.apply(titleOfChanges(set), new MachineContext(context, running), step);
+    return isShared(set) ? andThen(reply, (given) => countShared(running, set, given)) : reply;
   }
 
   /** Throws ERR_VERSION_UNSUPPORTED, which stops the member, if this code has the other mode. */
@@ -185,7 +190,8 @@ export class DefinedPart implements MachinePart {
 
   isAllowedOverQuota({ call }: CustomCall): boolean {
     const { machine } = this.#running;
-    if (isQuery(call) || isBuiltIn(call)) return true;
+    // The commands of a shared call are then sent singly.
+    if (isQuery(call) || isBuiltIn(call)) return callsIn(call) === undefined;
     if (machine.whenFull?.includes(nameOfCall(call)) === true) return true;
     return machine.isAllowedOverQuota?.(call) === true;
   }
@@ -349,6 +355,22 @@ export class DefinedPart implements MachinePart {
       isTransactional: !rerunsCommands,
     });
   }
+}
+
+/** The statistics and the memory quota count commands, however many share an entry. */
+function countShared(
+  running: SupervisedMachine,
+  set: LoggedChanges,
+  reply: MachineReply,
+): MachineReply {
+  const count = repliesIn(reply)?.length ?? 0;
+  if (count === 0) return reply;
+  running.commands += count - 1;
+  for (const [at, [, name]] of set[5].entries()) {
+    const own = replyOfStep(set, at);
+    if (own !== undefined) running.counts.add('command', name, own);
+  }
+  return reply;
 }
 
 function refuse(): MachineReply {

@@ -28,6 +28,7 @@ const DATA_TIMEOUT_MS = 10_000;
 export class MemberBackend implements Backend {
   readonly member: ClusterMember;
   readonly proposer: Backend['proposer'];
+  readonly requestTimeoutMs: number | undefined;
   readonly maxCommandBytes: number;
   readonly feed: KvMachine;
   readonly clock: Clock;
@@ -82,6 +83,7 @@ export class MemberBackend implements Backend {
         ? member.proposer
         : new SelfCallGuard(member.proposer, () => handWritten);
     this.member = member;
+    this.requestTimeoutMs = settings.node.requestTimeoutMs;
     this.#settings = settings;
     this.#host = host;
     this.#callers = { proposer, clock, defaultMs: settings.node.requestTimeoutMs };

@@ -27,6 +27,7 @@ const GREETING_MS = 500;
 
 export class SharedBackend implements Backend {
   readonly proposer: Backend['proposer'];
+  readonly requestTimeoutMs: number | undefined;
   readonly feed: Backend['feed'];
   readonly clock: Clock;
   readonly logger: Logger;
@@ -70,6 +71,7 @@ export class SharedBackend implements Backend {
     const { holderPath } = sockets;
     const explain = ({ message }: Error) => `no answer from the member's socket: ${message}`;
     const url = { urls: 'http://localhost', requestTimeoutMs };
+    this.requestTimeoutMs = requestTimeoutMs;
     this.#sockets = sockets;
     this.#succession = succession;
     this.#server = createProcessServer(succession);

@@ -8,6 +8,7 @@ import type { WorkerSettings } from '../options/check-options.ts';
 
 export class WorkerBackend implements Backend {
   readonly proposer: Backend['proposer'];
+  readonly requestTimeoutMs: number | undefined;
   readonly feed: Backend['feed'];
   readonly clock: Clock;
   readonly logger: Logger;
@@ -25,6 +26,7 @@ export class WorkerBackend implements Backend {
     this.#client = createClient(connect, wiring);
     // Members take the calls of custom machines as well, which the client's types cannot say.
     this.proposer = this.#client as unknown as Backend['proposer'];
+    this.requestTimeoutMs = connect.requestTimeoutMs;
     this.feed = this.#client.feed;
     this.clock = clock;
     this.logger = logger;

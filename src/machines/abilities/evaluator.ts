@@ -27,6 +27,8 @@ export interface EvaluatedCall {
   readonly command: unknown;
   /** True if no further call is evaluated or logged until this one has been applied. */
   readonly isBarrier: boolean;
+  /** How many steps a later turn has to apply again while this call is pending. */
+  readonly steps: number;
 }
 
 export interface Evaluator {

@@ -151,7 +151,14 @@ export type {
 export { chosenDelayOf, RetryAfterError } from './outbox/retry-after-error.ts';
 export type { SnapshotLoader } from './snapshot-loader.ts';
 export { differencesOf, type StateDifference } from './state-differences.ts';
-export { type LoggedChanges, RECORDED_CALLS, titleOfChanges } from './transactions/change-set.ts';
+export {
+  encodedBytesOf,
+  isShared,
+  type LoggedChanges,
+  RECORDED_CALLS,
+  replyOfStep,
+  titleOfChanges,
+} from './transactions/change-set.ts';
 export {
   describeChanges,
   type HistoryRecord,
@@ -159,6 +166,7 @@ export {
   type StepObserver,
 } from './transactions/recorded-machine.ts';
 export { type ChangedRow, pathFilter } from './transactions/row-changes.ts';
+export { callsIn, MAX_SHARED_CALLS, repliesIn, sharedCallOf } from './transactions/shared-call.ts';
 export { TransactionalMachine } from './transactions/transactional-machine.ts';
 export type { CallToRun, RecordedCall, Turn } from './transactions/turn.ts';
 export type {

@@ -8,7 +8,7 @@ import {
 } from '../../argument-parser/index.ts';
 import { printable } from '../../errors.ts';
 import { type HistoryRecord, TypedJsonWriter } from '../../machines/defined/index.ts';
-import { entryText } from '../wording.ts';
+import { entryLines } from '../wording.ts';
 import { type HistorySummary, machineHistory } from './machine-history.ts';
 import type { RestorePreview } from './preview-restore.ts';
 
@@ -52,6 +52,10 @@ export const historyCommand: CliCommand<Output> = {
   },
 };
 
+function asFirstLeftOut(line: string, at: number): string {
+  return `${at === 0 ? 'the first' : ''}`.padEnd(12) + line;
+}
+
 /** What a restore contains, and what its operator must expect. */
 export function previewLines(preview: RestorePreview): readonly string[] {
   const { archivedUpTo, backup, last, logFiles, next, purgedAt } = preview;
@@ -62,7 +66,7 @@ export function previewLines(preview: RestorePreview): readonly string[] {
     ...(last.index < archivedUpTo
       ? [`left out    entries ${last.index + 1} to ${archivedUpTo}`]
       : []),
-    ...(next === undefined ? [] : [`the first   ${entryText(next).trimEnd()}`]),
+    ...(next === undefined ? [] : entryLines(next).map(asFirstLeftOut)),
     'Timers that have become due since then fire at once, and pending messages are sent again.',
     'A machine without transactional: true needs the code that it had at that time.',
     ...(purgedAt === undefined

@@ -88,7 +88,8 @@ export class Evaluation<C> {
     const logged = proposals.logged();
     const pending = logged.filter(({ evaluated }) => evaluated?.body !== undefined);
     const isBehind = applied.index < (state.log.runs.at(-1)?.from ?? 0);
-    const isCostly = pending.length > Math.min(MAX_PENDING_PER_CALL * tickets.length, MAX_PENDING);
+    const steps = pending.reduce((sum, { evaluated }) => sum + (evaluated?.call.steps || 1), 0);
+    const isCostly = steps > Math.min(MAX_PENDING_PER_CALL * tickets.length, MAX_PENDING);
     if (isBehind || isCostly || logged.some(this.#isBarrier)) return first;
     try {
       for (const { evaluated, index, term } of pending) {

@@ -57,6 +57,30 @@ test('a restore stops at a time, with keys and machines together', async () => {
   await expect(late).rejects.toMatchObject(coded('ERR_INVALID_OPTION', 'The last one is from'));
 });
 
+test('commands that share an entry are listed singly, and restored together', async () => {
+  const counted = (state, input) => BigInt(WALLET.commands.transfer(state, input));
+  const code = { wallet: defineMachine({ ...WALLET, commands: { transfer: counted } }) };
+  const { all, clock, pay, run, store } = await archiving({ code });
+  for (const id of 'abc') await pay(id);
+  const { transfer } = all[0].machines.wallet;
+  const burst = [1, 2, 999, 4].map((cents) => transfer({ id: cents, from: 'x', to: 'y', cents }));
+  await run(Promise.allSettled(burst));
+  await clock.advance(2000);
+  const folder = store.folder();
+  const records = await historyOf(folder, { command: 'transfer' });
+  expect(records.map(({ input }) => input.id)).toEqual([...'abc', 1, 2, 4]);
+  const [before, last] = records.slice(-2);
+  expect(last.index).toBe(before.index);
+  expect(last.changes).toContainEqual(
+    expect.objectContaining({ old: { cents: 94 }, value: { cents: 90 } }),
+  );
+  const until = last.index;
+  expect(await restored(folder, { until }, code, idsIn)).toEqual([...'abc', 1]);
+  const { out } = await cli(['restore', folder, '--until', `${until}`, '--dry-run']).ended;
+  const lines = out.split('\n').filter((line) => line.includes("name: 'transfer'"));
+  expect(lines.map((line) => line.includes('overdrawn'))).toEqual([false, true, false]);
+});
+
 test('an election ends no range early while log time is ahead of the clocks', async () => {
   const { clock, run, store, world } = await archiving({ everyMs: 2 ** 40 });
   const pay = async (id) => {

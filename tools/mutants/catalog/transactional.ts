@@ -8,6 +8,7 @@ const MACHINE = 'src/machines/defined/transactions/transactional-machine.ts';
 const TURN = 'src/machines/defined/transactions/turn.ts';
 const STAGES = 'src/cluster/machines/version-stages.ts';
 const CLUSTER = 'src/cluster/machines/cluster-machine.ts';
+const SHARER = 'src/cluster/machines/call-sharer.ts';
 const PART = 'src/cluster/machines/defined-part.ts';
 
 const edit = (file: string, find: string, replace: string): Edit => ({ file, find, replace });
@@ -21,8 +22,7 @@ const NO_BARRIER = [
 ];
 const COUNTED_BASE = [
   edit(MACHINE, 'position.head = entry.index;', 'position.head++;'),
-  edit(TURN, 'this.#head = entry.index;', 'this.#head++;'),
-  edit(TURN, 'this.#head = given.entry.index;', 'this.#head++;'),
+  edit(TURN, 'this.#head = index;', 'this.#head++;'),
 ];
 
 const RULES: readonly (readonly [name: string, bug: string, ...edits: Edit[]])[] = [
@@ -177,7 +177,7 @@ const STARTS: readonly Row[] = [
     'paused-machine-takes-calls',
     'calls fail while a version starts, instead of waiting',
     EVALUATOR,
-    'let held = this.#deps.paused();',
+    'let held = this.#machines.stages.paused;',
     'let held = [];',
   ],
   [
@@ -210,7 +210,45 @@ const STARTS: readonly Row[] = [
   ],
 ];
 
+const SHARING: readonly Row[] = [
+  [
+    'rest-of-a-shared-call-is-overtaken',
+    'later commands run before those that the leader has left out of an entry',
+    SHARER,
+    '[...calls, ...this.#waiting]',
+    '[...this.#waiting, ...calls]',
+  ],
+  [
+    'aborted-shared-command-is-not-applied',
+    'a command is reported as not applied, although its shared call is on its way',
+    SHARER,
+    "const isSent = call.state === 'shared';",
+    'const isSent = false;',
+  ],
+  [
+    'shared-call-takes-the-longest-timeout',
+    'an impatient command waits as long as the most patient one of its turn',
+    SHARER,
+    ' || latestMs > limitMs',
+    '',
+  ],
+  [
+    'shared-call-passes-the-quota',
+    'a burst of commands counts as one against the memory of a machine',
+    EVALUATOR,
+    'steps < most && ',
+    '',
+  ],
+  [
+    'full-machine-takes-shared-calls',
+    'a machine that has reached its quota goes on growing under load',
+    PART,
+    'return callsIn(call) === undefined;',
+    'return true;',
+  ],
+];
+
 export const TRANSACTIONAL: readonly Mutant[] = [
   ...RULES.map(([name, bug, ...edits]) => ({ name, bug, source: SOURCE, edits })),
-  ...fromRows(SOURCE, [...TURNS, ...STARTS]),
+  ...fromRows(SOURCE, [...TURNS, ...STARTS, ...SHARING]),
 ];

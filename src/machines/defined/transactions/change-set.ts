@@ -1,7 +1,8 @@
 // What the log holds for one call of a transactional machine. These lists are a stored format.
 //
 // A step is one run of a user's function. A call has several steps if timers fire before its
-// command, or if it ends several messages. Each step has its own changes, and fails by itself.
+// command, if it ends several messages, or if it is a shared call. Each step has its own changes,
+// and fails by itself.
 //
 // The outbox is the library's own code, so a change set holds the consumer's request, and every
 // member serves that request again. In the place of `done` and `failed`, members take the next
@@ -15,6 +16,7 @@ import {
 } from '../envelopes.ts';
 import type { PlacedContext } from '../outbox/message-id.ts';
 import type { OutboxRequest } from '../outbox/outbox-calls.ts';
+import { repliesIn } from './shared-call.ts';
 
 /** The calls that become change sets. `migrate` fires the timers that are due. */
 export const RECORDED_CALLS: readonly MachineCallKind[] = ['command', 'migrate', 'outbox'];
@@ -32,7 +34,9 @@ export type LoggedChanges = readonly [
   steps: readonly RecordedStep[],
   /** Undefined for a request to the outbox, whose reply each member computes. */
   reply: MachineReply | undefined,
-  outbox?: readonly [request: OutboxRequest, policies: readonly RecordedPolicy[]],
+  outbox?: readonly [request: OutboxRequest, policies: readonly RecordedPolicy[]] | undefined,
+  /** The reply is then the list of the replies of all steps that are commands. */
+  isShared?: true,
 ];
 
 export const STEP_KINDS = ['command', 'timer', 'done', 'failed'] as const;
@@ -107,9 +111,20 @@ export function lastStepOf([, index, , , , steps]: LoggedChanges): number {
 }
 
 /** A call without its input, under whose name the change set is counted. */
-export function titleOfChanges([, , , , , steps]: LoggedChanges): MachineCall {
-  const [kind = -1, name = ''] = steps.at(-1) ?? [];
-  return STEP_KINDS[kind] === 'command' ? [name, 1, undefined] : MIGRATE;
+export function titleOfChanges(set: LoggedChanges): MachineCall {
+  const [kind = -1, name = ''] = set[5].at(-1) ?? [];
+  return STEP_KINDS[kind] === 'command' && !isShared(set) ? [name, 1, undefined] : MIGRATE;
+}
+
+export function isShared(set: LoggedChanges): boolean {
+  return set[8] === true;
+}
+
+/** The reply of the step at this position, if that step is a command. Commands come last. */
+export function replyOfStep(set: LoggedChanges, at: number): MachineReply | undefined {
+  const [, , , , , steps, reply] = set;
+  if (STEP_KINDS[steps[at]?.[0] ?? -1] !== 'command') return undefined;
+  return isShared(set) ? repliesIn(reply as MachineReply)?.at(at - steps.length) : reply;
 }
 
 /** The context of an entry, with the index of one of its steps. */

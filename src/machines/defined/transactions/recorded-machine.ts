@@ -2,7 +2,7 @@
 // each step. It keeps the state, the patches and the position, but no timers and no messages.
 import type { ApplyContext } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
-import { kindOfReply, RETURNED, unwrap } from '../envelopes.ts';
+import { kindOfReply, type MachineReply, REFUSED, THREW, unwrap } from '../envelopes.ts';
 import { applyPatch } from '../inspection/apply-patch.ts';
 import { isPatchRequest } from '../inspection/patch-calls.ts';
 import type { PatchRecord } from '../inspection/patch-log.ts';
@@ -11,7 +11,13 @@ import { type IndexScope, withIndexScope } from '../large-map/index-scope.ts';
 import type { MachineContents } from '../machine-snapshot.ts';
 import { applyRows } from '../recorder/index.ts';
 import { SnapshotLoader } from '../snapshot-loader.ts';
-import { type LoggedChanges, type RecordedStep, STEP_KINDS } from './change-set.ts';
+import {
+  isShared,
+  type LoggedChanges,
+  type RecordedStep,
+  replyOfStep,
+  STEP_KINDS,
+} from './change-set.ts';
 import { applyAndCompare, type ChangedRow, compareStates, type PathFilter } from './row-changes.ts';
 
 /** One step of a transactional machine that has succeeded. */
@@ -87,19 +93,20 @@ export class RecordedMachine {
   /** Does what `TransactionalMachine.commit` does to the rows. */
   commit(set: LoggedChanges, { index }: ApplyContext, observer: StepObserver): void {
     const { position, state } = this.#contents;
-    const [base, , timeMs, aheadMs, caller, steps, reply] = set;
+    const [base, , timeMs, aheadMs, caller, steps] = set;
     if (position?.head !== base) return;
     position.head = index;
-    const take = ([number, name, input, rows, , error]: RecordedStep) => {
+    const take = (at: number) => {
+      const [number, name, input, rows, , error] = steps[at] as RecordedStep;
       const kind = STEP_KINDS[number] ?? 'command';
       const by = kind === 'timer' ? undefined : caller;
       const title = { index, atMs: timeMs + aheadMs, by, kind, name };
-      const hasFailed = kind === 'command' ? reply && kindOfReply(reply) !== RETURNED : error;
+      const hasFailed = error !== undefined || isFailure(replyOfStep(set, at));
       if (hasFailed || !observer.wantsStep(title)) return rows && applyRows(state, rows);
       const changes = rows === undefined ? [] : applyAndCompare(state, rows, observer.wantsPath);
       observer.found({ ...title, ...inputOf(kind, input), changes });
     };
-    for (const step of steps) withIndexScope(SCOPE, take, step);
+    for (const at of steps.keys()) withIndexScope(SCOPE, take, at);
   }
 
   purge(): void {
@@ -122,16 +129,23 @@ export class RecordedMachine {
 }
 
 /** The steps of a change set with their inputs, as far as they are known without the state. */
-export function describeChanges([, , , , by, steps, reply]: LoggedChanges): object {
-  const described = steps.map(([number, name, input, rows]) => {
+export function describeChanges(set: LoggedChanges): {
+  readonly by: string;
+  readonly steps: readonly object[];
+} {
+  const [, , , , by, steps, reply] = set;
+  const described = steps.map(([number, name, input, rows], at) => {
     const kind = STEP_KINDS[number] ?? 'command';
-    return { kind, name, ...inputOf(kind, input), changedBytes: rows?.length ?? 0 };
+    const own = isShared(set) ? replyOfStep(set, at) : undefined;
+    const step = { kind, name, ...inputOf(kind, input), changedBytes: rows?.length ?? 0 };
+    return isFailure(own) ? { ...step, failed: own } : step;
   });
-  return {
-    by,
-    steps: described,
-    ...(reply && kindOfReply(reply) !== RETURNED && { failed: reply }),
-  };
+  return { by, steps: described, ...(isFailure(reply) && { failed: reply }) };
+}
+
+function isFailure(reply: MachineReply | undefined): boolean {
+  const kind = reply && kindOfReply(reply);
+  return kind === THREW || kind === REFUSED;
 }
 
 function describePatch(patch: PatchRecord, observer: StepObserver): void {

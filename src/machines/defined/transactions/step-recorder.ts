@@ -82,6 +82,17 @@ export class StepRecorder implements EffectListener {
     this.#leftBytes = maxBytes;
   }
 
+  /** True while a further command would find nearly as much room as in an entry of its own. */
+  get isRoomy(): boolean {
+    return this.#leftBytes >= this.#maxBytes / 2;
+  }
+
+  /** Forgets the last step, which has failed and so has changed nothing. */
+  dropFailed(): void {
+    this.steps.pop();
+    this.recordings.pop();
+  }
+
   /** Counts something that the entry holds besides its steps. */
   reserve(value: unknown): void {
     this.#leftBytes -= encodedBytesOf(value);

@@ -10,6 +10,7 @@ import { CoxswainError } from '../../../errors.ts';
 import type { CheckedDefinition } from '../check-definition.ts';
 import {
   inputOfCall,
+  isCall,
   kindOfCall,
   MALFORMED,
   type MachineCall,
@@ -42,6 +43,7 @@ import {
   lastStepOf,
   type RecordedPolicy,
 } from './change-set.ts';
+import { callsIn, MAX_SHARED_CALLS } from './shared-call.ts';
 import { NoRoom, StepRecorder, type StepToRun, type TurnParts } from './step-recorder.ts';
 import { UndoLog } from './undo-log.ts';
 
@@ -62,6 +64,8 @@ export interface CallToRun {
   readonly maxBytes: number;
   /** The most timers or dead letters that may share the entry. */
   readonly maxSteps: number;
+  /** Tells whether a shared call may begin a further command. Default: always. */
+  readonly mayGoOn?: ((stepsOfTurn: number) => boolean) | undefined;
 }
 
 export interface RecordedCall {
@@ -91,6 +95,8 @@ export class Turn {
   #hasBuilt = false;
   #head: number;
   #lastStep: number;
+  /** The number of steps that are not applied yet. */
+  #steps = 0;
 
   constructor(options: TurnOptions) {
     const { contents, definition, runner, scope } = options;
@@ -126,16 +132,13 @@ export class Turn {
     };
     const place = { term: entry.term, machineVersion: contents.version };
     withIndexScope(this.#scope, () => applyChanges(contents, set, place, takeRows), undefined);
-    this.#head = entry.index;
-    this.#lastStep = lastStepOf(set);
+    this.#advance(set, entry.index);
   }
 
   /** Throws only if the state may be damaged. */
   run(given: CallToRun): RecordedCall | Postponed {
     const recorded = withIndexScope(this.#scope, () => this.#run(given, false), undefined);
-    if (!('set' in recorded)) return recorded;
-    this.#head = given.entry.index;
-    this.#lastStep = lastStepOf(recorded.set);
+    if ('set' in recorded) this.#advance(recorded.set, given.entry.index);
     return recorded;
   }
 
@@ -173,6 +176,12 @@ export class Turn {
     this.#parts.state.drop();
   }
 
+  #advance(set: LoggedChanges, index: number): void {
+    this.#head = index;
+    this.#lastStep = lastStepOf(set);
+    this.#steps += set[5].length;
+  }
+
   #setUndoLog(undo: UndoLog | undefined): void {
     const { messages, timers } = this.#options.contents;
     timers.undo = undo;
@@ -187,6 +196,7 @@ export class Turn {
     const start = [this.#head, index, timeMs, wallMs - timeMs, by] as const;
     const kind = kindOfCall(call);
     const request = inputOfCall(call);
+    const shared = callsIn(call);
     const { messages } = this.#options.contents;
     let set: LoggedChanges;
     endCancellations(messages, entry);
@@ -196,6 +206,10 @@ export class Turn {
         const reply = this.#runCommand(steps, call, buildsLater);
         if (reply === undefined) return { needsSlices: true };
         set = [...start, steps.steps, reply];
+      } else if (shared !== undefined) {
+        this.#fireTimers(steps, entry, Math.min(maxSteps, TIMERS_PER_COMMAND));
+        const replies = this.#runShared(steps, shared, given);
+        set = [...start, steps.steps, [RETURNED, replies], undefined, true];
       } else if (kind === 'migrate') {
         this.#fireTimers(steps, entry, TIMERS_PER_TICK);
         set = [...start, steps.steps, [RETURNED, undefined]];
@@ -215,6 +229,31 @@ export class Turn {
       // The turn still has the changes of the earlier steps, which this change set drops.
       return { set: [...start, [], replyOfFault(error)], recordings: [], isBarrier: true };
     }
+  }
+
+  /** Stops before the first command that needs an entry of its own, or that would be refused. */
+  #runShared(
+    steps: StepRecorder,
+    calls: readonly unknown[],
+    { mayGoOn }: CallToRun,
+  ): readonly MachineReply[] {
+    const replies: MachineReply[] = [];
+    for (const call of calls) {
+      const count = steps.steps.length;
+      if (replies.length === MAX_SHARED_CALLS || !steps.isRoomy || this.#hasBuilt) break;
+      if (replies.length > 0 && mayGoOn?.(this.#steps + count) === false) break;
+      if (!isCall(call) || kindOfCall(call) !== 'command') break;
+      try {
+        const reply = this.#runCommand(steps, call, false);
+        if (reply === undefined) steps.dropFailed();
+        if (reply === undefined || steps.steps.length === count) break;
+        replies.push(reply);
+      } catch (error) {
+        if (error instanceof NoRoom) break;
+        throw error;
+      }
+    }
+    return replies;
   }
 
   /** Returns undefined if the command needs `runInSlices`. */

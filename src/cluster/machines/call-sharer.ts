@@ -1,0 +1,264 @@
+// Lets the commands that a process sends to one transactional machine share a session call and a
+// log entry, which halves their cost. Each command keeps its own result, timeout and signal.
+//
+// The rules:
+// - The first command of a turn of the event loop leaves at once, so a lone command never waits.
+//   The others gather until the turn ends.
+// - The leader may run only the first commands of a shared call, or refuse the whole call. The rest
+//   must not be overtaken, so later commands wait while a shared call is in flight.
+// - Whatever is unusual is sent by itself, and gets exactly the answer of a lone command.
+import type { Cancel, Clock, Proposed, WaitOptions } from '../../contracts/index.ts';
+import { CoxswainError, type ErrorCode } from '../../errors.ts';
+import { whenAborted } from '../../host/index.ts';
+import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
+import {
+  encodedBytesOf,
+  MAX_SHARED_CALLS,
+  type MachineCall,
+  type MachineReply,
+  refusalIn,
+  repliesIn,
+  sharedCallOf,
+} from '../../machines/defined/index.ts';
+
+type CallResult = Proposed<MachineReply>;
+
+export type CallSender = (call: MachineCall, options?: WaitOptions) => Promise<CallResult>;
+
+interface WaitingCall {
+  readonly call: MachineCall;
+  readonly bytes: number;
+  readonly signal: AbortSignal | undefined;
+  readonly timeoutMs: number;
+  readonly dueMs: number;
+  readonly resolve: (result: CallResult | Promise<CallResult>) => void;
+  readonly reject: (error: unknown) => void;
+  state: 'waiting' | 'shared' | 'ended';
+  stopListening: Cancel | undefined;
+}
+
+/** The default of `requestTimeoutMs`. */
+const DEFAULT_MS = 10_000;
+const MAX_CALL_BYTES = 4096;
+const MAX_SHARED_BYTES = 128 * 1024;
+const MAX_WAITING = 100_000;
+/** Commands share a call only if that makes none time out later by more than this fraction. */
+const TIMEOUT_SLACK = 0.02;
+/** If the leader runs fewer commands than this at once, sharing would only slow the rest down. */
+const FEWEST_RUN = 32;
+/** After a refusal, as by a full machine, commands are sent singly for this long. */
+const REFUSED_MS = 2000;
+const NEVER = Number.POSITIVE_INFINITY;
+
+export class CallSharer {
+  readonly #send: CallSender;
+  readonly #clock: Clock;
+  readonly #defaultMs: number;
+  #waiting: WaitingCall[] = [];
+  #state: 'idle' | 'gathering' | 'sharing' = 'idle';
+  #singlyUntilMs = Number.NEGATIVE_INFINITY;
+  /** It ends the commands whose time runs out behind a shared call. */
+  #timer: { readonly dueMs: number; readonly cancel: Cancel } | undefined;
+
+  constructor(send: CallSender, clock: Clock, defaultMs: number = DEFAULT_MS) {
+    this.#send = send;
+    this.#clock = clock;
+    this.#defaultMs = defaultMs;
+  }
+
+  propose(call: MachineCall, options: WaitOptions | undefined): Promise<CallResult> {
+    if (this.#state !== 'idle') return this.#wait(call, options);
+    this.#state = 'gathering';
+    // This is scheduled first, so that the whole turn still leaves in one request.
+    this.#clock.soon(this.#flush);
+    return this.#send(call, options);
+  }
+
+  /** Gives the commands of this turn the chance that lone commands have when the cluster closes. */
+  stopSharing(): void {
+    this.#singlyUntilMs = NEVER;
+    if (this.#state === 'gathering') this.#flush();
+  }
+
+  #wait(call: MachineCall, options: WaitOptions | undefined): Promise<CallResult> {
+    return new Promise((resolve, reject) => {
+      if (options !== undefined) checkOptions('propose', options, WAIT);
+      if (this.#waiting.length >= MAX_WAITING) {
+        throw failure('ERR_QUEUE_FULL', `${MAX_WAITING} calls wait for this machine`, false);
+      }
+      const signal = options?.signal;
+      const timeoutMs = options?.timeoutMs ?? this.#defaultMs;
+      const waiting: WaitingCall = {
+        call,
+        bytes: encodedBytesOf(call),
+        signal,
+        timeoutMs,
+        dueMs: this.#clock.now() + timeoutMs,
+        resolve,
+        reject,
+        state: 'waiting',
+        stopListening: undefined,
+      };
+      this.#waiting.push(waiting);
+      if (signal !== undefined) waiting.stopListening = whenAborted(signal, () => abort(waiting));
+      if (this.#state === 'sharing') this.#expireAt(waiting.dueMs);
+    });
+  }
+
+  /** Sends all commands, up to and including the first shared call. */
+  readonly #flush = (): void => {
+    this.#state = 'idle';
+    if (this.#waiting.length === 0) return;
+    const waiting = this.#takeWaiting();
+    const mayShare = this.#clock.now() >= this.#singlyUntilMs;
+    for (let from = 0; from < waiting.length; ) {
+      const { isFull, until } = runAt(waiting, from);
+      const run = waiting.slice(from, until);
+      from = until;
+      // A short run would make everything behind it wait for a whole round.
+      if (mayShare && run.length > 1 && (isFull || until === waiting.length)) {
+        this.#keep(waiting.slice(until));
+        return this.#share(run);
+      }
+      for (const each of run) this.#sendSingly(each);
+    }
+  };
+
+  #share(calls: readonly WaitingCall[]): void {
+    let dueMs = 0;
+    for (const each of calls) {
+      each.state = 'shared';
+      dueMs = Math.max(dueMs, each.dueMs);
+    }
+    this.#state = 'sharing';
+    const shared = sharedCallOf(calls.map(({ call }) => call));
+    this.#attempt(shared, { timeoutMs: this.#msUntil(dueMs) }).then(
+      (proposed) => this.#answered(calls, proposed),
+      (error) => this.#failed(calls, error),
+    );
+  }
+
+  #answered(calls: readonly WaitingCall[], proposed: CallResult): void {
+    const { result } = proposed;
+    // The commands may have run, but this leader has withheld their results.
+    const isUnknown = refusalIn(result)?.reason === 'result';
+    const replies = isUnknown ? calls.map(() => result) : repliesIn(result);
+    if (replies === undefined) return this.#refused(calls);
+    for (const [at, reply] of replies.entries()) {
+      const call = calls[at] as WaitingCall;
+      if (end(call)) call.resolve({ ...proposed, result: reply });
+    }
+    this.#resend(calls.slice(replies.length), replies.length < FEWEST_RUN);
+  }
+
+  #failed(calls: readonly WaitingCall[], error: unknown): void {
+    const known = error instanceof CoxswainError ? error : undefined;
+    const isLate = known?.code === 'ERR_TIMEOUT' || known?.code === 'ERR_NO_LEADER';
+    if (known?.outcome === 'not-applied' && !isLate) return this.#refused(calls);
+    // Only the lost result could tell which commands the applied entry holds.
+    const given = known?.outcome === 'applied' ? asUnknown(known) : error;
+    for (const call of calls) if (end(call)) call.reject(given);
+    this.#flush();
+  }
+
+  #refused(calls: readonly WaitingCall[]): void {
+    this.#singlyUntilMs = Math.max(this.#singlyUntilMs, this.#clock.now() + REFUSED_MS);
+    this.#resend(calls, true);
+  }
+
+  /** The leader has run none of these commands. */
+  #resend(calls: readonly WaitingCall[], isSingly: boolean): void {
+    for (const call of calls) if (call.state === 'shared') call.state = 'waiting';
+    if (isSingly) for (const call of calls) this.#sendSingly(call);
+    else if (calls.length > 0) this.#waiting = [...calls, ...this.#waiting];
+    this.#flush();
+  }
+
+  #sendSingly(waiting: WaitingCall): void {
+    const { call, dueMs, resolve, signal } = waiting;
+    if (end(waiting)) resolve(this.#attempt(call, { signal, timeoutMs: this.#msUntil(dueMs) }));
+  }
+
+  #attempt(call: MachineCall, options: WaitOptions): Promise<CallResult> {
+    try {
+      return this.#send(call, options);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  #msUntil(dueMs: number): number {
+    return Math.max(1, Math.ceil(dueMs - this.#clock.now()));
+  }
+
+  #takeWaiting(): readonly WaitingCall[] {
+    const waiting = this.#waiting.filter(({ state }) => state === 'waiting');
+    this.#waiting = [];
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    return waiting;
+  }
+
+  #keep(waiting: WaitingCall[]): void {
+    this.#waiting = waiting;
+    this.#expireAt(waiting.reduce((first, { dueMs }) => Math.min(first, dueMs), NEVER));
+  }
+
+  #expireAt(dueMs: number): void {
+    if (dueMs >= (this.#timer?.dueMs ?? NEVER)) return;
+    this.#timer?.cancel();
+    this.#timer = { dueMs, cancel: this.#clock.after(this.#msUntil(dueMs), this.#expire) };
+  }
+
+  readonly #expire = (): void => {
+    const nowMs = this.#clock.now();
+    const waiting = this.#takeWaiting();
+    const message = 'no result in time, because earlier calls of this machine have none yet';
+    for (const call of waiting) {
+      if (call.dueMs <= nowMs && end(call)) call.reject(failure('ERR_TIMEOUT', message, false));
+    }
+    this.#keep(waiting.filter(({ state }) => state === 'waiting'));
+  };
+}
+
+/** Finds the commands from `from` on that can share a call. There is at least one. */
+function runAt(waiting: readonly WaitingCall[], from: number): { until: number; isFull: boolean } {
+  let [bytes, latestMs, limitMs] = [0, 0, NEVER];
+  for (let until = from; until < waiting.length; until++) {
+    const call = waiting[until] as WaitingCall;
+    bytes += call.bytes;
+    latestMs = Math.max(latestMs, call.dueMs);
+    limitMs = Math.min(limitMs, call.dueMs + TIMEOUT_SLACK * call.timeoutMs);
+    if (call.bytes > MAX_CALL_BYTES || latestMs > limitMs) {
+      return { until: Math.max(until, from + 1), isFull: false };
+    }
+    if (until - from === MAX_SHARED_CALLS || bytes > MAX_SHARED_BYTES) {
+      return { until, isFull: true };
+    }
+  }
+  return { until: waiting.length, isFull: false };
+}
+
+/** Returns false if the command has ended before. */
+function end(call: WaitingCall): boolean {
+  if (call.state === 'ended') return false;
+  call.state = 'ended';
+  call.stopListening?.();
+  return true;
+}
+
+function abort(call: WaitingCall): void {
+  const isSent = call.state === 'shared';
+  if (!end(call)) return;
+  call.reject(failure('ERR_ABORTED', 'the caller stopped waiting', isSent, call.signal?.reason));
+}
+
+function failure(code: ErrorCode, text: string, isSent: boolean, cause?: unknown): CoxswainError {
+  const outcome = isSent ? 'unknown' : 'not-applied';
+  return new CoxswainError(code, text, { outcome, retryable: true, cause });
+}
+
+function asUnknown(cause: CoxswainError): CoxswainError {
+  const message = 'the result of this call is lost; read the state to find out whether it has run';
+  return new CoxswainError(cause.code, message, { outcome: 'unknown', retryable: false, cause });
+}
