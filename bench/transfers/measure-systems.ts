@@ -7,6 +7,7 @@ import type { BenchContext } from '../bench.ts';
 import { ProcessGroup } from '../processes/process-group.ts';
 import { formatNumber } from '../report/numbers.ts';
 import { median, medianRatio } from '../report/statistics.ts';
+import type { TransferLoad } from './bank.ts';
 import type { TransferSystem } from './coxswain-bank.ts';
 
 export interface TransferRow {
@@ -68,7 +69,8 @@ async function measureRound(
       // V8 needs many seconds on two cores to compile the code of four processes.
       const settleMs = (system.isCompiledLate ? 4 : 0.5) * warmMs;
       for (const clients of [64, 1, 512, 64]) {
-        await client.measure({ clients, isHot: false, ...times, settleMs });
+        const load: TransferLoad = { clients, isHot: false, ...times, settleMs };
+        await client.measure(load);
       }
       running.push({ at, client, group });
     }
