@@ -5,7 +5,7 @@ import { join } from 'node:path';
 /** Changes one bit in place, as a running member must see it. */
 export function flipAt(path: string, at: number): void {
   const bytes = readFileSync(path);
-  bytes[at] ^= 1;
+  bytes[at] = (bytes[at] as number) ^ 1;
   writeFileSync(path, bytes.subarray(0, at + 1), { flag: 'r+' });
 }
 
