@@ -80,7 +80,7 @@ export type ErrorCode =
    * - `not-applied`: The membership has another version than `ifVersion`. Read `members()` again,
    *   decide again, and pass the new version.
    * - `unknown`: The member that this call added was removed before it could vote. Read `members()`
-   *   to see what is in force.
+   *   to see the active membership.
    */
   | 'ERR_MEMBERS_CHANGED'
   /**
@@ -90,7 +90,7 @@ export type ErrorCode =
    * - `not-applied`: Remove the id on the leader, then add it again. The message says how to start
    *   the member.
    * - `unknown`: This store was empty and started a second cluster of the same name. What was
-   *   written to it alone is not in the real cluster. Empty the folder, then do the same.
+   *   written to it alone is not in the real cluster. Empty the data directory, then do the same.
    */
   | 'ERR_IDENTITY_TAKEN'
   /**
@@ -149,7 +149,7 @@ export type ErrorCode =
    */
   | 'ERR_SEQUENCE_REFUSED'
   /**
-   * A session has repeated a command that was applied, but no member at hand has its result any
+   * A session has retried a command that was applied, but no member at hand has its result any
    * more. A state machine with `lastApplied` keeps the effects of a command over a restart, but not
    * its result. A purge removes the results of all earlier commands.
    *
@@ -162,17 +162,17 @@ export type ErrorCode =
    * a command applied, its state can no longer be trusted.
    *
    * - `unknown`: `cause` is what the state machine threw, and `index` is the entry. Every member
-   *   that runs the same code stops at the same entry. Correct the code, then start the members
+   *   that runs the same build stops at the same entry. Correct the code, then start the members
    *   again.
    */
   | 'ERR_STATE_MACHINE'
   /**
-   * The state machines of the members differ, although they applied the same commands: `apply` is
-   * not deterministic, or memory or a disk is damaged.
+   * The state machines of the members have diverged, although they applied the same commands:
+   * `apply` is not deterministic, or memory or a disk is damaged.
    *
-   * - `not-applied`, retryable: A read came to the member that differs, which is being repaired.
+   * - `not-applied`, retryable: A read came to the diverged member, which is being repaired.
    *   Read from another member, or again later.
-   * - `not-applied`: A membership change would remove the last member with a sound state. Repeat
+   * - `not-applied`: A membership change would remove the last member with a sound state. Retry
    *   the change when the remaining members are ready.
    * - `unknown`: The node stops, because no majority of the members agrees on a state, or because
    *   repairs did not help. Compare the machines, and look for a time, a random number or an
@@ -196,15 +196,16 @@ export type ErrorCode =
   /**
    * The store is damaged: its contents contradict each other or a checksum.
    *
-   * - no command: Run `npx coxswain log verify` on the folder to see what is damaged. Keep the
-   *   folder: the guide "Damaged data" says how the member heals, and what to do if it cannot.
+   * - no command: Run `npx coxswain log verify` on the data directory to see what is damaged. Keep
+   *   the directory: the guide "Damaged data" says how the member heals, and what to do if it
+   *   cannot.
    */
   | 'ERR_STORE_CORRUPT'
   /**
    * The store was written in another format, by a newer release or by another storage.
    *
-   * - no command: The message says which storage or release can open the folder. `npx coxswain log
-   *   convert` moves it from `LevelStorage` to `FileStorage`.
+   * - no command: The message says which storage or release can open the directory. `npx coxswain
+   *   log convert` moves it from `LevelStorage` to `FileStorage`.
    */
   | 'ERR_STORE_FORMAT'
   /**
@@ -232,7 +233,7 @@ export type ErrorCode =
   /**
    * The store, or the member at that address, belongs to another cluster.
    *
-   * - no command: Check the option `cluster`, and the folder or the address.
+   * - no command: Check the option `cluster`, and the data directory or the address.
    */
   | 'ERR_WRONG_CLUSTER'
   /**
@@ -276,7 +277,7 @@ export type ErrorCode =
    *
    * - no command: The message has the URL and its answer. Correct the URL, or the certificate.
    * - no command, retryable: Look at `cause`. Usually the port is in use, or the address is not one
-   *   of this machine.
+   *   of this host.
    */
   | 'ERR_TRANSPORT'
   /**
@@ -306,12 +307,13 @@ export type ErrorCode =
    */
   | 'ERR_PEER_REFUSED'
   /**
-   * A member refuses a request over HTTP: the token is missing or unknown, or lacks the right.
+   * A member refuses a request over HTTP: the token is missing or unknown, or lacks the permission.
    *
-   * - `not-applied`: The message names the right or the namespace. Use another token, or change the
-   *   option `tokens` on every member. A machine that is written by hand needs an `input` schema.
-   * - `unknown`: The token lost its rights while the client was repeating a command. Read the state
-   *   to see whether the command was applied.
+   * - `not-applied`: The message names the permission or the namespace. Use another token, or
+   *   change the option `tokens` on every member. A machine that is written by hand needs an
+   *   `input` schema.
+   * - `unknown`: The token lost its permissions while the client was retrying a command. Read the
+   *   state to see whether the command was applied.
    */
   | 'ERR_ACCESS_DENIED'
   /**
@@ -357,7 +359,7 @@ export type ErrorCode =
   | 'ERR_DATABASE'
   /**
    * A table cannot be replicated as it is: it does not exist, or lacks a primary key, a column or a
-   * right. Or a row cannot be written as a key with a JSON value, or a key is no row.
+   * permission. Or a row cannot be written as a key with a JSON value, or a key is no row.
    *
    * - no command: The message has the SQL statement that corrects it, or names the column.
    */

@@ -18,7 +18,7 @@ const FILE_NAME: Rule = {
 };
 
 export const BACKUP_FOLDER: Rule = {
-  accepted: "the path of a folder, without '~'",
+  accepted: "the path of a directory, without '~'",
   accepts: (value) => typeof value === 'string' && !/^(~([/\\]|$)|$)|\0/.test(value),
 };
 

@@ -169,7 +169,7 @@ export class Schedule implements BackupSchedule {
         if (dueMs !== doneMs) await this.#backUpFrom(dueMs, signal);
         doneMs = dueMs;
       } catch (err) {
-        if (!signal.aborted) this.#logger.error({ err }, 'a backup failed, and will be repeated');
+        if (!signal.aborted) this.#logger.error({ err }, 'a backup failed, and will be retried');
       }
       const untilNextMs = startMs + everyMs - this.#clock.wallMs();
       await this.#wakeup.pause(Math.max(1, Math.min(untilNextMs, LONGEST_PAUSE_MS)), signal);

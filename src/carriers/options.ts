@@ -19,7 +19,7 @@ export interface HttpCarrierOptions {
   /** The path at which the carrier is mounted. Default `/sync`. */
   readonly path?: string;
   /**
-   * Allows `http:` addresses on other machines. Anyone on the network path can then read the secret
+   * Allows `http:` addresses on other hosts. Anyone on the network path can then read the secret
    * and the data. Default false.
    */
   readonly insecure?: boolean;

@@ -117,17 +117,21 @@ function adviceFor({ code, message, outcome }: CoxswainError): readonly string[]
   const hint = code === 'ERR_TRANSPORT' && TLS_HINTS.find(([cause]) => cause.test(message));
   const lines = hint ? [hint[1]] : [];
   if (outcome === 'unknown') {
-    lines.push('The command may have taken effect: check before you repeat it.');
+    lines.push('The command may have taken effect: check before you retry it.');
   }
   if (outcome === 'applied') {
-    lines.push('The command has taken effect, and only its result is missing. Do not repeat it.');
+    lines.push('The command has taken effect, and only its result is missing. Do not retry it.');
   }
   return lines;
 }
 
 function overview(): string {
   const rows = [...COMMANDS].map(([name, { summary }]) => ['', name, summary.split(';', 1).join()]);
-  rows.push(['', 'log', 'verifies, dumps, copies or recovers the folder of a stopped member']);
+  rows.push([
+    '',
+    'log',
+    'verifies, dumps, copies or recovers the data directory of a stopped member',
+  ]);
   return `npx coxswain COMMAND [ARGUMENTS] [OPTIONS]
 
 ${table(rows)}

@@ -19,7 +19,7 @@ export async function writeNewFile(
   };
   checkAbsent();
   if (!existsSync(dirname(path))) {
-    throw new CommandUsageError(`the folder ${dirname(path)} does not exist: create it first`);
+    throw new CommandUsageError(`the directory ${dirname(path)} does not exist: create it first`);
   }
   const partial = `${path}.${randomUUID().slice(0, 8)}.partial`;
   const handle = await open(partial, 'wx', 0o600);

@@ -21,7 +21,7 @@ export interface ConnectOptions {
   readonly token?: string | undefined;
   /** The authorities to trust for `https:`, as PEM contents. Default: those of Node.js. */
   readonly ca?: string | Buffer | readonly (string | Buffer)[] | undefined;
-  /** True: allows plain `http:` to other machines. Default false. */
+  /** True: allows plain `http:` to other hosts. Default false. */
   readonly insecure?: boolean | undefined;
   /** How long `connect` waits, and each call without a `timeoutMs`, in ms. Default 10 000. */
   readonly requestTimeoutMs?: number | undefined;

@@ -35,7 +35,7 @@ export interface EndpointsParts {
 }
 
 const PLAIN_TEXT = 'text/plain; charset=utf-8';
-const ELSEWHERE = 'Only requests from this machine are accepted. The option `token` changes that.';
+const ELSEWHERE = 'Only requests from this host are accepted. The option `token` changes that.';
 const NO_TOKEN = 'Send a bearer token that is not limited to namespaces.';
 
 export class Endpoints {
@@ -79,7 +79,12 @@ export class Endpoints {
     else if (this.#api !== undefined && first === 'v1') this.#api(request, response, next);
     else if (this.#parts.isMember && refuseUnready(request, response)) return;
     else if (next !== undefined) next();
-    else say(response, 404, 'Not found. The paths are /live, /ready, /metrics, /v1/, /inspector/.');
+    else
+      say(
+        response,
+        404,
+        'Not found. The endpoints are /live, /ready, /metrics, /v1/, /inspector/.',
+      );
   };
 
   /** The listener for `upgrade`, on a server whose requests are `UpgradableRequest`s. */

@@ -66,8 +66,8 @@ export interface SyncTablesOptions {
   readonly start?: boolean | undefined;
   /**
    * How changes are found. `triggers` capture every change. `timestamps` needs no more than the
-   * right to read, but each table must have a column with the time of the last write, which the
-   * server sets, and an index that begins with it. Default `triggers`.
+   * permission to read, but each table must have a column with the time of the last write, which
+   * the server sets, and an index that begins with it. Default `triggers`.
    */
   readonly capture?: 'triggers' | 'timestamps' | undefined;
   /**

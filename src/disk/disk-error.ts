@@ -18,32 +18,32 @@ const TROUBLES: readonly Trouble[] = [
     codes: ['EDQUOT'],
     text: /quota exceeded/i,
     error: 'ERR_DISK_FULL',
-    advice: 'The quota of this user or folder is used up: raise it, or remove other files',
+    advice: 'The quota of this user or directory is used up: raise it, or remove other files',
   },
   {
     codes: ['ENOSPC'],
     text: /No space left|not enough space/i,
     error: 'ERR_DISK_FULL',
-    advice: 'The disk is full: free some space, or move this folder to a larger disk',
+    advice: 'The disk is full: free some space, or move this directory to a larger disk',
   },
   {
     codes: ['EROFS'],
     text: /Read-only file system/i,
     advice:
       'The disk can only be read: mount it with write access. If it became read-only by itself, ' +
-      'it has probably failed: see the log of the system',
+      'it has probably failed: see the system log',
   },
   {
     codes: ['ENOLCK', 'ENOSYS'],
     text: /No locks available|Function not implemented/i,
     advice:
-      'The file system has no lock service, so nobody can tell whether the folder is open ' +
+      'The file system has no lock service, so nobody can tell whether the directory is open ' +
       'elsewhere: start the lock service of the network share, or use a local disk',
   },
   {
     codes: ['EACCES', 'EPERM'],
     text: /Permission denied|Operation not permitted/i,
-    advice: 'Give the user of this process the right to read and write there',
+    advice: 'Give the user of this process permission to read and write there',
   },
   {
     codes: ['ERR_ACCESS_DENIED'],

@@ -228,7 +228,7 @@ async function checkToken(folder: string, path: string, token: string): Promise<
   if (found === token) return;
   const text =
     `${folder} was opened by another process while this one had it: its file system does not ` +
-    'keep locks. Use a local disk, or make sure that one process at a time uses the folder';
+    'keep locks. Use a local disk, or make sure that one process at a time uses the data directory';
   throw new CoxswainError('ERR_STORE_LOCKED', text);
 }
 
@@ -239,9 +239,9 @@ async function checkToken(folder: string, path: string, token: string): Promise<
 function noWayToLock(place: string, cause: unknown): CoxswainError {
   const advice =
     process.platform === 'linux'
-      ? 'the command flock was not found, and the package level, which stands in for it, cannot ' +
+      ? 'the command flock was not found, and the package level, which is the fallback, cannot ' +
         'be loaded. Put flock (util-linux or BusyBox) on the PATH, or'
-      : 'this system has no command flock, and the package level, which stands in for it, ' +
+      : 'this system has no command flock, and the package level, which is the fallback, ' +
         'cannot be loaded. Install it, and';
   const bundle =
     'keep level out of your bundle (esbuild: --external:level; ' +
@@ -254,15 +254,15 @@ function cannotTestDatabases(place: string, cause: unknown): CoxswainError {
   const text =
     `could not find out whether ${place} is open elsewhere: a process without the command flock ` +
     'has used it, and the package level, which can test its lock, cannot be loaded. If no such ' +
-    `process is running, remove ${IN_PROCESS} and ${IN_SYSTEM} from the folder`;
+    `process is running, remove ${IN_PROCESS} and ${IN_SYSTEM} from the data directory`;
   return new CoxswainError('ERR_STORE_FAILED', text, { cause });
 }
 
 function mayBeOpen(folder: string): CoxswainError {
   const text =
-    `${folder} may be open in another container or on another machine, and this process lacks ` +
+    `${folder} may be open in another container or on another host, and this process lacks ` +
     'the command flock to find out. Put flock on the PATH. If its last owner has ended, you can ' +
-    `also remove the file ${IN_PROCESS} from the folder`;
+    `also remove the file ${IN_PROCESS} from the data directory`;
   return new CoxswainError('ERR_STORE_LOCKED', text, { retryable: true });
 }
 

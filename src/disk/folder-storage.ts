@@ -96,5 +96,5 @@ async function closeStores({ log, snapshots }: Stores): Promise<void> {
 /** Throws ERR_INVALID_OPTION. */
 export function checkFolder(folder: unknown): asserts folder is string {
   if (typeof folder === 'string' && folder !== '' && !folder.includes('\0')) return;
-  throw invalidOption('folder', folder, 'the path of a folder');
+  throw invalidOption('folder', folder, 'the path of a data directory');
 }

@@ -46,7 +46,7 @@ async function isFolder(path: string): Promise<boolean> {
     if (code === 'ENOENT') return false;
     throw error;
   }
-  throw systemError('ENOTDIR', `${path} is not a folder`);
+  throw systemError('ENOTDIR', `${path} is not a directory`);
 }
 
 /** Returns false if somebody else has created the folder at the same time. */
@@ -56,7 +56,8 @@ async function makeNew(folder: string): Promise<boolean> {
     return true;
   } catch (error) {
     const { code } = error as { code?: string };
-    if (code === 'ENOENT') throw systemError(code, `cannot create a folder in ${dirname(folder)}`);
+    if (code === 'ENOENT')
+      throw systemError(code, `cannot create a directory in ${dirname(folder)}`);
     if (code !== 'EEXIST' || !(await isFolder(folder))) throw error;
     return false;
   }

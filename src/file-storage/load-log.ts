@@ -132,7 +132,7 @@ function storedOf({ meta, newest, pieces }: LogPieces, { record }: FileVoteSlots
 function checkReached(last: LogPosition, reached: LogPosition): void {
   if (reached.index <= last.index) return;
   const text = `entries up to ${reached.index} were damaged, and a newer release replaces them`;
-  throw new CoxswainError('ERR_STORE_FORMAT', `${text}: open the folder with that release`);
+  throw new CoxswainError('ERR_STORE_FORMAT', `${text}: open the data directory with that release`);
 }
 
 function corrupt(message: string, cause?: unknown): CoxswainError {

@@ -60,9 +60,9 @@ const FORMAT: SlotFormat<FileVoteRecord> = {
   },
   advice: (version) =>
     version === 1
-      ? 'LevelStorage wrote this folder: open it with that, or move it with ' +
+      ? 'LevelStorage wrote this data directory: open it with that, or move it with ' +
         '`npx coxswain log convert`'
-      : 'A newer release wrote this folder: open it with that release',
+      : 'A newer release wrote this data directory: open it with that release',
 };
 
 export function openVoteFile(place: Omit<SlotPlace, 'name'>): Promise<FileVoteSlots> {

@@ -235,7 +235,7 @@ export class Gateway {
     this.#commands.set(machine, new Map(commands.map((name, at) => [name, lowest[at] ?? 0])));
     if (this.#isSafe({ call, machine })) return;
     const name = nameOfCall(call);
-    const message = `${name}: the state machine of this member has no such command in force`;
+    const message = `${name}: this member's state machine has no such active command`;
     const details = { outcome: 'not-applied', retryable: true } as const;
     throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message, details);
   }

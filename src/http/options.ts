@@ -59,17 +59,19 @@ export interface ApiHandlerOptions {
   readonly node: ServedNode;
   /** The state machine of that node: a `KvMachine`, or one from `defineMachine`. */
   readonly machine: object;
-  /** A token with all rights, whose name is `admin`: 16 random characters or more, in ASCII. */
+  /**
+   * A token with all permissions, whose name is `admin`: 16 random characters or more, in ASCII.
+   */
   readonly token?: string | undefined;
   /**
    * Tokens and their rights, or the path of a JSON file with such a list, which is read again every
    * second. Give every member the same. Without `token` and `tokens`, every request that seems to
-   * come from this machine has all rights, also one from a proxy that adds no forwarding header.
+   * come from this host has all permissions, also one from a proxy that adds no forwarding header.
    */
   readonly tokens?: readonly AccessToken[] | string | undefined;
   /** The URLs at which clients reach all members. A client that knows one learns the others. */
   readonly urls?: readonly string[] | undefined;
-  /** True: accepts plain `http:` from other machines, such as a proxy that ends TLS. */
+  /** True: accepts plain `http:` from other hosts, such as a proxy that ends TLS. */
   readonly insecure?: boolean | undefined;
   /**
    * How many watches and claims to locks may wait on this member. One token may use half of them.

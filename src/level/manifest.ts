@@ -136,7 +136,7 @@ export async function readIfThere(path: string): Promise<Buffer | undefined> {
     return await readFile(path);
   } catch (error) {
     const { code } = error as { code?: string };
-    if (code === 'EISDIR') throw damaged(`${path} is a folder instead of a file`);
+    if (code === 'EISDIR') throw damaged(`${path} is a directory instead of a file`);
     if (code !== 'ENOENT') throw error;
     return undefined;
   }

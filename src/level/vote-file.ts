@@ -57,8 +57,8 @@ const FORMAT: SlotFormat<LevelVoteRecord> = {
   },
   advice: (version) =>
     version === 2
-      ? 'FileStorage wrote this folder: open it with that'
-      : 'A newer release wrote this folder: open it with that release',
+      ? 'FileStorage wrote this data directory: open it with that'
+      : 'A newer release wrote this data directory: open it with that release',
 };
 
 export function openVoteFile(

@@ -30,7 +30,7 @@ export async function backupFile(path: string): Promise<OpenStorage | undefined>
     const { bytesRead } = await file.read(start, 0, START_BYTES, 0);
     const bytes = backupHeadBytes(start.subarray(0, bytesRead));
     if (bytes === undefined)
-      throw invalidArgument(`${path} is neither a member's folder nor a backup`);
+      throw invalidArgument(`${path} is neither a member's data directory nor a backup`);
     const head = new Uint8Array(bytes);
     const { bytesRead: found } = await file.read(head, 0, bytes, 0);
     const decoded = await decodeBackupHead(head.subarray(0, found));

@@ -63,7 +63,9 @@ async function checkSource(folder: string, source: Storage): Promise<StoredLog> 
   const { stored } = await inspect(source, findings);
   checkSound(folder, findings.list);
   if (stored?.meta !== undefined) return stored;
-  throw invalidArgument(`no member has used ${folder}: open a new folder with FileStorage instead`);
+  throw invalidArgument(
+    `no member has used ${folder}: open a new data directory with FileStorage instead`,
+  );
 }
 
 /** The files for FileStorage, whose vote file has another name until all is done. */

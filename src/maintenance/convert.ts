@@ -47,7 +47,7 @@ export async function convert(folder: string, options: ConvertOptions = {}): Pro
   checkBoolean('remove', remove);
   const open = await sourceOf(folder);
   if ((await backupFile(folder)) !== undefined) {
-    throw invalidArgument(`${folder} is a backup in one file, and no folder of a member`);
+    throw invalidArgument(`${folder} is a backup in one file, and no data directory of a member`);
   }
   const isNew = (await kindOf(folder, diskSystem.files)) === 'level';
   if (isNew) await convertWith(folder, undefined);

@@ -61,8 +61,8 @@ function adviceOn(code: ErrorCode): string {
       );
     default:
       return (
-        'the system could not read it: look at the disk and at the permissions of the folder. ' +
-        'Then verify it again, or verify a copy on a sound disk'
+        'the system could not read it: look at the disk and at the permissions of the data ' +
+        'directory. Then verify it again, or verify a copy on a sound disk'
       );
   }
 }

@@ -95,10 +95,10 @@ function isOfMember(names: readonly string[]): boolean {
 async function whyNoMember(path: string, names: readonly string[]): Promise<string> {
   const isMissing = (await stat(path).catch(() => undefined)) === undefined;
   const none = `${path} contains no member's data`;
-  if (isMissing) return `${none}: the folder ${resolve(path)} does not exist`;
+  if (isMissing) return `${none}: the directory ${resolve(path)} does not exist`;
   const hasMember = async (folder: string) => isOfMember(await readdir(folder).catch(() => []));
   if (PARTS.includes(basename(path)) && (await hasMember(dirname(path)))) {
-    return `${none}: it is a part of the member's folder ${dirname(path)}`;
+    return `${none}: it is a part of the member's data directory ${dirname(path)}`;
   }
   const inside: string[] = [];
   for (const name of names.slice(0, MAX_SEARCHED)) {
@@ -129,7 +129,11 @@ export async function targetOf(to: MemberStore): Promise<OpenTarget> {
 
 function checkStore(name: string, value: unknown): void {
   if (typeof value === 'string' || typeof value === 'function') return;
-  throw invalidOption(name, value, 'the path of a folder, or a function that opens a storage');
+  throw invalidOption(
+    name,
+    value,
+    'the path of a data directory, or a function that opens a storage',
+  );
 }
 
 async function list(path: string): Promise<readonly string[]> {
@@ -138,6 +142,6 @@ async function list(path: string): Promise<readonly string[]> {
   } catch (cause) {
     const { code, message } = cause as { code?: string; message?: string };
     if (code === 'ENOENT') return [];
-    throw invalidArgument(`${path} cannot be read as a folder: ${message}`);
+    throw invalidArgument(`${path} cannot be read as a directory: ${message}`);
   }
 }

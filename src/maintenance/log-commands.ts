@@ -38,7 +38,9 @@ export type Print = (text: string) => Promise<void>;
 const DAMAGES: readonly ErrorCode[] = ['ERR_STORE_CORRUPT', 'ERR_STORE_FORMAT', 'ERR_STORE_FAILED'];
 const EXIT_CODES =
   'Exit code: 0 if all is well, 1 if something is damaged, 2 if the command failed.';
-const TO_FLAG: Flags = { to: { value: 'NEW', help: 'the new, empty folder', isRequired: true } };
+const TO_FLAG: Flags = {
+  to: { value: 'NEW', help: 'the new, empty data directory', isRequired: true },
+};
 
 const RANGE_FLAGS: Flags = {
   from: { value: 'INDEX', help: 'the first entry' },
@@ -47,7 +49,7 @@ const RANGE_FLAGS: Flags = {
 };
 
 const verifyCommand: CliCommand<Output> = {
-  takes: 'FOLDER',
+  takes: 'DIR',
   summary: 'reads everything, and lists all damage',
   flags: {},
   async run(call) {
@@ -58,7 +60,7 @@ const verifyCommand: CliCommand<Output> = {
 };
 
 const statCommand: CliCommand<Output> = {
-  takes: 'FOLDER',
+  takes: 'DIR',
   summary: 'shows whose data it is, and how much of it there is',
   flags: {},
   async run(call) {
@@ -68,7 +70,7 @@ const statCommand: CliCommand<Output> = {
 };
 
 const dumpCommand: CliCommand<Output> = {
-  takes: 'FOLDER',
+  takes: 'DIR',
   summary: 'prints the entries of the log',
   flags: RANGE_FLAGS,
   async run(call) {
@@ -85,8 +87,8 @@ const dumpCommand: CliCommand<Output> = {
 };
 
 const backupCommand: CliCommand<Output> = {
-  takes: 'FOLDER',
-  summary: 'copies the folder, as a backup for `recover`',
+  takes: 'DIR',
+  summary: 'copies the data directory, as a backup for `recover`',
   flags: TO_FLAG,
   async run(call) {
     const open = await folderOf(call);
@@ -97,7 +99,7 @@ const backupCommand: CliCommand<Output> = {
 };
 
 const recoverCommand: CliCommand<Output> = {
-  takes: 'FOLDER...',
+  takes: 'DIR...',
   summary: 'creates the first member of a new cluster, when a majority is lost for good',
   flags: {
     ...TO_FLAG,
@@ -109,7 +111,7 @@ const recoverCommand: CliCommand<Output> = {
     },
   },
   notes:
-    "FOLDER is a member's data directory or a backup. Given several of one cluster, it takes the " +
+    "DIR is a member's data directory or a backup. Given several of one cluster, it takes the " +
     'newest log, and whatever is damaged there from the others. Run this only once: each run ' +
     'begins a separate cluster. The other members join with empty data directories.',
   async run(call) {
@@ -130,8 +132,8 @@ const recoverCommand: CliCommand<Output> = {
 };
 
 const convertCommand: CliCommand<Output> = {
-  takes: 'FOLDER',
-  summary: 'moves the folder from LevelStorage to FileStorage, in place',
+  takes: 'DIR',
+  summary: 'moves the data directory from LevelStorage to FileStorage, in place',
   flags: { remove: { help: 'also removes the old log, which stays otherwise' } },
   async run(call) {
     await folderOf(call);
@@ -161,10 +163,10 @@ const PROGRAM: Program<Output> = {
     ['info', 'log stat'],
     ['migrate', 'log convert'],
   ]),
-  overview: () => `npx coxswain log COMMAND FOLDER [OPTIONS]
+  overview: () => `npx coxswain log COMMAND DIR [OPTIONS]
 
-Works on the folder of a member that is not running, written by FileStorage or by
-LevelStorage, on a backup, or on a folder of scheduled backups.
+Works on the data directory of a member that is not running, written by FileStorage or by
+LevelStorage, on a backup, or on a directory of scheduled backups.
 
 ${table([...COMMANDS].map(([name, { summary }]) => ['', name.slice('log '.length), summary]))}
 

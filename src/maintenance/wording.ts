@@ -63,7 +63,7 @@ export function summaryText(summary: StoreSummary): string {
   if (snapshot?.synced !== undefined) {
     lines.push(`shallow   the machine's own data must have entry ${nameOf(snapshot.synced)}`);
   }
-  if (isDiverged) lines.push('its state machine differs from those of a majority');
+  if (isDiverged) lines.push('its state machine has diverged from the majority');
   return textOf(lines);
 }
 
@@ -116,7 +116,7 @@ export function recoveryText(recovery: Recovery, begun: RecoverOptions): string 
   const lines = [
     `Created the first member of cluster ${cluster} from the data of ${from}. Open it with`,
     ...`  ${inspect(options, { breakLength: 100 })}`.split('\n'),
-    'and let other members join with join: true, on empty folders.',
+    'and let other members join with join: true, on empty data directories.',
     'Do not recover them too: each recovery begins a separate cluster.',
     '',
     `Everything after entry ${nameOf(last)}, written ${timeText(lastTimeMs)}, is lost.`,
@@ -130,7 +130,8 @@ export function recoveryText(recovery: Recovery, begun: RecoverOptions): string 
   }
   if (isDiverged) {
     lines.push(
-      `The state machine of ${from} differed from a majority's: recover another member if you can.`,
+      `The state machine of ${from} had diverged from the majority: recover another member if ` +
+        'you can.',
     );
   }
   lines.push('Never start an old member again: it would go on as a member of the old cluster.');
@@ -151,11 +152,11 @@ function salvageLines({ dropped, entries, problems, snapshot }: Salvage): readon
 export function conversionText({ isNew, last }: Conversion, path: string, isGone: boolean): string {
   const lines = isNew
     ? [
-        `${path} is now a folder of FileStorage. Its log was copied up to entry`,
+        `${path} is now a data directory of FileStorage. Its log was copied up to entry`,
         `${nameOf(last)}, and the copy was read again. Open the member with FileStorage`,
-        'from now on: LevelStorage refuses the folder.',
+        'from now on: LevelStorage refuses the data directory.',
       ]
-    : [`${path} is a folder of FileStorage already.`];
+    : [`${path} is a data directory of FileStorage already.`];
   if (isGone) lines.push('It has no log of LevelStorage any more.');
   else if (isNew) lines.push('The old log is still there. The option --remove removes it.');
   return textOf(lines);

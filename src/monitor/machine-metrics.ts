@@ -58,14 +58,14 @@ const MESSAGE_STATES = ['pending', 'running', 'dead'] as const;
 
 export const MACHINES: readonly MonitorRow[] = [
   row('state', 'custom_machine_state', 'gauge', '1 for the state of the machine, 0 for the others'),
-  row('version', 'custom_machine_version', 'gauge', 'Version in force, or 0'),
-  row('codeVersion', 'custom_machine_code_version', 'gauge', 'Newest version in this code'),
+  row('version', 'custom_machine_version', 'gauge', 'Active version, or 0'),
+  row('codeVersion', 'custom_machine_code_version', 'gauge', 'Newest version in this build'),
   row('bytes', 'custom_machine_size_bytes', 'gauge', 'Size of the state when it was last measured'),
   row('calls', 'custom_machine_calls_total', 'counter', 'Functions of the machine that ran'),
   row('errors', 'custom_machine_errors_total', 'counter', 'Calls that threw'),
   row('pendingTimers', 'custom_machine_pending_timers', 'gauge', 'Timers that have not fired yet'),
   row('messages', 'custom_machine_messages', 'gauge', 'Messages in the outbox, by name and state'),
-  row('differs', 'custom_machine_differs', 'gauge', '1 if the last comparison found a difference'),
+  row('differs', 'custom_machine_differs', 'gauge', '1 if the last comparison found divergence'),
   row('comparedIndex', 'custom_machine_comparison_index', 'gauge', 'Entry of the last comparison'),
   {
     ...row('ageMs', 'custom_machine_comparison_age_seconds', 'gauge', 'Age of the last comparison'),

@@ -256,8 +256,8 @@ function identityTaken(id: MemberId, by: MemberId): CoxswainError {
   return new CoxswainError(
     'ERR_IDENTITY_TAKEN',
     `member ${by} knows ${id} with another store, or has seen ${id} removed or added again. ` +
-      `Start ${id} again on the same folder, with join: true or as before: then it waits. ` +
-      `On the leader, remove ${id} if it is still a member, and add it again`,
+      `Start ${id} again on the same data directory, with join: true or as before: then it ` +
+      `waits. On the leader, remove ${id} if it is still a member, and add it again`,
     { outcome: 'not-applied' },
   );
 }
@@ -266,8 +266,8 @@ function bootstrappedTwice(id: MemberId, by: MemberId): CoxswainError {
   return new CoxswainError(
     'ERR_IDENTITY_TAKEN',
     `member ${by} knows ${id} with another store. The store of ${id} was empty, and started a ` +
-      `second cluster of the same name. Empty its folder, start ${id} with join: true, and on ` +
-      `the leader remove ${id} and add it again`,
+      `second cluster of the same name. Empty its data directory, start ${id} with join: true, ` +
+      `and on the leader remove ${id} and add it again`,
     { outcome: 'unknown' },
   );
 }

@@ -82,7 +82,7 @@ test.each([
   ['has no row', [], 'for what your parts are now: [{ counter: 1 }]'],
   ['lacks a part', [{}], "lacks the part 'counter'"],
   ['names a part that does not exist', [{ counter: 1, count: 1 }], "names 'count'"],
-  ['wants more than the code supports', [{ counter: 2 }], 'this code supports 1'],
+  ['wants more than the code supports', [{ counter: 2 }], 'this build supports 1'],
   ['has a version that is no number', [{ counter: 'new' }], 'versions[0].counter is new'],
   ['takes a version back', [{ counter: 2 }, { counter: 1 }], 'a whole number from 2'],
 ])('a table of versions that %s is refused', (_what, versions, message) => {

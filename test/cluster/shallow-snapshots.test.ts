@@ -274,7 +274,7 @@ describe('a database that is older than its shallow snapshot', () => {
     const message = expect.stringMatching(`own data is missing .* up to entry ${position.index},`);
     await expect(open('a')).rejects.toMatchObject({ code: 'ERR_STORE_CORRUPT', message });
     a.replace({ position: { ...position, term: 99 }, commands: [] });
-    await expect(open('a')).rejects.toThrow(/belongs to another folder/);
+    await expect(open('a')).rejects.toThrow(/belongs to another data directory/);
   });
 });
 
@@ -284,7 +284,7 @@ describe('a database whose folder is lost', () => {
     await fleet.stop('c');
     const storage = new MemoryStorage();
     const refused = fleet.start('c', { storage });
-    await expect(refused).rejects.toThrow(/belongs to another folder/);
+    await expect(refused).rejects.toThrow(/belongs to another data directory/);
     c.replace(EMPTY);
     await fleet.world.value(fleet.start('c', { storage, bootstrap: undefined, join: true }));
     expect(node('c').status()).toMatchObject({ waitsToBeAdded: true, voters: [] });

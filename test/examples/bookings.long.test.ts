@@ -82,7 +82,7 @@ async function selling() {
       .toEqual(accepted.map((id) => `${id} receipt ${keyOf.get(id)}`));
     expect([...payments.charges.values()].sort()).toEqual(accepted);
     expect(await report(cluster)).toEqual({ sold: accepted.length, cents: 100 * accepted.length });
-    expect(fleet.log).not.toMatch(/differs|threw|suspended|dead messages/);
+    expect(fleet.log).not.toMatch(/differs|threw|suspended|dead letters/);
     return { orders: count, mails: mails().length, sold: accepted.length };
   }
   return { fleet, goesOn, judge, payments, shop, start };

@@ -27,7 +27,10 @@ async function logOf(plan): Promise<string> {
 }
 
 test.each([
-  ['throws on one member', /a logs an error: .*'shop' differs .* on a .*the command 'order' at/],
+  [
+    'throws on one member',
+    /a logs an error: .*'shop' has diverged.* on a .*the command 'order' at/,
+  ],
   ['reads the clock', /logs an error: .*no majority is equal/, { seed: 3 }],
   ['overflows the stack', /a logs an error: .*suspended.*a warns: .*has taken the state of/s],
   ['adds a command', /an order fails with ERR_VERSION_UNSUPPORTED/],

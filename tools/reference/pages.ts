@@ -89,12 +89,12 @@ export const OPTIONS_TABLES: readonly OptionsTable[] = [
   },
   {
     title: 'FileStorage.open',
-    about: "A member's folder on disk.",
+    about: "A member's data directory on disk.",
     type: 'FileStorageOptions',
   },
   {
     title: 'LevelStorage.open',
-    about: "A member's folder on disk, with its log in LevelDB.",
+    about: "A member's data directory on disk, with its log in LevelDB.",
     type: 'LevelStorageOptions',
   },
   {
@@ -106,7 +106,7 @@ export const OPTIONS_TABLES: readonly OptionsTable[] = [
   },
   {
     title: 'convert',
-    about: 'Moves a folder from `LevelStorage` to `FileStorage`.',
+    about: 'Moves a data directory from `LevelStorage` to `FileStorage`.',
     type: 'ConvertOptions',
   },
   {
@@ -248,7 +248,7 @@ export const OPTIONS_TABLES: readonly OptionsTable[] = [
   },
   {
     title: 'retry',
-    about: 'Repeats calls that failed.',
+    about: 'Retries calls that failed.',
     type: 'RetryOptions',
   },
   {

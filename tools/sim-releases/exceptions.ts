@@ -21,7 +21,8 @@ export function exceptionFor([kind]: Finding, run: Circumstances): string | unde
   const isLogged = (words: RegExp) => events.some(({ message = '' }) => words.test(message));
   const hasLostDisk = events.some((event) => event.kind === 'lost-disk');
   // A member answers queries from its own state until a comparison goes against it.
-  if (mistake === 'forgotten' && kind === 'query' && isLogged(/runs other code/)) return 'a query';
+  if (mistake === 'forgotten' && kind === 'query' && isLogged(/runs another build/))
+    return 'a query';
   if (isOrderly || mistake === 'right' || mistake === 'refused') return undefined;
   if (mistake === 'stand-in') {
     if (wasUnwatched && isLogged(/has no definition for it/)) return 'no earlier code ran';
@@ -30,15 +31,18 @@ export function exceptionFor([kind]: Finding, run: Circumstances): string | unde
   }
   if (mistake === 'setting') {
     // The members cannot know that a result is wrong before they have compared it.
-    if (kind !== 'lost' && isLogged(/differs|another outcome|looks like a bug/)) return 'impure';
+    if (kind !== 'lost' && isLogged(/differs|diverged|another outcome|looks like a bug/))
+      return 'impure';
     if (isLogged(/computed it by itself/)) return 'impure, a tie with a copy';
-    return hasLostDisk && isLogged(/differs|looks like a bug/) ? 'impure, a disk lost' : undefined;
+    return hasLostDisk && isLogged(/differs|diverged|looks like a bug/)
+      ? 'impure, a disk lost'
+      : undefined;
   }
   // Every code of a forgotten version books each payment, so none may be missing.
   if (kind === 'lost') return undefined;
-  if (wasChosen && isLogged(/two codes with one version/)) return 'the operator chose';
+  if (wasChosen && isLogged(/two builds with the same version/)) return 'the operator chose';
   if (isLogged(/the replay of the log/)) return 'a replay with edited code';
   if (isLogged(/a snapshot has replaced the state.* is in /)) return 'a snapshot from edited code';
   if (isLogged(/no majority is equal. The state of/)) return 'edited code, no two members equal';
-  return hasLostDisk && isLogged(/runs other code/) ? 'edited code, a disk lost' : undefined;
+  return hasLostDisk && isLogged(/runs another build/) ? 'edited code, a disk lost' : undefined;
 }

@@ -178,7 +178,7 @@ class ReleasesTrial {
     const advises = (words: RegExp) =>
       run.events.some(({ machine, message = '' }) => machine === name && words.test(message));
     if (typeof read !== 'string' || this.#plan.isOrderly) return read;
-    if (advises(/start it once with the earlier code|Put it back as previous/)) {
+    if (advises(/start it once with the earlier build|Put it back as previous/)) {
       this.#count(`operator: previous for ${story}`);
       await this.#deployAll(this.#releases);
       await run.wait(MAX_HOLD_MS + 1000);

@@ -87,7 +87,7 @@ class ShopTrial {
       scans: this.#scans.length,
       'runs without a crash or a partition': Number(this.#isCalm),
       'runs with a difference': Number(
-        run.events.some(({ message = '' }) => /differs/.test(message)),
+        run.events.some(({ message = '' }) => /differs|diverged/.test(message)),
       ),
     });
     const calls = run.calls.map((call) => ({ ...call, sent: this.#sent.get(call.id) as NewOrder }));

@@ -236,7 +236,7 @@ function isExplained(kind: string, { code, message }: CoxswainError, mustWork: b
   // Another patch was first, or a release has changed the version since the operator looked.
   if (kind === 'patch' && code === 'ERR_CONDITION') return true;
   if (code === 'ERR_VERSION_UNSUPPORTED') {
-    return kind === 'give' || (!mustWork && message.includes('not in force yet'));
+    return kind === 'give' || (!mustWork && /not (active|in force) yet/.test(message));
   }
   // A scan ends with the member that serves it.
   return EXPLAINED.includes(code) && (!mustWork || code === 'ERR_SCAN_ENDED');

@@ -11,9 +11,9 @@ import { type WalletCode, walletOf } from './wallet.ts';
 
 /** What the log may say about the wallet. */
 const HARMLESS = [
-  /threw at entry \d+, and is not repeated: \{/,
+  /threw at entry \d+, and is not retried: \{/,
   /^the consumer of/,
-  /^dead messages/,
+  /^dead letters/,
   /^version \d of the machine 'wallet' (waits for|has not started)/,
   /the timer 'sooner' is due, but/,
 ];

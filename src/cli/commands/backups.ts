@@ -20,8 +20,8 @@ import { writeNewFile } from '../write-new-file.ts';
 
 const STEPS = {
   check: 'step 1 of 3, checking the backup',
-  copy: 'step 2 of 3, writing the folder',
-  verify: 'step 3 of 3, reading the folder again',
+  copy: 'step 2 of 3, writing the directory',
+  verify: 'step 3 of 3, reading the directory again',
 } as const;
 
 export const backup: CliCommand = {
@@ -92,7 +92,7 @@ export const restore: CliCommand = {
   takes: 'FILE',
   summary: 'creates the first member of a new cluster from a backup; - is stdin',
   flags: {
-    data: { value: 'FOLDER', help: 'the new, empty folder of that member' },
+    data: { value: 'DIR', help: 'the new, empty data directory of that member' },
     name: { value: 'NAME', help: "the new cluster's name, not that of the old one" },
     id: { value: 'ID', help: 'the id of the member; default a' },
     address: { value: 'HOST:PORT', help: 'its address for other members; default 127.0.0.1:7400' },
@@ -101,12 +101,12 @@ export const restore: CliCommand = {
       value: 'TIME',
       help: "stops after this time, such as '2030-01-31 14:05 +01:00'",
     },
-    source: { value: 'ID', help: 'chooses a cluster if the folder has files of several' },
+    source: { value: 'ID', help: 'chooses a cluster if the directory has files of several' },
     'dry-run': { help: 'shows what would be restored, and writes nothing' },
   },
   notes:
-    'FILE can also be the folder of scheduled backups, which the last four options need. --data ' +
-    'and --name are required, except with --dry-run.',
+    'FILE can also be the directory of scheduled backups, which the last four options need. ' +
+    '--data and --name are required, except with --dry-run.',
   optionNames: { cluster: '--name', untilMs: '--until-time' },
   async run(call) {
     const { previewRestore, recover } = await import('../../maintenance/index.ts');

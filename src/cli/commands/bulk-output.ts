@@ -45,7 +45,7 @@ export function hooksOf<P extends BulkPlan>(
 function warningsOf({ atomic, undoShortages }: BulkPlan, count: number): readonly string[] {
   const lines: string[] = [];
   if (!atomic) {
-    lines.push(`note: ${count} writes are not atomic. If they stop midway, repeat the command.`);
+    lines.push(`note: ${count} writes are not atomic. If they stop midway, run the command again.`);
   }
   if (undoShortages.length > 0) {
     lines.push(

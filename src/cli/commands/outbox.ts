@@ -22,7 +22,10 @@ export const outbox: CliCommand = {
   takes: 'MACHINE',
   summary: "lists a machine's dead letters, or retries or cancels a message",
   flags: {
-    retry: { value: 'ID', help: 'retries this pending or dead message now; or all dead letters' },
+    retry: {
+      value: 'ID',
+      help: 'retries this pending message or dead letter now; or all dead letters',
+    },
     cancel: { value: 'ID', help: 'deletes this message, and runs neither done nor failed' },
     drop: { value: 'ID', help: 'like --cancel, but only if the message is a dead letter' },
     limit: { value: 'N', help: `lists at most this many; default ${LIMIT}` },
@@ -58,7 +61,7 @@ async function act(call: Invocation, proposer: OutboxProposer) {
   if (drop === undefined) return list(call, dead);
   if (await dead.drop(drop)) return report('dropped', drop);
   const advice = 'Use --cancel for a pending or running message';
-  throw invalidArgument(`no dead message has the id '${drop}'. ${advice}`);
+  throw invalidArgument(`no dead letter has the id '${drop}'. ${advice}`);
 }
 
 async function retryAll(call: Invocation, proposer: OutboxProposer) {

@@ -8,13 +8,13 @@ import { requestJson } from '../request.ts';
 
 export const resolve: CliCommand = {
   takes: 'MACHINE',
-  summary: 'shows how the states of a machine differ, or keeps one; needs an admin',
+  summary: 'compares the diverged states of a machine, or keeps one; needs an admin',
   flags: {
     keep: { value: 'MEMBER', help: "gives this member's state to all, and resumes the machine" },
     ...CONNECTION_FLAGS,
   },
-  notes: `It is for a machine whose log asks for it. Each member keeps the state that it loses in
-the folder lost.`,
+  notes: `Run this when the log output asks for it. Each member saves the state that it discards
+in the directory 'lost', inside its data directory.`,
   async run(call) {
     const [machine = ''] = call.args;
     const path = `machine-states/${encodeURIComponent(machine)}`;

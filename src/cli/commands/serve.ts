@@ -16,15 +16,18 @@ import { loadMachines } from '../load-machines.ts';
 
 /** Each is the option of `openCluster` with the same name, in camel case. */
 const OPTIONS: Flags = {
-  data: { value: 'FOLDER', help: 'the folder of this member', isRequired: true },
+  data: { value: 'DIR', help: 'the data directory of this member', isRequired: true },
   http: { value: 'HOST:PORT', help: `the address for clients; default ${DEFAULT_HTTP}` },
   name: { value: 'NAME', help: 'the name of the cluster' },
   id: { value: 'ID', help: 'the id of this member, one of those in --members' },
   members: { value: 'LIST', help: 'all members, as in a=10.0.0.1:7400,b=10.0.0.2:7400' },
   listen: { value: 'HOST:PORT', help: 'where to listen for members, if not at its own address' },
   'http-urls': { value: 'URLS', help: 'the URLs of all members, so that clients need only one' },
-  token: { value: 'TOKEN', help: 'a token with all rights; default: only this machine is served' },
-  tokens: { value: 'FILE', help: 'a JSON file with more tokens and their rights' },
+  token: {
+    value: 'TOKEN',
+    help: 'a token with all permissions; default: only this host is served',
+  },
+  tokens: { value: 'FILE', help: 'a JSON file with more tokens and their permissions' },
   'show-values': { help: 'lets the inspector show the values of keys' },
   edit: { help: 'lets the inspector edit keys; without tokens, it makes one for this run' },
   compression: { help: 'compresses long frames to members that have this flag too' },
@@ -43,11 +46,11 @@ Without that export, its default export or module.exports is taken as such an ob
 Without either, each export from defineMachine is served under its exported name.`;
 
 const RUN_TOKEN =
-  '--edit has made this token, with all rights, for this run. Every client needs it, also on\n' +
-  'this machine. To keep one token across restarts, set COXSWAIN_TOKEN before serve.\n';
+  '--edit has made this admin token for this run. Every client needs it, also on\n' +
+  'this host. To keep one token across restarts, set COXSWAIN_TOKEN before serve.\n';
 
 const BACKUPS: Flags = {
-  'backup-folder': { value: 'FOLDER', help: 'backs up this member there, on a schedule' },
+  'backup-folder': { value: 'DIR', help: 'backs up this member there, on a schedule' },
   'backup-every-ms': { value: 'MS', help: 'the time between two backups; 86400000 is a day' },
   'backup-keep': { value: 'COUNT', help: 'the number of backups to keep' },
   'backup-log-every-ms': { value: 'MS', help: 'also archives new log entries there, this often' },
@@ -72,7 +75,7 @@ export const serve: CliCommand = {
     const { catchSignals, env } = call.terminal;
     // With `data` as an option, COXSWAIN_URLS may be set for the other commands.
     const data = call.text('data') ?? env['COXSWAIN_DATA']?.trim();
-    if (!data) throw new CommandUsageError('the member needs a folder: add --data ./data');
+    if (!data) throw new CommandUsageError('the member needs a data directory: add --data ./data');
     const http = call.text('http') ?? (env['COXSWAIN_HTTP']?.trim() || DEFAULT_HTTP);
     if (parseAddress('--http', http).port === 0) {
       throw new CommandUsageError('--http needs a port that clients can know, not 0');

@@ -234,7 +234,7 @@ export class HandWrittenPart implements MachinePart {
     if (isChanges && host.restoreChanges === undefined) {
       const message =
         `the snapshot has changes for the machine '${this.name}', which lacks restoreChanges(). ` +
-        'Start this member once with the code that has it, and snapshotParts 1';
+        'Start this member once with the build that has it, and snapshotParts 1';
       throw new CoxswainError('ERR_STORE_FORMAT', message);
     }
     if (isChanges)

@@ -198,6 +198,6 @@ function requireComparable(
 }
 
 function differed(name: string): CoxswainError {
-  const message = `the machine '${name}' may have differed on this member; export it again`;
+  const message = `the machine '${name}' may have diverged on this member; export it again`;
   return new CoxswainError('ERR_DIVERGED', message, { outcome: 'not-applied', retryable: true });
 }

@@ -161,7 +161,7 @@ export class Job {
       const result = interrupted.aborted && !isRefused ? 'interrupted' : 'failed';
       if (this.#tried !== before) await this.#recorder.ended(this.#tried, result, err);
       if (!isRefused) throw err;
-      const message = 'the writes of a job were refused, and the run is not repeated';
+      const message = 'the writes of a job were refused, and the run is not retried';
       backend.logger.error({ err, job: name }, message);
     }
     this.#doneMs = dueMs;
@@ -242,10 +242,10 @@ export class Job {
     if (!this.#isDue(dueMs)) return Number.POSITIVE_INFINITY;
     const fields = { err, job: name, dueAt: new Date(dueMs).toISOString(), attempts };
     if (attempts < MAX_ATTEMPTS) {
-      backend.logger.warn(fields, 'a run of a job failed, and will be repeated');
+      backend.logger.warn(fields, 'a run of a job failed, and will be retried');
       return FIRST_RETRY_MS * 2 ** (attempts - 1);
     }
-    backend.logger.error(fields, 'a run of a job failed, and this process does not repeat it');
+    backend.logger.error(fields, 'a run of a job failed, and this process does not retry it');
     this.#doneMs = dueMs;
     return Number.POSITIVE_INFINITY;
   }

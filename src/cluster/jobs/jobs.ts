@@ -32,7 +32,7 @@ export interface EveryOptions {
   readonly site?: string | undefined;
   /** True: each site runs the job for itself. Default false. */
   readonly inEachSite?: boolean | undefined;
-  /** After this many ms, the work is told to stop, and another process may repeat the run. */
+  /** After this many ms, the work is told to stop, and another process may retry the run. */
   readonly maxHoldMs?: number | undefined;
 }
 

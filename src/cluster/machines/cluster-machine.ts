@@ -246,7 +246,7 @@ export class ClusterMachine
     const part = this.#partOf(query);
     if (query?.type !== 'machine' || part !== this.#keys) return part.query(query);
     const who = this.observer?.whoLacks(query.machine, 1) ?? '';
-    const message = `the machine '${query.machine}' is not in force yet${who}`;
+    const message = `the machine '${query.machine}' is not active yet${who}`;
     const details = { outcome: 'not-applied', retryable: true } as const;
     throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message, details);
   }

@@ -47,7 +47,7 @@ export async function lookAtMachine<T>(
 
 function unproven({ name, version }: SupervisedMachine): CoxswainError {
   const message =
-    `this member has run version ${version} of the machine '${name}' with the code of a later ` +
-    'one. Finish the release, or give defineMachine the earlier definition as previous';
+    `this member has run version ${version} of the machine '${name}' with the build of a later ` +
+    'version. Finish the upgrade, or give defineMachine the earlier definition as previous';
   return new CoxswainError('ERR_DIVERGED', message, { outcome: 'not-applied', retryable: true });
 }

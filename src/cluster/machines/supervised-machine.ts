@@ -263,7 +263,7 @@ export class SupervisedMachine {
     const { dispute, suspension } = this.#condition;
     if (dispute !== undefined) return dispute;
     if (lacksItsCode(this.#condition)) return lacksPrevious(this);
-    const why = suspension?.message ?? `the machine '${this.name}' differs on this member`;
+    const why = suspension?.message ?? `the machine '${this.name}' has diverged on this member`;
     const message = `${why}. It gives no results here until it is repaired`;
     const details = { outcome: 'not-applied', retryable: true, cause: suspension } as const;
     return new CoxswainError('ERR_DIVERGED', message, details);
@@ -484,8 +484,8 @@ export class SupervisedMachine {
 
 function lacksPrevious({ name, version }: SupervisedMachine): CoxswainError {
   const message =
-    `version ${version} of the machine '${name}' is in force, and the code of a later version ` +
-    'has differed from its own. Finish the release, start a member with the earlier code, or ' +
-    'give defineMachine the earlier definition as previous';
+    `machine '${name}': this build gives other results than version ${version}, which is still ` +
+    'active. Finish the upgrade, start a member with the earlier build, or give defineMachine ' +
+    'the earlier definition as previous';
   return new CoxswainError('ERR_DIVERGED', message, { outcome: 'not-applied', retryable: true });
 }

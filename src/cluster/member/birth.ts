@@ -87,7 +87,7 @@ export class Birth {
     this.#known = { store, birth };
     const text = jsonFileText({ format: FORMAT, store, birth });
     this.#writing = files?.write(FILE, text).catch((err: unknown) => {
-      logger.warn({ err }, 'the birth id of the cluster could not be written into the folder');
+      logger.warn({ err }, 'the cluster instance ID could not be written into the data directory');
     });
     await this.#writing;
     return true;
@@ -101,7 +101,7 @@ export class Birth {
         if (await this.#learn(node, store)) return;
       } catch (err) {
         if (isOver() || (err instanceof CoxswainError && err.retryable)) continue;
-        return logger.warn({ err }, 'the cluster gets no birth id until this member restarts');
+        return logger.warn({ err }, 'the cluster gets no instance ID until this member restarts');
       }
     }
   }

@@ -318,7 +318,9 @@ export class ClusterMember {
 
   #twins(): string | undefined {
     const [twin] = this.#transport?.inTwinClusters() ?? [];
-    return twin && `there are two clusters of one name: ${twin} has a folder from the other one`;
+    return (
+      twin && `there are two clusters of one name: ${twin} has a data directory from the other one`
+    );
   }
 
   #explain(): string {
@@ -345,7 +347,7 @@ function withNameAdvice(error: unknown, label: FolderLabel | undefined, name: st
   const message =
     label === undefined
       ? `${error.message}. If only the name is wrong, give the right one ${how}`
-      : `the folder was restored as the cluster ${JSON.stringify(label.name)}, but was opened as ` +
+      : `the data was restored as the cluster ${JSON.stringify(label.name)}, but was opened as ` +
         `${JSON.stringify(name)}. Give its name ${how}`;
   return new CoxswainError('ERR_WRONG_CLUSTER', message, { cause: error });
 }

@@ -20,8 +20,8 @@ export const KEEP_ALIVE_MS = 75_000;
 
 /** The advice for a folder or a port that another process of the same application has. */
 export const SEVERAL_PROCESSES: string =
-  'For several processes on one machine, as under node:cluster, pm2 or a reload, give all of ' +
-  'them the same folder and the option shared: true (COXSWAIN_SHARED=true)';
+  'For several processes on one host, as under node:cluster, pm2 or a reload, give all of ' +
+  'them the same data directory and the option shared: true (COXSWAIN_SHARED=true)';
 
 /** Rejects with ERR_TRANSPORT. */
 export async function listenForHttp(
@@ -82,7 +82,7 @@ async function probePort({ listed, name, self, tcp }: ClusterSettings): Promise<
     const change = `change the port of '${self.id}' in members${example}`;
     const advice = isTaken(error)
       ? `Stop the process that has this port, or ${change}. ${SEVERAL_PROCESSES}`
-      : `Check that this machine is '${self.id}'. If its address is translated, set listen`;
+      : `Check that this host is '${self.id}'. If its address is translated, set listen`;
     throw portError(`${error.message}. ${advice}`, error.cause);
   } finally {
     await transport.close();

@@ -74,7 +74,7 @@ function withHolder(error: unknown, own: MemberClaim, rivals: readonly MemberCla
   const port = takenPort(error);
   if (!isLocked && port === undefined) return error;
   if (rivals.some((other) => isSameFolder(other, own))) {
-    return byThisProcess(`the folder ${own.folder}`);
+    return byThisProcess(`the data directory ${own.folder}`);
   }
   if (isLocked) {
     const holder = 'in another process, or elsewhere in this one';

@@ -89,7 +89,7 @@ export class Discovery {
     };
     const reasons = [...decision.silent.map(silent), ...decision.disagreeing.map(disagrees)];
     const rule = 'a new cluster begins once every listed member has started with the same list';
-    return `this member's folder is empty, and ${rule}: ${reasons.join('; ')}`;
+    return `this member's data directory is empty, and ${rule}: ${reasons.join('; ')}`;
   }
 
   #decision(): ReturnType<typeof decideBootstrap> {

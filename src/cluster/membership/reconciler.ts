@@ -129,7 +129,7 @@ export class Reconciler {
     const isCurrent = node.status().term === term && String(again) === String(planned);
     if (versions.length === 0 || !isCurrent) return true;
     await (node as ClusterProposer).propose({ type: 'raise-machines', versions }, { signal });
-    list.logger.info({ versions }, 'new versions of custom machines are in force');
+    list.logger.info({ versions }, 'new versions of custom machines are active');
     return true;
   }
 
@@ -179,15 +179,16 @@ export class Reconciler {
 
 function twinCluster(id: string): string {
   return (
-    `there are two clusters of one name: ${id} has a folder from the other one, so this member ` +
-    'ignores it. One of the two was created again from empty folders, perhaps because ' +
-    'volumes were missing. Keep all folders, and start every member with that of one cluster'
+    `there are two clusters of one name: ${id} has a data directory from the other one, so this ` +
+    'member ignores it. One of the two was recreated from empty data directories, perhaps ' +
+    'because volumes were missing. Keep all data directories, and start every member with its ' +
+    'directory from the same cluster'
   );
 }
 
 function splitBrain(id: string): string {
   return (
-    `${id} is listed, but belongs to another cluster of this name, with data of its own. ` +
-    'Decide which cluster to keep, and start the members of the other one with empty folders'
+    `${id} is listed, but belongs to another cluster of this name, with data of its own. Decide ` +
+    'which cluster to keep, and start the members of the other one with empty data directories'
   );
 }

@@ -38,7 +38,7 @@ export function checkBackups(
 ): BackupSettings | undefined {
   if (data === undefined) {
     if (given === undefined) return undefined;
-    throw invalidOption('backups', given, 'none, without a folder in data');
+    throw invalidOption('backups', given, 'none, without a data directory');
   }
   if (given !== undefined) checkOptions('backups', given, RULES);
   else if (!Object.values(BACKUP_VARIABLES).some((name) => env[name]?.trim())) return undefined;
@@ -66,5 +66,5 @@ export function checkBackups(
 
 function outside(data: string, folder: string): string {
   if (!(resolve(folder) + sep).startsWith(resolve(data) + sep)) return folder;
-  throw invalidOption('backups: folder', folder, 'a folder outside of data');
+  throw invalidOption('backups: folder', folder, 'a directory outside the data directory');
 }

@@ -250,7 +250,7 @@ function editOf({ edit = false, token, tokens }: ClusterOptions, nameOf: NameOf)
   checkBoolean('edit', edit);
   if (!edit || token !== undefined || tokens !== undefined) return edit;
   throw invalidArgument(
-    `${nameOf('edit')} needs a token, also on this machine: set token or tokens, or ` +
+    `${nameOf('edit')} needs a token, also on this host: set token or tokens, or ` +
       `${variableOf('token')}`,
   );
 }
@@ -264,7 +264,7 @@ function folderOf(options: ClusterOptions, nameOf: NameOf): string | undefined {
   const data: unknown = options.data;
   if (data === undefined) {
     const how = `set the option data or COXSWAIN_DATA, to '${MEMORY}' in a test`;
-    throw invalidArgument(`openCluster needs a folder for this member: ${how}`);
+    throw invalidArgument(`openCluster needs a data directory for this member: ${how}`);
   }
   // `:memory` would otherwise become a folder, which a test then shares with its next run.
   if (
@@ -272,7 +272,7 @@ function folderOf(options: ClusterOptions, nameOf: NameOf): string | undefined {
     data === '' ||
     (data !== MEMORY && /^:mem|^memory:/i.test(data))
   ) {
-    throw invalidOption(nameOf('data'), data, `the path of a folder, or '${MEMORY}'`);
+    throw invalidOption(nameOf('data'), data, `the path of a data directory, or '${MEMORY}'`);
   }
   if (/^~([/\\]|$)/.test(data)) {
     throw invalidOption(nameOf('data'), data, "a path without '~', which only a shell expands");

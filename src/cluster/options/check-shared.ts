@@ -13,7 +13,7 @@ export function checkShared(
   if (!shared) return false;
   if (data === ':memory:') {
     throw invalidArgument(
-      `a cluster in ':memory:' has no folder that processes could share: remove ${name}`,
+      `a cluster in ':memory:' has no data directory that processes could share: remove ${name}`,
     );
   }
   if (platform === 'win32') {

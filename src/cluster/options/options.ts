@@ -68,20 +68,20 @@ export interface ClusterBackups {
  */
 export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   /**
-   * The folder of this member. This or `urls` is required. `:memory:` is a cluster of
+   * The data directory of this member. This or `urls` is required. `:memory:` is a cluster of
    * one for tests, which reads no variables, writes no file and opens no port.
    */
   readonly data?: string | undefined;
   /**
-   * True: any number of processes on this machine may open the folder, as under pm2 or
+   * True: any number of processes on this host may open the data directory, as under pm2 or
    * `node:cluster`. One of them runs the member, and when it ends, the newest other one takes over.
    * It is not available on Windows. Default false.
    */
   readonly shared?: boolean | undefined;
   /**
    * The HTTP URLs of members, as a list or separated by commas. They make this process a worker,
-   * which has no folder and no vote. Its other options are `token`, `ca`, `insecure`, `machines`,
-   * `site`, `peers`, `logger` and `clock`.
+   * which has no data directory and no vote. Its other options are `token`, `ca`, `insecure`,
+   * `machines`, `site`, `peers`, `logger` and `clock`.
    */
   readonly urls?: string | readonly string[] | undefined;
   /** The authorities that a worker trusts for `https:`, as PEM contents. Default: the usual. */
@@ -106,7 +106,7 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   readonly tls?: Certificates | CertificateSource | undefined;
   /** True: compresses long frames to the members that have this option too. Default false. */
   readonly compression?: boolean | undefined;
-  /** True: allows plain text to members, sites and clients on other machines. Default false. */
+  /** True: allows plain text to members, sites and clients on other hosts. Default false. */
   readonly insecure?: boolean | undefined;
   /** The `host:port` of an HTTP server that serves `cluster.handler`. Default: none. */
   readonly http?: string | undefined;
@@ -128,13 +128,13 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   readonly edit?: boolean | undefined;
   /**
    * A member accepts this bearer token for `/v1/`, `/metrics` and `/inspector`, and a worker sends
-   * it: 16 random characters or more, in ASCII. Default: none. Every program on this machine then
-   * has all rights, and so has a proxy there that adds no forwarding header.
+   * it: 16 random characters or more, in ASCII. Default: none. Every program on this host then
+   * has all permissions, and so has a proxy there that adds no forwarding header.
    */
   readonly token?: string | undefined;
   /**
-   * More tokens, with their rights, or the path of a JSON file with such a list. `/metrics` accepts
-   * those that are not limited to namespaces, and `/inspector` those of admins.
+   * More tokens, with their permissions, or the path of a JSON file with such a list. `/metrics`
+   * accepts those that are not limited to namespaces, and `/inspector` those of admins.
    */
   readonly tokens?: readonly AccessToken[] | string | undefined;
   /** The HTTP URLs of all members, in the same forms as `urls`. Clients learn them from any one. */

@@ -42,7 +42,7 @@ const WHAT_FOLLOWS: Readonly<Record<Exclude<AttemptEnd[2], 'done'>, string>> = {
   threw: 'has thrown, and is tried again while it has attempts left',
   final: 'has thrown a FinalError',
   aborted: 'was aborted, and runs again',
-  unsaved: 'has worked, but its message is dead if a function done needs the result',
+  unsaved: 'has succeeded, but its message becomes a dead letter if done needs the result',
 };
 
 export class Consumer implements GroupMember {

@@ -137,8 +137,8 @@ export class EarlySnapshots {
         folder = await archive?.keepStore();
       }
       const message =
-        `a copy of this member's folder from before the replay is in ${folder}. With the earlier ` +
-        'code it has the earlier state';
+        `a copy of this member's data directory from before the replay is in ${folder}. To get ` +
+        'the earlier state back, open that copy with the earlier build';
       logger.warn({ folder }, message);
     } catch (err) {
       logger.error({ err }, 'no copy of the store from before the replay could be kept');

@@ -194,7 +194,7 @@ export class MemberGuards implements RerunGuards {
     if (supervised.record === undefined) return undefined;
     if (this.#closing.has(call.machine)) {
       const details = { outcome: 'not-applied', retryable: true } as const;
-      return new CoxswainError('ERR_NOT_LEADER', 'the leader is closing, and hands over', details);
+      return new CoxswainError('ERR_NOT_LEADER', 'the leader is closing, and steps down', details);
     }
     const { isStandIn } = supervised.condition;
     const refusal = isStandIn ? this.#standIns.refusalOf(supervised) : undefined;

@@ -115,7 +115,7 @@ export class OutcomeComparisons {
     standInHasDiffered(supervised, [...reports.values()]);
     if (this.#deps.isHistory(index)) return;
     const message =
-      `newer code of the machine '${machine}' has other results than the code of its version, ` +
+      `machine '${machine}': a newer build gave other results than the active version, ` +
       `before entry ${index}. ${PREVIOUS_ADVICE}`;
     this.#deps.notices.once('error', { machine, index }, message, `other results ${machine}`);
     this.#deps.wake();

@@ -54,7 +54,7 @@ export class PeerCode {
     const lacking = known.filter((id) => lacks(id) && isRunning(id));
     if (lacking.length === 0) return undefined;
     const message =
-      `${name}: the code of ${lacking.join(', ')} lacks this command of the machine ` +
+      `${name}: the build on ${lacking.join(', ')} lacks this command of the machine ` +
       `'${machine}'. A new command needs a new version and since, and an old one must stay`;
     return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { retryable: true });
   }
@@ -86,7 +86,7 @@ export class PeerCode {
       const { phrases = [] } = theirs === undefined ? {} : findCodeChanges(ours, theirs);
       if (phrases.length === 0) continue;
       const message =
-        `${from} runs other code for the machine '${name}' than this member: ` +
+        `${from} runs another build of the machine '${name}' than this member: ` +
         `${phrases.join(', ')}. If that changes what it does, it needs a new version`;
       notices.once('warn', { machine: name, member: from }, message);
     }

@@ -45,8 +45,8 @@ export class ReplacedStates {
       if (index === 0) continue;
       const message =
         `a snapshot has replaced the state of the machine '${machine}', from which this member ` +
-        `has given results up to entry ${index}. Other code has applied the last of those ` +
-        `entries in the snapshot, so they are lost if that code behaves differently.${where}`;
+        `has given results up to entry ${index}. Another build has applied the last of those ` +
+        `entries in the snapshot, so they are lost if that build behaves differently.${where}`;
       notices.tell('warn', `replaced ${machine}`, { machine, index }, message);
     }
     this.#kept.clear();

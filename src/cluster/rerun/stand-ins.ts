@@ -59,12 +59,12 @@ export class StandIns {
     const better = this.#betterLeader(this.#deps.node.status());
     const failure = this.#trials.failureOf(name);
     const why = better?.serves.includes(name)
-      ? `${better.id} has that code, and is about to lead`
-      : (failure ?? (this.defers(supervised) ? 'the next version is about to be in force' : ''));
+      ? `${better.id} has that definition, and is about to lead`
+      : (failure ?? (this.defers(supervised) ? 'the next version is about to be activated' : ''));
     if (why === '') return void this.#answered.add(name);
     const message =
-      `the leader lacks the code of version ${version} of the machine '${name}', which is in ` +
-      `force, because its definition has no previous: ${why}`;
+      `the leader's build cannot run the active version ${version} of the machine '${name}', ` +
+      `because its definition has no previous: ${why}`;
     return new CoxswainError('ERR_DIVERGED', message, { outcome: 'not-applied', retryable: true });
   }
 
@@ -145,10 +145,10 @@ export class StandIns {
       const waits = this.#peers.whoLacks(machine, version + 1) !== '';
       if (!condition.isStandIn || (!waits && condition.isProven)) continue;
       const message =
-        `version ${version} of the machine '${machine}' is in force, and this code has no ` +
-        'definition for it. While no member with the earlier code runs, its commands run on the ' +
-        'earlier state, and a mistake there can lose confirmed ones. Give defineMachine the ' +
-        "earlier definition as previous, or previous: 'self' if this code is written for both";
+        `version ${version} of the machine '${machine}' is active, and this build has no ` +
+        'definition for it. While no member with the earlier build runs, the new commands run on ' +
+        'the unmigrated state, and a mistake there can lose confirmed writes. Give defineMachine ' +
+        "the earlier definition as previous, or previous: 'self' if this build is written for both";
       this.#deps.notices.once('warn', { machine, version }, message);
     }
   }

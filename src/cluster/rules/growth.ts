@@ -140,7 +140,7 @@ function needOf(view: LeaderView, { address, id }: ListedMember): MemberNeed {
   const record = view.records.find((one) => one.id === id);
   if (present === undefined && record?.isJoining === false) return removedOnPurpose(id);
   if (!isJoiner || record?.stores.slice(0, -1).includes(store) === true) {
-    const advice = `Stop that process. If it is the only ${id}, start it with an empty folder`;
+    const advice = `Stop that process. If it is the only ${id}, start it on an empty directory`;
     return refuse(`${id} answers with a store that this cluster does not use. ${advice}`);
   }
   if (follower === undefined) return { type: 'add', store };

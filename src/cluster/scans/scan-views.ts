@@ -132,7 +132,7 @@ function refusalOf(scan: OpenScan, part: number): CoxswainError | undefined {
   const { nextPart, repairs, supervised, title } = scan;
   if (part !== nextPart) return scanEnded(`a part of ${title} was lost, or was asked for twice`);
   if (supervised.may.answer && supervised.repairs === repairs) return undefined;
-  const message = `scan: ${title} may have differed on this member; discard what was read`;
+  const message = `scan: ${title} may have diverged on this member; discard what was read`;
   return new CoxswainError('ERR_DIVERGED', message, { outcome: 'not-applied', retryable: true });
 }
 

@@ -57,17 +57,17 @@ export function printOptions(settings: ClusterSettings): OptionPrints {
 
 /** Returns the options that differ. Throws ERR_WRONG_CLUSTER or ERR_INVALID_OPTION. */
 export function compareOptions(given: OptionPrints, held: OptionPrints, pid: number): string[] {
-  const where = `the process ${pid} runs this folder as`;
+  const where = `the process ${pid} runs this data directory as`;
   if (given.name !== held.name) {
     const message =
       `${where} the cluster '${held.name}', but this one has the name '${given.name}'. ` +
-      'Give both the same name, or each its own folder';
+      'Give both the same name, or each its own data directory';
     throw new CoxswainError('ERR_WRONG_CLUSTER', message);
   }
   if (given.id !== held.id) {
     throw invalidArgument(
       `${where} the member '${held.id}', but this one has the id '${given.id}'. ` +
-        'The processes that share a folder are one member: give them the same id',
+        'The processes that share a data directory are one member: give them the same id',
     );
   }
   return Object.keys(given.digests).filter(

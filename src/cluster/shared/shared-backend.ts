@@ -201,7 +201,8 @@ export class SharedBackend implements Backend {
   }
 
   #fail(error: Error): void {
-    if (this.#isOpen) this.logger.error({ err: error }, 'this process leaves the shared folder');
+    if (this.#isOpen)
+      this.logger.error({ err: error }, 'this process leaves the shared data directory');
     this.#isLive = false;
     this.#endCalls(error);
     this.#reportFault(error);

@@ -107,7 +107,7 @@ export class SharedHandler {
     if (response.destroyed || response.headersSent) return;
     if (isProbe) return this.#endpoints.handler(request, response);
     // The reason names paths and processes, and the caller may have no token.
-    const message = "this member does not answer; the process's log has the cause";
+    const message = "this member does not answer; the process's log output has the cause";
     const outcome = attempt === 'lost' && !isSafe ? 'unknown' : 'not-applied';
     refuseRequest(request, response, unavailable(message, outcome));
   }

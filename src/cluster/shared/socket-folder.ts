@@ -51,7 +51,7 @@ export class SocketFolder {
     const isLong = Buffer.byteLength(path) + 1 + MAX_NAME_BYTES > MAX_PATH_BYTES;
     if (isLong && !existsSync('/proc/self/fd')) {
       throw invalidArgument(
-        `the path ${folder} is too long for the sockets of a shared folder. Pass a shorter ` +
+        `the path ${folder} is too long for the sockets of a shared directory. Pass a shorter ` +
           'one in data, which may be a symbolic link',
       );
     }
@@ -160,7 +160,7 @@ export class SocketFolder {
     if (!isLost) return undefined;
     const message =
       `files in ${this.#path} were deleted or replaced, so no process can reach this member. ` +
-      'Start this process again, and keep cleaning jobs out of that folder';
+      'Start this process again, and keep cleaning jobs out of that directory';
     return new CoxswainError('ERR_TRANSPORT', message);
   }
 
@@ -204,7 +204,7 @@ async function keepOthersOut(path: string): Promise<void> {
   if (!found.isDirectory() || found.uid !== process.geteuid?.()) {
     const what = found.isDirectory() ? `belongs to the user ${found.uid}` : 'is a link';
     const message =
-      `${path} ${what}. Run all processes that share the folder as one user. If none is ` +
+      `${path} ${what}. Run all processes that share the directory as one user. If none is ` +
       'running, you can also delete it: it holds no data';
     throw new CoxswainError('ERR_ACCESS_DENIED', message);
   }

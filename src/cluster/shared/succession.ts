@@ -181,14 +181,18 @@ export class Succession {
     try {
       await sockets.announce();
       this.#changed();
-      settings.logger.info({ isTakeover }, 'this process runs the member of the shared folder');
+      settings.logger.info(
+        { isTakeover },
+        'this process runs the member of the shared data directory',
+      );
       // The next call reports a folder that cannot be read.
       this.askOthers().catch(() => undefined);
       await held.run(this.#stopping.signal);
     } catch (error) {
       if (!isTakeover || (error as CoxswainError).code !== 'ERR_VERSION_UNSUPPORTED') throw error;
       this.#outdated = error as Error;
-      const message = 'this process cannot run the member, and leaves that to one with newer code';
+      const message =
+        'this process cannot run the member, and leaves that to one with a newer build';
       settings.logger.warn({ err: error }, message);
     } finally {
       await lock.close();
@@ -217,7 +221,7 @@ export class Succession {
       : successor === undefined
         ? `no process can run the member of ${folder}: ${this.#outdated?.message}`
         : `${folder} is locked, but its holder cannot be reached. The last one was ${holder}. ` +
-          'Its socket may have been deleted, or it may run on another machine';
+          'Its socket may have been deleted, or it may run on another host';
     if (trouble !== this.#trouble) logger.warn({}, trouble);
     this.#trouble = trouble;
     this.isSettled = true;

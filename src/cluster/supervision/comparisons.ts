@@ -226,7 +226,7 @@ export class Comparisons {
     const differing = losers.filter((id) => reports.get(id)?.isSuspended !== true);
     const culprit = this.#events.guards()?.culpritOf(machine);
     const first = culprit === undefined ? '' : ` The first outcome that differed: ${culprit}.`;
-    const start = `the state of the machine '${machine}' differs at entry ${index}`;
+    const start = `the machine '${machine}' has diverged: its state differs at entry ${index}`;
     const usual = this.#deps.machine.find(machine)?.isTransactional ? TRANSACTIONAL_ADVICE : ADVICE;
     if (winners.length === 0) {
       const ids = [...reports.keys()].filter((id) => sides.flat().includes(id));

@@ -72,7 +72,7 @@ export class MachineFiles implements MachineArchive {
       ]);
       const later = this.#codeOf(name);
       if (later !== undefined && isDeletedIn(later, inForce)) {
-        throw deletedTooEarly(`the machine '${name}' in this folder`, inForce);
+        throw deletedTooEarly(`the machine '${name}' in this data directory`, inForce);
       }
       if (earlier === undefined || later === undefined) continue;
       const lost = findLostMigration(earlier, later, inForce);
@@ -129,7 +129,10 @@ export class MachineFiles implements MachineArchive {
     const text = jsonFileText({ format: FORMAT, machines: records });
     void this.#writes.run(() =>
       this.#files.write(RECORDS, text).catch((err: unknown) => {
-        this.#logger.warn({ err }, `${RECORDS} could not be written, so a change of code may pass`);
+        this.#logger.warn(
+          { err },
+          `${RECORDS} could not be written, so a changed build may go unnoticed`,
+        );
       }),
     );
   }
@@ -181,18 +184,19 @@ function isRecordFile({ machines }: Partial<RecordFile>): boolean {
 
 function lostMigration(name: string, inForce: number, lost: string): CoxswainError {
   const message =
-    `the machine '${name}' in this folder has version ${inForce}. This code has ${lost}, but ` +
-    'neither previous nor migrate, so the stored state would keep its shape. Put the earlier ' +
-    "definition back as previous, or write previous: 'self' if this code is written for both";
+    `the machine '${name}' in this data directory has version ${inForce}. This build has ` +
+    `${lost}, but neither previous nor migrate, so the stored state would keep its shape. Put ` +
+    "the earlier definition back as previous, or write previous: 'self' if this build is written " +
+    'for both';
   return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { outcome: 'not-applied' });
 }
 
 function otherMachine(name: string, { commands }: CodePrints, path: string): CoxswainError {
   const names = commands.map(([each]) => each).join(', ');
   const message =
-    `the machine '${name}' in this folder has the commands ${names}, ` +
-    'and this code has none of them. Is it the folder of another program? If you have renamed ' +
-    `them all, keep the old ones, or delete ${path}`;
+    `the machine '${name}' in this data directory has the commands ${names}, and this build has ` +
+    'none of them. Is it the data directory of another program? If you have renamed them all, ' +
+    `keep the old ones, or delete ${path}`;
   return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { outcome: 'not-applied' });
 }
 

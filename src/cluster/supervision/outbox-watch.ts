@@ -45,10 +45,7 @@ export class OutboxWatch {
     };
     const which = `'${name}' in the machine '${machine}'`;
     if (dead > 0) {
-      tell(
-        'dead',
-        `dead messages ${which}: ${dead}. coxswain outbox lists, retries and drops them`,
-      );
+      tell('dead', `dead letters ${which}: ${dead}. coxswain outbox lists, retries and drops them`);
     }
     if (stats.isPaused) {
       const why = 'their dead letters hold too many results. Fix done or failed, and retry those';

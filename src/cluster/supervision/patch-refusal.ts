@@ -36,6 +36,6 @@ export function patchRefusal(
   }
   const differs = comparisons.isUnequal(name) || repairs.isUnderWay(name) || !supervised.may.answer;
   return differs
-    ? refusal('ERR_CONDITION', 'while members differ; wait for the repair')
+    ? refusal('ERR_CONDITION', 'while members have diverged; wait for the repair')
     : undefined;
 }

@@ -233,7 +233,7 @@ export class Supervisor implements ClusterObserver {
     const isRecent = this.#deps.clock.now() < (this.#suspendedMs.get(name) ?? 0) + PATIENCE_MS;
     const hasSoundPeers = this.#comparisons.soundPeers(name).length > 0;
     if (suspension === undefined || isRecent || hasSoundPeers) return undefined;
-    const message = `${suspension.message}. Start the members with corrected code`;
+    const message = `${suspension.message}. Start the members with a corrected build`;
     return new CoxswainError('ERR_STATE_MACHINE', message, { outcome: 'not-applied' });
   }
 
@@ -261,7 +261,7 @@ export class Supervisor implements ClusterObserver {
     const step = kind === 'timer' ? `the timer '${name}'` : `outbox.${name}`;
     const message =
       `${step} of the machine '${machine}' threw at entry ${index}, and is not ` +
-      `repeated: ${errorIn(replyToError(err, false))?.message}`;
+      `retried: ${errorIn(replyToError(err, false))?.message}`;
     const fields = { err, machine, [kind === 'timer' ? kind : 'outbox']: name, index };
     this.#deps.notices.tell('error', `${kind} ${machine} ${name}`, fields, message);
   }
@@ -283,8 +283,8 @@ export class Supervisor implements ClusterObserver {
   suspended({ name }: SupervisedMachine, err: CoxswainError): void {
     const { clock, notices } = this.#deps;
     const message =
-      `${err.message}. Keys and other machines go on. It is repaired if another member has its ` +
-      'state; otherwise start the members with corrected code';
+      `${err.message}. Keys and other machines keep working. It is repaired if another member ` +
+      'has its state; otherwise start the members with a corrected build';
     notices.tell('error', `suspended ${name}`, { err: err.cause, machine: name }, message);
     this.#suspendedMs.set(name, clock.now());
     this.#comparisons.forgetPeers(name);

@@ -11,12 +11,12 @@ export const TRANSACTIONAL_ADVICE: string =
   'state outside of a command, faulty memory, or a bug in coxswain';
 export const PREVIOUS_ADVICE: string =
   'Give defineMachine the earlier definition as previous. Without it, calls wait while no member ' +
-  'with the earlier code runs';
+  'with the earlier build runs';
 
 const HOW: Partial<Record<StateVerdict['basis'], string>> = {
   majority: 'that of a majority',
-  proven: 'that of the code which was written for its version',
-  answered: 'that of the code which has given the results',
+  proven: 'that of the build written for the active version',
+  answered: 'the state from which clients got their results',
   copies: 'that of a member which has computed it by itself',
 };
 
@@ -39,19 +39,20 @@ export function describeVerdict(
 
 export function describeUnproven(machine: string): string {
   return (
-    `no running member has a state of the machine '${machine}' from the code of its version, and ` +
-    'newer code has differed from that. Calls wait until such a member is back. If it has ' +
-    'crashed, start it once with the earlier code, or with that definition as previous. To ' +
-    `accept a state as it is, run: coxswain resolve ${shellWord(machine)}`
+    `calls to the machine '${machine}' are waiting: a newer build has diverged from the active ` +
+    'version, and no running member has a state that the earlier build computed. Bring such a ' +
+    'member back. If it has crashed, start it once with the earlier build, or with the earlier ' +
+    'definition as previous. To accept a state as it is, run: ' +
+    `coxswain resolve ${shellWord(machine)}`
   );
 }
 
 export function disputeOf(machine: string, index: number, { sides }: StateVerdict): CoxswainError {
   const members = sides.map((ids) => ids.join(' and ')).join('; ');
   const message =
-    `the machine '${machine}' is suspended since entry ${index}: two codes with one version have ` +
-    `both given results, and their states differ (${members}). ` +
-    `Both are kept. To see what differs and to choose one, run: ` +
+    `the machine '${machine}' is suspended since entry ${index}: two builds with the same ` +
+    `version have both answered clients, and their states have diverged (${members}). ` +
+    'Both states are kept. To compare them and choose one, run: ' +
     `coxswain resolve ${shellWord(machine)}`;
   return new CoxswainError('ERR_STATE_MACHINE', message, { outcome: 'not-applied', index });
 }

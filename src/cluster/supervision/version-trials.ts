@@ -131,8 +131,9 @@ export class VersionTrials {
       const message =
         from === 0
           ? `the machine '${machine}' cannot start: ${messageOf(err)}. Correct its first state`
-          : `version ${from} of the machine '${machine}' stays in force, because its migration ` +
-            `to version ${to} has failed on a copy: ${messageOf(err)}. Correct migrate, or go back`;
+          : `version ${from} of the machine '${machine}' stays active, because its migration ` +
+            `to version ${to} has failed on a copy: ${messageOf(err)}. ` +
+            'Correct migrate, or roll back';
       const notBeforeMs = clock.now() + Math.max(RETRY_MS, PAUSE_FACTOR * (clock.now() - startMs));
       this.#failed.set(machine, { from, to, message, commands, notBeforeMs, keysVersion });
       this.#deps.wake();

@@ -41,8 +41,9 @@ type NodeLimits = Pick<
  */
 export interface VersionStoreOptions extends NodeLimits {
   /**
-   * The name of the cluster whose only member this is. A folder that was filled by `recover` opens
-   * with the name that was given there, if its `id` and `address` were `local`. Default `versions`.
+   * The name of the cluster whose only member this is. A directory that was filled by `recover`
+   * opens with the name that was given there, if its `id` and `address` were `local`. Default
+   * `versions`.
    */
   readonly cluster?: string;
   /** Writes are refused while the disk has less free space, in bytes. 0: never. Default 8 MiB. */

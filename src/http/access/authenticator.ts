@@ -28,11 +28,11 @@ const ELSEWHERE =
   'this member has no tokens, so it refuses other machines, web pages and requests that a ' +
   'proxy has marked as forwarded; set its option token or tokens';
 const UNGUARDED =
-  'a mounted handler has served a request without a token. It cannot tell a local program from ' +
-  'a proxy that adds no forwarding header, whose visitors would have all rights; set the option ' +
-  'token or tokens';
+  'a mounted handler has served a request without a token. It cannot tell a local program from a ' +
+  'proxy that adds no forwarding header, whose visitors would have all permissions; set the ' +
+  'option token or tokens';
 const PLAIN_TEXT =
-  'the request came from another machine without TLS; use https:, or set the option insecure on ' +
+  'the request came from another host without TLS; use https:, or set the option insecure on ' +
   'the member if you trust the whole network path';
 
 /** @internal */
@@ -123,7 +123,7 @@ export class Authenticator {
         reported = '';
       } catch (error) {
         const { message } = error as Error;
-        if (message !== reported) mistakes.tell('the previous tokens stay in force', error, {});
+        if (message !== reported) mistakes.tell('the previous tokens stay active', error, {});
         reported = message;
       }
     };

@@ -36,7 +36,7 @@ export function requireKey(principal: Principal, namespace: unknown, key: unknow
 
 export function requireNamespace({ name, namespaces }: Principal, namespace: string): void {
   if (namespaces === undefined || namespaces.has(namespace)) return;
-  throw denied(`the token '${name}' has no rights in the namespace '${namespace}'`);
+  throw denied(`the token '${name}' has no permissions in the namespace '${namespace}'`);
 }
 
 function requireLock(principal: Principal, lock: unknown): void {

@@ -4,7 +4,7 @@ import { invalidOption } from '../../host/index.ts';
 
 const ACCEPTED =
   "an address such as 'https://us.example.org', without user, query and fragment; 'http:' only " +
-  "for this machine, or, if you trust the whole network path, with 'insecure: true'";
+  "for this host, or, if you trust the whole network path, with 'insecure: true'";
 
 /** Throws ERR_INVALID_OPTION. `name` is the name of the option in the error. */
 export function parseHttpUrl(name: string, address: string, isInsecureAllowed: boolean): URL {

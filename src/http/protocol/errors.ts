@@ -18,7 +18,7 @@ export interface WireError {
 const MAX_MESSAGE = 4096;
 /** The messages of these errors may name files and hosts. */
 const INTERNAL = /^ERR_(STORE_|INVARIANT|STATE_MACHINE|COMMITTED_CONFLICT)/;
-const HIDDEN = "the member failed to handle the request; the member's log has the cause";
+const HIDDEN = "the member failed to handle the request; the member's log output has the cause";
 
 export function encodeError(error: unknown): WireError {
   const { code, index, leader, message, outcome, retryable } =

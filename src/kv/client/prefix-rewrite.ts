@@ -246,7 +246,7 @@ export class PrefixRewrite {
     } catch (error) {
       const undo =
         done.undoRevision === undefined ? '' : `, or roll back to revision ${done.undoRevision}`;
-      const advice = `Repeat it to write the rest${undo}`;
+      const advice = `Retry it to write the rest${undo}`;
       const keys = pending.map(({ key }) => key);
       throw seriesError(error, { what: this.#what, keys, written, total, advice });
     }

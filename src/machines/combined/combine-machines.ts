@@ -121,7 +121,7 @@ export function partOf(node: object, part: string): object {
       const { isMissing, result } = outcome as { result: unknown; isMissing?: boolean };
       if (isMissing !== true) return { index, term, result };
       const message =
-        `the part '${part}' is not in force: each member needs code that has it, and versions ` +
+        `the part '${part}' is not active: each member needs a build that has it, and versions ` +
         'needs a row that names it';
       const details = { outcome: 'not-applied', retryable: true, index } as const;
       throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message, details);

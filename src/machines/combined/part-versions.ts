@@ -41,7 +41,7 @@ export function checkVersions<P extends Parts>(
     const wanted = last[name];
     if (wanted === undefined) throw refused(`the last row of versions lacks the part '${name}'`);
     if (wanted > supported) {
-      throw refused(`versions wants '${name}' at ${wanted}, but this code supports ${supported}`);
+      throw refused(`versions wants '${name}' at ${wanted}, but this build supports ${supported}`);
     }
   }
 }

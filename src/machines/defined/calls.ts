@@ -178,7 +178,7 @@ class MachineCaller {
     await this.#describe(name, options);
     if (this.#commands.has(name)) return;
     const message =
-      `${name}: the state machine of this member has no such command; it runs other code than ` +
+      `${name}: the state machine of this member has no such command; it runs another build than ` +
       'the caller, or another machine';
     const details = { outcome: 'not-applied', retryable: true } as const;
     throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message, details);

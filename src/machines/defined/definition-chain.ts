@@ -71,7 +71,7 @@ export function allCommandsOf(newest: CheckedDefinition): ReadonlyMap<string, Na
 /** `what` names the data that has this version. */
 export function deletedTooEarly(what: string, version: number): CoxswainError {
   const message =
-    `${what} has version ${version}, whose definition is deleted from this code. Put it back as ` +
+    `${what} has version ${version}, whose definition is deleted from this build. Put it back as ` +
     'previous, and finish that release first';
   return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { outcome: 'not-applied' });
 }

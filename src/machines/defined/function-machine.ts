@@ -392,7 +392,7 @@ export class FunctionMachine
     }
     if (this.runner !== undefined) this.runner.fired(kind, name, entry.index, failure);
     else if (failure !== undefined) {
-      this.#mistakes.tell(`a ${kind} threw, and is not repeated`, failure.error, { [kind]: name });
+      this.#mistakes.tell(`a ${kind} threw, and is not retried`, failure.error, { [kind]: name });
     }
     return failure;
   }
@@ -472,7 +472,7 @@ export class FunctionMachine
     const message =
       `the command '${name}' of version ${this.oldestVersion} runs on the state of version ` +
       `${version}, before migrate. Give defineMachine the earlier definition as previous, or ` +
-      "previous: 'self' if this code is written for both";
+      "previous: 'self' if this build is written for both";
     this.#mistakes.warn('previous', message);
   }
 
@@ -484,7 +484,7 @@ export class FunctionMachine
     // Other members may know the command and run it, so no answer would be the same on all.
     const message =
       `the log has the command '${name}', which version ${this.#stateVersion} lacks in this ` +
-      'code; start this member with the code that sent it. A new command needs a new version ' +
+      'build; start this member with the build that sent it. A new command needs a new version ' +
       'and since, and an old one must not be removed';
     throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
   }

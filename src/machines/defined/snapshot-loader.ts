@@ -96,7 +96,7 @@ export class SnapshotLoader {
     const version = this.#header.readUInt32BE(1);
     const { supported } = this.#options;
     if (version <= supported) return format;
-    const message = `the snapshot has version ${version}, but this code supports ${supported}`;
+    const message = `the snapshot has version ${version}, but this build supports ${supported}`;
     throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
   }
 

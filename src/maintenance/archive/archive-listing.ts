@@ -118,7 +118,7 @@ function checkOneHistory({ logs, prefix }: MemberFiles): void {
       const message =
         `the files of ${prefix} have two histories, because its data directory was replaced by ` +
         `an older copy. The second one begins with ${name}. Move that member's earlier files, ` +
-        'or its files from that one on, to another folder';
+        'or its files from that one on, to another directory';
       throw new CoxswainError('ERR_WRONG_CLUSTER', message);
     }
     reach = Math.max(reach, last);

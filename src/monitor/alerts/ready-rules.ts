@@ -91,7 +91,7 @@ function quorumRules(timeoutMs: number): readonly ReadyRule[] {
         threshold: timeoutMs,
         holdMs: MINUTE_MS,
         severity: 'warning',
-        advice: 'Restart the member, or replace it if its machine is lost.',
+        advice: 'Restart the member, or replace it if its host is lost.',
       },
       query: 'max by (cluster_name, peer) (coxswain_peer_silent_seconds)',
       // A member that the leader reports as silent already has its own alert.
@@ -162,7 +162,7 @@ function memberRules(): readonly ReadyRule[] {
         when: '>',
         threshold: 0,
         severity: 'critical',
-        advice: 'The member stopped after an error: its log or its fault event names it.',
+        advice: 'The member stopped after an error: its log output or its fault event names it.',
       },
       query:
         'max by (cluster_name, member) (coxswain_health{health="stopped"}' +
@@ -197,7 +197,7 @@ function memberRules(): readonly ReadyRule[] {
         when: '>',
         threshold: 0,
         severity: 'critical',
-        advice: 'A state machine is suspended, or cannot be saved: the log says where it fails.',
+        advice: 'A state machine is suspended, or cannot be saved: the log output says where.',
       },
       query:
         'max by (cluster_name, member)' +
@@ -210,7 +210,7 @@ function memberRules(): readonly ReadyRule[] {
         when: '>',
         threshold: 0,
         severity: 'warning',
-        advice: "An outbox has dead messages, or nobody consumes it: the leader's log says which.",
+        advice: "An outbox has dead letters or no consumer: the leader's log output says which.",
       },
       query: 'max by (cluster_name, member) (coxswain_health_reason{reason="messages-stuck"})',
     },
@@ -298,7 +298,7 @@ const BACKUP_RULE: ReadyRule = {
     threshold: 1.5,
     holdMs: 10 * MINUTE_MS,
     severity: 'warning',
-    advice: "The last backup is too old, or none exists: the member's log says why they fail.",
+    advice: "The last backup is too old, or none exists: the member's log output says why.",
   },
   query:
     'max by (cluster_name, member) (coxswain_backup_age_seconds / coxswain_backup_period_seconds)',
@@ -311,7 +311,7 @@ const ARCHIVE_RULE: ReadyRule = {
     when: '>',
     threshold: 1,
     severity: 'warning',
-    advice: "New entries are not being archived: the member's log says why.",
+    advice: "New entries are not being archived: the member's log output says why.",
   },
   query:
     'max by (cluster_name, member) (coxswain_backup_log_age_seconds' +

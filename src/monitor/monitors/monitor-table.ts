@@ -115,7 +115,7 @@ export const SYSTEM: readonly MonitorRow[] = [
     'gauge',
     "Resident memory as a fraction of the container's limit, or else of the machine's memory",
   ),
-  row('disk_usage', 'system_disk_ratio', 'gauge', "Used fraction of the folder's disk"),
+  row('disk_usage', 'system_disk_ratio', 'gauge', "Used fraction of the data directory's disk"),
   row(
     'network_traffic',
     'system_network_bytes_per_second',

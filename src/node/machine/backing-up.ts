@@ -50,7 +50,7 @@ export function watchTarget(target: BackupTarget): AbortSignal {
   const failure = new AbortController();
   if (typeof target === 'string' && target !== '') return failure.signal;
   if (!withMethods('write', 'end', 'on').accepts(target)) {
-    throw invalidOption('backup: to', target, 'the path of a new folder, or a writable stream');
+    throw invalidOption('backup: to', target, 'the path of a new directory, or a writable stream');
   }
   const stream = target as Writable;
   stream.on('error', (error) => failure.abort(error));
@@ -148,13 +148,13 @@ async function toFolder(
   signal: AbortSignal = new AbortController().signal,
 ): Promise<void> {
   if (storage.openNew === undefined) {
-    throw invalidOption('backup: to', folder, 'a stream: this storage has no folders');
+    throw invalidOption('backup: to', folder, 'a stream: this storage has no directories');
   }
   const copy = await storage.openNew(folder);
   try {
     const { last } = await copy.log.load();
     if (last.index > 0 || (await copy.snapshots.latest()) !== undefined) {
-      throw invalidOption('backup: to', folder, 'a folder that is empty, or does not exist');
+      throw invalidOption('backup: to', folder, 'a directory that is empty, or does not exist');
     }
     const { id, index, term } = snapshot;
     const saved = await copy.snapshots.save(snapshot, storage.snapshots.read(id), signal);

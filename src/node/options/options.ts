@@ -90,7 +90,7 @@ export interface RaftNodeOptions<C, R, Q = never, A = never> {
   readonly lease?: Partial<LeaseOptions>;
   /** When snapshots are taken, and how they are sent. */
   readonly snapshot?: Partial<SnapshotSettings>;
-  /** How long this process may stall before a leader hands over its leadership. */
+  /** How long this process may stall before a leader transfers leadership. */
   readonly stall?: Partial<StallLimits>;
   /**
    * A member whose wall clock differs from those of a majority by more than this cannot lead,
@@ -142,7 +142,7 @@ export interface SessionLimits {
 const defaultSessions: SessionLimits = { max: 10_000, idleMs: 3_600_000 };
 
 /**
- * A leader that stalls for longer than one of these limits hands over its leadership, if another
+ * A leader that stalls for longer than one of these limits transfers leadership, if another
  * member can take it; any other member that does so does not campaign for a while. Each limit is in
  * ms, at least 1.
  *

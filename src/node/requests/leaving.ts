@@ -59,6 +59,6 @@ export class LeavingCall extends PendingOperation<void> {
   }
 
   protected override describe(): { text: string; index: number } {
-    return { text: 'leadership was not handed over', index: 0 };
+    return { text: 'leadership was not transferred', index: 0 };
   }
 }

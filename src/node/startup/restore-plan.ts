@@ -27,9 +27,10 @@ export interface RestorePlan {
 }
 
 const REMEDY =
-  "The machine's own data, which lastApplied() reports, belongs to another folder. If this " +
-  'folder is new or recovered, move that data away and start with an empty machine, which is ' +
-  'then filled from the cluster or the snapshot. Otherwise open the folder that belongs to it';
+  "The machine's own data, which lastApplied() reports, belongs to another data directory. If " +
+  'this data directory is new or recovered, move that data away and start with an empty machine, ' +
+  'which is then filled from the cluster or the snapshot. Otherwise open the data directory that ' +
+  'belongs to it';
 
 /** Throws ERR_STORE_CORRUPT when snapshot, log and state machine contradict each other. */
 export function planRestore(found: FoundAtStartup): RestorePlan {

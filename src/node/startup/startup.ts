@@ -209,7 +209,8 @@ async function checkList(
   const advice =
     'Leave bootstrap out, or let it name the first members of the cluster, as in the beginning; ' +
     'others are added with changeMembers';
-  const isUnused = 'This member has taken no part yet: with an empty folder it can begin anew';
+  const isUnused =
+    'This member has taken no part yet: with an empty data directory it can start again';
   throw wrongCluster(known, `${found}. ${advice}${known.admitted ? '' : `. ${isUnused}`}`);
 }
 
@@ -221,7 +222,7 @@ function adviceOnOwner(known: StoreIdentity, { address, cluster, id }: Options):
   const isSameName = isSameCluster(known.clusterId, joinerClusterId(cluster));
   const name = isSameName ? 'NEW_NAME' : cluster;
   const member = `--id ${id} --address ${address}`;
-  const command = `npx coxswain log recover FOLDER --to NEW --cluster ${name} ${member}`;
+  const command = `npx coxswain log recover DIR --to NEW --cluster ${name} ${member}`;
   if (known.id !== VERSION_STORE_ID) {
     return (
       'Check the options and the data directory. To join a cluster that exists, even one just ' +
@@ -230,7 +231,7 @@ function adviceOnOwner(known: StoreIdentity, { address, cluster, id }: Options):
     );
   }
   if (id === VERSION_STORE_ID) return 'Pass the name of that cluster as the option `cluster`';
-  return `It is the folder of a VersionStore. To take its keys into a cluster, run: ${command}`;
+  return `It belongs to a VersionStore. To take its keys into a cluster, run: ${command}`;
 }
 
 function wrongCluster({ clusterId, id }: StoreIdentity, why: string): CoxswainError {

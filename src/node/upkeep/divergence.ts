@@ -83,7 +83,7 @@ export class Divergence {
     if (repairFrom === 0) return;
     parts.options.logger.error(
       { repairFrom },
-      'the machine differs from the others, and is not repaired yet',
+      'the state machine has diverged: it differs from the others, and is not repaired yet',
     );
   }
 
@@ -228,7 +228,7 @@ export class Divergence {
     const { firstUnequal, lastEqual } = event;
     options.logger.error(
       { lastEqual, firstUnequal },
-      'the machine differs from those of a majority',
+      'the state machine has diverged: it differs from those of a majority',
     );
     this.#stopUsers();
     announcer.divergence(event);
@@ -256,7 +256,7 @@ export class Divergence {
 }
 
 function untrusted(): CoxswainError {
-  const message = 'the state machine of this member differs from the others, and is being repaired';
+  const message = 'the state machine of this member has diverged, and is being repaired';
   return new CoxswainError('ERR_DIVERGED', message, { outcome: 'not-applied', retryable: true });
 }
 
@@ -268,6 +268,6 @@ function disagreement({ index, lastEqual }: DigestComparison): CoxswainError {
 }
 
 function hopeless({ firstUnequal: index }: DivergenceEvent): CoxswainError {
-  const message = `the state machine differs from the others again, after ${MAX_REPAIRS} repairs`;
+  const message = `the state machine has diverged again, after ${MAX_REPAIRS} repairs`;
   return new CoxswainError('ERR_DIVERGED', message, { index, outcome: 'unknown' });
 }

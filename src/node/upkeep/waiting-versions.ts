@@ -49,7 +49,7 @@ export class WaitingVersions {
     const what = options.stateMachine.guard === undefined ? 'state machine' : 'keys';
     const message =
       `version ${version} of the ${what} waits for ${members.join(', ')}. ` +
-      'Start each member with the new code, or remove it from the cluster';
+      'Start each member with the new build, or remove it from the cluster';
     if (message === this.#warned) return;
     this.#warned = message;
     options.logger.warn({ machine: this.#machine, version, members }, message);

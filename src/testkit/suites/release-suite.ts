@@ -71,7 +71,7 @@ const RESULTS = {
 };
 const MAX_TICKS = 100;
 const BEFORE_ADVICE =
-  'Members with both codes run side by side until the last one is upgraded. Give the new ' +
+  'Members with both builds run side by side until the last one is upgraded. Give the new ' +
   'definition the earlier one as previous';
 const AFTER_ADVICE = 'Correct it or, if the difference is meant, list the name in changed';
 
@@ -121,7 +121,7 @@ export function releaseSuite(
     start: () => [watched(earlier, 1), watched(later, 2)],
   };
   const before: Case = {
-    name: 'until the version rises, both codes have the same results and the same state',
+    name: 'until the new version is active, both builds have the same results and state',
     async run() {
       await agreeBefore(fixture);
       expectSameCommands(earlier, later);
@@ -183,7 +183,7 @@ function expectSameCommands(earlier: AnyDefinedMachine, later: AnyDefinedMachine
   const removed = before.find((name) => !after.includes(name));
   const lacked = `the command '${added}' is new, but can be called in version ${version}`;
   expectTrue(added === undefined, `${lacked}. ${BEFORE_ADVICE}`);
-  const lacks = `the new code lacks the command '${removed}' of version ${version}`;
+  const lacks = `the new build lacks the command '${removed}' of version ${version}`;
   expectTrue(removed === undefined, `${lacks}. ${BEFORE_ADVICE}`);
 }
 
@@ -212,7 +212,7 @@ async function agreeBefore({ commands, queries = [], start }: ReleaseFixture): P
     const [before, after] = values.map((value) => value ?? 'nothing');
     const detail = values.length === 0 ? '' : `: ${after} in place of ${before}`;
     const isEqual = (await earlier.state()).digest === (await later.state()).digest;
-    expectTrue(isEqual, `${where}, the new code differs in ${path}${detail}. ${BEFORE_ADVICE}`);
+    expectTrue(isEqual, `${where}, the new build differs in ${path}${detail}. ${BEFORE_ADVICE}`);
     for (const query of queries) {
       expectAlike(query, ask(earlier, query), ask(later, query), where, BEFORE_ADVICE);
     }
@@ -315,7 +315,7 @@ function expectAlike(
 ) {
   const [before, after] = [outcomeOf(one), outcomeOf(other)];
   const name = nameOfCall(call);
-  const message = `${where}, '${name}' ${after.text}, but the earlier code ${before.text}`;
+  const message = `${where}, '${name}' ${after.text}, but the earlier build ${before.text}`;
   expectTrue(isDeepStrictEqual(before.compared, after.compared), `${message}. ${advice}`);
 }
 

@@ -17,7 +17,7 @@ export async function warnOfWrongStandIn(
   if (mistake === undefined) return;
   const message =
     `stateMachineSuite: on the state of version ${version - 1}, ${mistake}. In a rolling ` +
-    'release, this code runs there until every member has it. Give defineMachine the earlier ' +
+    'release, this build runs there until every member has it. Give defineMachine the earlier ' +
     'definition as previous, ' +
     "and test both with releaseSuite. If it is meant, write previous: 'self'";
   new HostMistakes(silentLogger).warn('stand-in', message);

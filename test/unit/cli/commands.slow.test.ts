@@ -353,7 +353,7 @@ describe('usage', () => {
     ['list a --dry-run', "Unknown option '--dry-run'; accepted: --"],
     ['get a/b --at 1 --at 2', '--at is given twice'],
     ['serve --data d --http 127.0.0.1:0', 'not 0'],
-    ['backup no/such/file', 'the folder no/such does not exist'],
+    ['backup no/such/file', 'the directory no/such does not exist'],
     ['serve --data d --key k', '--cert is missing'],
     ['status --ca nowhere.pem', '--ca cannot be read (ENOENT)'],
     ['status --timeout 0', '--timeout takes 1 to'],

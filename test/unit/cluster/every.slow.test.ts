@@ -64,7 +64,7 @@ test('a run that throws is repeated five times, and the next run is not affected
   await clock.advance(85_000);
   expect(runs).toEqual([...Array(5).fill(40_000), 80_000]);
   expect(lines.at(-1)).toBe(
-    'a run of a job failed, and this process does not repeat it Error: no paper',
+    'a run of a job failed, and this process does not retry it Error: no paper',
   );
 });
 

@@ -74,7 +74,7 @@ test(
       return instances.map(({ sum }) => sum);
     };
     await expect.poll(isRepaired, PATIENTLY).toEqual([1, 1, 1]);
-    await logged(/the machine differs from those of a majority/);
+    await logged(/has diverged: it differs from those of a majority/);
   },
   LONG_MS,
 );

@@ -118,7 +118,7 @@ test('a release waits while its migration would break a large unique index', asy
   await run(box('a').set(['twin', 7]));
   await deploy('abc', Indexed);
   await clock.advance(2000);
-  expect(said(/version 1 of the machine 'box' stays in force.* is unique/)).not.toEqual([]);
+  expect(said(/version 1 of the machine 'box' stays active.* is unique/)).not.toEqual([]);
   await run(box('a').set(['twin', -7]));
   await clock.advance(10_000);
   expect(await run(box('c').find(-7))).toEqual(['twin']);
@@ -126,7 +126,7 @@ test('a release waits while its migration would break a large unique index', asy
 
 test.each([
   ['its first state', Indexed, /version 2 of the machine 'box' waits, because a LargeMap/],
-  ['only its migration', second(undefined), /stays in force.*index .*n.* needs version 11/],
+  ['only its migration', second(undefined), /stays active.*index .*n.* needs version 11/],
 ])('a release with an index in %s waits until every member can read it', async (_, Next, why) => {
   const cluster = await withKeysVersion(10, () => releasing(Plain));
   const { box, clock, deploy, failureOf, member, run, said } = cluster;

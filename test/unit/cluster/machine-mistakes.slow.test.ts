@@ -69,7 +69,7 @@ test('a replay to another state is reported, and old code gets the old state bac
   const data = await crashedAfterOrders(withRate(1));
   const after = await start(data, { shop: withRate(10) });
   await after.logged(/replay .* 'shop' has given another state .*the command 'order' at entry/);
-  await after.logged(/copy of this member's folder/);
+  await after.logged(/copy of this member's data directory/);
   await after.cluster.close();
   const old = await start(join(data, 'before-replay', 'first'), { shop: withRate(1) });
   expect(await old.shop.points()).toBe(3);

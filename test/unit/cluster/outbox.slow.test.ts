@@ -124,7 +124,7 @@ test('a dead message is reported, holds its key, and can be retried or dropped',
     { id: ids[0], name: 'mail', key: 'k', input: new Map([[1, 2]]), attempts: 1 },
     { id: ids[1], error: { message: 'no route' } },
   ]);
-  expect([reasons(), said(/dead messages 'mail'.*: 2/).length]).toEqual([['messages-stuck'], 1]);
+  expect([reasons(), said(/dead letters 'mail'.*: 2/).length]).toEqual([['messages-stuck'], 1]);
   const { drop, retry } = workers[0].deadMessages('shop');
   const changes = [drop(ids[0]), drop(ids[0]), retry(ids[1]), retry('none')];
   expect(await run(Promise.all(changes))).toEqual([true, false, true, false]);

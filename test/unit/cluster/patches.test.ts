@@ -66,7 +66,9 @@ test('no patch is taken while members differ', async () => {
   onTestFinished(() => unequal.mockRestore());
   const refused = failureOf(data('b').patch(COUNT));
   unequal.mockReturnValue(true);
-  expect(await refused).toMatchObject({ message: expect.stringContaining('while members differ') });
+  expect(await refused).toMatchObject({
+    message: expect.stringContaining('members have diverged'),
+  });
   unequal.mockRestore();
   expect(await run(box('b').get('count'))).toBe(1);
 });

@@ -21,7 +21,7 @@ test('members run the earlier definition until the last one is upgraded', async 
   await clock.advance(20_000);
   const seats = ['Zoe', 'Ann', 'Ben'].map((name) => box('c').seatOf(name));
   expect(await run(Promise.all([...seats, box('c').expired()]))).toEqual(['1A', '2A', '3A', 1]);
-  expect(said(/differ|other code|has changed|no definition/)).toEqual([]);
+  expect(said(/differ|diverged|another build|has changed|no definition/)).toEqual([]);
 });
 
 test('a new cluster begins with the newest state, and does not migrate', async () => {
@@ -40,7 +40,9 @@ test.each([
   await stop('a');
   await expect(startWith('a', Box)).rejects.toMatchObject({
     code: 'ERR_VERSION_UNSUPPORTED',
-    message: expect.stringMatching(new RegExp(`'box' in this folder has version 1.*${words}`)),
+    message: expect.stringMatching(
+      new RegExp(`'box' in this data directory has version 1.*${words}`),
+    ),
   });
   await startWith('a', Second);
   expect(await run(box('a').seatOf('Zoe'))).toBe('1A');
@@ -128,9 +130,7 @@ test.each([
   await run(box('a').book(['1A', 'Zoe']));
   await deploy('abc', secondWith({ migrate }));
   await clock.advance(2000);
-  expect(said(new RegExp(`version 1 of the machine 'box' stays in force.*${words}`))).toHaveLength(
-    1,
-  );
+  expect(said(new RegExp(`version 1 of the machine 'box' stays active.*${words}`))).toHaveLength(1);
   expect(await run(box('b').book(['2A', 'Ann']))).toBe(2);
 
   await deploy('abc', First);

@@ -56,5 +56,5 @@ test('a release with previous fails no call of a worker, and keeps every result'
     const seats = await Promise.all(results.map((_, at) => machines.box.seatOf(`guest ${at}`)));
     expect(seats).toEqual(results.map((_, at) => `seat ${at}`));
   }
-  expect(lines.filter((line) => /differs|other code|another outcome/.test(line))).toEqual([]);
+  expect(lines.filter((line) => /differs|another build|another outcome/.test(line))).toEqual([]);
 }, 90_000);

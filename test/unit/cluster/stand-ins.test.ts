@@ -21,7 +21,7 @@ test('two members with a wrong release do not outvote the one with the old code'
   const { box, clock, deploy, failureOf, run, said } = await differed();
   await clock.advance(5000);
   expect(await run(box('a').owner('1A'))).toBe('Ann');
-  expect(said(/differs.*written for its version.*as previous/)).not.toEqual([]);
+  expect(said(/differs.*written for the active version.*as previous/)).not.toEqual([]);
 
   await deploy('c', Hasty);
   expect(await failureOf(box('a').book(['1A', 'Ben']))).toMatchObject({ message: 'taken' });
@@ -72,7 +72,7 @@ test('after a crash of the old member, the machine waits until it has previous',
   await startWith('c', Hasty);
   await clock.advance(5000);
   expect(await failureOf(box('c').book(['2A', 'Ben']))).toMatchObject(WAITS);
-  expect(said(/start it once with the earlier code/)).not.toEqual([]);
+  expect(said(/start it once with the earlier build/)).not.toEqual([]);
 
   await deploy('c', Second);
   await clock.advance(5000);
@@ -92,7 +92,7 @@ test('a step back ends the waiting, so a correct release goes through afterwards
 test('results come from the old code while it runs, and from a stand-in otherwise', async () => {
   const { box, clock, deploy, lead, leaderId, run, said, stop } = await releasing(First);
   await deploy('ab', Careful);
-  expect(said(/this code has no definition for it/)).toHaveLength(2);
+  expect(said(/this build has no definition for it/)).toHaveLength(2);
   await lead('a');
   await clock.advance(500);
   expect(await leaderId()).toBe('c');

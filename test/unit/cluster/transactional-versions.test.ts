@@ -174,7 +174,7 @@ test('a state that breaks the rules for rows keeps the earlier version active', 
   await run(box('w1').share());
   await deploy('abc', next(Old, { migrate: undefined }));
   await clock.advance(3000);
-  expect(said(/stays in force.*state\.rows.*bob.* and state\.rows.*ann.*same object/)).not.toEqual(
+  expect(said(/stays active.*state\.rows.*bob.* and state\.rows.*ann.*same object/)).not.toEqual(
     [],
   );
   expect([await run(box('w1').pay()), await versionsOf(cluster)]).toEqual([1, [1, 1, 1]]);
@@ -188,7 +188,7 @@ test('a row that no call could change keeps the machine from moving', async () =
   await run(box('w1').grow());
   await deploy('abc', next(Old, { migrate: undefined, commands: { grow } }));
   await clock.advance(3000);
-  expect(said(/stays in force.*state\.names takes 5\d+ bytes.*maxCommandBytes/)).not.toEqual([]);
+  expect(said(/stays active.*state\.names takes 5\d+ bytes.*maxCommandBytes/)).not.toEqual([]);
   await run(box('w1').grow());
   expect(await versionsOf(cluster)).toEqual([1, 1, 1]);
 });

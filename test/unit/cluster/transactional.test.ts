@@ -263,7 +263,7 @@ test('an edited command needs no version, and a replay does not run it', async (
   await lead('b');
   expect(await run(box('w1').pay())).toBe(113);
   expect(await statesOf(cluster)).toBe(113);
-  expect(said(/other code|replay/)).toEqual([]);
+  expect(said(/another build|replay/)).toEqual([]);
 });
 
 test('a field that is added to the first state without a version gets a warning', async () => {

@@ -60,7 +60,7 @@ describe('a folder that cannot be made is an error that says why:', () => {
     }) as never);
     expect(await open(join(root, 'new', 'a', 'b'))).toMatchObject({
       code: 'ERR_STORE_FAILED',
-      message: expect.stringContaining('the right to read and write'),
+      message: expect.stringContaining('permission to read and write'),
     });
     expect(existsSync(join(root, 'new'))).toBe(false);
   });

@@ -117,7 +117,7 @@ test('a watch gets nothing once the right to its machine is withdrawn', async ()
   const watch = valuesOf(count.watch());
   await lastOf(watch, 0);
   grant(['other']);
-  await until(() => expect(count()).rejects.toThrow('no rights'));
+  await until(() => expect(count()).rejects.toThrow('no permissions'));
   await seats.hold('1A');
   expect([await watch.ended, watch.values]).toMatchObject([{ code: 'ERR_ACCESS_DENIED' }, [0]]);
   await expect(count.watch().next()).rejects.toMatchObject({ code: 'ERR_ACCESS_DENIED' });

@@ -109,7 +109,7 @@ describe('npx coxswain log', () => {
   });
 
   it.each([
-    { args: ['log', 'verify'], about: 'FOLDER is missing' },
+    { args: ['log', 'verify'], about: 'DIR is missing' },
     { args: ['log', 'mend', 'x'], about: "there is no command 'log mend'" },
     { args: ['log', 'stat', 'x', '--from', '3'], about: '--from' },
     { args: ['log', 'backup', 'MEMBER'], about: '--to is missing' },
@@ -122,12 +122,15 @@ describe('npx coxswain log', () => {
     { args: ['log', 'restore', 'x'], about: "use 'log recover'" },
     {
       args: ['log', 'backup', 'x', 'copy'],
-      about: "'copy' is one argument too many; expected: FOLDER, and --to NEW",
+      about: "'copy' is one argument too many; expected: DIR, and --to NEW",
     },
     { args: ['log', 'verify', 'dta/a'], about: 'does not exist' },
     { args: ['log', 'verify', '/dev/null'], about: 'is no regular file' },
     { args: ['log', 'x\u001b[2J\n'], about: String.raw`x\u001b[2J` },
-    { args: ['log', 'verify', 'package.json'], about: "neither a member's folder nor a backup" },
+    {
+      args: ['log', 'verify', 'package.json'],
+      about: "neither a member's data directory nor a backup",
+    },
   ])('refuses $args', async ({ about, args }) => {
     const said = await coxswain(...args.map((arg) => (arg === 'MEMBER' ? member : arg)));
     expect(said).toMatchObject({ code: 2, out: '', complaint: expect.stringContaining(about) });

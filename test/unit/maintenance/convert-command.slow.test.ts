@@ -53,7 +53,9 @@ test('a folder is converted once, and loses its old log when it is told to', asy
   const before = await stat(folder);
   const first = await run(folder);
   expect(first).toMatchObject({ code: 0, complaint: '' });
-  expect(first.out).toMatch(/is now a folder of FileStorage.*up to entry\s11@2, .*--remove/s);
+  expect(first.out).toMatch(
+    /is now a data directory of FileStorage.*up to entry\s11@2, .*--remove/s,
+  );
   expect(await stat(folder)).toEqual(before);
   const files = readdirSync(folder);
   expect(files.sort()).toEqual(['lock', 'log', 'segments', 'snapshots', 'vote']);

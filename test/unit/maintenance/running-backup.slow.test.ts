@@ -91,7 +91,9 @@ describe('a backup of a running member', () => {
     await leader.propose('one');
     const path = join(folder, 'backup');
     await leader.backup(createWriteStream(path));
-    await expect(leader.backup(join(folder, 'x'))).rejects.toThrow('this storage has no folders');
+    await expect(leader.backup(join(folder, 'x'))).rejects.toThrow(
+      'this storage has no directories',
+    );
     await cluster.close();
     expect((await verify(path)).findings).toEqual([]);
     const bytes = readFileSync(path);
@@ -105,7 +107,9 @@ describe('a backup of a running member', () => {
     writeFileSync(join(folder, 'cut'), bytes.subarray(0, -5));
     expect((await verify(join(folder, 'cut'))).findings).not.toEqual([]);
     writeFileSync(join(folder, 'other'), 'a text');
-    await expect(verify(join(folder, 'other'))).rejects.toThrow("neither a member's folder nor a");
+    await expect(verify(join(folder, 'other'))).rejects.toThrow(
+      "neither a member's data directory",
+    );
     expect(await recovered(path)).toBe('one');
   });
 });
@@ -178,7 +182,7 @@ test("the error for a VersionStore's folder names a command that moves its keys"
   };
   const { message } = await open(from).catch((error) => error);
   const [, typed = ''] = message.split('run: npx coxswain ');
-  const args = typed.split(' ').map((word) => ({ FOLDER: from, NEW: to })[word] ?? word);
+  const args = typed.split(' ').map((word) => ({ DIR: from, NEW: to })[word] ?? word);
   const drop = async () => undefined;
   expect(await runCommandLine(args, drop, drop)).toBe(0);
   await using proposer = await open(to);

@@ -35,7 +35,7 @@ test('a right release passes, and so does the same code', async () => {
 });
 
 test.each([
-  [Hasty, /before the migration, 'book' throws TypeError.*but the earlier code gives 1.*previous/],
+  [Hasty, /before the migration, 'book' throws TypeError.*but the earlier build gives 1.*previous/],
   [Shouting, /state.seats.get\('1A'\): 'ANN' in place of 'Ann'/],
   [Deleted, /Put it back as previous/],
   [Stripped, /state.byName: Map\(0\) {} in place of nothing/],

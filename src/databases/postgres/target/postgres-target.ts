@@ -169,5 +169,5 @@ export async function findReplicaRight(connection: SqlConnection): Promise<strin
   const text = "select quote_ident(current_user), current_setting('server_version_num')";
   const [role, version] = (await connection.query(text)).rows[0] ?? [];
   const grant = `grant set on parameter session_replication_role to ${role}`;
-  return Number(version) < 150_000 ? 'a superuser' : `the right from "${grant}"`;
+  return Number(version) < 150_000 ? 'a superuser' : `the permission from "${grant}"`;
 }

@@ -132,7 +132,7 @@ function judgeUpgrade({ members }: PageClusterView, text: string): PageVerdict |
   if (waiting === undefined) return undefined;
   const ids = list(waiting.lacking);
   const title = `Version ${waiting.version} of the machine ${waiting.machine} waits for ${ids}`;
-  return { level: 'warn', title, text, todo: `Start ${ids} with the new code.` };
+  return { level: 'warn', title, text, todo: `Start ${ids} with the new build.` };
 }
 
 /** A follower would report the same if all other followers were down. */

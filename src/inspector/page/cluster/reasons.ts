@@ -10,9 +10,9 @@ export const REASONS = {
   'quota-reached': 'has reached its quota, and refuses writes while it leads',
   'machine-slow': 'is busy: its state machine takes longer than an election timeout for one batch',
   'machine-behind': 'falls behind: its state machine applies entries more slowly than they arrive',
-  'machine-suspended': 'has suspended a state machine, and its log says why',
+  'machine-suspended': 'has suspended a state machine, and its log output says why',
   'machine-unsaved': 'has a state machine whose state cannot be saved, so its log grows',
-  'messages-stuck': 'has a state machine with dead messages, or some that nobody consumes',
+  'messages-stuck': 'has a state machine with dead letters, or messages that nobody consumes',
   'machine-differs': 'has recently diverged from other members; the repair is automatic',
   closed: 'was closed',
 } as const;

@@ -68,9 +68,7 @@ function review(edit: PatchEdit): TemplateResult {
 function news({ hasDraft, isUncertain, old, overtaken }: PatchEdit): DialogForm['news'] {
   if (overtaken === undefined) return undefined;
   const isSame = overtaken.value === old;
-  const what = isSame
-    ? 'Another version of the machine is in force now.'
-    : 'The value has changed.';
+  const what = isSame ? 'Another version of the machine is active now.' : 'The value has changed.';
   const unsaved = isUncertain ? '' : ' Nothing of yours was saved.';
   const advice = hasDraft
     ? 'Your text is below. Bring it up to date, and review again.'

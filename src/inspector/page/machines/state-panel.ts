@@ -174,7 +174,7 @@ export class StatePanel implements MachinePanel {
         html`<td colspan=${names.length}><span class="soft">${typeText(entry)}</span>
           ${valueLine(entry)}</td>`;
       return html`<tr><th scope="row"><div>${fold}${name}</div></th>${cells}
-        <td class="buttons">${tools}</td></tr>
+        <td class="row-end">${tools}</td></tr>
         ${parts && html`<tr class="parts"><td colspan=${names.length + 2}>${parts}</td></tr>`}`;
     };
     return html`<div class="tree" aria-busy=${parent.isLoading}><div class="scrolls">

@@ -12,7 +12,7 @@ test('the editor lists numbers with all digits, and only what the token may read
   expect((await view({})).items).toEqual([{ name: 'shop', keys: 1 }]);
   expect((await view({ prefix: 'shop' })).items).toHaveLength(1);
   expect((await view({ prefix: 'r' })).items).toEqual([]);
-  await expect(view({ namespace: 'vault' })).rejects.toThrow('no rights');
+  await expect(view({ namespace: 'vault' })).rejects.toThrow('no permissions');
 });
 
 test('the editor knows that a key ends with a lease or a TTL', async () => {

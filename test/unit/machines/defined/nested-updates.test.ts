@@ -82,5 +82,5 @@ test('releaseSuite runs update by the rule of openCluster', async () => {
     commands: { pay: () => true },
   });
   const [, after] = releaseSuite(Bank, Checked, { commands: [Bank.call('pay', 'ann')] });
-  await expect(after.run()).rejects.toThrow(/the earlier code throws .*has also written that key/);
+  await expect(after.run()).rejects.toThrow(/the earlier build throws .*has also written that key/);
 });

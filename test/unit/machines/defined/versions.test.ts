@@ -89,6 +89,6 @@ describe('a new version of a defined machine', () => {
     const newer = Third.create();
     newer.apply(Third.call('add', 1), { machineVersion: 3 } as Untyped);
     const restored = First.create().restore(newer.snapshot() as Untyped, {} as Untyped);
-    await expect(restored).rejects.toThrow('the snapshot has version 3, but this code supports 1');
+    await expect(restored).rejects.toThrow('the snapshot has version 3, but this build supports 1');
   });
 });
