@@ -110,4 +110,11 @@ test.each([DESK, PHONE])('health is above similar rows in columns at $width px',
   await anna.sees(/Ann Lee.*JSON/);
   expect(await anna.tab.read(cells)).toEqual(rows.map((row) => row.slice(1)));
   await look(anna, 'columns-query');
+
+  const long = Object.fromEntries([...'abcdefg'].map((name) => [name, `${name} xx`.repeat(30)]));
+  for (const id of ['a-1', 'a-2']) await bank.open([id, { ...long, y: 'y'.repeat(90), z: 1 }]);
+  await anna.press('State');
+  await anna.press('accounts');
+  await anna.sees(/1 more field has no column/);
+  await look(anna, 'columns-wide');
 });
