@@ -143,6 +143,7 @@ const TESTS = {
     'test/unit/cluster/forgotten-version',
     'test/unit/cluster/previous',
     'test/unit/cluster/repairs',
+    'test/unit/cluster/shared-calls',
     'test/unit/cluster/stand-ins',
     'test/unit/cluster/key-schemas',
     'test/unit/cluster/live-queries',

@@ -118,7 +118,7 @@ export class CustomProposer
       () => undefined,
       (error: CoxswainError) => (error.code === 'ERR_VERSION_UNSUPPORTED' ? error : undefined),
     );
-    const start = refusal?.message ?? `the machine '${this.#machine}' is not in force yet`;
+    const start = refusal?.message ?? `the machine '${this.#machine}' is not active yet`;
     const message = `${start}. Every member must be running, with that name in its option machines`;
     const details = { outcome: 'not-applied', retryable: true } as const;
     return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, details);

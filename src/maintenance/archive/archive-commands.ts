@@ -22,14 +22,14 @@ const HISTORY_FLAGS: Flags = {
   'from-time': { value: 'TIME', help: "the first time, such as '2030-01-31 14:00 +01:00'" },
   'until-time': { value: 'TIME', help: 'the last time' },
   limit: { value: 'COUNT', help: 'the most records to print' },
-  source: { value: 'ID', help: 'chooses a cluster if the folder has files of several' },
+  source: { value: 'ID', help: 'chooses a cluster if the directory has files of several' },
 };
 
 export const historyCommand: CliCommand<Output> = {
-  takes: 'FOLDER',
+  takes: 'DIR',
   summary: 'lists who has changed the rows of a machine, with their old and new values',
   flags: HISTORY_FLAGS,
-  notes: 'FOLDER has the scheduled backups and their log archive (the option backups.logEveryMs).',
+  notes: 'DIR has the scheduled backups and their log archive (the option backups.logEveryMs).',
   async run(call) {
     const { complain, print } = call.terminal;
     const records = machineHistory(call.args[0] ?? '', {

@@ -104,10 +104,10 @@ async function findPurge({ entries }: Archive, start: number): Promise<number | 
 
 export function noArchive(what: string, from: unknown): Error {
   if (typeof from === 'string' && !existsSync(from)) {
-    return invalidArgument(`the folder ${from} does not exist`);
+    return invalidArgument(`the directory ${from} does not exist`);
   }
   return invalidArgument(
-    `${what} needs the one folder with the scheduled backups and their log archive ` +
+    `${what} needs the one directory with the scheduled backups and their log archive ` +
       '(the option backups.logEveryMs), and not a data directory or a single backup',
   );
 }

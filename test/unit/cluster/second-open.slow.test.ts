@@ -27,11 +27,11 @@ test('a second openCluster is told that this process has the folder, by any path
   const [link, members] = [join(tempFolder(), 'link'), `a=${await freeAddress()}`];
   symlinkSync(first.data, link);
   await expect(openCluster({ data: link, members })).rejects.toMatchObject(
-    byThisProcess('ERR_STORE_LOCKED', `folder ${link}`),
+    byThisProcess('ERR_STORE_LOCKED', `data directory ${link}`),
   );
   // The refused call must not have ended the claim of the first one.
   await expect(openCluster(first)).rejects.toMatchObject(
-    byThisProcess('ERR_TRANSPORT', `folder ${first.data}`),
+    byThisProcess('ERR_TRANSPORT', `data directory ${first.data}`),
   );
   await cluster.keys('flags').set('beta', true);
 });
@@ -53,14 +53,14 @@ test('a second evaluation of the package knows that this process has the folder'
   const copy = await import(pathToFileURL(secondCopy).href);
   expect(copy.openCluster).not.toBe(openCluster);
   await expect(copy.openCluster(options)).rejects.toMatchObject(
-    byThisProcess('ERR_TRANSPORT', `folder ${options.data}`),
+    byThisProcess('ERR_TRANSPORT', `data directory ${options.data}`),
   );
 });
 
 test('of several calls of openCluster at once, one opens and the others name it', async () => {
   const options = await member();
   const results = await Promise.allSettled([open(options), open(options), open(options)]);
-  const refused = { reason: byThisProcess('ERR_TRANSPORT', `folder ${options.data}`) };
+  const refused = { reason: byThisProcess('ERR_TRANSPORT', `data directory ${options.data}`) };
   expect(results).toMatchObject([{ status: 'fulfilled' }, refused, refused]);
 });
 
