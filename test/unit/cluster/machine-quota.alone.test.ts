@@ -37,3 +37,17 @@ test.each([false, true])(
     expect(await settled(add())).toBe(1);
   },
 );
+
+test('each command of a shared call counts against the quota of a machine', async () => {
+  const hoard = defineMachine({
+    transactional: true,
+    state: () => ({ all: [] }),
+    // Such a row takes far more memory than bytes in the log.
+    commands: { add: ({ all }) => all.push(Array.from({ length: 1000 }, () => ({}))) },
+  });
+  const options = { machines: { hoard }, memoryBytes: 16 * 1024 * 1024 };
+  const { cluster, settled } = await onManualClock(undefined, options);
+  const burst = Array.from({ length: 200 }, () => cluster.machines.hoard.add());
+  const ends = await settled(Promise.allSettled(burst));
+  expect(ends.filter(({ status }) => status === 'fulfilled').length).toBeLessThan(50);
+});
