@@ -68,7 +68,7 @@ async function measureRound(
       const client = await system.start(group, mkdtempSync(join(root, 'system-')));
       // V8 needs many seconds on two cores to compile the code of four processes.
       const settleMs = (system.isCompiledLate ? 4 : 0.5) * warmMs;
-      for (const clients of [64, 1, 512, 64]) {
+      for (const clients of [64, 1, 512, 1, 64]) {
         const load: TransferLoad = { clients, isHot: false, ...times, settleMs };
         await client.measure(load);
       }

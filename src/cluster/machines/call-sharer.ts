@@ -3,7 +3,7 @@
 //
 // The rules:
 // - The first command of a turn of the event loop leaves at once, so a lone command never waits.
-//   The others gather until the turn ends.
+//   The others gather until the turn ends, or until the code that has made several has returned.
 // - The leader may run only the first commands of a shared call, or refuse the whole call. The rest
 //   must not be overtaken, so later commands wait while a shared call is in flight.
 // - Whatever is unusual is sent by itself, and gets exactly the answer of a lone command.
@@ -69,15 +69,14 @@ export class CallSharer {
   propose(call: MachineCall, options: WaitOptions | undefined): Promise<CallResult> {
     if (this.#state !== 'idle') return this.#wait(call, options);
     this.#state = 'gathering';
-    // This is scheduled first, so that the whole turn still leaves in one request.
-    this.#clock.soon(this.#flush);
+    this.#clock.soon(this.#endGathering);
     return this.#send(call, options);
   }
 
   /** Gives the commands of this turn the chance that lone commands have when the cluster closes. */
   stopSharing(): void {
     this.#singlyUntilMs = NEVER;
-    if (this.#state === 'gathering') this.#flush();
+    this.#endGathering();
   }
 
   #wait(call: MachineCall, options: WaitOptions | undefined): Promise<CallResult> {
@@ -102,11 +101,21 @@ export class CallSharer {
       this.#waiting.push(waiting);
       if (signal !== undefined) waiting.stopListening = whenAborted(signal, () => abort(waiting));
       if (this.#state === 'sharing') this.#expireAt(waiting.dueMs);
+      else if (this.#waiting.length === 1) queueMicrotask(this.#sendBurst);
     });
   }
 
+  /** Commands that were made all at once can still leave in the request of the first one. */
+  readonly #sendBurst = (): void => {
+    if (this.#waiting.length > 1) this.#endGathering();
+  };
+
+  readonly #endGathering = (): void => {
+    if (this.#state === 'gathering') this.#flush();
+  };
+
   /** Sends all commands, up to and including the first shared call. */
-  readonly #flush = (): void => {
+  #flush(): void {
     this.#state = 'idle';
     if (this.#waiting.length === 0) return;
     const waiting = this.#takeWaiting();
@@ -122,7 +131,7 @@ export class CallSharer {
       }
       for (const each of run) this.#sendSingly(each);
     }
-  };
+  }
 
   #share(calls: readonly WaitingCall[]): void {
     let dueMs = 0;

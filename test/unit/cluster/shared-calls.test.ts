@@ -89,12 +89,12 @@ test('a command that the leader lacks is refused alone', async () => {
 });
 
 test('an abort ends one command, and tells whether that may still run', async () => {
-  const { box, clock, numbers, run } = await warm();
+  const { box, numbers, run } = await warm();
   const [early, late] = [new AbortController(), new AbortController()];
   const signals = [undefined, early.signal, late.signal, undefined];
   const ends = ended(signals.map((signal, n) => box('b').note({ n }, { signal })));
   early.abort();
-  clock.soon(() => late.abort());
+  queueMicrotask(() => late.abort());
   expect(await run(ends)).toMatchObject([
     0,
     { code: 'ERR_ABORTED', outcome: 'not-applied' },
