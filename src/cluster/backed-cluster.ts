@@ -25,6 +25,7 @@ import { SchemaClient } from './data/schema-client.ts';
 import { WriteOrder } from './data/write-order.ts';
 import type { JobWork } from './jobs/job.ts';
 import { type EveryOptions, type JobHandle, Jobs } from './jobs/jobs.ts';
+import type { CallSharer } from './machines/call-sharer.ts';
 import { CustomProposer } from './machines/custom-proposer.ts';
 import { NAMESPACE } from './options/lists.ts';
 import type { OwnMachines } from './options/options.ts';
@@ -66,6 +67,7 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
   readonly #feed: ChangeFeed;
   readonly #jobs: Jobs;
   readonly #consumers: Consumers;
+  readonly #sharers: CallSharer[] = [];
   readonly #live: LiveContext;
   readonly #writeOrder: WriteOrder;
   #transactions: TransactionContext | undefined;
@@ -109,7 +111,8 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     const calls = [...machines].map(([name, machine]) => {
       const own = proposerOf(name);
       const isTransactional = Reflect.get(machine, DEFINITION)?.transactional === true;
-      if (isTransactional) own.shareCalls(backend.requestTimeoutMs, this.signal);
+      if (isTransactional)
+        this.#sharers.push(own.shareCalls(backend.requestTimeoutMs, this.signal));
       return [name, machine.on(own)];
     });
     this.#consumers = new Consumers({ backend, machines, proposerOf, closing: this.signal });
@@ -239,6 +242,7 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     this.#drained.abort();
     this.#scanning.abort(this.signal.reason);
     await this.#within(SERVICES_GRACE_MS, 'a deregistration', this.services.close());
+    await Promise.all(this.#sharers.map((sharer) => sharer.sendRest()));
     await this.#backend.close();
     for (const saving of this.#live.saving) await this.#within(CACHE_GRACE_MS, 'a cache', saving);
     this.#settleClosed();

@@ -48,6 +48,8 @@ const TIMEOUT_SLACK = 0.02;
 const FEWEST_RUN = 32;
 /** After a refusal, as by a full machine, commands are sent singly for this long. */
 const REFUSED_MS = 2000;
+/** A close waits at most this long for the answer to a shared call. */
+const CLOSING_MS = 500;
 const NEVER = Number.POSITIVE_INFINITY;
 
 export class CallSharer {
@@ -59,6 +61,7 @@ export class CallSharer {
   #singlyUntilMs = Number.NEGATIVE_INFINITY;
   /** It ends the commands whose time runs out behind a shared call. */
   #timer: { readonly dueMs: number; readonly cancel: Cancel } | undefined;
+  #endClosing: (() => void) | undefined;
 
   constructor(send: CallSender, clock: Clock, defaultMs: number = DEFAULT_MS) {
     this.#send = send;
@@ -77,6 +80,17 @@ export class CallSharer {
   stopSharing(): void {
     this.#singlyUntilMs = NEVER;
     this.#endGathering();
+  }
+
+  /** Call it once, after `stopSharing`. Waits until the commands behind a shared call have left. */
+  async sendRest(): Promise<void> {
+    if (this.#state !== 'sharing') return;
+    let cancel: Cancel | undefined;
+    await new Promise<void>((resolve) => {
+      this.#endClosing = resolve;
+      cancel = this.#clock.after(CLOSING_MS, resolve);
+    });
+    cancel?.();
   }
 
   #wait(call: MachineCall, options: WaitOptions | undefined): Promise<CallResult> {
@@ -117,6 +131,7 @@ export class CallSharer {
   /** Sends all commands, up to and including the first shared call. */
   #flush(): void {
     this.#state = 'idle';
+    this.#endClosing?.();
     if (this.#waiting.length === 0) return;
     const waiting = this.#takeWaiting();
     const mayShare = this.#clock.now() >= this.#singlyUntilMs;

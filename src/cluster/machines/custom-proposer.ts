@@ -48,10 +48,11 @@ export class CustomProposer
   }
 
   /** Only for a proposer that sends nothing but the commands of a transactional machine. */
-  shareCalls(defaultMs: number | undefined, closing: AbortSignal): void {
+  shareCalls(defaultMs: number | undefined, closing: AbortSignal): CallSharer {
     const sharer = new CallSharer(this.#send, this.#clock, defaultMs);
     whenAborted(closing, () => sharer.stopSharing());
     this.#sharer = sharer;
+    return sharer;
   }
 
   propose(call: MachineCall, options?: WaitOptions): Promise<Proposed<MachineReply>> {

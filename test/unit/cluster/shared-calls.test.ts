@@ -174,3 +174,34 @@ test.each([false, true])('a close at once drops no command (transactional: %s)',
   const rows = await (await open(options)).machines.box.all();
   expect(rows.map(([n]) => n)).toEqual(upTo(4));
 });
+
+test('a close drops no command that waits behind a shared call', async () => {
+  const options = { ...(await listOf('a'))('a'), machines: { box: Notes } };
+  const first = await open(options);
+  const note = (n) => first.machines.box.note({ n });
+  await note(0);
+  const shared = ended([1, 2, 3].map(note));
+  await Promise.resolve();
+  const behind = ended([4, 5, 6].map(note));
+  await first.close();
+  await Promise.all([shared, behind]);
+  const rows = await (await open(options)).machines.box.all();
+  expect(rows.map(([n]) => n)).toEqual(upTo(7));
+});
+
+test('without a leader, a close ends the commands in and behind a shared call', async () => {
+  const { box, clock, member, run, stop } = await warm();
+  await stop('a');
+  await stop('c');
+  await clock.advance(5000);
+  const burst = () => ended(upTo(3).map((n) => box('b').note({ n })));
+  const shared = burst();
+  await clock.advance(10);
+  const behind = burst();
+  const startMs = clock.now();
+  await run(member('b').close());
+  expect(clock.now() - startMs).toBeLessThan(2000);
+  expect([...(await shared), ...(await behind)]).toMatchObject(
+    upTo(6).map(() => ({ code: 'ERR_CLOSED', outcome: 'not-applied' })),
+  );
+});
