@@ -205,3 +205,21 @@ test('without a leader, a close ends the commands in and behind a shared call', 
     upTo(6).map(() => ({ code: 'ERR_CLOSED', outcome: 'not-applied' })),
   );
 });
+
+test('four due timers fire for each command of a shared call', async () => {
+  const { box, run } = await warm(
+    defineMachine({
+      transactional: true,
+      state: () => ({ rings: [] }),
+      timers: { ring: ({ rings }) => void rings.push(1) },
+      commands: {
+        note({ rings }, { timers = 0 }, { after }) {
+          for (const _ of upTo(timers)) after(0, 'ring');
+          return rings.length;
+        },
+      },
+    }),
+  );
+  const calls = upTo(21).map((n) => box('a').note({ timers: n === 0 ? 80 : 0 }));
+  expect((await run(Promise.all(calls))).at(-1)).toBe(80);
+});

@@ -207,7 +207,8 @@ export class Turn {
         if (reply === undefined) return { needsSlices: true };
         set = [...start, steps.steps, reply];
       } else if (shared !== undefined) {
-        this.#fireTimers(steps, entry, Math.min(maxSteps, TIMERS_PER_COMMAND));
+        const timers = Math.min(TIMERS_PER_COMMAND * shared.length, TIMERS_PER_TICK);
+        this.#fireTimers(steps, entry, Math.min(maxSteps, timers));
         const replies = this.#runShared(steps, shared, given);
         set = [...start, steps.steps, [RETURNED, replies], undefined, true];
       } else if (kind === 'migrate') {
