@@ -40,12 +40,16 @@ const MAX_SEARCHED = 100;
 export async function memberFolder(
   path: string,
   warn: (text: string) => Promise<void>,
+  source?: string,
 ): Promise<OpenStorage> {
+  const archive = await archiveAt(path, source);
+  if (archive !== undefined) return () => wholeArchive(archive);
+  if (source !== undefined) {
+    throw invalidArgument(`--source needs a directory of scheduled backups, and ${path} is none`);
+  }
   const backup = await backupFile(path);
   if (backup !== undefined) return backup;
   const names = await list(path);
-  const archive = await archiveAt(path, undefined);
-  if (archive !== undefined) return () => wholeArchive(archive);
   if (!isOfMember(names)) throw invalidArgument(await whyNoMember(path, names));
   return async () => {
     let lock: FolderLock | undefined;

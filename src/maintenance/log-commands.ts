@@ -10,7 +10,7 @@ import {
   table,
 } from '../argument-parser/index.ts';
 import { type ErrorCode, printable } from '../errors.ts';
-import { historyCommand } from './archive/archive-commands.ts';
+import { historyCommand, SOURCE_FLAG } from './archive/archive-commands.ts';
 import { backup } from './backup.ts';
 import { convert } from './convert.ts';
 import { dump } from './dump.ts';
@@ -51,7 +51,7 @@ const RANGE_FLAGS: Flags = {
 const verifyCommand: CliCommand<Output> = {
   takes: 'DIR',
   summary: 'reads everything, and lists all damage',
-  flags: {},
+  flags: SOURCE_FLAG,
   async run(call) {
     const found = await verify(await folderOf(call));
     await report(call, found, verificationText(found));
@@ -62,7 +62,7 @@ const verifyCommand: CliCommand<Output> = {
 const statCommand: CliCommand<Output> = {
   takes: 'DIR',
   summary: 'shows whose data it is, and how much of it there is',
-  flags: {},
+  flags: SOURCE_FLAG,
   async run(call) {
     const found = await stat(await folderOf(call));
     return report(call, found, summaryText(found));
@@ -72,7 +72,7 @@ const statCommand: CliCommand<Output> = {
 const dumpCommand: CliCommand<Output> = {
   takes: 'DIR',
   summary: 'prints the entries of the log',
-  flags: RANGE_FLAGS,
+  flags: { ...RANGE_FLAGS, ...SOURCE_FLAG },
   async run(call) {
     const range: Record<string, number> = {};
     for (const name of Object.keys(RANGE_FLAGS).filter((flag) => call.has(flag))) {
@@ -89,7 +89,7 @@ const dumpCommand: CliCommand<Output> = {
 const backupCommand: CliCommand<Output> = {
   takes: 'DIR',
   summary: 'copies the data directory, as a backup for `recover`',
-  flags: TO_FLAG,
+  flags: { ...TO_FLAG, ...SOURCE_FLAG },
   async run(call) {
     const open = await folderOf(call);
     const to = call.required('to');
@@ -103,6 +103,7 @@ const recoverCommand: CliCommand<Output> = {
   summary: 'creates the first member of a new cluster, when a majority is lost for good',
   flags: {
     ...TO_FLAG,
+    ...SOURCE_FLAG,
     cluster: { value: 'NAME', help: "the new cluster's name", isRequired: true },
     id: { value: 'ID', help: 'the id of its first member', isRequired: true },
     address: { value: 'ADDRESS', help: "that member's address", isRequired: true },
@@ -116,9 +117,10 @@ const recoverCommand: CliCommand<Output> = {
     'begins a separate cluster. The other members join with empty data directories.',
   async run(call) {
     const sources: MemberStore[] = [];
+    const source = call.text('source');
     for (const path of call.args) {
-      const isArchive = (await archiveAt(path, undefined)) !== undefined;
-      sources.push(isArchive ? path : await memberFolder(path, call.terminal.complain));
+      const isArchive = (await archiveAt(path, source)) !== undefined;
+      sources.push(isArchive ? path : await memberFolder(path, call.terminal.complain, source));
     }
     const begin = {
       cluster: call.required('cluster'),
@@ -126,7 +128,7 @@ const recoverCommand: CliCommand<Output> = {
       address: call.required('address'),
     };
     const untilDamage = call.has('until-damage');
-    const found = await recover(sources, call.required('to'), { ...begin, untilDamage });
+    const found = await recover(sources, call.required('to'), { ...begin, source, untilDamage });
     return report(call, found, recoveryText(found, begin));
   },
 };
@@ -194,8 +196,8 @@ export async function runCommandLine(
   return (await runProgram(PROGRAM, args, { print, complain })) as ExitCode;
 }
 
-function folderOf({ args, terminal }: Invocation<Output>): Promise<OpenStorage> {
-  return memberFolder(args[0] ?? '', terminal.complain);
+function folderOf(call: Invocation<Output>): Promise<OpenStorage> {
+  return memberFolder(call.args[0] ?? '', call.terminal.complain, call.text('source'));
 }
 
 async function report(call: Invocation<Output>, value: unknown, text: string): Promise<undefined> {

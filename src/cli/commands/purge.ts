@@ -51,7 +51,9 @@ function linesOf(result: PurgeResult, keys: readonly string[] | undefined): read
     '  the log, earlier snapshots, the results that sessions keep, and the values in patches',
     ...(keys ? [`  deleted keys, and the earlier versions of the keys in ${keys.join(', ')}`] : []),
     ...directories.map(({ member, path }) => `  ${path} on ${member}`),
-    ...(index === 0 && members.length > 1 ? ['Other members may have such directories too.'] : []),
+    ...(index === 0 && members.length > 1
+      ? ['Other members also remove any data directories that they have set aside.']
+      : []),
     ...(keys ? [] : ['Deleted keys stay in their history. To remove them, add --keys.']),
     ...(pinnedVersions > 0 ? [`Pinned versions stay: ${pinnedVersions}.`] : []),
     backupsUntilMs === undefined

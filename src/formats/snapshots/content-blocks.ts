@@ -162,7 +162,7 @@ export class ContentReader {
     const payload = block.subarray(HEADER_BYTES);
     const mark = endMark(this.#chain);
     if (link(this.#chain, this.#checksum, length, payload) !== expected) {
-      throw this.fail('its checksum is another');
+      throw this.fail('its checksum does not match');
     }
     if (length > 0) payloads.push(payload);
     else if (payload.some((byte, at) => byte !== mark[at])) throw this.fail('its end is another');

@@ -12,6 +12,10 @@ import { entryLines } from '../wording.ts';
 import { type HistorySummary, machineHistory } from './machine-history.ts';
 import type { RestorePreview } from './preview-restore.ts';
 
+export const SOURCE_FLAG: Flags = {
+  source: { value: 'ID', help: 'chooses a cluster if the directory has files of several' },
+};
+
 const HISTORY_FLAGS: Flags = {
   machine: { value: 'NAME', help: 'a machine with transactional: true', isRequired: true },
   path: { value: 'PATH', help: 'only changes at, below or above it, such as accounts/ann' },
@@ -22,7 +26,7 @@ const HISTORY_FLAGS: Flags = {
   'from-time': { value: 'TIME', help: "the first time, such as '2030-01-31 14:00 +01:00'" },
   'until-time': { value: 'TIME', help: 'the last time' },
   limit: { value: 'COUNT', help: 'the most records to print' },
-  source: { value: 'ID', help: 'chooses a cluster if the directory has files of several' },
+  ...SOURCE_FLAG,
 };
 
 export const historyCommand: CliCommand<Output> = {

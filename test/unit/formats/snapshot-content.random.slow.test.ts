@@ -172,7 +172,7 @@ describe('damage to a snapshot', () => {
     const bytes = await encode('s', [], patternOf(150_000));
     bytes[BLOCK + 12 + 500] = 1 + (bytes[BLOCK + 12 + 500] ?? 0);
     expect(readAll('s', [bytes])).toBe(
-      `snapshot s is damaged at byte ${BLOCK + 12}: its checksum is another`,
+      `snapshot s is damaged at byte ${BLOCK + 12}: its checksum does not match`,
     );
   });
 

@@ -268,6 +268,12 @@ test('the files of a cluster that was created again are not mixed with the old o
   const folder = store.folder();
   await expect(previewRestore(folder)).rejects.toMatchObject(coded('ERR_WRONG_CLUSTER', source));
   expect(await restored(folder, { source }, machines, idsIn)).toEqual(['old']);
+  const begin = ['--to', tempFolder(), '--cluster', 'new', '--id', 'a', '--address', 'a:1'];
+  for (const [command, ...more] of [['verify'], ['stat'], ['dump'], ['recover', ...begin]]) {
+    const log = (path) => cli(['log', command, path, '--source', source, ...more]).ended;
+    expect(await log(folder), command).toMatchObject({ code: 0 });
+    expect(await log(join(folder, store.names('.backup')[0])), command).toMatchObject({ code: 2 });
+  }
 });
 
 test('a target is refused for anything but an archive', async () => {
