@@ -116,7 +116,7 @@ export function recoveryText(recovery: Recovery, begun: RecoverOptions): string 
   const lines = [
     `Created the first member of cluster ${cluster} from the data of ${from}.`,
     `With openCluster or serve, start it with the name ${cluster}, the id ${id}, and a list of all`,
-    `members in which ${id} has the address ${address}. Start the others on empty data directories.`,
+    `members in which ${id} is at ${address}. Start the others on empty data directories.`,
     'With RaftNode.open, open it with',
     ...`  ${inspect(options, { breakLength: 100 })}`.split('\n'),
     'and let other members join with join: true, on empty data directories.',
