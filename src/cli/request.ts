@@ -33,12 +33,18 @@ export async function request(call: Invocation, sent: PathRequest): Promise<Inco
       const mayOthersAnswer = error.retryable || isFollower || error.code === 'ERR_TRANSPORT';
       if (error.outcome === 'unknown' || !mayOthersAnswer) throw error;
       if (isFollower) for (const other of await urlsKnownTo(url, connection)) urls.add(other);
-      if (failure?.code !== 'ERR_NOT_LEADER') failure = error;
+      if (failure === undefined || weightOf(error) >= weightOf(failure)) failure = error;
     }
   }
   if (failure?.code !== 'ERR_NOT_LEADER') throw failure;
   const details = { outcome: 'not-applied', cause: failure } as const;
   throw new CoxswainError(failure.code, `${failure.message}. ${NO_LEADER_URL}`, details);
+}
+
+/** A member's answer says more about the cluster than a member that cannot be reached. */
+function weightOf({ code }: CoxswainError): number {
+  if (code === 'ERR_TRANSPORT') return 0;
+  return code === 'ERR_NOT_LEADER' ? 2 : 1;
 }
 
 /** Bytes are sent as they are. */

@@ -57,11 +57,30 @@ async function reportMembers(call: Invocation, change?: object): Promise<undefin
   return call.report(membership, table([['ID', 'ADDRESS', 'ROLE'], ...rows]));
 }
 
+/** Only the leader hears from every member. */
+function livenessNotes({ electionTimeoutMs, followers, id, leader }: NodeStatus): string[] {
+  if (leader === undefined) return [`${id} knows no leader; its log output says why`];
+  if (leader !== id) return [`to see which members are down, give the leader ${leader} as --url`];
+  return followers
+    .filter(({ silentMs }) => silentMs > electionTimeoutMs[0])
+    .map(
+      (one) => `the leader has not heard from ${one.id} for ${Math.ceil(one.silentMs / 1000)} s`,
+    );
+}
+
 export const members: CliCommand = {
   takes: '',
-  summary: 'lists the members',
+  summary: 'lists the members; the leader also says which are down',
   flags: CONNECTION_FLAGS,
-  run: (call) => reportMembers(call),
+  async run(call) {
+    await reportMembers(call);
+    if (call.has('json')) return undefined;
+    // Scripts read the table, so the notes go to standard error.
+    for (const note of livenessNotes(await requestJson<NodeStatus>(call, 'status'))) {
+      await call.terminal.complain(`${printable(note)}\n`);
+    }
+    return undefined;
+  },
 };
 
 export const addMember: CliCommand = {

@@ -189,6 +189,39 @@ describe('the commands for operators', () => {
     );
   });
 
+  it('say which members are down, beside a table that stays as it is', async () => {
+    const { cluster, leader, members, out, run } = await centre({ size: 3 });
+    const [silent, running] = cluster.ids.filter((id) => id !== leader.id);
+    const list = (id) => `members --url ${members[id].url}`;
+    const table = await out(list(leader.id));
+    expect(await run(list(running))).toMatchObject({
+      code: 0,
+      out: table,
+      complaint: `to see which members are down, give the leader ${leader.id} as --url\n`,
+    });
+    await cluster.stop(silent);
+    const note = RegExp(`^the leader has not heard from ${silent} for \\d+ s\\n$`);
+    const expected = { code: 0, out: table, complaint: expect.stringMatching(note) };
+    await until(async () => expect(await run(list(leader.id))).toMatchObject(expected));
+    await cluster.stop(leader.id);
+    await until(async () => {
+      expect((await run(list(running))).complaint).toContain(`${running} knows no leader`);
+    });
+  });
+
+  it("report a member's answer, and not that another member is down", async () => {
+    const error = { code: 'ERR_TIMEOUT', message: 'no leader is known', outcome: 'not-applied' };
+    const alive = await listen((_, response) => {
+      response.writeHead(503, { 'content-type': 'application/json' });
+      response.end(JSON.stringify({ error: { ...error, retryable: true } }));
+    });
+    const down = await listen((request) => request.socket.destroy());
+    for (const urls of [`${alive.url},${down.url}`, `${down.url},${alive.url}`]) {
+      const { complaint } = await start(['locks', '--url', urls]).ended;
+      expect(complaint).toContain('no leader is known');
+    }
+  });
+
   it('remove a voter that the majority needs only with --force', async () => {
     const { cluster, leader, members, run } = await centre({ size: 3 });
     const [silent, running] = cluster.ids.filter((id) => id !== leader.id);
