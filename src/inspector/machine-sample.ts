@@ -74,6 +74,11 @@ function wordsOf(stats: MachineStats): MachineWords {
   }
   const bug = bugWords(stats.calls);
   if (bug !== undefined) return bug;
+  const dead = (stats.outbox ?? []).reduce((sum, messages) => sum + messages.dead, 0);
+  if (dead > 0) {
+    const text = `The outbox has ${dead} dead ${dead === 1 ? 'letter' : 'letters'}.`;
+    return { level: 'warn', text, todo: 'Fix the cause, and retry or drop each dead letter.' };
+  }
   if (codeVersion > version) {
     const text = `Version ${codeVersion} is not active yet.`;
     return { level: 'warn', text, todo: 'It is activated once every member runs the new build.' };

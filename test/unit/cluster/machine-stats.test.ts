@@ -85,6 +85,30 @@ test('the inspector marks a machine whose state cannot be saved', async () => {
   expect(first).toMatchObject({ level: 'bad', text: expect.stringContaining('cannot be saved') });
 });
 
+async function verdictOf(clock, url) {
+  await clock.advance(5000);
+  const events = await stream(url, '/inspector/events');
+  const sent = () => /event: report\ndata: (.*)\n/.exec(events.text)[1];
+  const [{ level, text }] = JSON.parse(await until(sent)).machines.shown;
+  return `${level}: ${text}`;
+}
+
+test('the inspector warns while the outbox has a dead letter', async () => {
+  const Mail = defineMachine({
+    state: () => ({}),
+    commands: { send: (_, to: string, { enqueue }) => void enqueue('mail', to) },
+    outbox: { mail: { attempts: 1 } },
+  });
+  const { clock, cluster, settled } = await onManualClock(0, { machines: { mail: Mail } });
+  const { url } = await listen(cluster.handler);
+  cluster.consume('mail', 'mail', () => Promise.reject(new Error('no such address')));
+  await settled(cluster.machines.mail.send('nobody'));
+  expect(await verdictOf(clock, url)).toBe('warn: The outbox has 1 dead letter.');
+  const { value } = await settled(cluster.deadMessages('mail').list().next());
+  await settled(cluster.deadMessages('mail').drop(value.id));
+  expect(await verdictOf(clock, url)).toBe('good: It works normally.');
+});
+
 test.each([false, true])(
   'the inspector warns for 15 minutes after a TypeError, with transactional: %s',
   async (transactional) => {
@@ -100,13 +124,7 @@ test.each([false, true])(
     const { clock, cluster, settled } = await onManualClock(0, { machines: { till: Till } });
     const { url } = await listen(cluster.handler);
     const pay = (order) => settled(Promise.allSettled([cluster.machines.till.pay(order)]));
-    const verdict = async () => {
-      await clock.advance(5000);
-      const events = await stream(url, '/inspector/events');
-      const sent = () => /event: report\ndata: (.*)\n/.exec(events.text)[1];
-      const [{ level, text }] = JSON.parse(await until(sent)).machines.shown;
-      return `${level}: ${text}`;
-    };
+    const verdict = () => verdictOf(clock, url);
     await pay({ secret: -1 });
     expect(await verdict()).toBe('good: It works normally.');
     await pay(undefined);
