@@ -74,7 +74,8 @@ export class Reach {
     if (isPassive(state)) {
       const call = `changeMembers({ add: [{ id: '${state.id}', … }] })`;
       const first = isVoter(state.config, state.id) ? `remove the old ${state.id}, then ` : '';
-      return `this store is new and waits to be added: on the leader, ${first}call ${call}`;
+      const advice = `on the leader, ${first}call ${call}. With openCluster, the leader does that`;
+      return `this store is new and waits to be added: ${advice} for every member on its list`;
     }
     if (state.leader !== undefined) return '';
     if (!isMember(state.config, state.id)) return 'this member was removed from the cluster';
