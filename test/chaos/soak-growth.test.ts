@@ -6,6 +6,7 @@ const MIB = 2 ** 20;
 
 const STEADY: Required<Measures> = {
   heapBytes: 20 * MIB,
+  codeBytes: 10 * MIB,
   externalBytes: 5 * MIB,
   rssBytes: 100 * MIB,
   descriptors: 30,

@@ -19,8 +19,10 @@ export const LEAST_MINUTES = (LEAST_WARM_UP_MS + 3 * LEAST_WINDOW_MS) / MINUTE_M
 
 /** How far a floor may rise without a leak: about twice as far as in sound runs. */
 export const MAY_RISE: Readonly<Record<Measure, number>> = {
-  // V8 goes on compiling code for as long as an hour.
+  // The heap without the compiled code.
   heapBytes: 2 * MIB,
+  // V8 optimizes a function after many calls, and the rarer ones get there only after an hour.
+  codeBytes: 6 * MIB,
   externalBytes: MIB / 2,
   rssBytes: 64 * MIB,
   // A member has a dozen more connections while the workers use it.

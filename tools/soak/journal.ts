@@ -109,6 +109,7 @@ export interface State {
 
 export type Measure =
   | 'heapBytes'
+  | 'codeBytes'
   | 'externalBytes'
   | 'rssBytes'
   | 'descriptors'

@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
+import { getHeapCodeStatistics } from 'node:v8';
 import type { Measures } from './journal.ts';
 
 export const SAMPLE_PERIOD_MS = 10_000;
@@ -32,8 +33,11 @@ export class ProcessMeter {
     await setImmediate();
     collect();
     const { external, heapUsed, rss } = process.memoryUsage();
+    const code = getHeapCodeStatistics();
+    const codeBytes = code.code_and_metadata_size + code.bytecode_and_metadata_size;
     return {
-      heapBytes: heapUsed,
+      heapBytes: heapUsed - codeBytes,
+      codeBytes,
       // This includes array buffers.
       externalBytes: external,
       rssBytes: rss,
