@@ -6,7 +6,7 @@ import type { Mutant } from './mutant.ts';
 
 export const USAGE: string = `npm run mutants -- [--only NAME] [--part K/N | --rotate N] \
 [--layers ${LAYERS.join(',')}] [--every-layer] [--seconds S] [--budget S] [--jobs N] \
-[--record] [--list]`;
+[--record | --recorded-only] [--list]`;
 
 const BUDGET_SECONDS = 300;
 const MAX_JOBS = 256;
@@ -24,6 +24,8 @@ export interface Wanted {
   readonly jobs: number;
   /** Write what caught each bug into `catches.jsonl`. */
   readonly record: boolean;
+  /** Run only what `catches.jsonl` names, which quickly shows the records that are outdated. */
+  readonly recordedOnly?: boolean;
   readonly list: boolean;
   readonly help: boolean;
 }
@@ -48,6 +50,7 @@ export function parseWanted(
       budget: { type: 'string' },
       jobs: { type: 'string' },
       record: { type: 'boolean' },
+      'recorded-only': { type: 'boolean' },
       list: { type: 'boolean' },
       help: { type: 'boolean' },
     },
@@ -55,6 +58,10 @@ export function parseWanted(
   const { layers, only, part, rotate } = values;
   if ([only, part, rotate].filter((each) => each !== undefined).length > 1) {
     throw new TypeError(`--only, --part and --rotate exclude each other. ${USAGE}`);
+  }
+  const recordedOnly = values['recorded-only'] === true;
+  if (recordedOnly && (values.record || values['every-layer'])) {
+    throw new TypeError(`--recorded-only excludes --record and --every-layer. ${USAGE}`);
   }
   return {
     mutants: chosen(catalog, { only, part, rotate }, nowMs),
@@ -64,6 +71,7 @@ export function parseWanted(
     budgetSeconds: numberOf('budget', values.budget, BUDGET_SECONDS, 10 * BUDGET_SECONDS),
     jobs: numberOf('jobs', values.jobs, availableParallelism(), MAX_JOBS),
     record: values.record === true,
+    recordedOnly,
     list: values.list === true,
     help: values.help === true,
   };

@@ -28,7 +28,9 @@ export interface Trial {
   readonly misfit: string | undefined;
 }
 
-export interface TrialOptions extends Pick<Wanted, 'everyLayer' | 'layers'>, LayerOptions {
+export interface TrialOptions
+  extends Pick<Wanted, 'everyLayer' | 'layers' | 'recordedOnly'>,
+    LayerOptions {
   /** The caller runs the failed tests without their bugs, with `findUnconfirmed`. */
   readonly confirmsLater?: boolean;
 }
@@ -50,6 +52,7 @@ export async function tryMutant(
       const caught = verdict.caught && (await isDueToBug(verdict, copy, mutant, options));
       verdicts.push({ ...verdict, caught });
     }
+    if (options.recordedOnly === true) return { mutant, verdicts, misfit: undefined };
     for (const layer of layersFor(mutant).filter((each) => layers.includes(each))) {
       if (verdicts.at(-1)?.caught === true && !everyLayer) break;
       verdicts.push(await tryLayer(copy, mutant, layer, options));
