@@ -18,7 +18,8 @@ export function runNode(args: readonly string[], cwd: string, limitMs: number): 
   // It has its own process group, since a test runner has children, too.
   const child = spawn(process.execPath, [...args], { cwd, env, detached: true });
   const endWithUs = () => killGroup(child);
-  process.once('exit', endWithUs);
+  // It has to end before its copy of the sources is removed.
+  process.prependOnceListener('exit', endWithUs);
   let output = '';
   let errors = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
