@@ -82,6 +82,17 @@ describe('a deadline of the state machine', () => {
     expect(ticks()).toEqual([first, first, first]);
   });
 
+  test('is forgotten by a leader that steps down', async () => {
+    const leader = await start();
+    await world.value(leader.propose('500'));
+    await world.value(leader.transferLeadership('b'));
+    await world.clock.advance(2000);
+    expect(leader.status().waiting).toBe(0);
+    await world.value(world.node('b').transferLeadership('a'));
+    await world.clock.advance(2000);
+    expect(ticks().map((times) => times.length)).toEqual([1, 1, 1]);
+  });
+
   test('can be moved and removed by later commands', async () => {
     const leader = await start();
     await world.value(leader.propose('100'));

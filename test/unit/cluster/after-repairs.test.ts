@@ -59,3 +59,29 @@ test('a member with a new disk does not finish the repair of its predecessor', a
   expect(sources.slice(1)).not.toContain(source);
   expect(await run(Promise.all([...'abc'].map((id) => box(id).balance())))).toEqual([5, 5, 5]);
 });
+
+test('a restarted member sends no state for a repair that its earlier process asked for', async () => {
+  const { box, clock, crash, deploy, lead, leader, run, startWith } = await releasing(Bank);
+  const { propose } = RaftNode.prototype;
+  const spy = vi.spyOn(RaftNode.prototype, 'propose');
+  onTestFinished(() => spy.mockRestore());
+  const [asked, chunks] = [[], []];
+  spy.mockImplementation(function (command, options) {
+    if (command.type === 'machine-chunk') chunks.push(command);
+    const isFirstRepair = command.type === 'repair-machine' && asked.push(command) === 1;
+    return isFirstRepair ? new Promise(() => undefined) : propose.call(this, command, options);
+  });
+  await deploy('a', bankWith(2));
+  await lead('c');
+  await run(box('c').pay(5));
+  while (asked.length === 0) await clock.advance(10);
+
+  // The request reaches the log only after the crash, so the member does not find it on its disk.
+  const [repair] = asked;
+  await crash(repair.source);
+  const { index } = await run((await leader()).node.propose(repair));
+  await startWith(repair.source, bankWith(3));
+  await clock.advance(30_000);
+  expect(chunks.filter((chunk) => chunk.repair === index)).toEqual([]);
+  expect(await run(Promise.all([...'abc'].map((id) => box(id).balance())))).toEqual([5, 5, 5]);
+});
