@@ -164,6 +164,7 @@ describe('a hunt', () => {
     const of = (file: string) => layersFor({ ...BASE, edits: [{ file, find: '', replace: '' }] });
     expect(of('src/raft/log.ts')).toEqual(['sim', 'core', 'explorer', 'cluster']);
     expect(of('src/level/vote-file.ts')).toEqual(['stores', 'disks']);
+    expect(of('src/node/requests/evaluation.ts')).toEqual(['machines', 'wallet']);
     expect(of('src/tcp/link.ts')).toEqual(['tcp']);
     expect(of('src/kv/client/watch.ts')).toEqual(['sync', 'sites', 'disks']);
     expect(of('src/sync/receiver/version-receiver.ts')).toEqual(['sync', 'sites']);

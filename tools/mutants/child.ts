@@ -10,11 +10,13 @@ export interface Outcome {
 }
 
 const MAX_TEXT = 1 << 20;
+/** With that configuration, an import of `coxswain` leads to the sources of the copy. */
+const FIXED_ENV = { NO_COLOR: '1', FORCE_COLOR: '0', TSX_TSCONFIG_PATH: 'tsconfig.dev.json' };
 
 export function runNode(args: readonly string[], cwd: string, limitMs: number): Promise<Outcome> {
   const started = performance.now();
   // Long tests would draw a fresh seed, and the run without the bug would then be another one.
-  const env = { TEST_SEED: '1', ...process.env, NO_COLOR: '1', FORCE_COLOR: '0' };
+  const env = { TEST_SEED: '1', ...process.env, ...FIXED_ENV };
   // It has its own process group, since a test runner has children, too.
   const child = spawn(process.execPath, [...args], { cwd, env, detached: true });
   const endWithUs = () => killGroup(child);

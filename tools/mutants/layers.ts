@@ -17,6 +17,7 @@ export const LAYERS = [
   'disks',
   'listed',
   'machines',
+  'wallet',
   'tcp',
   'sync',
   'sites',
@@ -76,6 +77,7 @@ const LIMIT_SECONDS: Readonly<Record<Layer, number>> = {
   disks: 180,
   listed: 240,
   machines: 240,
+  wallet: 300,
   tcp: 120,
   sync: 180,
   sites: 240,
@@ -92,10 +94,15 @@ const SITES_SEEDS = 500;
 /** How many runs of members that are started from a list have to catch a bug. */
 const LISTED_SEEDS = 150;
 
+/** How many runs of a transactional machine have to catch a bug. */
+const WALLET_SEEDS = 60;
+
 const STORE_FOLDERS: readonly string[] = ['src/disk/', 'src/file-storage/', 'src/level/'];
 const OF_MACHINES =
   /^src\/(machines\/defined\/|cluster\/(machines\/|supervision\/|member\/member-|rules\/(co|rep)))/;
-const OF_EVALUATION = /^src\/node\/requests\/(evaluation|session-forecast)/;
+const OF_TRANSACTIONAL =
+  /^src\/(node\/requests\/(evaluation|session-forecast)|machines\/defined\/transactions\/)/;
+const OF_CHANGE_SETS = /^src\/cluster\/machines\/(call-evaluator|change-entries)/;
 const OF_HAND_WRITTEN = /^src\/(cluster\/hand-written\/|http\/(gateway|checked-)|host\/send-order)/;
 const OF_LIVE_QUERIES =
   /^src\/(machines\/live-queries\/|http\/calls\/query-|cluster\/data\/value-schema)/;
@@ -110,8 +117,9 @@ const SYNC_FOLDERS: readonly string[] = ['src/sync/', 'src/versions/', 'src/conf
 export function layersFor({ edits }: Mutant): readonly Layer[] {
   const isIn = (folder: string) => edits.every(({ file }) => file.startsWith(folder));
   if (STORE_FOLDERS.some(isIn)) return ['stores', 'disks'];
+  if (edits.some(({ file }) => OF_TRANSACTIONAL.test(file))) return ['machines', 'wallet'];
+  if (edits.some(({ file }) => OF_CHANGE_SETS.test(file))) return ['machines', 'wallet'];
   if (edits.some(({ file }) => OF_MACHINES.test(file))) return ['machines'];
-  if (edits.some(({ file }) => OF_EVALUATION.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_HAND_WRITTEN.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_LIVE_QUERIES.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_APPLICATIONS.test(file))) return ['machines'];
@@ -192,6 +200,7 @@ export async function runLayer(
   if (layer === 'explorer') return runWorker(layer, root, 'explorer-worker.ts', [EXPLORER_SECONDS]);
   if (layer === 'sites') return runSites(root, 1, SITES_SEEDS);
   if (layer === 'listed') return runListed(root, 1, LISTED_SEEDS);
+  if (layer === 'wallet') return runWallet(root, 1, WALLET_SEEDS);
   const { testSeconds, without = [] } = options;
   const files = likelyTests(root, TESTS[layer], mutant).filter((file) => !without.includes(file));
   const longFiles = files.filter((file) => LONG_FILE.test(file));
@@ -214,6 +223,7 @@ export async function runAgain(
   if (seed === undefined) return runLayer(layer, root, mutant, options);
   if (layer === 'sites') return runSites(root, seed, 1);
   if (layer === 'listed') return runListed(root, seed, 1);
+  if (layer === 'wallet') return runWallet(root, seed, 1);
   return runWorker(layer, root, 'hunt-worker.ts', [0, seed]);
 }
 
@@ -236,6 +246,10 @@ function runSites(root: string, from: number, count: number): Promise<Verdict> {
 
 function runListed(root: string, from: number, count: number): Promise<Verdict> {
   return runSeeds('listed', root, ['tools/sim-disk/main.ts', '--listed'], from, count);
+}
+
+function runWallet(root: string, from: number, count: number): Promise<Verdict> {
+  return runSeeds('wallet', root, ['tools/sim-wallet/main.ts', '--failures', '1'], from, count);
 }
 
 async function runSeeds(

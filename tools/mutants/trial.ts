@@ -53,7 +53,10 @@ export async function tryMutant(
       verdicts.push({ ...verdict, caught });
     }
     if (options.recordedOnly === true) return { mutant, verdicts, misfit: undefined };
-    for (const layer of layersFor(mutant).filter((each) => layers.includes(each))) {
+    const wanted = layersFor(mutant).filter((each) => layers.includes(each));
+    // A change of the code gives a seed another run, so the same layer is the most likely again.
+    const isLast = (layer: Layer) => Number(layer === last?.layer);
+    for (const layer of wanted.toSorted((one, other) => isLast(other) - isLast(one))) {
       if (verdicts.at(-1)?.caught === true && !everyLayer) break;
       verdicts.push(await tryLayer(copy, mutant, layer, options));
     }
