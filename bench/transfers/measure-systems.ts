@@ -44,7 +44,7 @@ export function cellsOf(
       name,
       formatNumber(median(perSecond[at] ?? [])),
       medianRatio(perSecond[0] ?? [], perSecond[at] ?? []).toFixed(2),
-      hidesCpu ? '' : formatNumber(median(cpuUs[at] ?? [])),
+      hidesCpu ? '–' : formatNumber(median(cpuUs[at] ?? [])),
     ]),
   );
 }
