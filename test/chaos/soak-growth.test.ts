@@ -10,6 +10,7 @@ const STEADY: Required<Measures> = {
   externalBytes: 5 * MIB,
   rssBytes: 100 * MIB,
   descriptors: 30,
+  deletedFiles: 1,
   timers: 15,
   handles: 10,
   sessions: 7,

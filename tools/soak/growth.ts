@@ -28,6 +28,8 @@ export const MAY_RISE: Readonly<Record<Measure, number>> = {
   // A member has a dozen more connections while the workers use it.
   descriptors: 24,
   handles: 24,
+  // Those that are still open, and so keep their space on the disk.
+  deletedFiles: 0,
   timers: 8,
   sessions: 8,
   snapshotBytes: 16 * KIB,

@@ -113,6 +113,7 @@ export type Measure =
   | 'externalBytes'
   | 'rssBytes'
   | 'descriptors'
+  | 'deletedFiles'
   | 'timers'
   | 'handles'
   | 'sessions'

@@ -1,5 +1,5 @@
 // Measures what a process holds, and what a folder holds.
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, fstatSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { getHeapCodeStatistics } from 'node:v8';
@@ -43,8 +43,24 @@ export class ProcessMeter {
       rssBytes: rss,
       timers,
       handles: process.getActiveResourcesInfo().filter((kind) => kind !== 'Timeout').length,
-      ...(existsSync('/dev/fd') && { descriptors: readdirSync('/dev/fd').length }),
+      ...(existsSync('/dev/fd') && measureDescriptors()),
     };
+  }
+}
+
+function measureDescriptors(): Measures {
+  const descriptors = readdirSync('/dev/fd').map(Number);
+  return { descriptors: descriptors.length, deletedFiles: descriptors.filter(isDeleted).length };
+}
+
+function isDeleted(descriptor: number): boolean {
+  try {
+    const stats = fstatSync(descriptor);
+    return stats.isFile() && stats.nlink === 0;
+  } catch (error) {
+    // It was closed meanwhile, like the one that has listed them.
+    if ((error as NodeJS.ErrnoException).code === 'EBADF') return false;
+    throw error;
   }
 }
 
