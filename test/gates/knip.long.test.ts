@@ -25,6 +25,7 @@ const CLEAN: Files = {
   'test/released/make-folders.ts': '',
   'test/unit/x/x-process.ts': [
     "import { execFileSync } from 'node:child_process';",
+    "execFileSync('cc');",
     "execFileSync('flock');",
     "execFileSync('redis-server');",
     "execFileSync('mkfifo');",
