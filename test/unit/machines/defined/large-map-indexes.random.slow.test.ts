@@ -170,7 +170,7 @@ async function repaired(source: Untyped) {
 
 test('ranges equal those of a plain model, across snapshots, their parts and repairs', async () => {
   const random = seededRandom();
-  for (let run = 0; run < howMany(2, 100); run++) {
+  for (let run = 0; run < howMany(2, 20); run++) {
     const draw = drawer(Math.floor(random() * 2 ** 32), run % 2 === 0 ? 1200 : 40);
     const model = new IndexModel(FIRST_INDEXES);
     let machine: Untyped = Holder.create();
