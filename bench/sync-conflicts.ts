@@ -35,7 +35,7 @@ export async function syncConflicts({
     return [
       ...[load.keys, load.fields, load.versions].map(String),
       formatNumber(cpuMs[at] ?? 0),
-      at === 1 ? judged(formatRatio(growth), growth <= TO_REACH.growth) : '',
+      at === 1 ? judged(formatRatio(growth), growth <= TO_REACH.growth) : '–',
       judged(formatNumber(turnMs), turnMs <= TO_REACH.turnMs),
     ];
   });
