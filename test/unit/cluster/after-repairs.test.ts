@@ -60,7 +60,7 @@ test('a member with a new disk does not finish the repair of its predecessor', a
   expect(await run(Promise.all([...'abc'].map((id) => box(id).balance())))).toEqual([5, 5, 5]);
 });
 
-test('a restarted member sends no state for a repair that its earlier process asked for', async () => {
+test('a restarted member sends no state for a repair that it asked for earlier', async () => {
   const { box, clock, crash, deploy, lead, leader, run, startWith } = await releasing(Bank);
   const { propose } = RaftNode.prototype;
   const spy = vi.spyOn(RaftNode.prototype, 'propose');
