@@ -58,12 +58,6 @@ export async function readSnapshot(
   readers: SnapshotReaders,
 ): Promise<void> {
   const rest = chunks[Symbol.asyncIterator]();
-  await readParts(rest, readers);
-  // The source closes its file, and checks its end mark, only when it is read to the end.
-  while ((await rest.next()).done !== true);
-}
-
-async function readParts(rest: AsyncIterator<Uint8Array>, readers: SnapshotReaders): Promise<void> {
   const head = await readAtLeast(rest, PREFIX.length);
   if (!PREFIX.equals(head.subarray(0, PREFIX.length))) {
     readers.versions([]);

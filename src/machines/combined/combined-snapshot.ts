@@ -50,7 +50,10 @@ export class PartsReader {
   async next(): Promise<string | undefined> {
     const length = await this.#u32();
     if (length > MAX_NAME_BYTES) throw frameError(`the name of a part has ${length} bytes`);
-    return length === 0 ? undefined : decodeUtf8(await this.#take(length));
+    if (length > 0) return decodeUtf8(await this.#take(length));
+    // The source closes its file, and checks its end mark, only when it is read to the end.
+    while ((await this.#chunks.next()).done !== true);
+    return undefined;
   }
 
   /** The chunks of that part. They have to be read to the end before the next part. */

@@ -1,5 +1,5 @@
 // A snapshot file that stays open keeps its descriptor and its disk space after it is deleted.
-import { defineMachine, MemoryStorage } from 'coxswain';
+import { combineMachines, defineMachine, MemoryStorage } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { World } from '../../support/cluster/nodes.ts';
@@ -50,6 +50,7 @@ test.each([
 test.each([
   ['KvMachine', () => KvMachine.create()],
   ['a defined machine', () => Counter.create()],
+  ['combined machines', () => combineMachines({ counter: Counter.create() }, [{ counter: 1 }])],
 ])('a bare node with %s closes the snapshot from which it starts', async (_, create) => {
   const world = new World('a');
   onTestFinished(() => world.close());
