@@ -60,7 +60,7 @@ async function reportMembers(call: Invocation, change?: object): Promise<undefin
 /** Only the leader hears from every member. */
 function livenessNotes({ electionTimeoutMs, followers, id, leader }: NodeStatus): string[] {
   if (leader === undefined) return [`${id} knows no leader; its log output says why`];
-  if (leader !== id) return [`to see which members are down, give the leader ${leader} as --url`];
+  if (leader !== id) return [`to see which members are down, ask the leader ${leader} with --url`];
   return followers
     .filter(({ silentMs }) => silentMs > electionTimeoutMs[0])
     .map(

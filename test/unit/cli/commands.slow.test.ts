@@ -197,7 +197,7 @@ describe('the commands for operators', () => {
     expect(await run(list(running))).toMatchObject({
       code: 0,
       out: table,
-      complaint: `to see which members are down, give the leader ${leader.id} as --url\n`,
+      complaint: `to see which members are down, ask the leader ${leader.id} with --url\n`,
     });
     await cluster.stop(silent);
     const note = RegExp(`^the leader has not heard from ${silent} for \\d+ s\\n$`);
