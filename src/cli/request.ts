@@ -1,11 +1,12 @@
 // Requests the paths under /v1 for operators, from the first member that can answer.
 import type { IncomingMessage } from 'node:http';
 import type { Invocation } from '../argument-parser/index.ts';
-import { callsUrlOf, MemberEndpoint, type PathRequest } from '../client/internal.ts';
+import { callsUrlOf, isTimeout, MemberEndpoint, type PathRequest } from '../client/internal.ts';
 import { CoxswainError } from '../errors.ts';
 import { parseHttpUrl, readStream } from '../http/common/index.ts';
 import { CALLS_TYPE, decodeError, decodeResponse, encodeValue } from '../http/protocol/index.ts';
 import { isPlainObject } from '../lib/check-arguments.ts';
+import type { NodeStatus } from '../node/index.ts';
 import { type CliConnection, connectionOf } from './connection.ts';
 import { JSON_TYPE } from './output.ts';
 
@@ -14,6 +15,9 @@ const THREW_STATUS = 422;
 const NO_CALLS = { cluster: '', index: 0, waitMs: 1000, session: 0, floor: 0, calls: [] };
 const NO_LEADER_URL =
   "Add the leader's URL to --url, or start the members with --http-urls or COXSWAIN_HTTP_URLS";
+export const NO_LEADER_ADVICE =
+  'If this lasts, start the members that are down: an election needs a majority of the voters';
+const STATUS_TIMEOUT_MS = 2000;
 
 /**
  * Tries the next member only if that is safe. If a follower refuses a change, the members that it
@@ -28,7 +32,7 @@ export async function request(call: Invocation, sent: PathRequest): Promise<Inco
       return await requestOne(url, connection, sent);
     } catch (caught) {
       sent.signal?.throwIfAborted();
-      const error = caught as CoxswainError;
+      const error = await explainTimeout(caught as CoxswainError, url, connection);
       const isFollower = error.code === 'ERR_NOT_LEADER';
       const mayOthersAnswer = error.retryable || isFollower || error.code === 'ERR_TRANSPORT';
       if (error.outcome === 'unknown' || !mayOthersAnswer) throw error;
@@ -38,13 +42,32 @@ export async function request(call: Invocation, sent: PathRequest): Promise<Inco
   }
   if (failure?.code !== 'ERR_NOT_LEADER') throw failure;
   const details = { outcome: 'not-applied', cause: failure } as const;
-  throw new CoxswainError(failure.code, `${failure.message}. ${NO_LEADER_URL}`, details);
+  const advice = failure.leader === undefined ? NO_LEADER_ADVICE : NO_LEADER_URL;
+  throw new CoxswainError(failure.code, `${failure.message}. ${advice}`, details);
+}
+
+/** A member that waits for a leader is as silent as one that hangs, but it reports its status. */
+async function explainTimeout(
+  error: CoxswainError,
+  url: string,
+  connection: CliConnection,
+): Promise<CoxswainError> {
+  if (!isTimeout(error)) return error;
+  const quick = { ...connection, requestTimeoutMs: STATUS_TIMEOUT_MS };
+  const status = await requestOne(url, quick, { path: 'status' })
+    .then((response) => jsonIn(response) as Promise<Partial<NodeStatus> | null>)
+    .catch(() => undefined); // The caller still has the timeout to report.
+  if (typeof status?.id !== 'string' || status.leader !== undefined) return error;
+  const message = `${status.id} is running, but knows no leader. ${NO_LEADER_ADVICE}`;
+  const details = { outcome: error.outcome ?? 'unknown', retryable: true, cause: error };
+  return new CoxswainError('ERR_TIMEOUT', `no answer in time: ${message}`, details);
 }
 
 /** A member's answer says more about the cluster than a member that cannot be reached. */
-function weightOf({ code }: CoxswainError): number {
+function weightOf({ code, leader }: CoxswainError): number {
   if (code === 'ERR_TRANSPORT') return 0;
-  return code === 'ERR_NOT_LEADER' ? 2 : 1;
+  if (code !== 'ERR_NOT_LEADER') return 1;
+  return leader === undefined ? 2 : 3;
 }
 
 /** Bytes are sent as they are. */

@@ -298,7 +298,7 @@ export class CallBatcher {
       const attempt = isWrapped ? (error.cause as CoxswainError) : error;
       const calls = [this.#repeats, this.#waiting].flatMap((queue) => queue.slice(0, queue.length));
       for (const call of calls) {
-        call.failure = attempt;
+        call.noteFailure(attempt);
         if (!isTransient) call.failWith(error);
       }
     }

@@ -18,6 +18,7 @@ const AGENT = { keepAlive: true, timeout: 60_000 };
 const POST_HEADERS = ['connection', DIRECT_CONNECTION, 'content-type', CALLS_TYPE];
 /** A wrong `retry-after` must not cut the client off for hours. */
 const MAX_RETRY_AFTER_MS = 60_000;
+const TIMED_OUT = 'it timed out';
 const UNTRUSTED = /CERT|^ERR_(TLS|SSL)_|^UNABLE_TO_|^EPROTO$/;
 
 /** A request for another path than that of calls. */
@@ -119,7 +120,7 @@ export class MemberEndpoint implements CallsEndpoint {
     return new Promise((resolve, reject) => {
       const fail = (error: CoxswainError) => reject(mayHaveEffect ? error : withoutEffect(error));
       request.on('error', (cause) => fail(this.#lost(cause)));
-      request.on('timeout', () => request.destroy(new Error('it timed out')));
+      request.on('timeout', () => request.destroy(new Error(TIMED_OUT)));
       request.on('response', (response) => {
         if (response.statusCode === 200 || response.statusCode === alsoStatus) resolve(response);
         else void this.#refusalIn(response).then(fail);
@@ -202,6 +203,11 @@ export class MemberEndpoint implements CallsEndpoint {
     }
     return new CoxswainError('ERR_TRANSPORT', message, { outcome: 'unknown', retryable });
   }
+}
+
+/** True if `fetch` has failed because the member was silent for too long. */
+export function isTimeout({ cause, code }: CoxswainError): boolean {
+  return code === 'ERR_TRANSPORT' && cause instanceof Error && cause.message === TIMED_OUT;
 }
 
 function withoutEffect(error: CoxswainError): CoxswainError {

@@ -7,6 +7,7 @@ import { COMMAND } from '../http/protocol/index.ts';
 import type { ClientSession } from './client-session.ts';
 
 export const NO_GAP: readonly number[] = [];
+const EARLIER = '; before that, a member answered: ';
 
 export class RemoteCall {
   readonly kind: number;
@@ -31,6 +32,8 @@ export class RemoteCall {
   mayBeApplied = false;
   /** Why the last attempt failed. */
   failure: CoxswainError | undefined;
+  /** Set while the latest answer from any member is that it knows no leader. */
+  #leaderless: CoxswainError | undefined;
   #resolve: (value: unknown) => void = noop;
   #reject: (error: unknown) => void = noop;
   readonly #cancelTimer: Cancel;
@@ -66,7 +69,15 @@ export class RemoteCall {
   attemptFailed(error: CoxswainError): void {
     this.isSent = false;
     this.mayBeApplied ||= error.outcome !== 'not-applied';
-    this.failure = error;
+    this.noteFailure(error);
+  }
+
+  /** Notes why the call is held up, for example because its session could not be opened. */
+  noteFailure(error: CoxswainError): void {
+    if (error.code !== 'ERR_TRANSPORT') {
+      this.#leaderless = error.code === 'ERR_NO_LEADER' ? error : undefined;
+    }
+    this.failure = withEarlierAnswer(error, this.#leaderless);
   }
 
   /** Rejects with an error like this one, whose outcome covers all attempts. */
@@ -98,6 +109,14 @@ export class RemoteCall {
     this.session?.settle(this.sequence);
     return true;
   }
+}
+
+/** Without a majority, the last attempt usually goes to a member that is down. */
+function withEarlierAnswer(error: CoxswainError, answer: CoxswainError | undefined): CoxswainError {
+  if (answer === undefined || answer === error || error.message.includes(EARLIER)) return error;
+  const { cause, code, outcome, retryable } = error;
+  const message = error.message + EARLIER + answer.message;
+  return new CoxswainError(code, message, { ...(outcome && { outcome }), retryable, cause });
 }
 
 function noop(): void {}

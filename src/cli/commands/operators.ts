@@ -7,7 +7,7 @@ import { printable } from '../../errors.ts';
 import type { LockState } from '../../kv/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
-import { requestJson } from '../request.ts';
+import { NO_LEADER_ADVICE, requestJson } from '../request.ts';
 
 type NamedLock = LockState & { readonly name: string };
 
@@ -59,7 +59,9 @@ async function reportMembers(call: Invocation, change?: object): Promise<undefin
 
 /** Only the leader hears from every member. */
 function livenessNotes({ electionTimeoutMs, followers, id, leader }: NodeStatus): string[] {
-  if (leader === undefined) return [`${id} knows no leader; its log output says why`];
+  if (leader === undefined) {
+    return [`${id} knows no leader; its log output says why. ${NO_LEADER_ADVICE}`];
+  }
   if (leader !== id) return [`to see which members are down, ask the leader ${leader} with --url`];
   return followers
     .filter(({ silentMs }) => silentMs > electionTimeoutMs[0])

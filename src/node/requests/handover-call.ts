@@ -49,7 +49,8 @@ export class HandoverCall extends PendingOperation<Successor> {
         if (next !== undefined) this.#to = next;
         if (next !== undefined || other !== undefined) return;
       }
-      this.fail(this.#error(other === undefined ? 'it leads on' : `${other} was asked instead`));
+      const why = other === undefined ? `${id} is still the leader` : `${other} was asked instead`;
+      this.fail(this.#error(why));
     }
   }
 

@@ -82,7 +82,7 @@ describe('a transfer of leadership', () => {
     bench.turn();
     await expect(call).rejects.toMatchObject({
       ...unmoved,
-      message: 'b did not take over: it leads on',
+      message: 'b did not take over: a is still the leader',
     });
   });
 
