@@ -13,7 +13,7 @@ import { JSON_TYPE } from './output.ts';
 const ANSWER_LIMITS = { maxBytes: 64 * 1024 * 1024 };
 const THREW_STATUS = 422;
 const NO_CALLS = { cluster: '', index: 0, waitMs: 1000, session: 0, floor: 0, calls: [] };
-const NO_LEADER_URL =
+const LEADER_URL_ADVICE =
   "Add the leader's URL to --url, or start the members with --http-urls or COXSWAIN_HTTP_URLS";
 export const NO_LEADER_ADVICE =
   'If this lasts, start the members that are down: an election needs a majority of the voters';
@@ -31,8 +31,8 @@ export async function request(call: Invocation, sent: PathRequest): Promise<Inco
     try {
       return await requestOne(url, connection, sent);
     } catch (caught) {
-      sent.signal?.throwIfAborted();
       const error = await explainTimeout(caught as CoxswainError, url, connection);
+      sent.signal?.throwIfAborted();
       const isFollower = error.code === 'ERR_NOT_LEADER';
       const mayOthersAnswer = error.retryable || isFollower || error.code === 'ERR_TRANSPORT';
       if (error.outcome === 'unknown' || !mayOthersAnswer) throw error;
@@ -42,7 +42,7 @@ export async function request(call: Invocation, sent: PathRequest): Promise<Inco
   }
   if (failure?.code !== 'ERR_NOT_LEADER') throw failure;
   const details = { outcome: 'not-applied', cause: failure } as const;
-  const advice = failure.leader === undefined ? NO_LEADER_ADVICE : NO_LEADER_URL;
+  const advice = failure.leader === undefined ? NO_LEADER_ADVICE : LEADER_URL_ADVICE;
   throw new CoxswainError(failure.code, `${failure.message}. ${advice}`, details);
 }
 
@@ -63,7 +63,7 @@ async function explainTimeout(
   return new CoxswainError('ERR_TIMEOUT', `no answer in time: ${message}`, details);
 }
 
-/** A member's answer says more about the cluster than a member that cannot be reached. */
+/** Any answer says more than a lost connection, and one that names the leader says most. */
 function weightOf({ code, leader }: CoxswainError): number {
   if (code === 'ERR_TRANSPORT') return 0;
   if (code !== 'ERR_NOT_LEADER') return 1;
