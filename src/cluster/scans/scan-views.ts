@@ -66,7 +66,8 @@ export class ScanViews implements ScanChannel {
     const { applied, clock } = this.#parts;
     const { machine, name, repairs } = supervised;
     const title = `${clip(['state', ...path].join('.'), MAX_PATH)} of the machine '${name}'`;
-    const store = LargeMap.storeOf(Object(path.reduce(fieldOf, machine.state)));
+    const { storeOf = LargeMap.storeOf } = machine;
+    const store = storeOf(Object(path.reduce(fieldOf, machine.state)));
     if (store === undefined) throw invalidArgument(`scan: ${title} is not a LargeMap`);
     if (this.#open.size >= MAX_SCANS) throw tooMany(title);
     const scan: OpenScan = {

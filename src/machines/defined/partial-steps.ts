@@ -1,7 +1,6 @@
 // Warns about a step that has thrown halfway in a machine that logs commands, where its changes
 // stay. Changes to plain values go unnoticed, because finding them would slow down every step.
-import { indexScope } from './large-map/index-scope.ts';
-import { writeCount } from './large-map/write-count.ts';
+import { indexScope, writeCount } from './large-map/index-scope.ts';
 import type { StepEffects } from './step-effects.ts';
 
 type Effects = Pick<StepEffects, 'messages' | 'timers'>;

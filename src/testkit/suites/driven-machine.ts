@@ -6,9 +6,9 @@ import { joinBytes } from '../../lib/bytes.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import {
   type FunctionMachine,
+  isTransactionalMachine,
   type MachineCall,
   MIGRATE,
-  TransactionalMachine,
 } from '../../machines/defined/index.ts';
 import { EntryContext } from '../../node/index.ts';
 import { migrated, Sandbox } from '../simulator/index.ts';
@@ -92,7 +92,7 @@ export class DrivenMachine implements AppliedPosition {
     this.#sandbox = new Sandbox(number, 'machine');
     this.#wallMs = START_MS + number * APART_MS;
     this.#inSandbox(() => {
-      if (!(machine instanceof TransactionalMachine)) return migrated(machine, this.version);
+      if (!isTransactionalMachine(machine)) return migrated(machine, this.version);
       // With a runner, a timer that throws is not logged by each machine of each case.
       machine.runner = { name: 'it', fired() {}, threw() {} };
       return machine.apply(MIGRATE, this.#context());
@@ -123,7 +123,7 @@ export class DrivenMachine implements AppliedPosition {
     const { machine } = this;
     const { changes } = this.#options;
     const apply = () =>
-      changes !== undefined && machine instanceof TransactionalMachine
+      changes !== undefined && isTransactionalMachine(machine)
         ? changes.apply(machine, given as MachineCall, context)
         : machine.apply(given, context);
     return structuredClone(await this.#run('apply', apply));
@@ -135,7 +135,7 @@ export class DrivenMachine implements AppliedPosition {
     const { machine } = this;
     const { changes } = this.#options;
     await this.#run('tick', () =>
-      changes !== undefined && machine instanceof TransactionalMachine
+      changes !== undefined && isTransactionalMachine(machine)
         ? changes.tick(machine, this.#context())
         : machine.tick?.(this.#context()),
     );
@@ -150,7 +150,7 @@ export class DrivenMachine implements AppliedPosition {
     const context = this.#context();
     await this.#run('migrate', () => {
       machine.tryMigration?.(context);
-      if (machine instanceof TransactionalMachine) Array.from(machine.startVersion(context.index));
+      if (isTransactionalMachine(machine)) Array.from(machine.startVersion(context.index));
     });
   }
 
@@ -189,7 +189,7 @@ export class DrivenMachine implements AppliedPosition {
   async #see(): Promise<unknown> {
     const { queries } = this.#samples;
     // Its snapshot also names the last entry, even if that has changed nothing.
-    if (queries === undefined && this.machine instanceof TransactionalMachine) return undefined;
+    if (queries === undefined && isTransactionalMachine(this.machine)) return undefined;
     if (queries === undefined) return readSource(await this.snapshot());
     const answers: unknown[] = [];
     for (const query of queries) {

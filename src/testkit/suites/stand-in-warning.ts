@@ -2,7 +2,12 @@
 // as a rolling release does. It only warns, since the machine may never meet that state.
 import { HostMistakes, silentLogger } from '../../host/index.ts';
 import { isLikelyBug } from '../../lib/error-helpers.ts';
-import { FunctionMachine, type MachineReply, refusalIn } from '../../machines/defined/index.ts';
+import {
+  type FunctionMachine,
+  isFunctionMachine,
+  type MachineReply,
+  refusalIn,
+} from '../../machines/defined/index.ts';
 import { DrivenMachine, type Machine, type Samples } from './driven-machine.ts';
 
 export async function warnOfWrongStandIn(
@@ -10,7 +15,7 @@ export async function warnOfWrongStandIn(
   samples: Samples,
 ): Promise<void> {
   const [early, late] = [await make(), await make()];
-  if (!(early instanceof FunctionMachine && late instanceof FunctionMachine)) return;
+  if (!(isFunctionMachine(early) && isFunctionMachine(late))) return;
   const { previous, version } = early.code;
   if (version === 1 || previous !== undefined) return;
   const mistake = await findMistake(early, late, samples).catch((error: Error) => error.message);

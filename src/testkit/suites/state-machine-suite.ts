@@ -1,7 +1,7 @@
 // What every StateMachine must do, as far as it can be seen from outside.
 import type { SnapshotSource, StateMachine } from '../../contracts/index.ts';
 import { msgpack } from '../../formats/index.ts';
-import { TransactionalMachine } from '../../machines/defined/index.ts';
+import { isTransactionalMachine } from '../../machines/defined/index.ts';
 import {
   type AppliedPosition,
   cut,
@@ -53,7 +53,7 @@ export function stateMachineSuite<C, R, Q, A>(
       const start = async () => {
         const machine = (await make()) as Machine;
         const driven = new DrivenMachine(machine, samples, ++made, { changes });
-        if (machine instanceof TransactionalMachine) {
+        if (isTransactionalMachine(machine)) {
           await driven.restore(changes.firstStateOf(machine), driven);
         }
         return driven;

@@ -5,7 +5,7 @@ import type { Codec } from '../../../contracts/index.ts';
 import { msgpack } from '../../../formats/index.ts';
 import { isThenable, silentLogger } from '../../../host/index.ts';
 import { messageOf } from '../../../lib/error-helpers.ts';
-import { FunctionMachine, MIGRATE } from '../../../machines/defined/index.ts';
+import { isFunctionMachine, MIGRATE } from '../../../machines/defined/index.ts';
 import { EntryContext, type LogSays } from '../../../node/index.ts';
 import { type SimulatedMachine, type Subject, SubjectError } from '../plan/subject.ts';
 import { show } from '../show.ts';
@@ -118,7 +118,7 @@ export class Replicas<C, R, M> {
   /** The simulated log has no ticks, so one is assumed before each command of a defined machine. */
   #fireTimers(at: number, entry: AppliedEntry, command: C, wallMs: number): void {
     const machine: unknown = this.#machineAt(at);
-    if (!(machine instanceof FunctionMachine) || this.#subject.workload.isRead?.(command)) return;
+    if (!isFunctionMachine(machine) || this.#subject.workload.isRead?.(command)) return;
     if ((machine.nextDeadlineMs() ?? Number.POSITIVE_INFINITY) > entry.timeMs) return;
     const where = `after the timers before index ${entry.index} on ${this.#names[at]}`;
     this.#run(at, wallMs, 'a timer', () => machine.tick(new EntryContext(entry, logOf(machine))));
@@ -192,13 +192,13 @@ export class Replicas<C, R, M> {
 
 /** A defined machine runs its newest version. Otherwise its later commands would all be refused. */
 function logOf(machine: unknown): LogSays {
-  if (!(machine instanceof FunctionMachine)) return log;
+  if (!isFunctionMachine(machine)) return log;
   return { machineVersion: machine.version, wallMsOf: log.wallMsOf };
 }
 
 /** Does what a node does by `ownCommand`, so that a first query sees the newest state. */
 export function migrated<M>(machine: M, version?: number): M {
-  if (machine instanceof FunctionMachine) {
+  if (isFunctionMachine(machine)) {
     // A timer may throw, as a command may, and every replay would log it again.
     machine.memberStarted({ logger: { ...silentLogger } });
     const says = { ...logOf(machine), machineVersion: version ?? machine.version };

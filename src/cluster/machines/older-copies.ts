@@ -1,0 +1,61 @@
+// Machines that were defined with an older copy of this library than the one that runs the member.
+//
+// The problem: such a machine runs its commands by the rules that its copy knows. If the log named
+// a later version of the keys, a replay after the upgrade of that copy would give other results.
+//
+// The rule: a member announces no version of the keys that one of its machines does not know. The
+// member still accepts such a version if it is already active, since a refusal would lock users
+// out of their data.
+import type { Logger } from '../../contracts/index.ts';
+import { NEWEST_KV_VERSION } from '../../kv/internal.ts';
+import {
+  type AnyDefinedMachine,
+  type CheckedDefinition,
+  DEFINITION,
+} from '../../machines/defined/index.ts';
+import type { Instance } from './capture-state.ts';
+
+export interface OlderCopy {
+  /** The newest version of the keys that the copy knows. */
+  readonly keysVersion: number;
+}
+
+export interface MachineFromCopy {
+  readonly name: string;
+  readonly olderCopy: OlderCopy | undefined;
+}
+
+/** These releases do not state their version, so the shape of a definition identifies them. */
+const RELEASE_0_2: OlderCopy = { keysVersion: 10 };
+const RELEASE_0_3: OlderCopy = { keysVersion: 11 };
+const RELEASE_0_4: OlderCopy = { keysVersion: 13 };
+
+/** `sample` is a result of `machine.create`. */
+export function olderCopyOf(machine: AnyDefinedMachine, sample: Instance): OlderCopy | undefined {
+  const definition: Partial<CheckedDefinition> | undefined = Reflect.get(machine, DEFINITION);
+  // Without a definition, any other instance comes from a wrapper that the application has written.
+  if (definition === undefined) {
+    return 'runner' in sample && !('beginAt' in sample) ? RELEASE_0_2 : undefined;
+  }
+  const { keysVersion, transactional } = definition;
+  if (keysVersion === undefined) return transactional === undefined ? RELEASE_0_3 : RELEASE_0_4;
+  return keysVersion < NEWEST_KV_VERSION ? { keysVersion } : undefined;
+}
+
+/** The newest version of the keys that all these machines know. */
+export function commonKeysVersion(machines: readonly MachineFromCopy[]): number {
+  const versions = machines.flatMap(({ olderCopy }) => olderCopy?.keysVersion ?? []);
+  return Math.min(NEWEST_KV_VERSION, ...versions);
+}
+
+export function warnOfOlderCopies(machines: readonly MachineFromCopy[], logger: Logger): void {
+  for (const { name: machine, olderCopy } of machines) {
+    if (olderCopy === undefined) continue;
+    const { keysVersion } = olderCopy;
+    const message =
+      `the machine '${machine}' is from an older copy of coxswain than this member, so the ` +
+      `cluster activates no version of the keys after ${keysVersion}. Stop the member cleanly, ` +
+      'and then upgrade that copy. See coxswain/docs/guide/upgrading.md#two-copies-of-coxswain';
+    logger.warn({ machine, keysVersion }, message);
+  }
+}
