@@ -122,7 +122,7 @@ const during = delivered - before;
 isOver = true;
 await Promise.all(clients);
 const leader = await cluster.leader();
-await cluster.node(AWAY).waitFor({ applied: leader.status().commit });
+for (const node of cluster.nodes) await node.waitFor({ applied: leader.status().commit });
 table(cluster);
 
 out.section('Is it the same machine?');

@@ -72,8 +72,7 @@ const pages = snippets.filter(({ texts }) => texts.length > 0);
 test('most guides have snippets', () => expect(pages.length).toBeGreaterThan(25));
 
 describe.each(pages)('$page', ({ texts }) => {
-  // Snippets run in real time, and try nothing twice: on a busy machine a leader may be lost.
-  test.concurrent.each(texts)('snippet $at runs', { retry: 2 }, async ({ name, text }) => {
+  test.concurrent.each(texts)('snippet $at runs', async ({ name, text }) => {
     const cwd = await mkdtemp(join(programs, 'cwd-'));
     const { stdout } = await run('node', [join(programs, `${name}.mjs`)], { cwd });
     const comments = [...text.matchAll(/console\.log\(.*;\s*\/\/ (.*)$/gm)].map(([, said]) => said);
