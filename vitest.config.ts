@@ -1,22 +1,47 @@
 // The name of a test file says where it runs. CONTRIBUTING.md has the table of suffixes.
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
+import { compiledTests, twoCopies } from './tools/compile/vitest-plugins.ts';
 
 const named = (suffix: string) => `test/**/*.${suffix}.test.ts`;
 
 /** Files that `npm test` leaves to another command. */
 const NOT_QUICK = ['slow', 'e2e', 'long'].map(named);
 
-/** Tests that need a process of their own, because they replace modules or run examples. */
-const ALONE = [named('alone'), 'test/examples/*.test.ts'];
+/** Tests that need a process of their own, for example because they replace modules. */
+const ALONE = [named('alone')];
 
 const DATABASES = 'test/databases/**/*.test.ts';
+
+/** The tests of rules that depend on the version of the keys. */
+const VERSIONED_RULES = [
+  'test/released/{first-rules.slow,outbox,transactional.slow}.test.ts',
+  'test/unit/cluster/{declared-shape,large-map-indexes.slow,outbox-control.slow}.test.ts',
+  'test/unit/machines/defined/{large-map-{indexes,ranges},nested-updates,outbox-revised}.test.ts',
+];
+
+const SECOND_COPY = 'test/unit/cluster/second-copy.test.ts';
 
 /** Finds or starts PostgreSQL, MariaDB and Redis. */
 const SERVERS = { globalSetup: 'test/databases/server.ts' };
 
+/**
+ * Short tests keep all cores busy, and repeat little code. With its defaults, V8 would spend a third
+ * of the CPU time on optimizing and on collecting garbage in other threads.
+ */
+const SHORT_RUNS = [
+  '--no-turbo-inlining',
+  '--no-flush-bytecode',
+  '--single-threaded-gc',
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=64',
+  '--initial-old-space-size=1024',
+  // Later versions lack this flag.
+  ...(process.version.startsWith('v20.') ? ['--interrupt-budget=400000'] : []),
+];
+
 /** Files run one after another in the same process, which loads the sources only once. */
-const SHARED = { isolate: false };
+const SHARED = { isolate: false, execArgv: SHORT_RUNS };
 
 const LONG = { ...SERVERS, testTimeout: 600_000 };
 
@@ -31,12 +56,13 @@ const PROJECTS = {
   shared: {
     ...SHARED,
     include: ['test/**/*.test.ts'],
-    exclude: [...NOT_QUICK, ...ALONE, DATABASES],
+    exclude: [...NOT_QUICK, ...ALONE, DATABASES, SECOND_COPY],
   },
   alone: { include: ALONE, exclude: NOT_QUICK },
   databases: { ...SHARED, ...SERVERS, include: [DATABASES], exclude: [...NOT_QUICK, ...ALONE] },
   // npm run test:slow
   slow: { ...SHARED, ...SERVERS, include: [named('slow')] },
+  'two-copies': { ...SHARED, include: [SECOND_COPY, ...VERSIONED_RULES] },
   // npm run test:e2e
   e2e: { ...LONG, include: [named('e2e')] },
   // npm run search
@@ -45,6 +71,15 @@ const PROJECTS = {
 };
 
 const source = (path: string) => fileURLToPath(new URL(`./src/${path}`, import.meta.url));
+
+/** To watch the sources, or to measure their coverage, Vitest has to load them itself. */
+const needsSources =
+  !process.argv.includes('run') || process.argv.some((it) => /^--(coverage|changed)/.test(it));
+
+function pluginsOf(project: string) {
+  if (project === 'two-copies') return [twoCopies];
+  return needsSources ? [] : [compiledTests];
+}
 
 export default defineConfig({
   resolve: {
@@ -59,13 +94,16 @@ export default defineConfig({
   test: {
     projects: Object.entries(PROJECTS).map(([name, test]) => ({
       extends: true,
+      plugins: pluginsOf(name),
       test: { name, ...test },
     })),
-    setupFiles: 'test/support/seed-setup.ts',
+    setupFiles: 'test/support/setup.ts',
     // One core less than there are would leave half of a small machine idle.
     maxWorkers: '100%',
     // Concurrent tests start processes, most of which wait for each other for a while.
     maxConcurrency: 2,
+    // Many tests make mistakes on purpose. The warnings are still emitted, but not printed.
+    execArgv: ['--disable-warning=CoxswainWarning'],
     testTimeout: 60_000,
     hookTimeout: 60_000,
     coverage: { include: ['src/**'], reporter: ['text-summary', 'json-summary'] },

@@ -37,26 +37,36 @@ export async function setup(project: TestProject): Promise<Teardown> {
   return async () => void (await Promise.all(teardowns.map((teardown) => teardown())));
 }
 
+/**
+ * Prefers a server of its own, which never syncs. On an ordinary server, each `drop database` waits
+ * for a checkpoint, which can take many seconds.
+ */
 async function providePostgres({ provide }: TestProject): Promise<Teardown> {
   const { PGHOST = '127.0.0.1', PGPORT = '5432', PGUSER = 'postgres' } = process.env;
   const prefix = `coxswain_test_${process.pid}`;
   const present = { host: PGHOST, port: Number(PGPORT), user: PGUSER, prefix };
-  const refusal = await tryServer(present);
-  if (refusal === undefined) {
+  const usePresent = async () => {
+    const refusal = await tryServer(present);
+    if (refusal !== undefined) throw new Error(`${present.host}:${present.port}: ${refusal}`);
     provide('postgres', present);
     return () => dropDatabases(present);
-  }
-  try {
+  };
+  const startOwn = async () => {
     const programs = findPrograms();
     if (programs === undefined) throw new Error('initdb is not installed');
     const { port, stop } = await startNewPostgres(programs);
     provide('postgres', { host: '127.0.0.1', port, user: 'postgres', prefix });
     return stop;
-  } catch (error) {
-    warn('PostgreSQL', `${present.host}:${present.port}: ${refusal}; ${error}`, 'postgresql');
-    provide('postgres', undefined);
-    return nothing;
+  };
+  const isNamed = 'PGHOST' in process.env || 'PGPORT' in process.env;
+  const failures: unknown[] = [];
+  for (const attempt of isNamed ? [usePresent, startOwn] : [startOwn, usePresent]) {
+    const teardown = await attempt().catch((error) => void failures.push(error));
+    if (teardown !== undefined) return teardown;
   }
+  warn('PostgreSQL', failures.join('; '), 'postgresql');
+  provide('postgres', undefined);
+  return nothing;
 }
 
 /** Starts a server if none is named or running. Test files find its port in the environment. */

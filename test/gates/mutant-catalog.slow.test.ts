@@ -1,7 +1,7 @@
 // Each planted bug still fits the sources, so that a change cannot disarm one unnoticed.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import ts from 'typescript';
+import { parseSync } from 'rolldown/utils';
 import { describe, expect, it } from 'vitest';
 import { CATALOG } from '../../tools/mutants/catalog/index.ts';
 import { readCatches } from '../../tools/mutants/catches.ts';
@@ -36,8 +36,8 @@ describe('the catalog', () => {
       expect(mutant.source).toMatch(/#\d|§\d|fig\. 2|\d\.\d|\d{4}|^seed \d|CCF: |etcd-io\/raft: /);
     for (const [file, text] of plantedTexts(mutant)) {
       expect(text).not.toBe(sourceOf(file));
-      const { diagnostics } = ts.transpileModule(text, { reportDiagnostics: true });
-      expect(diagnostics, 'what does not parse is caught by nothing but the parser').toEqual([]);
+      const { errors } = parseSync(file, text);
+      expect(errors, 'what does not parse is caught by nothing but the parser').toEqual([]);
     }
   });
 

@@ -1,6 +1,6 @@
-// The tests' own configuration, with two changes for a copy in which a bug is planted: files run in
-// the order of the command line, and only the changed source is compiled again.
-import { join, relative } from 'node:path';
+// The tests' own configuration, with one change for a copy in which a bug is planted: files run in
+// the order of the command line.
+import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { mergeConfig, type ViteUserConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
@@ -21,7 +21,6 @@ const forPlantedBugs: ViteUserConfig = mergeConfig(config, {
   test: {
     sequence: { sequencer: ArgumentOrder },
     maxWorkers: 1,
-    experimental: { fsModuleCache: true, fsModuleCachePath: join(root, '.compiled') },
   },
 });
 

@@ -12,7 +12,7 @@ export interface Documented {
 /** The members of the interface with that name. Throws when src has none, or more than one. */
 export function readInterface(sources: readonly Source[], name: string): readonly Documented[] {
   const found = sources
-    .filter(({ path }) => path.startsWith('src/'))
+    .filter(({ path, text }) => path.startsWith('src/') && text.includes(`interface ${name}`))
     .flatMap((source) =>
       source.ast.statements
         .filter((each) => ts.isInterfaceDeclaration(each) && each.name.text === name)

@@ -30,7 +30,7 @@ export interface Tree {
 export const CODE_FOLDERS: readonly string[] = ['src', 'tools', 'examples', 'bench'];
 export const SOURCE_FOLDERS: readonly string[] = [...CODE_FOLDERS, 'test'];
 
-const SKIPPED = new Set(['node_modules', '.git', 'dist', 'coverage']);
+const SKIPPED = new Set(['node_modules', '.git', '.compiled', 'dist', 'coverage']);
 const ROOT_PAGES = new Set(['README.md', 'ARCHITECTURE.md', 'CHANGELOG.md', 'CONTRIBUTING.md']);
 
 export function readTree(root: string): Tree {
@@ -49,9 +49,18 @@ export function readTree(root: string): Tree {
   };
 }
 
+/** The syntax tree is built at its first use, since some readers need only a few files. */
 function parseSource(path: string, text: string): Source {
-  const ast = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
-  return { path, text, lines: splitLines(text), ast };
+  let ast: ts.SourceFile | undefined;
+  return {
+    path,
+    text,
+    lines: splitLines(text),
+    get ast() {
+      ast ??= ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
+      return ast;
+    },
+  };
 }
 
 /** The line, from 1, on which a node starts. The comment above it does not count. */

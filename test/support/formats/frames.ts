@@ -221,7 +221,7 @@ export const capabilities: Extract<Frame, { type: 'capabilities' }> = {
 };
 
 export function join(...parts: readonly Uint8Array[]): Uint8Array {
-  return Uint8Array.from(parts.flatMap((part) => [...part]));
+  return new Uint8Array(Buffer.concat(parts));
 }
 
 export function appendFrame(message = append, body = entries): Uint8Array {

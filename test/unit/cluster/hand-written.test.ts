@@ -4,7 +4,7 @@ import { connect } from 'coxswain/client';
 import { openCluster } from 'coxswain/cluster';
 import { KvMachine } from 'coxswain/kv';
 import * as v from 'valibot';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { CALLS_TYPE, COMMAND, decodeValue, encodeValue } from '../../../src/http/protocol/index.ts';
 import { CheckedTotal, served, Total, totalWith } from '../../support/front-door/hand-written.ts';
@@ -153,6 +153,8 @@ describe('a machine that is written by hand', () => {
     ['quotas', { quotas: () => [{ name: 'misspelt' }] }],
     ['snapshot', { snapshot: () => '' }],
   ])('stops its member with its name after a fault in %s', async (method, more) => {
+    const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+    onTestFinished(() => stderr.mockRestore());
     const cluster = await inMemory({ total: totalWith(more) });
     const stopped = expect(cluster.closed).rejects.toThrow(`${method} of the machine 'total'`);
     await cluster.machines.total
@@ -160,6 +162,7 @@ describe('a machine that is written by hand', () => {
       .then(() => method === 'snapshot' && cluster.node.takeSnapshot())
       .catch(() => undefined);
     await stopped;
+    expect(stderr).toHaveBeenCalledWith(expect.stringContaining('the member has stopped'));
   });
 
   test('is saved at the close, so that edited code replays nothing', async () => {

@@ -18,14 +18,16 @@ import {
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { LevelStorage } from 'coxswain/level';
 import { Level } from 'level';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { lockFolder } from '../../../src/disk/folder-lock.ts';
+import { bundle } from '../../support/bundle.ts';
 
-const SOURCE = new URL('../../../src/disk/folder-lock.ts', import.meta.url).href;
-const TSX = import.meta.resolve('tsx/esm/api');
+const built = await bundle(['src/disk/folder-lock.ts']);
+const SOURCE = pathToFileURL(join(built, 'src/disk/folder-lock.mjs')).href;
 const LOCKED = { code: 'ERR_STORE_LOCKED', retryable: true };
 
 let root = '';
@@ -42,7 +44,6 @@ afterEach(() => {
 
 /** Locks the folder, says how that went, and keeps it if it is told to. */
 const script = (path: string, end: string) => `
-  (await import(${JSON.stringify(TSX)})).register();
   const { lockFolder } = await import(${JSON.stringify(SOURCE)});
   const said = await lockFolder(${JSON.stringify(path)}).then(() => 'locked', ({ code }) => code);
   ${end}`;

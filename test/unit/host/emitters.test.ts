@@ -11,7 +11,7 @@ import { CircuitBreaker } from '../../../src/services/resilience/circuit-breaker
 const { exports } = JSON.parse(readFileSync('package.json', 'utf8'));
 const folders = Object.keys(exports).filter((path) => /^\.(\/[a-z]+)?$/.test(path));
 const modules = await Promise.all(
-  folders.map((folder) => import(/* @vite-ignore */ `../../../src/${folder}/index.ts`)),
+  folders.map((folder) => import(/* @vite-ignore */ `coxswain${folder.slice(1)}`)),
 );
 /** Functions return these; their classes are exported as types only. */
 const returned = [CircuitBreaker, Registration];

@@ -2,9 +2,9 @@
 // objects. Results, answers, history hashes and digests must be equal under every machine version.
 import { Readable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
-import { Random } from 'coxswain/testkit';
 import { expect, test, vi } from 'vitest';
 import { KvMachine } from '../../../src/kv/machine/kv-machine.ts';
+import { Random } from '../../../src/testkit/simulator/plan/random.ts';
 import { howMany } from '../../support/how-many.ts';
 import { TestMachine } from '../../support/kv/machine.ts';
 import { RandomCommands } from '../../support/kv/random-commands.ts';

@@ -1,5 +1,5 @@
 // The tabs for sites, databases and alerts, as several processes report them.
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type {
   AlertSample,
   ProcessReport,
@@ -9,9 +9,6 @@ import { OLD_MS, streamsOf } from '../../../../src/inspector/page/data/reports.t
 import { ruleRows } from '../../../../src/inspector/page/tabs/alerts-page.ts';
 import { judgeStream } from '../../../../src/inspector/page/tabs/stream-verdict.ts';
 import { tabsOf } from '../../../../src/inspector/page/tabs/tabs.ts';
-
-// Tests load the build of lit-html that warns of itself.
-vi.hoisted(() => Object.assign(globalThis, { litIssuedWarnings: new Set(['dev-mode']) }));
 
 const stream = (more: Partial<StreamSample> = {}): StreamSample => ({
   peer: 'us',

@@ -1,0 +1,30 @@
+// Runs before each test file.
+import { AsyncLocalStorage } from 'node:async_hooks';
+import fc from 'fast-check';
+import { afterAll, beforeEach } from 'vitest';
+import { TEST_SEED } from './seed.ts';
+
+// By default, fast-check takes its seed from the time of day.
+fc.configureGlobal({ seed: TEST_SEED });
+
+// Tests load the development build of lit-html, which warns that it is one.
+Object.assign(globalThis, { litIssuedWarnings: new Set(['dev-mode']) });
+
+// Work that a test leaves hanging keeps its AsyncLocalStorage enabled. Before Node.js 24, each such
+// storage slows down every promise of the later test files in this process.
+const storages = new Set<AsyncLocalStorage<unknown>>();
+const { run } = AsyncLocalStorage.prototype;
+AsyncLocalStorage.prototype.run = function (...args) {
+  storages.add(this);
+  return run.apply(this, args);
+};
+afterAll(() => {
+  AsyncLocalStorage.prototype.run = run;
+  for (const storage of storages) storage.disable();
+});
+
+if (process.env['TEST_SEED'] !== undefined) {
+  beforeEach(({ onTestFailed }) => {
+    onTestFailed(() => console.error(`To repeat this run, set TEST_SEED=${TEST_SEED}.`));
+  });
+}

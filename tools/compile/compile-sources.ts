@@ -1,0 +1,86 @@
+// Compiles the repository's TypeScript into `.compiled`, file by file.
+//
+// The problem: Vitest translates each module on demand, and turns every imported name into a chain
+// of getters. With 3,000 modules, that takes more time than the tests themselves.
+//
+// The rule: Node.js loads the compiled modules itself. A module keeps the `import.meta.url` of its
+// source, so it finds the same files, and is compiled again only when its source has changed.
+import { hash } from 'node:crypto';
+import * as fs from 'node:fs';
+import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { transform, version } from 'esbuild';
+
+export const COMPILED = '.compiled';
+
+const FOLDERS = ['src', 'tools', 'examples', 'bench', 'test'];
+const NOT_COMPILED = /\.(test-d|d)\.ts$/;
+/** Relative imports, as esbuild prints them. */
+const IMPORT = /((?:^(?:import|export|\})(?: .*)? from |^import |\bimport\()"\.[^"]*)\.ts"/gm;
+
+/** Brings `.compiled` up to date. Several processes may do so at once. */
+export async function compileSources(root: string): Promise<void> {
+  const target = join(root, COMPILED);
+  const sources = [...listFiles(root, FOLDERS).filter(isCompiled), 'vitest.config.ts'];
+  const wanted = new Set(sources.map(compiledName));
+  for (const path of listFiles(target, FOLDERS)) {
+    if (path.endsWith('.js') && !wanted.has(path)) fs.rmSync(join(target, path), { force: true });
+  }
+  writeAtomically(join(target, 'package.json'), manifestFor(root));
+  const compiler = version + hash('sha1', fs.readFileSync(new URL(import.meta.url)));
+  const compileOne = (path: string) =>
+    compile(join(root, path), join(target, compiledName(path)), compiler);
+  await Promise.all(sources.map(compileOne));
+}
+
+function isCompiled(path: string): boolean {
+  return path.endsWith('.ts') && !NOT_COMPILED.test(path);
+}
+
+export function compiledName(path: string): string {
+  return path.replace(/\.ts$/, '.js');
+}
+
+async function compile(source: string, output: string, compiler: string): Promise<void> {
+  const text = fs.readFileSync(source, 'utf8');
+  const stamp = `// ${hash('sha1', compiler + source + text)}`;
+  if (fs.existsSync(output) && fs.readFileSync(output, 'utf8').includes(stamp)) return;
+  const { code } = await transform(text, {
+    loader: 'ts',
+    target: 'node20',
+    sourcefile: source,
+    sourcemap: 'inline',
+    banner: stamp,
+    sourcesContent: false,
+    define: {
+      'import.meta.url': JSON.stringify(pathToFileURL(source).href),
+      'import.meta.dirname': JSON.stringify(dirname(source)),
+    },
+    tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
+  });
+  writeAtomically(output, code.replace(IMPORT, '$1.js"'));
+}
+
+/** Lets the compiled modules import each other as `coxswain` and `coxswain/…`. */
+function manifestFor(root: string): string {
+  const { exports, name, type } = JSON.parse(fs.readFileSync(join(root, 'package.json'), 'utf8'));
+  return JSON.stringify({ name, type, exports }).replaceAll('./dist/', './src/');
+}
+
+function listFiles(root: string, folders: readonly string[]): readonly string[] {
+  return folders.flatMap((folder) => {
+    if (!fs.existsSync(join(root, folder))) return [];
+    return fs.readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {
+      const path = join(folder, entry.name);
+      if (entry.name === 'node_modules') return [];
+      return entry.isDirectory() ? listFiles(root, [path]) : [path];
+    });
+  });
+}
+
+function writeAtomically(path: string, text: string): void {
+  const partial = `${path}.${process.pid}`;
+  fs.mkdirSync(dirname(path), { recursive: true });
+  fs.writeFileSync(partial, text);
+  fs.renameSync(partial, path);
+}

@@ -1,0 +1,53 @@
+// Plugins for Vitest, which replace sources by the modules in `.compiled`.
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname, join, relative, resolve, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Plugin } from 'vitest/config';
+import { COMPILED, compiledName, compileSources } from './compile-sources.ts';
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+
+/** These work only in a file that Vitest translates itself. Such a file imports the sources. */
+const NEEDS_VITEST = /\bvi\.(mock|doMock|hoisted)\(/;
+
+const COMMON: Omit<Plugin, 'name'> = {
+  enforce: 'pre',
+  config: () => ({ test: { server: { deps: { external: [/\/\.compiled\//] } } } }),
+};
+
+/** Each test file becomes one import of its compiled module. */
+export const compiledTests: Plugin = {
+  ...COMMON,
+  name: 'compiled-tests',
+  async load(path) {
+    if (!path.endsWith('.test.ts') || NEEDS_VITEST.test(readFileSync(path, 'utf8'))) return;
+    return `import ${JSON.stringify(await compiledPathOf(path))};`;
+  },
+};
+
+/**
+ * Tests get `coxswain` from the sources, and the rest of the library from `.compiled`. So their
+ * machines come from another copy of the library than the members that run those machines.
+ */
+export const twoCopies: Plugin = {
+  ...COMMON,
+  name: 'two-copies',
+  resolveId(name, importer) {
+    if (importer === undefined || !shorten(importer).startsWith('test/')) return;
+    const path = resolve(dirname(importer), name);
+    const isMembers = /^src\/(?!index\.ts|machines\/defined\/)/.test(shorten(path));
+    return isMembers && existsSync(path) ? compiledPathOf(path) : undefined;
+  },
+};
+
+let compiling: Promise<void> | undefined;
+
+async function compiledPathOf(source: string): Promise<string> {
+  compiling ??= compileSources(ROOT);
+  await compiling;
+  return join(ROOT, COMPILED, compiledName(shorten(source)));
+}
+
+function shorten(path: string): string {
+  return relative(ROOT, path).replaceAll(sep, '/');
+}
