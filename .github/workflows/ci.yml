@@ -11,10 +11,17 @@ permissions:
 jobs:
   run:
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    name: ${{ matrix.part }} on Node.js ${{ matrix.node }}
+    timeout-minutes: 20
+    strategy:
+      fail-fast: false
+      # These parts include all tests of the part node24.
+      matrix:
+        node: [20, 22, 24]
+        part: [test, verify, slow, e2e, sim]
     # The script installs Debian's packages. --init reaps the processes that tests kill.
     container:
-      image: node:20-bookworm
+      image: node:${{ matrix.node }}-bookworm
       options: --init --shm-size=1g
     steps:
       - uses: actions/checkout@v4
@@ -25,4 +32,4 @@ jobs:
         with:
           init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.part }}

@@ -42,9 +42,16 @@ describe('CI', () => {
     ['ci.yml', '.ci/run'],
     ['search.yml', '.ci/search'],
   ])('calls from %s the script %s, which installs and stops at a failure', (workflow, script) => {
-    expect(read(`.github/workflows/${workflow}`)).toContain(`- run: ${script}\n`);
+    expect(read(`.github/workflows/${workflow}`)).toContain(`- run: ${script}`);
     expect(statSync(join(REPOSITORY, script)).mode & 0o111).toBe(0o111);
     expect(read(script)).toMatch(/^set -euo pipefail$.*^install_all$/ms);
+  });
+
+  it('runs every part of .ci/run by default, and in the workflow', () => {
+    const parts = read('.ci/run').match(/(?<=^part_)\w+/gm);
+    const onEachNode = parts.filter((part) => part !== 'node24');
+    expect(read('.ci/run')).toContain(`all_parts=(${parts.join(' ')})`);
+    expect(read('.github/workflows/ci.yml')).toContain(`part: [${onEachNode.join(', ')}]`);
   });
 
   it('runs every project of vitest.config.ts, for each commit or at night', () => {
@@ -54,7 +61,7 @@ describe('CI', () => {
     const projects = stages
       .flatMap(listCommands)
       .join(' ')
-      .match(/(?<=--project=)\w+/g);
+      .match(/(?<=--project=)[\w-]+/g);
     expect(new Set(projects)).toEqual(new Set(config.test.projects.map(({ test }) => test.name)));
   });
 });
