@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import * as mini from 'zod/mini';
 import { z as z3 } from 'zod/v3';
@@ -60,4 +60,75 @@ test.each([
   expect(check(schema, valid)).toEqual(valid);
   expect(issuesOf(schema, Array(2000).fill({}))).toHaveLength(1);
   expect(issuesOf(schema, Array(3).fill({}))).toHaveLength(3);
+});
+
+const rows = Array.from({ length: 600 }, (_, id) => ({ id: id % 200 === 3 ? null : id }));
+const Row = v.object({ id: v.number() });
+const keepValid = ({ value }) => value.filter((row) => v.is(Row, row));
+const dropWrong = ({ issues, value }) =>
+  value.filter((_, at) => !issues.some(({ path }) => path[0] === at));
+const Filtered = v.fallback(v.array(Row), keepValid);
+const Caught = z.array(z.object({ id: z.number() })).catch(dropWrong);
+
+test.each([
+  ['a fallback', Filtered],
+  ['a fallback with a rest parameter', v.fallback(v.array(Row), (...all) => keepValid(all[0]))],
+  ['a fallback before a check', v.pipe(Filtered, v.minLength(500))],
+  ['a fallback in a union', v.union([v.pipe(Filtered, v.minLength(500)), v.any()])],
+  ['a lazy fallback', v.lazy(() => Filtered)],
+  ['a fallback that the input selects', v.lazy((input) => (input ? Filtered : v.null()))],
+  ['an asynchronous fallback', v.fallbackAsync(v.array(Row), async (it) => keepValid(it))],
+  ['a frozen fallback', Object.freeze(v.fallback(v.array(Row), keepValid))],
+  ['a catch', Caught],
+  ['a catch in a union', z.union([Caught.refine(({ length }) => length < 598), z.any()])],
+  ['a lazy catch', z.lazy(() => Caught)],
+  ['a catch before an asynchronous check', Caught.refine(async () => true)],
+  ['a catch of zod/mini', mini.catch(mini.array(mini.object({ id: mini.number() })), dropWrong)],
+])('%s keeps exactly the valid rows of a long list', async (_, schema) => {
+  expect(await check(schema, rows)).toEqual(rows.filter(({ id }) => id !== null));
+});
+
+test('a schema that recovers from issues runs once for a long list', () => {
+  const [fallback, caught] = [vi.fn(keepValid), vi.fn(dropWrong)];
+  void check(v.fallback(v.array(Row), fallback), rows);
+  void check(Caught.unwrap().catch(caught), rows);
+  expect(fallback).toHaveBeenCalledOnce();
+  expect(caught).toHaveBeenCalledOnce();
+});
+
+test.each([
+  ['zod', z.array(z.object({ id: z.string(), note: z.string().catch('') }))],
+  ['valibot', v.lazy(() => v.array(v.object({ id: v.string(), n: v.fallback(Row, () => 0) })))],
+])('%s still stops at the first wrong item if a fallback is a constant', (_, schema) => {
+  expect(issuesOf(schema, Array(2000).fill({}))).toHaveLength(1);
+});
+
+test.each([
+  ['zod', (isValid) => z.array(z.custom(isValid)).catch((_) => [])],
+  ['valibot', (isValid) => v.fallback(v.array(v.custom(isValid)), (_) => [])],
+])('%s refuses a list with too many wrong items for a fallback', (_, build) => {
+  let checked = 0;
+  const schema = build(() => ++checked < 0);
+  expect(() => check(schema, Array(60_000).fill(0))).toThrow('more than 50000 values do not');
+  expect(checked).toBe(50_001);
+  expect(check(schema, Array(2000).fill(0))).toEqual([]);
+});
+
+test.each([
+  ['zod', z.array(z.union([z.string(), z.number()])).catch((_) => [])],
+  ['valibot', v.fallback(v.array(v.union([v.string(), v.number()])), (_) => [])],
+])('in %s, items that match the second type of a union do not count as wrong', (_, schema) => {
+  expect(check(schema, Array(51_000).fill(0))).toHaveLength(51_000);
+});
+
+test('the global configuration of valibot applies to a long list', () => {
+  v.setGlobalConfig({ lang: 'de' });
+  v.setGlobalMessage('ungültig', 'de');
+  onTestFinished(() => {
+    v.deleteGlobalConfig();
+    v.deleteGlobalMessage('de');
+  });
+  expect(() => check(v.array(Row), rows)).toThrow('input[3].id: ungültig');
+  const messages = v.fallback(v.array(Row), ({ issues }) => issues.map(({ message }) => message));
+  expect(check(messages, rows)).toEqual(Array(3).fill('ungültig'));
 });
