@@ -102,7 +102,10 @@ function thrownError(error: unknown): Error {
   const title = code === undefined ? name : `${name} (${code})`;
   // A command may throw an error of this library, such as ERR_CONDITION. Its result is not lost.
   const refusal = outcome === 'applied' ? undefined : decodeError(error);
-  return refusal ?? new Error(`${what} ${title}: ${message}`);
+  if (refusal !== undefined) return refusal;
+  // Scripts tell a failed condition from other errors by its exit code.
+  if (code === 'ERR_CONDITION') return new CoxswainError(code, `${what} ${title}: ${message}`);
+  return new Error(`${what} ${title}: ${message}`);
 }
 
 async function readJson<T>(response: IncomingMessage, { body, path }: PathRequest): Promise<T> {

@@ -1,7 +1,7 @@
 // The commands `machine …` and their paths, on a member with tokens.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { defineMachine, LargeMap } from 'coxswain';
+import { CoxswainError, defineMachine, LargeMap } from 'coxswain';
 import { connect } from 'coxswain/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { patchOf } from '../../released/patches.ts';
@@ -200,3 +200,24 @@ test('a command that has taken effect without a result exits with 3, and says so
   const threw = expect.stringContaining('the command ran, and threw');
   expect(await cli('call', 'misuse')).toMatchObject({ code: 2, complaint: threw });
 });
+
+test.each([false, true])(
+  'a failed condition in a call exits with 1, with transactional: %s',
+  async (transactional) => {
+    const refuse = () => {
+      throw new CoxswainError('ERR_CONDITION', 'sold out');
+    };
+    const indexes = { seat: { fields: ['seat'], unique: true } };
+    const Shop = defineMachine({
+      transactional,
+      state: () => ({ rows: new LargeMap([['a', { seat: 1 }]], { indexes }) }),
+      commands: { book: ({ rows }) => void rows.set('b', { seat: 1 }), refuse },
+      queries: { get: () => 0, ask: refuse },
+    });
+    const { cli } = await served({ tokens, machines: { shop: Shop } });
+    const complaint = expect.stringMatching(/^ERR_CONDITION: .*\n$/);
+    for (const name of ['book', 'refuse', 'ask']) {
+      expect(await cli('call', name)).toMatchObject({ code: 1, complaint });
+    }
+  },
+);

@@ -87,7 +87,7 @@ test('the command outbox retries and cancels pending messages, and reruns a done
     expect((await outbox()).out).toMatch(/RESULT.*done threw.*'throw'/s),
   );
   expect((await outbox('--retry', behind)).complaint).toContain('has thrown again');
-  expect((await outbox('--retry', 'all')).complaint).toContain('retried: 1, still dead: 1');
+  expect((await outbox('--retry', 'all')).complaint).toMatch(/retried: 1, still dead: 1.*again\n$/);
 });
 
 test('a consumer goes on after a member has refused its token for a while', async () => {
