@@ -146,3 +146,30 @@ test('the suite ends pending messages across the migration', async () => {
   await expect(check({ done: needsResult }, results)).rejects.toThrow(/behind 1 commands/);
   await expect(check({}, { mail: () => 1 })).rejects.toThrow(/results has 'mail'/);
 });
+
+const readsReceipt = (_, { result }) => result.receipt;
+const demandsResult = (_, { input, result }) => {
+  if (input === 'old' && !result) throw new Error('no receipt');
+};
+
+test.each([
+  ['the command is renamed', 'order', readsReceipt],
+  ['only old messages need it', 'buy', (_, end) => end.input === 'old' && end.result.receipt],
+  ['done checks for it', 'buy', demandsResult],
+  ['done looks it up', 'order', (known, { result }) => known.get(result?.receipt).length],
+])('releaseSuite does not blame done for a missing result if %s', async (_, command, done) => {
+  const shopOf = (name: string, input: string, charge: object, previous?: unknown) =>
+    defineMachine({
+      previous,
+      state: () => new Map([[7, 'paid']]),
+      commands: { [name]: (_, __, { enqueue }) => void enqueue('charge', input) },
+      outbox: { charge },
+    });
+  const Earlier = shopOf('buy', 'old', {});
+  const Later = shopOf(command, 'new', { done }, Earlier);
+  const run = (results?: object) =>
+    releaseSuite(Earlier, Later, { commands: [Earlier.call('buy')], results })[1].run();
+  await run();
+  await run({ charge: () => ({ receipt: 7 }) });
+  await expect(run({ charge: () => undefined })).rejects.toThrow('outbox.charge.done throws');
+});
