@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { buildMember } from '../chaos/build-member.ts';
-import { runCommand, UsageError } from '../sim/command.ts';
-import { buildCommit, describeBuild, REPOSITORY } from '../upgrade/builds.ts';
+import { runCommand } from '../sim/command.ts';
+import { buildCommit, describeBuild, LAST_RELEASE, REPOSITORY } from '../upgrade/builds.ts';
 import { SiteGroup, type Workplace } from './site-group.ts';
 
 interface NamedBuild {
@@ -20,6 +20,7 @@ const USAGE = `npm run upgrade:sites -- [COMMIT …] [--built FOLDER …]
 
 Takes three sites that edit one object from each earlier build to this one, one site at a time.
 Then it runs two sites for every pairing of different builds, and for this build with itself.
+Without arguments, the earlier build is the last release, ${LAST_RELEASE}.
 
   COMMIT          an earlier commit, which has openCluster and is built in a temporary folder
   --built FOLDER  a checkout that is built already, in place of a commit; it is only read`;
@@ -108,7 +109,7 @@ await runCommand(USAGE, async () => {
   const options = { built: { type: 'string', multiple: true } } as const;
   const { positionals, values } = parseArgs({ allowPositionals: true, options });
   const { built = [] } = values;
-  if (positionals.length + built.length === 0) throw new UsageError('give a commit or --built');
+  if (positionals.length + built.length === 0) positionals.push(LAST_RELEASE);
   const folder = mkdtempSync(join(tmpdir(), 'coxswain-upgrade-sites-'));
   const olds: NamedBuild[] = [];
   for (const [at, name] of [...positionals, ...built].entries()) {

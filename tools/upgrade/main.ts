@@ -6,17 +6,18 @@ import { parseArgs } from 'node:util';
 import { findAddresses } from '../../bench/processes/addresses.ts';
 import { buildMember } from '../chaos/build-member.ts';
 import { runCommand, UsageError } from '../sim/command.ts';
-import { type Build, buildCommit, describeBuild, REPOSITORY } from './builds.ts';
+import { type Build, buildCommit, describeBuild, LAST_RELEASE, REPOSITORY } from './builds.ts';
 import { Deployment, MEMBERS } from './deployment.ts';
 import { type JournalLine, readJournals } from './journal.ts';
 import { endedCalls, judgeStages } from './judge.ts';
 import { RollingUpgrade } from './rolling-upgrade.ts';
 
-const USAGE = `npm run upgrade -- COMMIT | --built FOLDER [--transactional] [--keep]
+const USAGE = `npm run upgrade -- [COMMIT | --built FOLDER] [--transactional] [--keep]
 
 Takes two sites and their workers from an earlier build to this one, with a step back on the way.
 
-  COMMIT           the earlier commit, which is built in a temporary folder
+  COMMIT           the earlier commit, which is built in a temporary folder;
+                   by default the last release, ${LAST_RELEASE}
   --built FOLDER   a checkout that is built already, in place of COMMIT; it is only read
   --transactional  the new release moves the defined machine to transactional: true
   --keep           keeps the journals, logs and data of a run without findings too`;
@@ -59,7 +60,7 @@ await runCommand(USAGE, async () => {
       transactional: { type: 'boolean' },
     },
   });
-  if (positionals.length !== (values.built === undefined ? 1 : 0)) {
+  if (positionals.length > (values.built === undefined ? 1 : 0)) {
     throw new UsageError('give either one commit or --built');
   }
   const isTransactional = values.transactional === true;
@@ -68,7 +69,7 @@ await runCommand(USAGE, async () => {
   let findings: readonly string[] = [];
   try {
     const built = values.built ?? join(folder, 'old');
-    if (positionals[0] !== undefined) buildCommit(positionals[0], built);
+    if (values.built === undefined) buildCommit(positionals[0] ?? LAST_RELEASE, built);
     const old = await describeBuild('old', built);
     console.log(`From version ${old.kvVersion} of KvMachine to version ${current.kvVersion}.`);
     if (!old.hasCluster) console.log(WITHOUT_CLUSTER);

@@ -67,6 +67,9 @@ export class RollingUpgrade {
 
   /** The old code must refuse the folder, and leave it fit for the new code. */
   async #stepBackTooLate(id: MemberId): Promise<void> {
+    if (this.#old.kvVersion === this.#new.kvVersion) {
+      return this.#report('the late step back is left out: the keys have no new version');
+    }
     await this.#deployment.stop(id);
     const reason = await this.#deployment.launch(id, this.#old).ending();
     if (!REFUSALS.includes(reason)) throw new Error(`the old code on ${id} ended with ${reason}`);
