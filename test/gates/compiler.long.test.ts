@@ -1,6 +1,7 @@
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { IMPORT_TABLE } from '../../tools/tidy/import-table.ts';
-import { type Files, runTool, writePackage } from '../support/gates/temp-package.ts';
+import { type Files, REPOSITORY, runTool, writePackage } from '../support/gates/temp-package.ts';
 
 const COPIED = ['package.json', 'tsconfig.json', 'tsconfig.dev.json', 'tsconfig.pure.json'];
 const PURE = Object.keys(IMPORT_TABLE)
@@ -69,4 +70,22 @@ describe.concurrent('the compiler', () => {
       PURE.flatMap((path) => errors.map((error) => `${path} ${error}`)).sort(),
     );
   });
+});
+
+it('verify:types reports the errors of all four projects, and those of src only once', async () => {
+  const wrong = "export const a: number = 'x';";
+  const files = {
+    'src/declared.ts': 'export const a = [1].map(String);',
+    'src/type.ts': wrong,
+    'tools/x/bad.ts': wrong,
+    'src/raft/timer.ts': 'export const a: unknown = setTimeout;',
+    'src/inspector/page/bad.ts': wrong,
+  };
+  const root = writePackage({ ...CLEAN, ...files }, [
+    ...COPIED,
+    'src/inspector/page/tsconfig.json',
+  ]);
+  const { code, output } = await runTool('tsx', [join(REPOSITORY, 'tools/verify/types.ts')], root);
+  expect(output.match(/^\S+(?=\(.*: error)/gm)).toEqual(Object.keys(files));
+  expect(code).toBe(1);
 });

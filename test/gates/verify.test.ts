@@ -1,4 +1,6 @@
+import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import { checksOf } from '../../tools/verify/checks-of.ts';
 import { runAll, type Script } from '../../tools/verify/run-all.ts';
 
 const script = (name: string, code: number): Script => ({
@@ -19,4 +21,26 @@ test('npm run verify fails when one check fails, and still runs those after it',
 
 test('npm run verify passes when every check passes', async () => {
   expect(await runAll([script('a', 0), script('b', 0)], 2, () => undefined)).toBe(true);
+});
+
+test.each([
+  [0, ['preverify:a', 'built', 'verify:a', 'verify:b']],
+  [1, ['preverify:a', 'built']],
+])('checks that read dist wait for one shared build, which ends with %i', async (code, order) => {
+  const scripts = {
+    'preverify:a': 'build',
+    'verify:a': 'a',
+    'preverify:b': 'build',
+    'verify:b': 'b',
+  };
+  const events: string[] = [];
+  const checks = checksOf(scripts, async (name) => {
+    events.push(name);
+    if (!name.startsWith('pre')) return { code: 0, output: '' };
+    await setImmediate();
+    events.push('built');
+    return { code, output: '' };
+  });
+  expect(await runAll(checks, 2, () => undefined)).toBe(code === 0);
+  expect(events).toEqual(order);
 });

@@ -2,11 +2,13 @@
 // each one says when it is over, and fails if any of them fails.
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { runAll, type Script } from './run-all.ts';
+import { checksOf } from './checks-of.ts';
+import { runAll } from './run-all.ts';
 
 function run(name: string): Promise<{ readonly code: number; readonly output: string }> {
   return new Promise((resolve, reject) => {
-    const child = spawn('npm', ['run', '--silent', name], { stdio: ['ignore', 'pipe', 'pipe'] });
+    const args = ['run', '--silent', '--ignore-scripts', name];
+    const child = spawn('npm', args, { stdio: ['ignore', 'pipe', 'pipe'] });
     let output = '';
     const add = (text: Buffer) => {
       output += String(text);
@@ -21,7 +23,5 @@ function run(name: string): Promise<{ readonly code: number; readonly output: st
 const { scripts }: { readonly scripts: Readonly<Record<string, string>> } = JSON.parse(
   readFileSync('package.json', 'utf8'),
 );
-const all: readonly Script[] = Object.keys(scripts)
-  .filter((name) => name.startsWith('verify:'))
-  .map((name) => ({ name, run: () => run(name) }));
+const all = checksOf(scripts, run);
 process.exitCode = (await runAll(all, 2, (text) => process.stdout.write(text))) ? 0 : 1;
