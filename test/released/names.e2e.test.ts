@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { REPOSITORY } from '../support/gates/temp-package.ts';
 import { isPublic, resolved } from '../support/package/exported-symbols.ts';
 
-const RELEASES = ['5c687ee', '4f8cccd', 'd436425', '905ca93'];
+const RELEASES = ['5c687ee', '4f8cccd', 'd436425', '905ca93', '3696cf0'];
 
 const namesOf = (release: string) =>
   readFileSync(new URL(`${release}-names.txt`, import.meta.url), 'utf8')
@@ -76,8 +76,8 @@ test('a name or a member that is gone is noticed', () => {
   expect(lines.flatMap(missingOf)).toEqual(['./kv Gone', './kv KvMachine.gone']);
 });
 
-test('no interface that 0.3.0 exported has a new required member', () => {
-  expect(namesOf('905ca93').flatMap(newlyRequiredOf)).toEqual([]);
+test.each(['905ca93', '3696cf0'])('no interface of %s has a new required member', (release) => {
+  expect(namesOf(release).flatMap(newlyRequiredOf)).toEqual([]);
 });
 
 test('the required members that 0.3.0 added to Cluster are noticed', () => {

@@ -56,9 +56,9 @@ export type Theatre = Cluster<{ theatre: ReturnType<typeof versionsOf>['First' |
 
 const ORDERS = [{}, { index: 'email' }, { index: 'seat' }] as const;
 
-/** Calls `/v1/machine-data/theatre/PATH`, with POST if there is a body. */
-export async function machineData(http: string, path: string, body?: object) {
-  const response = await fetch(`http://${http}/v1/machine-data/theatre/${path}`, {
+/** Calls `/v1/machine-data/MACHINE/PATH`, with POST if there is a body. */
+export async function machineData(http: string, path: string, body?: object, machine = 'theatre') {
+  const response = await fetch(`http://${http}/v1/machine-data/${machine}/${path}`, {
     headers: { authorization: `Bearer ${TOKEN}`, 'content-type': 'application/json' },
     ...(body && { method: 'POST', body: JSON.stringify(body) }),
   });
