@@ -55,7 +55,7 @@ export function warnOfOlderCopies(machines: readonly MachineFromCopy[], logger: 
     const message =
       `the machine '${machine}' is from an older copy of coxswain than this member, so the ` +
       `cluster activates no version of the keys after ${keysVersion}. Stop the member cleanly, ` +
-      'and then upgrade that copy. See coxswain/docs/guide/upgrading.md#two-copies-of-coxswain';
+      'and then upgrade that copy. See coxswain/docs/guide/two-copies.md';
     logger.warn({ machine, keysVersion }, message);
   }
 }
