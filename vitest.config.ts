@@ -64,7 +64,7 @@ const PROJECTS = {
   slow: { ...SHARED, ...SERVERS, include: [named('slow')] },
   'two-copies': { ...SHARED, include: [SECOND_COPY, ...VERSIONED_RULES] },
   // npm run test:e2e
-  e2e: { ...LONG, include: [named('e2e')] },
+  e2e: { ...LONG, execArgv: SHORT_RUNS, include: [named('e2e')] },
   // npm run search
   long: { ...SEARCH, include: [named('long')] },
   random: { ...SEARCH, include: [named('random'), named('random.*')] },

@@ -18,7 +18,7 @@ jobs:
       # These parts include all tests of the part node24.
       matrix:
         node: [20, 22, 24]
-        part: [test, verify, slow, e2e, sim]
+        part: [test, sim, verify, slow, e2e]
     # The script installs Debian's packages. --init reaps the processes that tests kill.
     container:
       image: node:${{ matrix.node }}-bookworm

@@ -182,9 +182,8 @@ describe('the tarball', () => {
         readPacked(path),
       );
       expect(map.sourceRoot ?? '').toBe('');
-      expect(packed.paths).toEqual(
-        expect.arrayContaining(map.sources.map((source) => join(dirname(path), source))),
-      );
+      const sources = map.sources.map((source) => join(dirname(path), source));
+      expect(sources.filter((source) => !packed.paths.includes(source))).toEqual([]);
     }
   });
 });

@@ -1,12 +1,12 @@
 // The fuzzer runs, finds what is planted, and finds nothing else in a moment.
+import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { codec } from '../support/formats/frames.ts';
-import { REPOSITORY, runTool } from '../support/gates/temp-package.ts';
+import { REPOSITORY, runSource } from '../support/gates/temp-package.ts';
 
 test('damaged frames and conversations come to nothing but typed errors', async () => {
-  const tool = ['--tsconfig', 'tsconfig.dev.json', 'tools/fuzz/main.ts'];
-  const args = [...tool, '--frames', '30000', '--messages', '200', '--from', '1'];
-  const { code, output } = await runTool('tsx', args, REPOSITORY);
+  const args = ['--frames', '30000', '--messages', '200', '--from', '1'];
+  const { code, output } = await runSource(join(REPOSITORY, 'tools/fuzz/main.ts'), args);
   expect(output).toMatch(/^seeds 1 to \d+: \d+ frames in .+ a second; \d+ could be decoded/);
   expect(output).toMatch(/\d{2,} damaged frames reached a cluster, which committed [1-9]/);
   expect(output).toMatch(/\d{3} changed messages reached sites and observers; [1-9]/);

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, vi } from 'vitest';
-import { type Outcome, REPOSITORY, runTool } from './gates/temp-package.ts';
+import { type Outcome, REPOSITORY, runSource } from './gates/temp-package.ts';
 
 export const TIMEOUT_MS = 240_000;
 export const PROGRAM: string = join(REPOSITORY, 'tools/chaos/main.ts');
@@ -24,7 +24,7 @@ export class ChaosRuns {
   }
 
   run(...args: readonly string[]): Promise<Outcome> {
-    return runTool('tsx', [PROGRAM, ...args], REPOSITORY);
+    return runSource(PROGRAM, args);
   }
 
   /** The folders that runs have left behind. */

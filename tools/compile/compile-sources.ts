@@ -1,22 +1,32 @@
 // Compiles the repository's TypeScript into `.compiled`, file by file.
 //
 // The problem: Vitest translates each module on demand, and turns every imported name into a chain
-// of getters. With 3,000 modules, that takes more time than the tests themselves.
+// of getters. With 3,000 modules, that adds minutes to each run.
 //
 // The rule: Node.js loads the compiled modules itself. A module keeps the `import.meta.url` of its
 // source, so it finds the same files, and is compiled again only when its source has changed.
 import { hash } from 'node:crypto';
 import * as fs from 'node:fs';
-import { dirname, join } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { dirname, join, relative } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { transform, version } from 'esbuild';
 
-export const COMPILED = '.compiled';
+export const ROOT: string = fileURLToPath(new URL('../..', import.meta.url));
 
+const COMPILED = '.compiled';
 const FOLDERS = ['src', 'tools', 'examples', 'bench', 'test'];
 const NOT_COMPILED = /\.(test-d|d)\.ts$/;
 /** Relative imports, as esbuild prints them. */
 const IMPORT = /((?:^(?:import|export|\})(?: .*)? from |^import |\bimport\()"\.[^"]*)\.ts"/gm;
+
+let compiling: Promise<void> | undefined;
+
+/** Returns the module for the absolute path of a source. The first call compiles all sources. */
+export async function compiledPathOf(source: string): Promise<string> {
+  compiling ??= compileSources(ROOT);
+  await compiling;
+  return join(ROOT, COMPILED, compiledName(relative(ROOT, source)));
+}
 
 /** Brings `.compiled` up to date. Several processes may do so at once. */
 export async function compileSources(root: string): Promise<void> {
@@ -37,7 +47,7 @@ function isCompiled(path: string): boolean {
   return path.endsWith('.ts') && !NOT_COMPILED.test(path);
 }
 
-export function compiledName(path: string): string {
+function compiledName(path: string): string {
   return path.replace(/\.ts$/, '.js');
 }
 

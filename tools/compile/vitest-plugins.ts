@@ -1,11 +1,8 @@
 // Plugins for Vitest, which replace sources by the modules in `.compiled`.
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join, relative, resolve, sep } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { dirname, relative, resolve, sep } from 'node:path';
 import type { Plugin } from 'vitest/config';
-import { COMPILED, compiledName, compileSources } from './compile-sources.ts';
-
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+import { compiledPathOf, ROOT } from './compile-sources.ts';
 
 /** These work only in a file that Vitest translates itself. Such a file imports the sources. */
 const NEEDS_VITEST = /\bvi\.(mock|doMock|hoisted)\(/;
@@ -39,14 +36,6 @@ export const twoCopies: Plugin = {
     return isMembers && existsSync(path) ? compiledPathOf(path) : undefined;
   },
 };
-
-let compiling: Promise<void> | undefined;
-
-async function compiledPathOf(source: string): Promise<string> {
-  compiling ??= compileSources(ROOT);
-  await compiling;
-  return join(ROOT, COMPILED, compiledName(shorten(source)));
-}
 
 function shorten(path: string): string {
   return relative(ROOT, path).replaceAll(sep, '/');

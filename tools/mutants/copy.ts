@@ -12,6 +12,7 @@ const COPIED = [
   'test',
   'tools',
   'examples',
+  'bench',
   'docs',
   'package.json',
   'vitest.config.ts',

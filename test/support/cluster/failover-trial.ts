@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Certificates } from 'coxswain/tcp';
 import { expect, onTestFinished, vi } from 'vitest';
+import { nextMessage } from '../../../bench/processes/next-message.ts';
 import { Network } from '../../../tools/chaos/network.ts';
 import { bundle } from '../bundle.ts';
 import { freePort } from '../tcp/members.ts';
@@ -66,7 +67,7 @@ export class FailoverTrial {
       const setup: FailoverSetup = { bootstrap, build, data: join(root, id), id, routes, tls };
       const child = fork(program, [JSON.stringify(setup)], { execArgv: [] });
       trial.#children.set(id, child);
-      await once(child, 'message');
+      await nextMessage(child);
     });
     await Promise.all(starting);
     await trial.ask('b', 'write', 1);

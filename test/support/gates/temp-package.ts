@@ -1,11 +1,13 @@
 // Writes a tiny repository into a temp folder that is gone after the tests of the file, and runs a
 // tool of node_modules/.bin (or any command) in it.
+
 import { execFile } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll } from 'vitest';
+import { compiledPathOf } from '../../../tools/compile/compile-sources.ts';
 
 export const REPOSITORY = fileURLToPath(new URL('../../..', import.meta.url));
 
@@ -44,6 +46,11 @@ export function writePackage(files: Files, copied: readonly string[]): string {
 
 export function runTool(name: string, args: readonly string[], cwd: string): Promise<Outcome> {
   return run(join(REPOSITORY, 'node_modules/.bin', name), args, cwd);
+}
+
+/** Runs a program of this repository. With tsx, its start would take seconds of CPU time. */
+export async function runSource(path: string, args: readonly string[]): Promise<Outcome> {
+  return run(process.execPath, [await compiledPathOf(path), ...args], REPOSITORY);
 }
 
 export function run(command: string, args: readonly string[], cwd: string): Promise<Outcome> {

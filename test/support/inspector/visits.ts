@@ -19,7 +19,8 @@ export async function signIn(
 ): Promise<Visitor> {
   const fragment = new URLSearchParams({ tab: 'Keys', ...place });
   const visitor = new Visitor(await browser.open(`${url}/inspector/#${fragment}`, size));
-  await visitor.sees(/Token Sign in/);
+  // Until the styles have loaded, the form shows behind "Connecting…", and has no listener yet.
+  await visitor.sees(/^(?!Connecting).*Token Sign in/);
   await visitor.fill('Token', secret(name));
   await visitor.enter();
   return visitor;
