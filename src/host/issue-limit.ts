@@ -4,7 +4,7 @@
 // `abortEarly`, zod and valibot stop at the first issue. That changes no verdict, not even that of
 // a union. But the function of a `catch` or a `fallback` would get only the first issue, and from
 // valibot only the items before that issue. So a schema with such a function runs to the end, and
-// the value is refused once too many of its parts have failed.
+// the value is refused only if its issues take too much memory.
 import type { SchemaResult, StandardSchema } from '../contracts/index.ts';
 import { schemaPartsOf } from './schema-parts.ts';
 import { type Eventually, isThenable } from './thenable.ts';
@@ -19,8 +19,7 @@ export interface ZodPayload {
 /** The options of one run, which zod passes to each part of the schema. */
 export interface ZodMode {
   abortEarly: boolean;
-  /** How many parts have failed and not recovered. Undefined if the run does not count them. */
-  failures?: number | undefined;
+  readonly budget?: IssueBudget | undefined;
 }
 
 export interface ZodRunner {
@@ -33,37 +32,50 @@ export interface ValibotSchema extends StandardSchema {
 
 interface ValibotConfig {
   readonly abortEarly?: boolean | undefined;
-  readonly lang?: string | undefined;
 }
 
-const MAX_FAILURES = 50_000;
-const TOO_MANY = `more than ${MAX_FAILURES} values do not match the schema`;
+const MAX_BYTES = 256 * 1024 * 1024;
+const FAILURES_PER_LOOK = 2000;
+const TOO_MANY = 'too many values do not match the schema: their issues would exhaust the heap';
+
+/**
+ * Watches the heap during one run. A count of failures would not do, because a union discards the
+ * issues of each type that it has tried, so a valid value can have any number of failures.
+ */
+export class IssueBudget {
+  isSpent = false;
+  #failures = 0;
+  #limitBytes: number | undefined;
+
+  noteFailure(): void {
+    if (++this.#failures % FAILURES_PER_LOOK !== 0) return;
+    const heap = process.getBuiltinModule('node:v8').getHeapStatistics();
+    this.#limitBytes ??= heap.used_heap_size + Math.min(MAX_BYTES, heap.total_available_size / 3);
+    this.isSpent ||= heap.used_heap_size > this.#limitBytes;
+  }
+
+  throwIfSpent(): void {
+    if (this.isSpent) throw new RangeError(TOO_MANY);
+  }
+}
 
 const counting = new WeakSet<ZodRunner>();
 
-/** Wraps a part of a zod schema. The wrapper does nothing in a run without `failures`. */
+/** Wraps a part of a zod schema. The wrapper does nothing in a run without a budget. */
 export function countFailuresOf(runner: ZodRunner): void {
   if (counting.has(runner)) return;
   counting.add(runner);
   const { run } = runner;
   runner.run = (payload, mode) => {
-    const before = mode?.failures;
-    if (before === undefined) return run.call(runner, payload, mode);
-    const result = before > MAX_FAILURES ? payload : run.call(runner, payload, mode);
-    if (isThenable(result)) return result;
-    const failures = mode.failures ?? before;
-    if (failures > MAX_FAILURES) {
-      // A throw would leave the promises of other parts without a handler.
-      mode.abortEarly = true;
-      return { ...result, issues: [{ code: 'custom', message: TOO_MANY }] };
-    }
-    mode.failures = result.issues.length === 0 ? before : failures + 1;
-    return result;
+    const budget = mode?.budget;
+    const result = budget?.isSpent ? payload : run.call(runner, payload, mode);
+    if (budget === undefined || isThenable(result)) return result;
+    if (result.issues.length > 0) budget.noteFailure();
+    if (!budget.isSpent) return result;
+    // A throw would leave the promises of other parts without a handler.
+    mode.abortEarly = true;
+    return { ...result, issues: [{ code: 'custom', message: TOO_MANY }] };
   };
-}
-
-export function checkFailures(failures = 0): void {
-  if (failures > MAX_FAILURES) throw new RangeError(TOO_MANY);
 }
 
 export function runValibotWithLimit(schema: ValibotSchema, value: unknown): Validation {
@@ -72,7 +84,7 @@ export function runValibotWithLimit(schema: ValibotSchema, value: unknown): Vali
   const limited: typeof run = (dataset, config) => {
     Reflect.set(schema, '~run', run);
     const counts = mayReadIssues && config.abortEarly !== true;
-    return schema['~run'](dataset, counts ? withCount(config) : { ...config, abortEarly: true });
+    return schema['~run'](dataset, counts ? withBudget(config) : { ...config, abortEarly: true });
   };
   // Only `validate` knows valibot's global configuration, which it passes to `~run` at once.
   if (!Reflect.set(schema, '~run', limited)) return limited({ value }, {});
@@ -83,20 +95,14 @@ export function runValibotWithLimit(schema: ValibotSchema, value: unknown): Vali
   }
 }
 
-/**
- * valibot reads `abortEarly` after each item or field that has failed. It also copies `lang` and
- * `abortEarly` into each issue, even one that a union discards, so those reads cancel out.
- */
-function withCount(config: ValibotConfig): ValibotConfig {
-  let failures = 0;
+/** valibot reads `abortEarly` after each item or field that has failed. */
+function withBudget(config: ValibotConfig): ValibotConfig {
+  const budget = new IssueBudget();
   return {
     ...config,
-    get lang() {
-      failures--;
-      return config.lang;
-    },
     get abortEarly() {
-      checkFailures(++failures);
+      budget.noteFailure();
+      budget.throwIfSpent();
       return config.abortEarly;
     },
   };

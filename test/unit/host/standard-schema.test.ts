@@ -1,3 +1,4 @@
+import v8 from 'node:v8';
 import * as v from 'valibot';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
@@ -75,6 +76,7 @@ test.each([
   ['a fallback with a rest parameter', v.fallback(v.array(Row), (...all) => keepValid(all[0]))],
   ['a fallback before a check', v.pipe(Filtered, v.minLength(500))],
   ['a fallback in a union', v.union([v.pipe(Filtered, v.minLength(500)), v.any()])],
+  ['a fallback inside a constant fallback', v.fallback(Filtered, [])],
   ['a lazy fallback', v.lazy(() => Filtered)],
   ['a fallback that the input selects', v.lazy((input) => (input ? Filtered : v.null()))],
   ['an asynchronous fallback', v.fallbackAsync(v.array(Row), async (it) => keepValid(it))],
@@ -96,29 +98,32 @@ test('a schema that recovers from issues runs once for a long list', () => {
   expect(caught).toHaveBeenCalledOnce();
 });
 
-test.each([
-  ['zod', z.array(z.object({ id: z.string(), note: z.string().catch('') }))],
-  ['valibot', v.lazy(() => v.array(v.object({ id: v.string(), n: v.fallback(Row, () => 0) })))],
-])('%s still stops at the first wrong item if a fallback is a constant', (_, schema) => {
+test('zod still stops at the first wrong item if a catch is a constant', () => {
+  const schema = z.array(z.object({ id: z.string(), note: z.string().catch('') }));
   expect(issuesOf(schema, Array(2000).fill({}))).toHaveLength(1);
 });
 
 test.each([
   ['zod', (isValid) => z.array(z.custom(isValid)).catch((_) => [])],
   ['valibot', (isValid) => v.fallback(v.array(v.custom(isValid)), (_) => [])],
-])('%s refuses a list with too many wrong items for a fallback', (_, build) => {
+])('%s refuses a list before the issues for its fallback fill the heap', (_, build) => {
   let checked = 0;
+  const heap = vi.spyOn(v8, 'getHeapStatistics').mockImplementation(() => ({
+    used_heap_size: 1000 * checked,
+    total_available_size: 1000 * (20_000 - checked),
+  }));
+  onTestFinished(() => heap.mockRestore());
   const schema = build(() => ++checked < 0);
-  expect(() => check(schema, Array(60_000).fill(0))).toThrow('more than 50000 values do not');
-  expect(checked).toBe(50_001);
+  expect(() => check(schema, Array(60_000).fill(0))).toThrow('too many values do not match');
+  expect(checked).toBeLessThan(20_000);
   expect(check(schema, Array(2000).fill(0))).toEqual([]);
 });
 
 test.each([
-  ['zod', z.array(z.union([z.string(), z.number()])).catch((_) => [])],
-  ['valibot', v.fallback(v.array(v.union([v.string(), v.number()])), (_) => [])],
+  ['zod', z.union([z.array(z.string()), z.array(z.object({ id: z.number() }))]).catch((_) => [])],
+  ['valibot', v.fallback(v.array(v.union([v.object({ id: v.string() }), Row])), (_) => [])],
 ])('in %s, items that match the second type of a union do not count as wrong', (_, schema) => {
-  expect(check(schema, Array(51_000).fill(0))).toHaveLength(51_000);
+  expect(check(schema, Array(51_000).fill({ id: 1 }))).toHaveLength(51_000);
 });
 
 test('the global configuration of valibot applies to a long list', () => {
