@@ -11,7 +11,6 @@ import {
   storesIn,
   withIndexScope,
 } from '../../machines/defined/index.ts';
-import type { Instance } from './capture-state.ts';
 
 /** A timer, or a function at the end of a message. */
 export interface FiredStep {
@@ -102,22 +101,22 @@ export class IndexBuilds implements IndexScope {
   }
 }
 
-export function hasIndexes({ state, storeOf }: Instance): boolean {
-  return storesIn(state, storeOf).some(({ indexes }) => indexes?.isEmpty === false);
+export function hasIndexes(state: unknown): boolean {
+  return storesIn(state).some(({ indexes }) => indexes?.isEmpty === false);
 }
 
-export function hasNestedIndexes({ state, storeOf }: Instance): boolean {
-  return storesIn(state, storeOf).some(({ indexes }) => indexes?.definitions.some(hasNestedField));
+export function hasNestedIndexes(state: unknown): boolean {
+  return storesIn(state).some(({ indexes }) => indexes?.definitions.some(hasNestedField));
 }
 
 /**
- * Creates the first state of a machine. That state gets no index that some member cannot read:
+ * Lets `begin` create the first state of a machine. It gets no index that some member cannot read:
  * it is then the state that an earlier release creates, and `migrate` adds the other indexes.
  */
-export function beginState(machine: Instance, version: number, keysVersion: number): void {
-  withIndexScope(undefined, () => machine.beginAt?.(version), undefined);
+export function beginState(keysVersion: number, begin: () => unknown): void {
+  const state = withIndexScope(undefined, begin, undefined);
   if (keysVersion >= KV_SINCE.indexLists) return;
-  for (const store of storesIn(machine.state, machine.storeOf)) {
+  for (const store of storesIn(state)) {
     if (keysVersion < KV_SINCE.indexes) store.indexes = undefined;
     for (const [name] of store.indexes?.definitions.filter(hasNestedField) ?? [])
       store.dropIndex(name);

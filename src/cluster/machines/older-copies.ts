@@ -12,8 +12,10 @@ import {
   type AnyDefinedMachine,
   type CheckedDefinition,
   DEFINITION,
+  isFunctionMachine,
 } from '../../machines/defined/index.ts';
 import type { Instance } from './capture-state.ts';
+import { bridgeScopes } from './scope-bridge.ts';
 
 export interface OlderCopy {
   /** The newest version of the keys that the copy knows. */
@@ -42,6 +44,12 @@ export function olderCopyOf(machine: AnyDefinedMachine, sample: Instance): Older
   return keysVersion < NEWEST_KV_VERSION ? { keysVersion } : undefined;
 }
 
+/** Returns the function with which a member creates the instances of this machine. */
+export function factoryOf(machine: AnyDefinedMachine, sample: Instance): () => Instance {
+  const needsBridge = olderCopyOf(machine, sample) === RELEASE_0_4 && isFunctionMachine(sample);
+  return needsBridge ? bridgeScopes(machine) : () => machine.create() as Instance;
+}
+
 /** The newest version of the keys that all these machines know. */
 export function commonKeysVersion(machines: readonly MachineFromCopy[]): number {
   const versions = machines.flatMap(({ olderCopy }) => olderCopy?.keysVersion ?? []);
@@ -54,8 +62,8 @@ export function warnOfOlderCopies(machines: readonly MachineFromCopy[], logger: 
     const { keysVersion } = olderCopy;
     const message =
       `the machine '${machine}' is from an older copy of coxswain than this member, so the ` +
-      `cluster activates no version of the keys after ${keysVersion}. Stop the member cleanly, ` +
-      'and then upgrade that copy. See coxswain/docs/guide/two-copies.md';
+      `cluster activates no version of the keys after ${keysVersion}. Upgrade that copy as ` +
+      'coxswain/docs/guide/two-copies.md describes';
     logger.warn({ machine, keysVersion }, message);
   }
 }

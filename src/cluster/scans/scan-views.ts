@@ -7,7 +7,7 @@ import type { ScanAnswer, ScanChannel, ScanQuestion } from '../../http/internal.
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { clip } from '../../lib/clip.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
-import { LargeMap, MapView } from '../../machines/defined/index.ts';
+import { MapView, storeOfAnyCopy } from '../../machines/defined/index.ts';
 import { type LookDeps, lookAtMachine } from '../machines/look-at-machine.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 
@@ -66,8 +66,7 @@ export class ScanViews implements ScanChannel {
     const { applied, clock } = this.#parts;
     const { machine, name, repairs } = supervised;
     const title = `${clip(['state', ...path].join('.'), MAX_PATH)} of the machine '${name}'`;
-    const { storeOf = LargeMap.storeOf } = machine;
-    const store = storeOf(Object(path.reduce(fieldOf, machine.state)));
+    const store = storeOfAnyCopy(Object(path.reduce(fieldOf, machine.state)));
     if (store === undefined) throw invalidArgument(`scan: ${title} is not a LargeMap`);
     if (this.#open.size >= MAX_SCANS) throw tooMany(title);
     const scan: OpenScan = {

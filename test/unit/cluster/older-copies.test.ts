@@ -18,7 +18,6 @@ test('a definition names the newest version of the keys', () => {
 
 test.each([
   ['0.3.0', of03, 11, 1],
-  ['0.4.0', of04, 13, 1],
   ['an earlier copy that names its version', { ...of04, keysVersion: 12 }, 12, 1],
   ['a later copy', { ...of04, keysVersion: 999 }, NEWEST_KV_VERSION, 0],
   ['a wrapper without a definition', undefined, NEWEST_KV_VERSION, 0],

@@ -68,9 +68,9 @@ const ROWS: readonly Row[] = [
   [
     'new-cluster-migrates',
     'a new cluster begins with the oldest state, and runs every migration',
-    'src/cluster/machines/index-builds.ts',
-    'machine.beginAt?.(version)',
-    'version',
+    'src/cluster/machines/defined-part.ts',
+    'running.machine.beginAt?.(version);',
+    '',
   ],
   [
     'deleted-version-opens',

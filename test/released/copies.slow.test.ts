@@ -1,0 +1,65 @@
+// Machines that the code of earlier releases defines, in today's members. See make-copies.ts.
+import { symlinkSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import * as today from 'coxswain';
+import { expect, test } from 'vitest';
+import { withKeysVersion } from '../support/cluster/earlier-keys.ts';
+import { releasing } from '../support/cluster/releasing.ts';
+import { unpack } from './unpack.ts';
+
+function load(release) {
+  const folder = unpack('copies');
+  symlinkSync(resolve('node_modules'), join(folder, 'node_modules'));
+  return import(/* @vite-ignore */ pathToFileURL(join(folder, `${release}.mjs`)).href);
+}
+
+/** Both the range and the ID of the message depend on the version of the keys. */
+function note({ dates, notes }, _, { enqueue }) {
+  notes.push({ matches: [...dates.range({ index: 'at', gte: 0 })].length, id: enqueue('mail') });
+}
+
+const diaryOf = ({ defineMachine, LargeMap }, more = {}) =>
+  defineMachine({
+    state: () => ({
+      dates: new LargeMap([['a', { at: new Date(5) }]], { indexes: { at: 'at' } }),
+      notes: [],
+    }),
+    commands: { note, noteLater: (_state, _, { after }) => after(10, 'note') },
+    timers: { note },
+    outbox: { mail: {} },
+    queries: { notes: ({ notes }) => notes },
+    ...more,
+  });
+
+test.each([
+  ['0.3.0', 11, {}, 1],
+  ['0.4.0', 11, {}, 1],
+  ['0.4.0', 13, {}, 0],
+  ['0.4.0', 13, { transactional: true }, 0],
+])(
+  "a machine of %s equals today's under version %i, with %j",
+  async (release, keys, more, matches) => {
+    const Older = diaryOf(await load(release), more);
+    const cluster = await withKeysVersion(keys, () => releasing(diaryOf(today, more)));
+    const { box, clock, deploy, lead, member, run, said } = cluster;
+    await deploy('c', Older);
+    await lead('c');
+    await run(box('c').noteLater());
+    await run(box('c').note());
+    await clock.advance(3000);
+
+    const notes = await run(box('c').notes());
+    expect(notes).toMatchObject([{ matches }, { matches }]);
+    expect(await run(box('a').notes())).toEqual(notes);
+    expect(said(/diverged/)).toEqual([]);
+    const { value } = await run(member('c').scan('box', 'dates')[Symbol.asyncIterator]().next());
+    expect(value).toEqual(['a', { at: new Date(5) }]);
+  },
+);
+
+test('a machine of 0.3.0 keeps a new cluster at version 11 of the keys', async () => {
+  const { box, member, run } = await releasing(diaryOf(await load('0.3.0')), { size: 1 });
+  await run(box('a').note());
+  expect(member('a').node.status().machineVersion).toBe(11);
+});
