@@ -1,6 +1,7 @@
 // The file `cluster.json` in a folder that `recover` has made. The store knows its cluster only by
 // a hash, and does not know where its data came from. Earlier releases ignore the file.
 import { join } from 'node:path';
+import type { FileTree } from './file-tree.ts';
 import { jsonFileText, readJsonFile, replaceFile } from './small-files.ts';
 
 const FILE = 'cluster.json';
@@ -17,10 +18,11 @@ export interface FolderLabel {
 export function readFolderLabel(
   folder: string,
   warn: (problem: string) => void,
+  tree?: FileTree,
 ): Promise<FolderLabel | undefined> {
   const isLabel = ({ name, restoredFrom }: Partial<FolderLabel>) =>
     typeof name === 'string' && typeof restoredFrom === 'string';
-  return readJsonFile(join(folder, FILE), FORMAT, isLabel, warn);
+  return readJsonFile(join(folder, FILE), FORMAT, isLabel, warn, tree);
 }
 
 export function writeFolderLabel(folder: string, label: FolderLabel): Promise<void> {

@@ -1,6 +1,8 @@
 // The real system: files by node:fs, and the monotonic clock.
-import { type FileHandle, open, readdir, rename, rm } from 'node:fs/promises';
+import { existsSync, readdirSync } from 'node:fs';
+import { cp, type FileHandle, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { performance } from 'node:perf_hooks';
+import type { FileTree, TreeSystem } from './file-tree.ts';
 import { lockFolder } from './folder-lock.ts';
 import { freeBytesReader, makeFolder, syncFolder } from './folders.ts';
 import { openLogFiles } from './log-thread.ts';
@@ -31,6 +33,18 @@ export const diskSystem: DiskSystem = {
   lockFolder,
   openLogFiles: () => openLogFiles(files),
 };
+
+const tree: FileTree = {
+  exists: (path) => existsSync(path),
+  entries: (folder) => readdirSync(folder, { withFileTypes: true }),
+  readText: (path) => readFile(path, 'utf8'),
+  makeFolders: async (path) => void (await mkdir(path, { recursive: true, mode: 0o700 })),
+  move: (from, to) => rename(from, to),
+  copy: (from, to, filter) => cp(from, to, { recursive: true, filter }),
+  remove: (path) => rm(path, { recursive: true, force: true }),
+};
+
+export const treeSystem: TreeSystem = { ...diskSystem, tree };
 
 function openFile(handle: FileHandle): OpenFile {
   return {

@@ -1,27 +1,31 @@
 // Files in a member's folder that are written and read as a whole.
 import { createHash } from 'node:crypto';
-import { open, readFile, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { CoxswainError } from '../errors.ts';
-import { syncFolder } from './folders.ts';
+import type { FileTree } from './file-tree.ts';
+import { treeSystem } from './node-disk.ts';
+import type { Files } from './system.ts';
 
 /** After a crash the file has either its old or its new content. */
 export async function replaceFile(
   path: string,
   content: string | Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+  files: Files = treeSystem.files,
 ): Promise<void> {
   const partial = `${path}.partial`;
-  const file = await open(partial, 'w', 0o600);
+  const file = await files.open(partial, 'create');
   try {
-    for await (const chunk of typeof content === 'string' ? [content] : content) {
-      await file.writeFile(chunk);
+    let at = 0;
+    for await (const chunk of typeof content === 'string' ? [Buffer.from(content)] : content) {
+      await file.write(at, chunk);
+      at += chunk.length;
     }
     await file.sync();
   } finally {
     await file.close();
   }
-  await rename(partial, path);
-  await syncFolder(dirname(path));
+  await files.rename(partial, path);
+  await files.syncFolder(dirname(path));
 }
 
 /** The text of a file for `readJsonFile`. Earlier releases ignore its checksum. */
@@ -39,9 +43,10 @@ export async function readJsonFile<T>(
   format: number,
   isValid: (value: Partial<T>) => boolean,
   warn: (problem: string) => void,
+  tree: FileTree = treeSystem.tree,
 ): Promise<T | undefined> {
   try {
-    const { checksum, ...value } = JSON.parse(await readFile(path, 'utf8'));
+    const { checksum, ...value } = JSON.parse(await tree.readText(path));
     // Files of earlier releases have no checksum.
     if (checksum !== undefined && checksum !== checksumOf(value)) {
       throw new SyntaxError('its checksum is wrong');

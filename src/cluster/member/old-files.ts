@@ -1,8 +1,6 @@
 // The files in a data directory that a purge has to find: copies of old data, and old snapshots.
-import { readdirSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { diskError, diskSystem } from '../../disk/index.ts';
+import { diskError, type TreeSystem } from '../../disk/index.ts';
 
 /** `machine-files.ts` and `set-aside.ts` create these. */
 const COPY = /^(lost|before-replay|damaged\.partial|damaged-\d{8}T\d+Z)$/;
@@ -11,18 +9,20 @@ const OF_LEVEL_DB = /^(CURRENT|LOCK|LOG(\.old)?|MANIFEST-\d+|\d+\.(log|ldb|sst|d
 
 export class OldFiles {
   readonly #folder: string;
+  readonly #system: TreeSystem;
 
-  constructor(folder: string) {
+  constructor(folder: string, system: TreeSystem) {
     this.#folder = folder;
+    this.#system = system;
   }
 
   /** The paths of the subdirectories with old data. */
   copies(): readonly string[] {
     const isOldLog = (path: string) => {
-      const names = readdirSync(path);
+      const names = this.#namesIn(path);
       return names.length > 0 && names.every((name) => OF_LEVEL_DB.test(name));
     };
-    return readdirSync(this.#folder, { withFileTypes: true }).flatMap((entry) => {
+    return this.#system.tree.entries(this.#folder).flatMap((entry) => {
       const path = join(this.#folder, entry.name);
       if (COPY.test(entry.name)) return path;
       return entry.name === 'log' && entry.isDirectory() && isOldLog(path) ? path : [];
@@ -39,10 +39,10 @@ export class OldFiles {
     try {
       const copies = this.copies();
       for (const path of [...copies, ...this.#inSnapshots(index)]) {
-        await rm(path, { recursive: true, force: true });
+        await this.#system.tree.remove(path);
       }
-      await diskSystem.files.syncFolder(join(this.#folder, 'snapshots'));
-      await diskSystem.files.syncFolder(this.#folder);
+      await this.#system.files.syncFolder(join(this.#folder, 'snapshots'));
+      await this.#system.files.syncFolder(this.#folder);
       return copies;
     } catch (cause) {
       throw diskError(`delete old data from ${this.#folder}`, cause);
@@ -54,6 +54,10 @@ export class OldFiles {
     const folder = join(this.#folder, 'snapshots');
     const isOld = (name: string) =>
       Number(/^(\d+)-.*\.(snapshot|saving|part)$/.exec(name)?.[1]) < before;
-    return readdirSync(folder).flatMap((name) => (isOld(name) ? join(folder, name) : []));
+    return this.#namesIn(folder).flatMap((name) => (isOld(name) ? join(folder, name) : []));
+  }
+
+  #namesIn(folder: string): readonly string[] {
+    return this.#system.tree.entries(folder).map(({ name }) => name);
   }
 }

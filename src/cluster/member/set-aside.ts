@@ -1,29 +1,31 @@
 // Moves a damaged store into a subdirectory `damaged-TIME`, where `coxswain log` can still read it.
 // The data directory itself stays, because it may be a mount point.
-import { existsSync } from 'node:fs';
-import { mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { diskError, diskSystem } from '../../disk/index.ts';
+import { diskError, type TreeSystem } from '../../disk/index.ts';
 
 const MOVED = ['vote', 'segments', 'snapshots', 'birth.json', 'cluster.json', 'machines.json'];
 /** Its name while the parts are moved. Half a store must never be opened. */
 const UNFINISHED = 'damaged.partial';
 
 /** Resolves with the path of the subdirectory. */
-export async function setStoreAside(folder: string, wallMs: number): Promise<string> {
-  const { files, lockFolder } = diskSystem;
+export async function setStoreAside(
+  folder: string,
+  wallMs: number,
+  system: TreeSystem,
+): Promise<string> {
+  const { files, lockFolder, tree } = system;
   const unfinished = join(folder, UNFINISHED);
   const path = join(folder, `damaged-${new Date(wallMs).toISOString().replace(/[-:.]/g, '')}`);
   const lock = await lockFolder?.(folder);
   try {
-    await mkdir(unfinished, { recursive: true, mode: 0o700 });
+    await tree.makeFolders(unfinished);
     await files.syncFolder(folder);
-    for (const name of MOVED.filter((each) => existsSync(join(folder, each)))) {
-      await rename(join(folder, name), join(unfinished, name));
+    for (const name of MOVED.filter((each) => tree.exists(join(folder, each)))) {
+      await tree.move(join(folder, name), join(unfinished, name));
     }
     await files.syncFolder(unfinished);
     await files.syncFolder(folder);
-    await rename(unfinished, path);
+    await tree.move(unfinished, path);
     await files.syncFolder(folder);
     return path;
   } catch (cause) {
@@ -34,6 +36,10 @@ export async function setStoreAside(folder: string, wallMs: number): Promise<str
 }
 
 /** Completes a move that a crash has interrupted. */
-export async function finishSettingAside(folder: string, wallMs: number): Promise<void> {
-  if (existsSync(join(folder, UNFINISHED))) await setStoreAside(folder, wallMs);
+export async function finishSettingAside(
+  folder: string,
+  wallMs: number,
+  system: TreeSystem,
+): Promise<void> {
+  if (system.tree.exists(join(folder, UNFINISHED))) await setStoreAside(folder, wallMs, system);
 }

@@ -1,0 +1,30 @@
+// Everything that a member does with its data directory, on a real disk or a simulated one.
+import { readFolderLabel, type TreeSystem } from '../../disk/index.ts';
+import { FileStorage } from '../../file-storage/index.ts';
+import type { ClusterSettings } from '../options/check-options.ts';
+import { FolderFiles } from './folder-files.ts';
+import type { MemberHost } from './member-host.ts';
+import { OldFiles } from './old-files.ts';
+import { finishSettingAside, setStoreAside } from './set-aside.ts';
+
+export interface DataDirectory
+  extends Pick<MemberHost, 'files' | 'oldFiles' | 'openStorage' | 'readLabel' | 'setStoreAside'> {
+  /** Completes what a crash has interrupted. Call this before the member starts. */
+  readonly prepare: () => Promise<void>;
+}
+
+export function dataDirectory(
+  folder: string,
+  { clock, healFromPeers, logger }: Pick<ClusterSettings, 'clock' | 'healFromPeers' | 'logger'>,
+  system: TreeSystem,
+): DataDirectory {
+  const ignored = (problem: string) => logger.warn({}, problem);
+  return {
+    files: new FolderFiles(folder, ignored, system),
+    oldFiles: new OldFiles(folder, system),
+    openStorage: () => FileStorage.open(folder, { system }),
+    setStoreAside: healFromPeers ? () => setStoreAside(folder, clock.wallMs(), system) : undefined,
+    readLabel: () => readFolderLabel(folder, ignored, system.tree),
+    prepare: () => finishSettingAside(folder, clock.wallMs(), system),
+  };
+}
