@@ -3,5 +3,5 @@ export {
   type Content,
   SimulatedDisk,
   type SimulatedDiskOptions,
-  systemError,
 } from './simulated-disk.ts';
+export { systemError } from './simulated-volume.ts';

@@ -1,14 +1,13 @@
 // A simulated disk that outlives the processes that use it. A power cut keeps what was synced, and
 // can lose of the rest whatever a real disk can lose.
-import { dirname, join, normalize } from 'node:path';
+import { dirname, normalize } from 'node:path';
 import type { Clock } from '../../contracts/index.ts';
-import { CoxswainError } from '../../errors.ts';
-import type { Database, Files, FolderLock, OpenFile, Pair, System } from '../../level/index.ts';
+import type { Database, Pair, System } from '../../level/index.ts';
 import { Random } from '../simulator/index.ts';
-import { Names } from './names.ts';
 import { type DiskHook, Process } from './process.ts';
 import { SimulatedFile } from './simulated-file.ts';
 import { SimulatedPairs } from './simulated-pairs.ts';
+import { SimulatedVolume } from './simulated-volume.ts';
 
 /** The options of a `SimulatedDisk`. */
 export interface SimulatedDiskOptions {
@@ -33,10 +32,8 @@ export class SimulatedDisk {
   readonly #hook: DiskHook | undefined;
   readonly #confirmsEarly: boolean;
   readonly #random: Random;
-  readonly #folders = new Set<string>();
-  readonly #names = new Names();
+  readonly #volume: SimulatedVolume;
   readonly #databases = new Map<string, SimulatedPairs>();
-  readonly #open = new Set<string>();
   #process: Process;
   #system: System;
 
@@ -44,6 +41,7 @@ export class SimulatedDisk {
     this.#clock = options.clock;
     this.#hook = options.hook;
     this.#confirmsEarly = options.confirmsEarly ?? false;
+    this.#volume = new SimulatedVolume(this, this.#confirmsEarly);
     this.#random = new Random(options.seed ?? 1, 'disk');
     this.#process = new Process(this.#hook);
     this.#system = this.#systemOf(this.#process);
@@ -60,7 +58,7 @@ export class SimulatedDisk {
    */
   kill(): void {
     this.#process.isOver = true;
-    this.#open.clear();
+    this.#volume.locks.clear();
     this.#process = new Process(this.#hook);
     this.#system = this.#systemOf(this.#process);
   }
@@ -68,18 +66,18 @@ export class SimulatedDisk {
   /** Like `kill`, but data that was not synced can be lost, sector by sector and name by name. */
   cutPower(): void {
     this.kill();
-    this.#names.cutPower(this.#random);
+    this.#volume.names.cutPower(this.#random);
     for (const pairs of this.#databases.values()) pairs.cutPower(this.#random);
   }
 
   /** The paths of all files, and the folders of all databases. */
   get paths(): readonly string[] {
-    return [...this.#names.paths, ...this.#databases.keys()];
+    return [...this.#volume.names.paths, ...this.#databases.keys()];
   }
 
   /** A copy of the contents; undefined when there are none. */
   get(path: string): Content | undefined {
-    const file = this.#names.get(path);
+    const file = this.#volume.names.get(path);
     return file === undefined ? this.#databases.get(path)?.read() : file.read(0, file.size);
   }
 
@@ -88,15 +86,15 @@ export class SimulatedDisk {
    * reports about that, the next two times that it opens the database.
    */
   put(path: string, content: Content | undefined, dropped?: string): void {
-    if (this.#databases.delete(path)) this.#folders.delete(path);
-    this.#names.change([[path, undefined]]);
+    if (this.#databases.delete(path)) this.#volume.folders.delete(path);
+    this.#volume.names.change([[path, undefined]]);
     if (content instanceof Uint8Array) {
-      this.#names.change([[path, new SimulatedFile(content)]]);
+      this.#volume.names.change([[path, new SimulatedFile(content)]]);
     } else if (content !== undefined) {
-      this.#makeFolder(path);
+      this.#volume.makeFolder(path);
       this.#databases.set(path, new SimulatedPairs(content, dropped));
     }
-    this.#names.syncFolder(dirname(path));
+    this.#volume.names.syncFolder(dirname(path));
   }
 
   #systemOf(process: Process): System {
@@ -106,123 +104,16 @@ export class SimulatedDisk {
         now,
         after: (delayMs, callback) => after(delayMs, () => process.isOver || callback()),
       },
-      files: this.#filesOf(process),
-      lockFolder: (folder) => this.#lockFolder(process, normalize(folder)),
+      files: this.#volume.filesOf(process),
+      lockFolder: (folder) => this.#volume.lockFolder(process, normalize(folder)),
       openDatabase: (folder) => this.#openDatabase(process, normalize(folder)),
     };
   }
 
-  #filesOf(process: Process): Files {
-    const names = this.#names;
-    const call = <T>(name: keyof Files, path: string, work: (path: string) => T): Promise<T> =>
-      process.call(name, normalize(path), () => work(normalize(path)));
-    return {
-      makeFolder: (path) => call('makeFolder', path, (folder) => this.#makeFolder(folder)),
-      list: (path) => call('list', path, (folder) => this.#list(folder)),
-      open: (path, how) => call('open', path, (name) => this.#openFile(process, name, how)),
-      rename: (from, to) =>
-        call('rename', from, (old) => {
-          const file = names.get(old);
-          const path = normalize(to);
-          if (file === undefined || !this.#folders.has(dirname(path))) {
-            throw systemError('ENOENT', 'no such file', old);
-          }
-          names.change([
-            [old, undefined],
-            [path, file],
-          ]);
-        }),
-      remove: (path) =>
-        call('remove', path, (name) => {
-          const file = names.get(name);
-          if (file === undefined) return;
-          this.freeBytes += file.size;
-          names.change([[name, undefined]]);
-        }),
-      syncFolder: (path) =>
-        call('syncFolder', path, (folder) => {
-          if (!this.#confirmsEarly) names.syncFolder(folder);
-        }),
-      freeBytes: (path) => call('freeBytes', path, () => this.freeBytes),
-    };
-  }
-
-  /** A folder is durable at once. */
-  #makeFolder(folder: string): void {
-    for (let at = folder; !this.#folders.has(at); at = dirname(at)) this.#folders.add(at);
-  }
-
-  #list(folder: string): readonly string[] {
-    if (!this.#folders.has(folder)) throw systemError('ENOENT', 'no such folder', folder);
-    const all = new Set([...this.#names.paths, ...this.#folders]);
-    const inside = [...all].filter((path) => dirname(path) === folder && path !== folder);
-    return inside.map((path) => path.slice(join(folder, '/').length));
-  }
-
-  #openFile(process: Process, path: string, how: 'read' | 'write' | 'create'): OpenFile {
-    const isNew = how === 'create';
-    const found = this.#names.get(path);
-    if (found === undefined && !(isNew && this.#folders.has(dirname(path)))) {
-      throw systemError('ENOENT', 'no such file', path);
-    }
-    const file = found ?? new SimulatedFile();
-    if (found === undefined) this.#names.change([[path, file]]);
-    else if (isNew) {
-      this.freeBytes += file.size;
-      file.clear();
-    }
-    return {
-      size: () => process.call('size', path, () => file.size),
-      read: (at, count) => process.call('read', path, () => file.read(at, count)),
-      write: (at, bytes) =>
-        process.call('write', path, () => {
-          if (how === 'read') throw systemError('EBADF', 'bad file descriptor', path);
-          this.#take(path, Math.max(0, at + bytes.length - file.size));
-          file.write(at, bytes);
-        }),
-      sync: async () => {
-        try {
-          await process.call('sync', path, () => this.#confirmsEarly || file.sync());
-        } catch (error) {
-          file.failSync();
-          throw error;
-        }
-      },
-      truncate: (bytes) =>
-        process.call('truncate', path, () => {
-          this.freeBytes += Math.max(0, file.size - bytes);
-          file.truncate(bytes);
-        }),
-      close: () => process.call('close', path, () => undefined),
-    };
-  }
-
-  #take(path: string, bytes: number): void {
-    if (bytes > this.freeBytes) throw systemError('ENOSPC', 'no space left on device', path);
-    this.freeBytes -= bytes;
-  }
-
-  async #lockFolder(process: Process, folder: string): Promise<FolderLock> {
-    const name = join(folder, 'lock');
-    await process.call('lockFolder', folder, () => this.#own(name));
-    return {
-      check: async () => undefined,
-      close: () => process.call('unlockFolder', folder, () => void this.#open.delete(name)),
-    };
-  }
-
-  /** Only one process at a time can have the file or database with that name open. */
-  #own(name: string): void {
-    if (this.#open.has(name)) {
-      throw new CoxswainError('ERR_STORE_LOCKED', `${name} is open`, { retryable: true });
-    }
-    this.#open.add(name);
-  }
-
   async #openDatabase(process: Process, folder: string): Promise<Database> {
     const dropped = await process.call('openDatabase', folder, () => {
-      this.#own(folder);
-      this.#makeFolder(folder);
+      this.#volume.own(folder);
+      this.#volume.makeFolder(folder);
       if (!this.#databases.has(folder)) this.#databases.set(folder, new SimulatedPairs());
       return this.#databases.get(folder)?.open();
     });
@@ -231,7 +122,7 @@ export class SimulatedDisk {
       dropped,
       write: (batch) =>
         process.call('put', folder, () => {
-          this.#take(folder, sizeOf(batch));
+          this.#volume.take(folder, sizeOf(batch));
           pairs.write(batch, !this.#confirmsEarly);
         }),
       get: (key) => process.call('get', folder, () => pairs.get(key)),
@@ -242,7 +133,8 @@ export class SimulatedDisk {
           this.freeBytes += sizeOf(pairs.read(from, until));
           pairs.clear(from, until);
         }),
-      close: () => process.call('closeDatabase', folder, () => void this.#open.delete(folder)),
+      close: () =>
+        process.call('closeDatabase', folder, () => void this.#volume.locks.delete(folder)),
     };
   }
 }
@@ -265,9 +157,4 @@ function boundTo(clock: Pick<Clock, 'now' | 'after'>): Pick<Clock, 'now' | 'afte
     now: () => clock.now(),
     after: (delayMs, callback) => clock.after(delayMs, callback),
   };
-}
-
-/** An error like those from node:fs. */
-export function systemError(code: string, message: string, path: string): Error {
-  return Object.assign(new Error(`${code}: ${message}, '${path}'`), { code });
 }

@@ -4,7 +4,7 @@ import { FileStorage } from 'coxswain/file';
 import { type DiskHook, ManualClock, SimulatedDisk } from 'coxswain/testkit';
 import { describe, expect, test } from 'vitest';
 import { createPrng, nextInteger } from '../../../src/lib/prng.ts';
-import { systemError } from '../../../src/testkit/disk/simulated-disk.ts';
+import { systemError } from '../../../src/testkit/disk/index.ts';
 import { compareWithMemory, Writes } from '../../support/disk/random-writes.ts';
 import { howMany } from '../../support/how-many.ts';
 
