@@ -1,0 +1,73 @@
+// How `npm run sim:swarm` draws, shrinks and reads its plans.
+import { expect, test } from 'vitest';
+import { FEATURES, type Plan, VARIANTS } from '../../tools/sim-swarm/plans/plan.ts';
+import { describePlan, parsePlan } from '../../tools/sim-swarm/plans/plan-text.ts';
+import { drawPlan } from '../../tools/sim-swarm/plans/profiles.ts';
+import { shrink } from '../../tools/sim-swarm/plans/shrink.ts';
+
+const large: Plan = {
+  seed: 0,
+  size: 5,
+  ending: 'calm',
+  features: FEATURES,
+  events: Object.entries(VARIANTS).map(([kind, [variant]]) => ({
+    kind,
+    variant,
+    target: 'all',
+    atMs: 2000,
+    forMs: 20_000,
+    waits: true,
+    seed: 0,
+  })),
+};
+const eventOf = (plan: Plan, kind: string) => plan.events.find((event) => event.kind === kind);
+
+test('long plans have every feature and every kind of event, but none in every plan', () => {
+  const plans = Array.from({ length: 40 }, (_, seed) => drawPlan(seed, 'long'));
+  for (const name of [...FEATURES, ...Object.keys(VARIANTS)]) {
+    const { length } = plans.filter((plan) => plan.features.includes(name) || eventOf(plan, name));
+    expect(length, name).toBeGreaterThan(0);
+    expect(length, name).toBeLessThan(plans.length);
+  }
+});
+
+test('shrinking keeps only what the failure needs, in few runs', async () => {
+  const runs: string[] = [];
+  const small = await shrink(large, async (plan) => {
+    runs.push(JSON.stringify(plan));
+    const hasEvents = eventOf(plan, 'crash')?.waits && eventOf(plan, 'hung-disk')?.forMs > 5000;
+    return hasEvents && plan.features.includes('outbox');
+  });
+  expect(describePlan(small).split('\n')).toEqual([
+    'a cluster of 3 with outbox',
+    '  at an unusual log line after 2 s: crash kill (follower) for 1 s',
+    '  at 2 s: hung-disk (follower) for 20 s',
+  ]);
+  expect(new Set(runs).size).toBe(runs.length);
+  expect(runs.length).toBeLessThan(large.events.length + large.features.length);
+});
+
+test('shrinking removes an event that only a removed feature has needed', async () => {
+  const fails = async (plan: Plan) => !plan.features.includes('ttl') || !!eventOf(plan, 'idle');
+  expect(await shrink(large, fails)).toMatchObject({ events: [], features: [] });
+});
+
+test('shrinking that runs out of time returns the smallest failing plan so far', async () => {
+  let runs = 0;
+  const small = await shrink(
+    large,
+    async () => ++runs === 1,
+    () => runs === 2,
+  );
+  expect(small).toEqual({ ...large, size: 3 });
+  expect(runs).toBe(2);
+});
+
+test.each(['outbox', 'crash', 'kill', 'all', 'calm', 'forMs'])(
+  'a plan in which "%s" is mistyped is refused',
+  (word) => {
+    const json = JSON.stringify(large);
+    expect(parsePlan(json)).toEqual(large);
+    expect(() => parsePlan(json.replace(`"${word}"`, '"typo"'))).toThrow('--plan');
+  },
+);

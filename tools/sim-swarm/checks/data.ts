@@ -1,0 +1,109 @@
+// The promises about the data of a running cluster.
+import { isDeepStrictEqual } from 'node:util';
+import { type Call, type History, NEVER, type State } from '../history.ts';
+import { type Finding, seconds } from './check.ts';
+import { isRolledBack, mayBeLost } from './excuses.ts';
+
+export function* confirmedIsKept(history: History): Iterable<Finding> {
+  const { calls, finalState } = history;
+  for (const { host, id, outcome, startMs } of calls) {
+    const write = outcome === 'absent' && history.confirmed('write').find((each) => each.id === id);
+    if (write && !mayBeLost(history, write)) {
+      yield ['stale read', `${host} misses ${id} at ${seconds(startMs)}`];
+    }
+  }
+  for (const { endMs, id } of finalState ? lostCalls(history, finalState, NEVER) : []) {
+    yield ['lost', `${id} was confirmed at ${seconds(endMs)}`];
+  }
+}
+
+/** The calls that were confirmed before `untilMs`, and that the state lacks without an excuse. */
+export function lostCalls(history: History, state: State, untilMs: number): Call[] {
+  const ids = idsIn(state);
+  return [...history.confirmed('write'), ...history.confirmed('order')].filter(
+    (call) => call.endMs < untilMs && !ids.has(call.id) && !mayBeLost(history, call),
+  );
+}
+
+export function* appliedOnce({ calls, finalState }: History): Iterable<Finding> {
+  if (finalState === undefined) return;
+  const { count, orders } = finalState.shop;
+  if (count !== orders.length) yield ['twice', `${orders.length} orders have run ${count} times`];
+  const ids = idsIn(finalState);
+  for (const { id, kind, outcome } of calls) {
+    if (kind !== 'read' && outcome === 'refused' && ids.has(id)) yield ['refused', `${id} exists`];
+  }
+}
+
+export function* membersAgree({ final, finalState, warnings }: History): Iterable<Finding> {
+  for (const [host, state] of final?.states ?? []) {
+    if (!isDeepStrictEqual(state, finalState)) yield ['final state', `${host} reads another state`];
+  }
+  // A repair would hide the divergence from the final state.
+  for (const { host, message } of warnings) {
+    if (/diverge|suspended/.test(message)) yield ['logged', `${host} logs: ${message}`];
+  }
+}
+
+export function* indexIsRight({ finalState }: History): Iterable<Finding> {
+  const { indexed, orders = [] } = finalState?.shop ?? {};
+  const scanned = orders.filter(({ group }) => group === 0).map(({ id }) => id);
+  if (indexed !== undefined && !isDeepStrictEqual(indexed.toSorted(), scanned.sort())) {
+    yield ['unlike a scan', `the index has ${indexed}, and a scan finds ${scanned}`];
+  }
+}
+
+export function* liveQueryFollows({ final, watches }: History): Iterable<Finding> {
+  for (const { counts, failure, host } of watches) {
+    const older = counts.find((count, at) => count < (counts[at - 1] ?? 0));
+    if (older !== undefined) yield ['goes back', `${host} goes back to ${older}`];
+    if (failure !== undefined) yield [failure.code, `${host}: ${failure.message}`];
+  }
+  for (const [host, { shop }] of final?.states ?? []) {
+    const counts = watches.findLast((watch) => watch.host === host)?.counts;
+    if (counts && counts.at(-1) !== shop.count) {
+      yield ['stale', `${host} has ${counts.at(-1)} of ${shop.count}`];
+    }
+  }
+}
+
+export function* versionWaits({ samples }: History): Iterable<Finding> {
+  for (const { activeVersion, atMs, members } of samples) {
+    const behind = members.find(
+      ({ isChanging, version }) => !isChanging && version < activeVersion,
+    );
+    if (behind === undefined) continue;
+    const kind = behind.hasLostData ? 'a member that heals' : 'a sound member';
+    return yield [
+      kind,
+      `version ${activeVersion} is active without ${behind.id} at ${seconds(atMs)}`,
+    ];
+  }
+}
+
+export function* versionStarts({ final, finalState }: History): Iterable<Finding> {
+  const active = finalState?.shop.version ?? 0;
+  if (final !== undefined && active > 0 && active < final.version) {
+    yield ['never', `all members have version ${final.version}, but ${active} is active`];
+  }
+}
+
+export function* purgeReachesAll(history: History): Iterable<Finding> {
+  for (const purge of history.purges) {
+    if (purge.files.length > 0) yield ['a file is left', `${purge.files} has ${purge.secret}`];
+  }
+}
+
+/** erasure.md: the date holds only if later backups succeed, and by the clocks of that time. */
+export function* purgeDateHolds(history: History): Iterable<Finding> {
+  if (history.hasEvent('store-hangs', 'clock-step', 'boot-clock')) return;
+  for (const purge of history.purges.filter((each) => !isRolledBack(history, each))) {
+    for (const name of purge.overdueBackups) {
+      yield [`a ${name.split('.').at(-1)} file is left`, `${name} has ${purge.secret}`];
+    }
+  }
+}
+
+export function idsIn({ keys, shop }: State): Set<string> {
+  return new Set([...keys, ...shop.orders.map(({ id }) => id)]);
+}

@@ -1,0 +1,51 @@
+// The limits that the guides admit, for several checks. An excuse needs a sentence in a guide, and
+// a known bug is no excuse.
+import { type History, NEVER, type Span } from '../history.ts';
+
+const LAST_WRITE_MS = 2000;
+const MAX_CLOCK_OFFSET_MS = 60_000;
+
+/** damage.md: once no majority has sound data, only `recover` is promised to help. */
+export function beyondHealingFromMs({ samples }: History): number {
+  const first = samples.find(({ members }) => {
+    const copies = members.filter(({ hasLostData, isChanging }) => !(isChanging && hasLostData));
+    return 2 * copies.filter(({ hasLostData }) => hasLostData).length >= copies.length;
+  });
+  return first?.atMs ?? NEVER;
+}
+
+/** storage.md: an older copy of the data directories lacks what has happened since. */
+export function isRolledBack({ rollbacks }: History, span: Span): boolean {
+  return rollbacks.some((rollback) => overlap(rollback, span));
+}
+
+/** storage.md: damage to the last second before a crash looks like an unfinished write. */
+export function mayBeLost(history: History, call: Span): boolean {
+  const isTorn = history.tornWrites.some((atMs) =>
+    overlap(call, { startMs: atMs - LAST_WRITE_MS, endMs: atMs }),
+  );
+  return isTorn || isRolledBack(history, call);
+}
+
+/**
+ * By how much log time may have jumped up to `untilMs`.
+ *
+ * consistency.md: a leader that has started with a slightly wrong clock passes that error on.
+ * sick-members.md: a step of a majority's clocks looks like downtime to a member that was down.
+ */
+export function clockSlackMs(history: History, untilMs: number): number {
+  const starts = history.starts.filter(({ atMs }) => atMs <= untilMs);
+  const slight = starts
+    .map(({ clockErrorMs }) => clockErrorMs)
+    .filter((ms) => Math.abs(ms) <= MAX_CLOCK_OFFSET_MS);
+  const samples = starts.some((start) => start.hasMissedStep) ? history.samplesIn(0, untilMs) : [];
+  const medians = samples.map(({ members }) => {
+    const offsets = members.map(({ offsetMs }) => offsetMs).sort((one, other) => one - other);
+    return offsets[Math.floor(offsets.length / 2)] ?? 0;
+  });
+  return Math.max(0, ...slight, ...medians) - Math.min(0, ...slight, ...medians);
+}
+
+export function overlap(one: Span, other: Span): boolean {
+  return one.startMs <= other.endMs && other.startMs <= one.endMs;
+}

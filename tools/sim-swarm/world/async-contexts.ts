@@ -1,0 +1,20 @@
+// Each enabled AsyncLocalStorage slows down every promise. A simulated process that is killed
+// disables none of its own, so a search would become slower from seed to seed.
+import { AsyncLocalStorage } from 'node:async_hooks';
+
+/** Disables each storage that was used during `work`, as the end of a real process would. */
+export async function withOwnAsyncContexts<T>(work: () => Promise<T>): Promise<T> {
+  const { prototype } = AsyncLocalStorage;
+  const { run } = prototype;
+  const used = new Set<AsyncLocalStorage<unknown>>();
+  prototype.run = function (this: AsyncLocalStorage<unknown>, ...args: unknown[]) {
+    used.add(this);
+    return Reflect.apply(run, this, args);
+  };
+  try {
+    return await work();
+  } finally {
+    prototype.run = run;
+    for (const storage of used) storage.disable();
+  }
+}
