@@ -1,0 +1,36 @@
+// The world of `npm run sim:swarm`: its runs replay, and its disk behaves like a real one.
+import { expect, test } from 'vitest';
+import { finishSettingAside, setStoreAside } from '../../src/cluster/member/set-aside.ts';
+import { ManualClock } from '../../src/testkit/manual-clock.ts';
+import { Random } from '../../src/testkit/simulator/plan/random.ts';
+import { drawPlan } from '../../tools/sim-swarm/plans/profiles.ts';
+import { simulateSwarm } from '../../tools/sim-swarm/simulate-swarm.ts';
+import { DATA, HostDisk } from '../../tools/sim-swarm/world/host-disk.ts';
+
+test('a plan gives the same run again in the same process', { timeout: 120_000 }, async () => {
+  const first = await simulateSwarm(drawPlan(0, 'archive'));
+  const second = await simulateSwarm(drawPlan(0, 'archive'));
+  expect(first.history.restores).not.toEqual([]);
+  expect(second).toEqual(first);
+});
+
+test('a power cut can undo a move, and the next start sets the whole store aside', async () => {
+  const names = ['segments/1.seg', 'snapshots/1.snapshot', 'vote'];
+  const image = new Map(names.map((name) => [`${DATA}/${name}`, Buffer.from(name)]));
+  const clock = new ManualClock();
+  let undone = 0;
+  for (let seed = 0; seed < 24; seed++) {
+    const disk = new HostDisk(image);
+    let renames = 1 + (seed % 3);
+    disk.afterRename = () => --renames === 0 && disk.unmount();
+    void setStoreAside(DATA, 0, disk.mount(clock));
+    await clock.settle();
+    disk.cutPower(new Random(seed, 'power'));
+    undone += disk.filesIn(`${DATA}/vote`).length;
+    await finishSettingAside(DATA, 0, disk.mount(clock));
+    expect(disk.filesIn(DATA)).toEqual(
+      names.map((name) => `${DATA}/damaged-19700101T000000000Z/${name}`),
+    );
+  }
+  expect(undone).toBeGreaterThan(0);
+});
