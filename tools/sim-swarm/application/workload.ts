@@ -17,6 +17,7 @@ const HANDLERS_MS = [10, 10, 500, 6000, 14_000];
 const JOB_EVERY_MS = 5000;
 /** Turns are long enough for a queue to form. */
 const TURN_MS = 500;
+const LONG_TURNS_MS = [TURN_MS, 25_000];
 const TTL_MS = 20_000;
 /** With these errors, a call of the simulation would test nothing. */
 const MISTAKES: readonly CoxswainError['code'][] = [
@@ -130,7 +131,9 @@ export class Workload {
       locks.run(id, ({ signal, token }) => this.#takeTurn({ kind, id, token }, signal, ms), {
         signal: closing,
       });
-    void this.#repeat(1, () => hold('lock', 'shared', TURN_MS));
+    // Only a turn that outlasts its lease can overlap with the next turn.
+    const turnMs = () => (this.#world.has('slow-handlers') ? this.#pick(LONG_TURNS_MS) : TURN_MS);
+    void this.#repeat(1, () => hold('lock', 'shared', turnMs()));
     void this.#repeat(1, () => hold('own-lock', this.#process.host.id, 3_600_000));
   }
 
