@@ -24,9 +24,9 @@ describe('the scripts', () => {
     expect(writers).toEqual(['fix']);
   });
 
-  it('give every simulation in test:sim its first seed, and no time budget', () => {
+  it('give every simulation in test:sim fixed seeds, and no time budget', () => {
     for (const command of listCommands('test:sim')) {
-      expect(command).toMatch(/^npm run -s sim\S* -- --from 0 --seeds \d+$/);
+      expect(command).toMatch(/^npm run -s sim\S* -- (--from 0 --seeds \d+|--only [\d,]+)$/);
     }
   });
 

@@ -1,7 +1,7 @@
 // Runs before each test file.
-import { AsyncLocalStorage } from 'node:async_hooks';
 import fc from 'fast-check';
 import { afterAll, beforeEach } from 'vitest';
+import { trackAsyncContexts } from '../../tools/sim-swarm/world/async-contexts.ts';
 import { TEST_SEED } from './seed.ts';
 
 // By default, fast-check takes its seed from the time of day.
@@ -12,16 +12,7 @@ Object.assign(globalThis, { litIssuedWarnings: new Set(['dev-mode']) });
 
 // Work that a test leaves hanging keeps its AsyncLocalStorage enabled. Before Node.js 24, each such
 // storage slows down every promise of the later test files in this process.
-const storages = new Set<AsyncLocalStorage<unknown>>();
-const { run } = AsyncLocalStorage.prototype;
-AsyncLocalStorage.prototype.run = function (...args) {
-  storages.add(this);
-  return run.apply(this, args);
-};
-afterAll(() => {
-  AsyncLocalStorage.prototype.run = run;
-  for (const storage of storages) storage.disable();
-});
+afterAll(trackAsyncContexts());
 
 if (process.env['TEST_SEED'] !== undefined) {
   beforeEach(({ onTestFailed }) => {

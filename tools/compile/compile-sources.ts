@@ -29,7 +29,7 @@ export async function compiledPathOf(source: string): Promise<string> {
 }
 
 /** Brings `.compiled` up to date. Several processes may do so at once. */
-export async function compileSources(root: string): Promise<void> {
+async function compileSources(root: string): Promise<void> {
   const target = join(root, COMPILED);
   const sources = [...listFiles(root, FOLDERS).filter(isCompiled), 'vitest.config.ts'];
   const wanted = new Set(sources.map(compiledName));

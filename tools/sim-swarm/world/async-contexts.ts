@@ -3,7 +3,13 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 
 /** Disables each storage that was used during `work`, as the end of a real process would. */
-export async function withOwnAsyncContexts<T>(work: () => Promise<T>): Promise<T> {
+export function withOwnAsyncContexts<T>(work: () => Promise<T>): Promise<T> {
+  const disableAll = trackAsyncContexts();
+  return work().finally(disableAll);
+}
+
+/** Returns a function that disables each storage that was used since this call. */
+export function trackAsyncContexts(): () => void {
   const { prototype } = AsyncLocalStorage;
   const { run } = prototype;
   const used = new Set<AsyncLocalStorage<unknown>>();
@@ -11,10 +17,8 @@ export async function withOwnAsyncContexts<T>(work: () => Promise<T>): Promise<T
     used.add(this);
     return Reflect.apply(run, this, args);
   };
-  try {
-    return await work();
-  } finally {
+  return () => {
     prototype.run = run;
     for (const storage of used) storage.disable();
-  }
+  };
 }
