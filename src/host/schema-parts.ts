@@ -14,7 +14,7 @@ interface PartFields {
 export interface SchemaParts {
   /** The schema, the schemas inside it, and the objects and lists that hold those. */
   readonly parts: ReadonlySet<object>;
-  /** True for a `fallback`, for a `catch` that takes an argument, or if some parts are hidden. */
+  /** True if a `catch` or a `fallback` takes an argument, or if some parts cannot be found. */
   readonly mayReadIssues: boolean;
 }
 
@@ -38,9 +38,7 @@ function search(schema: object): SchemaParts {
     if (parts.size > MAX_SEARCHED) return { parts, mayReadIssues: true };
     const fields = part._zod?.def ?? part;
     const isSchema = fields !== part || '~run' in part;
-    // Even a constant fallback counts, because it hides another fallback directly inside it.
-    if (isSchema && ('fallback' in fields || takesArguments(fields.catchValue)))
-      mayReadIssues = true;
+    if (isSchema && takesArguments(fields.catchValue ?? fields.fallback)) mayReadIssues = true;
     if (isSchema && fields.type === 'lazy') {
       const inner = innerOfLazy(part);
       if (inner === undefined) mayReadIssues = true;

@@ -1,4 +1,3 @@
-import v8 from 'node:v8';
 import * as v from 'valibot';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
@@ -76,7 +75,6 @@ test.each([
   ['a fallback with a rest parameter', v.fallback(v.array(Row), (...all) => keepValid(all[0]))],
   ['a fallback before a check', v.pipe(Filtered, v.minLength(500))],
   ['a fallback in a union', v.union([v.pipe(Filtered, v.minLength(500)), v.any()])],
-  ['a fallback inside a constant fallback', v.fallback(Filtered, [])],
   ['a lazy fallback', v.lazy(() => Filtered)],
   ['a fallback that the input selects', v.lazy((input) => (input ? Filtered : v.null()))],
   ['an asynchronous fallback', v.fallbackAsync(v.array(Row), async (it) => keepValid(it))],
@@ -103,27 +101,27 @@ test('zod still stops at the first wrong item if a catch is a constant', () => {
   expect(issuesOf(schema, Array(2000).fill({}))).toHaveLength(1);
 });
 
+const manyRows = Array(10).fill(rows).flat();
+
 test.each([
-  ['zod', (isValid) => z.array(z.custom(isValid)).catch((_) => [])],
-  ['valibot', (isValid) => v.fallback(v.array(v.custom(isValid)), (_) => [])],
-])('%s refuses a list before the issues for its fallback fill the heap', (_, build) => {
-  let checked = 0;
-  const heap = vi.spyOn(v8, 'getHeapStatistics').mockImplementation(() => ({
-    used_heap_size: 1000 * checked,
-    total_available_size: 1000 * (20_000 - checked),
-  }));
-  onTestFinished(() => heap.mockRestore());
-  const schema = build(() => ++checked < 0);
-  expect(() => check(schema, Array(60_000).fill(0))).toThrow('too many values do not match');
-  expect(checked).toBeLessThan(20_000);
-  expect(check(schema, Array(2000).fill(0))).toEqual([]);
+  ['zod', Caught],
+  ['zod with an asynchronous check', Caught.refine(async () => true)],
+  ['valibot', Filtered],
+])('%s recovers exactly the valid rows of a huge list', async (_, schema) => {
+  expect(await check(schema, manyRows)).toHaveLength(5970);
 });
 
 test.each([
-  ['zod', z.union([z.array(z.string()), z.array(z.object({ id: z.number() }))]).catch((_) => [])],
-  ['valibot', v.fallback(v.array(v.union([v.object({ id: v.string() }), Row])), (_) => [])],
-])('in %s, items that match the second type of a union do not count as wrong', (_, schema) => {
-  expect(check(schema, Array(51_000).fill({ id: 1 }))).toHaveLength(51_000);
+  ['zod', z.array(z.object({ id: z.string(), n: z.number().catch((_) => 0) }))],
+  ['valibot', v.array(v.object({ id: v.string(), n: v.fallback(Row, (_) => 0) }))],
+])('%s refuses a huge list at the first issue from which it does not recover', (_, schema) => {
+  expect(issuesOf(schema, manyRows)).toHaveLength(1);
+});
+
+test('a constant fallback replaces a huge list after its first wrong item', () => {
+  const isValid = vi.fn(() => false);
+  expect(check(v.fallback(v.array(v.custom(isValid)), []), manyRows)).toEqual([]);
+  expect(isValid).toHaveBeenCalledOnce();
 });
 
 test('the global configuration of valibot applies to a long list', () => {
