@@ -58,8 +58,20 @@ test.each([
   },
 );
 
-test('a machine of 0.3.0 keeps a new cluster at version 11 of the keys', async () => {
-  const { box, member, run } = await releasing(diaryOf(await load('0.3.0')), { size: 1 });
+test('a machine of 0.4.0 runs inside a proxy', async () => {
+  const Diary = diaryOf(await load('0.4.0'));
+  const get = (target, name) => target[name]?.bind?.(target) ?? target[name];
+  const create = () => new Proxy(Diary.create(), { get });
+  const { box, run } = await releasing({ ...Diary, create }, { size: 1 });
+  await run(box('a').note());
+  expect(await run(box('a').notes())).toHaveLength(1);
+});
+
+test.each([
+  ['a machine', (machine) => machine],
+  ['a rebuilt machine', ({ call, create, on, version }) => ({ call, create, on, version })],
+])('%s of 0.3.0 keeps a new cluster at version 11 of the keys', async (_, wrap) => {
+  const { box, member, run } = await releasing(wrap(diaryOf(await load('0.3.0'))), { size: 1 });
   await run(box('a').note());
   expect(member('a').node.status().machineVersion).toBe(11);
 });

@@ -6,6 +6,7 @@
 // The rule: a member announces no version of the keys that one of its machines does not know. The
 // member still accepts such a version if it is already active, since a refusal would lock users
 // out of their data.
+import { types } from 'node:util';
 import type { Logger } from '../../contracts/index.ts';
 import { NEWEST_KV_VERSION } from '../../kv/internal.ts';
 import {
@@ -35,9 +36,10 @@ const RELEASE_0_4: OlderCopy = { keysVersion: 13 };
 /** `sample` is a result of `machine.create`. */
 export function olderCopyOf(machine: AnyDefinedMachine, sample: Instance): OlderCopy | undefined {
   const definition: Partial<CheckedDefinition> | undefined = Reflect.get(machine, DEFINITION);
-  // Without a definition, any other instance comes from a wrapper that the application has written.
+  // A wrapper may drop the definition. The fields of an instance then identify the first releases.
   if (definition === undefined) {
-    return 'runner' in sample && !('beginAt' in sample) ? RELEASE_0_2 : undefined;
+    if (!('runner' in sample) || 'position' in sample) return undefined;
+    return 'beginAt' in sample ? RELEASE_0_3 : RELEASE_0_2;
   }
   const { keysVersion, transactional } = definition;
   if (keysVersion === undefined) return transactional === undefined ? RELEASE_0_3 : RELEASE_0_4;
@@ -46,7 +48,8 @@ export function olderCopyOf(machine: AnyDefinedMachine, sample: Instance): Older
 
 /** Returns the function with which a member creates the instances of this machine. */
 export function factoryOf(machine: AnyDefinedMachine, sample: Instance): () => Instance {
-  const needsBridge = olderCopyOf(machine, sample) === RELEASE_0_4 && isFunctionMachine(sample);
+  const isWrapped = !isFunctionMachine(sample) || types.isProxy(sample);
+  const needsBridge = olderCopyOf(machine, sample) === RELEASE_0_4 && !isWrapped;
   return needsBridge ? bridgeScopes(machine) : () => machine.create() as Instance;
 }
 
