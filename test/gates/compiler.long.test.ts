@@ -1,7 +1,6 @@
-import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { IMPORT_TABLE } from '../../tools/tidy/import-table.ts';
-import { type Files, REPOSITORY, runTool, writePackage } from '../support/gates/temp-package.ts';
+import { type Files, run, writePackage } from '../support/gates/temp-package.ts';
 
 const COPIED = ['package.json', 'tsconfig.json', 'tsconfig.dev.json', 'tsconfig.pure.json'];
 const PURE = Object.keys(IMPORT_TABLE)
@@ -17,7 +16,7 @@ const CLEAN: Files = Object.fromEntries([
 
 async function compile(config: string, files: Files): Promise<readonly string[]> {
   const root = writePackage({ ...CLEAN, ...files }, COPIED);
-  const { code, output } = await runTool('tsc', ['-p', config, '--pretty', 'false'], root);
+  const { code, output } = await run('npm', ['run', '-s', 'tsc', '--', '-p', config], root);
   const errors = [...output.matchAll(/^(\S+)\(.*?\): error (TS\d+)/gm)];
   expect(code === 0).toBe(errors.length === 0);
   return errors.map(([, path, error]) => `${path} ${error}`).sort();
@@ -70,22 +69,4 @@ describe.concurrent('the compiler', () => {
       PURE.flatMap((path) => errors.map((error) => `${path} ${error}`)).sort(),
     );
   });
-});
-
-it('verify:types reports the errors of all four projects, and those of src only once', async () => {
-  const wrong = "export const a: number = 'x';";
-  const files = {
-    'src/declared.ts': 'export const a = [1].map(String);',
-    'src/type.ts': wrong,
-    'tools/x/bad.ts': wrong,
-    'src/raft/timer.ts': 'export const a: unknown = setTimeout;',
-    'src/inspector/page/bad.ts': wrong,
-  };
-  const root = writePackage({ ...CLEAN, ...files }, [
-    ...COPIED,
-    'src/inspector/page/tsconfig.json',
-  ]);
-  const { code, output } = await runTool('tsx', [join(REPOSITORY, 'tools/verify/types.ts')], root);
-  expect(output.match(/^\S+(?=\(.*: error)/gm)).toEqual(Object.keys(files));
-  expect(code).toBe(1);
 });

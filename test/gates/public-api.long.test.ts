@@ -52,12 +52,12 @@ test('verify:released finds a broken example and type test without git history',
   expect(await run('verify/released-programs.ts')).toMatchObject({ code: 0 });
   changeKey();
   expect(await run('verify/released-programs.ts')).toEqual(
-    failure(/^examples.*TS2345.*\ntest\/types.*TS2345/),
+    failure(/^examples.*TS2345.*\ntest\/types.*TS2345.*\ntoday.*TS2345/),
   );
 });
 
 test('verify:released fails if its archive has no programs', async () => {
   const { archive, run } = writeBuild();
   archive();
-  expect(await run('verify/released-programs.ts')).toEqual(failure(/No inputs were found/));
+  expect(await run('verify/released-programs.ts')).toEqual(failure(/has no examples/));
 });

@@ -388,7 +388,7 @@ function unpackReleasedExamples(): readonly string[] {
 }
 
 function compileHost(): string {
-  const tsc = join(REPOSITORY, 'node_modules/.bin/tsc');
+  const tsc = join(REPOSITORY, 'node_modules/typescript/bin/tsc');
   try {
     return execFileSync(tsc, ['-p', packed.host, '--pretty', 'false'], { encoding: 'utf8' });
   } catch (error) {

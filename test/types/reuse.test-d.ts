@@ -125,11 +125,9 @@ describe('a definition that reuses its predecessor', () => {
     defineMachine({ state, commands: {}, timers: first.timers });
     // @ts-expect-error the same for done
     defineMachine({ state, commands: {}, outbox: first.outbox });
+    const earlierState = () => ({ accounts: new Map() as Accounts });
     // @ts-expect-error the state lacks refunds
-    defineMachine({
-      state: () => ({ accounts: new Map() as Accounts }),
-      commands: second.commands,
-    });
+    defineMachine({ state: earlierState, commands: second.commands });
   });
 });
 

@@ -13,9 +13,7 @@ function git(...args: readonly string[]): readonly string[] {
 /** Ends this process with the exit code of the first step that fails. */
 function run(command: string, ...args: readonly string[]): void {
   console.log(`\n== ${command} ${args.slice(0, 6).join(' ')}${args.length > 6 ? ' …' : ''}`);
-  const { status, error } = spawnSync('npx', ['--no-install', command, ...args], {
-    stdio: 'inherit',
-  });
+  const { status, error } = spawnSync(command, args, { stdio: 'inherit' });
   if (error !== undefined) throw error;
   if (status !== 0) process.exit(status ?? 1);
 }
@@ -23,10 +21,9 @@ function run(command: string, ...args: readonly string[]): void {
 const files = git('ls-files', '-z', '--cached', '--others', '--exclude-standard');
 const untracked = git('ls-files', '-z', '--others', '--exclude-standard');
 const changed = [...git('diff', '-z', '--name-only', '--diff-filter=d', since, '--'), ...untracked];
-const cache = 'node_modules/.cache/check.tsbuildinfo';
 
 run('biome', 'ci', '.');
-run('tsc', '-p', 'tsconfig.dev.json', '--incremental', '--tsBuildInfoFile', cache);
+run('node_modules/typescript-7/bin/tsc', '-p', 'tsconfig.dev.json');
 run('tsx', 'tools/tidy/main.ts');
 const tests = testsFor(changed, files);
 // The project `random` would run some of these files a second time, with fresh seeds.

@@ -9,38 +9,37 @@ import { hash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { transform, version } from 'esbuild';
+import { transformSync } from 'rolldown/utils';
 
 export const ROOT: string = fileURLToPath(new URL('../..', import.meta.url));
 
 const COMPILED = '.compiled';
 const FOLDERS = ['src', 'tools', 'examples', 'bench', 'test'];
 const NOT_COMPILED = /\.(test-d|d)\.ts$/;
-/** Relative imports, as esbuild prints them. */
-const IMPORT = /((?:^(?:import|export|\})(?: .*)? from |^import |\bimport\()"\.[^"]*)\.ts"/gm;
 
-let compiling: Promise<void> | undefined;
+let isCurrent = false;
 
 /** Returns the module for the absolute path of a source. The first call compiles all sources. */
-export async function compiledPathOf(source: string): Promise<string> {
-  compiling ??= compileSources(ROOT);
-  await compiling;
+export function compiledPathOf(source: string): string {
+  if (!isCurrent) compileSources(ROOT);
+  isCurrent = true;
   return join(ROOT, COMPILED, compiledName(relative(ROOT, source)));
 }
 
 /** Brings `.compiled` up to date. Several processes may do so at once. */
-async function compileSources(root: string): Promise<void> {
+function compileSources(root: string): void {
   const target = join(root, COMPILED);
   const sources = [...listFiles(root, FOLDERS).filter(isCompiled), 'vitest.config.ts'];
   const wanted = new Set(sources.map(compiledName));
   for (const path of listFiles(target, FOLDERS)) {
     if (path.endsWith('.js') && !wanted.has(path)) fs.rmSync(join(target, path), { force: true });
   }
-  writeAtomically(join(target, 'package.json'), manifestFor(root));
-  const compiler = version + hash('sha1', fs.readFileSync(new URL(import.meta.url)));
-  const compileOne = (path: string) =>
-    compile(join(root, path), join(target, compiledName(path)), compiler);
-  await Promise.all(sources.map(compileOne));
+  const manifest = fs.readFileSync(join(root, 'package.json'), 'utf8');
+  // With this manifest, compiled modules import each other as `coxswain` and `coxswain/…`.
+  writeAtomically(join(target, 'package.json'), manifest.replaceAll('./dist/', './src/'));
+  const { rolldown } = JSON.parse(manifest).devDependencies;
+  const compiler = rolldown + hash('sha1', fs.readFileSync(new URL(import.meta.url)));
+  for (const path of sources) compile(join(root, path), join(target, compiledName(path)), compiler);
 }
 
 function isCompiled(path: string): boolean {
@@ -51,30 +50,25 @@ function compiledName(path: string): string {
   return path.replace(/\.ts$/, '.js');
 }
 
-async function compile(source: string, output: string, compiler: string): Promise<void> {
+function compile(source: string, output: string, compiler: string): void {
   const text = fs.readFileSync(source, 'utf8');
   const stamp = `// ${hash('sha1', compiler + source + text)}`;
   if (fs.existsSync(output) && fs.readFileSync(output, 'utf8').includes(stamp)) return;
-  const { code } = await transform(text, {
-    loader: 'ts',
+  // For `using`, the result imports a helper from @oxc-project/runtime.
+  const { code, errors, map } = transformSync(source, text, {
     target: 'node20',
-    sourcefile: source,
-    sourcemap: 'inline',
-    banner: stamp,
-    sourcesContent: false,
+    sourcemap: true,
+    tsconfig: false,
+    typescript: { onlyRemoveTypeImports: true, rewriteImportExtensions: true },
     define: {
       'import.meta.url': JSON.stringify(pathToFileURL(source).href),
       'import.meta.dirname': JSON.stringify(dirname(source)),
     },
-    tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
   });
-  writeAtomically(output, code.replace(IMPORT, '$1.js"'));
-}
-
-/** Lets the compiled modules import each other as `coxswain` and `coxswain/…`. */
-function manifestFor(root: string): string {
-  const { exports, name, type } = JSON.parse(fs.readFileSync(join(root, 'package.json'), 'utf8'));
-  return JSON.stringify({ name, type, exports }).replaceAll('./dist/', './src/');
+  if (errors.length > 0) throw errors[0];
+  const mapBytes = Buffer.from(JSON.stringify({ ...map, sourcesContent: undefined }));
+  const mapUrl = `data:application/json;base64,${mapBytes.toString('base64')}`;
+  writeAtomically(output, `${code}\n${stamp}\n//# sourceMappingURL=${mapUrl}\n`);
 }
 
 function listFiles(root: string, folders: readonly string[]): readonly string[] {

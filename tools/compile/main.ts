@@ -9,7 +9,7 @@ import { compiledPathOf } from './compile-sources.ts';
 const FLAGS = ['--max-semi-space-size=64'];
 
 const [source = '', ...args] = process.argv.slice(2);
-const program = await compiledPathOf(resolve(source));
+const program = compiledPathOf(resolve(source));
 const child = spawn(process.execPath, [...FLAGS, program, ...args], { stdio: 'inherit' });
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => child.kill(signal));
 const [code] = await once(child, 'exit');

@@ -16,9 +16,9 @@ const COMMON: Omit<Plugin, 'name'> = {
 export const compiledTests: Plugin = {
   ...COMMON,
   name: 'compiled-tests',
-  async load(path) {
+  load(path) {
     if (!path.endsWith('.test.ts') || NEEDS_VITEST.test(readFileSync(path, 'utf8'))) return;
-    return `import ${JSON.stringify(await compiledPathOf(path))};`;
+    return `import ${JSON.stringify(compiledPathOf(path))};`;
   },
 };
 

@@ -1,21 +1,32 @@
 // npm run verify:released: type-checks the examples and type tests of the last release against the
 // declarations in dist. They come from a checked-in archive, so a clone needs no history.
 // test/released/make-programs.ts writes that archive.
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+//
+// This check uses TypeScript 6, and `verify:types` uses 7. So today's type tests run here too.
+import { execFileSync, spawnSync } from 'node:child_process';
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { LAST_RELEASE } from '../upgrade/builds.ts';
-import { TypeChecker } from './type-checker.ts';
 
 const ARCHIVE = `test/released/programs-${LAST_RELEASE}.tar.gz`;
+const TSC = 'node_modules/typescript/bin/tsc';
 const PROJECT = {
   extends: './tsconfig.json',
   compilerOptions: { declaration: false, isolatedDeclarations: false, outDir: null },
-  include: ['examples', 'test/types'],
+  include: ['examples', 'test/types', 'today'],
+  // This test imports private sources.
+  exclude: ['today/inspector.test-d.ts'],
 };
 
-const root = process.cwd();
 const folder = realpathSync(mkdtempSync(join(tmpdir(), 'coxswain-released-')));
 try {
   execFileSync('tar', ['-xzf', ARCHIVE, '-C', folder]);
@@ -23,15 +34,14 @@ try {
   for (const name of ['package.json', 'dist', 'node_modules']) {
     symlinkSync(resolve(name), join(folder, name));
   }
-  process.chdir(folder);
-  writeFileSync('tsconfig.released.json', JSON.stringify(PROJECT));
-  const { errors, files } = new TypeChecker().check('tsconfig.released.json');
-  if (errors === '') console.log(`The ${files.length} files in ${ARCHIVE} compile.`);
-  else {
-    console.error(`${errors}These programs in ${ARCHIVE} must keep compiling.`);
+  if (!existsSync(join(folder, 'examples'))) throw new Error(`${ARCHIVE} has no examples`);
+  cpSync('test/types', join(folder, 'today'), { recursive: true });
+  writeFileSync(join(folder, 'tsconfig.released.json'), JSON.stringify(PROJECT));
+  const args = ['--max-semi-space-size=64', TSC, '-p', 'tsconfig.released.json'];
+  if (spawnSync(process.execPath, args, { cwd: folder, stdio: 'inherit' }).status !== 0) {
+    console.error(`The programs in ${ARCHIVE} must keep compiling. today/ stands for test/types.`);
     process.exitCode = 1;
   }
 } finally {
-  process.chdir(root);
   rmSync(folder, { recursive: true, force: true });
 }

@@ -49,8 +49,8 @@ export function runTool(name: string, args: readonly string[], cwd: string): Pro
 }
 
 /** Runs a program of this repository. With tsx, its start would take seconds of CPU time. */
-export async function runSource(path: string, args: readonly string[]): Promise<Outcome> {
-  return run(process.execPath, [await compiledPathOf(path), ...args], REPOSITORY);
+export function runSource(path: string, args: readonly string[]): Promise<Outcome> {
+  return run(process.execPath, [compiledPathOf(path), ...args], REPOSITORY);
 }
 
 export function run(command: string, args: readonly string[], cwd: string): Promise<Outcome> {
