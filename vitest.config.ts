@@ -59,8 +59,8 @@ const PROJECTS = {
     exclude: [...NOT_QUICK, ...ALONE, DATABASES, SECOND_COPY],
   },
   alone: { include: ALONE, exclude: NOT_QUICK },
-  databases: { ...SHARED, ...SERVERS, include: [DATABASES], exclude: [...NOT_QUICK, ...ALONE] },
   // npm run test:slow
+  databases: { ...SHARED, ...SERVERS, include: [DATABASES], exclude: [...NOT_QUICK, ...ALONE] },
   slow: { ...SHARED, ...SERVERS, include: [named('slow')] },
   'two-copies': { ...SHARED, include: [SECOND_COPY, ...VERSIONED_RULES] },
   // npm run test:e2e

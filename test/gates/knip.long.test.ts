@@ -27,6 +27,7 @@ const CLEAN: Files = {
   'test/unit/x/x-process.ts': [
     "import { execFileSync } from 'node:child_process';",
     "execFileSync('cc');",
+    "execFileSync('diff');",
     "execFileSync('flock');",
     "execFileSync('redis-server');",
     "execFileSync('mkfifo');",
