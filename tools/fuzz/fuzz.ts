@@ -15,6 +15,8 @@ export function fuzzSeed(seed: number, tally: Tally, withStack = false): string 
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = withStack ? STACK_LINES : 0;
   const names = Reflect.ownKeys(Object.prototype).length;
+  // Other tests may have left buffers in this process.
+  const bytesBefore = process.memoryUsage().arrayBuffers;
   const startedMs = performance.now();
   const prng = createPrng(seed);
   try {
@@ -27,8 +29,8 @@ export function fuzzSeed(seed: number, tally: Tally, withStack = false): string 
     Error.stackTraceLimit = stackTraceLimit;
   }
   if (Reflect.ownKeys(Object.prototype).length !== names) return 'Object.prototype has changed';
-  const { arrayBuffers } = process.memoryUsage();
-  if (arrayBuffers > MAX_BUFFER_BYTES) return `${arrayBuffers} bytes of buffers are in use`;
+  const addedBytes = process.memoryUsage().arrayBuffers - bytesBefore;
+  if (addedBytes > MAX_BUFFER_BYTES) return `it allocated ${addedBytes} bytes of buffers`;
   const tookMs = performance.now() - startedMs;
   return tookMs > MAX_SEED_MS ? `it took ${Math.round(tookMs)} ms` : undefined;
 }
