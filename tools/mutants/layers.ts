@@ -18,6 +18,7 @@ export const LAYERS = [
   'listed',
   'machines',
   'wallet',
+  'swarm',
   'tcp',
   'sync',
   'sites',
@@ -78,6 +79,7 @@ const LIMIT_SECONDS: Readonly<Record<Layer, number>> = {
   listed: 240,
   machines: 240,
   wallet: 300,
+  swarm: 600,
   tcp: 120,
   sync: 180,
   sites: 240,
@@ -97,6 +99,9 @@ const LISTED_SEEDS = 150;
 /** How many runs of a transactional machine have to catch a bug. */
 const WALLET_SEEDS = 60;
 
+/** How many runs of a profile of the swarm have to catch a bug. */
+const SWARM_SEEDS = 60;
+
 const STORE_FOLDERS: readonly string[] = ['src/disk/', 'src/file-storage/', 'src/level/'];
 const OF_MACHINES =
   /^src\/(machines\/defined\/|cluster\/(machines\/|supervision\/|member\/member-|rules\/(co|rep)))/;
@@ -114,7 +119,8 @@ const SYNC_FOLDERS: readonly string[] = ['src/sync/', 'src/versions/', 'src/conf
  * The simulator, the explorer and the tests of the core only run the core, and not the rest of a
  * node.
  */
-export function layersFor({ edits }: Mutant): readonly Layer[] {
+export function layersFor({ edits, profile }: Mutant): readonly Layer[] {
+  if (profile !== undefined) return ['swarm'];
   const isIn = (folder: string) => edits.every(({ file }) => file.startsWith(folder));
   if (STORE_FOLDERS.some(isIn)) return ['stores', 'disks'];
   if (edits.some(({ file }) => OF_TRANSACTIONAL.test(file))) return ['machines', 'wallet'];
@@ -201,6 +207,7 @@ export async function runLayer(
   if (layer === 'sites') return runSites(root, 1, SITES_SEEDS);
   if (layer === 'listed') return runListed(root, 1, LISTED_SEEDS);
   if (layer === 'wallet') return runWallet(root, 1, WALLET_SEEDS);
+  if (layer === 'swarm') return runSwarm(root, mutant, 0, SWARM_SEEDS);
   const { testSeconds, without = [] } = options;
   const files = likelyTests(root, TESTS[layer], mutant).filter((file) => !without.includes(file));
   const longFiles = files.filter((file) => LONG_FILE.test(file));
@@ -224,6 +231,7 @@ export async function runAgain(
   if (layer === 'sites') return runSites(root, seed, 1);
   if (layer === 'listed') return runListed(root, seed, 1);
   if (layer === 'wallet') return runWallet(root, seed, 1);
+  if (layer === 'swarm') return runSwarm(root, mutant, seed, 1);
   return runWorker(layer, root, 'hunt-worker.ts', [0, seed]);
 }
 
@@ -250,6 +258,22 @@ function runListed(root: string, from: number, count: number): Promise<Verdict> 
 
 function runWallet(root: string, from: number, count: number): Promise<Verdict> {
   return runSeeds('wallet', root, ['tools/sim-wallet/main.ts', '--failures', '1'], from, count);
+}
+
+function runSwarm(
+  root: string,
+  { profile }: Mutant,
+  from: number,
+  count: number,
+): Promise<Verdict> {
+  const command = ['tools/sim-swarm/main.ts', '--failures', '1'];
+  return runSeeds(
+    'swarm',
+    root,
+    profile ? [...command, '--profile', profile] : command,
+    from,
+    count,
+  );
 }
 
 async function runSeeds(

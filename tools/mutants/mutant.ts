@@ -16,6 +16,8 @@ export interface Mutant {
    */
   readonly source: string;
   readonly edits: readonly Edit[];
+  /** The profile of `sim:swarm` that must find the bug, instead of the usual layers. */
+  readonly profile?: string;
 }
 
 /** The text after the edit. Throws when the edit does not apply exactly once. */
@@ -37,4 +39,9 @@ export function fromRows(source: string, rows: readonly Row[]): readonly Mutant[
   return rows.map(([name, bug, file, find, replace]) => {
     return { name, bug, source, edits: [{ file, find, replace }] };
   });
+}
+
+/** Bugs that this profile of `sim:swarm` must find. */
+export function forProfile(profile: string, mutants: readonly Mutant[]): readonly Mutant[] {
+  return mutants.map((mutant) => ({ ...mutant, profile }));
 }
