@@ -159,6 +159,14 @@ export interface LogStore {
   seal?(): Promise<() => boolean>;
 
   /**
+   * Rejects with ERR_STORE_CORRUPT if a file of the log is missing. If the store could replace a
+   * lost file by itself, resolves with a description of that loss.
+   *
+   * @internal
+   */
+  checkFiles?(): Promise<string | undefined>;
+
+  /**
    * Closes the store. It must wait for a write that is in progress, and do nothing when called
    * twice.
    */

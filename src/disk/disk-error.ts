@@ -56,6 +56,11 @@ const TROUBLES: readonly Trouble[] = [
     text: /Not a directory|Is a directory/i,
     advice: 'Something else has that name: remove it, or use another path',
   },
+  {
+    codes: ['EBUSY', 'EXDEV'],
+    advice:
+      'If that is a mount point, move its files away, and mount only the whole data directory',
+  },
   { codes: ['ENAMETOOLONG'], text: /name too long/i, advice: 'Use a shorter path' },
   {
     codes: ['ELOOP'],
@@ -85,6 +90,30 @@ export function diskError(what: string, cause: unknown): CoxswainError {
   const advice = trouble === undefined ? '' : `. ${trouble.advice}`;
   const text = `could not ${what}: ${message}${advice}`;
   return new CoxswainError(trouble?.error ?? 'ERR_STORE_FAILED', text, { cause });
+}
+
+/** Linux's EBADMSG and EUCLEAN, with which ext4 and XFS report damage. Node.js has no names. */
+const DAMAGE_ERRNOS: readonly unknown[] = [-74, -117];
+
+/**
+ * True if a file is gone, or the disk cannot return its bytes. Bad sectors give EIO, and so does a
+ * wrong checksum in ZFS and Btrfs.
+ */
+export function isLost(cause: unknown): boolean {
+  const { code, errno } = (cause ?? {}) as NodeJS.ErrnoException;
+  const isCorrupt = process.platform === 'linux' && DAMAGE_ERRNOS.includes(errno);
+  return code === 'ENOENT' || code === 'EIO' || isCorrupt;
+}
+
+/** Like `diskError`, for a file that the store has written, and needs. Its loss is damage. */
+export function readError(what: string, cause: unknown): CoxswainError {
+  if (!isLost(cause)) return diskError(what, cause);
+  return damaged(`could not ${what}: ${(cause as Error).message}`, cause);
+}
+
+/** Resolves with undefined if the call fails because its file is lost. */
+export function unlessLost<T>(call: Promise<T>): Promise<T | undefined> {
+  return call.catch((cause: unknown) => (isLost(cause) ? undefined : Promise.reject(cause)));
 }
 
 function troubleOf(cause: unknown): Trouble | undefined {

@@ -38,6 +38,7 @@ export class FolderStorage implements Storage {
       read: (from, until, maxBytes) => log().read(from, until, maxBytes),
       health: () => log().health?.() ?? {},
       close: () => log().close(),
+      checkFiles: async () => log().checkFiles?.(),
       ...(stores.log.seal && { seal: async () => (await log().seal?.()) ?? (() => true) }),
     };
     this.snapshots = {

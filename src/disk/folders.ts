@@ -94,8 +94,11 @@ export function freeBytesReader(): (path: string) => Promise<number> {
   return async (path) => {
     // Free blocks are counted in units of `frsize`. Older releases of Node.js only tell `bsize`,
     // the best length to read at a time. On some network and FUSE file systems that is many blocks.
-    const found: { bavail: number; bsize: number; frsize?: number } = await statfs(path);
-    const { bavail, bsize, frsize } = found;
+    const found: { bavail: number; blocks: number; bsize: number; frsize?: number } =
+      await statfs(path);
+    const { bavail, blocks, bsize, frsize } = found;
+    // Some FUSE and memory file systems report no size, and so no free blocks.
+    if (blocks === 0) throw systemError('ENOTSUP', `the file system of ${path} has no known size`);
     if (frsize !== undefined) return bavail * frsize;
     if (bsize === USUAL_BLOCK_BYTES || process.platform !== 'linux') return bavail * bsize;
     const asked = known.get(path) ?? askBlockBytes(path, bsize);

@@ -3,7 +3,8 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { StoredSnapshot } from '../contracts/index.ts';
-import { diskError } from './disk-error.ts';
+import { createFile } from './create-file.ts';
+import { diskError, unlessLost } from './disk-error.ts';
 import {
   encodeHead,
   headBytes,
@@ -36,7 +37,7 @@ export class PartFile {
   static async save(place: SnapshotPlace, snapshot: StoredSnapshot): Promise<PartFile> {
     const path = join(place.folder, snapshot.id + SAVING);
     try {
-      const file = await place.files.open(path, 'create');
+      const file = await createFile(place.files, path);
       return new PartFile(place, path, snapshot, { file, stored: 0 });
     } catch (cause) {
       throw diskError(`write ${path}`, cause);
@@ -50,11 +51,11 @@ export class PartFile {
     const path = join(folder, own);
     try {
       let begun: OpenPart | undefined;
-      for (const name of await files.list(folder)) {
+      for (const name of (await unlessLost(files.list(folder))) ?? []) {
         if (name === own) begun = await resume(place, path, snapshot);
         else if (name.endsWith(RECEIVING)) await files.remove(join(folder, name));
       }
-      begun ??= { file: await files.open(path, 'create'), stored: 0 };
+      begun ??= { file: await createFile(files, path), stored: 0 };
       return new PartFile(place, path, snapshot, begun);
     } catch (cause) {
       throw diskError(`write ${path}`, cause);

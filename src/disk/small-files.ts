@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { dirname } from 'node:path';
 import { CoxswainError } from '../errors.ts';
+import { diskError, isLost } from './disk-error.ts';
 import type { FileTree } from './file-tree.ts';
 import { treeSystem } from './node-disk.ts';
 import type { Files } from './system.ts';
@@ -35,8 +36,8 @@ export function jsonFileText(value: { readonly format: number; [name: string]: u
 
 /**
  * Resolves with undefined if the file does not exist. Such a file holds no data, so a damaged one
- * counts as missing too, after `warn` was called. Rejects with ERR_STORE_CORRUPT if the file cannot
- * be read, or has another format.
+ * counts as missing too, after `warn` was called. Rejects with ERR_STORE_CORRUPT if the file has
+ * another format, and with ERR_STORE_FAILED if this process may not read it.
  */
 export async function readJsonFile<T>(
   path: string,
@@ -56,10 +57,11 @@ export async function readJsonFile<T>(
   } catch (cause) {
     const { code, message, name } = cause as NodeJS.ErrnoException;
     if (code === 'ENOENT' || code === 'ENOTDIR') return undefined;
-    if (name === 'SyntaxError') {
+    if (name === 'SyntaxError' || isLost(cause)) {
       warn(`${path} is damaged, and is ignored: ${message}. No data is lost. Check the disk`);
       return undefined;
     }
+    if (code !== undefined) throw diskError(`read ${path}`, cause);
     const advice = 'Delete the file if it is damaged: it holds no data';
     throw new CoxswainError('ERR_STORE_CORRUPT', `${path} cannot be read: ${message}. ${advice}`, {
       cause,

@@ -7,7 +7,7 @@ import { CoxswainError } from '../errors.ts';
 import { ByteReader, ByteWriter } from '../lib/bytes.ts';
 import type { Checksum } from '../lib/checksum.ts';
 import { readText, textBytes, writeText } from '../lib/text.ts';
-import { damaged, diskError } from './disk-error.ts';
+import { damaged, readError } from './disk-error.ts';
 import type { Files, OpenFile } from './system.ts';
 
 /** Where snapshots are stored, and how they are written. */
@@ -107,7 +107,7 @@ export async function* readPieces(
 ): AsyncGenerator<Uint8Array, void, undefined> {
   for (let at = from; at < until; ) {
     const piece = await file.read(at, Math.min(until - at, PIECE_BYTES)).catch((cause) => {
-      throw diskError(`read ${path}`, cause);
+      throw readError(`read ${path}`, cause);
     });
     if (piece.length === 0) throw damagedFile(path, `it ends at byte ${at} instead of ${until}`);
     at += piece.length;

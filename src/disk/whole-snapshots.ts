@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import type { StoredSnapshot } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { diskError } from './disk-error.ts';
+import { diskError, isLost, readError } from './disk-error.ts';
 import { type PartFile, SAVING } from './part-file.ts';
 import { type OpenSnapshot, openSnapshot, type SnapshotPlace } from './snapshot-file.ts';
 
@@ -67,7 +67,7 @@ export class WholeSnapshots {
       if (this.#found.has(id)) return await openSnapshot(this.#place, nameOf(id), id);
     } catch (cause) {
       // It may have been removed meanwhile.
-      if (this.#found.has(id)) throw diskError(`read snapshot ${id}`, cause);
+      if (this.#found.has(id)) throw readError(`read snapshot ${id}`, cause);
     }
     throw new CoxswainError('ERR_COMPACTED', `snapshot ${id} does not exist any more`);
   }
@@ -113,8 +113,8 @@ async function find(place: SnapshotPlace, id: string): Promise<FoundSnapshot> {
     await file.close();
     return { id, snapshot: head.snapshot, arrival: head.arrival };
   } catch (cause) {
-    if (!(cause instanceof CoxswainError)) throw cause;
-    return { id, snapshot: cause, arrival: 0 };
+    if (!(cause instanceof CoxswainError) && !isLost(cause)) throw cause;
+    return { id, snapshot: readError(`read ${join(place.folder, nameOf(id))}`, cause), arrival: 0 };
   }
 }
 

@@ -1,5 +1,6 @@
 // Stores the log in segments, with one durable record for each write. It leaves out a damaged or
 // missing record only if a verified snapshot covers it.
+import { dirname } from 'node:path';
 import type {
   HardState,
   LogEntry,
@@ -15,7 +16,6 @@ import {
   checkRange,
   closeAll,
   type DiskSystem,
-  diskError,
   type FolderLock,
   hasVote,
   type LogFiles,
@@ -23,9 +23,10 @@ import {
   LogMap,
   type LogMapChange,
   LogUpkeep,
+  readError,
   recordVote,
 } from '../disk/index.ts';
-import { isDamage } from '../errors.ts';
+import { type CoxswainError, isDamage } from '../errors.ts';
 import { sectionOf } from '../formats/index.ts';
 import { type LogFolder, loadLog } from './load-log.ts';
 import { readSpans } from './read-segment.ts';
@@ -118,9 +119,26 @@ export class FileLogStore implements LogStore {
     } catch (cause) {
       // Its segment may have been removed meanwhile.
       checkBase(this.#map, from);
-      if (isDamage(cause)) this.#segments.abandon();
-      throw diskError('read the log', cause);
+      throw this.#readFailed(cause);
     }
+  }
+
+  async checkFiles(): Promise<string | undefined> {
+    const { files, folder, lock, voteFile } = this.#parts;
+    this.#guard.check();
+    // If the whole data directory is gone, or has another owner, nothing may be written there.
+    await files.list(dirname(folder));
+    await lock?.check();
+    const isReplaced = await voteFile.repair();
+    try {
+      await this.#segments.checkHeaders();
+    } catch (cause) {
+      const error = this.#readFailed(cause);
+      // An idle member may write nothing else, and the lost file may have had its identity.
+      if (isDamage(error)) await this.write(SEAL);
+      throw error;
+    }
+    return isReplaced ? `${dirname(folder)}: the vote file is missing or damaged` : undefined;
   }
 
   async seal(): Promise<() => boolean> {
@@ -135,6 +153,12 @@ export class FileLogStore implements LogStore {
 
   close(): Promise<void> {
     return this.#guard.close(() => this.#close());
+  }
+
+  #readFailed(cause: unknown): CoxswainError {
+    const error = readError('read the log', cause);
+    if (isDamage(error)) this.#segments.abandon();
+    return error;
   }
 
   async #write(batch: LogWrite): Promise<void> {

@@ -1,17 +1,12 @@
 // Loads a log from its segments. It changes nothing.
-import { join } from 'node:path';
 import type { LogPosition, StoredLog } from '../contracts/index.ts';
-import { damaged, EMPTY_LOG, type Files, LogMap, type OpenFile, withVote } from '../disk/index.ts';
+import { damaged, EMPTY_LOG, type Files, LogMap, readError, withVote } from '../disk/index.ts';
 import { CoxswainError, isDamage } from '../errors.ts';
 import type { Checksum } from '../lib/checksum.ts';
 import { LogPieces } from './log-pieces.ts';
 import type { RecordLocation } from './record-location.ts';
-import {
-  type RecoveredLog,
-  type RecoveryMark,
-  recoverLog,
-  type SegmentFile,
-} from './recover-log.ts';
+import { type RecoveredLog, type RecoveryMark, recoverLog } from './recover-log.ts';
+import { SegmentReader } from './segment-reader.ts';
 import type { FileVoteSlots } from './vote-file.ts';
 
 export interface LoadedFileLog extends RecoveredLog {
@@ -68,9 +63,14 @@ export async function scanLog(
   place: LogFolder,
   mark: RecoveryMark | undefined,
 ): Promise<ScannedLog> {
-  const opened: OpenFile[] = [];
+  const files: SegmentReader[] = [];
   try {
-    const files = await openSegments(place, opened);
+    const names = await place.files.list(place.folder).catch((cause: unknown) => {
+      throw readError('read the log', cause);
+    });
+    for (const name of names.filter((each) => NAME.test(each)).sort()) {
+      files.push(await SegmentReader.open(place.files, place.folder, name));
+    }
     const found = new LogPieces();
     const recovered = await recoverLog(
       files,
@@ -79,25 +79,25 @@ export async function scanLog(
       (record, { number }, at) => found.add(record, { segment: number, at }),
       (damage) => found.skip(damage),
     );
+    const cut = unreadableEnd(files, recovered);
+    if (cut) found.skip({ problem: `${cut.name}: its end is lost`, isGap: true });
+    const unread = files.find(({ lostUntil }) => lostUntil > 0);
+    if (unread) found.problems.unshift(`${unread.name}: the disk cannot read it (EIO)`);
     return { ...recovered, found, oldest: Number.parseInt(files[0]?.name ?? '1', 10) };
   } finally {
-    for (const file of opened) await file.close();
+    for (const file of files) await file.close();
   }
 }
 
-async function openSegments(
-  { files, folder }: LogFolder,
-  opened: OpenFile[],
-): Promise<readonly SegmentFile[]> {
-  const names = (await files.list(folder)).filter((name) => NAME.test(name)).sort();
-  const segments: SegmentFile[] = [];
-  for (const name of names) {
-    const file = await files.open(join(folder, name), 'read');
-    opened.push(file);
-    const read = (at: number, count: number) => file.read(at, count);
-    segments.push({ name, bytes: await file.size(), read });
-  }
-  return segments;
+/** The zeros of a block that cannot be read must not pass for an unfinished write. */
+function unreadableEnd(
+  files: readonly SegmentReader[],
+  { segments }: RecoveredLog,
+): SegmentReader | undefined {
+  const { end = 0, name: newest = '' } = segments.at(-1) ?? {};
+  return files.find(
+    ({ lostUntil, name }) => name >= newest && lostUntil > (name > newest ? 0 : end),
+  );
 }
 
 /** Returns the first damage, if all damage is harmless. Throws it otherwise. */

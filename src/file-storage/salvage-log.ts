@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import type { HardState, LogEntry, LogPosition } from '../contracts/index.ts';
 import type { Files } from '../disk/index.ts';
+import { isDamage } from '../errors.ts';
 import { loadChecksum } from '../lib/checksum.ts';
 import { scanLog } from './load-log.ts';
 import { readSpans } from './read-segment.ts';
@@ -22,18 +23,25 @@ export interface SalvagedLog {
   readonly pieces: readonly SoundPiece[];
   readonly meta: Uint8Array | undefined;
   readonly hardState: Pick<HardState, 'commit' | 'term'>;
-  /** The log is known to have reached this entry. Undefined unless its end is damaged. */
-  readonly lostEnd: LogPosition | undefined;
+  /** The entry that the log is known to have reached. Undefined unless its end is damaged. */
+  readonly lostEnd: LogPosition | 'unknown' | undefined;
 }
 
-/** `path` is the member's data directory. Rejects with ERR_STORE_CORRUPT if it mixes two logs. */
+/** `path` is the member's data directory. If it mixes two logs, no entry counts as sound. */
 export async function salvageLog(path: string, files: Files): Promise<SalvagedLog> {
   const checksum = await loadChecksum();
   const voteFile = await openVoteFile({ folder: path, files, checksum });
   await voteFile.close();
   const { mark, vote } = voteFile.record;
   const place = { folder: join(path, 'segments'), files, checksum };
-  const { found, last, segments } = await scanLog(place, mark);
+  const scanned = await scanLog(place, mark).catch((error: unknown) => {
+    if (!isDamage(error)) throw error;
+  });
+  if (scanned === undefined) {
+    const hardState = { commit: 0, term: vote.term };
+    return { pieces: [], meta: undefined, hardState, lostEnd: mark?.last ?? 'unknown' };
+  }
+  const { found, last, segments } = scanned;
   const seeds = new Map(segments.map(({ header }) => [header.number, header.seed]));
   const pieces = found.pieces.map(
     ({ map }, at): SoundPiece => ({
@@ -46,10 +54,9 @@ export async function salvageLog(path: string, files: Files): Promise<SalvagedLo
     }),
   );
   const { commit = 0, term = 0 } = found.newest?.hardState ?? {};
-  const end = pieces.at(-1)?.last ?? { index: 0, term: 0 };
-  // Nothing says what records after the mark had, so they count as one entry.
+  // Nothing says what records after the mark had.
   const isMarked = mark !== undefined && mark.sequence > last.sequence;
-  const reached = isMarked ? mark.last : { index: end.index + 1, term: end.term };
+  const reached = isMarked ? mark.last : 'unknown';
   return {
     pieces,
     meta: found.meta,

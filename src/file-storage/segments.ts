@@ -10,7 +10,7 @@
 // begins then, whose header says where the old one ends.
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import type { Files, LogFile, LogFiles } from '../disk/index.ts';
+import { createFile, type Files, type LogFile, type LogFiles, unlessLost } from '../disk/index.ts';
 import { type LogFolder, segmentName } from './load-log.ts';
 import type { ChainLink } from './record.ts';
 import type { RecordLocation } from './record-location.ts';
@@ -88,7 +88,8 @@ export class Segments {
     this.#before = newest;
     const { files, folder } = this.#parts;
     if (!(await files.list(folder)).includes(SPARE)) return;
-    const file = await files.open(join(folder, SPARE), 'read');
+    const file = await unlessLost(files.open(join(folder, SPARE), 'read'));
+    if (file === undefined) return;
     const bytes = await file.size();
     await file.close();
     if (bytes > HEADER_BYTES) this.#spareBytes = bytes;
@@ -97,6 +98,19 @@ export class Segments {
   /** The seed of a segment. Undefined if it was removed. */
   seedOf(segment: number): bigint | undefined {
     return this.#known[segment - (this.#known[0]?.number ?? 0)]?.seed;
+  }
+
+  /** Rejects with the system's error if the beginning of a segment cannot be read. */
+  async checkHeaders(): Promise<void> {
+    const { files, folder } = this.#parts;
+    for (const { number } of this.#known) {
+      try {
+        const file = await files.open(join(folder, segmentName(number)), 'read');
+        await file.read(0, HEADER_BYTES).finally(() => file.close());
+      } catch (cause) {
+        if (this.seedOf(number) !== undefined) throw cause;
+      }
+    }
   }
 
   /** What was compacted can be removed only with its whole segment, so the next one begins soon. */
@@ -182,10 +196,8 @@ export class Segments {
     const number = (this.#known.at(-1)?.number ?? 0) + 1;
     const seed = randomNumber();
     if (this.#spareBytes === undefined) await this.#makeSpare();
-    const room = this.#spareBytes ?? (await this.#makeSmallest());
-    this.#spareBytes = undefined;
+    const { room, spare } = await this.#takeSpare();
     // The header is durable before the file is found under its name, and both before any record.
-    const spare = await logFiles.open(join(folder, SPARE));
     await spare.write(0, encodeHeader({ store: this.#store, number, seed, before }, checksum));
     await spare.close();
     const path = join(folder, segmentName(number));
@@ -201,6 +213,17 @@ export class Segments {
     this.#failedAt = undefined;
     if (old !== undefined) this.#afterwards(() => this.#shorten(old.number, before.end));
     void this.#makeSpare();
+  }
+
+  /** The spare file holds no data, so a lost one is simply made again. */
+  async #takeSpare(): Promise<{ readonly spare: LogFile; readonly room: number }> {
+    const { folder, logFiles } = this.#parts;
+    const open = () => logFiles.open(join(folder, SPARE));
+    const room = this.#spareBytes;
+    this.#spareBytes = undefined;
+    const spare = room === undefined ? undefined : await unlessLost(open());
+    if (room !== undefined && spare !== undefined) return { room, spare };
+    return { room: await this.#makeSmallest(), spare: await open() };
   }
 
   /** The segment into which records are written. Call it after `begin`. */
@@ -326,7 +349,7 @@ async function fillSpare(
   isCancelled: () => boolean,
 ): Promise<number> {
   const path = join(folder, SPARE);
-  const file = await files.open(path, 'create');
+  const file = await createFile(files, path);
   const zeros = new Uint8Array(Math.min(PIECE_BYTES, bytes));
   try {
     let at = 0;

@@ -1,6 +1,6 @@
 // Tells which storage has written a member's folder.
 import { join } from 'node:path';
-import type { Files } from '../disk/index.ts';
+import { type Files, unlessLost } from '../disk/index.ts';
 
 /** `LevelStorage` or `FileStorage`. */
 export type FolderKind = 'level' | 'file';
@@ -18,7 +18,7 @@ const FORMAT_AT = 8 + 4;
 /** The vote file decides, because a converted folder also has its old log. Without it, any log. */
 export async function kindOf(folder: string, files: Files): Promise<FolderKind> {
   const names = await files.list(folder);
-  const formats = names.includes('vote') ? await readFormats(join(folder, 'vote'), files) : [];
+  const formats = (await unlessLost(readFormats(join(folder, 'vote'), files))) ?? [];
   const known = formats.map((format) => FORMATS.get(format)).find((kind) => kind !== undefined);
   if (known !== undefined) return known;
   // An interrupted conversion may have left an empty folder.

@@ -6,6 +6,9 @@ import {
   chainOf,
   decodeIdentity,
   decodeSnapshotHeader,
+  isSameCluster,
+  loadState,
+  readMembers,
   type StoreIdentity,
   verifySnapshot,
 } from '../formats/index.ts';
@@ -26,54 +29,75 @@ export interface MemberRemains extends Remains {
   readonly problems: readonly string[];
 }
 
-const NOTHING: SalvagedLog = {
+const UNREADABLE: SalvagedLog = {
   pieces: [],
   meta: undefined,
   hardState: { term: 0, commit: 0 },
-  lostEnd: undefined,
+  lostEnd: 'unknown',
 };
+
+type UnlessDamaged = <T>(call: Promise<T> | undefined) => Promise<T | undefined>;
 
 /** Rejects only with errors other than damage. */
 export async function readRemains(storage: SalvageableStorage): Promise<MemberRemains> {
-  const problems: string[] = [];
-  const unlessDamaged = <T>(call: Promise<T> | undefined) =>
-    call?.catch((error: unknown) => {
-      if (!isDamage(error)) throw error;
-      problems.push(error.message.split('. ')[0] as string);
+  const found = new Set<string>();
+  const unlessDamaged: UnlessDamaged = async (call) =>
+    call?.catch((error: CoxswainError) => {
+      // A stopped member compacts nothing, so a part of a snapshot that is not there is lost.
+      if (error?.code !== 'ERR_COMPACTED' && !isDamage(error)) throw error;
+      found.add(error.message.split('. ')[0] as string);
       return undefined;
     });
   const stored = await unlessDamaged(storage.log.load());
   const log = stored ? wholeLog(stored, storage.log) : await unlessDamaged(storage.salvage?.());
-  const { hardState, meta, pieces } = log ?? NOTHING;
+  const { hardState, lostEnd: endOfLog, meta, pieces } = log ?? UNREADABLE;
   const identity = meta && decodeIdentity(meta);
   const latest = await unlessDamaged(storage.snapshots.latest());
-  const isLogLost = latest !== undefined && pieces.every(({ last }) => last.index === 0);
-  if (isLogLost && stored !== undefined) problems.push('a snapshot has no log');
-  // Nothing says what a lost log had after the snapshot, so that counts as one entry.
-  const afterSnapshot = isLogLost ? { index: latest.index + 1, term: latest.term } : undefined;
-  const lostEnd = log?.lostEnd ?? afterSnapshot;
-  let snapshot: StoredSnapshot | undefined;
-  // The log may stand in for the last parts of an incremental snapshot.
-  for (const part of latest === undefined || isShallow(latest)
-    ? []
-    : chainOf(latest).toReversed()) {
-    if (await unlessDamaged(verifySnapshot(storage.snapshots, part))) snapshot = part;
-    if (snapshot !== undefined) break;
-  }
-  if (latest !== undefined && isShallow(latest)) problems.push('a shallow snapshot has no state');
+  // A member that joins stores its first snapshot before its log says so.
+  const isLogLost = meta === undefined && pieces.every(({ last }) => last.index === 0);
+  if (isLogLost && stored && latest) found.add('a snapshot has no log');
+  const lostEnd = endOfLog ?? (isLogLost && found.size > 0 ? 'unknown' : undefined);
+  const config = stored && meta && (await unlessDamaged(lastConfigOf(stored, storage)));
+  if (latest !== undefined && isShallow(latest)) found.add('a shallow snapshot has no state');
+  const snapshot = latest && (await lastSoundPart(latest, storage, unlessDamaged));
   const isDiverged = (identity?.repairFrom ?? 0) > 0;
-  return { storage, identity, pieces, snapshot, isDiverged, lostEnd, problems, ...hardState };
+  const member = { storage, identity, config, isDiverged, problems: [...found] };
+  return { ...member, pieces, snapshot, lostEnd, ...hardState };
+}
+
+/** True for the store of a member that waits to join. It may not know its cluster yet. */
+export function isUnused({ lostEnd, pieces, snapshot }: MemberRemains): boolean {
+  const ends = [...pieces.map(({ last }) => last), snapshot, lostEnd];
+  return ends.every((end) => end !== 'unknown' && (end?.index ?? 0) === 0);
 }
 
 /** Throws ERR_WRONG_CLUSTER unless all are from one cluster. */
 export function checkOneCluster(sources: readonly MemberRemains[]): void {
   const identities = sources.flatMap(({ identity }) => identity ?? []);
-  const clusters = new Set(identities.map(({ clusterId }) => clusterId));
-  if (clusters.size <= 1 && !areTwins(identities)) return;
+  const ids = identities.map(({ clusterId }) => clusterId);
+  const isOne = ids.every((one) => ids.every((other) => isSameCluster(one, other)));
+  if (isOne && !areTwins(identities)) return;
   const owners = identities.map(({ clusterId, id }) => `${id} of cluster ${clusterId}`).join(', ');
-  const why = clusters.size > 1 ? '' : ', one of which was created again with the same name';
+  const why = isOne ? ', one of which was created again with the same name' : '';
   const message = `the data directories are from different clusters${why}: ${owners}`;
   throw new CoxswainError('ERR_WRONG_CLUSTER', message);
+}
+
+/** The log may stand in for the last parts of an incremental snapshot. */
+async function lastSoundPart(
+  latest: StoredSnapshot,
+  { snapshots }: Storage,
+  unlessDamaged: UnlessDamaged,
+): Promise<StoredSnapshot | undefined> {
+  for (const part of isShallow(latest) ? [] : chainOf(latest).toReversed()) {
+    if (await unlessDamaged(verifySnapshot(snapshots, part))) return part;
+  }
+  return undefined;
+}
+
+async function lastConfigOf(stored: StoredLog, storage: Storage): Promise<Remains['config']> {
+  const state = await loadState(stored, storage.snapshots);
+  return (await readMembers(state, storage.log)).at(-1)?.config;
 }
 
 function wholeLog({ base, hardState, last, meta, runs }: StoredLog, log: LogStore): SalvagedLog {

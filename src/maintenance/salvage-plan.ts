@@ -3,8 +3,15 @@
 // Two logs that have an entry with the same index and term are equal up to that entry (Raft's Log
 // Matching). So the plan begins at the newest entry, and works backwards: it looks for a piece with
 // that entry, then for one with the entry before that piece, until it reaches a sound snapshot.
+//
+// A damaged log may have had entries that no other source has. Those were never confirmed if the
+// whole logs are a majority of the voters. Otherwise they count as lost, even if nothing shows
+// whether there were any.
 import type { LogPosition } from '../contracts/index.ts';
-import type { SoundPiece } from '../file-storage/internal.ts';
+import type { SalvagedLog, SoundPiece } from '../file-storage/internal.ts';
+import { BACKUP, type StoreIdentity } from '../formats/index.ts';
+import type { Configuration } from '../raft/index.ts';
+import { voteResult } from '../raft/internal.ts';
 
 /** What is sound in one data directory. */
 export interface Remains {
@@ -13,8 +20,10 @@ export interface Remains {
   readonly snapshot: LogPosition | undefined;
   readonly isDiverged: boolean;
   readonly commit: number;
-  /** The log is known to have reached this entry. Undefined unless its end is damaged. */
-  readonly lostEnd: LogPosition | undefined;
+  readonly lostEnd: SalvagedLog['lostEnd'];
+  readonly identity?: Pick<StoreIdentity, 'id' | 'incarnation'> | undefined;
+  /** The last configuration, if the log is whole. */
+  readonly config?: Configuration | undefined;
 }
 
 /** Entries [from, until) of a piece. */
@@ -33,7 +42,7 @@ export interface SalvagePlan<R> {
 }
 
 export interface SalvageChoice<R> {
-  /** The newest entry that any of the logs had. */
+  /** The newest entry that any of the logs had. An unknown end counts as one more entry. */
   readonly newest: LogPosition;
   /** The newest entry on the way to it that no log has. Undefined if nothing is lost. */
   readonly missing: number | undefined;
@@ -42,11 +51,44 @@ export interface SalvageChoice<R> {
 }
 
 export function planSalvage<R extends Remains>(sources: readonly R[]): SalvageChoice<R> {
-  const ends = sources.flatMap(({ lostEnd, pieces, snapshot }) =>
-    [pieces.at(-1)?.last, snapshot, lostEnd].filter((end) => end !== undefined),
-  );
+  const choice = planAll(sources);
+  const newest = choice.missing === undefined ? undefined : endOfMajority(sources);
+  if (newest === undefined) return choice;
+  const plan = linkBack(newest, sources);
+  return 'steps' in plan ? { newest, missing: undefined, plan } : choice;
+}
+
+/** The end of a log whose member the whole logs could elect. It has every committed entry. */
+function endOfMajority(sources: readonly Remains[]): LogPosition | undefined {
+  const stores = sources.flatMap((source) => {
+    const { config, identity } = source;
+    const [end] = endsOf(source).sort(newestFirst);
+    // A backup says nothing about what its member has acknowledged since.
+    const isVoting = config && end && identity && identity.incarnation !== BACKUP;
+    return isVoting ? { ...identity, config, end } : [];
+  });
+  const [best] = stores.sort((one, other) => newestFirst(one.end, other.end));
+  // An old copy of a data directory may lack entries that a damaged source knows to be committed.
+  if (best === undefined || isOverruled(best.end, sources)) return undefined;
+  const hasStore = (voter: string) => {
+    const known = best.config.incarnations.get(voter);
+    // A configuration need not name the first stores of a cluster, whose numbers are even.
+    const isOwn = (store: number) => (known === undefined ? store % 2 === 0 : store === known);
+    return stores.some(({ id, incarnation }) => id === voter && isOwn(incarnation));
+  };
+  return voteResult(best.config, hasStore) === 'won' ? best.end : undefined;
+}
+
+function endsOf({ lostEnd, pieces, snapshot }: Remains): LogPosition[] {
+  return [pieces.at(-1)?.last, snapshot, lostEnd].filter((end) => typeof end === 'object');
+}
+
+function planAll<R extends Remains>(sources: readonly R[]): SalvageChoice<R> {
+  const ends = sources.flatMap(endsOf);
   const current = ends.filter((end) => !isOverruled(end, sources));
-  const [newest = { index: 0, term: 0 }] = (current.length > 0 ? current : ends).sort(newestFirst);
+  const [known = { index: 0, term: 0 }] = (current.length > 0 ? current : ends).sort(newestFirst);
+  const isOpen = sources.some(({ lostEnd }) => lostEnd === 'unknown');
+  const newest = isOpen ? { index: known.index + 1, term: known.term } : known;
   const whole = linkBack(newest, sources);
   if ('steps' in whole) return { newest, missing: undefined, plan: whole };
   for (const end of earlierEnds(whole, sources).sort(newestFirst)) {

@@ -2,10 +2,10 @@
 // only be read. `salvage-plan.ts` decides which parts.
 import type { MemberId, Storage } from '../contracts/index.ts';
 import { closeAll } from '../disk/index.ts';
-import { CoxswainError } from '../errors.ts';
+import { CoxswainError, isDamage } from '../errors.ts';
 import { encodeIdentity } from '../formats/index.ts';
 import { joinedStorage } from './joined-storage.ts';
-import { checkOneCluster, type MemberRemains, readRemains } from './remains.ts';
+import { checkOneCluster, isUnused, type MemberRemains, readRemains } from './remains.ts';
 import { planSalvage, type SalvageChoice, type SalvagePlan } from './salvage-plan.ts';
 import type { OpenStorage } from './stored-member.ts';
 
@@ -36,9 +36,10 @@ export async function openSalvaged(
 ): Promise<{ readonly storage: Storage; readonly salvage: Salvage }> {
   const opened: Storage[] = [];
   try {
-    for (const open of opens) opened.push(await open());
-    const sources: MemberRemains[] = [];
-    for (const storage of opened) sources.push(await readRemains(storage));
+    for (const open of opens) opened.push(await open().catch(unreadableStorage));
+    const all: MemberRemains[] = [];
+    for (const storage of opened) all.push(await readRemains(storage));
+    const sources = all.every(isUnused) ? all : all.filter((source) => !isUnused(source));
     checkOneCluster(sources);
     const choice = planSalvage(sources);
     const { missing, newest, plan } = choice;
@@ -46,7 +47,7 @@ export async function openSalvaged(
       throw refusal(choice, sources);
     const { last, snapshotOf, steps } = plan;
     const salvage = {
-      problems: sources.flatMap(({ problems }) => problems),
+      problems: problemsOf(all, choice),
       snapshot: snapshotOf?.snapshot && {
         of: nameOf(snapshotOf),
         index: snapshotOf.snapshot.index,
@@ -56,7 +57,7 @@ export async function openSalvaged(
       }),
       dropped: missing === undefined ? undefined : { first: last.index + 1, last: newest.index },
     };
-    return { storage: storageOf(plan, sources), salvage };
+    return { storage: { ...storageOf(plan, sources), close: () => closeAll(opened) }, salvage };
   } catch (error) {
     await closeAll(opened).catch(() => undefined);
     throw error;
@@ -84,8 +85,32 @@ function storageOf(
     meta: identity && encodeIdentity({ ...identity, repairFrom }),
     hardState: { term, commit },
   });
-  const close = () => closeAll(sources.map(({ storage }) => storage));
-  return { ...joined, ...(openNew && { openNew }), close };
+  return { ...joined, ...(openNew && { openNew }) };
+}
+
+/** Stands in for a source that is too damaged to open. Throws any other error. */
+function unreadableStorage(error: unknown): Storage {
+  if (!isDamage(error)) throw error;
+  const fail = () => Promise.reject(error);
+  const close = async () => undefined;
+  const read = () => ({ [Symbol.asyncIterator]: () => ({ next: fail }) });
+  const supports = { durable: true, repair: false };
+  return {
+    log: { supports, load: fail, write: fail, read: fail, close },
+    snapshots: { latest: fail, read, save: fail, receive: fail, prune: fail, close },
+    close,
+  };
+}
+
+function problemsOf(
+  sources: readonly MemberRemains[],
+  { missing }: Pick<SalvageChoice<MemberRemains>, 'missing'>,
+): readonly string[] {
+  return sources.flatMap((source) => {
+    if (source.lostEnd !== 'unknown' || missing === undefined) return source.problems;
+    const doubt = `nothing shows where the log of ${nameOf(source)} ended`;
+    return [...source.problems, `${doubt}, so it may have had any number of later entries`];
+  });
 }
 
 function refusal(
@@ -100,7 +125,7 @@ function refusal(
         `and drops entries ${kept + 1} to ${newest.index}`;
   const sentences = [
     `the store is damaged: none of the given sources has entry ${missing}`,
-    ...sources.flatMap(({ problems }) => problems),
+    ...problemsOf(sources, { missing }),
     `What is sound: ${sources.map(describeSource).join('; ')}`,
     'Add the data directories of other members, or a backup',
     otherwise,

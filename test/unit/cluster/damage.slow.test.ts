@@ -8,6 +8,7 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import { recover, verify } from 'coxswain/maintenance';
@@ -200,6 +201,30 @@ describe('recover', () => {
     await expect(recovered([dataOf('a'), backup])).rejects.toThrow('--until-damage');
     const { keys, salvage } = await recovered([dataOf('a'), backup], { untilDamage: true });
     expect([keys, salvage.dropped]).toEqual([20, expect.any(Object)]);
+  });
+
+  test('passes over a log that cannot be read only if that loses nothing', async () => {
+    const { all, dataOf, optionsOf } = await running('abc');
+    await all[2].close();
+    await all[0].keys('orders').set('20', value(20));
+    await countKeys(all[1]);
+    await Promise.all(all.map((member) => member.close()));
+    const outcome = (ids, more) =>
+      recovered([...ids].map(dataOf), more).then(({ keys }) => keys, String);
+    const [segment] = filesOf(dataOf('b'));
+    cpSync(segment, segment.replace('1.seg', '2.seg'));
+    expect(await outcome('bc')).toContain('none of the given sources has entry');
+    writeFileSync(join(dataOf('b'), 'vote'), '');
+    expect(await outcome('abc')).toBe(21);
+    expect(await outcome('ab')).toContain('nothing shows where the log');
+    expect(await outcome('bc', { untilDamage: true })).toBe(20);
+    // A member that waits to join is from no other cluster, and is no part of a majority.
+    rmSync(dataOf('c'), { recursive: true });
+    const waiting = await Promise.all([...'ac'].map((id) => open(optionsOf(id))));
+    await expect.poll(() => waiting[1].node !== undefined, PATIENTLY).toBe(true);
+    await Promise.all(waiting.map((member) => member.close()));
+    expect(await outcome('ca')).toBe(21);
+    expect(await outcome('abc')).toContain('nothing shows where the log');
   });
 
   test('refuses the directories of a cluster and its twin', async () => {

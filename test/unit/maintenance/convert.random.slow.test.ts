@@ -168,7 +168,9 @@ describe('a conversion that is interrupted at any call of the disk', () => {
         () => undefined,
         (error: Error) => error,
       );
-      if (failed !== undefined) expect(failed.message, `call ${call}`).toContain('bad sector');
+      // A read that fails in this way is reported as damage.
+      const cause = /bad sector|EIO|vote file is missing or damaged/;
+      if (failed !== undefined) expect(failed.message, `call ${call}`).toMatch(cause);
       disk.kill();
       expect(await contentOf(await openEither(disk)), `call ${call}`).toEqual(stored);
     }
