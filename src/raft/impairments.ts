@@ -1,8 +1,8 @@
 // What a member does while its disk works, but is nearly full or much slower than the others'.
 //
 // The problem: a leads b and c, and its disk is nearly full, so it refuses every command. Either of
-// the others could accept them. But members of one cluster often fill up together, and no message
-// tells a leader about the disks of its followers.
+// the others could accept them. But members of one cluster often fill up together, and a leader
+// does not know which followers are slow, or were low a moment ago.
 //
 // Treating this as a stall (stalls.ts) would make a bad situation worse when all are impaired.
 // Nobody would accept leadership from a leader that closes, every election would take seconds, and

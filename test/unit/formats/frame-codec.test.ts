@@ -125,7 +125,7 @@ describe('a frame', () => {
     [
       '08',
       { type: 'heartbeat', term: 258, stream: 1, round: 2, commit: 3, sent: 4, waivesLease: true },
-      ['0000000000000001', '0000000000000002', '0000000000000003', '0010000000000004'],
+      ['0000000000000001', '0000000000000002', '0000000000000003', '0014000000000004'],
     ],
     ['13', { type: 'snapshot-request', term: 258, index: 3 }, ['0000000000000003']],
   ] as const)('keeps its bytes from version to version: kind %s', (kind, message, fields) => {

@@ -81,12 +81,15 @@ describe('an answer to a leader', () => {
     expect(progress(member, 'b').match).toBe(2);
   });
 
-  it('that refuses what was acknowledged before is not answered', () => {
+  it('that refuses what was acknowledged before is believed only the second time', () => {
     const member = settledLeader();
     const reject = { type: 'append-reject', term: 1, stream: 1, prevIndex: 1 } as const;
     member.receive('b', { ...reject, hintIndex: 0, hintTerm: 0 });
-    expect(progress(member, 'b')).toMatchObject({ match: 1, stream: 1 });
+    expect(progress(member, 'b')).toMatchObject({ match: 1, stream: 2, lostUpTo: undefined });
+    member.receive('b', { ...reject, hintIndex: 0, hintTerm: 0 });
     expect(member.effects).toEqual([]);
+    member.receive('b', { ...reject, stream: 2, hintIndex: 0, hintTerm: 0 });
+    expect(progress(member, 'b')).toMatchObject({ match: 0, stream: 3, lostUpTo: 1 });
   });
 
   it('that refuses makes the leader skip terms that the follower does not have (§5.3)', () => {
