@@ -197,6 +197,10 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A>, Watcha
     }
   }
 
+  outage(): string | undefined {
+    return this.#link.outage;
+  }
+
   scanChannel(): ScanChannel {
     return new RemoteScan(this.#link, this.#ended.signal);
   }

@@ -77,7 +77,7 @@ export class RemoteCall {
     if (error.code !== 'ERR_TRANSPORT') {
       this.#leaderless = error.code === 'ERR_NO_LEADER' ? error : undefined;
     }
-    this.failure = withEarlierAnswer(error, this.#leaderless);
+    this.failure = withEarlierAnswer(error, this.#leaderless?.message);
   }
 
   /** Rejects with an error like this one, whose outcome covers all attempts. */
@@ -112,10 +112,11 @@ export class RemoteCall {
 }
 
 /** Without a majority, the last attempt usually goes to a member that is down. */
-function withEarlierAnswer(error: CoxswainError, answer: CoxswainError | undefined): CoxswainError {
-  if (answer === undefined || answer === error || error.message.includes(EARLIER)) return error;
+export function withEarlierAnswer(error: CoxswainError, answer: string | undefined): CoxswainError {
+  if (answer === undefined || answer === error.message || error.message.includes(EARLIER))
+    return error;
   const { cause, code, outcome, retryable } = error;
-  const message = error.message + EARLIER + answer.message;
+  const message = error.message + EARLIER + answer;
   return new CoxswainError(code, message, { ...(outcome && { outcome }), retryable, cause });
 }
 

@@ -2,6 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { hazardOf } from '../../src/node/requests/change-hazards.ts';
 import { World } from '../support/cluster/nodes.ts';
+import { CALM_METER } from '../support/node/operations-bench.ts';
 
 /** Five voters, of which `d` and `e` are gone. */
 async function threeOfFive(how: 'stopped' | 'cut off' = 'stopped') {
@@ -59,12 +60,12 @@ test("a new member of a bare node begins with the leader's snapshot, if that has
 });
 
 test('a member whose store is lost is not protected as the holder of a state', () => {
-  const progress = (stranger) => ({ stranger, match: 1, contactMs: 0 });
+  const progress = (stranger) => ({ stranger, match: 1, heardRound: 0, contactMs: 0 });
   const state = {
     id: 'b',
     now: 0,
     options: { electionMinMs: 100 },
-    config: { voters: [...'abc'], learners: [] },
+    config: { voters: [...'abc'], outgoing: [], learners: [] },
     leading: {
       progress: new Map([
         ['a', progress(true)],
@@ -75,7 +76,7 @@ test('a member whose store is lost is not protected as the holder of a state', (
   const guard = { removalObstacle: ({ leaving }) => leaving[0] && `${leaving} has the state` };
   const without = (id) =>
     hazardOf(
-      { state, guard, reach: { isGone: () => false } },
+      { state, guard, meter: CALM_METER, reach: { isGone: () => false } },
       { voters: [...'abc'.replace(id, '')], learners: [], joining: [] },
     );
   expect(without('a')).toBeUndefined();

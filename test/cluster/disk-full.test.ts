@@ -48,13 +48,7 @@ describe('a leader whose disk is almost full, like those of its followers,', () 
       /^67108863 bytes .* leader, a; .* minFreeBytes is 67108864$/,
     );
     const begunMs = world.clock.now();
-    const calls = [
-      leader.propose('x'),
-      other.propose('x'),
-      session.propose('x'),
-      leader.openSession(),
-      other.openSession(),
-    ];
+    const calls = [leader.propose('x'), other.propose('x'), session.propose('x')];
     const results = await Promise.all(calls.map((call) => world.settled<unknown>(call)));
     for (const result of results) expect(result).toMatchObject({ reason: { ...refused, message } });
     // At once: nobody tries until time runs out.
@@ -63,6 +57,9 @@ describe('a leader whose disk is almost full, like those of its followers,', () 
     expect(healthOf('a')).toEqual([['disk-low'], MIN_FREE_BYTES - 1, 3]);
     free.set('a', MIN_FREE_BYTES);
     expect(healthOf('a')).toEqual([[], MIN_FREE_BYTES, 3]);
+    await expect(world.value(leader.propose('x'))).rejects.toThrow('b, c have less free space');
+    free.set('b', MIN_FREE_BYTES);
+    await world.clock.advance(400);
     await world.value(leader.propose('own'));
     await world.value(other.propose('forwarded'));
     await world.value(session.propose('numbered'));
@@ -95,13 +92,16 @@ describe('a leader whose disk is almost full, like those of its followers,', () 
     leader.configure({ minFreeBytes: 1001 });
     expect(await world.settled(leader.propose('x'))).toMatchObject({ reason: refused });
     leader.configure({ minFreeBytes: 1000 });
+    world.node('b').configure({ minFreeBytes: 0 });
+    await world.clock.advance(400);
     await world.value(leader.propose('x'));
   });
 });
 
 test('a follower whose disk is almost full accepts everything from its leader', async () => {
   const { free, leader } = await start();
-  for (const id of 'bc') free.set(id, 0);
+  free.set('b', 0);
+  await world.clock.advance(400);
   await world.value(world.node('b').propose('x'));
   expect(healthOf('b')).toEqual([['disk-low'], 0, 3]);
   expect(leader.metrics().health.node).toBe('ok');

@@ -75,9 +75,7 @@ describe('a low disk', () => {
     disks.a.freeBytes = 0;
     await world.clock.advance(3500);
     expect(world.node('a').status()).toMatchObject({ role: 'leader', term });
-    for (const refused of [() => write('b'), () => propose('b', { type: 'grant', ttlMs: 1000 })]) {
-      expect(await world.settled(refused())).toMatchObject({ reason: { code: 'ERR_DISK_FULL' } });
-    }
+    expect(await world.settled(write('b'))).toMatchObject({ reason: { code: 'ERR_DISK_FULL' } });
     for (const type of ['renew', 'revoke']) {
       expect(await world.value(propose('b', { type, lease }))).toMatchObject({
         result: { ok: true },

@@ -30,6 +30,8 @@ let storages = new Map<string, MemoryStorage>();
 let aheadMs = 0;
 /** The members whose clocks have not been set yet. */
 const late = new Set<string>();
+/** By how much the clocks of single members are wrong. */
+const errors = new Map<string, number>();
 
 afterEach(() => world.close());
 
@@ -41,7 +43,7 @@ async function run(id: string, more: Partial<Options> = {}, version = 1): Promis
   storages.set(id, storage);
   const clock = {
     now: () => world.clock.now(),
-    wallMs: () => world.clock.wallMs() + (late.has(id) ? 0 : aheadMs),
+    wallMs: () => world.clock.wallMs() + (late.has(id) ? 0 : aheadMs) + (errors.get(id) ?? 0),
     after: (delayMs: number, callback: () => void) => world.clock.after(delayMs, callback),
     soon: (callback: () => void) => world.clock.soon(callback),
   };
@@ -173,6 +175,40 @@ describe('log time', () => {
     for (const n of then === 'nothing' ? [] : [1, 2]) await propose(`${n}`.repeat(15));
     if (then === 'a snapshot') await world.value(world.node('a').takeSnapshot());
     await restartAll(HOUR_MS);
+    expect((await propose('after')).logMs).toSatisfy(about(0));
+  });
+
+  test.each([
+    ['abc', 'in 1970', -400_000 * HOUR_MS],
+    ['abc', 'behind, but after the last entry', -70_000],
+    ['a', 'in 1970', -400_000 * HOUR_MS],
+  ])('keeps the idle time of %s if a host boots with its clock %s', async (ids, _, errorMs) => {
+    await start(ids);
+    await propose('before');
+    const first = await leader();
+    const id = world.ids.find((each) => each !== first.id) ?? first.id;
+    await world.clock.advance(80_000);
+    errors.set(id, errorMs);
+    await run(id);
+    await world.clock.advance(1000);
+    errors.clear();
+    await world.clock.advance(3000);
+    if (id !== first.id) await world.value(first.transferLeadership(id));
+    expect((await propose('after')).logMs).toSatisfy(about(0));
+  });
+
+  test('keeps its offset over terms that end after their first entry', async () => {
+    await start('abc');
+    world.network.delayMs = [2, 2];
+    await propose('before');
+    aheadMs = 3 * HOUR_MS;
+    for (let gapMs = 0; gapMs <= 12; gapMs += 2) {
+      await world.clock.advance(3000);
+      void (await leader()).close({ transfer: true });
+      await world.clock.advance(gapMs);
+      for (const node of world.nodes.values()) void node.close();
+      await restartAll();
+    }
     expect((await propose('after')).logMs).toSatisfy(about(0));
   });
 

@@ -7,6 +7,7 @@ import type { WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import {
   isThenable,
+  outageOf,
   pause,
   SCHEMA,
   type StandardSchema,
@@ -157,7 +158,7 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
   ): Promise<LiveKeys<Out>> {
     const { backend, closing } = context;
     let live: LiveMap<V, Out> | undefined;
-    const cause = () => (live === undefined ? undefined : live.#follower.failure);
+    const cause = () => (live && live.#follower.failure) ?? outageOf(backend.proposer);
     const limits = { clock: backend.clock, closing, rules: RULES, cause };
     try {
       return await withWaitOptions('live', options, limits, async () => {

@@ -1,6 +1,7 @@
 // Refuses a call that a machine makes to its own member and then waits for, as a `RaftNode` does.
 // The member would wait for the machine, and keys and locks would stall until the call timed out.
 import type { Proposed, ReadOptions, WaitOptions } from '../../contracts/index.ts';
+import { outageOf } from '../../host/index.ts';
 import {
   type QueryFeed,
   queryFeedOf,
@@ -38,6 +39,10 @@ export class SelfCallGuard implements GuardedProposer, WatchableProposer {
 
   status(): NodeStatus | undefined {
     return this.#proposer.status();
+  }
+
+  outage(): string | undefined {
+    return outageOf(this.#proposer)?.message;
   }
 
   #caller(): HandWrittenPart | undefined {

@@ -2,6 +2,7 @@
 import { readFolderLabel, type TreeSystem } from '../../disk/index.ts';
 import { FileStorage } from '../../file-storage/index.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
+import { warnOfDamagedCopies } from './damaged-copies.ts';
 import { FolderFiles } from './folder-files.ts';
 import type { MemberHost } from './member-host.ts';
 import { OldFiles } from './old-files.ts';
@@ -19,12 +20,20 @@ export function dataDirectory(
   system: TreeSystem,
 ): DataDirectory {
   const ignored = (problem: string) => logger.warn({}, problem);
+  const setAside = async () => {
+    const path = await setStoreAside(folder, clock.wallMs(), system);
+    await warnOfDamagedCopies(folder, system, logger);
+    return path;
+  };
   return {
     files: new FolderFiles(folder, ignored, system),
     oldFiles: new OldFiles(folder, system),
     openStorage: () => FileStorage.open(folder, { system }),
-    setStoreAside: healFromPeers ? () => setStoreAside(folder, clock.wallMs(), system) : undefined,
+    setStoreAside: healFromPeers ? setAside : undefined,
     readLabel: () => readFolderLabel(folder, ignored, system.tree),
-    prepare: () => finishSettingAside(folder, clock.wallMs(), system),
+    prepare: async () => {
+      await finishSettingAside(folder, clock.wallMs(), system);
+      await warnOfDamagedCopies(folder, system, logger);
+    },
   };
 }

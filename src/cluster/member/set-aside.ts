@@ -6,6 +6,7 @@ import { diskError, type TreeSystem } from '../../disk/index.ts';
 const MOVED = ['vote', 'segments', 'snapshots', 'birth.json', 'cluster.json', 'machines.json'];
 /** Its name while the parts are moved. Half a store must never be opened. */
 const UNFINISHED = 'damaged.partial';
+export const DAMAGED_COPY: RegExp = /^damaged-\d{8}T\d+Z$/;
 
 /** Resolves with the path of the subdirectory. */
 export async function setStoreAside(

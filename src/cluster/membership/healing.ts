@@ -6,7 +6,7 @@
 // majority has all committed entries without it. `rules/growth.ts` decides that on the leader.
 import { CoxswainError, isDamage } from '../../errors.ts';
 import { Wakeup } from '../../host/index.ts';
-import { isAsListed } from '../rules/index.ts';
+import { type Announcement, isAsListed } from '../rules/index.ts';
 import { AnnouncingTransport } from './announcing-transport.ts';
 import { identityWithoutStore } from './discovery.ts';
 import { ANNOUNCEMENT_POLLS } from './member-list.ts';
@@ -18,7 +18,6 @@ export interface Healing {
   readonly birth: string | undefined;
   /** Moves the store out of the way, and resolves with its new path. */
   setAside(): Promise<string>;
-  openStorage(): Promise<StartOptions<ListedNode>['storage']>;
 }
 
 /** With fewer members, the others are no majority. */
@@ -43,7 +42,7 @@ export async function startOrHeal<N extends ListedNode>(
       const path = await healing.setAside();
       const text = `the damaged data was moved to ${path}, and this member joins the cluster again`;
       options.logger.warn({ path }, `${text}. Delete that directory once this member is ready`);
-      empty = await startMember({ ...options, storage: await healing.openStorage() });
+      empty = await startMember(options);
       return empty.node;
     });
     const explain = () => empty?.discovery?.explain() ?? removal.explain();
@@ -56,6 +55,9 @@ class RemovalWait {
   readonly #damage: CoxswainError;
   readonly #transport: AnnouncingTransport;
   readonly #wakeup: Wakeup;
+  readonly #birth: string | undefined;
+  /** The senders of frames since the last poll. The leader is among them, even if not listed. */
+  readonly #callers = new Set<string>();
 
   constructor(options: StartOptions<ListedNode>, { birth }: Healing, damage: CoxswainError) {
     const { clock, createTransport, listed, pollMs, self } = options;
@@ -63,6 +65,7 @@ class RemovalWait {
     const state = { phase: 'empty', founders: [], isJoiner: false, isDamaged: true } as const;
     this.#options = options;
     this.#damage = damage;
+    this.#birth = birth;
     this.#wakeup = new Wakeup(clock);
     this.#transport = new AnnouncingTransport({
       transport: createTransport(),
@@ -77,7 +80,7 @@ class RemovalWait {
 
   async open(): Promise<void> {
     const { logger, name, self } = this.#options;
-    await this.#transport.open(identityWithoutStore(name, self), () => undefined);
+    await this.#transport.open(identityWithoutStore(name, self), (from) => this.#callers.add(from));
     this.#transport.callListed('discovery', true);
     const text = 'the data directory is damaged, so this member gets its data from the others';
     logger.error({ problem: this.#problem }, text);
@@ -86,14 +89,23 @@ class RemovalWait {
   /** Resolves with false when the signal aborts. Rejects if no majority is left undamaged. */
   async wait(): Promise<boolean> {
     const { clock, listed, logger, pollMs, replaceAfterMs, self, signal } = this.#options;
+    const patientUntilMs = clock.now() + (ANNOUNCEMENT_POLLS * pollMs) / 2;
     let pauseMs = 2 * replaceAfterMs;
     let warnAtMs = clock.now() + pauseMs;
     try {
       for (; !signal.aborted; await this.#wakeup.pause(pollMs, signal)) {
-        for (const { id } of listed) if (id !== self.id) this.#transport.ask(id);
-        if (this.#heard('isRemoved').length > 0) return true;
-        const damaged = [self.id, ...this.#heard('isDamaged')];
-        if (2 * damaged.length >= listed.length) throw this.#noMajority(damaged);
+        const ids = listed.map(({ id }) => id);
+        for (const id of new Set([...ids, ...this.#callers])) {
+          if (id !== self.id) this.#transport.ask(id);
+        }
+        this.#callers.clear();
+        const heard = this.#heard();
+        if (heard.some(([, { isRemoved }]) => isRemoved)) return true;
+        const damaged = [self.id, ...heard.flatMap(([id, { isDamaged }]) => (isDamaged ? id : []))];
+        // The cluster may have more voters than this list, which only a sound member can tell.
+        const all = new Set([...ids, ...heard.flatMap(([, { founders }]) => founders)]);
+        const hasHeardAll = heard.length + 1 >= ids.length || clock.now() >= patientUntilMs;
+        if (2 * damaged.length >= all.size && hasHeardAll) throw this.#noMajority(damaged);
         if (clock.now() < warnAtMs) continue;
         pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
         warnAtMs = clock.now() + pauseMs;
@@ -110,8 +122,9 @@ class RemovalWait {
     const obstacle =
       this.#transport.refusal ??
       (twin && `${twin} is in another cluster of the same name, which was created again`) ??
-      'Start the other members, with this release or a later one. If a majority of them is ' +
-        'lost, stop all members, and run `coxswain log recover` with all their data directories';
+      'Start the other members. If their leader runs release 0.3 or earlier, transfer leadership ' +
+        'to an upgraded member. If a majority of the members is lost, stop all members, and run ' +
+        '`coxswain log recover` with all their data directories';
     return (
       `the data directory is damaged (${this.#problem}). This member changes nothing there until ` +
       `a leader has removed it from the cluster. ${obstacle}`
@@ -123,11 +136,13 @@ class RemovalWait {
     return this.#damage.message.split('. ')[0] as string;
   }
 
-  /** The listed processes whose latest announcements have this flag. */
-  #heard(flag: 'isDamaged' | 'isRemoved'): readonly string[] {
+  /** The latest announcements of the listed processes, and of others in the same cluster. */
+  #heard(): readonly (readonly [id: string, said: Announcement])[] {
     const { listed, pollMs } = this.#options;
     const heard = [...this.#transport.heard(ANNOUNCEMENT_POLLS * pollMs)];
-    return heard.flatMap(([id, said]) => (said[flag] && isAsListed(listed, id, said) ? [id] : []));
+    const asListed = heard.filter(([id, said]) => isAsListed(listed, id, said));
+    const ours = this.#birth ?? asListed.find(([, { birth }]) => birth !== undefined)?.[1].birth;
+    return heard.filter((each) => asListed.includes(each) || (ours && each[1].birth === ours));
   }
 
   #noMajority(damaged: readonly string[]): CoxswainError {

@@ -32,6 +32,8 @@ export type ScannedValue<S, F> = F extends keyof S
 export interface ScanParts {
   readonly channel: ScanChannel;
   readonly clock: Clock;
+  /** Returns why the cluster may not answer. */
+  readonly cause: () => unknown;
   /** Aborts when the cluster has closed. */
   readonly closing: AbortSignal;
 }
@@ -93,9 +95,9 @@ class ScanCalls {
   }
 
   ask(question: ScanQuestion): Promise<ScanAnswer> {
-    const { channel, clock, closing } = this.#parts;
+    const { cause, channel, clock, closing } = this.#parts;
     this.askedMs = clock.now();
-    return withWaitOptions('scan', this.#wait, { clock, closing }, async () => {
+    return withWaitOptions('scan', this.#wait, { cause, clock, closing }, async () => {
       const answer = await channel.ask(question, this.#wait.timeoutMs);
       this.#scan = answer.isLast ? undefined : answer.scan;
       if (this.#isClosed) this.close();

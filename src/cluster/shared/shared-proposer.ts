@@ -4,6 +4,7 @@
 import type { ClusterClient } from '../../client/index.ts';
 import type { Proposed, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { outageOf } from '../../host/index.ts';
 import {
   type QueryFeed,
   queryFeedOf,
@@ -17,6 +18,7 @@ import type { Succession } from './succession.ts';
 export class SharedProposer implements ClusterProposer, WatchableProposer {
   readonly queryFeed: QueryFeed | undefined;
   readonly #succession: Succession;
+  readonly outage: () => string | undefined;
   readonly #guarded: SelfCallGuard;
 
   constructor(client: ClusterClient, succession: Succession) {
@@ -30,6 +32,7 @@ export class SharedProposer implements ClusterProposer, WatchableProposer {
       status: () => this.status(),
     };
     this.queryFeed = queryFeedOf(client);
+    this.outage = () => outageOf(client)?.message;
     this.#succession = succession;
     this.#guarded = new SelfCallGuard(
       explained,

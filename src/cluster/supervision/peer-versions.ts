@@ -167,6 +167,7 @@ export class PeerVersions {
     const wanted = cluster.supported.find(([name]) => name === machine) ?? [machine, version];
     const has = (versions: Announcement['machines'] = []) => versionIn(versions, wanted) >= version;
     const isDown = (id: string) =>
+      node.owner.absent.ids.includes(id) ||
       status.followers.some(
         (each) => each.id === id && each.silentMs > status.electionTimeoutMs[1],
       );
@@ -177,7 +178,8 @@ export class PeerVersions {
   }
 
   #othersIn({ learners, voters }: NodeStatus): readonly string[] {
-    return [...voters, ...learners].filter((id) => id !== this.#deps.self);
+    const { node, self } = this.#deps;
+    return [...voters, ...learners, ...node.owner.absent.ids].filter((id) => id !== self);
   }
 
   #hear(from: string, announcement: Announcement): void {

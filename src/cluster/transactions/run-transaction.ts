@@ -6,7 +6,7 @@
 // other way may have been applied, so its error goes to the caller.
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { pause, randomOf, untilClosing, whenAborted } from '../../host/index.ts';
+import { outageOf, pause, randomOf, untilClosing, whenAborted } from '../../host/index.ts';
 import { type KeyName, type KvProposer, refusalError, type Write } from '../../kv/index.ts';
 import { checkCommand, WRITE_OPTIONS } from '../../kv/internal.ts';
 import { checkArgument, checkOptions, FUNCTION, TEXT } from '../../lib/check-arguments.ts';
@@ -226,7 +226,8 @@ class TransactionRun<T> {
   }
 
   #late(timeoutMs: number): CoxswainError {
-    let why = this.#obstacle ?? 'the cluster has not answered a read';
+    const outage = outageOf(this.#context.proposer);
+    let why = outage?.message ?? this.#obstacle ?? 'the cluster has not answered a read';
     if (this.#reads?.pending === 0 && this.#reads.failure === undefined) {
       why = 'its function has not returned';
     }

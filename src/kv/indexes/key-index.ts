@@ -4,6 +4,7 @@ import type { Clock, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import {
   HostMistakes,
+  outageOf,
   pause,
   silentLogger,
   systemClock,
@@ -197,7 +198,8 @@ export class KeyIndex<V> implements Disposable {
   #query<T>(call: string, options: ReadOptions, answer: (entries: IndexEntries) => T): Promise<T> {
     const { consistency, signal: given, timeoutMs = TIMEOUT_MS } = options;
     const follower = this.#follower;
-    const limits = { clock: this.#clock, closing: follower.ended, cause: () => follower.failure };
+    const cause = () => follower.failure ?? outageOf(this.#client.proposer);
+    const limits = { clock: this.#clock, closing: follower.ended, cause };
     const query = revisionQuery(this.#namespace);
     return withWaitOptions(call, { signal: given, timeoutMs }, limits, async (signal) => {
       const read = { consistency, signal, timeoutMs };

@@ -1,5 +1,5 @@
-// Lets a node recognise the commands of leases, and so of locks. A leader with a low disk still
-// logs those that renew or end a lease, and a member that is stuck takes and renews none.
+// Lets a node recognise the commands of leases, and so of locks. Low disks stop neither those nor
+// deletions, and a member that is stuck takes and renews no lease.
 
 /** What a command does to a lease. */
 export type LeaseAction = 'take' | 'renew' | 'end';
@@ -8,4 +8,6 @@ export type LeaseAction = 'take' | 'renew' | 'end';
 export interface LeasingMachine {
   /** Undefined for any other command. The command has not been validated. */
   readonly leaseActionOf: (command: unknown) => LeaseAction | undefined;
+  /** True if the command adds no data. It has not been validated, so this may throw. */
+  readonly isAllowedOnLowDisk: (command: unknown) => boolean;
 }

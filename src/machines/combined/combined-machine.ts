@@ -133,6 +133,13 @@ export class CombinedMachine<P extends Parts>
     return part?.leaseActionOf?.(command);
   }
 
+  /** @internal */
+  isAllowedOnLowDisk(envelope: unknown): boolean {
+    const { command, part: name }: Partial<PartEnvelope> = envelope ?? {};
+    const part = this.#parts.get(name ?? '') as Partial<LeasingMachine> | undefined;
+    return part?.isAllowedOnLowDisk?.(command) === true;
+  }
+
   async tick(context: ApplyContext): Promise<void> {
     this.#machineVersion = context.machineVersion;
     for (const [name, part] of this.#parts) {

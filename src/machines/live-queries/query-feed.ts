@@ -26,6 +26,8 @@ export interface QueryFeed {
   readonly logger?: Logger | undefined;
   /** Ends all watches before the proposer closes. Its reason is the error. */
   readonly closing?: AbortSignal | undefined;
+  /** Says why no leader is known, if none is. */
+  readonly outage?: () => string | undefined;
   /** Throws if this feed can never answer the query. */
   open(query: unknown): QueryWait;
 }

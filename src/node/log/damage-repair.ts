@@ -27,6 +27,14 @@ export class DamageRepair {
     if (parts.startup.damage !== undefined) this.logIsDamaged(parts.startup.damage);
   }
 
+  get isRepairing(): boolean {
+    return this.#log !== undefined || this.#snapshot !== undefined;
+  }
+
+  fileWasReplaced(problem: string): void {
+    this.#report(problem, 'a file was damaged, so this member has written it again');
+  }
+
   /** The damaged entries must be committed. */
   logIsDamaged(problem: string): void {
     if (this.#log !== undefined) return;

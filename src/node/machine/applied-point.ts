@@ -47,6 +47,11 @@ export class AppliedPoint {
   index = 0;
   features = 1;
   machineVersion = 1;
+  /**
+   * The last value of `aheadMs` that a leader has vouched for. A leader logs its offset after its
+   * first entry, so that entry says nothing, and neither does a snapshot that may end with it.
+   */
+  loggedAheadMs: number | undefined;
   #term = 0;
   #timeMs = 0;
   /** How far the time of day is ahead of log time, in the entries of one term; 0 in all others. */
@@ -83,6 +88,7 @@ export class AppliedPoint {
   moveTo({ features, index, machineVersion, members, term, timeMs, wallMs }: AppliedAt): void {
     this.index = index;
     this.#aheadMs = wallMs - timeMs;
+    this.loggedAheadMs = wallMs === timeMs ? undefined : this.#aheadMs;
     this.#aheadTerm = term;
     this.features = features;
     this.#term = term;
@@ -97,6 +103,7 @@ export class AppliedPoint {
     this.index = index;
     this.#term = entry.term;
     this.#timeMs = entry.timeMs;
+    if (kind !== 'noop') this.loggedAheadMs = this.aheadMs;
     // Copied, because the body may be a view that would keep a whole frame in memory.
     if (kind === 'members') this.#members = { index, body: new Uint8Array(entry.body) };
   }

@@ -123,9 +123,10 @@ export class CoreMeter {
     const { leading, log, now } = this.#state;
     if (leading === undefined) return;
     if (message.type === 'append-reject') this.#counting.appendRejectsReceived++;
-    if (message.type !== 'append-ack' && message.type !== 'heartbeat-ack') return;
     const progress = leading.progress.get(from);
     if (progress === undefined) return;
+    if (message.type === 'append-reject') this.#peers.get(from)?.refused(progress);
+    if (message.type !== 'append-ack' && message.type !== 'heartbeat-ack') return;
     this.#peers.get(from)?.acknowledged(progress, log, now, this.#counting, this.replicationMs);
   }
 

@@ -76,8 +76,8 @@ export interface ClusterHealth {
    */
   readonly canCommit: boolean;
   /**
-   * How many more voters may fail before the leader can no longer commit. A voter that answers, but
-   * has stored none of its new entries for 5 s, counts as failed.
+   * How many more voters may fail before the leader can no longer commit. A voter that answers counts
+   * as failed if it has stored none of its new entries for 5 s, or has a low disk or a wrong clock.
    */
   readonly faultTolerance: number | undefined;
 }
@@ -103,8 +103,7 @@ export interface HealthInputs {
   readonly applyingMs: number;
   readonly disk: Pick<Disk, 'isLow'>;
   readonly isDiskSlow: boolean;
-  /** True for a voter whose disk seems to hang. */
-  readonly isHung: (id: string) => boolean;
+  readonly canWork: (id: string) => boolean;
   /** The quota of which the largest share is used. */
   readonly quota?: Quota | undefined;
   readonly guard?: Pick<MachineGuard, 'reasons' | 'waitingVersions'> | undefined;
@@ -151,7 +150,7 @@ function reasonsOf(
   return [...new Set([...reasons, ...(guard?.reasons() ?? [])])];
 }
 
-function clusterHealth(state: RaftState, { isHung, nowMs }: HealthInputs): ClusterHealth {
+function clusterHealth(state: RaftState, { canWork, nowMs }: HealthInputs): ClusterHealth {
   const { commit, config, following, id: self, leader, leading, log, options } = state;
   const ids = new Set([...config.voters, ...config.outgoing]);
   if (leading === undefined) {
@@ -175,7 +174,7 @@ function clusterHealth(state: RaftState, { isHung, nowMs }: HealthInputs): Clust
     votersHeard: heard.size,
     votersInSync,
     canCommit: isQuorum && isEstablished(state),
-    faultTolerance: toleranceOf(config, new Set([...heard].filter((id) => !isHung(id)))),
+    faultTolerance: toleranceOf(config, new Set([...heard].filter(canWork))),
   };
 }
 

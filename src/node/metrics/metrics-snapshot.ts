@@ -4,7 +4,7 @@ import type { MemberId } from '../../contracts/index.ts';
 import type { ProgressMode, RaftState, Role } from '../../raft/index.ts';
 import { bytesOf, versionOf } from '../../raft/internal.ts';
 import { type StatusParts, standingOf } from '../observe/status.ts';
-import { STUCK_MS } from '../upkeep/stalls.ts';
+import { faultOfVoter } from '../peers/voter-faults.ts';
 import type { PlainCounters, ReadBasis, ReadKind } from './counters.ts';
 import { type Health, type HealthInputs, healthOf } from './health.ts';
 import type { HistogramSnapshot } from './histogram.ts';
@@ -168,7 +168,7 @@ export interface ProcessResources {
 
 /** What the snapshot needs from other parts of the node. */
 export interface SnapshotInputs
-  extends Omit<HealthInputs, 'writingMs' | 'applyingMs' | 'disk' | 'isHung'>,
+  extends Omit<HealthInputs, 'writingMs' | 'applyingMs' | 'disk' | 'canWork'>,
     StatusParts {
   readonly stuckMs: number;
 }
@@ -184,10 +184,7 @@ export function snapshotOf(
   const disk = meter.disk();
   const { freeBytes, lastSyncMs } = disk;
   const measured = { ...busy, stuckMs, freeBytes, lastSyncMs, uptimeMs: nowMs - meter.openedMs };
-  const isHung = (id: MemberId) => {
-    if (id === member) return busy.writingMs >= STUCK_MS;
-    return nowMs - (meter.core.peer(id)?.owingSinceMs ?? nowMs) >= STUCK_MS;
-  };
+  const canWork = (id: MemberId) => faultOfVoter({ meter, state }, id, nowMs) === undefined;
   return {
     cluster,
     member,
@@ -196,7 +193,7 @@ export function snapshotOf(
     gauges: { ...gaugesOf(state, inputs), ...measured },
     peers: peersOf(state, meter, nowMs),
     histograms: histogramsOf(meter),
-    health: healthOf(state, { ...inputs, ...busy, disk, isHung }),
+    health: healthOf(state, { ...inputs, ...busy, disk, canWork }),
     resources: resources(),
   };
 }

@@ -57,6 +57,11 @@ export class PeerMeter {
     counting.replicatedBytes += bytesOf(log, before + 1, match + 1);
   }
 
+  /** A follower that has lost entries will acknowledge them a second time. */
+  refused({ match }: Progress): void {
+    this.#match = Math.min(this.#match, match);
+  }
+
   #follow(stream: number): void {
     if (stream === this.#stream) return;
     this.#stream = stream;

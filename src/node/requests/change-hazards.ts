@@ -4,11 +4,16 @@
 import type { MemberId } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { MachineGuard } from '../../machines/abilities/index.ts';
-import type { Configuration, RaftState } from '../../raft/index.ts';
+import type { Configuration } from '../../raft/index.ts';
 import type { Reach } from '../observe/reach.ts';
+import {
+  faultOfVoter,
+  lowMajority,
+  type VoterFault,
+  type VoterParts,
+} from '../peers/voter-faults.ts';
 
-export interface HazardParts {
-  readonly state: RaftState;
+export interface HazardParts extends VoterParts {
   readonly reach: Pick<Reach, 'isGone'>;
   readonly guard: Pick<MachineGuard, 'removalObstacle'> | undefined;
 }
@@ -20,7 +25,8 @@ export function hazardOf(parts: HazardParts, next: Configuration): CoxswainError
   const { guard, state } = parts;
   const leaving = state.config.voters.filter((id) => !next.voters.includes(id));
   const replaced = next.joining.flatMap(({ replaces }) => replaces ?? []);
-  const live = next.voters.filter((id) => isLive(parts, id));
+  const faults = faultsOf(parts, next.voters);
+  const live = next.voters.filter((id) => !faults.has(id));
   const hasMajority = leaving.length === 0 || 2 * live.length > next.voters.length;
   const staying = live.filter((id) => !replaced.includes(id));
   const learners = state.config.learners.filter((id) => !next.learners.includes(id));
@@ -32,26 +38,37 @@ export function hazardOf(parts: HazardParts, next: Configuration): CoxswainError
     staying,
   });
   if (hasMajority && loss === undefined) return undefined;
-  const reasons = [hasMajority ? [] : describeMinority(next.voters, live), loss ?? []].flat();
+  const reasons = [hasMajority ? [] : describeMinority(next.voters, faults), loss ?? []].flat();
   const message = `changeMembers: ${reasons.join('. Also, ')}. ${OVERRIDE}`;
   const code = hasMajority ? 'ERR_DIVERGED' : 'ERR_INVALID_OPTION';
   return new CoxswainError(code, message, { outcome: 'not-applied' });
 }
 
-function isLive({ reach, state }: HazardParts, id: MemberId): boolean {
-  if (id === state.id) return true;
-  const progress = state.leading?.progress.get(id);
-  if (progress === undefined || progress.stranger || reach.isGone(id)) return false;
-  // A new leader counts the silence of each follower from its own election.
-  const hasAnswered = progress.match > 0 || progress.heardRound > 0;
-  return hasAnswered && state.now - progress.contactMs < state.options.electionMinMs;
+/**
+ * Low disks count only while the cluster still takes commands. Once they have stopped the commands,
+ * a change cannot make that worse, and may be the way to larger disks.
+ */
+function faultsOf(parts: HazardParts, ids: readonly MemberId[]): ReadonlyMap<MemberId, VoterFault> {
+  const { meter, reach, state } = parts;
+  const isFull = meter.disk().isLow || lowMajority(state) !== undefined;
+  const faults = new Map<MemberId, VoterFault>();
+  for (const id of ids) {
+    const fault = id !== state.id && reach.isGone(id) ? 'is silent' : faultOfVoter(parts, id);
+    if (fault !== undefined && !(isFull && fault === 'has a low disk')) faults.set(id, fault);
+  }
+  return faults;
 }
 
-function describeMinority(voters: readonly MemberId[], live: readonly MemberId[]): string {
-  const silent = voters.filter((id) => !live.includes(id));
+function describeMinority(
+  voters: readonly MemberId[],
+  faults: ReadonlyMap<MemberId, VoterFault>,
+): string {
+  const areSilent = faults.size > 1 && [...faults.values()].every((each) => each === 'is silent');
+  const reasons = areSilent
+    ? `${[...faults.keys()].join(', ')} are silent`
+    : [...faults].map(([id, fault]) => `${id} ${fault}`).join(', ');
   return (
     `the change would stop the cluster, because the voters ${voters.join(', ')} would have no ` +
-    `live majority: ${silent.join(', ')} ${silent.length === 1 ? 'is' : 'are'} silent. ` +
-    'Start or remove the silent voters first'
+    `live majority: ${reasons}. Start, repair or remove those voters first`
   );
 }

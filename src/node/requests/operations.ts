@@ -23,6 +23,7 @@ import { membershipOf } from '../observe/known-members.ts';
 import type { Reach } from '../observe/reach.ts';
 import type { ChangeConditions } from '../options/change-checks.ts';
 import type { Limits } from '../options/options.ts';
+import type { AbsentMembers } from '../peers/absent-members.ts';
 import type { Roster } from '../peers/roster.ts';
 import type { CallInit } from './call.ts';
 import { type HazardParts, hazardOf } from './change-hazards.ts';
@@ -35,6 +36,7 @@ import type { Requests, Wait } from './requests.ts';
 export interface OperationsParts extends HazardParts {
   readonly state: RaftState;
   readonly roster: Roster;
+  readonly absent: AbsentMembers;
   readonly clock: Clock;
   readonly limits: Pick<Limits, 'maxMembers'>;
   readonly queue: Pick<EventQueue, 'push'>;
@@ -56,16 +58,17 @@ export class Operations {
   }
 
   async changeMembers(
-    change: MembershipChange,
+    given: MembershipChange,
     { force = false, ifVersion }: ChangeConditions,
     wait: Wait,
   ): Promise<Membership> {
-    const { clock, requests, roster, state } = this.#parts;
+    const { absent, clock, requests, roster, state } = this.#parts;
     // A new leader has to commit its first entry before, and a leader that has heard of a member's
     // new address is about to change the membership itself.
     const isBusy = () =>
       state.role === 'leader' && (!isEstablished(state) || isMoveUnderWay(state));
     if (isBusy()) await requests.waitFor(() => (isBusy() ? undefined : true), wait);
+    const change = absent.withoutAbsent(given);
     const plan = () => this.#plan(change, ifVersion);
     const hazard = (config: Configuration) => (force ? undefined : hazardOf(this.#parts, config));
     const isHazardous = () => {
@@ -77,10 +80,19 @@ export class Operations {
       }
     };
     if (isHazardous()) await this.#waitBriefly(isHazardous, wait);
-    return this.#start(wait, (init) => {
+    const planSafely = () => {
       const config = plan();
       const refusal = hazard(config);
       if (refusal !== undefined) throw refusal;
+      return config;
+    };
+    const dismissed = absent.dismissedBy(given);
+    if (dismissed.length > 0) {
+      this.#explained(planSafely);
+      await absent.expected?.dismiss(dismissed, wait);
+    }
+    return this.#start(wait, (init) => {
+      const config = planSafely();
       const { add = [], promote = [], replace = [] } = change;
       const joining = [...idsOf(add), ...promote, ...idsOf(replace.map(({ by }) => by))];
       roster.expect(config, comingOf(change));

@@ -1,21 +1,23 @@
 // What a member does while its disk has less free space than `minFreeBytes`. It logs a warning, and
 // counts as impaired, so a leader offers its leadership to the others (raft/impairments.ts). A
-// leader that nobody relieves refuses the commands that would fill its disk.
+// leader that nobody relieves refuses the commands that would fill its disk. So does a leader
+// whose followers report low disks, unless a majority of the voters has room.
 import type { Logger, MemberId } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { RaftState } from '../../raft/index.ts';
 import { type Disk, type DiskOptions, diskOf } from '../log/disk.ts';
+import { lowMajority } from '../peers/voter-faults.ts';
 import type { Proposals } from '../requests/proposals.ts';
-import { type LeaseCommandOptions, leaseActionIn } from '../requests/queued-commands.ts';
-import type { Ticket, TicketKind } from '../requests/ticket.ts';
+import { commandOf, type LeaseCommandOptions, MALFORMED } from '../requests/queued-commands.ts';
+import type { Ticket } from '../requests/ticket.ts';
 import type { Stalls } from './stalls.ts';
 
 export interface LowDiskParts {
-  readonly state: Pick<RaftState, 'now'>;
+  readonly state: RaftState;
   readonly options: DiskOptions & LeaseCommandOptions & { readonly id: MemberId };
   readonly logger: Logger;
   readonly proposals: Pick<Proposals, 'queued'>;
-  readonly stalls: Pick<Stalls, 'setImpaired'>;
+  readonly stalls: Pick<Stalls, 'setDiskLow' | 'setImpaired'>;
 }
 
 /** The least time between two looks at the free space, each of which starts a system call. */
@@ -25,14 +27,13 @@ const ROOMY_BYTES = 1024 ** 3;
 /** A disk counts as low for this long after it last was: free space may hover at the limit. */
 const RECOVERY_MS = 10_000;
 
-/** All other entries are small, and each of them ends something: a doubt, a session, a lease. */
-const GROWING: readonly TicketKind[] = ['command', 'session-command', 'session-open'];
-
 export class LowDisk {
   readonly #parts: LowDiskParts;
   #lookAtMs = Number.NEGATIVE_INFINITY;
   /** When the disk was last low. Undefined while the member is not impaired by it. */
   #lowAtMs: number | undefined;
+  /** When this leader last found no room on its followers. */
+  #refusedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: LowDiskParts) {
     this.#parts = parts;
@@ -49,23 +50,47 @@ export class LowDisk {
    */
   screenProposals(): boolean {
     const { options, proposals } = this.#parts;
+    const { id, minFreeBytes } = options;
     const wasImpaired = this.#lowAtMs !== undefined;
     const { freeBytes, isLow } = this.#look();
-    if (!isLow) return true;
-    if (!wasImpaired) return false;
-    const { id, minFreeBytes } = options;
-    const left = `${freeBytes} bytes are left on the disk of the leader, ${id}`;
-    const message = `${left}; its minFreeBytes is ${minFreeBytes}`;
+    if (isLow && !wasImpaired) return false;
+    const message = isLow
+      ? `${freeBytes} bytes are left on the disk of the leader, ${id}; ` +
+        `its minFreeBytes is ${minFreeBytes}`
+      : this.#lackOfFollowers();
+    if (message === undefined) return true;
     const details = { outcome: 'not-applied', retryable: true } as const;
     const refused = proposals.queued().filter((ticket) => this.#needsRoom(ticket));
     for (const ticket of refused) ticket.fail(new CoxswainError('ERR_DISK_FULL', message, details));
     return true;
   }
 
+  /** Says which followers are low, if the others are no majority. */
+  #lackOfFollowers(): string | undefined {
+    const { logger, state } = this.#parts;
+    const members = lowMajority(state);
+    if (members === undefined) return undefined;
+    const message =
+      `no majority of the voters has room for more commands: ${members.join(', ')} ` +
+      `${members.length === 1 ? 'has' : 'have'} less free space than minFreeBytes`;
+    if (state.now >= this.#refusedAtMs + RECOVERY_MS) {
+      logger.warn({ members }, `${message}. Free some space there`);
+    }
+    this.#refusedAtMs = state.now;
+    return message;
+  }
+
+  /** All entries but commands are small. A session is needed to delete a key or release a lock. */
   #needsRoom(ticket: Ticket): boolean {
-    if (!GROWING.includes(ticket.kind)) return false;
-    const action = leaseActionIn(this.#parts.options, ticket);
-    return action !== 'renew' && action !== 'end';
+    const { codec, stateMachine } = this.#parts.options;
+    if (ticket.kind !== 'command' && ticket.kind !== 'session-command') return false;
+    try {
+      const command = commandOf(codec.command, ticket);
+      return command === MALFORMED || !stateMachine.isAllowedOnLowDisk(command);
+    } catch {
+      // Nobody has validated the command yet. A malformed one must not stop the leader.
+      return true;
+    }
   }
 
   #look(): Disk {
@@ -80,6 +105,7 @@ export class LowDisk {
       this.#lowAtMs = undefined;
       this.#report(disk);
     }
+    this.#parts.stalls.setDiskLow(disk.isLow);
     return disk;
   }
 

@@ -79,6 +79,7 @@ export class Stalls {
   /** The core was told of a stall, and not of its end. */
   #isKnown = false;
   #wasStuck = false;
+  #isDiskLow = false;
   readonly #impairments = new Set<Impairment>();
   /** The last result of `nextExpiry`. A limit that is exceeded sooner gets another turn. */
   #nextMs = Number.NEGATIVE_INFINITY;
@@ -123,6 +124,13 @@ export class Stalls {
   setImpaired(impairment: Impairment, isImpaired: boolean): void {
     if (isImpaired) this.#impairments.add(impairment);
     else this.#impairments.delete(impairment);
+    this.#pushEvent();
+  }
+
+  /** The core tells the leader. */
+  setDiskLow(isLow: boolean): void {
+    if (isLow === this.#isDiskLow) return;
+    this.#isDiskLow = isLow;
     this.#pushEvent();
   }
 
@@ -205,7 +213,8 @@ export class Stalls {
   #pushEvent(): void {
     const [any] = this.#impairments;
     const impairment = this.#impairments.has('low-disk') ? 'low-disk' : any;
-    this.#parts.queue.push({ type: 'stall', stalled: this.#isKnown, impairment });
+    const space = this.#isDiskLow && { isDiskLow: true };
+    this.#parts.queue.push({ type: 'stall', stalled: this.#isKnown, impairment, ...space });
   }
 
   #stuckMsAt(nowMs: number): number {

@@ -16,7 +16,7 @@ export interface TimeOfDayParts {
   readonly state: RaftState;
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly proposals: Proposals;
-  readonly applied: Pick<AppliedPoint, 'aheadMs' | 'index'>;
+  readonly applied: Pick<AppliedPoint, 'index' | 'loggedAheadMs'>;
   readonly queue: Pick<EventQueue, 'push'>;
   readonly offset: WallOffset;
   readonly upgrades: Pick<Upgrades, 'canRaiseAlone' | 'inLog' | 'raiseAlone'>;
@@ -48,8 +48,8 @@ export class TimeOfDay {
   /** Tells the core the offset at the last applied entry, once the replay of the log is over. */
   advanced(): void {
     const { applied, queue, state } = this.#parts;
-    const { aheadMs, index } = applied;
-    if (aheadMs === (state.loggedAheadMs ?? 0)) return;
+    const { index, loggedAheadMs: aheadMs } = applied;
+    if (aheadMs === undefined || aheadMs === (state.loggedAheadMs ?? 0)) return;
     // Entries from before the start may have been replaced by fewer.
     if (index < Math.min(this.#startIndex, state.log.last)) return;
     queue.push({ type: 'clocks', wallMs: 0, loggedAheadMs: aheadMs });
@@ -60,11 +60,16 @@ export class TimeOfDay {
     this.stepDown();
     const { clock, offset, proposals, state, upgrades } = this.#parts;
     // Each leader begins log time with its own clock, so an entry counts for its own term only.
-    const toldMs = this.#told?.ticket.term === state.term ? this.#told.aheadMs : 0;
+    const toldMs = this.#told?.ticket.term === state.term ? this.#told.aheadMs : undefined;
+    // Until this term has a second entry, the next leader would begin with the earlier offset.
+    const inheritedMs = toldMs ?? state.loggedAheadMs ?? 0;
+    const isOutdated = Math.abs(offset.lastAheadMs - inheritedMs) > IDLE_TOLERANCE_MS;
     const isIdle = proposals.queued().length === 0;
-    if (isIdle && Math.abs(offset.lastAheadMs - toldMs) <= IDLE_TOLERANCE_MS) return;
-    if (!offset.differsFrom(toldMs)) return;
-    const { features, machineVersion } = upgrades.inLog;
+    const isClose = Math.abs(offset.lastAheadMs - (toldMs ?? 0)) <= IDLE_TOLERANCE_MS;
+    if (!isOutdated && ((isIdle && isClose) || !offset.differsFrom(toldMs ?? 0))) return;
+    const { features: known, machineVersion } = upgrades.inLog;
+    // A log with an offset has features 2, even if this member has not replayed it that far.
+    const features = inheritedMs === 0 ? known : Math.max(known, 2);
     if (features < 2 && !upgrades.canRaiseAlone) return;
     const wallMs = Math.floor(clock.wallMs());
     const body = encodeVersion({ features: Math.max(features, 2), machineVersion, wallMs });

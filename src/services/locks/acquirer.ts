@@ -2,7 +2,14 @@
 // two calls cannot deadlock.
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { type HostMistakes, systemClock, untilClosing, withDeadline } from '../../host/index.ts';
+import {
+  type HostMistakes,
+  outageOf,
+  systemClock,
+  untilClosing,
+  withDeadline,
+  withOutage,
+} from '../../host/index.ts';
 import { type ClaimProgress, Claims, type ClaimWait } from './claims.ts';
 import type { Hold } from './hold.ts';
 import type { AcquireOptions, LocksOptions } from './lock-options.ts';
@@ -13,11 +20,13 @@ export class Acquirer {
   readonly #claims: Claims;
   readonly #clock: Clock;
   readonly #owner: object;
+  readonly #proposer: object;
   readonly #mistakes: HostMistakes;
 
   constructor(options: LocksOptions, mistakes: HostMistakes) {
     this.#claims = new Claims(options, mistakes);
     this.#clock = options.clock ?? systemClock;
+    this.#proposer = options.proposer;
     this.#owner = options.grants;
     this.#mistakes = mistakes;
   }
@@ -63,8 +72,8 @@ export class Acquirer {
     const deadline = {
       clock: this.#clock,
       ms: waitMs === 0 ? undefined : waitMs,
-      late: () => lateError(progress),
-      aborted: (reason: unknown) => abortError(progress, reason),
+      late: () => lateError(progress, this.#proposer),
+      aborted: (reason: unknown) => abortError(progress, reason, this.#proposer),
       signal,
       closing,
     };
@@ -129,15 +138,20 @@ function detailsOf({ isOutcomeUnknown }: ClaimProgress, cause: unknown) {
   return { outcome: isOutcomeUnknown ? 'unknown' : 'not-applied', retryable: true, cause } as const;
 }
 
-function abortError(progress: ClaimProgress, reason: unknown): CoxswainError {
+function abortError(progress: ClaimProgress, reason: unknown, proposer: object): CoxswainError {
   const message = `the caller stopped waiting for the lock '${progress.lock}'`;
-  return new CoxswainError('ERR_ABORTED', message, detailsOf(progress, reason));
+  return new CoxswainError(
+    'ERR_ABORTED',
+    withOutage(message, proposer),
+    detailsOf(progress, reason),
+  );
 }
 
-function lateError(progress: ClaimProgress): CoxswainError {
-  const { cause, isQueued, lock } = progress;
+function lateError(progress: ClaimProgress, proposer: object): CoxswainError {
+  const { isQueued, lock } = progress;
+  const cause = outageOf(proposer) ?? progress.cause;
   if (isQueued) {
-    const message = `the lock '${lock}' did not become free in time`;
+    const message = withOutage(`the lock '${lock}' did not become free in time`, proposer);
     return new CoxswainError('ERR_LOCK_HELD', message, detailsOf(progress, undefined));
   }
   const why = cause instanceof Error ? `: ${cause.message}` : '';

@@ -23,14 +23,15 @@ export class BackgroundCleanup {
   }
 
   /**
-   * Retries `work` until it succeeds. Resolves on success, or after `patienceMs` while the retries
+   * Retries `work` until it succeeds. Resolves on success, or after `waitMs` while the retries
    * continue. It never rejects.
    */
   async finish(work: (wait: WaitOptions) => Promise<unknown>, waitMs: number): Promise<void> {
-    if (await this.#attempt(work)) return;
+    const dueMs = this.#clock.now() + waitMs;
+    if (await this.#attempt(work, Math.min(ATTEMPT_MS, waitMs || ATTEMPT_MS))) return;
     if (this.#pending >= MAX_PENDING) return;
     await new Promise<void>((resolve) => {
-      const cancel = this.#clock.after(waitMs, resolve);
+      const cancel = this.#clock.after(Math.max(0, dueMs - this.#clock.now()), resolve);
       void this.#repeat(work).then(() => {
         cancel();
         resolve();
@@ -43,15 +44,18 @@ export class BackgroundCleanup {
     for (let failures = 1; ; failures++) {
       const delayMs = Math.max(1, retryDelayMs(failures, DELAYS, spread(failures + this.#pending)));
       await pause(this.#background, delayMs, undefined);
-      if (await this.#attempt(work)) break;
+      if (await this.#attempt(work, ATTEMPT_MS)) break;
     }
     this.#pending--;
   }
 
   /** Returns true if the work has succeeded, or never will. */
-  async #attempt(work: (wait: WaitOptions) => Promise<unknown>): Promise<boolean> {
+  async #attempt(
+    work: (wait: WaitOptions) => Promise<unknown>,
+    timeoutMs: number,
+  ): Promise<boolean> {
     try {
-      await work({ timeoutMs: ATTEMPT_MS });
+      await work({ timeoutMs });
       return true;
     } catch (error) {
       return isPermanent(error);

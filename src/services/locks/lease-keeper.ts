@@ -1,7 +1,7 @@
 // Renews all leases of one process with a single timer, and batches renewals that are close in
 // time.
 import type { Cancel, Clock } from '../../contracts/index.ts';
-import { backgroundClock, systemClock, whenAborted } from '../../host/index.ts';
+import { backgroundClock, systemClock, whenAborted, withOutage } from '../../host/index.ts';
 import { type KvProposer, renewLeases, revokeLease } from '../../kv/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { BackgroundCleanup, spread } from './background-cleanup.ts';
@@ -127,7 +127,8 @@ export class LeaseKeeper {
   #lose(late: readonly HeldLease[]): void {
     for (const holding of late) {
       if (holding.remainingMs() > 0 || !this.#holdings.has(holding)) continue;
-      this.abandon(holding, `lease ${holding.id} was not renewed in time, and may have ended`);
+      const reason = `lease ${holding.id} was not renewed in time, and may have ended`;
+      this.abandon(holding, withOutage(reason, this.#proposer));
     }
     this.#plan();
   }

@@ -4,7 +4,14 @@
 import { randomUUID } from 'node:crypto';
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { HostEmitter, pause, randomOf, whenAborted, withWaitOptions } from '../../host/index.ts';
+import {
+  HostEmitter,
+  outageOf,
+  pause,
+  randomOf,
+  whenAborted,
+  withWaitOptions,
+} from '../../host/index.ts';
 import type { KvProposer } from '../../kv/index.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
@@ -170,7 +177,8 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
 
   async #confirmed(call: string, options: WaitOptions): Promise<void> {
     const { clock } = this.#parts;
-    const limits = { clock, closing: this.#over.signal, cause: () => this.#lastError };
+    const cause = () => outageOf(this.#parts.proposer) ?? this.#lastError;
+    const limits = { clock, closing: this.#over.signal, cause };
     let waiting: PendingUpdate | undefined;
     const written = () => {
       return new Promise<void>((resolve, reject) => {

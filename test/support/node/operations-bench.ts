@@ -2,6 +2,7 @@
 import type { Membership, MembershipChange } from '../../../src/contracts/index.ts';
 import { CoxswainError, type ErrorCode } from '../../../src/errors.ts';
 import { membershipOf } from '../../../src/node/observe/known-members.ts';
+import { AbsentMembers } from '../../../src/node/peers/absent-members.ts';
 import { Roster } from '../../../src/node/peers/roster.ts';
 import type { PendingCall } from '../../../src/node/requests/call.ts';
 import type { Successor } from '../../../src/node/requests/handover-call.ts';
@@ -12,6 +13,13 @@ import { ManualClock } from '../../../src/testkit/index.ts';
 import { ack, appendOf, type MemberInit, progress, settledLeader } from '../raft/member.ts';
 
 const peers = ['a', 'b', 'c'].map((id) => ({ id, address: `${id}:1` }));
+
+/** Every disk has room, and none hangs. */
+export const CALM_METER = {
+  core: { peer() {} },
+  disk: () => ({ isLow: false }),
+  writingMs: () => 0,
+};
 
 export class OperationsBench {
   readonly leader;
@@ -43,6 +51,8 @@ export class OperationsBench {
       roster: this.roster,
       limits: { maxMembers },
       guard: undefined,
+      absent: new AbsentMembers(this.leader.state),
+      meter: CALM_METER,
       queue: { push: (event) => void this.queue.push(event) },
       clock: this.clock,
       requests: {

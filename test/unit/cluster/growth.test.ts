@@ -18,7 +18,7 @@ function view(...silences: number[]): LeaderView {
     records: members.map(({ id }) => ({ id, isJoining: false, stores: [] })),
     heard: new Map([['e', e]]),
     replaceAfterMs: 10_000,
-    liveMs: 1000,
+    faultOf: (id) => (silences['bcd'.indexOf(id)] >= 1000 ? 'is silent' : undefined),
   };
 }
 
@@ -26,7 +26,8 @@ test('a lost store is replaced only while the other voters are a live majority',
   expect(planMembers(view(0, 1000, 1000)).step).toBeUndefined();
   const { change, records } = planMembers(view(0, 999, 1000)).step ?? {};
   expect(change).toEqual({ remove: ['e'] });
-  expect(records).toContainEqual({ id: 'e', isJoining: true, stores: ['1'] });
+  const returns = { address: 'e', isLearner: false };
+  expect(records).toContainEqual({ id: 'e', isJoining: true, stores: ['1'], returns });
 });
 
 test('a removed id is added again although its new store answers the leader already', () => {

@@ -38,7 +38,7 @@ export const LISTED: readonly Mutant[] = [
     name: 'duplicate-evicts-at-once',
     bug: 'an empty process under the id of a healthy voter takes its place',
     source: 'seed 2 of listed members',
-    edits: [{ file: GROWTH, find: 'lost.silentMs >= replaceAfterMs &&', replace: '' }],
+    edits: [{ file: GROWTH, find: 'lost.silentMs < replaceAfterMs', replace: 'false' }],
   },
   {
     name: 'replaced-store-returns',

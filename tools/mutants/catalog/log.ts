@@ -185,8 +185,8 @@ export const LOG: readonly Mutant[] = [
     edits: [
       {
         file: 'src/raft/replication.ts',
-        find: '  if (reject.prevIndex <= progress.match) return;\n',
-        replace: '',
+        find: 'if (prevIndex > (progress.matchAtRestart ?? 0)) {',
+        replace: 'if (prevIndex > 0) {',
       },
     ],
   },

@@ -152,8 +152,8 @@ export const STALLS_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/node/upkeep/low-disk.ts',
-        find: "return action !== 'renew' && action !== 'end';",
-        replace: "return action !== 'end';",
+        find: '!stateMachine.isAllowedOnLowDisk(command)',
+        replace: 'true',
       },
     ],
   },

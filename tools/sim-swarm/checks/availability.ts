@@ -70,10 +70,9 @@ export function* keepsRunning({ plan, stops }: History): Iterable<Finding> {
   }
 }
 
-/** operations.md lets a full disk stop a member, and damage.md a read error or damage. */
+/** operations.md lets a full disk stop a member, and damage.md a damaged entry. */
 function isDocumented({ code, faults, isDamaged }: Stop): boolean {
   if (code === 'ERR_DISK_FULL') return faults.some((fault) => LOW_SPACE.includes(fault));
-  if (code === 'ERR_STORE_FAILED') return faults.includes('read-error');
   return code === 'ERR_STORE_CORRUPT' && isDamaged;
 }
 

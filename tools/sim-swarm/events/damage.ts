@@ -4,7 +4,7 @@ import type { Random } from '../../../src/testkit/simulator/plan/random.ts';
 import { NEVER } from '../history.ts';
 import type { Fault } from '../plans/plan.ts';
 import { DATA, type HostDisk } from '../world/host-disk.ts';
-import { down, during, type Handlers, type Strike } from './strike.ts';
+import { down, type Handlers, type Strike } from './strike.ts';
 
 const PATHS = { log: 'segments', 'end-of-log': 'segments', snapshot: 'snapshots', vote: 'vote' };
 const SECTOR_BYTES = 512;
@@ -29,6 +29,9 @@ export const flipBit: Damage = (disk, part, random) =>
 export const deleteFile: Damage = (disk, part, random) =>
   withFile(disk, part, random, (path) => disk.delete(path));
 
+const makeUnreadable: Damage = (disk, part, random) =>
+  withFile(disk, part, random, (path) => disk.makeUnreadable(path));
+
 /** Spares the end of the file, where such damage would look like an unfinished write. */
 export const misplaceSector: Damage = (disk, part, random) =>
   withFile(disk, part, random, (path, used) => {
@@ -42,14 +45,7 @@ export const DAMAGE_HANDLERS = {
   'delete-running': async (strike) => damageRunning(strike, deleteFile),
   'flip-stopped': (strike) => damageStopped(strike, flipBit),
   'delete-stopped': (strike) => damageStopped(strike, deleteFile),
-  'read-error': async (strike) => {
-    const { event, host, random } = strike;
-    const { disk } = host;
-    const path = withFile(disk, event.variant, random, (found) => disk.unreadable.add(found));
-    if (path === undefined) return;
-    await during(strike);
-    disk.unreadable.delete(path);
-  },
+  'read-error': async (strike) => damageRunning(strike, makeUnreadable),
   'lost-write': async (strike) => {
     const { host, random, world } = strike;
     // A second after a write, the vote file records it, and its loss is ordinary damage.
@@ -67,7 +63,7 @@ export const DAMAGE_HANDLERS = {
 } satisfies Partial<Handlers>;
 
 function damageRunning(
-  { event, host, random, world }: Strike<'delete-running' | 'flip-running'>,
+  { event, host, random, world }: Strike<'delete-running' | 'flip-running' | 'read-error'>,
   damage: Damage,
 ): void {
   const { disk, id, latentDamage, node } = host;
@@ -75,9 +71,7 @@ function damageRunning(
   if (node === undefined || path === undefined) return;
   world.note(`${id}:${path} is damaged`);
   const what = [...new Set(latentDamage?.what).add(`${event.kind} ${event.variant}`)].sort();
-  // Scrubbing reads the log and the snapshot, but not the vote.
-  const isScrubbed = world.has('scrubbing') && !what.some((each) => each.endsWith('vote'));
-  host.latentDamage = { what, scrubbedSinceMs: isScrubbed ? world.now : NEVER };
+  host.latentDamage = { what, scrubbedSinceMs: world.has('scrubbing') ? world.now : NEVER };
 }
 
 function damageStopped(

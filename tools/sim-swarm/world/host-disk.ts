@@ -17,7 +17,7 @@ export class HostDisk {
   /** Each sync waits for what these functions return. */
   readonly delays = new Set<() => Promise<void>>();
   /** Reads of these files fail with EIO. */
-  readonly unreadable = new Set<string>();
+  readonly #unreadable = new WeakSet<SimulatedFile>();
   afterRename: (() => void) | undefined;
   readonly #volume = new SimulatedVolume(this, false);
   #process: Process | undefined;
@@ -64,14 +64,21 @@ export class HostDisk {
     return Buffer.from(file.read(0, file.size).buffer);
   }
 
+  /** A copy lacks the files that cannot be read. */
   image(): Image {
-    return new Map(this.filesIn(DATA).map((path) => [path, this.read(path)]));
+    const paths = this.filesIn(DATA).filter((path) => !this.#unreadable.has(this.#fileAt(path)));
+    return new Map(paths.map((path) => [path, this.read(path)]));
   }
 
   /** Damages a file in place, so a process that has the file open sees the damage. */
   overwrite(path: string, at: number, bytes: Uint8Array): void {
     this.#fileAt(path).write(at, bytes);
     this.#fileAt(path).sync();
+  }
+
+  /** A file that later takes the same name can be read again. */
+  makeUnreadable(path: string): void {
+    this.#unreadable.add(this.#fileAt(path));
   }
 
   delete(path: string): void {
@@ -81,7 +88,8 @@ export class HostDisk {
 
   #intercept({ name, path }: DiskCall, when: 'begin' | 'end'): Promise<void> | undefined {
     if (when === 'end') return name === 'rename' ? void this.afterRename?.() : undefined;
-    if (name === 'read' && this.unreadable.has(path)) throw systemError('EIO', 'i/o error', path);
+    const file = name === 'read' ? this.#volume.names.get(path) : undefined;
+    if (file && this.#unreadable.has(file)) throw systemError('EIO', 'i/o error', path);
     if (this.delays.size === 0 || (name !== 'sync' && name !== 'syncFolder')) return undefined;
     return Promise.all([...this.delays].map((delay) => delay())).then(() => undefined);
   }

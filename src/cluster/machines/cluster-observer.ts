@@ -1,0 +1,30 @@
+// What the state machine of `openCluster` tells and asks the supervision of its custom machines.
+import type { ApplyContext } from '../../contracts/index.ts';
+import type { CoxswainError } from '../../errors.ts';
+import type { GuardReason, MachineGuard, WaitingVersion } from '../../machines/abilities/index.ts';
+import type { SupervisionCommand } from './commands.ts';
+import type { MachineObserver } from './machine-observer.ts';
+import type { SupervisedMachine } from './supervised-machine.ts';
+
+/** What the state machine asks of the guards. `../rerun/rerun-guards.ts` describes each member. */
+export interface EntryGuards extends Pick<MachineGuard, 'recalled'> {
+  readonly snapshotHold: CoxswainError | undefined;
+  answersIn(machine: string, term: number): boolean;
+  defersTicks(): boolean;
+  restoring(): Promise<void>;
+}
+
+export interface ClusterObserver extends MachineObserver<SupervisedMachine> {
+  /** Machines have come into force, were raised, or were restored from a snapshot. */
+  changed(how: 'raised' | 'restored', index: number): void;
+  /** A transactional version has replaced the state of a machine. */
+  started(machine: string, index: number): void;
+  apply(command: SupervisionCommand, context: ApplyContext): void;
+  readonly guards: EntryGuards | undefined;
+  readonly states: Pick<MachineGuard, 'removalObstacle'>;
+  reasons(): readonly GuardReason[];
+  waiting(): readonly WaitingVersion[];
+  refusalOf(command: unknown): CoxswainError | undefined;
+  /** True until this leader has applied the entries of its predecessors. */
+  isBehind(): boolean;
+}

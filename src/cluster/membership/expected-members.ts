@@ -1,0 +1,19 @@
+// Tells the node which members the cluster waits for while their stores are replaced. The records
+// of the members say so, as far as this member has applied the log.
+import type { Member } from '../../contracts/index.ts';
+import type { KvMachine } from '../../kv/index.ts';
+import { expectedIn, withSettled } from '../rules/index.ts';
+import { appliedRecords, MemberRecords } from './member-records.ts';
+import type { ListedNode } from './reconciler.ts';
+
+export function expectMembers(node: ListedNode, keys: KvMachine, listed: readonly Member[]): void {
+  const { absent, clusterId } = node.owner;
+  absent.expected = {
+    ids: () => expectedIn(appliedRecords(keys, clusterId()), listed),
+    dismiss: async (ids, wait) => {
+      const stored = new MemberRecords(node, clusterId());
+      const { records, revision } = await stored.read(wait);
+      await stored.write(withSettled(records, ids), revision, wait);
+    },
+  };
+}

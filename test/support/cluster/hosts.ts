@@ -1,0 +1,66 @@
+// Members of `openCluster` on simulated hosts, whose disks and clocks a test can break.
+import { expect } from 'vitest';
+import { machinesOf } from '../../../tools/sim-swarm/application/machines.ts';
+import { Host } from '../../../tools/sim-swarm/world/host.ts';
+import { DATA } from '../../../tools/sim-swarm/world/host-disk.ts';
+import { World } from '../../../tools/sim-swarm/world/world.ts';
+
+export const keysOf = (host) => host.process.cluster.keys('orders');
+export const filesIn = (host, part) =>
+  host.disk.filesIn(`${DATA}/${part}`).filter((path) => !path.endsWith('spare'));
+export const codeOf = (call) =>
+  call.then(
+    () => 'done',
+    ({ code }) => code,
+  );
+
+export async function countKeys(host) {
+  let count = 0;
+  for await (const _ of keysOf(host).list()) count++;
+  return count;
+}
+
+/** Runs `story` on members with 20 keys, of which a snapshot has the first 10. */
+export async function withHosts({ size = 3, features = [] }, story) {
+  const all = ['quick-replace', 'snapshots', ...features];
+  const plan = { seed: 1, size, ending: 'calm', features: all, events: [] };
+  const world = new World(plan, { machinesOf, start() {} });
+  const trace = () => world.trace.slice(-40).join('\n');
+  const until = async (isTrue) => expect(await world.until(isTrue, 90_000), trace()).toBe(true);
+  const ready = () => until(() => world.everyone.every(({ isReady }) => isReady));
+  const logOf = ({ id }) => world.trace.filter((line) => line.includes(`  ${id} `)).join('\n');
+  /** Starts a member that only its own list has. */
+  const startUnlisted = (id) => {
+    const { deployment, hosts } = world;
+    const { memberIds } = deployment;
+    if (!hosts.has(id)) hosts.set(id, new Host(world, id, true));
+    deployment.memberIds = [...memberIds, id];
+    hosts.get(id).start();
+    deployment.memberIds = memberIds;
+    return hosts.get(id);
+  };
+  const run = async () => {
+    for (const host of world.everyone) host.start();
+    await ready();
+    const { leader, members } = world;
+    for (let at = 0; at < 20; at++) {
+      for (const host of at === 10 ? members : []) {
+        await countKeys(host);
+        await host.node.takeSnapshot();
+      }
+      await keysOf(leader).set(`${at}`, `order-${at}-`);
+    }
+    await world.wait(1500);
+    const [one, other] = members.filter((host) => host !== leader);
+    await story({ world, leader, one, other, until, ready, logOf, startUnlisted });
+  };
+  await world.run(run()).finally(() => {
+    for (const host of world.everyone) host.kill();
+  });
+}
+
+/** Ends the process, and deletes its vote file. */
+export function wreck(host) {
+  host.kill();
+  host.disk.delete(`${DATA}/vote`);
+}

@@ -1,0 +1,221 @@
+// Damage and healing, each with one more ordinary fault.
+import { purge } from 'coxswain/cluster';
+import { describe, expect, test } from 'vitest';
+import { AMPLE_BYTES, DATA } from '../../../tools/sim-swarm/world/host-disk.ts';
+import { MIN_FREE_BYTES, memberOf } from '../../../tools/sim-swarm/world/member-options.ts';
+import {
+  codeOf,
+  countKeys,
+  filesIn,
+  keysOf,
+  withHosts,
+  wreck,
+} from '../../support/cluster/hosts.ts';
+
+const LOSSES = {
+  deleted: (host, part) => host.disk.delete(`${DATA}/${part}`),
+  unreadable: (host, part) => filesIn(host, part).map((path) => host.disk.makeUnreadable(path)),
+};
+const CASES = ['vote', 'segments', 'snapshots'].flatMap((part) =>
+  Object.keys(LOSSES).map((loss) => [part, loss]),
+);
+const SICKNESSES = {
+  'has a hung disk': ({ disk }) => disk.delays.add(() => new Promise(() => {})),
+  'has a low disk': ({ disk }) => Object.assign(disk, { freeBytes: MIN_FREE_BYTES / 2 }),
+  'has a wrong clock': (host) => Object.assign(host, { clockErrorMs: -600_000 }),
+};
+
+describe.each(CASES)('%s, %s', (part, loss) => {
+  test.each(['scrubbing', 'closing'])('is replaced from memory by %s', (how) =>
+    withHosts({ size: 1, features: [how] }, async ({ leader, ready, world }) => {
+      const { node } = leader;
+      LOSSES[loss](leader, part);
+      await (how === 'closing' ? leader.stop() : world.wait(10_000));
+      expect(node.metrics().counters.storeDamages).toBe(1);
+      leader.kill();
+      leader.start();
+      await ready();
+      expect([await countKeys(leader), world.history.stops]).toEqual([20, []]);
+    }),
+  );
+
+  test('heals from the peers after a crash', () =>
+    withHosts({}, async ({ logOf, one, ready, world }) => {
+      one.kill();
+      LOSSES[loss](one, part);
+      one.start();
+      await ready();
+      expect([await countKeys(one), world.history.stops]).toEqual([20, []]);
+      expect(logOf(one)).toMatch(/has 1 damaged-\* directory with \d/);
+    }));
+});
+
+test('a member that has only its snapshot left heals from a leader that has lost its own', () =>
+  withHosts({}, async ({ leader, one, ready, world }) => {
+    wreck(one);
+    LOSSES.deleted(one, 'segments');
+    LOSSES.deleted(leader, 'snapshots');
+    one.start();
+    await ready();
+    expect([await countKeys(one), world.history.stops]).toEqual([20, []]);
+  }));
+
+test('a follower that has lost its last write gets it again, and the leader logs an error', () =>
+  withHosts({}, async ({ leader, logOf, one, ready, world }) => {
+    const { term } = leader.node.status();
+    const before = one.disk.image();
+    await keysOf(leader).set('20', 'order');
+    await countKeys(one);
+    one.replaceDisk(before);
+    one.start();
+    await ready();
+    await world.wait(6000);
+    expect([await countKeys(one), leader.node.status().term]).toEqual([21, term]);
+    expect(leader.node.metrics().health.cluster.faultTolerance).toBe(1);
+    expect(logOf(leader).match(/error: \w has lost entries/g)).toHaveLength(1);
+  }));
+
+describe('a voter that answers', () => {
+  test.each(Object.keys(SICKNESSES))('but %s counts as failed', (fault) =>
+    withHosts({}, async ({ leader, one, other, world }) => {
+      SICKNESSES[fault](one);
+      await keysOf(leader).set('20', 'order');
+      await world.wait(6000);
+      expect(leader.node.metrics().health.cluster.faultTolerance).toBe(0);
+      await expect(leader.node.removeMember(other.id)).rejects.toThrow(`${one.id} ${fault}`);
+      await leader.node.removeMember(one.id);
+    }),
+  );
+
+  test.each(['has a low disk', 'has a wrong clock'])('but %s delays a healing', (fault) =>
+    withHosts({}, async ({ leader, one, other, ready, until, world }) => {
+      SICKNESSES[fault](one);
+      await world.wait(6000);
+      wreck(other);
+      other.start();
+      await until(() => other.obstacle?.includes(`${one.id} ${fault}`));
+      expect(leader.node.status().voters).toHaveLength(3);
+      one.clockErrorMs = 0;
+      one.disk.freeBytes = AMPLE_BYTES;
+      await ready();
+    }),
+  );
+
+  test('stops writes only when a majority is low, and never locks or deletions', () =>
+    withHosts({}, async ({ leader, one, other, world }) => {
+      const write = async () => {
+        await world.wait(6000);
+        return codeOf(keysOf(leader).set('20', 'order'));
+      };
+      SICKNESSES['has a low disk'](one);
+      expect(await write()).toBe('done');
+      SICKNESSES['has a low disk'](other);
+      expect(await write()).toBe('ERR_DISK_FULL');
+      await (await one.process.cluster.locks.acquire('cleanup')).release();
+      await keysOf(other).delete('20');
+      expect(await countKeys(one)).toBe(20);
+      one.disk.freeBytes = AMPLE_BYTES;
+      expect(await write()).toBe('done');
+    }));
+});
+
+describe('a healing member', () => {
+  /** Its process ends after the leader has removed it, and before it has an empty store. */
+  async function interruptHealing({ until, world }, host) {
+    wreck(host);
+    host.disk.afterRename = () => host.kill();
+    host.start();
+    await until(() => host.process === undefined);
+    host.disk.afterRename = undefined;
+    expect(world.leader.node.status().voters).not.toContain(host.id);
+  }
+
+  test('holds back a release until an operator removes it', () =>
+    withHosts({ features: ['machine', 'logged-machine'] }, async (hosts) => {
+      const { leader, one, other, until, world } = hosts;
+      const waiting = () => world.leader.node.metrics().health.waitingVersions ?? [];
+      await interruptHealing(hosts, other);
+      for (const host of [one, leader]) {
+        host.build = { ...host.build, version: 2 };
+        await host.keepDown(() => host.stop());
+        await until(() => host.isReady);
+      }
+      await world.wait(15_000);
+      expect(waiting().map(({ lacking }) => lacking)).toEqual([[other.id], [other.id]]);
+      await world.leader.node.removeMember(other.id);
+      await until(() => waiting().length === 0);
+      other.start();
+      await until(() => other.obstacle?.includes('was removed from the cluster'));
+    }));
+
+  test('holds back a purge until it returns', () =>
+    withHosts({}, async (hosts) => {
+      const { leader, other, world } = hosts;
+      await interruptHealing(hosts, other);
+      const purged = codeOf(purge(leader.process.cluster, { timeoutMs: 100_000 }));
+      expect(await Promise.race([purged, world.wait(15_000)])).toBeUndefined();
+      other.start();
+      expect(await purged).toBe('done');
+      expect(other.disk.filesIn(DATA).filter((path) => path.includes('damaged'))).toEqual([]);
+    }));
+
+  test('returns although a clock goes wrong while it is away', () =>
+    withHosts({}, async (hosts) => {
+      const { one, other, ready, world } = hosts;
+      await interruptHealing(hosts, other);
+      SICKNESSES['has a wrong clock'](one);
+      await world.wait(5000);
+      other.start();
+      await ready();
+      expect(await countKeys(other)).toBe(20);
+    }));
+
+  test.each([
+    ['add', 'voters', wreck],
+    ['learners', 'learners', (host) => host.replaceDisk()],
+  ])('that only %s has made a member returns to the %s', (change, role, lose) =>
+    withHosts({}, async ({ leader, ready, startUnlisted, world }) => {
+      const added = startUnlisted('d');
+      await leader.node.changeMembers({ [change]: [memberOf('d')] });
+      await ready();
+      lose(added);
+      startUnlisted('d');
+      await ready();
+      await world.wait(3000);
+      expect(await countKeys(added)).toBe(20);
+      expect(leader.node.status()[role]).toContain('d');
+    }),
+  );
+
+  test('is healed by a leader that is not on its list', () =>
+    withHosts({}, async ({ leader, one, ready, startUnlisted, world }) => {
+      const added = startUnlisted('d');
+      await leader.node.changeMembers({ add: [memberOf('d')] });
+      await ready();
+      await leader.node.transferLeadership('d');
+      wreck(one);
+      one.start();
+      await ready();
+      expect([await countKeys(one), world.leader.id]).toEqual([20, added.id]);
+    }));
+});
+
+test('without a majority, each call with a deadline of its own names the missing leader', () =>
+  withHosts({ features: ['workers', 'machine'] }, async ({ leader, one, other, world }) => {
+    const callers = [other, world.hosts.get('w')].map(({ process }) => process.cluster);
+    const held = await Promise.all(callers.map(({ locks }, at) => locks.acquire(`held-${at}`)));
+    leader.kill();
+    one.kill();
+    await world.wait(12_000);
+    const wait = { timeoutMs: 500 };
+    const calls = callers.flatMap((cluster) => [
+      cluster.locks.acquire('report', { waitMs: 500 }),
+      cluster.scan('shop', 'orders', wait).next(),
+      cluster.transaction((tx) => tx.get('orders', '1'), wait),
+      cluster.machines.shop.contents.watch(undefined, wait).next(),
+    ]);
+    const errors = await Promise.all(calls.map((call) => call.catch((error) => error)));
+    for (const { message } of [...errors, ...held.map(({ signal }) => signal.reason)]) {
+      expect(message).toMatch(/no leader .*cannot be reached/);
+    }
+  }));
