@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { CoxswainError } from 'coxswain';
 import type { ServedData } from '../../src/http/internal.ts';
 import type { PatchRecord } from '../../src/machines/defined/index.ts';
-import type { ClusterRun } from '../../src/testkit/cluster/cluster-run.ts';
+import type { ShopRun } from './shop-run.ts';
 import type { ShopCalls } from './shop.ts';
 
 /** The id of a confirmed patch, or what is known about one that has failed. */
@@ -12,28 +12,28 @@ type Told = number | 'not-applied' | 'unknown';
 
 export class ShopOperator {
   isWorking = true;
-  readonly #run: ClusterRun;
+  readonly #run: ShopRun;
   /** By reason, which is different for each patch. */
   readonly #told = new Map<string, Told>();
 
-  constructor(run: ClusterRun) {
+  constructor(run: ShopRun) {
     this.#run = run;
   }
 
   async work(): Promise<void> {
     const run = this.#run;
     for (await run.wait(500); this.isWorking; await run.wait(500 * run.random())) {
-      const data = this.#dataOn(this.#pick(run.world.memberIds) ?? '');
+      const data = this.#dataOn(run.pick(run.world.members).id);
       if (data !== undefined) await Promise.race([this.#patch(data), run.wait(2000)]);
     }
   }
 
   async judge(counts: Record<string, number>): Promise<string | undefined> {
-    const ids = this.#run.world.memberIds;
+    const ids = this.#run.world.deployment.memberIds;
     const lists = await Promise.all(ids.map((id) => this.#dataOn(id)?.patches({ limit: 1000 })));
     const patches = [...(lists[0]?.entries ?? [])].reverse();
     if (!lists.every((list) => isDeepStrictEqual(list, lists[0]))) return 'the patches differ';
-    const shop = this.#run.clusterOf('a')?.machines['shop'] as unknown as ShopCalls;
+    const shop = this.#run.processOn('a')?.cluster.machines['shop'] as unknown as ShopCalls;
     counts['patches'] = patches.length;
     counts['patches: undos'] = patches.filter(({ undoes }) => undoes !== undefined).length;
     counts['patches: not applied'] = this.#told.size - patches.length;
@@ -68,7 +68,7 @@ export class ShopOperator {
   async #patch(data: ServedData): Promise<void> {
     const run = this.#run;
     const page = await data.read({ path: 'orders', limit: 2 }).catch(refused);
-    const path = `${this.#pick(page?.entries ?? [])?.path}/note`;
+    const path = `${run.pick(page?.entries ?? [])?.path}/note`;
     const seen = await data.read({ path, limit: 1 }).catch(refused);
     await run.wait(300 * run.random());
     if (seen === undefined) return;
@@ -86,11 +86,7 @@ export class ShopOperator {
   }
 
   #dataOn(id: string): ServedData | undefined {
-    return this.#run.world.running.get(id)?.backend?.data.get('shop');
-  }
-
-  #pick<T>(items: readonly T[]): T | undefined {
-    return items[Math.floor(this.#run.random() * items.length)];
+    return this.#run.world.hosts.get(id)?.process?.backend?.data.get('shop');
   }
 }
 

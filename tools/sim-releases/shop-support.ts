@@ -2,7 +2,7 @@
 // dead letters, and notes what the outbox says about each message.
 import { CoxswainError } from 'coxswain';
 import { outboxOf } from 'coxswain/cluster';
-import type { ClusterRun } from '../../src/testkit/cluster/cluster-run.ts';
+import type { ShopRun } from './shop-run.ts';
 import type { CancelOutcome } from './shop-model.ts';
 import { refused } from './shop-operator.ts';
 
@@ -18,9 +18,9 @@ export class ShopSupport {
   readonly cancellations = new Map<string, CancelOutcome>();
   /** The messages against which the outbox has counted an orderly stop. */
   readonly blamedForStops = new Set<string>();
-  readonly #run: ClusterRun;
+  readonly #run: ShopRun;
 
-  constructor(run: ClusterRun) {
+  constructor(run: ShopRun) {
     this.#run = run;
   }
 
@@ -28,13 +28,13 @@ export class ShopSupport {
     const run = this.#run;
     for (await run.wait(500); this.isWorking; await run.wait(500 * run.random())) {
       // The calls of a process that has crashed never end.
-      await Promise.race([this.#visit(this.#pick(run.world.memberIds) ?? ''), run.wait(2000)]);
+      await Promise.race([this.#visit(run.pick(run.world.members).id), run.wait(2000)]);
     }
   }
 
   /** Resolves with undefined if that member does not answer. */
   async messagesOn(id: string): Promise<readonly SeenMessage[] | undefined> {
-    const data = this.#run.world.running.get(id)?.backend?.data.get('shop');
+    const data = this.#run.world.hosts.get(id)?.process?.backend?.data.get('shop');
     const page = await data?.messages({ limit: 1000 }, undefined).catch(refused);
     return page?.entries as readonly SeenMessage[] | undefined;
   }
@@ -45,9 +45,9 @@ export class ShopSupport {
     for (const { error, id } of messages) {
       if (error?.code === 'ERR_CLOSED') this.blamedForStops.add(id);
     }
-    const cluster = run.clusterOf(member);
+    const cluster = run.processOn(member)?.cluster;
     if (cluster === undefined || messages.length === 0) return;
-    const { id } = this.#pick(messages) as SeenMessage;
+    const { id } = run.pick(messages);
     if (!this.mayCancel || this.cancellations.has(id) || run.random() < 0.7) {
       await cluster.deadMessages('shop').retryAll().catch(refused);
       return;
@@ -60,9 +60,5 @@ export class ShopSupport {
       if (!(error instanceof CoxswainError)) throw error;
       if (error.outcome === 'not-applied') this.cancellations.set(id, 'not-applied');
     }
-  }
-
-  #pick<T>(items: readonly T[]): T | undefined {
-    return items[Math.floor(this.#run.random() * items.length)];
   }
 }

@@ -21,12 +21,7 @@ const LONGEST_CALL_MS = 1000;
 
 export async function simulateReleases(plan: ReleasesPlan): Promise<StoryReport> {
   await loadChecksum();
-  return reportOf(new ReleasesTrial(plan));
-}
-
-export async function reportOf(
-  trial: Pick<ReleasesTrial, 'counts' | 'judge' | 'run'>,
-): Promise<StoryReport> {
+  const trial = new ReleasesTrial(plan);
   const { clock, events, world } = trial.run;
   const broken = await clock.run(trial.judge(), RUN_LIMIT_MS).catch((error: Error) => error.stack);
   const trace = events.map(({ atMs, kind, message, process, release }) =>

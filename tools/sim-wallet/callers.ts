@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { CoxswainError, type ErrorCode, MachineError, type WaitOptions } from 'coxswain';
 import type { HandlerContext } from 'coxswain/cluster';
-import type { TestProcess } from '../../src/testkit/cluster/test-process.ts';
+import { isUp, type OpenProcess, unlessKilled } from '../sim-swarm/story-run.ts';
 import type { HandlerRun, History, Observation, Outcome } from './judge.ts';
 import type { Mail, WalletCalls } from './wallet.ts';
 import type { WalletRun } from './wallet-run.ts';
@@ -51,7 +51,7 @@ export class Callers implements History {
   readonly #run: WalletRun;
   readonly #pending = new Set<Promise<unknown>>();
   /** By process: its name in the IDs of its calls. A restart gives it a new one. */
-  readonly #names = new Map<TestProcess, string>();
+  readonly #names = new Map<OpenProcess, string>();
   readonly #impatient = new WeakSet<object>();
   /** The most steps that a linearizable answer has shown. */
   #seen = 0;
@@ -60,16 +60,16 @@ export class Callers implements History {
     this.#run = run;
   }
 
-  started(process: TestProcess): void {
-    this.#names.set(process, `${process.id}.${this.#names.size}`);
+  started(process: OpenProcess): void {
+    this.#names.set(process, `${process.host.id}.${this.#names.size}`);
     const handler = (mail: Mail, context: HandlerContext) => this.#handle(mail, context);
-    if (process.id !== 'a' && process.id !== 'w1') return;
+    if (process.host.id !== 'a' && process.host.id !== 'w1') return;
     const options = { leaseMs: 500, graceMs: 50 };
     process.cluster.consume('wallet', 'mail' as never, handler as never, options);
   }
 
   /** Calls that pile up during an outage would cost time, and find nothing new. */
-  burst(process: TestProcess, isUrgent = false): void {
+  burst(process: OpenProcess, isUrgent = false): void {
     if (this.#pending.size >= MAX_PENDING && !isUrgent) return;
     const most = this.#run.pick(isUrgent ? [2, 3] : [1, 2, 3, 6]);
     // Only commands with the same timeout share an entry.
@@ -78,7 +78,7 @@ export class Callers implements History {
   }
 
   /** With `isPatient`, the call is a command that must not fail. */
-  call(process: TestProcess, isPatient = false, givenMs?: number): void {
+  call(process: OpenProcess, isPatient = false, givenMs?: number): void {
     const run = this.#run;
     const kind: CallKind = isPatient ? 'pay' : run.pick(KINDS);
     const name = this.#names.get(process);
@@ -96,21 +96,20 @@ export class Callers implements History {
     this.observations.push(observation);
     this.#repeatSomeCalls(process);
     const mustWork = isPatient || (run.plan.isCalm && timeoutMs === PATIENT_MS);
-    const ended = this.#send(process, kind, observation, { timeoutMs })
-      .then(
-        () => Object.assign(observation, { outcome: 'confirmed' }),
-        (error) => this.#failed(observation, error, mustWork && run.isUp(process)),
-      )
-      .finally(() => this.#pending.delete(ended));
+    const answered = this.#send(process, kind, observation, { timeoutMs }).then(
+      () => Object.assign(observation, { outcome: 'confirmed' }),
+      (error) => this.#failed(observation, error, mustWork && isUp(process)),
+    );
+    const ended = unlessKilled(process, answered).finally(() => this.#pending.delete(ended));
     this.#pending.add(ended);
   }
 
-  /** The calls of a process that has crashed may never end. */
+  /** A call that has not ended by then keeps the outcome `unknown`. */
   async finish(): Promise<void> {
     await Promise.race([Promise.all(this.#pending), this.#run.wait(PATIENT_MS + LIVE_QUERY_MS)]);
   }
 
-  async #send(process: TestProcess, kind: CallKind, it: Observation, options: WaitOptions) {
+  async #send(process: OpenProcess, kind: CallKind, it: Observation, options: WaitOptions) {
     const { cluster } = process;
     const wallet = cluster.machines['wallet'] as unknown as WalletCalls;
     switch (kind) {
@@ -161,7 +160,7 @@ export class Callers implements History {
   async #watch(wallet: WalletCalls, it: Observation, options: WaitOptions): Promise<void> {
     const ending = new AbortController();
     const { signal } = ending;
-    this.#run.clock.after(LIVE_QUERY_MS, () => ending.abort());
+    this.#run.world.clock.after(LIVE_QUERY_MS, () => ending.abort());
     try {
       for await (const view of wallet.view.watch(undefined, { ...options, signal })) {
         this.#saw(it, view);
@@ -171,7 +170,7 @@ export class Callers implements History {
     }
   }
 
-  async #scan({ cluster }: TestProcess, it: Observation, options: WaitOptions): Promise<void> {
+  async #scan({ cluster }: OpenProcess, it: Observation, options: WaitOptions): Promise<void> {
     const rows: Step[] = [];
     for await (const [, row] of cluster.scan('wallet', 'steps' as never, options)) {
       if (rows.push(row as Step) === 1) await this.#run.wait(50);
@@ -179,7 +178,7 @@ export class Callers implements History {
     it.rows = rows;
   }
 
-  async #patch({ backend }: TestProcess): Promise<void> {
+  async #patch({ backend }: OpenProcess): Promise<void> {
     const data = backend?.data.get('wallet');
     if (data === undefined) return;
     const { value: old } = await data.read({ path: NOTE, limit: 1 });
@@ -204,7 +203,7 @@ export class Callers implements History {
   }
 
   /** Makes a member send some commands twice, in one turn or a moment later. */
-  #repeatSomeCalls({ backend }: TestProcess): void {
+  #repeatSomeCalls({ backend }: OpenProcess): void {
     const run = this.#run;
     const relay = backend?.node?.relay;
     if (relay === undefined || this.#impatient.has(relay)) return;

@@ -1,11 +1,28 @@
-// What happens to the cluster while the wallet is used: faults, edits and rolling releases.
+// When and where the swarm's faults hit the wallet's cluster, between edits and rolling releases.
+import type { Build } from '../sim-swarm/application/shop.ts';
+import type { StoryFault } from '../sim-swarm/story-run.ts';
+import type { Host } from '../sim-swarm/world/host.ts';
 import type { WalletRun } from './wallet-run.ts';
 
-type Fault = 'crash' | 'partition' | 'transfer' | 'snapshot' | 'edit' | 'lost disk';
-
-const ORDERLY: readonly Fault[] = ['transfer', 'transfer', 'snapshot', 'snapshot', 'edit'];
-const ALL: readonly Fault[] = [...ORDERLY, 'crash', 'crash', 'partition', 'partition', 'lost disk'];
-const AIMED: readonly Fault[] = ['crash', 'partition', 'transfer', 'snapshot'];
+const ORDERLY: readonly StoryFault[] = [
+  'transfer-to',
+  'transfer-to',
+  'snapshot',
+  'snapshot',
+  'restart',
+];
+const COMMON: readonly StoryFault[] = [
+  ...ORDERLY,
+  'crash',
+  'crash',
+  'isolate',
+  'isolate',
+  'data-loss',
+];
+const ALL: readonly StoryFault[] = [...COMMON, ...COMMON, 'cut-link', 'hung-disk', 'freeze'];
+const AIMED: readonly StoryFault[] = ['crash', 'isolate', 'transfer-to', 'snapshot'];
+/** After these faults, the next process may have edited code. */
+const RESTARTS: readonly StoryFault[] = ['restart', 'crash', 'data-loss'];
 const EDITIONS = 3;
 /** Faults are aimed at so many attempts to start a version. */
 const AIMED_PAUSES = 1;
@@ -14,32 +31,27 @@ const VERSION_MS = 60_000;
 
 export class Faults {
   readonly #run: WalletRun;
-  /** The processes that are down, or are about to be. */
-  readonly #busy = new Set<string>();
-  readonly #pending = new Set<Promise<unknown>>();
-  #mayLoseDisk: boolean;
   #quietFromMs = Number.POSITIVE_INFINITY;
 
   constructor(run: WalletRun) {
     this.#run = run;
-    this.#mayLoseDisk = run.plan.size > 1;
   }
 
   /** A version starts only while all members run, which further faults could put off for long. */
   get isQuiet(): boolean {
-    return this.#run.clock.now() > this.#quietFromMs;
+    return this.#run.world.now > this.#quietFromMs;
   }
 
   /** Most faults hit the leader. */
   strike(): void {
     const run = this.#run;
-    const leader = run.random() < 0.6 ? run.world.leader()?.id : undefined;
+    const leader = run.random() < 0.6 ? run.world.leader : undefined;
     const fault = run.pick(run.plan.isCalm ? ORDERLY : ALL);
-    const id = leader ?? run.pick(run.processIds);
+    const host = leader ?? run.pick(run.world.everyone);
     // The entries of these calls are then somewhere on their way.
-    run.provoke(id);
+    run.provoke(host.id);
     const delayMs = 2 * run.plan.delayMs[1] * run.random();
-    this.#track(run.wait(delayMs).then(() => this.#suffer(fault, id)));
+    run.track(run.wait(delayMs).then(() => this.#suffer(fault, host)));
   }
 
   /** Resolves when this version is active. Meanwhile it aims faults between its chunks. */
@@ -47,15 +59,16 @@ export class Faults {
     const run = this.#run;
     const pauses = new Set<number>();
     const isActive = () => {
-      const stage = run.world.leader()?.backend?.member.machine.stages.of('wallet');
+      const stage = this.#stage();
       if (stage !== undefined && !pauses.has(stage.entry.index)) {
         pauses.add(stage.entry.index);
         run.count('pauses for a version');
-        if (pauses.size <= AIMED_PAUSES) this.#track(this.#interrupt(stage.pause.source));
+        const source = run.world.hosts.get(stage.pause.source) as Host;
+        if (pauses.size <= AIMED_PAUSES) run.track(this.#interrupt(source));
       }
       return run.look() >= version;
     };
-    this.#quietFromMs = run.clock.now() + NOISY_MS;
+    this.#quietFromMs = run.world.now + NOISY_MS;
     await run.until(`version ${version} is active`, isActive, VERSION_MS, run.plan.delayMs[1]);
     this.#quietFromMs = Number.POSITIVE_INFINITY;
   }
@@ -63,10 +76,9 @@ export class Faults {
   /** Restarts one process after the other with this version, and resolves when it is active. */
   async release(version: number): Promise<void> {
     const run = this.#run;
-    const ids = run.processIds.map((id) => [run.random(), id] as const);
-    for (const [, id] of ids.sort(([one], [other]) => one - other)) {
-      await run.until(`${id} can be restarted`, () => !this.#busy.has(id));
-      await this.#restart(id, run.plan.isCalm || run.random() < 0.5, { version });
+    for (const host of run.shuffle(run.world.everyone)) {
+      const isOrderly = run.plan.isCalm || run.random() < 0.5;
+      await this.#restart(isOrderly ? 'restart' : 'crash', host, { version });
       await run.wait(100 * run.random());
     }
     await this.awaitVersion(version);
@@ -76,73 +88,44 @@ export class Faults {
   async finish(): Promise<void> {
     const run = this.#run;
     Object.assign(run.world.network, { drop: 0, duplicate: 0 });
-    while (this.#pending.size > 0) await Promise.all(this.#pending);
+    await run.finishTracked();
     if (run.plan.versions.at(-1) !== 'transactional') return;
-    for (const id of run.world.memberIds) {
-      if (run.codes.get(id)?.edition === 0) await this.#restart(id, true, { edition: 1 });
+    for (const host of run.world.members) {
+      if (host.build.edit === 0) await this.#restart('restart', host, { edit: 1 });
     }
   }
 
-  async #interrupt(source: string): Promise<void> {
+  async #interrupt(source: Host): Promise<void> {
     const run = this.#run;
     const faults = AIMED.filter((fault) => !run.plan.isCalm || ORDERLY.includes(fault));
     for (let left = run.pick([1, 1, 2]); left > 0; left--) {
       await run.wait(12 * run.plan.delayMs[1] * run.random());
-      const id = run.pick([
-        run.world.leader()?.id ?? source,
-        source,
-        run.pick(run.world.memberIds),
-      ]);
-      const isPaused = run.world.leader()?.backend?.member.machine.stages.of('wallet');
-      if (isPaused) run.count('faults during a pause');
-      await this.#suffer(run.pick(faults), id);
+      const { leader = source, members } = run.world;
+      const host = run.pick([leader, source, run.pick(members)]);
+      if (this.#stage() !== undefined) run.count('faults during a pause');
+      await this.#suffer(run.pick(faults), host);
     }
   }
 
-  async #suffer(fault: Fault, id: string): Promise<void> {
+  async #suffer(fault: StoryFault, host: Host): Promise<void> {
     const run = this.#run;
-    const { world } = run;
-    const node = world.running.get(id)?.backend?.node;
-    if (this.#busy.has(id) || world.isIsolated(id)) return;
-    if (fault === 'lost disk' && !(node && this.#mayLoseDisk && run.look() > 0)) return;
+    if (run.restarting.has(host) || host.faults.includes('isolate')) return;
+    if (fault === 'data-loss' && !(run.mayLoseData(host) && run.look() > 0)) return;
     // Without a majority, calls would fail for a reason.
-    if (fault === 'edit' && run.plan.isCalm && this.#busy.size > 0) return;
-    run.note(id, fault);
-    run.count(`faults: ${fault}`);
-    if (fault === 'snapshot') await node?.takeSnapshot().catch(() => undefined);
-    else if (fault === 'transfer') {
-      await node?.transferLeadership(run.pick(world.memberIds)).catch(() => undefined);
-    } else if (fault === 'partition') {
-      world.isolate(id);
-      await run.wait(700 * run.random());
-      world.heal(id);
-      run.note(id, 'is healed');
-    } else {
-      // Two lost disks may be a majority, which only a backup survives.
-      if (fault === 'lost disk') this.#mayLoseDisk = false;
-      const edition = Math.floor(EDITIONS * run.random());
-      await this.#restart(id, fault === 'edit', { edition }, fault === 'lost disk');
-    }
+    if (fault === 'restart' && run.plan.isCalm && run.restarting.size > 0) return;
+    if (!RESTARTS.includes(fault)) return run.inflict(fault, host, 700 * run.random());
+    await this.#restart(fault, host, { edit: Math.floor(EDITIONS * run.random()) });
   }
 
-  async #restart(id: string, isOrderly: boolean, change: object, losesDisk = false): Promise<void> {
+  #restart(fault: StoryFault, host: Host, change: Partial<Build>): Promise<void> {
     const run = this.#run;
-    const { world } = run;
-    this.#busy.add(id);
+    // The count of repairs ends with its process.
     run.look();
-    run.note(id, isOrderly ? 'stops' : 'crashes');
-    if (isOrderly) await world.stop(id);
-    else world.crash(id);
-    if (losesDisk) world.disks.delete(id);
-    await run.wait(500 * run.random() ** 3);
-    await run.start(id, { version: 1, edition: 0, ...run.codes.get(id), ...change });
-    this.#busy.delete(id);
+    return run.restart(fault, host, 500 * run.random() ** 3, change);
   }
 
-  #track(work: Promise<unknown>): void {
-    const tracked = work
-      .catch((error) => this.#run.alarm(`a fault has failed: ${error}`))
-      .finally(() => this.#pending.delete(tracked));
-    this.#pending.add(tracked);
+  /** Undefined unless the leader's wallet is paused for a new version. */
+  #stage() {
+    return this.#run.world.leader?.process?.backend?.member.machine.stages.of('wallet');
   }
 }

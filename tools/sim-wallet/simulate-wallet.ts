@@ -1,9 +1,7 @@
 // Takes the wallet through the releases and faults of one plan, and judges what was observed.
 import { isDeepStrictEqual } from 'node:util';
 import type { ClusterMember } from '../../src/cluster/member/cluster-member.ts';
-import { loadChecksum } from '../../src/lib/checksum.ts';
-import { createPrng, nextFloat } from '../../src/lib/prng.ts';
-import type { TestProcess } from '../../src/testkit/cluster/test-process.ts';
+import type { OpenProcess } from '../sim-swarm/story-run.ts';
 import type { StoryReport } from '../sim/story-command.ts';
 import { Callers } from './callers.ts';
 import { Faults } from './faults.ts';
@@ -17,25 +15,15 @@ const USE_MS = 400;
 const PAUSE_MS = 200;
 const QUIET_PAUSE_MS = 500;
 const FAULTS_PER_BURST = 0.2;
-const LIMIT_MS = 300_000;
 
-/** It replaces `Math.random` and `Date.now` meanwhile, so that the seed decides everything. */
+/** It replaces `Date.now` meanwhile, so that the seed decides everything. */
 export async function simulateWallet(plan: WalletPlan): Promise<StoryReport> {
-  await loadChecksum();
   const run = new WalletRun(plan);
-  const { alarms, clock, counts, trace, world } = run;
-  const prng = createPrng(plan.seed, 0x6d617468);
-  const [{ random }, { now }] = [Math, Date];
-  Math.random = () => nextFloat(prng);
-  Date.now = () => Math.floor(clock.wallMs());
+  const { now } = Date;
+  Date.now = () => Math.floor(run.world.clock.wallMs());
   try {
-    await clock.run(play(run), LIMIT_MS).catch((error: Error) => run.alarm(error.message));
-    const report = { broken: alarms[0], counts, trace: [...trace] };
-    for (const id of run.processIds) world.crash(id);
-    await clock.run(world.close(), LIMIT_MS);
-    return report;
+    return await run.report(() => play(run));
   } finally {
-    Math.random = random;
     Date.now = now;
   }
 }
@@ -45,13 +33,19 @@ async function play(run: WalletRun): Promise<void> {
   const callers = new Callers(run);
   const faults = new Faults(run);
   run.onStart = (process) => callers.started(process);
-  for (const id of run.processIds) await run.start(id, { version: 1, edition: run.pick([0, 1]) });
+  for (const host of world.everyone) {
+    host.build = { ...host.build, edit: run.pick([0, 1]) };
+    host.start();
+  }
   // With faults before the first election, a cluster may never begin.
-  await run.until('a leader exists', () => world.leader()?.backend?.member.proposer.isPrepared);
+  await run.until(
+    'a leader exists',
+    () => world.leader?.process?.backend?.member.proposer.isPrepared,
+  );
   Object.assign(world.network, { drop: plan.loss, duplicate: plan.loss });
   let isReleasing = true;
   run.provoke = (id) => {
-    const process = run.running.find((each) => each.id === id);
+    const process = run.processOn(id);
     if (isReleasing && process !== undefined) callers.burst(process, true);
   };
   const releasing = releaseAll(run, faults).finally(() => {
@@ -84,12 +78,13 @@ async function releaseAll(run: WalletRun, faults: Faults): Promise<void> {
 
 /** Calls work again on every process, and all timers and messages come to their end. */
 async function settle(run: WalletRun, callers: Callers): Promise<void> {
-  const isReady = ({ backend }: TestProcess) => backend?.member.obstacle === undefined;
-  await run.until('all members are ready', () => run.running.every(isReady));
+  await run.until('all members are ready', () =>
+    run.world.everyone.every(({ isReady }) => isReady),
+  );
   for (const process of run.running) callers.call(process, true);
   await callers.finish();
   const isIdle = async () => {
-    const { backend, cluster } = run.world.leader() ?? {};
+    const { backend, cluster } = run.world.leader?.process ?? {};
     await cluster?.deadMessages('wallet').retryAll();
     const [stats] = backend?.member.stats() ?? [];
     const page = await backend?.data.get('wallet')?.messages({ limit: 1 }, undefined);
@@ -100,7 +95,7 @@ async function settle(run: WalletRun, callers: Callers): Promise<void> {
 }
 
 async function judge(run: WalletRun, callers: Callers): Promise<void> {
-  const members = run.world.memberIds.map((id) => run.world.running.get(id) as TestProcess);
+  const members = run.world.members.map(({ process }) => process as OpenProcess);
   const [mine, ...others] = await Promise.all(members.map(readEverything));
   if (mine === undefined) return;
   const { final, keys, patches } = mine;
@@ -111,7 +106,7 @@ async function judge(run: WalletRun, callers: Callers): Promise<void> {
   await compareDigests(run, members);
   run.look();
   run.count(`runs: ${run.plan.story}`);
-  run.count('simulated seconds', Math.round(run.clock.now() / 1000));
+  run.count('simulated seconds', Math.round(run.world.now / 1000));
   run.count('patches', patches.length);
   for (const { kind } of final.steps) run.count(`steps: ${kind}`);
   for (const { kind, outcome } of callers.observations) {
@@ -121,7 +116,7 @@ async function judge(run: WalletRun, callers: Callers): Promise<void> {
 }
 
 /** A digest covers the timers and the outbox too, whose leases consumers go on renewing. */
-async function compareDigests(run: WalletRun, members: readonly TestProcess[]): Promise<void> {
+async function compareDigests(run: WalletRun, members: readonly OpenProcess[]): Promise<void> {
   const areEqual = (read: (member: ClusterMember | undefined) => unknown) =>
     new Set(members.map(({ backend }) => read(backend?.member))).size === 1;
   const areLevel = () => areEqual((member) => member?.node?.status().applied);
@@ -132,7 +127,7 @@ async function compareDigests(run: WalletRun, members: readonly TestProcess[]): 
   }
 }
 
-async function readEverything({ backend, cluster }: TestProcess) {
+async function readEverything({ backend, cluster }: OpenProcess) {
   const final = await (cluster.machines['wallet'] as unknown as WalletCalls).all();
   const listed = await backend?.data.get('wallet')?.patches({ limit: 1000 });
   const keys: string[] = [];

@@ -70,8 +70,6 @@ export interface RunPlan {
   readonly faultsPerRelease: number;
   readonly codeOf: (release: number, process: string) => OwnMachines;
   readonly workload: (machines: never, context: WorkloadContext) => unknown;
-  /** Is called whenever a process has started. */
-  readonly started?: ((cluster: Cluster<OwnMachines>, process: string) => void) | undefined;
 }
 
 const CALLERS = 3;
@@ -231,7 +229,6 @@ export class ClusterRun {
         // A member stops when it is sent a version that its code lacks.
         cluster.closed.catch((error) => this.#note(id, 'error', { message: messageOf(error) }));
         this.releaseOf.set(id, release);
-        this.#plan.started?.(cluster, id);
         return this.#note(id, 'start', { release });
       } catch (error) {
         if (!(error instanceof CoxswainError && error.code === 'ERR_VERSION_UNSUPPORTED'))
@@ -318,7 +315,7 @@ export class ClusterRun {
   }
 }
 
-function outcomeOf(error: unknown): SimulatedCall['outcome'] {
+export function outcomeOf(error: unknown): SimulatedCall['outcome'] {
   if (error instanceof MachineError || !(error instanceof CoxswainError)) return 'threw';
   return error.outcome === 'not-applied' ? 'not-applied' : 'unknown';
 }

@@ -1,4 +1,5 @@
 // What the hosts of one run share: the true time, the network, the backup store, and the records.
+import type { ClusterOptions } from '../../../src/cluster/index.ts';
 import type { Logger } from '../../../src/contracts/index.ts';
 import { pause } from '../../../src/host/index.ts';
 import { MemoryNetwork } from '../../../src/memory/index.ts';
@@ -17,6 +18,24 @@ interface Deployment {
   hasArchive: boolean;
 }
 
+export interface LogLine {
+  readonly host: string;
+  readonly level: keyof Logger;
+  readonly fields: { readonly machine?: string; readonly role?: string };
+  readonly message: string;
+}
+
+/** What a story decides itself, instead of leaving the decision to the features of a plan. */
+export interface WorldSetup {
+  readonly clock?: ManualClock;
+  readonly workerIds?: readonly string[];
+  /** Replaces all tuning of the members. */
+  readonly member?: Pick<ClusterOptions, 'node' | 'replaceAfterMs' | 'snapshotParts'>;
+  /** How long the next request or response of a worker is under way. */
+  readonly workerDelayMs?: () => number;
+  readonly onLog?: (line: LogLine) => void;
+}
+
 const POLL_MS = 250;
 const STEP_MS = 1000;
 const LIMIT_MS = 3_600_000;
@@ -25,7 +44,8 @@ const UNUSUAL_MS = 21_000;
 
 export class Environment {
   readonly plan: Plan;
-  readonly clock = new ManualClock();
+  readonly setup: WorldSetup;
+  readonly clock: ManualClock;
   readonly network: MemoryNetwork;
   /** Faults overlap, so a link works again only when no fault has it here. */
   readonly cutLinks = new Set<readonly [from: string, to: string]>();
@@ -42,10 +62,12 @@ export class Environment {
   readonly #listeners = new Set<(host: string) => void>();
   readonly #loggedAtMs = new Map<string, number>();
 
-  constructor(plan: Plan) {
+  constructor(plan: Plan, setup: WorldSetup) {
     const { events, seed, size } = plan;
     const additions = events.filter(({ kind }) => kind === 'add-member').length;
     this.plan = plan;
+    this.setup = setup;
+    this.clock = setup.clock ?? new ManualClock();
     this.history = new History(plan);
     this.network = new MemoryNetwork({ clock: this.clock, seed, maxFrameBytes: 2 ** 30 });
     if (this.has('latency')) this.network.delayMs = [1, 6];
@@ -121,6 +143,7 @@ export class Environment {
     this.note(`  ${host} ${level}: ${message}${detail === undefined ? '' : ` (${detail})`}`);
     if (level !== 'info') this.history.warnings.push({ host, atMs: this.now, message });
     if (role === 'leader') this.history.elections.push({ host, atMs: this.now });
+    this.setup.onLog?.({ host, level, fields, message });
     const pattern = message.replace(/\d+/g, '').slice(0, 40);
     const lastMs = this.#loggedAtMs.get(pattern);
     this.#loggedAtMs.set(pattern, this.now);

@@ -138,7 +138,7 @@ export class HostProcess implements ListeningMember {
     const { host, loop, world } = this;
     const other = () => world.hosts.get(url.hostname);
     const carry = (arrive: () => void) =>
-      loop.after(world.network.delayMs[1], () => {
+      loop.after(world.setup.workerDelayMs?.() ?? world.network.delayMs[1], () => {
         if (host.faults.includes('isolate') || other()?.faults.includes('isolate')) return;
         loop.after(other()?.process?.loop.blockedMs ?? 0, arrive);
       });

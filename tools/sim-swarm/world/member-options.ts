@@ -1,7 +1,7 @@
 // The options of `openCluster` for the features of a plan. Periods and sizes are small, so that
 // snapshots, scrubbing and backups happen several times in a simulated minute.
 import type { ClusterOptions } from '../../../src/cluster/index.ts';
-import type { Environment } from './environment.ts';
+import type { Environment, WorldSetup } from './environment.ts';
 import type { EventLoop } from './event-loop.ts';
 
 export const BACKUP_EVERY_MS = 20_000;
@@ -14,23 +14,30 @@ const SHORT_LOG = { keepEntries: 5, keepBytes: 0, chunkBytes: 4096 };
 const FREQUENT_SNAPSHOTS = { everyEntries: 40, expansionFactor: 0 };
 
 export function memberOptions(world: Environment, id: string, loop: EventLoop): ClusterOptions {
-  const { deployment, plan, store } = world;
+  const { deployment, setup, store } = world;
   const backups = {
     to: store.clientOf(loop),
     everyMs: world.has('daily-backups') ? DAY_MS : BACKUP_EVERY_MS,
     keep: world.has('long-retention') ? 100 : 2,
     logEveryMs: deployment.hasArchive ? LOG_EVERY_MS : undefined,
   };
+  const tuning = setup.member ?? tuningOf(world);
   return {
+    ...tuning,
     id,
     data: id,
     name: deployment.name,
     members: deployment.memberIds.map(memberOf),
+    backups: deployment.hasBackups ? backups : undefined,
+    node: { seed: Math.floor(loop.random() * 2 ** 32), ...tuning.node },
+  };
+}
+
+function tuningOf(world: Environment): NonNullable<WorldSetup['member']> {
+  return {
     replaceAfterMs: world.has('quick-replace') ? 1000 : undefined,
     snapshotParts: world.has('snapshot-parts') ? 4 : 1,
-    backups: deployment.hasBackups ? backups : undefined,
     node: {
-      seed: Math.floor(loop.random() * 2 ** 32),
       minFreeBytes: MIN_FREE_BYTES,
       scrubEveryMs: world.has('scrubbing') ? SCRUB_EVERY_MS : 0,
       snapshot: {
@@ -39,7 +46,7 @@ export function memberOptions(world: Environment, id: string, loop: EventLoop): 
       },
       limits: world.has('small-window') ? { memoryWindowBytes: 4096 } : {},
       // Heartbeats take much of the CPU time. The limits for sick members assume the default.
-      ...(plan.ending === 'calm' && { heartbeatMs: 300 }),
+      ...(world.plan.ending === 'calm' && { heartbeatMs: 300 }),
     },
   };
 }

@@ -1,17 +1,18 @@
 // The hosts of one run, in their environment.
 import type { Plan } from '../plans/plan.ts';
-import { Environment } from './environment.ts';
+import { Environment, type WorldSetup } from './environment.ts';
 import { type Application, Host } from './host.ts';
 
 export class World extends Environment {
   readonly application: Application;
   readonly hosts = new Map<string, Host>();
 
-  constructor(plan: Plan, application: Application) {
-    super(plan);
+  constructor(plan: Plan, application: Application, setup: WorldSetup = {}) {
+    super(plan, setup);
     this.application = application;
     for (const id of this.deployment.memberIds) this.hosts.set(id, new Host(this, id, true));
-    if (this.has('workers')) this.hosts.set('w', new Host(this, 'w', false));
+    const { workerIds = this.has('workers') ? ['w'] : [] } = setup;
+    for (const id of workerIds) this.hosts.set(id, new Host(this, id, false));
   }
 
   /** The hosts of all members and workers. */
