@@ -56,7 +56,11 @@ function soundHistory() {
   history.turns.push(turn('handler', 'o', 1000));
   const timer = { atMs: 1000, delayMs: 9000, firedAtMs: [10_000] };
   const order = { id: 'o', group: 0, index: 7, message: 'charge', doneCount: 1, ...timer };
-  const state = { keys: ['k'], shop: { version: 1, count: 1, orders: [order], indexed: ['o'] } };
+  const state = {
+    keys: ['k'],
+    rewritten: [],
+    shop: { version: 1, count: 1, orders: [order], indexed: ['o'] },
+  };
   history.calm = { ...span(50_000), last: history.samples.at(-1), voters: [...'abc'] };
   history.final = { states: new Map([['a', state]]), version: 1 };
   history.archivedOrders = [{ id: 'o', counts: [0, 1] }];
@@ -110,6 +114,12 @@ const CASES: [string, Change, Change?][] = [
     (h) => h.calls.push(call('read', 'k', 5000, { outcome: 'absent' })),
   ],
   ['applied-once (twice)', (h) => shopOf(h).count++],
+  ['applied-once (a write twice)', (h) => h.finalState.rewritten.push('k')],
+  [
+    'applied-once (an addition twice)',
+    (h) => h.additions.push({ machine: 'tally', answer: { count: 2, calls: 1 } }),
+    (h) => h.additions[0].answer.calls++,
+  ],
   ['applied-once (refused)', (h) => set(h.calls.at(-1), { outcome: 'refused' })],
   ['members-agree (final state)', (h) => h.final.states.set('b', withKeys(h))],
   ['members-agree (logged)', (h) => h.warnings.push({ message: 'the machine has diverged' })],
@@ -118,6 +128,7 @@ const CASES: [string, Change, Change?][] = [
   ['live-query (stale)', (h) => h.watches.push({ host: 'a', counts: [0] })],
   ['version-waits (a sound member)', (h) => set(h.samples[9], { activeVersion: 2 })],
   ['version-starts (never)', (h) => h.final.version++],
+  ['version-starts (never)', (h) => set(h, { finalTallyVersion: 0 }), (h) => h.finalTallyVersion++],
   ['purge-reaches-all (a file is left)', (h) => h.purges.push(purge({ files: ['a:/data/x'] }))],
   ['purge-date (a log file is left)', (h) => h.purges.push(purge({ overdueBackups: ['a.log'] }))],
   [

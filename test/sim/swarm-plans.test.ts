@@ -63,7 +63,7 @@ test('shrinking that runs out of time returns the smallest failing plan so far',
   expect(runs).toBe(2);
 });
 
-test.each(['outbox', 'crash', 'kill', 'all', 'calm', 'forMs'])(
+test.each(['outbox', 'crash', 'kill', 'all', 'calm', 'forMs', 'waits', 'events'])(
   'a plan in which "%s" is mistyped is refused',
   (word) => {
     const json = JSON.stringify(large);
@@ -71,3 +71,12 @@ test.each(['outbox', 'crash', 'kill', 'all', 'calm', 'forMs'])(
     expect(() => parsePlan(json.replace(`"${word}"`, '"typo"'))).toThrow('--plan');
   },
 );
+
+test.each([
+  null,
+  { ...large, features: undefined },
+  { ...large, events: [null] },
+  { ...large, events: [{ ...large.events[0], waits: 'no' }] },
+])('the malformed plan %# is refused', (plan) => {
+  expect(() => parsePlan(JSON.stringify(plan))).toThrow('--plan');
+});

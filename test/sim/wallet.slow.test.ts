@@ -16,6 +16,6 @@ test('the judge notices changes that stay after a throw', async () => {
   expect(broken).toMatch(/^step '.*' shows other tables/);
 });
 
-test.each([1, 5, 7, 8])('seed %s of a transactional machine passes', async (seed) => {
+test.each([1, 2, 5, 8])('seed %s of a transactional machine passes', async (seed) => {
   expect((await simulateWallet(drawPlan(seed))).broken).toBeUndefined();
 });

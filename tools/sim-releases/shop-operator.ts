@@ -4,8 +4,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { CoxswainError } from 'coxswain';
 import type { ServedData } from '../../src/http/internal.ts';
 import type { PatchRecord } from '../../src/machines/defined/index.ts';
-import type { ShopRun } from './shop-run.ts';
 import type { ShopCalls } from './shop.ts';
+import type { ShopRun } from './shop-run.ts';
 
 /** The id of a confirmed patch, or what is known about one that has failed. */
 type Told = number | 'not-applied' | 'unknown';

@@ -2,9 +2,9 @@
 // dead letters, and notes what the outbox says about each message.
 import { CoxswainError } from 'coxswain';
 import { outboxOf } from 'coxswain/cluster';
-import type { ShopRun } from './shop-run.ts';
 import type { CancelOutcome } from './shop-model.ts';
 import { refused } from './shop-operator.ts';
+import type { ShopRun } from './shop-run.ts';
 
 interface SeenMessage {
   readonly id: string;

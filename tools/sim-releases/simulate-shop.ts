@@ -4,10 +4,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { CoxswainError, FinalError } from 'coxswain';
 import type { Cluster, HandlerContext, OwnMachines } from 'coxswain/cluster';
 import { outcomeOf } from '../../src/testkit/cluster/cluster-run.ts';
-import { type OpenProcess, unlessKilled } from '../sim-swarm/story-run.ts';
 import type { StoryReport } from '../sim/story-command.ts';
+import { type OpenProcess, unlessKilled } from '../sim-swarm/story-run.ts';
 import type { ReleasesPlan } from './plan.ts';
-import { type NewOrder, type ShopCalls, type ShopOrder } from './shop.ts';
+import type { NewOrder, ShopCalls, ShopOrder } from './shop.ts';
 import {
   type HandlerRecord,
   type ScanRecord,
@@ -15,8 +15,8 @@ import {
   shopFindings,
 } from './shop-model.ts';
 import { ShopOperator } from './shop-operator.ts';
-import { ShopSupport } from './shop-support.ts';
 import { ShopRun } from './shop-run.ts';
+import { ShopSupport } from './shop-support.ts';
 
 const CUSTOMERS = ['ann', 'Ann', 'ben', 'zoe', 'zoë'];
 const CALLERS = 3;

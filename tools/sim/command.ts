@@ -6,7 +6,7 @@ export class UsageError extends Error {}
 export function wholeNumber(name: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const value = Number(text);
-  if (text !== '' && Number.isSafeInteger(value) && value >= 0) return value;
+  if (text.trim() !== '' && Number.isSafeInteger(value) && value >= 0) return value;
   throw new UsageError(`--${name} is ${text}; accepted: a whole number from 0`);
 }
 

@@ -48,12 +48,14 @@ async function main<Story extends string, Plan>(search: StorySearch<Story, Plan>
   }
   const [seed, seeds] = [numberOf('seed'), numberOf('seeds')];
   if (seeds === 0) throw new UsageError('--seeds is 0: that searches nothing');
+  if (numberOf('failures') === 0) throw new UsageError('--failures is 0: that searches nothing');
   if (seed === undefined) {
     const from = numberOf('from') ?? Math.floor(Date.now() / 1000) * 1000;
     const range = { from, seeds: seeds ?? 100, maxFailures: numberOf('failures') ?? 5 };
     return searchSeeds(search, story, range);
   }
-  if (seeds !== undefined) throw new UsageError('--seed and --seeds exclude each other');
+  const stray = ['seeds', 'from', 'failures'].find((name) => name in values);
+  if (stray !== undefined) throw new UsageError(`--seed and --${stray} exclude each other`);
   const plan = search.planOf(seed, story);
   const { broken, trace } = await search.simulate(plan, story);
   console.log([JSON.stringify(plan), ...trace, `seed ${seed}: ${broken ?? 'passed'}`].join('\n'));

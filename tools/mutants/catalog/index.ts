@@ -30,6 +30,7 @@ import { READS_MUTANTS } from './reads.ts';
 import { RECORDER } from './recorder.ts';
 import { RELEASES } from './releases.ts';
 import { REQUESTS_MUTANTS } from './requests.ts';
+import { RESUMPTION } from './resumption.ts';
 import { SESSIONS } from './sessions.ts';
 import { SHARED_FOLDER } from './shared-folder.ts';
 import { SITES } from './sites.ts';
@@ -81,6 +82,7 @@ export const CATALOG: readonly Mutant[] = [
   ...TRANSACTIONS,
   ...MANY_KEYS,
   ...LOCKS,
+  ...RESUMPTION,
   ...SYNC,
   ...SITES,
   ...MERGES,

@@ -8,7 +8,7 @@ import { defineShop, defineVersions, type ShopCalls, type ShopContents } from '.
 interface Machines {
   readonly shop?: ShopCalls;
   readonly tally?: { add(): Promise<number> };
-  readonly counter?: { propose(command: 1): Promise<number> };
+  readonly counter?: { propose(command: 1): Promise<{ readonly result: number }> };
 }
 
 const STEP_MS = 20;
@@ -44,8 +44,12 @@ export function callsOf(cluster: Cluster<OwnMachines>): Machines {
 
 export async function readState(cluster: Cluster<OwnMachines>): Promise<State> {
   const keys: string[] = [];
-  for await (const { key } of cluster.keys('work').list()) keys.push(key);
-  return { keys, shop: (await callsOf(cluster).shop?.contents()) ?? NO_SHOP };
+  const rewritten: string[] = [];
+  for await (const { key, version } of cluster.keys('work').list()) {
+    keys.push(key);
+    if (version > 1) rewritten.push(key);
+  }
+  return { keys, rewritten, shop: (await callsOf(cluster).shop?.contents()) ?? NO_SHOP };
 }
 
 /** A hand-written machine, whose asynchronous `apply` can be stuck. */

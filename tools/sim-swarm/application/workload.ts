@@ -2,7 +2,7 @@
 import type { Cluster, HandlerContext, OwnMachines } from '../../../src/cluster/index.ts';
 import { CoxswainError } from '../../../src/errors.ts';
 import { whenAborted } from '../../../src/host/index.ts';
-import { type Call, failureOf, type History, NEVER, type Turn } from '../history.ts';
+import { type Addition, type Call, failureOf, type History, NEVER, type Turn } from '../history.ts';
 import type { Environment } from '../world/environment.ts';
 import type { HostProcess } from '../world/host-process.ts';
 import { callsOf } from './machines.ts';
@@ -46,8 +46,11 @@ export class Workload {
     void this.#repeat(1, () => this.#write());
     void this.#repeat(2, () => this.#read());
     if (shop) void this.#repeat(2, () => this.order());
-    if (tally) void this.#repeat(5, () => tally.add());
-    if (counter && this.#process.host.isMember) void this.#repeat(5, () => counter.propose(1));
+    if (tally) void this.#repeat(5, () => this.#count('tally', tally.add()));
+    if (counter && this.#process.host.isMember) {
+      const add = async () => (await counter.propose(1)).result;
+      void this.#repeat(5, () => this.#count('counter', add()));
+    }
     if (shop && world.has('live-query')) void this.#watch(shop);
     if (world.has('ttl')) void this.#repeat(2, () => this.#letExpire());
     if (world.has('locks')) this.#takeLocks();
@@ -91,6 +94,14 @@ export class Workload {
     } finally {
       call.endMs = this.#world.now;
     }
+  }
+
+  async #count(machine: Addition['machine'], result: Promise<number>): Promise<void> {
+    const { additions } = this.#history;
+    const addition: Addition = { machine };
+    additions.push(addition);
+    const count = await result;
+    addition.answer = { count, calls: additions.filter((each) => each.machine === machine).length };
   }
 
   /** Looks at a key shortly before its time to live ends, and some time after. */

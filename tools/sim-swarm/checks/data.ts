@@ -25,8 +25,13 @@ export function lostCalls(history: History, state: State, untilMs: number): Call
   );
 }
 
-export function* appliedOnce({ calls, finalState }: History): Iterable<Finding> {
+export function* appliedOnce({ additions, calls, finalState }: History): Iterable<Finding> {
+  for (const { answer, machine } of additions) {
+    if (answer === undefined || answer.count <= answer.calls) continue;
+    yield ['an addition twice', `the ${machine} is at ${answer.count} after ${answer.calls} calls`];
+  }
   if (finalState === undefined) return;
+  for (const key of finalState.rewritten) yield ['a write twice', `${key} has several versions`];
   const { count, orders } = finalState.shop;
   if (count !== orders.length) yield ['twice', `${orders.length} orders have run ${count} times`];
   const ids = idsIn(finalState);
@@ -81,10 +86,13 @@ export function* versionWaits({ samples }: History): Iterable<Finding> {
   }
 }
 
-export function* versionStarts({ final, finalState }: History): Iterable<Finding> {
-  const active = finalState?.shop.version ?? 0;
-  if (final !== undefined && active > 0 && active < final.version) {
-    yield ['never', `all members have version ${final.version}, but ${active} is active`];
+export function* versionStarts(history: History): Iterable<Finding> {
+  const { final, finalState, finalTallyVersion } = history;
+  // A state without a shop has the version 0.
+  const versions = { shop: finalState?.shop.version || undefined, tally: finalTallyVersion };
+  for (const [machine, active] of Object.entries(versions)) {
+    if (final === undefined || active === undefined || active >= final.version) continue;
+    yield ['never', `all members have version ${final.version}, but the ${machine} runs ${active}`];
   }
 }
 

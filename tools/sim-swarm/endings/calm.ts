@@ -22,11 +22,14 @@ export async function playCalm(world: World, sampler: Sampler): Promise<void> {
   const voters = () => world.leader?.node?.status().voters ?? [];
   const isWhole = () =>
     world.everyone.every(({ isReady }) => isReady) && voters().length === world.members.length;
+  const recordCalm = () => {
+    history.calm = { startMs, endMs: world.now, last: sampler.take(), voters: voters() };
+  };
   world.note('CALM');
   await world.wait(NOTICE_MS);
   const limitMs = beyondHealingFromMs(history) === NEVER ? RECOVERY_MS : HOPELESS_MS;
   await world.until(() => isWhole() && hasResumed(world, startMs), limitMs);
-  history.calm = { startMs, endMs: world.now, last: sampler.take(), voters: voters() };
+  recordCalm();
   if (!isWhole()) return;
   const isScrubbed = () =>
     world.members.every(({ latentDamage }) => (latentDamage?.scrubbedSinceMs ?? NEVER) === NEVER);
@@ -34,7 +37,13 @@ export async function playCalm(world: World, sampler: Sampler): Promise<void> {
   await outliveBackups(world);
   world.idleness++;
   await finishWork(world);
-  if (!(await world.until(isWhole, RECOVERY_MS))) return;
+  const tallyVersion = () =>
+    world.leader?.process?.backend?.member.machine.find('tally')?.version ?? 0;
+  const hasTally = world.has('logged-machine');
+  if (hasTally) await world.until(() => tallyVersion() >= world.deployment.build.version, STUCK_MS);
+  // Without a final state, most checks have nothing to read, so `recovers` must see a relapse.
+  if (!(await world.until(isWhole, RECOVERY_MS))) return recordCalm();
+  if (hasTally) history.finalTallyVersion = tallyVersion();
   const states = new Map<string, State>();
   for (const { id, process } of world.everyone) {
     if (process?.cluster !== undefined) states.set(id, await readState(process.cluster));

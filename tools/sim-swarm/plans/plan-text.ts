@@ -36,10 +36,17 @@ export function parsePlan(json: string): Plan {
   } catch (error) {
     throw new UsageError(`--plan is not JSON: ${error}`);
   }
+  checkFields(plan, ['seed', 'size', 'ending', 'features', 'events']);
+  if (![plan.features, plan.events].every(Array.isArray)) {
+    throw new UsageError('--plan needs a list of features and a list of events');
+  }
   checkChoice('size', plan.size, [1, 2, 3, 4, 5]);
   checkChoice('ending', plan.ending, ['calm', 'sick']);
   for (const feature of plan.features) checkChoice('feature', feature, FEATURES);
-  for (const { kind, target, variant } of plan.events) {
+  for (const event of plan.events) {
+    checkFields(event, ['kind', 'variant', 'target', 'atMs', 'forMs', 'waits', 'seed']);
+    const { kind, target, variant, waits = false } = event;
+    checkChoice('value of waits', waits, [true, false]);
     checkChoice('kind', kind, Object.keys(VARIANTS));
     checkChoice('variant', variant, VARIANTS[kind]);
     checkChoice('target', target, TARGETS);
@@ -47,6 +54,13 @@ export function parsePlan(json: string): Plan {
   const numbers = plan.events.flatMap(({ atMs, forMs, seed }) => [atMs, forMs, seed]);
   if ([plan.seed, ...numbers].every((each) => Number.isFinite(each) && each >= 0)) return plan;
   throw new UsageError('--plan needs a number from 0 for each seed, atMs and forMs');
+}
+
+function checkFields(value: unknown, names: readonly string[]): void {
+  if (typeof value !== 'object' || value === null) {
+    throw new UsageError(`--plan has ${value} instead of an object with ${names.join(', ')}`);
+  }
+  for (const name of Object.keys(value)) checkChoice('field', name, names);
 }
 
 function checkChoice(name: string, value: unknown, accepted: readonly unknown[]): void {
