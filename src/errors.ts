@@ -211,8 +211,8 @@ export type ErrorCode =
   /**
    * The disk is full, or almost full.
    *
-   * - `not-applied`, retryable: The leader's disk has less than `minFreeBytes` left, so the leader
-   *   takes no more commands, and no member with more room has taken over. Make room.
+   * - `not-applied`, retryable: The leader has less than `minFreeBytes` left, and no member with
+   *   more room has taken over, or no majority of the voters has that much. Make room.
    * - `unknown`: A write found no room, and the node stops. Make room, then start the member again.
    */
   | 'ERR_DISK_FULL'

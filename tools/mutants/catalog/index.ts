@@ -11,6 +11,7 @@ import { DURABILITY } from './durability.ts';
 import { ELECTION } from './election.ts';
 import { FILES } from './files.ts';
 import { HAND_WRITTEN } from './hand-written.ts';
+import { HEALING } from './healing.ts';
 import { HTTP } from './http.ts';
 import { IDENTITY } from './identity.ts';
 import { KV } from './kv.ts';
@@ -54,6 +55,7 @@ export const CATALOG: readonly Mutant[] = [
   ...MEMBERSHIP,
   ...IDENTITY,
   ...LISTED,
+  ...HEALING,
   ...MACHINES,
   ...RELEASES,
   ...LARGE_MAP,
