@@ -7,7 +7,9 @@ import { isUtf8 } from 'node:buffer';
 import { MAX_KEY_BYTES } from '../kv/internal.ts';
 import { encodeUtf8 } from '../lib/encodings.ts';
 import type { JsonValue } from '../versions/index.ts';
+import type { Warn } from './formats/format.ts';
 import type { HeapGuard } from './heap-guard.ts';
+import { isSameJson } from './same-json.ts';
 import type { Steps } from './slices.ts';
 import {
   LineError,
@@ -34,10 +36,21 @@ export interface FileEntry {
 export const JSON_TYPE = 'application/json';
 export const MARKERS: readonly string[] = ['$value', '$text', '$base64'];
 
+const DOTTED =
+  'a nested name has a dot, at which a nested export will split it; to keep such names, wrap ' +
+  'the map that has them in $value';
+const RESPELT =
+  'a number is stored with another spelling, as 2 for 2.0; to keep the spelling, put it in quotes';
+
+export interface EntryOptions {
+  readonly prefix: string;
+  readonly heap: HeapGuard;
+  readonly warn: Warn;
+}
+
 export function* entriesOf(
   root: Tree,
-  prefix: string,
-  heap: HeapGuard,
+  { heap, prefix, warn }: EntryOptions,
   firstLine = 1,
 ): Steps<Map<string, FileEntry>> {
   if (root.kind !== 'map') {
@@ -51,7 +64,9 @@ export function* entriesOf(
       const { line, tree } = field;
       const key = start + name;
       if (heap.step()) yield;
-      if (tree.kind === 'map' && tree.fields.size > 0 && markerOf(tree) === undefined) {
+      const isMap = tree.kind === 'map' && tree.fields.size > 0 && markerOf(tree) === undefined;
+      if ((isMap || start !== prefix) && willBeSplit(name, fields)) warn(DOTTED, key);
+      if (isMap) {
         yield* addAll(`${key}.`, tree);
         continue;
       }
@@ -67,24 +82,35 @@ export function* entriesOf(
         const message = `line ${first.line} also results in the key ${quoted(key)}`;
         throw new LineError(line, `${message}; remove one of the two`);
       }
-      entries.set(key, yield* entryOf(field, heap));
+      entries.set(key, yield* entryOf(field, heap, () => warn(RESPELT, key)));
     }
   }
   yield* addAll(prefix, root);
   return entries;
 }
 
+/** A nested export keeps `log.level` whole if it stands beside a value called `log`. */
+function willBeSplit(name: string, siblings: TreeMap['fields']): boolean {
+  const dot = name.lastIndexOf('.');
+  return dot !== -1 && !siblings.has(name.slice(0, dot));
+}
+
 function markerOf({ fields }: TreeMap): string | undefined {
   return MARKERS.find((name) => fields.has(name));
 }
 
-function* entryOf({ line, tree }: TreeField, heap: HeapGuard): Steps<FileEntry> {
+function* entryOf(
+  { line, tree }: TreeField,
+  heap: HeapGuard,
+  onRespelt: () => void,
+): Steps<FileEntry> {
   const json = (text: string): FileEntry => {
     const content = encodeUtf8(text);
     return { line, stored: { content, contentType: JSON_TYPE }, isVerbatim: false };
   };
   const marker = tree.kind === 'map' ? markerOf(tree) : undefined;
-  if (tree.kind !== 'map' || marker === undefined) return json(yield* jsonText(tree, heap));
+  if (tree.kind !== 'map' || marker === undefined)
+    return json(yield* jsonText(tree, heap, onRespelt));
   const isExtra = (name: string) => name !== marker && (marker === '$value' || name !== '$type');
   const extra = [...tree.fields.keys()].find(isExtra);
   if (extra !== undefined) {
@@ -92,7 +118,7 @@ function* entryOf({ line, tree }: TreeField, heap: HeapGuard): Steps<FileEntry> 
   }
   const value = tree.fields.get(marker)?.tree as Tree;
   const type = tree.fields.get('$type')?.tree;
-  if (marker === '$value') return json(yield* jsonText(value, heap));
+  if (marker === '$value') return json(yield* jsonText(value, heap, onRespelt));
   const textOf = (part: Tree): string => {
     if (part.kind === 'leaf' && typeof part.value === 'string') return part.value;
     throw new LineError(line, `${marker} and $type must be strings`);
@@ -103,19 +129,23 @@ function* entryOf({ line, tree }: TreeField, heap: HeapGuard): Steps<FileEntry> 
 }
 
 /** Fields keep the order of the file, which an object would not do for names such as `404`. */
-function* jsonText(tree: Tree, heap: HeapGuard): Steps<string> {
+function* jsonText(tree: Tree, heap: HeapGuard, onRespelt: () => void): Steps<string> {
   if (heap.step()) yield;
-  if (tree.kind === 'leaf') return JSON.stringify(tree.value);
+  if (tree.kind === 'leaf') {
+    if (tree.isRespelt) onRespelt();
+    return JSON.stringify(tree.value);
+  }
   const parts: string[] = [];
   let length = 0;
   const add = (part: string): void => {
     parts.push(part);
     length += part.length;
   };
-  if (tree.kind === 'list') for (const item of tree.items) add(yield* jsonText(item, heap));
+  if (tree.kind === 'list')
+    for (const item of tree.items) add(yield* jsonText(item, heap, onRespelt));
   else
     for (const [name, field] of tree.fields)
-      add(`${JSON.stringify(name)}:${yield* jsonText(field.tree, heap)}`);
+      add(`${JSON.stringify(name)}:${yield* jsonText(field.tree, heap, onRespelt)}`);
   heap.reserve(2 * length);
   return tree.kind === 'list' ? `[${parts.join()}]` : `{${parts.join()}}`;
 }
@@ -167,14 +197,14 @@ export function fitsDepth(value: unknown, depth: number): boolean {
   return depth > 0 && Object.values(value).every((inner) => fitsDepth(inner, depth - 1));
 }
 
-/** The string in a result of `fileValueOf`, where one with unusual escapes comes as its text. */
-export function stringIn(value: JsonValue): string | undefined {
-  if (typeof value === 'string') return value;
-  const { $text, $type } = Object(value) as { $text?: string; $type?: string };
-  if ($type !== JSON_TYPE || $text?.trimStart().startsWith('"') !== true) return undefined;
-  try {
-    return JSON.parse($text) as string;
-  } catch {
-    return undefined;
-  }
+/**
+ * The JSON value in a result of `fileValueOf`, where JSON in an unusual spelling comes as its text.
+ * Undefined for other types, and for a number that parsing would round.
+ */
+export function jsonIn(value: JsonValue): JsonValue | undefined {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  const { $text, $type, $value } = value as { $text?: string; $type?: string; $value?: JsonValue };
+  if ($type !== JSON_TYPE || $text === undefined) return $value;
+  const bytes = encodeUtf8($text);
+  return isSameJson(bytes, bytes) ? (JSON.parse($text) as JsonValue) : undefined;
 }

@@ -5,6 +5,7 @@ import { BOOLEAN, FUNCTION, wholeNumber } from '../lib/check-arguments.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 import type { JsonValue } from '../versions/index.ts';
 import { fileValueOf } from './entries.ts';
+import { flattened } from './flattened.ts';
 import { formatOf, loadSyntax } from './formats/choose-format.ts';
 import type { ConfigFormat, FileSyntax, Warn } from './formats/format.ts';
 import { HeapGuard } from './heap-guard.ts';
@@ -81,7 +82,11 @@ async function* textsOf(
   warn: Warn,
 ): AsyncGenerator<string> {
   if (options.nested !== true) {
-    for await (const values of groupsOf(options)) yield syntax.print(values, warn);
+    const stored = groupsOf(options);
+    const groups = syntax.IS_FLATTENED
+      ? flattened(stored, warn, new Slices(options.signal))
+      : stored;
+    for await (const values of groups) yield syntax.print(values, warn);
   } else if (syntax.NESTING === undefined) {
     throw invalidArgument('nested is only for JSON and YAML files');
   } else yield* printNested(groupsOf(options), syntax.NESTING, syntax.FRAME.between);

@@ -1,18 +1,13 @@
 // Merges the documents of one file, as Spring Boot does: a later document overrides an earlier one
 // key by key, and replaces a list as a whole, also one that is written as `hosts[0]`, `hosts[1]`.
 import { chooseDocuments } from './documents.ts';
-import { entriesOf, type FileEntry } from './entries.ts';
-import type { Warn } from './formats/format.ts';
-import type { HeapGuard } from './heap-guard.ts';
+import { type EntryOptions, entriesOf, type FileEntry } from './entries.ts';
 import type { Steps } from './slices.ts';
 import type { FileDocument } from './tree.ts';
 
-export interface MergeOptions {
+export interface MergeOptions extends EntryOptions {
   /** The option `document`. */
   readonly choice: number | string | undefined;
-  readonly prefix: string;
-  readonly heap: HeapGuard;
-  readonly warn: Warn;
 }
 
 const INDEX = /\[\d*\]/;
@@ -25,14 +20,14 @@ export function* mergedEntries(
   documents: readonly FileDocument[],
   options: MergeOptions,
 ): Steps<ReadonlyMap<string, FileEntry>> {
-  const { choice, heap, prefix } = options;
+  const { choice, prefix } = options;
   const [only] = documents;
   if (choice === undefined && only !== undefined && documents.length === 1) {
-    return yield* entriesOf(only.tree, prefix, heap);
+    return yield* entriesOf(only.tree, options);
   }
   const merged = new MergedEntries(options);
   for (const { conditions, line, tree } of yield* chooseDocuments(documents, choice)) {
-    const entries = yield* entriesOf(tree, prefix, heap, line);
+    const entries = yield* entriesOf(tree, options, line);
     for (const { key } of conditions) entries.delete(prefix + key);
     yield* merged.dropReplaced(entries, conditions.length > 0);
     yield* merged.add(entries);

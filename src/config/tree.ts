@@ -7,6 +7,8 @@ export type Tree = TreeLeaf | TreeList | TreeMap;
 export interface TreeLeaf {
   readonly kind: 'leaf';
   readonly value: string | number | boolean | null;
+  /** True for a number that is stored with another spelling than the file has. */
+  readonly isRespelt?: boolean;
 }
 
 export interface TreeList {
@@ -51,6 +53,12 @@ export function quoted(name: string): string {
 
 export function emptyMap(): TreeMap {
   return { kind: 'map', fields: new Map() };
+}
+
+/** `source` is the value as the file spells it. An export to YAML writes `1e+21` with a point. */
+export function leafOf(value: TreeLeaf['value'], source: string): TreeLeaf {
+  const isRespelt = typeof value === 'number' && String(value) !== source.replace('.0e', 'e');
+  return isRespelt ? { kind: 'leaf', value, isRespelt } : { kind: 'leaf', value };
 }
 
 export function addField({ fields }: TreeMap, name: string, field: TreeField): void {

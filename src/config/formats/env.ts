@@ -4,7 +4,7 @@
 import { parse as parseAssignment } from 'dotenv';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { JsonValue } from '../../versions/index.ts';
-import { stringIn } from '../entries.ts';
+import { jsonIn } from '../entries.ts';
 import { countOf, type HeapGuard } from '../heap-guard.ts';
 import { addField, emptyMap, type FileDocument, LineError, quoted } from '../tree.ts';
 import { quoteValue, shellTrouble } from './env-quoting.ts';
@@ -87,8 +87,12 @@ export function print(values: ReadonlyMap<string, JsonValue>, warn: Warn): strin
         `a .env file cannot hold the key ${quoted(name)}: ${why}. Export JSON or YAML`,
       );
     if (!NAME.test(name)) throw refuse('its name has other characters than A-Z, a-z, 0-9, _ . -');
-    const value = stringIn(given);
-    if (value === undefined) throw refuse('its value is not a JSON string');
+    const json = jsonIn(given);
+    if (json === undefined || typeof json === 'object') {
+      throw refuse('its value is not a JSON string, number or boolean');
+    }
+    if (typeof json !== 'string') warn('numbers and booleans become text in a .env file', name);
+    const value = String(json);
     const quoting = quoteValue(name, value);
     if ('why' in quoting) throw refuse(quoting.why);
     const trouble = shellTrouble(name, value);

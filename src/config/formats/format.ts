@@ -28,6 +28,8 @@ export interface FileSyntax {
    */
   print(values: ReadonlyMap<string, JsonValue>, warn: Warn): string;
   readonly FRAME: FileFrame;
+  /** True if `print` takes only the strings from `flattened`. */
+  readonly IS_FLATTENED?: boolean;
   /** Absent if the format has no nested maps. */
   readonly NESTING?: Nesting;
 }

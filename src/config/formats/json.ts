@@ -9,6 +9,7 @@ import {
   exactNumber,
   type FileDocument,
   LineError,
+  leafOf,
   type Tree,
   type TreeLeaf,
   type TreeList,
@@ -48,10 +49,13 @@ export function parse(text: string, heap: HeapGuard): FileDocument[] {
         field = { name, line: row + 1 };
       },
       onLiteralValue: (value: TreeLeaf['value'], offset, length, row) => {
-        if (typeof value === 'number') exactNumber(text.slice(offset, offset + length), row + 1);
-        add({ kind: 'leaf', value });
+        const source = text.slice(offset, offset + length);
+        if (typeof value === 'number') exactNumber(source, row + 1);
+        add(leafOf(value, source));
       },
-      onError: (code, _offset, _length, row, column) => {
+      onError: (code, offset, _length, row, column) => {
+        const word = /^-?(NaN|Infinity)\b/.exec(text.slice(offset, offset + 10))?.[0];
+        if (word) throw new LineError(row + 1, `JSON has no number ${word}; put it in quotes`);
         const words = printParseErrorCode(code).replace(/\B[A-Z]/g, ' $&');
         throw new LineError(
           row + 1,

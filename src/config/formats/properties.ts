@@ -1,15 +1,14 @@
 // The `.properties` format, as `java.util.Properties.load` reads it. Java takes `#---` for a
 // comment, while Spring begins another document there. The two agree unless a document names a
 // profile or shortens a list, because a later document overrides just as a later line does.
-import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { JsonValue } from '../../versions/index.ts';
 import { ON_PROFILE } from '../documents.ts';
-import { stringIn } from '../entries.ts';
 import { countOf, type HeapGuard } from '../heap-guard.ts';
-import { emptyMap, type FileDocument, LineError, quoted, type TreeMap } from '../tree.ts';
-import type { FileFrame, ParseOptions, Warn } from './format.ts';
+import { emptyMap, type FileDocument, LineError, type TreeMap } from '../tree.ts';
+import type { FileFrame, ParseOptions } from './format.ts';
 
 export const FRAME: FileFrame = { start: '', between: '\n', end: '\n', empty: '' };
+export const IS_FLATTENED = true;
 const LINE_BYTES = 40;
 /** What `replace` takes for each match while it works. */
 const ESCAPE_BYTES = 64;
@@ -110,18 +109,11 @@ function unescaped(source: string, line: number): string {
 }
 
 /** Writes only ASCII, which Java reads the same as ISO 8859-1 and as UTF-8. */
-export function print(values: ReadonlyMap<string, JsonValue>, warn: Warn): string {
-  const lines = [...values].map(([name, given]) => {
-    const isScalar = typeof given === 'number' || typeof given === 'boolean';
-    if (isScalar) warn('numbers and booleans become text in a .properties file', name);
-    const value = isScalar ? String(given) : stringIn(given);
-    if (value === undefined) {
-      const why = 'its value is not a JSON string, number or boolean. Export JSON or YAML';
-      throw invalidArgument(`a .properties file cannot hold the key ${quoted(name)}: ${why}`);
-    }
+export function print(values: ReadonlyMap<string, JsonValue>): string {
+  const lines = [...values].map(([name, value]) => {
     // An import refuses a file that begins with a Markdown fence.
     const left = name.replace(/^[#!`]|[\\=: ]|[^ -~]/g, escapeOf);
-    return `${left}=${value.replace(/^ |\\|[^ -~]/g, escapeOf)}`;
+    return `${left}=${String(value).replace(/^ |\\|[^ -~]/g, escapeOf)}`;
   });
   return lines.join('\n');
 }

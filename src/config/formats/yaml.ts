@@ -27,6 +27,7 @@ import {
   exactNumber,
   type FileDocument,
   LineError,
+  leafOf,
   MAX_FILE_BYTES,
   quoted,
   type Tree,
@@ -249,7 +250,7 @@ class YamlReader {
     if (isMap(node)) tree = this.#map(node, depth);
     else if (isSeq(node)) {
       tree = { kind: 'list', items: node.items.map((item) => this.read(item, depth + 1)) };
-    } else tree = { kind: 'leaf', value: this.#scalar(node, line) };
+    } else tree = leafOf(this.#scalar(node, line), node.source);
     if (node.anchor !== undefined) {
       const height = this.#deepest - depth;
       this.#anchors.set(node.anchor, { tree, bytes: this.#bytes - bytes, height });

@@ -295,11 +295,15 @@ describe('exportKeys', () => {
     },
   );
 
-  it('refuses to turn a number into the string of a .env file', async () => {
+  it('writes a number into a .env file with a warning, and refuses a list', async () => {
     await load('number', { PORT: 80 });
-    await expect(exportKeys({ proposer, namespace: 'number', format: 'env' })).rejects.toThrow(
-      /'PORT': its value is not a JSON string/,
-    );
+    const warnings: string[] = [];
+    const onWarning = (message: string) => void warnings.push(message);
+    const options = { proposer, namespace: 'number', format: 'env', onWarning } as const;
+    expect(await exportKeys(options)).toBe("PORT='80'\n");
+    expect(warnings).toEqual([expect.stringMatching(/become text .*'PORT'/)]);
+    await load('number', { PORTS: [80] });
+    await expect(exportKeys(options)).rejects.toThrow(/'PORTS': its value is not a JSON string/);
   });
 
   it('removes the prefix that an import adds', async () => {

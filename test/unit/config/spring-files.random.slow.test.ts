@@ -90,20 +90,48 @@ describe('a .properties file', () => {
     await fc.assert(property, { numRuns: howMany(40, 2000) });
   });
 
-  it('gets numbers as text with a warning, and no lists', async () => {
-    const { namespace } = await imported('a: 1\nb: true\nlist.c: [1]', { format: 'yaml' });
-    const warnings: string[] = [];
-    const options = {
-      proposer,
-      namespace,
-      format,
-      onWarning: (w: string) => warnings.push(w),
-    } as const;
-    await expect(exportKeys(options)).rejects.toThrow("cannot hold the key 'list.c'");
-    await cluster.keys(namespace).delete('list.c');
-    expect(await exportKeys(options)).toBe('a=1\nb=true\n');
-    expect(warnings).toEqual([expect.stringMatching(/become text .*'a' and 1 more/)]);
+  it.each([
+    ['a: 1\nb: true', 'a=1\nb=true\n', /become text .*'a' and 1 more/],
+    ['a: [x, { b: [y], "[c.d]": z }]', 'a[0]=x\na[1].b[0]=y\na[1][c.d]=z\n', /each item .*'a'$/],
+    ['a: [{ b: x, 404: y, $text: z }]', 'a[0].404=y\na[0].b=x\na[0].$text=z\n', /each item/],
+    ['a:\nb: []', 'a=\nb=\n', /empty text .*'a' and 1 more/],
+    ['a: {}', '', /left out .*'a'/],
+  ])('gets %j as Spring flattens it, with a warning', async (content, text, warning) => {
+    const { namespace, warnings } = await imported(content, { format: 'yaml' });
+    const onWarning = (message: string) => void warnings.push(message);
+    expect(await exportKeys({ proposer, namespace, format, onWarning })).toBe(text);
+    expect(warnings).toEqual([expect.stringMatching(warning)]);
   });
+
+  it('never gets one name twice', async () => {
+    const { namespace } = await holding([
+      ['a', ['x']],
+      ['a.long', 'x'.repeat(50_000)],
+      ['a[0]', 'y'],
+    ]);
+    await expect(exportKeys({ proposer, namespace, format })).rejects.toThrow(
+      "'a' also has the line 'a[0]'",
+    );
+  });
+});
+
+it.each([
+  ['yaml', 'a: 2.0\nb: [1.10, 0x1F, 1e3]', /another spelling.*'a' and 3 more/],
+  ['json', '{ "a": { "$value": { "b": -0 } } }', /another spelling.*'a'$/],
+  ['json', '{ "hosts": { "a.example": 1 } }', /has a dot.*'hosts.a.example'$/],
+  ['yaml', 'a.example: { port: 1 }', /has a dot.*'a.example'$/],
+  ['yaml', 'a.b: 1.5\nc: { $value: { d.e: 1.0e+21 } }\nf: { g: "2.0", g.h: -3 }', undefined],
+] as const)(
+  'an import of %s warns only of what it changes in %j',
+  async (format, content, told) => {
+    const { warnings } = await imported(content, { format, prefix: 'eu.' });
+    const messages = warnings.map((message) => message.replace('eu.', ''));
+    expect(messages).toEqual(told ? [expect.stringMatching(told)] : []);
+  },
+);
+
+it.each(['NaN', '-Infinity'])('an import names %s in JSON', async (word) => {
+  await expect(imported(`{ "a": ${word} }`, { format: 'json' })).rejects.toThrow(`number ${word}`);
 });
 
 describe('a file with several documents', () => {
