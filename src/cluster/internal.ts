@@ -1,10 +1,11 @@
 // The names that other folders of this library use, and that are not part of the API.
+
+export { stderrLogger } from '../host/index.ts';
 export { memberCluster, workerCluster } from './assemble.ts';
 export { HistoryReplay } from './machines/history-replay.ts';
 export { MemberBackend } from './member/member-backend.ts';
 export type { MemberHost } from './member/member-host.ts';
 export { checkClusterOptions, checkWorkerOptions } from './options/check-options.ts';
-export { stderrLogger } from './options/stderr-logger.ts';
 export { readVariables } from './options/variables.ts';
 export type { SideFiles } from './side-files.ts';
 export { WorkerBackend } from './worker/worker-backend.ts';

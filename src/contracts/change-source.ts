@@ -55,6 +55,8 @@ export interface SourceDescription {
    * logs them as warnings. A fault that would lose data is no objection: `describe` rejects for it.
    */
   readonly objections?: readonly string[] | undefined;
+  /** Tables in which the source can miss changes. The stream logs them, and lists them. */
+  readonly blindSpots?: readonly { readonly table: string; readonly reason: string }[] | undefined;
 }
 
 /** A table that waits until it is corrected, while the other tables are replicated. */

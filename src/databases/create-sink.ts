@@ -46,7 +46,7 @@ function inspectorOf(from: SyncTablesOptions['from'], clock: Clock): SourceInspe
 /** A sink that is passed in has its own options, so those for an SQL database do not reach it. */
 function checkOwnSink(
   sink: ChangeSink,
-  { capture, createTables, takeOver, writeAs }: SyncTablesOptions,
+  { capture, constants, createTables, takeOver, writeAs }: SyncTablesOptions,
   logger: Logger,
 ): ChangeSink {
   if (sink instanceof RedisEventSink && capture === 'timestamps') {
@@ -54,6 +54,7 @@ function checkOwnSink(
   }
   const accepted = 'given only if `to` is an SQL database';
   if (createTables === true) throw invalidOption('syncTables: createTables', true, accepted);
+  if (constants !== undefined) throw invalidOption('syncTables: constants', constants, accepted);
   if (writeAs !== undefined) throw invalidOption('syncTables: writeAs', writeAs, accepted);
   if (takeOver === true) {
     const remedy = 'pass it to the KvSink, the RedisEventSink or your own sink instead';

@@ -14,7 +14,7 @@ import {
 import { BETWEEN } from './pipeline/copy-pace.ts';
 import { CONVERTERS, type Converters } from './shared/converters.ts';
 import type { SqlDatabase } from './shared/sql-database.ts';
-import type { TableOptions } from './shared/table-options.ts';
+import { CONSTANTS, type TableOptions } from './shared/table-options.ts';
 import type { SqliteDatabase } from './sqlite/from-sqlite.ts';
 
 /** Options for `syncTables`. */
@@ -62,6 +62,12 @@ export interface SyncTablesOptions {
    * but zero dates from MariaDB and MySQL become null in PostgreSQL.
    */
   readonly convert?: Converters | undefined;
+  /**
+   * Adds columns with fixed values to the key of each table in an SQL target, as in
+   * `{ shop: 'north' }`. Sources whose keys overlap can then fill one table, because the stream
+   * writes, deletes and compares only the rows with its own values. Default: none.
+   */
+  readonly constants?: Readonly<Record<string, string | number | bigint>> | undefined;
   /** Default true. Pass false to run it with `whileLeader`. */
   readonly start?: boolean | undefined;
   /**
@@ -119,7 +125,7 @@ export interface SyncTablesOptions {
    * 86 400 000, that is at midnight UTC. It is skipped while a copy is under way. Default: never.
    */
   readonly copyEveryMs?: number | undefined;
-  /** Default: nothing is logged. */
+  /** Default: warnings and errors are printed to stderr. */
   readonly logger?: Logger | undefined;
   /** Default: the system's. */
   readonly clock?: Clock | undefined;
@@ -165,6 +171,7 @@ export const SYNC_TABLES_RULES: Rules = {
   createTables: BOOLEAN,
   writeAs: oneOf('replica', 'origin'),
   convert: CONVERTERS,
+  constants: CONSTANTS,
   start: BOOLEAN,
   capture: oneOf('triggers', 'timestamps'),
   notify: BOOLEAN,

@@ -8,7 +8,7 @@ import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { withConnection } from '../shared/transaction.ts';
 import { errorNumberOf } from './from-mysql2.ts';
 import { isSameTable, type MysqlTableName, qualifiedName } from './mysql-foreign-keys.ts';
-import { readAccount } from './mysql-server.ts';
+import { avoidGapLocks, readAccount } from './mysql-server.ts';
 import type { MysqlTable } from './mysql-source-table.ts';
 import { LOCK_WAIT_TIMEOUT, runExclusively } from './mysql-table-lock.ts';
 import { MYSQL_TABLES, type MysqlTrigger, triggerPrefix } from './mysql-triggers.ts';
@@ -91,8 +91,7 @@ export async function removeReader(
 /** Flags the reader first, so that it copies its tables again if it comes back. */
 export async function discardRecords(connection: SqlConnection, reader: string): Promise<void> {
   await connection.query('update coxswain_reader set done = -2 where id = ?', [reader]);
-  // Otherwise gap locks would block the application's triggers from adding records.
-  await connection.query('set transaction isolation level read committed');
+  await avoidGapLocks(connection);
   const records = 'delete c from coxswain_change c force index (reader) where reader = ?';
   await connection.query(records, [reader]);
 }

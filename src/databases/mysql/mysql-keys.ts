@@ -37,6 +37,13 @@ export function keyRange(
   };
 }
 
+/** The rows that have these values in some columns of their key. */
+export function keyEquals(columns: readonly MysqlColumn[], wanted: KeyTuple): KeyComparison {
+  const parts = columns.map((column, at) => compare(column, '=', wanted[at]));
+  const text = list(parts, (part) => part.text, ' and ') || 'true';
+  return { text, values: parts.flatMap(({ values }) => values) };
+}
+
 /** With `(a, b) > (?, ?)`, the server would not use the index. */
 function isAfter(key: readonly MysqlColumn[], bound: KeyTuple): KeyComparison {
   const ranges = key.map((_, last) =>

@@ -102,5 +102,6 @@ export function proposeTable(
     return `${quoteMysqlName(column.target)} ${type}${suffix}${numbering}`;
   });
   const names = list(key, ({ target: name }) => quoteMysqlName(name));
-  return `create table ${quoteMysqlName(mapping.target)} (${definitions}, primary key (${names}))`;
+  const table = quoteMysqlName(mapping.target);
+  return `create table ${table} (${definitions}, primary key (${names})) engine = InnoDB`;
 }

@@ -16,11 +16,11 @@ import type {
   WriteFault,
 } from '../sink/dialect.ts';
 import { Savepoints } from '../sink/savepoint.ts';
-import type { TargetTable } from '../sink/schema.ts';
+import { keyedByConstants, type TargetTable } from '../sink/schema.ts';
 import type { SinkWork } from '../sink/work.ts';
 import { asText, fromText, isBinary, quoteMysqlName } from './mysql-catalog.ts';
 import { fitterFor, type MysqlTargetColumn, spellForSource } from './mysql-fit.ts';
-import { type KeyComparison, keyOrder, keyRange } from './mysql-keys.ts';
+import { type KeyComparison, keyEquals, keyOrder, keyRange } from './mysql-keys.ts';
 import type { MysqlStoredColumn } from './mysql-schema.ts';
 
 export type MysqlTargetTable = TargetTable<MysqlStoredColumn>;
@@ -129,8 +129,13 @@ export class MysqlRows implements RowWriter<MysqlStoredColumn> {
   }
 
   async write(step: MysqlStep): Promise<void> {
-    if (step.type === 'truncate') await this.#connection.query(`delete from ${step.table.sql}`);
-    else await this.#run(columnsOf(step), step.rows, (input) => statementsOf(step, input));
+    const { rows, table, type } = step;
+    if (type !== 'truncate')
+      await this.#run(columnsOf(step), rows, (input) => statementsOf(step, input));
+    else if (table.constants === undefined)
+      await this.#connection.query(`delete from ${table.sql}`);
+    else
+      await this.write({ table: keyedByConstants(table), type: 'delete', rows: [table.constants] });
   }
 
   /** A statement that fails leaves nothing behind, and each row takes only one. */
@@ -172,21 +177,14 @@ export class MysqlRows implements RowWriter<MysqlStoredColumn> {
   }
 
   readKeys(table: MysqlTargetTable, { after, limit, until }: KeyPage): Promise<readonly Row[]> {
-    const { key } = table;
-    const tupleOf = (row?: Row) =>
-      row &&
-      key.map((column) => {
-        const value = row[column.source] ?? null;
-        const fitted = fitterFor(column)(value);
-        return typeof fitted === 'string' ? fitted : value;
-      });
-    const range = keyRange(key, tupleOf(after), tupleOf(until));
+    const { sourceKey: key } = table;
+    const range = keyRange(key, after && tupleOf(key, after), until && tupleOf(key, until));
     return this.#selectKeys(table, range, `${keyOrder(key)} limit ${limit}`);
   }
 
   async readLastKey(table: MysqlTargetTable): Promise<Row | undefined> {
     const all = keyRange(table.key, undefined, undefined);
-    return (await this.#selectKeys(table, all, `${keyOrder(table.key, 'desc')} limit 1`))[0];
+    return (await this.#selectKeys(table, all, `${keyOrder(table.sourceKey, 'desc')} limit 1`))[0];
   }
 
   async #selectKeys(
@@ -195,9 +193,12 @@ export class MysqlRows implements RowWriter<MysqlStoredColumn> {
     rest: string,
   ): Promise<readonly Row[]> {
     const isKeyed = list(table.key, (column) => `${nameOf(column)} is not null`, ' and ');
+    const { key: fixed } = keyedByConstants(table);
+    const own = keyEquals(fixed, tupleOf(fixed, table.constants ?? {}));
     const text = `select ${selectKey(table, 't')} from ${table.sql} t
-      where ${isKeyed} and ${range.text} ${rest}`;
-    return (await this.#connection.query(text, range.values)).rows.map((row) => keyOf(table, row));
+      where ${isKeyed} and ${range.text} and ${own.text} ${rest}`;
+    const { rows } = await this.#connection.query(text, [...range.values, ...own.values]);
+    return rows.map((row) => keyOf(table, row));
   }
 
   async readChildren(
@@ -316,11 +317,19 @@ function nameOf({ name }: MysqlTargetColumn): string {
   return `t.${quoteMysqlName(name)}`;
 }
 
-function selectKey({ key }: MysqlTargetTable, alias: string): string {
+function tupleOf(key: readonly MysqlTargetColumn[], row: Row): readonly ColumnValue[] {
+  return key.map((column) => {
+    const value = row[column.source] ?? null;
+    const fitted = fitterFor(column)(value);
+    return typeof fitted === 'string' ? fitted : value;
+  });
+}
+
+function selectKey({ sourceKey: key }: MysqlTargetTable, alias: string): string {
   return list(key, (column) => asText(column, `${alias}.${quoteMysqlName(column.name)}`));
 }
 
-function keyOf({ key }: MysqlTargetTable, values: readonly ColumnValue[]): Row {
+function keyOf({ sourceKey: key }: MysqlTargetTable, values: readonly ColumnValue[]): Row {
   return Object.fromEntries(
     key.map((column, at) => [column.source, spellForSource(column, values[at] ?? null)]),
   );

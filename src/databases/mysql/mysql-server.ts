@@ -42,6 +42,23 @@ export async function readAccount(connection: SqlConnection): Promise<string> {
   return `${quoteMysqlName(account.slice(0, at))}@${quoteMysqlName(account.slice(at + 1))}`;
 }
 
+/** MySQL then refuses a statement that writes tables with and without transactions. */
+export async function enforcesGtids(connection: SqlConnection): Promise<boolean> {
+  const names = "('log_bin', 'enforce_gtid_consistency')";
+  const { rows } = await connection.query(`show global variables where variable_name in ${names}`);
+  return rows.filter(([, value]) => value === 'ON').length === 2;
+}
+
+/**
+ * Lets the next transaction take no gap locks, which would block other writers. A server that logs
+ * statements refuses all writes at that isolation level, so there the locks remain.
+ */
+export async function avoidGapLocks(connection: SqlConnection): Promise<void> {
+  const { rows } = await connection.query("select @@log_bin and @@binlog_format = 'STATEMENT'");
+  const level = rows[0]?.[0] === '1' ? 'repeatable read' : 'read committed';
+  await connection.query(`set transaction isolation level ${level}`);
+}
+
 /** Returns undefined if this role may not run the statement, or the server does not know it. */
 export async function queryIfAllowed(
   connection: SqlConnection,

@@ -22,7 +22,7 @@ import {
 import { type CascadingKey, type MysqlTableName, readCascadesInto } from './mysql-foreign-keys.ts';
 import { adviseMysqlKey } from './mysql-key-advice.ts';
 import { spellMysqlKey } from './mysql-keys.ts';
-import { readAccount } from './mysql-server.ts';
+import { enforcesGtids, readAccount } from './mysql-server.ts';
 
 export interface MysqlTable extends MysqlTableName {
   readonly shape: TableShape;
@@ -36,7 +36,8 @@ export interface MysqlTable extends MysqlTableName {
   readonly key: readonly MysqlColumn[];
   /** The foreign keys whose actions may reach this table, directly or through others. */
   readonly cascades: readonly CascadingKey[];
-  readonly engine: string;
+  /** Which changes the triggers miss, with the remedy. */
+  readonly blindSpot: string | undefined;
   /** Those of the generated columns that are replicated. */
   readonly expressions: readonly string[];
   /** It differs once the table has other columns, cascades, or another condition. */
@@ -70,6 +71,7 @@ export async function readMysqlTable(
   const [schema, actual, kind, engine] = (await connection.query(FIND, [name])).rows[0] ?? [];
   if (!schema || !actual) throw refuse('does not exist in this database');
   if (kind === 'VIEW') throw refuse('is a view; only tables can be replicated');
+  const blindSpot = await checkEngine(connection, String(engine), sql, refuse);
   const { rows } = await connection.query(COLUMNS, [name]);
   const all = rows.map(readMysqlColumn);
   const index = chooseIndex((await connection.query(UNIQUES, [name])).rows, rows);
@@ -104,10 +106,29 @@ export async function readMysqlTable(
     columns,
     key,
     cascades,
-    engine: String(engine),
+    blindSpot: blindSpot && `${database}: table ${name} ${blindSpot}`,
     expressions: relevant.flatMap((row) => (row.at(-1) ? [`${row[0]} ${row.at(-1)}`] : [])),
     layout: layout + conditionSuffix(condition) + reached,
   };
+}
+
+/** Change records are in InnoDB, so a rollback removes them even if their rows stay. */
+async function checkEngine(
+  connection: SqlConnection,
+  engine: string,
+  sql: string,
+  refuse: (reason: string) => CoxswainError,
+): Promise<string | undefined> {
+  if (engine === 'InnoDB') return undefined;
+  const text = "select 1 from information_schema.engines where engine = ? and transactions = 'YES'";
+  if ((await connection.query(text, [engine])).rows.length > 0) return undefined;
+  const fact = `uses ${engine}, which has no transactions`;
+  const remedy = `alter table ${sql} engine = InnoDB`;
+  if (await enforcesGtids(connection)) {
+    const effect = 'with enforce_gtid_consistency, the triggers make every write to it fail';
+    throw refuse(`${fact}; ${effect}: ${remedy}`);
+  }
+  return `${fact}, so the rows that a failed statement or a rollback leaves are missed: ${remedy}`;
 }
 
 function shapeOf(

@@ -41,7 +41,7 @@ import {
   readState,
 } from './mysql-layouts.ts';
 import { lookUpMysql, readLastMysqlKey, readMysqlPage, readRecorded } from './mysql-row-reader.ts';
-import { isReplica, readServer } from './mysql-server.ts';
+import { avoidGapLocks, isReplica, readServer } from './mysql-server.ts';
 import { type MysqlTable, readMysqlTable } from './mysql-source-table.ts';
 import { LOCK_WAIT_TIMEOUT } from './mysql-table-lock.ts';
 import { GAP, MYSQL_TABLES, type MysqlTrigger, planTriggers } from './mysql-triggers.ts';
@@ -105,7 +105,10 @@ export class MysqlSource implements ChangeSource {
       this.#tables = tables;
       this.#definitions = undefined;
       const shapes = tables.map(({ shape }) => shape);
-      return { database: database.label, tables: shapes, suspended, objections };
+      const blindSpots = tables.flatMap(({ blindSpot: reason, shape }) =>
+        reason === undefined ? [] : [{ table: shape.name, reason }],
+      );
+      return { database: database.label, tables: shapes, suspended, objections, blindSpots };
     });
   }
 
@@ -193,7 +196,7 @@ export class MysqlSource implements ChangeSource {
     { isPartial = false }: DescribeOptions,
     signal: AbortSignal,
   ): Promise<MysqlLayouts & Pick<OpenedSource, 'incomplete'>> {
-    const { database, logger } = this.#options;
+    const { database } = this.#options;
     const read = () =>
       withConnection(database, signal, (each) => readState(each, this.#tables, reader));
     let before = await read();
@@ -219,10 +222,6 @@ export class MysqlSource implements ChangeSource {
     }
     const tables = this.#tables;
     const { layouts, traits } = await read();
-    for (const { engine, name, sql } of tables.filter((table) => table.engine !== 'InnoDB')) {
-      const fact = `table ${name} uses ${engine}, so writes before a rollback are missed`;
-      logger.warn({}, `${database.label}: ${fact}: alter table ${sql} engine = InnoDB`);
-    }
     const incomplete = tables.filter(
       (table) => !known || !intact.includes(table) || mayLackRows(table, known),
     );
@@ -292,8 +291,7 @@ export class MysqlSource implements ChangeSource {
     if (stored !== cursor.done) throw this.#stale('the database is not as this reader has left it');
     if (this.#delivered === undefined) return cursor;
     const { done, ids } = this.#delivered;
-    // Otherwise gap locks could block the application's triggers from adding records.
-    await connection.query('set transaction isolation level read committed');
+    await avoidGapLocks(connection);
     await connection.query('start transaction');
     // For a list of ids, the server may scan the table, and wait for records that are uncommitted.
     await connection.query(`delete c

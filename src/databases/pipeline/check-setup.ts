@@ -3,7 +3,7 @@
 // table.
 import type { ChangeSink, ChangeSource, Logger, TableShape } from '../../contracts/index.ts';
 import { type ConversionRules, checkConverters } from '../shared/converters.ts';
-import type { TableMapping } from '../shared/table-options.ts';
+import { constantsSuffix, type TableMapping } from '../shared/table-options.ts';
 import { Objections } from './objections.ts';
 import { isAboutSchema, type PreparedTables, prepareTables } from './prepare-tables.ts';
 
@@ -90,10 +90,11 @@ function defaultName(
   tables: readonly NamedTable[],
   { isAll, tables: mappings }: Setup,
 ): string {
-  if (isAll) return `${database}: all tables`;
+  const constants = constantsSuffix(mappings[0]);
+  if (isAll) return `${database}: all tables${constants}`;
   const names = tables.map(({ fullName, name }) => {
     const target = mappings.find((mapping) => mapping.name === name)?.target ?? name;
     return target === name ? fullName : `${fullName} to ${target}`;
   });
-  return `${database}: ${names.sort().join(', ')}`;
+  return `${database}: ${names.sort().join(', ')}${constants}`;
 }

@@ -24,7 +24,8 @@ export class Objections {
       const cause = new AggregateError(errors, 'the other reasons');
       throw new CoxswainError('ERR_SCHEMA', `(1 of ${all.length} reasons) ${first}`, { cause });
     }
-    for (const objection of all) {
+    const blindSpots = description.blindSpots?.map(({ reason }) => reason) ?? [];
+    for (const objection of [...all, ...blindSpots]) {
       if (!this.#logged.has(objection)) this.#logger.warn({ stream: this.#stream }, objection);
       this.#logged.add(objection);
     }

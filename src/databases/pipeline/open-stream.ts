@@ -43,6 +43,7 @@ export async function openStream(
   const isPartial = maySuspend && firstPhase === 'sweep';
   const tables = prepared ?? (await prepareTables(source, sink, isPartial, signal));
   const { description, order } = tables;
+  status.describe(description);
   const hasCursor = prepared === undefined ? await sink.hasCursor?.(stream, signal) : undefined;
   if (hasCursor !== undefined) objections.raise(description, sink, hasCursor);
   const position = await sink.open(stream, fencingToken, signal);

@@ -1,5 +1,5 @@
 // The state, the counters and the lag that `TableSync.status` reports.
-import type { Clock, SuspendedTable } from '../../contracts/index.ts';
+import type { Clock, SourceDescription, SuspendedTable } from '../../contracts/index.ts';
 
 /** The state of a stream. `TableSyncStatus.state` explains each one. */
 export type TableSyncState =
@@ -36,6 +36,8 @@ export interface TableSyncStatus {
   readonly suspended: readonly SuspendedTable[];
   /** With `tables: 'all'`, the tables that could not be taken at the start. */
   readonly skipped: readonly SuspendedTable[];
+  /** Tables without transactions, in which `caughtUp` can miss rows. Absent if there are none. */
+  readonly blindSpots?: SourceDescription['blindSpots'];
   /** When this process was last caught up. */
   readonly lastSyncTime: Date | undefined;
   /** How many rows this process has written or deleted. */
@@ -85,6 +87,7 @@ export class StatusKeeper {
   #retainedBytes: number | undefined;
   #suspended: readonly SuspendedTable[] = [];
   #suspendedSince: number | undefined;
+  #blindSpots: SourceDescription['blindSpots'];
 
   constructor(clock: Clock, skipped: readonly SuspendedTable[]) {
     this.#skipped = skipped;
@@ -99,6 +102,10 @@ export class StatusKeeper {
     if (state !== 'idle') return;
     this.#behindSince = undefined;
     this.suspend([]);
+  }
+
+  describe({ blindSpots }: SourceDescription): void {
+    this.#blindSpots = blindSpots?.length ? blindSpots : undefined;
   }
 
   suspend(tables: readonly SuspendedTable[]): void {
@@ -159,6 +166,7 @@ export class StatusKeeper {
       reason: isSuspended ? suspended.map(({ reason }) => reason).join('; ') : this.#reason,
       suspended,
       skipped: this.#skipped,
+      ...(this.#blindSpots && { blindSpots: this.#blindSpots }),
       lastSyncTime: this.#lastSyncTime,
       recordsSynced: this.#recordsSynced,
       errorCount: this.#errorCount,

@@ -3,8 +3,8 @@ import type { ColumnValue, RejectedRow, Row } from '../../contracts/index.ts';
 import type { KeyedTable } from './steps.ts';
 
 /** `values` are in the order of the columns of the key. */
-export function keyRow({ key }: KeyedTable, values: readonly ColumnValue[]): Row {
-  return Object.fromEntries(key.map(({ source }, at) => [source, values[at] ?? null]));
+export function keyRow({ key, sourceKey = key }: KeyedTable, values: readonly ColumnValue[]): Row {
+  return Object.fromEntries(sourceKey.map(({ source }, at) => [source, values[at] ?? null]));
 }
 
 /**

@@ -5,6 +5,9 @@ import type { Change, Row } from '../../contracts/index.ts';
 export interface KeyedTable {
   readonly name: string;
   readonly key: readonly { readonly source: string }[];
+  /** See `TargetTable`. */
+  readonly sourceKey?: KeyedTable['key'];
+  readonly constants?: Row | undefined;
 }
 
 /** Rows that one statement writes. */
@@ -44,15 +47,20 @@ export function planSteps<Table extends KeyedTable>(
     const all = [...last.values()];
     const put = all.flatMap((change) => (change.type === 'put' ? [change.row] : []));
     const gone = all.flatMap((change) => (change.type === 'delete' ? [change.key] : []));
-    if (put.length > 0) puts.push({ table, type: 'put', rows: put });
-    if (gone.length > 0) deletes.unshift({ table, type: 'delete', rows: gone });
+    if (put.length > 0) puts.push({ table, type: 'put', rows: withConstants(table, put) });
+    if (gone.length > 0)
+      deletes.unshift({ table, type: 'delete', rows: withConstants(table, gone) });
     if (truncated.has(table)) deletes.unshift({ table, type: 'truncate', rows: [] });
   }
   return [...deletes, ...puts];
 }
 
-export function keyText({ key }: KeyedTable, row: Row): string {
-  return JSON.stringify(key.map(({ source }) => row[source] ?? null));
+export function withConstants({ constants }: KeyedTable, rows: readonly Row[]): readonly Row[] {
+  return constants === undefined ? rows : rows.map((row) => ({ ...row, ...constants }));
+}
+
+export function keyText({ key, sourceKey = key }: KeyedTable, row: Row): string {
+  return JSON.stringify(sourceKey.map(({ source }) => row[source] ?? null));
 }
 
 /** Splits a list into parts of at most `maxSize`. A larger item gets a part of its own. */

@@ -49,6 +49,12 @@ export interface TableOptions {
   readonly updatedColumn?: string | undefined;
 }
 
+export interface ConstantColumn {
+  readonly name: string;
+  readonly value: string;
+  readonly type: 'text' | 'bigint';
+}
+
 export interface TableMapping {
   /** `from`, as the host wrote it. */
   readonly name: string;
@@ -57,6 +63,8 @@ export interface TableMapping {
   readonly columns: ReadonlyMap<string, string> | undefined;
   readonly where?: RowFilter | undefined;
   readonly convert?: Converters | undefined;
+  /** The option `constants` of the stream, sorted by the names of the columns. */
+  readonly constants?: readonly ConstantColumn[] | undefined;
   readonly deletedColumn: string | undefined;
   readonly updatedColumn: string;
 }
@@ -85,6 +93,13 @@ const WHERE: Rule = {
         Object.keys(value).length > 0 &&
         Object.values(value).every((each) => each === null || VALUE_TYPES.includes(typeof each)),
 };
+export const CONSTANTS: Rule = {
+  accepted: 'an object with a string or a whole number for at least one column',
+  accepts: (value) =>
+    isPlainObject(value) &&
+    Object.keys(value).length > 0 &&
+    Object.entries(value).flat().every(isConstant),
+};
 const RULES: Rules = {
   from: TEXT,
   to: TEXT,
@@ -95,11 +110,34 @@ const RULES: Rules = {
   updatedColumn: TEXT,
 };
 
-export function readTableOptions(tables: unknown): readonly TableMapping[] {
+/** An empty string is most likely a variable that was not set. */
+function isConstant(value: unknown): boolean {
+  if (typeof value === 'string') return /^[^\0\p{Surrogate}]+$/u.test(value);
+  return typeof value === 'bigint' || Number.isSafeInteger(value);
+}
+
+function constantColumns(constants: object): readonly ConstantColumn[] {
+  return Object.entries(constants)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, value]) => ({
+      name,
+      value: String(value),
+      type: typeof value === 'string' ? 'text' : 'bigint',
+    }));
+}
+
+/** The end of the names and traits that depend on the constants. It is empty without constants. */
+export function constantsSuffix(mapping: TableMapping | undefined): string {
+  const pairs = mapping?.constants?.map(({ name, value }) => `${name} = ${JSON.stringify(value)}`);
+  return pairs === undefined ? '' : ` with ${pairs.join(', ')}`;
+}
+
+export function readTableOptions(tables: unknown, given?: object): readonly TableMapping[] {
   if (!Array.isArray(tables) || tables.length === 0) {
     throw invalidOption('syncTables: tables', tables, 'a list with at least one table');
   }
-  const mappings = tables.map(mappingOf);
+  const constants = given && constantColumns(given);
+  const mappings = tables.map((table) => ({ ...mappingOf(table), constants }));
   const names = mappings.map(({ name }) => name);
   const twice = names.find((name, at) => names.indexOf(name) !== at);
   if (twice === undefined) return mappings;

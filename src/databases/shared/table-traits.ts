@@ -4,7 +4,7 @@
 // cursor lists the traits of each table. When one of them no longer holds, the table is copied
 // again. A new trait means nothing, so adding an enum value or an empty partition costs no copy.
 import { hashText } from './sql-text.ts';
-import type { TableMapping } from './table-options.ts';
+import { constantsSuffix, type TableMapping } from './table-options.ts';
 
 /** By the name of the table. */
 export type TableTraits = Readonly<Record<string, readonly string[]>>;
@@ -20,9 +20,10 @@ export function hasLostTrait(known: readonly string[], now: readonly string[]): 
 }
 
 /** It differs once the rows go to another table or to other columns, or other rows go there. */
-export function mappingTrait({ columns, deletedColumn, target }: TableMapping): string {
+export function mappingTrait(mapping: TableMapping): string {
+  const { columns, deletedColumn, target } = mapping;
   const renamed = [...(columns ?? [])].filter(([from, to]) => from !== to).sort();
-  return `m${hashText(JSON.stringify([target, renamed, deletedColumn]))}`;
+  return `m${hashText(JSON.stringify([target, renamed, deletedColumn]) + constantsSuffix(mapping))}`;
 }
 
 /** The end of the layout of a table. It is empty without a condition, as in cursors before 0.2. */

@@ -5,7 +5,7 @@ import { keyText } from '../shared/steps.ts';
 import { Attempts, type RowRefusal, regroup } from './attempts.ts';
 import type { SinkDialect, SinkSession, TableLink, TableStep, WriteFault } from './dialect.ts';
 import { salvage } from './salvage.ts';
-import type { StoredColumn, TargetTable, WriteMode } from './schema.ts';
+import { mayBeNull, type StoredColumn, type TargetTable, type WriteMode } from './schema.ts';
 import { type SinkWork, wait } from './work.ts';
 import { runningTriggers } from './write-mode.ts';
 
@@ -132,12 +132,28 @@ export function* updateRejected<Column extends StoredColumn>(
     const rows = own.map(({ fault: { code, message }, row }) => ({
       key: keyText(table, row),
       code,
-      message: shorten(message),
+      message: shorten(explainValue(table, row, code) ?? message),
     }));
     const distinct = [...new Map(rows.map((each) => [each.key, each])).values()];
     add(table.name, yield* wait(streams.addRejected(stream, table.name, distinct)));
   }
   return next;
+}
+
+/** PostgreSQL's own messages for these two values point to the encoding, and to a null. */
+function explainValue({ columns }: TargetTable, row: Row, code: string): string | undefined {
+  for (const { from, isNullable, name, source } of columns) {
+    if (/^(22021|22P05)$/.test(code) && row[source]?.includes('\0')) {
+      const problem = `column ${name} has a NUL character, which PostgreSQL cannot store in text`;
+      return `${problem}; remove it with the option convert`;
+    }
+    const isZeroDate = row[source] === null && !from.isNullable && mayBeNull(from);
+    if (code === '23502' && isZeroDate && !isNullable) {
+      const problem = `column ${name} has a zero date, which becomes null in PostgreSQL`;
+      return `${problem}; allow null there, or choose a date with the option convert`;
+    }
+  }
+  return undefined;
 }
 
 /** A message may quote a value of any length, with characters that cannot be stored. */

@@ -118,6 +118,7 @@ export interface RowWriter<Column extends StoredColumn> {
   findUnfit(step: TableStep<Column>): DialectResult<readonly RefusedRow[]>;
   /** Returns the rows of a `put` or a `delete` that are not as the step would leave them. */
   findDifferent(step: TableStep<Column>): DialectResult<readonly Row[]>;
+  /** This and the next two return the columns of `sourceKey`, for the rows of this stream. */
   readKeys(table: TargetTable<Column>, page: KeyPage): DialectResult<readonly Row[]>;
   /** See `ChangeSink.readLastKey`. */
   readLastKey(table: TargetTable<Column>): DialectResult<Row | undefined>;

@@ -4,7 +4,14 @@ import type { SourceDescription } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { orderTables } from '../shared/order-tables.ts';
 import { hashText } from '../shared/sql-text.ts';
-import type { SinkDialect, SinkSession, StreamStore, TableLink } from './dialect.ts';
+import type {
+  RowWriter,
+  SinkDialect,
+  SinkSession,
+  StreamStore,
+  TableLink,
+  WriteFault,
+} from './dialect.ts';
 import {
   explainMissingKey,
   explainOtherCase,
@@ -26,12 +33,13 @@ import {
   TWO_WAY_PREFIX,
   upstreamOf,
 } from './registry.ts';
-import type {
-  SourceCatalog,
-  SourceTable,
-  StoredColumn,
-  StoredTable,
-  TargetTable,
+import {
+  keyedByConstants,
+  type SourceCatalog,
+  type SourceTable,
+  type StoredColumn,
+  type StoredTable,
+  type TargetTable,
 } from './schema.ts';
 import { type SinkWork, wait } from './work.ts';
 
@@ -102,7 +110,7 @@ export function targetName({ mapping }: SourceTable): string {
 
 function* match<Column extends StoredColumn>(
   dialect: SinkDialect<Column>,
-  { catalog }: SinkSession<Column>,
+  { catalog, rows }: SinkSession<Column>,
   from: SourceTable,
   stored: StoredTable<Column>,
 ): SinkWork<TargetTable<Column>> {
@@ -122,7 +130,28 @@ function* match<Column extends StoredColumn>(
   const table = matchTable(dialect, from, stored, paired);
   const obstacle = yield* wait(catalog.findObstacle(table));
   if (obstacle !== undefined) throw schemaError(dialect.label, from, obstacle);
-  return table;
+  const fault = yield* findUnfitConstant(dialect, rows, table);
+  if (fault === undefined) return table;
+  throw schemaError(dialect.label, from, `cannot hold the option constants: ${fault.message}`);
+}
+
+function* findUnfitConstant<Column extends StoredColumn>(
+  dialect: SinkDialect<Column>,
+  writer: RowWriter<Column>,
+  table: TargetTable<Column>,
+): SinkWork<WriteFault | undefined> {
+  if (table.constants === undefined) return undefined;
+  const step = { table: keyedByConstants(table), type: 'delete', rows: [table.constants] } as const;
+  const [unfit] = yield* wait(writer.findUnfit(step));
+  if (unfit !== undefined) return unfit.fault;
+  try {
+    yield* wait(writer.readLastKey(table));
+    return undefined;
+  } catch (error) {
+    const fault = dialect.blame(error);
+    if (fault?.kind !== 'value') throw error;
+    return fault;
+  }
 }
 
 /** Creates the tables that the target lacks. */
@@ -167,7 +196,8 @@ function feedsOf(
   tables: readonly TargetTable[],
 ): ReadonlyMap<string, Feed> {
   const registry = readRegistry(catalog?.cursors ?? new Map());
-  const feedOf = ({ from, stored }: TargetTable): Feed => {
+  const feedOf = (table: TargetTable): Feed => {
+    const { constants, from, stored } = table;
     const id = from.native?.id ?? from.shape.fullName;
     const { where } = from.mapping;
     const terms = typeof where === 'object' ? Object.entries(where).map(String).sort() : where;
@@ -175,6 +205,9 @@ function feedsOf(
       table: stored.id,
       source: addressOf(catalog?.identity ?? description.database, id),
       filter: terms === undefined ? '' : hashText(JSON.stringify(terms)),
+      constants:
+        constants &&
+        keyedByConstants(table).key.map((each) => [each.name, each.from.constant ?? '']),
       upstream: upstreamOf(registry, id),
     };
   };

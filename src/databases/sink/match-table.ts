@@ -3,7 +3,7 @@
 import type { SourceDescription } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
-import type { TableMapping } from '../shared/table-options.ts';
+import type { ConstantColumn, TableMapping } from '../shared/table-options.ts';
 import type { SinkDialect } from './dialect.ts';
 import type {
   SourceCatalog,
@@ -40,8 +40,24 @@ export function sourceTables(
       }),
     );
     const key = shape.key.flatMap((name) => columns.filter((column) => column.name === name));
-    return [{ shape, mapping, columns, key, native }];
+    const added = mapping.constants?.map(addedColumn) ?? [];
+    return [{ shape, mapping, columns: [...added, ...columns], key: [...added, ...key], native }];
   });
+}
+
+function addedColumn({ name, type, value }: ConstantColumn): SourceColumn {
+  return {
+    name: `the constant ${name}`,
+    target: name,
+    constant: value,
+    type,
+    isKey: true,
+    isNullable: false,
+    dialect: undefined,
+    native: undefined,
+    isTyped: false,
+    mayRound: false,
+  };
 }
 
 export function schemaError(database: string, table: SourceTable, problem: string): CoxswainError {
@@ -126,7 +142,9 @@ export function explainOtherCase(
   const pairs = [...found].map(([{ target }, name]) => `${name} for ${target}`).join(', ');
   // The option also chooses the columns, so it has to name all of them.
   const names = Object.fromEntries(
-    columns.map((each) => [each.name, found.get(each) ?? each.target]),
+    columns
+      .filter(({ constant }) => constant === undefined)
+      .map((each) => [each.name, found.get(each) ?? each.target]),
   );
   const remedy = `rename them, or give the table the option columns: ${JSON.stringify(names)}`;
   return `has columns that differ from those of the source only in case (${pairs}); ${remedy}`;
@@ -187,7 +205,17 @@ export function matchTable<Column extends StoredColumn>(
     throw refuse(`${problem}: ${dialect.proposeOptional(stored, unfilled, from)}`);
   }
   const rest = paired.filter((column) => !column.from.isKey && !column.isGenerated);
-  return { name: from.shape.name, sql: stored.sql, stored, from, key, columns: [...key, ...rest] };
+  const values = from.key.flatMap(({ constant, name }) => (constant ? [[name, constant]] : []));
+  return {
+    name: from.shape.name,
+    sql: stored.sql,
+    stored,
+    from,
+    key,
+    sourceKey: key.slice(values.length),
+    constants: values.length === 0 ? undefined : Object.fromEntries(values),
+    columns: [...key, ...rest],
+  };
 }
 
 /** Two tables of the source would overwrite each other, and a table would follow itself. */

@@ -3,7 +3,7 @@
 import type { SinkDialect } from './dialect.ts';
 import type { Introspection } from './introspect.ts';
 import { findRivals, type Registry, TWO_WAY_PREFIX } from './registry.ts';
-import type { SourceInspector, StoredColumn } from './schema.ts';
+import { baseTypeOf, type SourceInspector, type StoredColumn } from './schema.ts';
 import { chooseMode, type ModeFacts } from './write-mode.ts';
 
 type ObjectingDialect = Pick<SinkDialect<StoredColumn>, 'label' | 'proposeForget'>;
@@ -21,11 +21,36 @@ export function checkRivals(
       const isTwoWay = [stream, rival].some((name) => name?.startsWith(TWO_WAY_PREFIX));
       const keep = isTwoWay
         ? 'a two-way table can have no other, so use another table'
-        : "pass deletes: 'keep' to both streams";
+        : "give each stream its own constants, or pass deletes: 'keep' to both streams";
       const end = `call uninstall() on that one, or run this: ${proposeForget(rival)}`;
       return `${label}: ${problem}; ${keep}, or, if this stream replaces it, ${end}`;
     }),
   );
+}
+
+/** Returns warnings. Only the application knows whether the keys of two sources overlap. */
+export function checkSharedKeys(
+  { label }: ObjectingDialect,
+  { feeds, tables }: Pick<Introspection<StoredColumn>, 'feeds' | 'tables'>,
+  registry: Registry,
+  stream: string,
+): readonly string[] {
+  return tables.flatMap(({ name, sourceKey, sql }) => {
+    const feed = feeds.get(name);
+    const types = sourceKey.map(({ from }) => baseTypeOf(from));
+    // A UUID is unique everywhere, and a text in a longer key usually names the source.
+    const mayOverlap =
+      types.length === 1 ? types[0] !== 'uuid' : types.every((type) => /int|numeric/i.test(type));
+    if (feed === undefined || !mayOverlap) return [];
+    const entries = registry.entries.filter(
+      (entry) => !entry.feeds.some(({ source }) => source === feed.source),
+    );
+    const rivals = findRivals({ ...registry, entries }, stream, feed);
+    if (rivals.length === 0) return [];
+    const problem = `rows of two sources overwrite each other in table ${sql} if their keys are equal`;
+    const remedy = "give each stream its own value, as with constants: { shop: 'north' }";
+    return [`${label}: ${problem}; ${remedy}. The other stream is ${rivals.join('; ')}`];
+  });
 }
 
 /** Returns the objections that the dialect has found in the catalog of the target. */

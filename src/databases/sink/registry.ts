@@ -15,6 +15,8 @@ export interface Feed {
   readonly source: string;
   /** A fingerprint of the option `where`; empty without one. */
   readonly filter: string;
+  /** The constant columns, by their names in the target. */
+  readonly constants?: readonly (readonly [column: string, value: string])[] | undefined;
   /** The addresses of all tables that feed the source, as far as they are known. */
   readonly upstream: readonly string[];
 }
@@ -88,14 +90,27 @@ export function upstreamOf({ entries }: Registry, table: string): readonly strin
   return [...new Set(feeds.flatMap(({ source, upstream }) => [source, ...upstream]))];
 }
 
+function isSameFeed(one: Feed, other: Feed): boolean {
+  const idOf = ({ constants, filter, source, table }: Feed) =>
+    JSON.stringify([table, source, filter, constants]);
+  return idOf(one) === idOf(other);
+}
+
+/** Whether a constant separates the rows of two feeds, even in a column that ignores case. */
+function areApart({ constants = [] }: Feed, other: Feed): boolean {
+  const fold = (value: string) => value.trim().toLowerCase();
+  const theirs = new Map(other.constants);
+  return constants.some(([column, value]) => fold(theirs.get(column) ?? value) !== fold(value));
+}
+
 /** The other streams that write other rows than `feed` into the same table. */
 export function findRivals(
   { entries }: Registry,
   stream: string | undefined,
   feed: Feed,
 ): readonly string[] {
-  const isRival = ({ filter, source, table }: Feed) =>
-    table === feed.table && (source !== feed.source || filter !== feed.filter);
+  const isRival = (other: Feed) =>
+    other.table === feed.table && !isSameFeed(feed, other) && !areApart(feed, other);
   return entries
     .filter((entry) => entry.stream !== stream && entry.feeds.some(isRival))
     .map((entry) => entry.stream);
@@ -111,8 +126,7 @@ export function findFormerLists(
   database: string,
   feeds: readonly Feed[],
 ): readonly string[] {
-  const isShared = ({ filter, source, table }: Feed) =>
-    feeds.some((own) => own.table === table && own.source === source && own.filter === filter);
+  const isShared = (other: Feed) => feeds.some((own) => isSameFeed(own, other));
   return entries
     .filter((entry) => entry.stream.startsWith(`${database}: `) && entry.feeds.some(isShared))
     .flatMap((entry) => (entry.stream === stream ? [] : [entry.stream]));

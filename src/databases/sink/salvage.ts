@@ -8,7 +8,7 @@
 // - Rows refer to each other. They are written in one statement if the database can do that, or
 //   first without their references.
 import type { Row } from '../../contracts/index.ts';
-import { keyText } from '../shared/steps.ts';
+import { keyText, withConstants } from '../shared/steps.ts';
 import { type Attempts, divide, isWaiting, type RowRefusal, regroup } from './attempts.ts';
 import type { TableLink, TableStep } from './dialect.ts';
 import { hasReferencedValues, PARKING_ATTEMPTS, type Parking, parkRows } from './parked-values.ts';
@@ -89,7 +89,7 @@ function* truncate<Column extends StoredColumn>(
     rows.push(...keys.filter((key) => !kept.has(keyText(table, key))));
     after = keys.at(-1);
   }
-  return [{ table, type: 'delete', rows }];
+  return [{ table, type: 'delete', rows: withConstants(table, rows) }];
 }
 
 /**

@@ -1,5 +1,5 @@
 // A sink's model of the tables on both sides, in terms that all dialects share.
-import type { ColumnShape, TableShape } from '../../contracts/index.ts';
+import type { ColumnShape, Row, TableShape } from '../../contracts/index.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 
 export type DialectName = 'postgres' | 'mysql' | 'sqlite';
@@ -103,6 +103,8 @@ export interface SourceColumn extends ColumnShape {
   readonly isTyped: boolean;
   /** Whether the target may round its values. See `rounding.ts`. */
   readonly mayRound: boolean;
+  /** The value of a column that the option `constants` adds. */
+  readonly constant?: string;
 }
 
 /** A table of the source, with the names that it has in the target. */
@@ -153,7 +155,19 @@ export interface TargetTable<Column extends StoredColumn = StoredColumn> {
   readonly from: SourceTable;
   /** The replicated columns. Those of the key come first; only they can be generated. */
   readonly columns: readonly TargetColumn<Column>[];
+  /** The constant columns, and then `sourceKey`. */
   readonly key: readonly TargetColumn<Column>[];
+  /** The columns that identify a row within this stream. */
+  readonly sourceKey: readonly TargetColumn<Column>[];
+  /** The values that `planSteps` adds to each row. Undefined without constant columns. */
+  readonly constants: Row | undefined;
+}
+
+/** A table whose key is only the constant columns, so that one key matches all rows of a stream. */
+export function keyedByConstants<Column extends StoredColumn>(
+  table: TargetTable<Column>,
+): TargetTable<Column> {
+  return { ...table, key: table.key.filter(({ from }) => from.constant !== undefined) };
 }
 
 /** The type of a column in PostgreSQL's words. For a domain, it is the underlying type. */

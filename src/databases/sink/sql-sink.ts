@@ -19,7 +19,7 @@ import { CoxswainError } from '../../errors.ts';
 import { beginCopies, readProgress, writeProgress } from '../shared/copy-progress.ts';
 import type { PackedBatch } from '../shared/packed-rows.ts';
 import { keyRow, rejectedRows } from '../shared/rejected-rows.ts';
-import { planSteps } from '../shared/steps.ts';
+import { planSteps, withConstants } from '../shared/steps.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import type { SinkDialect, SinkSession } from './dialect.ts';
 import {
@@ -33,7 +33,13 @@ import {
   targetName,
 } from './introspect.ts';
 import { refuseSameNames, sourceTables } from './match-table.ts';
-import { checkConstraints, checkRivals, checkRounding, checkTables } from './preflight.ts';
+import {
+  checkConstraints,
+  checkRivals,
+  checkRounding,
+  checkSharedKeys,
+  checkTables,
+} from './preflight.ts';
 import {
   entryName,
   type Feed,
@@ -131,7 +137,9 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       child: link.child.name,
       readChildren: (keys, limit, signal) =>
         this.#dialect.transact('read', signal, function* ({ rows }) {
-          return (yield* wait(rows.readChildren?.(link, keys, limit))) ?? [];
+          return (
+            (yield* wait(rows.readChildren?.(link, withConstants(link.parent, keys), limit))) ?? []
+          );
         }),
     }));
   }
@@ -243,6 +251,10 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       this.#claim(session, schema, stream, fencingToken),
     );
     if (position.cursor === undefined) await this.#refuseNewLoop(schema, stream, signal);
+    const isFirst = this.#writer === undefined;
+    for (const warning of isFirst ? checkSharedKeys(dialect, schema, this.#registry, stream) : []) {
+      this.#options.logger.warn({ stream }, warning);
+    }
     this.#writer = writer;
     return position;
   }
@@ -380,7 +392,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       for (const step of steps.filter(({ type }) => type !== 'truncate')) {
         const { table } = step;
         for (const row of yield* wait(rows.findDifferent(step))) {
-          const values = table.key.map(({ source }) => row[source] ?? null);
+          const values = table.sourceKey.map(({ source }) => row[source] ?? null);
           keys.push({ table: table.name, key: keyRow(table, values) });
         }
       }

@@ -128,7 +128,7 @@ export class StreamWriter<Column extends StoredColumn> {
   /** Whether rows can be written without looking at them. */
   #takesPacked(table: TargetTable<Column>): boolean {
     const dialect = this.#dialect;
-    if ((this.#rejected.get(table.name) ?? 0) > 0) return false;
+    if ((this.#rejected.get(table.name) ?? 0) > 0 || table.constants) return false;
     return dialect.takesPacked?.(table) === true && !needsReadBack(dialect, table, this.mode);
   }
 

@@ -6,6 +6,7 @@ import { list } from '../shared/sql-text.ts';
 import { keyText } from '../shared/steps.ts';
 import type { KeyPage, RefusedRow, RowWriter, TableStep, WriteFault } from '../sink/dialect.ts';
 import { Savepoints } from '../sink/savepoint.ts';
+import { keyedByConstants } from '../sink/schema.ts';
 import type { SinkWork } from '../sink/work.ts';
 import type { SqliteConnection } from './from-sqlite.ts';
 import { sqliteCodeOf } from './sqlite-error.ts';
@@ -22,6 +23,7 @@ import {
 import type { SqliteStoredColumn } from './sqlite-schema.ts';
 import type { SqliteTargetTable } from './sqlite-target.ts';
 import { keyIndexOf } from './sqlite-target.ts';
+import { quoteSqliteText } from './sqlite-triggers.ts';
 import { type ExactValue, RawText, readExact } from './sqlite-values.ts';
 
 type SqliteStep = TableStep<SqliteStoredColumn>;
@@ -54,8 +56,13 @@ export class SqliteWriter implements RowWriter<SqliteStoredColumn> {
   }
 
   write(step: SqliteStep): void {
+    const { table, type } = step;
+    if (type === 'truncate' && table.constants !== undefined) {
+      this.write({ table: keyedByConstants(table), type: 'delete', rows: [table.constants] });
+      return;
+    }
     const write = this.#writerFor(step);
-    for (const row of step.type === 'truncate' ? [{}] : step.rows) write(row);
+    for (const row of type === 'truncate' ? [{}] : step.rows) write(row);
   }
 
   /** A statement that fails leaves nothing behind, and the transaction continues. */
@@ -143,7 +150,15 @@ function refusedBy(rows: readonly Row[], work: (row: Row) => unknown): readonly 
   });
 }
 
-function keyedRows({ key, sql }: SqliteTargetTable): KeyedRows {
+/** The rows of this stream. */
+function keyedRows(table: SqliteTargetTable): KeyedRows {
+  const { constants, sourceKey: key } = table;
+  const isEqual = (field: TargetField) => {
+    const value = fitValue(field, constants?.[field.source] ?? null);
+    return `${field.sql} = ${typeof value === 'string' ? quoteSqliteText(value) : value}`;
+  };
+  const condition = list(keyedByConstants(table).key.map(fieldOf), isEqual, ' and ');
+  const sql = constants ? `(select * from ${table.sql} where ${condition})` : table.sql;
   return { sql, key: key.map(fieldOf), isUtf8: key[0]?.table.isUtf8 ?? true };
 }
 

@@ -75,6 +75,8 @@ export class TableScan {
     const { mappings, probes } = this.#access;
     if (session.converter.has(this.#shape.name)) return undefined;
     const [from, to] = bothSides(this.#shape, mappings);
+    // The target's checksums would include the rows of other streams.
+    if (from.mapping?.constants !== undefined) return undefined;
     const source = await probes.source?.openRanges(from, signal);
     const target = source && (await probes.target?.openRanges(to, signal));
     return source && target?.signature === source.signature ? { source, target } : undefined;

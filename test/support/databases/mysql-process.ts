@@ -34,7 +34,11 @@ export function findMysqlProgram(kind: MysqlKind): string | undefined {
 }
 
 /** Starts an empty server, whose user `root` has no password. `stop` removes its folder. */
-export async function startMysql(kind: MysqlKind, program: string): Promise<ServerProcess> {
+export async function startMysql(
+  kind: MysqlKind,
+  program: string,
+  flags: readonly string[] = [],
+): Promise<ServerProcess> {
   const folder = mkdtempSync(join(tmpdir(), `coxswain-${kind}-`));
   const remove = () => rmSync(folder, { recursive: true, force: true });
   const place = ['--no-defaults', `--datadir=${folder}/data`, `--user=${userInfo().username}`];
@@ -53,7 +57,7 @@ export async function startMysql(kind: MysqlKind, program: string): Promise<Serv
     const address = [`--port=${port}`, '--bind-address=127.0.0.1', `--socket=${folder}/socket`];
     const stop = await launch(
       program,
-      [...options, ...address, '--max-connections=300'],
+      [...options, ...address, '--max-connections=300', ...flags],
       'ready for connections',
     );
     return { port, stop: () => stop().then(remove) };

@@ -6,6 +6,7 @@ import {
   type SourceTable,
   type TypeDefinition,
 } from '../../sink/schema.ts';
+import { readTableName } from '../table-name.ts';
 
 const MAX_NAME_BYTES = 63;
 
@@ -38,7 +39,11 @@ const SIMPLE = /^[a-z_][a-z\d_]*$/;
 /** A dot separates the schema, unless the table has the dot in its name in the source. */
 function pathOf({ mapping, native }: SourceTable): readonly [table: string, schema?: string] {
   const { name, target } = mapping;
-  if (target === name && native !== undefined) {
+  // A source that ignores case may spell the name in a way that the target would not find.
+  const isFound = readTableName(name).some(
+    (each) => truncateName(each.name) === truncateName(native?.path[0] ?? ''),
+  );
+  if (target === name && native !== undefined && isFound) {
     const [table, schema] = native.path;
     return schema === undefined || !name.includes('.') || name === table
       ? [table]

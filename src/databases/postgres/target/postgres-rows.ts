@@ -12,7 +12,7 @@ import { divide } from '../../sink/attempts.ts';
 import type { KeyPage, RefusedRow, RowWriter, TableLink, TableStep } from '../../sink/dialect.ts';
 import { Savepoints } from '../../sink/savepoint.ts';
 import type { TargetTable } from '../../sink/schema.ts';
-import { baseTypeOf } from '../../sink/schema.ts';
+import { baseTypeOf, keyedByConstants } from '../../sink/schema.ts';
 import type { SinkWork } from '../../sink/work.ts';
 import { keyOrder, keyRange, type RangeCondition } from '../key-range.ts';
 import { blamePostgres, faultOf } from '../postgres-faults.ts';
@@ -71,7 +71,8 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
   async write(step: PostgresStep): Promise<void> {
     if (step.type === 'truncate') {
       // `truncate` would fail if other tables reference this one, and would not wait for readers.
-      await this.#connection.query(`delete from ${step.table.sql}`);
+      const { text, values } = isOfStream(step.table, 0);
+      await this.#connection.query(`delete from ${step.table.sql} t where ${text}`, values);
       return;
     }
     const columns = columnsOf(step);
@@ -218,7 +219,7 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
   }
 
   readKeys(table: PostgresTargetTable, { after, limit, until }: KeyPage): Promise<readonly Row[]> {
-    const { key } = table;
+    const { sourceKey: key } = table;
     const tupleOf = (row?: Row) => row && valuesOf(key, [row]).flat();
     const range = keyRange(key, tupleOf(after), tupleOf(until));
     return this.#selectKeys(table, range, `${keyOrder(key)} limit ${limit}`);
@@ -226,7 +227,7 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
 
   async readLastKey(table: PostgresTargetTable): Promise<Row | undefined> {
     const all = keyRange(table.key, undefined, undefined);
-    return (await this.#selectKeys(table, all, `${keyOrder(table.key, 'desc')} limit 1`))[0];
+    return (await this.#selectKeys(table, all, `${keyOrder(table.sourceKey, 'desc')} limit 1`))[0];
   }
 
   async #selectKeys(
@@ -235,9 +236,11 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
     rest: string,
   ): Promise<readonly Row[]> {
     const isKeyed = list(table.key, ({ name }) => `t.${quoteName(name)} is not null`, ' and ');
+    const own = isOfStream(table, range.values.length);
     const text = `select ${selectKey(table, 't')} from ${table.sql} t
-      where ${isKeyed} and ${range.text} ${rest}`;
-    return (await this.#connection.query(text, range.values)).rows.map((row) => keyOf(table, row));
+      where ${isKeyed} and ${range.text} and ${own.text} ${rest}`;
+    const { rows } = await this.#connection.query(text, [...range.values, ...own.values]);
+    return rows.map((row) => keyOf(table, row));
   }
 
   async readChildren(
@@ -276,7 +279,16 @@ function explainUnfit(
   return faultOf('22000', `${problem} ${textStart(value, 80)}; widen the type`);
 }
 
-function selectKey({ key }: PostgresTargetTable, alias: string): string {
+/** The condition for the rows `t` with the stream's constants, after `offset` other parameters. */
+function isOfStream(table: PostgresTargetTable, offset: number): RangeCondition {
+  const { key } = keyedByConstants(table);
+  const isEqual = ({ name, type }: PostgresTargetColumn, at: number) =>
+    `t.${quoteName(name)} = $${offset + at + 1}::text::${type}`;
+  const values = valuesOf(key, [table.constants ?? {}]).flat();
+  return { text: list(key, isEqual, ' and ') || 'true', values };
+}
+
+function selectKey({ sourceKey: key }: PostgresTargetTable, alias: string): string {
   return list(key, ({ from, name, type }) => {
     const value = `${alias}.${quoteName(name)}`;
     // The source would take the mask that a `cidr` always has for another spelling of its key.
@@ -296,7 +308,7 @@ function valuesOf(
   return columns.map((column) => columnValues(column, rows));
 }
 
-function keyOf({ key }: PostgresTargetTable, values: readonly ColumnValue[]): Row {
+function keyOf({ sourceKey: key }: PostgresTargetTable, values: readonly ColumnValue[]): Row {
   return Object.fromEntries(
     key.map((column, at) => [column.source, spellForSource(column, values[at] ?? null)]),
   );

@@ -1,7 +1,7 @@
 // The first mistakes of a machine's author: each message says what is wrong, and where.
 import { defineMachine } from 'coxswain';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { stderrLogger } from '../../../../src/cluster/options/stderr-logger.ts';
+import { stderrLogger } from '../../../../src/host/stderr-logger.ts';
 import type { Untyped } from '../../../support/defined/bank.ts';
 import { onManualClock } from '../../../support/front-door/members.ts';
 

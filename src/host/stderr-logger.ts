@@ -1,7 +1,7 @@
 // The default logger: one line on stderr for each warning and each error.
-import type { Logger } from '../../contracts/index.ts';
-import { printable } from '../../errors.ts';
-import { isLikelyBug } from '../../lib/error-helpers.ts';
+import type { Logger } from '../contracts/index.ts';
+import { printable } from '../errors.ts';
+import { isLikelyBug } from '../lib/error-helpers.ts';
 
 export const stderrLogger: Logger = {
   debug: () => undefined,
