@@ -61,6 +61,7 @@ export async function salvageLog(path: string, files: Files): Promise<SalvagedLo
     pieces,
     meta: found.meta,
     hardState: { commit, term: Math.max(term, vote.term) },
-    lostEnd: found.endsInGap ? reached : undefined,
+    // Without a mark, a log that has lost its newest segment looks whole.
+    lostEnd: found.endsInGap || mark === undefined ? reached : undefined,
   };
 }

@@ -11,11 +11,12 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { createFile, type Files, type LogFile, type LogFiles, unlessLost } from '../disk/index.ts';
+import { CoxswainError } from '../errors.ts';
 import { type LogFolder, segmentName } from './load-log.ts';
 import type { ChainLink } from './record.ts';
 import type { RecordLocation } from './record-location.ts';
 import type { RecoveredSegment } from './recover-log.ts';
-import { encodeHeader, HEADER_BYTES, type SegmentHeader } from './segment.ts';
+import { decodeHeader, encodeHeader, HEADER_BYTES, type SegmentHeader } from './segment.ts';
 
 export interface SegmentsParts extends LogFolder {
   readonly logFiles: LogFiles;
@@ -100,13 +101,18 @@ export class Segments {
     return this.#known[segment - (this.#known[0]?.number ?? 0)]?.seed;
   }
 
-  /** Rejects with the system's error if the beginning of a segment cannot be read. */
+  /** Rejects if a segment cannot be read, has lost its header, or is shorter than its records. */
   async checkHeaders(): Promise<void> {
-    const { files, folder } = this.#parts;
-    for (const { number } of this.#known) {
+    const { checksum, files, folder } = this.#parts;
+    for (const { number, seed } of this.#known) {
+      const path = join(folder, segmentName(number));
+      const end = number === this.#current?.number ? this.#current.end : HEADER_BYTES;
       try {
-        const file = await files.open(join(folder, segmentName(number)), 'read');
-        await file.read(0, HEADER_BYTES).finally(() => file.close());
+        const file = await files.open(path, 'read');
+        const reading = Promise.all([file.read(0, HEADER_BYTES), file.size()]);
+        const [header, size] = await reading.finally(() => file.close());
+        if (seed === 0n || (size >= end && decodeHeader(header, checksum))) continue;
+        throw new CoxswainError('ERR_STORE_CORRUPT', `${path} was cut short or overwritten`);
       } catch (cause) {
         if (this.seedOf(number) !== undefined) throw cause;
       }

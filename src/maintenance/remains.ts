@@ -57,6 +57,10 @@ export async function readRemains(storage: SalvageableStorage): Promise<MemberRe
   const isLogLost = meta === undefined && pieces.every(({ last }) => last.index === 0);
   if (isLogLost && stored && latest) found.add('a snapshot has no log');
   const lostEnd = endOfLog ?? (isLogLost && found.size > 0 ? 'unknown' : undefined);
+  if (typeof lostEnd === 'object') {
+    const doubt = 'after a crash, it may have had one more second of entries';
+    found.add(`the vote file says that the log ended at entry ${lostEnd.index}, but ${doubt}`);
+  }
   const config = stored && meta && (await unlessDamaged(lastConfigOf(stored, storage)));
   if (latest !== undefined && isShallow(latest)) found.add('a shallow snapshot has no state');
   const snapshot = latest && (await lastSoundPart(latest, storage, unlessDamaged));

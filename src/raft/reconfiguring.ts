@@ -15,6 +15,7 @@ import {
 import type { ChangeMembers } from './events.ts';
 import { adoptConfiguration } from './in-force.ts';
 import { nextStamp } from './log-time.ts';
+import { voteResult } from './quorum.ts';
 import { incarnationOf, isProven } from './recognition.ts';
 import { appendOwn, heartbeat, sendToAll } from './replication.ts';
 import { becomeFollower, isEstablished, notLeader } from './roles.ts';
@@ -80,7 +81,7 @@ export function advanceMembers(state: RaftState): void {
     return;
   } else if (isJoint(config)) {
     appendConfiguration(state, left(config));
-  } else if (isProven(state) && haveCaughtUp(state, leading)) {
+  } else if (isProven(state) && haveCaughtUp(state, leading) && !wouldStop(state, leading)) {
     appendConfiguration(state, withIncarnations(state, joined(config)));
   }
 }
@@ -134,6 +135,19 @@ function haveCaughtUp(state: RaftState, { progress }: Leading): boolean {
     if (follower?.catchUp?.done !== true || incarnationOf(state, id) === undefined) return false;
     return now - follower.contactMs < options.electionMinMs;
   });
+}
+
+/** Would a replacement by a member with a wrong clock or a low disk cost the working majority? */
+function wouldStop({ config, options }: RaftState, { progress }: Leading): boolean {
+  const isSound = (id: string) => {
+    const { isDiskLow, wallOffsetMs = 0 } = progress.get(id) ?? {};
+    return isDiskLow !== true && Math.abs(wallOffsetMs) <= options.maxClockOffsetMs;
+  };
+  if (config.joining.every(({ replaces }) => replaces === undefined)) return false;
+  // A member reports both in its answers to heartbeats.
+  const isKnownSound = (id: string) => isSound(id) && progress.get(id)?.heardRound !== 0;
+  if (config.voters.every(isSound) || voteResult(config, isSound) !== 'won') return false;
+  return voteResult(joined(config), isKnownSound) !== 'won';
 }
 
 /** The change that removed this leader is committed, so it steps down (§6; thesis §4.2.2). */

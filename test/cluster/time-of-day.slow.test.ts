@@ -197,6 +197,19 @@ describe('log time', () => {
     expect((await propose('after')).logMs).toSatisfy(about(0));
   });
 
+  test('keeps its offset over a boot in 1970', async () => {
+    await start('a');
+    await propose('before');
+    aheadMs = 3 * HOUR_MS;
+    await world.clock.advance(3000);
+    errors.set('a', -400_000 * HOUR_MS);
+    await run('a');
+    await world.clock.advance(3000);
+    errors.clear();
+    await world.clock.advance(3000);
+    expect((await propose('after')).logMs).toSatisfy(about(0));
+  });
+
   test('keeps its offset over terms that end after their first entry', async () => {
     await start('abc');
     world.network.delayMs = [2, 2];

@@ -10,6 +10,10 @@ export function expectMembers(node: ListedNode, keys: KvMachine, listed: readonl
   const { absent, clusterId } = node.owner;
   absent.expected = {
     ids: () => expectedIn(appliedRecords(keys, clusterId()), listed),
+    learners: () =>
+      appliedRecords(keys, clusterId()).flatMap(({ id, returns }) =>
+        returns?.isLearner ? id : [],
+      ),
     dismiss: async (ids, wait) => {
       const stored = new MemberRecords(node, clusterId());
       const { records, revision } = await stored.read(wait);

@@ -102,10 +102,12 @@ class RemovalWait {
         const heard = this.#heard();
         if (heard.some(([, { isRemoved }]) => isRemoved)) return true;
         const damaged = [self.id, ...heard.flatMap(([id, { isDamaged }]) => (isDamaged ? id : []))];
-        // The cluster may have more voters than this list, which only a sound member can tell.
-        const all = new Set([...ids, ...heard.flatMap(([, { founders }]) => founders)]);
+        // The cluster may have other voters than this list, which only a sound member can tell.
+        const voters = heard.flatMap(([, { founders, store }]) => (store ? founders : []));
+        const all = new Set(voters.length > 0 ? voters : ids);
+        const lost = damaged.filter((id) => all.has(id));
         const hasHeardAll = heard.length + 1 >= ids.length || clock.now() >= patientUntilMs;
-        if (2 * damaged.length >= all.size && hasHeardAll) throw this.#noMajority(damaged);
+        if (2 * lost.length >= all.size && hasHeardAll) throw this.#noMajority(damaged);
         if (clock.now() < warnAtMs) continue;
         pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
         warnAtMs = clock.now() + pauseMs;

@@ -61,7 +61,7 @@ export type HealthReason =
 export interface ClusterHealth {
   /** True on the leader, and on members that heard from it within `electionTimeoutMs[0]`. */
   readonly hasLeader: boolean;
-  /** Voters of the current configuration, including outgoing ones: a count. */
+  /** Voters of the current configuration, including outgoing and healing ones: a count. */
   readonly voters: number;
   /**
    * Voters that the leader has heard from within half of `electionTimeoutMs[0]`, or two heartbeats
@@ -104,6 +104,7 @@ export interface HealthInputs {
   readonly disk: Pick<Disk, 'isLow'>;
   readonly isDiskSlow: boolean;
   readonly canWork: (id: string) => boolean;
+  readonly absentVoters?: readonly string[];
   /** The quota of which the largest share is used. */
   readonly quota?: Quota | undefined;
   readonly guard?: Pick<MachineGuard, 'reasons' | 'waitingVersions'> | undefined;
@@ -150,13 +151,15 @@ function reasonsOf(
   return [...new Set([...reasons, ...(guard?.reasons() ?? [])])];
 }
 
-function clusterHealth(state: RaftState, { canWork, nowMs }: HealthInputs): ClusterHealth {
+function clusterHealth(state: RaftState, inputs: HealthInputs): ClusterHealth {
+  const { absentVoters = [], canWork, nowMs } = inputs;
   const { commit, config, following, id: self, leader, leading, log, options } = state;
   const ids = new Set([...config.voters, ...config.outgoing]);
+  const voters = ids.size + absentVoters.length;
   if (leading === undefined) {
     const hasLeader = leader !== undefined && nowMs - following.contactMs <= options.electionMinMs;
     const unknown = { votersHeard: undefined, votersInSync: undefined, faultTolerance: undefined };
-    return { hasLeader, voters: ids.size, ...unknown, canCommit: hasLeader };
+    return { hasLeader, voters, ...unknown, canCommit: hasLeader };
   }
   const recentMs = Math.max(options.electionMinMs / 2, 2 * options.heartbeatMs);
   const heard = new Set<string>();
@@ -170,7 +173,7 @@ function clusterHealth(state: RaftState, { canWork, nowMs }: HealthInputs): Clus
   const isQuorum = voteResult(config, (id) => heard.has(id)) === 'won';
   return {
     hasLeader: true,
-    voters: ids.size,
+    voters,
     votersHeard: heard.size,
     votersInSync,
     canCommit: isQuorum && isEstablished(state),

@@ -4,6 +4,7 @@ import type { MemberId } from '../../contracts/index.ts';
 import type { ProgressMode, RaftState, Role } from '../../raft/index.ts';
 import { bytesOf, versionOf } from '../../raft/internal.ts';
 import { type StatusParts, standingOf } from '../observe/status.ts';
+import type { AbsentMembers } from '../peers/absent-members.ts';
 import { faultOfVoter } from '../peers/voter-faults.ts';
 import type { PlainCounters, ReadBasis, ReadKind } from './counters.ts';
 import { type Health, type HealthInputs, healthOf } from './health.ts';
@@ -173,9 +174,9 @@ export interface SnapshotInputs
   readonly stuckMs: number;
 }
 
+/** @internal */
 export function snapshotOf(
-  state: RaftState,
-  meter: Meter,
+  { absent, meter, state }: { absent: AbsentMembers; meter: Meter; state: RaftState },
   inputs: SnapshotInputs,
 ): MetricsSnapshot {
   const { cluster, member } = meter.origin;
@@ -191,9 +192,9 @@ export function snapshotOf(
     ...standingOf(state, inputs.running),
     counters: countersOf(meter, inputs),
     gauges: { ...gaugesOf(state, inputs), ...measured },
-    peers: peersOf(state, meter, nowMs),
+    peers: [...peersOf(state, meter, nowMs), ...absentPeers(state, absent, nowMs)],
     histograms: histogramsOf(meter),
-    health: healthOf(state, { ...inputs, ...busy, disk, canWork }),
+    health: healthOf(state, { ...inputs, ...busy, disk, canWork, absentVoters: absent.voters }),
     resources: resources(),
   };
 }
@@ -241,6 +242,29 @@ function gaugesOf(
     quotaUsedBytes: quota?.usedBytes,
     quotaLimitBytes: quota?.limitBytes,
   };
+}
+
+/** A member that is away to heal counts as a follower that is down. */
+function absentPeers(
+  { leading, log }: RaftState,
+  absent: AbsentMembers,
+  nowMs: number,
+): PeerMetrics[] {
+  const untracked = [...absent.since(nowMs)].filter(([id]) => leading?.progress.has(id) === false);
+  return untracked.map(([id, sinceMs]) => ({
+    id,
+    mode: 'probe',
+    matchIndex: 0,
+    lagEntries: log.last,
+    lagBytes: bytesOf(log, log.base.index + 1, log.last + 1),
+    inFlightAppends: 0,
+    inFlightBytes: 0,
+    snapshotBytes: 0,
+    snapshotStoredBytes: 0,
+    silentMs: nowMs - sinceMs,
+    clockOffsetMs: 0,
+    replicationMs: latencyHistogram().snapshot(),
+  }));
 }
 
 function peersOf(state: RaftState, meter: Meter, nowMs: number): PeerMetrics[] {

@@ -8,6 +8,8 @@ import { isMember, membersOf } from '../../raft/internal.ts';
 export interface ExpectedMembers {
   /** The members that the cluster waits for, whether or not the configuration has them. */
   ids(): readonly MemberId[];
+  /** Those of `ids` that will not vote. */
+  learners(): readonly MemberId[];
   /** An operator removes these members, so the cluster stops waiting for them. */
   dismiss(ids: readonly MemberId[], wait: WaitOptions): Promise<void>;
 }
@@ -17,6 +19,7 @@ export class AbsentMembers {
   expected: ExpectedMembers | undefined;
   readonly #state: Pick<RaftState, 'config'>;
   readonly #temporary = new WeakSet<MembershipChange>();
+  #sinceMs: ReadonlyMap<MemberId, number> = new Map();
 
   constructor(state: Pick<RaftState, 'config'>) {
     this.#state = state;
@@ -24,6 +27,16 @@ export class AbsentMembers {
 
   get ids(): readonly MemberId[] {
     return this.expected?.ids().filter((id) => !isMember(this.#state.config, id)) ?? [];
+  }
+
+  get voters(): readonly MemberId[] {
+    return this.ids.filter((id) => !this.expected?.learners().includes(id));
+  }
+
+  /** For each absent member, the time at which this method first found it absent. */
+  since(nowMs: number): ReadonlyMap<MemberId, number> {
+    this.#sinceMs = new Map(this.ids.map((id) => [id, this.#sinceMs.get(id) ?? nowMs]));
+    return this.#sinceMs;
   }
 
   /** The members of the configuration, and the absent ones. */

@@ -6,12 +6,7 @@ import { CoxswainError } from '../../errors.ts';
 import type { MachineGuard } from '../../machines/abilities/index.ts';
 import type { Configuration } from '../../raft/index.ts';
 import type { Reach } from '../observe/reach.ts';
-import {
-  faultOfVoter,
-  lowMajority,
-  type VoterFault,
-  type VoterParts,
-} from '../peers/voter-faults.ts';
+import { faultAgainstChange, type VoterFault, type VoterParts } from '../peers/voter-faults.ts';
 
 export interface HazardParts extends VoterParts {
   readonly reach: Pick<Reach, 'isGone'>;
@@ -44,17 +39,12 @@ export function hazardOf(parts: HazardParts, next: Configuration): CoxswainError
   return new CoxswainError(code, message, { outcome: 'not-applied' });
 }
 
-/**
- * Low disks count only while the cluster still takes commands. Once they have stopped the commands,
- * a change cannot make that worse, and may be the way to larger disks.
- */
 function faultsOf(parts: HazardParts, ids: readonly MemberId[]): ReadonlyMap<MemberId, VoterFault> {
-  const { meter, reach, state } = parts;
-  const isFull = meter.disk().isLow || lowMajority(state) !== undefined;
+  const { reach, state } = parts;
   const faults = new Map<MemberId, VoterFault>();
   for (const id of ids) {
-    const fault = id !== state.id && reach.isGone(id) ? 'is silent' : faultOfVoter(parts, id);
-    if (fault !== undefined && !(isFull && fault === 'has a low disk')) faults.set(id, fault);
+    const fault = id !== state.id && reach.isGone(id) ? 'is silent' : faultAgainstChange(parts, id);
+    if (fault !== undefined) faults.set(id, fault);
   }
   return faults;
 }

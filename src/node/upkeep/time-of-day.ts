@@ -63,7 +63,8 @@ export class TimeOfDay {
     const toldMs = this.#told?.ticket.term === state.term ? this.#told.aheadMs : undefined;
     // Until this term has a second entry, the next leader would begin with the earlier offset.
     const inheritedMs = toldMs ?? state.loggedAheadMs ?? 0;
-    const isOutdated = Math.abs(offset.lastAheadMs - inheritedMs) > IDLE_TOLERANCE_MS;
+    const isOutdated =
+      Math.abs(offset.lastAheadMs - inheritedMs) > IDLE_TOLERANCE_MS || this.#isCatchingUp();
     const isIdle = proposals.queued().length === 0;
     const isClose = Math.abs(offset.lastAheadMs - (toldMs ?? 0)) <= IDLE_TOLERANCE_MS;
     if (!isOutdated && ((isIdle && isClose) || !offset.differsFrom(toldMs ?? 0))) return;
@@ -78,6 +79,14 @@ export class TimeOfDay {
     proposals.enqueueFirst(ticket);
     // An older build that reads this log stops at this entry, and says why.
     if (features < 2) upgrades.raiseAlone();
+  }
+
+  /** After a restart, a late clock that has passed the last entry would seem to be corrected. */
+  #isCatchingUp(): boolean {
+    const { clock, offset, state } = this.#parts;
+    const halfGapMs = -offset.lastAheadMs / 2;
+    const isLate = halfGapMs > Math.max(IDLE_TOLERANCE_MS, state.options.maxClockOffsetMs);
+    return isLate && clock.wallMs() > state.log.lastTimeMs - halfGapMs;
   }
 
   /** An entry that has not entered the log by now is out of date. */

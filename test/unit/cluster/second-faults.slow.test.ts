@@ -101,6 +101,28 @@ describe('a voter that answers', () => {
     }),
   );
 
+  test('with a low disk delays no member that has a new disk', () =>
+    withHosts({}, async ({ one, other, ready, world }) => {
+      SICKNESSES['has a low disk'](one);
+      await world.wait(6000);
+      other.replaceDisk();
+      other.start();
+      await ready();
+      expect(await countKeys(other)).toBe(20);
+    }));
+
+  test('with a wrong clock replaces nobody at the cost of the majority', () =>
+    withHosts({}, async ({ leader, one, other, startUnlisted, world }) => {
+      const added = startUnlisted('d');
+      for (const host of [one, added]) SICKNESSES['has a wrong clock'](host);
+      await world.wait(2000);
+      const replaced = leader.node.replaceMember(other.id, memberOf('d'), { timeoutMs: 60_000 });
+      await world.wait(15_000);
+      expect(leader.node.status()).toMatchObject({ role: 'leader', learners: ['d'] });
+      added.clockErrorMs = 0;
+      await replaced;
+    }));
+
   test('stops writes only when a majority is low, and never locks or deletions', () =>
     withHosts({}, async ({ leader, one, other, world }) => {
       const write = async () => {
@@ -154,6 +176,9 @@ describe('a healing member', () => {
       await interruptHealing(hosts, other);
       const purged = codeOf(purge(leader.process.cluster, { timeoutMs: 100_000 }));
       expect(await Promise.race([purged, world.wait(15_000)])).toBeUndefined();
+      const { health, peers } = leader.node.metrics();
+      expect(health.cluster).toMatchObject({ voters: 3, faultTolerance: 0 });
+      expect(peers.map(({ id }) => id)).toContain(other.id);
       other.start();
       expect(await purged).toBe('done');
       expect(other.disk.filesIn(DATA).filter((path) => path.includes('damaged'))).toEqual([]);
@@ -186,6 +211,18 @@ describe('a healing member', () => {
       expect(leader.node.status()[role]).toContain('d');
     }),
   );
+
+  test('does not count a damaged learner against the majority', () =>
+    withHosts({}, async ({ leader, one, ready, startUnlisted, world }) => {
+      const added = startUnlisted('d');
+      await leader.node.changeMembers({ learners: [memberOf('d')] });
+      await ready();
+      for (const host of [one, added]) wreck(host);
+      one.start();
+      startUnlisted('d');
+      await ready();
+      expect(world.history.stops).toEqual([]);
+    }));
 
   test('is healed by a leader that is not on its list', () =>
     withHosts({}, async ({ leader, one, ready, startUnlisted, world }) => {
