@@ -4,7 +4,13 @@ import type { Clock, WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { pause, withDeadline } from '../host/index.ts';
 import { type KvProposer, type KvResult, refusalError } from '../kv/index.ts';
-import { ask, compactHistory, INTERNAL_NAMESPACES, isUnknownQuery } from '../kv/internal.ts';
+import {
+  ask,
+  compactHistory,
+  INTERNAL_NAMESPACES,
+  isUnknownQuery,
+  PURGED_NAMESPACES,
+} from '../kv/internal.ts';
 import { BOOLEAN, checkOptions, type Rules, WAIT } from '../lib/check-arguments.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 
@@ -12,7 +18,8 @@ import { invalidArgument } from '../lib/error-helpers.ts';
 export interface PurgeOptions extends WaitOptions {
   /**
    * The namespaces whose keys lose their earlier versions. With any namespace, the history of all
-   * keys is compacted too. Default: none, so deleted keys stay in their history.
+   * keys is compacted too, and the library's own records, such as the errors of jobs, lose their
+   * earlier versions. Default: none, so deleted keys stay in their history.
    */
   readonly keys?: readonly string[] | undefined;
   /** True: makes all checks, and removes nothing. */
@@ -115,7 +122,10 @@ class PurgeRun {
     this.#hasBegun = true;
     this.#waitsFor = 'the removal of the history of keys';
     for (const namespace of keys) await this.#prune(namespace, signal);
-    if (keys.length > 0) await compactHistory(this.#proposer, { signal });
+    if (keys.length > 0) {
+      for (const namespace of PURGED_NAMESPACES) await this.#pruneOwn(namespace, signal);
+      await compactHistory(this.#proposer, { signal });
+    }
     const index = await this.#log(signal);
     for (;;) {
       const { members: reports } = await this.#status(signal);
@@ -159,6 +169,13 @@ class PurgeRun {
       if (!result.ok) throw refusalError(result);
       from = result.after === undefined ? undefined : { after: result.after };
     }
+  }
+
+  /** A member on 0.4.0 lets no token prune internal namespaces, but its purge must still work. */
+  async #pruneOwn(namespace: string, signal: AbortSignal): Promise<void> {
+    await this.#prune(namespace, signal).catch((error: unknown) => {
+      if (!(error instanceof CoxswainError) || error.code !== 'ERR_ACCESS_DENIED') throw error;
+    });
   }
 
   /** The result of the command is false while a machine is paused. */

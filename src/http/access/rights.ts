@@ -3,7 +3,7 @@
 // Whatever is not listed here is refused, so a new command is closed to clients until it is added.
 import { CoxswainError } from '../../errors.ts';
 import type { Condition, KvCommand, KvQuery, Write } from '../../kv/index.ts';
-import { INTERNAL_NAMESPACES } from '../../kv/internal.ts';
+import { INTERNAL_NAMESPACES, PURGED_NAMESPACES } from '../../kv/internal.ts';
 import { isObject } from '../../lib/check-arguments.ts';
 import type { Principal, Right } from './tokens.ts';
 
@@ -82,7 +82,8 @@ export function checkCommandRights(principal: Principal, command: KvCommand): re
       return NO_LEASES;
     case 'prune':
       requireRight(principal, 'admin');
-      requireKey(principal, command.namespace);
+      // A purge needs this. It shows no record, and leaves the current version of each.
+      if (!PURGED_NAMESPACES.includes(command.namespace)) requireKey(principal, command.namespace);
       return NO_LEASES;
     case 'evict':
     case 'compact':
