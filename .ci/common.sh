@@ -29,11 +29,24 @@ install_from_conda() {
   timeout 300 micromamba create -q -y -p "$1" --override-channels -c conda-forge "$2" >/dev/null
 }
 
+# The tests of S3 start this server. Debian does not have it.
+install_seaweedfs() {
+  if command -v weed >/dev/null; then return; fi
+  if ! command -v micromamba >/dev/null; then
+    echo 'The tests with S3 are skipped: neither weed nor micromamba is installed.'
+    return
+  fi
+  install_from_conda "$downloads/seaweedfs" seaweedfs=4.18
+}
+
 install_all() {
-  local programs driver
+  local programs driver seaweedfs
   echo "node $(node --version), npm $(npm --version)"
   stage install_programs &
   programs=$!
+  stage install_seaweedfs &
+  seaweedfs=$!
+  PATH=$PATH:$downloads/seaweedfs/bin
   # The driver for SQLite may have to be compiled, so npm test does not install it by itself.
   # Optimizing it would take minutes.
   CFLAGS=-O0 CXXFLAGS=-O0 stage npm ci --prefix test/databases &
@@ -41,6 +54,7 @@ install_all() {
   stage npm ci
   wait "$driver"
   wait "$programs"
+  wait "$seaweedfs"
 }
 
 downloads=$(mktemp -d)

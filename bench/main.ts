@@ -3,6 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { cpus, loadavg } from 'node:os';
 import { archive } from './archive.ts';
+import { archiveNames } from './archive-names.ts';
 import { balancing } from './balancing.ts';
 import type { Bench, BenchReport } from './bench.ts';
 import { clients } from './clients.ts';
@@ -101,7 +102,7 @@ function readOptions(): BenchOptions | undefined {
 }
 
 function chooseBenches(names: readonly string[]): readonly Bench[] | undefined {
-  const all = [...benches, archive, outbox, migration, onDisk];
+  const all = [...benches, archive, archiveNames, outbox, migration, onDisk];
   const unknown = names.find((name) => !all.some((bench) => bench.name === name));
   if (unknown !== undefined) {
     console.error(`there is no bench '${unknown}'`);

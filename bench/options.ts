@@ -33,7 +33,7 @@ export interface BenchOptions {
 export const USAGE =
   'npm run bench -- [keys] [clients] [memory] [reads] [snapshots] [core] [idle] [store] ' +
   '[versions] [sync] [reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] ' +
-  '[transfers] [archive] [outbox] [migration] ' +
+  '[transfers] [archive] [archive-names] [outbox] [migration] ' +
   '[cluster] [failover] [overload] [restart] [shared] [on-disk] [--smoke] [--rounds N] ' +
   '[--megabytes N] [--keys N,…] [--rows NAME,…] [--kills N] [--other-kills N] [--checkout PATH] ' +
   '[--negentropy PATH] [--json FILE]';

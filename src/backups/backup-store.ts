@@ -16,4 +16,23 @@ export interface BackupStore {
   list(signal: AbortSignal): PromiseLike<readonly string[]>;
   /** Removes one backup. It should resolve if the backup does not exist. */
   remove(name: string, signal: AbortSignal): PromiseLike<unknown>;
+  /** Returns the whole names that begin with `prefix`. A schedule prefers it to `list`. */
+  listPrefix?(prefix: string, signal: AbortSignal): PromiseLike<readonly string[]>;
+  /**
+   * Begins to read a backup or a log file, or resolves with undefined if it does not exist. With
+   * `maxBytes`, the content may end after that many bytes. A restore from the store needs this
+   * method, and a starting member uses it to check that the log archive matches its own log.
+   */
+  openObject?(
+    name: string,
+    signal: AbortSignal,
+    maxBytes?: number,
+  ): PromiseLike<BackupObject | undefined>;
+}
+
+/** A backup or a log file that is being read from a {@link BackupStore}. */
+export interface BackupObject {
+  /** The length of the whole object, even if only its beginning was asked for. */
+  readonly bytes: number;
+  readonly content: AsyncIterable<Uint8Array>;
 }

@@ -1,5 +1,5 @@
 export { BACKUP_FOLDER, backupFolder } from './backup-folder.ts';
-export { type NamedLog, parseBackupName, parseLogName } from './backup-name.ts';
+export { type NamedBackup, type NamedLog, parseBackupName, parseLogName } from './backup-name.ts';
 export {
   type BackedUpNode,
   type BackupSchedule,
@@ -8,4 +8,7 @@ export {
   Schedule,
   scheduleBackups,
 } from './backup-schedule.ts';
-export type { BackupStore } from './backup-store.ts';
+export type { BackupObject, BackupStore } from './backup-store.ts';
+export { inSlices } from './in-slices.ts';
+export { requireS3Sdk } from './s3/s3-store.ts';
+export { isUrl } from './s3/s3-url.ts';

@@ -2,6 +2,7 @@
 
 export { stderrLogger } from '../host/index.ts';
 export { memberCluster, workerCluster } from './assemble.ts';
+export { exchangeIn, purgeInSnapshot } from './machines/archived-facts.ts';
 export { HistoryReplay } from './machines/history-replay.ts';
 export { MemberBackend } from './member/member-backend.ts';
 export type { MemberHost } from './member/member-host.ts';

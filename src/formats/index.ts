@@ -17,7 +17,15 @@ export {
   encodeCommand,
   placeSessionCommand,
 } from './encode-anew.ts';
-export { type ArchiveFile, decodeArchiveFile, encodeArchiveFile } from './entries/archive-file.ts';
+export {
+  type ArchiveFile,
+  decodeArchiveFile,
+  type EntryLink,
+  encodeArchiveFile,
+  isSameLink,
+  type LatestPurge,
+  linkTo,
+} from './entries/archive-file.ts';
 export {
   decodeMembers,
   encodeMembers,

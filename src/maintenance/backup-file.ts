@@ -35,7 +35,8 @@ export async function backupFile(path: string): Promise<OpenStorage | undefined>
     const { bytesRead: found } = await file.read(head, 0, bytes, 0);
     const decoded = await decodeBackupHead(head.subarray(0, found));
     const { size } = await file.stat();
-    return async () => storageOf(path, decoded, bytes, size - bytes);
+    return async () =>
+      backupStorage(path, decoded, size - bytes, (from) => readFrom(path, bytes + from));
   } catch (cause) {
     throw diskError(`read ${path}`, cause);
   } finally {
@@ -43,7 +44,13 @@ export async function backupFile(path: string): Promise<OpenStorage | undefined>
   }
 }
 
-function storageOf(path: string, head: BackupHead, contentAt: number, bytes: number): Storage {
+/** `bytes` and `read` concern what follows the head. */
+export function backupStorage(
+  path: string,
+  head: BackupHead,
+  bytes: number,
+  read: (fromByte: number) => AsyncIterable<Uint8Array>,
+): Storage {
   const { hardState, identity } = head;
   const { header, id, index, term } = head.snapshot;
   const stored: StoredLog = {
@@ -69,7 +76,7 @@ function storageOf(path: string, head: BackupHead, contentAt: number, bytes: num
   };
   const snapshots: SnapshotStore = {
     latest: async () => ({ id, index, term, header, bytes }),
-    read: (_id, fromByte = 0) => readFrom(path, contentAt + fromByte),
+    read: (_id, fromByte = 0) => read(fromByte),
     save: refuse,
     receive: refuse,
     prune: refuse,
@@ -79,7 +86,7 @@ function storageOf(path: string, head: BackupHead, contentAt: number, bytes: num
 }
 
 /** The stream is created only when it is read, so that its error always has a listener. */
-async function* readFrom(path: string, start: number): AsyncGenerator<Uint8Array> {
+export async function* readFrom(path: string, start: number): AsyncGenerator<Uint8Array> {
   try {
     yield* createReadStream(path, { start });
   } catch (cause) {

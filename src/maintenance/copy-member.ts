@@ -34,6 +34,8 @@ export interface CopyChanges {
 export interface RecoverProgress {
   readonly step: 'check' | 'copy' | 'verify';
   readonly bytes: number;
+  /** While the step `check` reads from an object store: how many bytes have arrived. */
+  readonly fetchedBytes?: number;
 }
 
 /** Copies one store into another one, which must be empty, and reads the copy again. */

@@ -54,6 +54,8 @@ function adviceOn(code: ErrorCode): string {
         'directory, and add it again. If not, run `coxswain log recover` with the directories ' +
         'of all members, or with a backup'
       );
+    case 'ERR_WRONG_CLUSTER':
+      return 'keep the files of each history in a directory of their own, and make a new backup';
     case 'ERR_STORE_FORMAT':
       return (
         'use the storage that wrote this store, in a release of coxswain that is at least as new ' +

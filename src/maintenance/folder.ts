@@ -2,14 +2,18 @@
 // must not do by mistake.
 import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
+import { type BackupStore, backupFolder, isUrl } from '../backups/index.ts';
 import type { Storage } from '../contracts/index.ts';
 import { diskSystem, type FolderLock } from '../disk/index.ts';
 import { type CoxswainError, printable } from '../errors.ts';
 import { FileStorage } from '../file-storage/index.ts';
 import { invalidOption } from '../host/index.ts';
+import { withMethods } from '../lib/check-arguments.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 import { Archive } from './archive/archive.ts';
 import { isArchive, listArchive } from './archive/archive-listing.ts';
+import { folderSource } from './archive/archive-source.ts';
+import { type OnFetched, StoreSource } from './archive/store-source.ts';
 import { backupFile } from './backup-file.ts';
 import { openReadOnly } from './read-only-folder.ts';
 import type { OpenStorage, OpenTarget } from './stored-member.ts';
@@ -17,7 +21,7 @@ import type { OpenStorage, OpenTarget } from './stored-member.ts';
 /**
  * The path of a folder that `FileStorage` or `LevelStorage` has written, or of a file that
  * `RaftNode.backup` has written, or of a folder of scheduled backups, or a function that opens a
- * storage.
+ * storage. Scheduled backups may also be read from `s3://BUCKET/PREFIX`.
  */
 export type MemberStore = string | OpenStorage;
 
@@ -43,7 +47,7 @@ export async function memberFolder(
   source?: string,
 ): Promise<OpenStorage> {
   const archive = await archiveAt(path, source);
-  if (archive !== undefined) return () => wholeArchive(archive);
+  if (archive !== undefined) return openerOf(archive);
   if (source !== undefined) {
     throw invalidArgument(`--source needs a directory of scheduled backups, and ${path} is none`);
   }
@@ -65,16 +69,47 @@ export async function memberFolder(
   };
 }
 
-/** Undefined unless `from` is the path of a folder of scheduled backups. */
+export function isStore(from: unknown): from is BackupStore {
+  return withMethods('list').accepts(from);
+}
+
+/** Undefined unless `from` has scheduled backups. The caller must release the archive. */
 export async function archiveAt(
   from: unknown,
   source: string | undefined,
+  onFetched?: OnFetched,
 ): Promise<Archive | undefined> {
+  if (isStore(from)) return archiveIn(sourceIn(from, onFetched), source);
+  if (typeof from === 'string' && isUrl(from)) {
+    return archiveIn(new StoreSource(backupFolder(from), from, onFetched), source);
+  }
   const isFolder =
     typeof from === 'string' && (await stat(from).catch(() => undefined))?.isDirectory();
   const names = isFolder ? await list(from) : [];
   if (isOfMember(names) || !isArchive(names)) return undefined;
-  return new Archive(await listArchive(from as string, names, source));
+  return new Archive(await listArchive(folderSource(from as string), names, source));
+}
+
+function sourceIn(store: BackupStore, onFetched?: OnFetched): StoreSource {
+  if (typeof store.openObject === 'function') return new StoreSource(store, 'store', onFetched);
+  throw invalidArgument('the store cannot be read, because it lacks the method openObject');
+}
+
+async function archiveIn(store: StoreSource, source: string | undefined): Promise<Archive> {
+  try {
+    const names = await store.list();
+    if (isArchive(names)) return new Archive(await listArchive(store, names, source));
+    throw invalidArgument(`there are no scheduled backups directly under ${store.title}/`);
+  } catch (error) {
+    await store.release();
+    throw error;
+  }
+}
+
+/** It holds nothing until it is called, and closing its storage releases the archive. */
+async function openerOf(archive: Archive): Promise<OpenStorage> {
+  await archive.release();
+  return () => wholeArchive(archive).catch(archive.abandon);
 }
 
 /** The longest log without a gap that ends at the last archived entry. */
@@ -112,7 +147,8 @@ async function whyNoMember(path: string, names: readonly string[]): Promise<stri
 }
 
 /** The store from which a tool reads. Warnings become warnings of the process. */
-export async function sourceOf(from: MemberStore): Promise<OpenStorage> {
+export async function sourceOf(from: MemberStore | BackupStore): Promise<OpenStorage> {
+  if (isStore(from)) return openerOf(await archiveIn(sourceIn(from), undefined));
   checkStore('from', from);
   if (typeof from !== 'string') return from;
   return memberFolder(from, async (text) => process.emitWarning(text.trim()));
@@ -126,6 +162,7 @@ export async function targetOf(to: MemberStore): Promise<OpenTarget> {
   checkStore('to', to);
   // The host's function may accept something else.
   if (typeof to !== 'string') return () => to();
+  if (isUrl(to)) throw invalidArgument('the new data directory must be a local path, not a URL');
   const name = (await list(to)).find((each) => !NOTHING.includes(each));
   if (name !== undefined) throw invalidArgument(`${to} is not empty: it contains ${name}`);
   return (source) => source.openNew?.(to) ?? FileStorage.open(to);

@@ -9,6 +9,7 @@ import {
   runProgram,
   table,
 } from '../argument-parser/index.ts';
+import { isUrl } from '../backups/index.ts';
 import { type ErrorCode, printable } from '../errors.ts';
 import { historyCommand, SOURCE_FLAG } from './archive/archive-commands.ts';
 import { backup } from './backup.ts';
@@ -119,7 +120,7 @@ const recoverCommand: CliCommand<Output> = {
     const sources: MemberStore[] = [];
     const source = call.text('source');
     for (const path of call.args) {
-      const isArchive = (await archiveAt(path, source)) !== undefined;
+      const isArchive = isUrl(path) || (await archiveAt(path, source)) !== undefined;
       sources.push(isArchive ? path : await memberFolder(path, call.terminal.complain, source));
     }
     const begin = {
@@ -168,7 +169,7 @@ const PROGRAM: Program<Output> = {
   overview: () => `npx coxswain log COMMAND DIR [OPTIONS]
 
 Works on the data directory of a member that is not running, written by FileStorage or by
-LevelStorage, on a backup, or on a directory of scheduled backups.
+LevelStorage, on a backup, or on scheduled backups in a directory or at s3://BUCKET/PREFIX.
 
 ${table([...COMMANDS].map(([name, { summary }]) => ['', name.slice('log '.length), summary]))}
 

@@ -1,5 +1,6 @@
 // Begins a new cluster with the data of one member, after a majority was lost for good. The new
 // cluster has another id, so it ignores old members that come back.
+import type { BackupStore } from '../backups/index.ts';
 import type { LogEntry, LogPosition, MemberId } from '../contracts/index.ts';
 import { writeFolderLabel } from '../disk/index.ts';
 import { isDamage } from '../errors.ts';
@@ -79,12 +80,13 @@ export interface Recovery {
  *
  * Given a folder of scheduled backups, it takes the newest backup before the target, and the
  * archived entries up to that target. Rejects with ERR_COMPACTED if the archive has a gap there.
+ * That folder may also be `s3://BUCKET/PREFIX`, or a store with `openObject`.
  *
  * Open a node on it with that `cluster` and `bootstrap: [{ id, address }]`. It leads, with all data
  * and every session. Other members join with `join: true`.
  */
 export async function recover(
-  from: MemberStore | readonly MemberStore[],
+  from: MemberStore | BackupStore | readonly MemberStore[],
   to: MemberStore,
   options: RecoverOptions,
 ): Promise<Recovery> {
@@ -105,12 +107,16 @@ export async function recover(
   const stores: readonly MemberStore[] = Array.isArray(from) ? from : [from];
   if (stores.length === 0) throw invalidOption('from', from, 'at least one source');
   const sources: OpenStorage[] = [];
-  const archive = await openTarget(stores.length === 1 ? stores[0] : undefined, options);
-  const cut = await archive?.cutAt(options);
-  const restored = archive && cut && { restored: await previewOf(archive, cut) };
+  const target = await targetOf(to);
+  const onFetched = (fetchedBytes: number) =>
+    onProgress?.({ step: 'check', bytes: 0, fetchedBytes });
+  const archive = await openTarget(stores.length === 1 ? stores[0] : undefined, options, onFetched);
+  const cut = await archive?.cutAt(options).catch(archive.abandon);
+  const restored = archive &&
+    cut && { restored: await previewOf(archive, cut).catch(archive.abandon) };
   if (archive && cut) sources.push(async () => archive.storageOf(cut));
   else for (const store of stores) sources.push(await sourceOf(store));
-  const { original, ...salvaged } = await copyOrSalvage(sources, await targetOf(to), options);
+  const { original, ...salvaged } = await copyOrSalvage(sources, target, options);
   const { identity, log } = original;
   const label = { name: options.cluster, restoredFrom: identity.clusterId };
   if (typeof to === 'string') await writeFolderLabel(to, label);

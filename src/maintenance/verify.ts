@@ -1,4 +1,5 @@
 // Reads everything in a store, and lists all that is wrong with it.
+import type { BackupStore } from '../backups/index.ts';
 import type { LogEntry, LogStore, SnapshotStore, Storage, StoredLog } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { rawCodec, readStored, verifySnapshot } from '../formats/index.ts';
@@ -40,16 +41,17 @@ export interface Verification {
  * A shallow snapshot is a finding with ERR_INVALID_OPTION: the state is then in the machine's own
  * data, which cannot be checked here.
  */
-export async function verify(from: MemberStore): Promise<Verification> {
+export async function verify(from: MemberStore | BackupStore): Promise<Verification> {
   const open = await sourceOf(from);
   const findings = new Findings();
   const storage = await findings.of('open', open);
   const found = storage && (await inspect(storage, findings));
   const missing = missingState(found?.member);
   if (missing !== undefined) findings.add(invalidArgument(missing), SHALLOW_ADVICE);
-  for await (const problem of (storage as ArchiveStorage | undefined)?.archive?.problems() ?? []) {
-    findings.add(problem, IN_ARCHIVE);
-  }
+  const archive = (storage as ArchiveStorage | undefined)?.archive;
+  await findings.of('read', async () => {
+    for await (const problem of archive?.problems() ?? []) findings.add(problem, IN_ARCHIVE);
+  });
   const damage = found?.stored?.damage;
   if (damage !== undefined) findings.add(new CoxswainError('ERR_STORE_CORRUPT', damage), COVERED);
   if (storage !== undefined) await findings.of('close', () => storage.close());

@@ -15,7 +15,10 @@ const withoutPeers: Plugin = {
   setup(bundler) {
     bundler.onLoad({ filter: /pooling.(managed-cache|resource-pool)\.ts$/ }, ({ path }) => {
       const source = readFileSync(path, 'utf8');
-      const contents = source.replace(/'(lru-cache|tarn)'\)\.catch/, "'./absent/$1').catch");
+      const contents = source.replace(
+        /'(lru-cache|tarn|@aws-sdk\/client-s3)'\s*\)\.catch/,
+        "'./absent/$1').catch",
+      );
       return { contents, loader: 'ts' };
     });
   },

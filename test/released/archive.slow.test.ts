@@ -1,4 +1,4 @@
-// A log archive, and the checksummed files of a data directory, as release 0.4.0 wrote them.
+// Log archives of both formats, and the checksummed files of a data directory from 0.4.0.
 import { join } from 'node:path';
 import { verify } from 'coxswain/maintenance';
 import { expect, test } from 'vitest';
@@ -6,8 +6,8 @@ import { readJsonFile } from '../../src/disk/index.ts';
 import { historyOf } from '../support/maintenance/archive.ts';
 import { unpack } from './unpack.ts';
 
-test('the archive is whole, and has its history', async () => {
-  const folder = join(unpack('archive-0.4'), 'backups');
+test.each(['0.4', '0.5'])('the archive of %s is whole, and has its history', async (release) => {
+  const folder = join(unpack(`archive-${release}`), 'backups');
   expect((await verify(folder)).findings).toEqual([]);
   const records = await historyOf(folder, { command: 'pay' });
   expect(records.map(({ by, input }) => [by, input])).toEqual([

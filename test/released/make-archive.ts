@@ -1,6 +1,7 @@
 // Writes a folder of scheduled backups with a log archive.
 // tsx --tsconfig tsconfig.dev.json test/released/make-archive.ts DIRECTORY
 // archive-0.4.tar.gz has its subfolders `backups` and, with `birth.json` and `machines.json`, `a`.
+// archive-0.5.tar.gz has only `backups`.
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';

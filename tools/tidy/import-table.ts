@@ -123,7 +123,7 @@ export const IMPORT_TABLE: ImportTable = {
   backups: {
     imports: ['disk', 'formats', 'contracts', 'host', ...LEAVES],
     types: ['monitor'],
-    packages: ['node:*'],
+    packages: ['node:*', '@aws-sdk/client-s3'],
   },
   'argument-parser': { imports: LEAVES, packages: ['node:fs', 'node:util'] },
   maintenance: {

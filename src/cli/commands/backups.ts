@@ -34,6 +34,12 @@ export const backup: CliCommand = {
     if (to === '-' && (isInteractive || call.has('json'))) {
       throw new CommandUsageError('- writes bytes to stdout: redirect it, and leave out --json');
     }
+    const { isUrl } = await import('../../maintenance/internal.ts');
+    if (isUrl(to)) {
+      throw new CommandUsageError(
+        'FILE is a local path. Only scheduled backups go to an s3:// URL',
+      );
+    }
     const signal = call.terminal.catchSignals();
     if (to !== '-') {
       const bytes = await save(call, to, signal);
@@ -106,17 +112,20 @@ export const restore: CliCommand = {
   },
   notes:
     'FILE can also be the directory of scheduled backups, which the last four options need. ' +
+    'That directory may be s3://BUCKET/PREFIX. ' +
     '--data and --name are required, except with --dry-run.',
   optionNames: { cluster: '--name', untilMs: '--until-time' },
   async run(call) {
-    const { previewRestore, recover } = await import('../../maintenance/index.ts');
-    const { previewLines } = await import('../../maintenance/internal.ts');
+    const { recover } = await import('../../maintenance/index.ts');
+    const { previewLines, previewWithProgress } = await import('../../maintenance/internal.ts');
     const [file = ''] = call.args;
     const time = call.text('until-time');
     const untilMs = time === undefined ? undefined : parseTime('--until-time', time);
     const target = { until: call.number('until'), untilMs, source: call.text('source') };
+    const onFetched = (bytes: number) =>
+      call.terminal.progress(`fetching from the store: ${(bytes / 1e6).toFixed(1)} MB`);
     if (call.has('dry-run')) {
-      const preview = await previewRestore(file, target);
+      const preview = await previewWithProgress(file, target, onFetched);
       return call.report(preview, previewLines(preview).join('\n'));
     }
     const data = call.required('data');
@@ -124,7 +133,8 @@ export const restore: CliCommand = {
     const id = call.text('id') ?? 'a';
     const address = call.text('address') ?? '127.0.0.1:7400';
     parseAddress('--address', address);
-    const onProgress = ({ bytes, step }: RecoverProgress) => {
+    const onProgress = ({ bytes, fetchedBytes, step }: RecoverProgress) => {
+      if (fetchedBytes !== undefined) return onFetched(fetchedBytes);
       const size = step === 'copy' ? `: ${Math.floor(bytes / 1e6)} MB` : '';
       call.terminal.progress(`${STEPS[step]}${size}`);
     };

@@ -56,6 +56,9 @@ function linesOf(result: PurgeResult, keys: readonly string[] | undefined): read
       : []),
     ...(keys ? [] : ['Deleted keys stay in their history. To remove them, add --keys.']),
     ...(pinnedVersions > 0 ? [`Pinned versions stay: ${pinnedVersions}.`] : []),
+    ...(backupsUntilMs === undefined
+      ? []
+      : ['Remove the backups of former members, and old versions in a bucket, yourself.']),
     backupsUntilMs === undefined
       ? 'No member makes scheduled backups. Your own backups still have the data.'
       : `If later backups succeed, no backup has the data after ${dateOf(backupsUntilMs)}.`,

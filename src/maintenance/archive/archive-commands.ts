@@ -16,6 +16,8 @@ export const SOURCE_FLAG: Flags = {
   source: { value: 'ID', help: 'chooses a cluster if the directory has files of several' },
 };
 
+const SHOWN_PROBLEMS = 10;
+
 const HISTORY_FLAGS: Flags = {
   machine: { value: 'NAME', help: 'a machine with transactional: true', isRequired: true },
   path: { value: 'PATH', help: 'only changes at, below or above it, such as accounts/ann' },
@@ -33,7 +35,9 @@ export const historyCommand: CliCommand<Output> = {
   takes: 'DIR',
   summary: 'lists who has changed the rows of a machine, with their old and new values',
   flags: HISTORY_FLAGS,
-  notes: 'DIR has the scheduled backups and their log archive (the option backups.logEveryMs).',
+  notes:
+    'DIR has the scheduled backups and their log archive (the option backups.logEveryMs). ' +
+    'It may be s3://BUCKET/PREFIX.',
   async run(call) {
     const { complain, print } = call.terminal;
     const records = machineHistory(call.args[0] ?? '', {
@@ -63,6 +67,7 @@ function asFirstLeftOut(line: string, at: number): string {
 /** What a restore contains, and what its operator must expect. */
 export function previewLines(preview: RestorePreview): readonly string[] {
   const { archivedUpTo, backup, last, logFiles, next, purgedAt } = preview;
+  const { messagesHandedOut = 0, passedOver = [] } = preview;
   return [
     `backup      ${printable(backup.path)}, up to entry ${backup.index}`,
     `log files   ${logFiles}`,
@@ -71,6 +76,13 @@ export function previewLines(preview: RestorePreview): readonly string[] {
       ? [`left out    entries ${last.index + 1} to ${archivedUpTo}`]
       : []),
     ...(next === undefined ? [] : entryLines(next).map(asFirstLeftOut)),
+    ...(messagesHandedOut > 0
+      ? [`messages    ${messagesHandedOut} handed out after the target; their effects remain`]
+      : []),
+    ...passedOver.slice(0, SHOWN_PROBLEMS).map((problem) => `passed over ${printable(problem)}`),
+    ...(passedOver.length > SHOWN_PROBLEMS
+      ? [`passed over ${passedOver.length} files in all`]
+      : []),
     'Timers that have become due since then fire at once, and pending messages are sent again.',
     'A machine without transactional: true needs the code that it had at that time.',
     ...(purgedAt === undefined

@@ -1,127 +1,107 @@
 // Lists the backups and log files in a folder of scheduled backups, and picks those of one cluster.
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { type NamedLog, parseBackupName, parseLogName } from '../../backups/index.ts';
-import type { Storage, StoredSnapshot } from '../../contracts/index.ts';
-import { diskError } from '../../disk/index.ts';
-import { CoxswainError, isDamage } from '../../errors.ts';
 import {
-  type ArchiveFile,
-  decodeArchiveFile,
-  decodeIdentity,
-  type StoreIdentity,
-} from '../../formats/index.ts';
+  inSlices,
+  type NamedBackup,
+  type NamedLog,
+  parseBackupName,
+  parseLogName,
+} from '../../backups/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import type { LatestPurge } from '../../formats/index.ts';
+import { systemClock } from '../../host/index.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
-import { backupFile } from '../backup-file.ts';
 import { areTwins } from '../twins.ts';
+import { type ArchivedBackup, openBackup, readLogFile } from './archive-files.ts';
+import type { ArchiveSource } from './archive-source.ts';
+import { checkOneHistory } from './one-history.ts';
 
-export interface ArchivedBackup {
-  readonly path: string;
-  readonly storage: Storage;
-  readonly snapshot: StoredSnapshot;
-  readonly identity: StoreIdentity;
-}
-
-export interface ArchivedLogFile extends NamedLog {
-  readonly path: string;
+/** A backup whose head cannot be read, so that nothing says which entries it has. */
+export interface UnreadableBackup extends NamedBackup {
+  readonly error: CoxswainError;
 }
 
 export interface ArchiveListing {
-  readonly folder: string;
+  readonly source: ArchiveSource;
   /** The newest first. */
   readonly backups: readonly ArchivedBackup[];
-  readonly logs: readonly ArchivedLogFile[];
-  /** The backups whose heads cannot be read. */
-  readonly problems: readonly CoxswainError[];
+  readonly logs: readonly NamedLog[];
+  readonly unreadable: readonly UnreadableBackup[];
+  /** What the last log file of each member says. */
+  readonly purges: readonly LatestPurge[];
 }
 
 /** The files with one prefix, which come from one store of one member. */
 interface MemberFiles {
   readonly prefix: string;
   readonly backups: ArchivedBackup[];
-  readonly logs: ArchivedLogFile[];
+  readonly logs: NamedLog[];
+  readonly unreadable: UnreadableBackup[];
   clusterId?: string | undefined;
   birth?: string | undefined;
+  purge?: LatestPurge | undefined;
 }
+
+/** Without the permission to read, trying every file of a member would take hours. */
+const FAILED_READS = 3;
 
 export function isArchive(names: readonly string[]): boolean {
   return names.some((name) => (parseBackupName(name) ?? parseLogName(name)) !== undefined);
 }
 
-/** `source` is a prefix, a cluster id or an instance ID. Rejects with ERR_WRONG_CLUSTER. */
+/** `cluster` is a prefix, a cluster id or an instance ID. Rejects with ERR_WRONG_CLUSTER. */
 export async function listArchive(
-  folder: string,
+  source: ArchiveSource,
   names: readonly string[],
-  source: string | undefined,
+  cluster: string | undefined,
 ): Promise<ArchiveListing> {
-  const members = new Map<string, MemberFiles>();
-  const problems: CoxswainError[] = [];
-  for (const name of names.toSorted()) {
-    const log = parseLogName(name);
-    const prefix = (log ?? parseBackupName(name))?.prefix;
-    if (prefix === undefined) continue;
-    const own = members.get(prefix) ?? { prefix, backups: [], logs: [] };
-    const path = join(folder, name);
-    members.set(prefix, own);
-    if (log !== undefined) own.logs.push({ ...log, path });
-    else own.backups.push(...(await openBackup(path, problems)));
-  }
-  for (const own of members.values()) await identify(own);
-  const chosen = choose(folder, clustersOf([...members.values()]), source);
-  for (const own of chosen) checkOneHistory(own);
+  const members = await membersOf(source, names);
+  for (const own of members) await identify(source, own);
+  const chosen = choose(source.title, clustersOf(members), cluster);
   const backups = chosen.flatMap((own) => own.backups);
   backups.sort((one, other) => other.snapshot.index - one.snapshot.index);
-  return { folder, backups, logs: chosen.flatMap((own) => own.logs), problems };
+  const logs = chosen.map((own) => own.logs);
+  await checkOneHistory(source, backups, logs);
+  // A member without a readable file may belong to any cluster.
+  const possible = members.filter((own) => chosen.includes(own) || own.clusterId === undefined);
+  return {
+    source,
+    backups,
+    logs: ([] as NamedLog[]).concat(...logs),
+    unreadable: possible.flatMap((own) => own.unreadable),
+    purges: chosen.flatMap((own) => own.purge ?? []),
+  };
 }
 
-/** Rejects with ERR_STORE_CORRUPT unless the file has the entries that its name says. */
-export async function readLogFile({ first, last, path }: ArchivedLogFile): Promise<ArchiveFile> {
-  const bytes = await readFile(path).catch((cause: unknown) => {
-    throw diskError(`read ${path}`, cause);
-  });
-  const file = await decodeArchiveFile(bytes, path);
-  if (file.entries[0]?.index === first && file.entries.at(-1)?.index === last) return file;
-  throw new CoxswainError('ERR_STORE_CORRUPT', `${path} has other entries than its name says`);
-}
-
-async function openBackup(path: string, problems: CoxswainError[]): Promise<ArchivedBackup[]> {
-  try {
-    const storage = await (await backupFile(path))?.();
-    const [log, snapshot] = [await storage?.log.load(), await storage?.snapshots.latest()];
-    // Its member may have removed it meanwhile.
-    if (storage === undefined || snapshot === undefined || log?.meta === undefined) return [];
-    return [{ path, storage, snapshot, identity: decodeIdentity(log.meta) }];
-  } catch (cause) {
-    if (!isDamage(cause) && (cause as CoxswainError).code !== 'ERR_INVALID_OPTION') throw cause;
-    problems.push(new CoxswainError('ERR_STORE_CORRUPT', `${path} is damaged`, { cause }));
-    return [];
-  }
-}
-
-async function identify(own: MemberFiles): Promise<void> {
-  own.clusterId = own.backups.at(-1)?.identity.clusterId;
-  for (const log of own.logs.toReversed()) {
-    const file = await readLogFile(log).catch((error: unknown) => {
-      if (!isDamage(error)) throw error;
-    });
-    if (file === undefined) continue;
-    Object.assign(own, { clusterId: file.clusterId, birth: file.birth || undefined });
-    return;
-  }
-}
-
-/** A member that starts its archive again at an earlier index has other entries from there on. */
-function checkOneHistory({ logs, prefix }: MemberFiles): void {
-  let reach = 0;
-  for (const { first, isStart, last, name } of logs) {
-    if (isStart && first < reach) {
-      const message =
-        `the files of ${prefix} have two histories, because its data directory was replaced by ` +
-        `an older copy. The second one begins with ${name}. Move that member's earlier files, ` +
-        'or its files from that one on, to another directory';
-      throw new CoxswainError('ERR_WRONG_CLUSTER', message);
+async function membersOf(source: ArchiveSource, names: readonly string[]): Promise<MemberFiles[]> {
+  const members = new Map<string, MemberFiles>();
+  for await (const slice of inSlices(names.toSorted(), systemClock)) {
+    for (const name of slice) {
+      const log = parseLogName(name);
+      const named = log ?? parseBackupName(name);
+      if (named === undefined) continue;
+      const { prefix } = named;
+      const own = members.get(prefix) ?? { prefix, backups: [], logs: [], unreadable: [] };
+      members.set(prefix, own);
+      const backup = log === undefined ? await openBackup(source, named) : undefined;
+      if (log !== undefined) own.logs.push(log);
+      else if (backup instanceof CoxswainError) own.unreadable.push({ ...named, error: backup });
+      else if (backup !== undefined) own.backups.push(backup);
     }
-    reach = Math.max(reach, last);
+  }
+  return [...members.values()];
+}
+
+async function identify(source: ArchiveSource, own: MemberFiles): Promise<void> {
+  own.clusterId = own.backups.at(-1)?.identity.clusterId;
+  own.logs.sort((one, other) => one.last - other.last);
+  let failures = 0;
+  for (const log of own.logs.toReversed()) {
+    const file = await readLogFile(source, log);
+    if (!(file instanceof CoxswainError)) {
+      const { birth, clusterId, purge } = file;
+      return void Object.assign(own, { clusterId, birth: birth || undefined, purge });
+    }
+    if (file.code === 'ERR_STORE_FAILED' && ++failures === FAILED_READS) return;
   }
 }
 
@@ -135,12 +115,16 @@ function clustersOf(members: readonly MemberFiles[]): readonly MemberFiles[][] {
   return clusters;
 }
 
+/** A backup does not name its store, but the prefix from `openCluster` does. Others give 0. */
+export function storeOf(prefix: string): number {
+  return Number.parseInt(/_([\da-f]{14})$/.exec(prefix)?.[1] ?? '0', 16);
+}
+
 function areOneCluster(members: readonly MemberFiles[]): boolean {
   const differ = (field: 'birth' | 'clusterId') =>
     new Set(members.flatMap((own) => own[field] ?? [])).size > 1;
   const identities = members.flatMap(({ backups, prefix }) => {
-    // A backup does not name its store, but the prefix from `openCluster` does.
-    const incarnation = Number.parseInt(/_([\da-f]{14})$/.exec(prefix)?.[1] ?? '0', 16);
+    const incarnation = storeOf(prefix);
     return backups.map(({ identity }) => ({ ...identity, incarnation }));
   });
   return !differ('clusterId') && !differ('birth') && !areTwins(identities);
@@ -162,10 +146,7 @@ function choose(
 }
 
 function describe(members: readonly MemberFiles[]): string {
-  const names = members.flatMap(({ backups, logs }) => [
-    ...backups.flatMap(({ path }) => parseBackupName(path) ?? []),
-    ...logs,
-  ]);
+  const names = members.flatMap(({ backups, logs }) => [...backups, ...logs]);
   const lastMs = names.reduce((latest, { atMs }) => Math.max(latest, atMs), 0);
   return `${members[0]?.prefix}, last written at ${new Date(lastMs).toISOString()}`;
 }

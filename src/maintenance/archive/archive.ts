@@ -1,13 +1,14 @@
 // A folder of scheduled backups with a log archive. Each state that it can restore is a backup, and
 // the entries after that backup.
 import type { LogEntry, Storage } from '../../contracts/index.ts';
-import { CoxswainError, isDamage } from '../../errors.ts';
-import { encodeIdentity, verifySnapshot } from '../../formats/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { encodeIdentity } from '../../formats/index.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import { AppliedPoint, appliedAt } from '../../node/index.ts';
 import { joinedStorage } from '../joined-storage.ts';
-import { type ArchivedBackup, type ArchiveListing, readLogFile } from './archive-listing.ts';
-import { ArchivedEntries } from './archived-entries.ts';
+import { type ArchivedBackup, damageOf, readLogFile } from './archive-files.ts';
+import type { ArchiveListing } from './archive-listing.ts';
+import { ArchivedEntries, PREFETCHED } from './archived-entries.ts';
 
 /** The point in time to restore. Without one, it is the last archived entry. */
 export interface RestoreTarget {
@@ -27,12 +28,32 @@ export interface ArchiveCut {
 
 export class Archive {
   readonly entries: ArchivedEntries;
-  readonly #listing: ArchiveListing;
+  readonly listing: ArchiveListing;
+  /** The backups that were tried in vain. */
+  readonly #damaged = new Map<ArchivedBackup, CoxswainError>();
 
   constructor(listing: ArchiveListing) {
-    this.#listing = listing;
+    this.listing = listing;
     this.entries = new ArchivedEntries(listing);
   }
+
+  /** Says what is wrong with each file that was passed over so far. */
+  get passedOver(): readonly string[] {
+    const errors = [
+      ...this.listing.unreadable.map(({ error }) => error),
+      ...this.#damaged.values(),
+    ];
+    return [...errors.map(({ message }) => message), ...this.entries.problems];
+  }
+
+  /** Drops what was fetched from an object store. The archive can still be used. */
+  readonly release = (): Promise<void> => this.listing.source.release();
+
+  /** For the `catch` of work after which the archive would have stayed in use. */
+  readonly abandon = async (error: unknown): Promise<never> => {
+    await this.release();
+    throw error;
+  };
 
   /** Rejects with ERR_INVALID_OPTION, ERR_COMPACTED or ERR_STORE_CORRUPT. */
   async cutAt({ until, untilMs }: RestoreTarget): Promise<ArchiveCut> {
@@ -47,11 +68,55 @@ export class Archive {
     }
     const backup = await this.backupUpTo({ index: last });
     const reach = entries.reachFrom(backup.snapshot.index);
-    if (reach < last) throw entries.lacks(`entry ${reach + 1}`);
-    // It may have been the newest one, and nothing says up to which entry.
-    const [unknown] = until === undefined ? this.#listing.problems : [];
-    if (unknown !== undefined && this.#listing.logs.length === 0) throw unknown;
+    if (reach < last) {
+      const damage = [...this.#damaged].find(([{ snapshot }]) => snapshot.index > reach)?.[1];
+      throw damage === undefined ? entries.lacks(`entry ${reach + 1}`) : needed(damage, reach);
+    }
+    if (until === undefined) this.#checkNothingIsNewer();
     return { backup, last };
+  }
+
+  /** An unreadable backup may have later entries, unless the archive's end was written after it. */
+  #checkNothingIsNewer(): void {
+    const { backups, logs, unreadable } = this.listing;
+    const { last } = this.entries;
+    const ends = [
+      ...backups.filter(({ snapshot }) => snapshot.index === last),
+      ...logs.filter((log) => log.last === last),
+    ];
+    const newer = unreadable.find(({ atMs }) => ends.every((end) => end.atMs <= atMs));
+    if (newer !== undefined) throw needed(newer.error, last);
+  }
+
+  /**
+   * Confirms a backup whose head says that it ends by this time. A new leader logs the time of day
+   * only before its first command. A backup from before then has log time, which may be far behind.
+   */
+  async #endsBy(backup: ArchivedBackup, untilMs: number): Promise<boolean> {
+    const { entries } = this;
+    const { index } = backup.snapshot;
+    if ((await entries.tryRead(index, index + 1)).some(isCommand)) return true;
+    const point = new AppliedPoint(appliedAt(backup.snapshot));
+    reading: for await (const batch of entries.readable(index + 1, entries.reachFrom(index))) {
+      for (const entry of batch) {
+        if (entry.kind === 'version') point.raise(entry, Number.POSITIVE_INFINITY);
+        if (!isCommand(entry)) continue;
+        if (point.wallMsOf(entry) <= untilMs) return true;
+        break reading;
+      }
+    }
+    // From an earlier backup, the entries themselves tell. Otherwise only the member's clock does.
+    const hasEarlier = entries.ranges.some(({ first, last }) => first < index && index <= last);
+    return !hasEarlier && backup.atMs <= untilMs;
+  }
+
+  /** Whoever has asked for a time cannot do much with indexes alone. */
+  #withTimes(error: unknown, lastMs: number, untilMs: number): unknown {
+    if (!(error instanceof CoxswainError)) return error;
+    const nextMs = this.listing.backups.map(usableFromMs).findLast((ms) => ms > untilMs);
+    const next = nextMs === undefined ? '' : `, and the next backup is from ${timeText(nextMs)}`;
+    const message = `${error.message}. The entries can be read up to ${timeText(lastMs)}${next}`;
+    return new CoxswainError(error.code, message, { cause: error });
   }
 
   /**
@@ -59,7 +124,7 @@ export class Archive {
    * the log has been archived.
    */
   async backupUpTo(limit?: { index: number } | { wallMs: number }): Promise<ArchivedBackup> {
-    const { backups, problems } = this.#listing;
+    const { backups, unreadable } = this.listing;
     const fits = ({ snapshot }: ArchivedBackup) => {
       if (limit === undefined) return snapshot.index >= this.entries.beginsAt;
       if ('index' in limit) return snapshot.index <= limit.index;
@@ -67,14 +132,16 @@ export class Archive {
     };
     const isDiverged = ({ identity }: ArchivedBackup) => Number(identity.repairFrom > 0);
     const candidates = (limit === undefined ? backups.toReversed() : backups).filter(fits);
-    let [damage] = problems;
+    let damage = unreadable[0]?.error;
     for (const backup of candidates.sort((one, other) => isDiverged(one) - isDiverged(other))) {
+      if (limit && 'wallMs' in limit && !(await this.#endsBy(backup, limit.wallMs))) continue;
       const found = await damageOf(backup);
       if (found === undefined) return backup;
+      this.#damaged.set(backup, found);
       damage = found;
     }
-    const oldest = backups.at(-1)?.snapshot;
-    const since = oldest ? `: its oldest is from ${timeText(appliedAt(oldest).wallMs)}` : '';
+    const oldest = backups.at(-1);
+    const since = oldest ? `: its oldest is from ${timeText(usableFromMs(oldest))}` : '';
     throw damage ?? this.entries.lacks(`a backup from before that point${since}`);
   }
 
@@ -109,7 +176,7 @@ export class Archive {
   /** Looks like a stopped member that has the backup and the entries after it. */
   storageOf({ backup, last }: ArchiveCut): Storage {
     const { identity, snapshot, storage } = backup;
-    return joinedStorage({
+    const joined = joinedStorage({
       snapshots: storage.snapshots,
       snapshot,
       last,
@@ -117,19 +184,20 @@ export class Archive {
       meta: encodeIdentity(identity),
       hardState: { term: snapshot.term, commit: last },
     });
+    return { ...joined, close: this.release };
   }
 
   /** Reads every file, and yields all damage and every gap. */
   async *problems(): AsyncGenerator<unknown> {
-    const { backups, logs, problems } = this.#listing;
+    const { backups, logs, source, unreadable } = this.listing;
     const { beginsAt, last, ranges } = this.entries;
-    yield* problems;
+    yield* unreadable.map(({ error }) => error);
     for (const backup of backups) yield* [await damageOf(backup)].filter(Boolean);
-    for (const log of logs)
-      yield* await readLogFile(log).then(
-        () => [],
-        (error) => [error],
-      );
+    for (const [at, log] of logs.entries()) {
+      for (const { name } of logs.slice(at, at + PREFETCHED)) source.prefetch(name);
+      const file = await readLogFile(source, log).catch((error: Error) => error);
+      if (file instanceof Error) yield file;
+    }
     const beforeGaps = ranges.filter((range) => range.last >= beginsAt && range.last < last);
     for (const range of beforeGaps) yield this.entries.lacks(`entry ${range.last + 1}`);
   }
@@ -140,6 +208,8 @@ export class Archive {
     const later = await this.scan(backup, this.entries.last + 1, (_, wallMs) => {
       lastMs = wallMs;
       return wallMs > untilMs;
+    }).catch((error: unknown) => {
+      throw this.#withTimes(error, lastMs, untilMs);
     });
     if (later !== undefined) return { backup, last: later.index - 1 };
     throw invalidArgument(
@@ -149,14 +219,19 @@ export class Archive {
   }
 }
 
-async function damageOf(backup: ArchivedBackup): Promise<CoxswainError | undefined> {
-  try {
-    await verifySnapshot(backup.storage.snapshots, backup.snapshot);
-    return undefined;
-  } catch (cause) {
-    if (!isDamage(cause)) throw cause;
-    return new CoxswainError('ERR_STORE_CORRUPT', `${backup.path} is damaged`, { cause });
-  }
+function isCommand({ kind }: LogEntry): boolean {
+  return kind === 'command' || kind === 'session-command';
+}
+
+function usableFromMs({ atMs, snapshot }: ArchivedBackup): number {
+  return Math.max(atMs, appliedAt(snapshot).wallMs);
+}
+
+function needed(cause: CoxswainError, reach: number): CoxswainError {
+  const message =
+    `${cause.message}. That backup may have entries that no other file has. To restore without ` +
+    `them, add --until ${reach + 1}`;
+  return new CoxswainError(cause.code, message, { cause });
 }
 
 function timeText(ms: number): string {

@@ -1,4 +1,6 @@
 // Lists who has changed which rows of a transactional machine, from a log archive.
+
+import type { BackupStore } from '../../backups/index.ts';
 import { checkInteger, checkObject, checkText } from '../../host/index.ts';
 import { checkKnown } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
@@ -8,6 +10,7 @@ import {
   requireSteps,
   type StepObserver,
 } from '../../machines/defined/index.ts';
+import type { Archive } from './archive.ts';
 import { noArchive, openTarget } from './preview-restore.ts';
 
 /** The options of `machineHistory`. A record has to match all that are given. */
@@ -49,20 +52,32 @@ const NEVER = Number.POSITIVE_INFINITY;
 /**
  * Yields the steps of a transactional machine with the rows that they changed, the oldest first.
  * `folder` has the scheduled backups and their log archive. None of the machine's code is needed.
+ * It may also be `s3://BUCKET/PREFIX`, or a store with `openObject`.
  *
  * Rejects with ERR_INVALID_OPTION, ERR_WRONG_CLUSTER, ERR_STORE_CORRUPT, and with ERR_COMPACTED if
  * the range begins before the archive or has a gap.
  */
 export async function* machineHistory(
-  folder: string,
+  folder: string | BackupStore,
   options: MachineHistoryOptions,
 ): AsyncGenerator<HistoryRecord, HistorySummary, undefined> {
   checkOptions(options);
-  const { from, fromMs, limit = NEVER, machine, source, until = NEVER, untilMs = NEVER } = options;
-  const archive = await openTarget(folder, { source });
-  if (archive === undefined || !Number.isFinite(archive.entries.beginsAt)) {
-    throw noArchive('a history', folder);
+  const archive = await openTarget(folder, { source: options.source });
+  try {
+    if (archive === undefined || !Number.isFinite(archive.entries.beginsAt)) {
+      throw noArchive('a history', folder);
+    }
+    return yield* historyIn(archive, options);
+  } finally {
+    await archive?.release();
   }
+}
+
+async function* historyIn(
+  archive: Archive,
+  options: MachineHistoryOptions,
+): AsyncGenerator<HistoryRecord, HistorySummary, undefined> {
+  const { from, fromMs, limit = NEVER, machine, until = NEVER, untilMs = NEVER } = options;
   // The tools for members' folders do without the code of a cluster.
   const { HistoryReplay } = await import('../../cluster/internal.ts');
   const start = fromMs === undefined ? undefined : { wallMs: fromMs - 1 };

@@ -1,14 +1,16 @@
 // Finds out what a restore from a log archive would contain.
 import { existsSync } from 'node:fs';
-import type { LogEntry } from '../../contracts/index.ts';
+import { type BackupStore, isUrl } from '../../backups/index.ts';
 import { msgpack } from '../../formats/index.ts';
 import { checkInteger, checkObject, checkText } from '../../host/index.ts';
 import { checkKnown } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import { appliedAt } from '../../node/index.ts';
 import { type DumpedEntry, dumped } from '../dump.ts';
-import { archiveAt } from '../folder.ts';
+import { archiveAt, isStore } from '../folder.ts';
 import type { Archive, ArchiveCut, RestoreTarget } from './archive.ts';
+import { countHandedOut, findPurge } from './left-out.ts';
+import type { OnFetched } from './store-source.ts';
 
 /** What a restore contains. */
 export interface RestorePreview {
@@ -22,36 +24,60 @@ export interface RestorePreview {
   readonly next: DumpedEntry | undefined;
   /** The last entry in the archive. */
   readonly archivedUpTo: number;
-  /** The first purge that is left out. The restore may bring back data that was erased. */
+  /**
+   * The first purge that is left out. The restore may bring back data that was erased. For a purge
+   * in a gap of the archive, and for an object store, it may be a later purge.
+   */
   readonly purgedAt: number | undefined;
+  /** Says what is wrong with each damaged or unreadable file that was passed over. */
+  readonly passedOver?: readonly string[];
+  /**
+   * How many messages consumers got after the target, as far as the archive shows. Their effects
+   * remain. Only `previewRestore` counts them.
+   */
+  readonly messagesHandedOut?: number;
 }
 
 export const TARGET_OPTIONS: readonly string[] = ['until', 'untilMs', 'source'];
 /** The latest time that a `Date` can have. */
 const MAX_TIME_MS = 8.64e15;
-/** How the command `purge` ends in MessagePack. */
-const PURGE = Buffer.from('\xa4type\xa5purge', 'latin1');
 
 /**
  * Reads what `recover` would read from a folder of scheduled backups, and writes nothing. Rejects
- * like `recover`.
+ * like `recover`. `folder` may also be `s3://BUCKET/PREFIX`, or a store with `openObject`.
  */
-export async function previewRestore(
-  folder: string,
+export function previewRestore(
+  folder: string | BackupStore,
   target: RestoreTarget = {},
+): Promise<RestorePreview> {
+  return previewWithProgress(folder, target, undefined);
+}
+
+export async function previewWithProgress(
+  folder: string | BackupStore,
+  target: RestoreTarget,
+  onFetched: OnFetched | undefined,
 ): Promise<RestorePreview> {
   checkObject('target', target);
   checkKnown('', target, TARGET_OPTIONS);
-  checkText('folder', folder, 4096);
-  const archive = await openTarget(folder, target);
+  if (!isStore(folder)) checkText('folder', folder, 4096);
+  const archive = await openTarget(folder, target, onFetched);
   if (archive === undefined) throw noArchive('a preview', folder);
-  return previewOf(archive, await archive.cutAt(target));
+  try {
+    const cut = await archive.cutAt(target);
+    const preview = await previewOf(archive, cut);
+    const messagesHandedOut = await countHandedOut(archive, cut);
+    return { ...preview, messagesHandedOut, passedOver: archive.passedOver };
+  } finally {
+    await archive.release();
+  }
 }
 
 /** Undefined if `from` is no archive, and there is no target. Rejects with ERR_INVALID_OPTION. */
 export async function openTarget(
   from: unknown,
   { source, until, untilMs }: RestoreTarget,
+  onFetched?: OnFetched,
 ): Promise<Archive | undefined> {
   if (until !== undefined) checkInteger('until', until, 1, Number.MAX_SAFE_INTEGER);
   if (untilMs !== undefined) checkInteger('untilMs', untilMs, 0, MAX_TIME_MS);
@@ -59,7 +85,7 @@ export async function openTarget(
   if (until !== undefined && untilMs !== undefined) {
     throw invalidArgument('the target has both an index and a time; give one of them');
   }
-  const archive = await archiveAt(from, source);
+  const archive = await archiveAt(from, source, onFetched);
   if (archive !== undefined || (until ?? untilMs ?? source) === undefined) return archive;
   throw noArchive(source === undefined ? 'a restore to a point in time' : 'a source', from);
 }
@@ -73,37 +99,20 @@ export async function previewOf(archive: Archive, cut: ArchiveCut): Promise<Rest
     return false;
   });
   // The target may be just before a gap or a damaged file.
-  const [next] = await entries.read(index + 1, index + 2).catch((): readonly LogEntry[] => []);
+  const [next] = await entries.tryRead(index + 1, index + 2);
   return {
     backup: { path: backup.path, index: backup.snapshot.index },
     logFiles: entries.countFiles(backup.snapshot.index + 1, index),
     last: { index, atMs },
     next: next && dumped(next, msgpack()),
     archivedUpTo: entries.last,
-    purgedAt: await findPurge(archive, index + 1),
+    purgedAt: await findPurge(archive, index),
+    passedOver: archive.passedOver,
   };
-}
-
-/** Passes over gaps and damaged files, which do not concern a restore that ends before them. */
-async function findPurge({ entries }: Archive, start: number): Promise<number | undefined> {
-  const codec = msgpack();
-  const isPurge = (entry: LogEntry) => {
-    // Decoding every entry would take longer than the restore.
-    if (!Buffer.from(entry.body.subarray(-PURGE.length)).equals(PURGE)) return false;
-    const body = dumped(entry, codec).body as { type?: unknown; command?: { type?: unknown } };
-    return (body?.command ?? body)?.type === 'purge';
-  };
-  for (let from = start; from <= entries.last; ) {
-    const batch = await entries.read(from, entries.last + 1).catch((): readonly LogEntry[] => []);
-    const found = batch.find(isPurge);
-    if (found !== undefined) return found.index;
-    from = batch.length > 0 ? from + batch.length : entries.nextFileAfter(from);
-  }
-  return undefined;
 }
 
 export function noArchive(what: string, from: unknown): Error {
-  if (typeof from === 'string' && !existsSync(from)) {
+  if (typeof from === 'string' && !isUrl(from) && !existsSync(from)) {
     return invalidArgument(`the directory ${from} does not exist`);
   }
   return invalidArgument(

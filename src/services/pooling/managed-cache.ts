@@ -16,9 +16,9 @@ import {
   TIMER_CLOCK,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
+import { missingPeer } from '../../lib/missing-peer.ts';
 import { throwIfAborted } from '../resilience/waiting.ts';
 import { type Load, Loads } from './loads.ts';
-import { missingPeer } from './missing-peer.ts';
 
 /** The options of `ManagedCache.create`. */
 export interface ManagedCacheOptions<V> {

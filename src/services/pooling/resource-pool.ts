@@ -21,8 +21,8 @@ import {
   wholeNumber,
 } from '../../lib/check-arguments.ts';
 import { wasClosed } from '../../lib/error-helpers.ts';
+import { missingPeer } from '../../lib/missing-peer.ts';
 import { abortedBefore, fieldOf, throwIfAborted } from '../resilience/waiting.ts';
-import { missingPeer } from './missing-peer.ts';
 
 /** The options of `ResourcePool.create`. */
 export interface ResourcePoolOptions<R> {

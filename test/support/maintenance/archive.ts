@@ -1,6 +1,7 @@
 // A wallet, a store for its backups in memory, and a cluster that is restored from that store.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { defineMachine, LargeMap } from 'coxswain';
 import { machineHistory, recover } from 'coxswain/maintenance';
@@ -53,6 +54,17 @@ export class MemoryBackups {
     const folder = tempFolder();
     for (const [name, bytes] of this.files) writeFileSync(join(folder, name), bytes);
     return folder;
+  }
+}
+
+/** A store that can be read, and that records which objects were read whole. */
+export class ReadableBackups extends MemoryBackups {
+  readonly fetched = [];
+
+  async openObject(name, _signal, maxBytes) {
+    const bytes = this.files.get(name);
+    if (maxBytes === undefined) this.fetched.push(name);
+    return bytes && { bytes: bytes.length, content: Readable.from([bytes]) };
   }
 }
 

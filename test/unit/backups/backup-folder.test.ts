@@ -34,3 +34,15 @@ test('a backup folder refuses a path with ~, and a name with a path', async () =
   const store = backupFolder(join(tempFolder(), 'backups'));
   await expect(store.remove('../other', signal)).rejects.toThrow('without a path');
 });
+
+test.each([
+  's3://',
+  's3:/bucket',
+  's3//bucket',
+  'gs://bucket',
+  's3://bucket//shop',
+  's3://key:hidden/more@bucket',
+  's3://bucket?secret=hidden',
+])('the URL %s is refused, and not repeated', (url) => {
+  expect(() => backupFolder(url)).toThrow(/^the URL of the backups (?!.*hidden)/);
+});

@@ -433,12 +433,17 @@ test.each([
   ' 2030-01-31t15:05:00.000000+01 ',
   '2030-01-31 9:35 -0430',
   '2030-01-31 15:05 Europe/Berlin',
+  '20300131T140500.000Z',
+  '2030-01-31 15:05 UTC +01:00',
+  '2030-01-31T15:05[Europe/Berlin]',
+  '2030-01-31T15:05+01:00[Europe/Berlin]',
 ])('the time %s is read', (text) => {
   expect(parseTime('--at', text)).toBe(Date.UTC(2030, 0, 31, 14, 5));
 });
 
 test.each([
   ['2030-01-31 14:05', 'has no time zone'],
+  ['2030-01-31T15:05+02:00[Europe/Berlin]', 'does not match'],
   ['2030-02-30 14:05Z', 'is not a time'],
   ['2030-01-31 14:05 CST', 'unknown time zone'],
   ['2030-10-27 02:30 Europe/Berlin', 'change of the clocks'],

@@ -3,7 +3,7 @@ import { KvClient, KvMachine } from 'coxswain/kv';
 import { ManagedCache } from 'coxswain/services';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test, vi } from 'vitest';
-import { missingPeer } from '../../../../src/services/pooling/missing-peer.ts';
+import { missingPeer } from '../../../../src/lib/missing-peer.ts';
 import { TestMachine } from '../../../support/kv/machine.ts';
 import { proposerOf } from '../../../support/kv/proposer.ts';
 import { deferred, errorOf } from '../../../support/services/policies.ts';

@@ -1,8 +1,7 @@
 // The error for a missing optional peer dependency. Such a package is imported on first use, so
-// that the rest of `coxswain/services` works without it.
+// that the rest of the library works without it.
 
-import { invalidArgument } from '../../lib/error-helpers.ts';
-import { codeOf } from '../resilience/waiting.ts';
+import { invalidArgument } from './error-helpers.ts';
 
 /** In a CommonJS bundle, `import()` has become `require`, which has a code of its own. */
 const NOT_FOUND: readonly unknown[] = ['ERR_MODULE_NOT_FOUND', 'MODULE_NOT_FOUND'];
@@ -17,7 +16,7 @@ export function missingPeer(
   version: number,
 ): (cause: unknown) => never {
   return (cause) => {
-    if (!NOT_FOUND.includes(codeOf(cause))) throw cause;
+    if (!NOT_FOUND.includes((cause as { code?: unknown } | undefined)?.code)) throw cause;
     const message = `${call} needs the package ${name}: npm install ${name}@${version}`;
     throw invalidArgument(message, cause);
   };

@@ -1,0 +1,130 @@
+// Reads an archive from an object store. A restore passes over its files several times, so each
+// object is fetched once, into a temporary file.
+import { buffer } from 'node:stream/consumers';
+import type { BackupStore } from '../../backups/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { systemClock, withDeadline } from '../../host/index.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
+import type { ArchiveSource, FileStart } from './archive-source.ts';
+import { type Extent, Spool } from './spool.ts';
+
+/** Gets the number of bytes that have been fetched so far. */
+export type OnFetched = (bytes: number) => void;
+
+const SILENCE_MS = 60_000;
+const LISTING_MS = 3_600_000;
+/** The SDK retries a request, but not a response that breaks off. */
+const ATTEMPTS = 3;
+
+export class StoreSource implements ArchiveSource {
+  readonly isRemote = true;
+  readonly title: string;
+  readonly #store: BackupStore;
+  readonly #onFetched: OnFetched | undefined;
+  readonly #fetches = new Map<string, Promise<readonly Extent[]>>();
+  #spool = new Spool();
+  #releasing = new AbortController();
+  #bytes = 0;
+
+  constructor(store: BackupStore, title: string, onFetched?: OnFetched) {
+    this.#store = store;
+    this.title = title.replace(/\/$/, '');
+    this.#onFetched = onFetched;
+  }
+
+  list(): Promise<readonly string[]> {
+    this.#onFetched?.(0);
+    return this.#ask('', LISTING_MS, (signal) => this.#store.list(signal));
+  }
+
+  pathOf(name: string): string {
+    return `${this.title}/${name}`;
+  }
+
+  async readStart(name: string, maxBytes: number): Promise<FileStart | undefined> {
+    const chunks: Uint8Array[] = [];
+    const bytes = await this.#download(name, (chunk) => chunks.push(Buffer.from(chunk)), maxBytes);
+    return bytes === undefined ? undefined : { bytes, start: Buffer.concat(chunks) };
+  }
+
+  read(name: string): Promise<Uint8Array> {
+    return buffer(this.stream(name, 0));
+  }
+
+  async *stream(name: string, fromByte: number): AsyncGenerator<Uint8Array> {
+    let skipped = fromByte;
+    for (const [position, bytes] of await this.#fetched(name)) {
+      if (skipped < bytes) yield this.#spool.read([position + skipped, bytes - skipped]);
+      skipped = Math.max(0, skipped - bytes);
+    }
+  }
+
+  prefetch(name: string): void {
+    // Whoever reads the file gets the error.
+    if (!this.#fetches.has(name)) this.#fetched(name).catch(() => undefined);
+  }
+
+  async release(): Promise<void> {
+    this.#releasing.abort();
+    await Promise.allSettled(this.#fetches.values());
+    await this.#spool.close();
+    this.#fetches.clear();
+    [this.#spool, this.#releasing] = [new Spool(), new AbortController()];
+  }
+
+  #fetched(name: string): Promise<readonly Extent[]> {
+    const fetch = this.#fetches.get(name) ?? this.#fetch(name);
+    this.#fetches.set(name, fetch);
+    return fetch;
+  }
+
+  async #fetch(name: string, attempt = 1): Promise<readonly Extent[]> {
+    const extents: Extent[] = [];
+    const keep = async (chunk: Uint8Array) => extents.push(await this.#spool.append(chunk));
+    try {
+      if ((await this.#download(name, keep)) !== undefined) return extents;
+    } catch (error) {
+      if (extents.length === 0 || attempt === ATTEMPTS) throw error;
+      return this.#fetch(name, attempt + 1);
+    }
+    throw new CoxswainError('ERR_STORE_FAILED', `${this.pathOf(name)} was removed meanwhile`);
+  }
+
+  /** Returns the length of the whole object, or undefined if it does not exist. */
+  async #download(
+    name: string,
+    take: (chunk: Uint8Array) => unknown,
+    maxBytes?: number,
+  ): Promise<number | undefined> {
+    const stop = new AbortController();
+    try {
+      const open = async () => this.#store.openObject?.(name, stop.signal, maxBytes);
+      const found = await this.#ask(name, SILENCE_MS, open);
+      if (found === undefined) return undefined;
+      const chunks = found.content[Symbol.asyncIterator]();
+      for (let left = maxBytes ?? Number.POSITIVE_INFINITY; left >= 0; ) {
+        const { done, value } = await this.#ask(name, SILENCE_MS, () => chunks.next());
+        if (done === true) return found.bytes;
+        await take(value);
+        left -= value.length;
+        this.#bytes += value.length;
+        this.#onFetched?.(this.#bytes);
+      }
+      await chunks.return?.();
+      return found.bytes;
+    } catch (error) {
+      stop.abort(error);
+      throw error;
+    }
+  }
+
+  #ask<T>(name: string, ms: number, work: (signal: AbortSignal) => PromiseLike<T>): Promise<T> {
+    const late = () => new Error(`the store has not answered for ${ms} ms`);
+    const { signal } = this.#releasing;
+    return withDeadline({ clock: systemClock, ms, late, signal }, work).catch((cause: unknown) => {
+      if (cause instanceof CoxswainError) throw cause;
+      const message = `could not read ${this.pathOf(name)}: ${messageOf(cause)}`;
+      throw new CoxswainError('ERR_STORE_FAILED', message, { cause });
+    });
+  }
+}
