@@ -1,5 +1,6 @@
 // Every mutant, in the order in which they are planted.
 import type { Mutant } from '../mutant.ts';
+import { ARCHIVE } from './archive.ts';
 import { CLIENT } from './client.ts';
 import { COMMIT } from './commit.ts';
 import { DATABASE_STATE } from './database-state.ts';
@@ -78,6 +79,7 @@ export const CATALOG: readonly Mutant[] = [
   ...SNAPSHOTS_DRIVER,
   ...DATABASE_STATE,
   ...STORAGE,
+  ...ARCHIVE,
   ...FILES,
   ...TCP,
   ...KV,

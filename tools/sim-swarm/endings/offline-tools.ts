@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { FileStorage } from '../../../src/file-storage/index.ts';
 import {
+  backupFolder,
   machineHistory,
   previewRestore,
   type RestoreTarget,
@@ -40,7 +41,13 @@ export async function recoverFrom(
   target: RestoreTarget = {},
 ): Promise<Recovered> {
   const image = await inFolders([new Map(), ...sources], async ([to = '', ...from]) => {
-    await recover(from, to, { cluster: NAME, ...memberOf('a'), ...target });
+    // Half of the seeds read the backups as from an object store.
+    const isRemote = sources[0] === world.store.files && world.plan.seed % 2 === 1;
+    await recover(isRemote ? backupFolder(from[0] ?? '') : from, to, {
+      cluster: NAME,
+      ...memberOf('a'),
+      ...target,
+    });
     return readImage(to);
   });
   return image instanceof Map ? startRecovered(world, image) : { result: image };
