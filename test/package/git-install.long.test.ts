@@ -9,7 +9,14 @@ import { copyRepository, runFirstExample } from '../support/package/packed.ts';
 const LONGEST_MS = 240_000;
 const UNREACHABLE = /\b(ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ECONNRESET|ENETUNREACH|ETIMEDOUT)\b/;
 /** What the build needs of the development dependencies: the others would take npm a minute. */
-const BUILD_PACKAGES = ['@types/node', 'esbuild', 'lit-html', 'rolldown', 'typescript'];
+const BUILD_PACKAGES = [
+  '@aws-sdk/client-s3',
+  '@types/node',
+  'esbuild',
+  'lit-html',
+  'rolldown',
+  'typescript',
+];
 
 const folder = mkdtempSync(join(tmpdir(), 'coxswain-git-'));
 

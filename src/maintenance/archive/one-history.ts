@@ -12,17 +12,17 @@ import { type ArchivedBackup, readLogFile } from './archive-files.ts';
 import type { ArchiveSource } from './archive-source.ts';
 
 /** An entry, as the file with this name knows it. */
-export interface Sample extends EntryLink {
+export interface EntrySample extends EntryLink {
   readonly name: string;
 }
 
-export function sampleOf({ name, snapshot }: ArchivedBackup): Sample {
+export function sampleOf({ name, snapshot }: ArchivedBackup): EntrySample {
   const { index, term, timeMs } = appliedAt(snapshot);
   return { name, index, term, timeMs };
 }
 
 /** Throws ERR_WRONG_CLUSTER unless one log can have all these entries. */
-export function checkSamples(samples: readonly Sample[]): void {
+export function checkSamples(samples: readonly EntrySample[]): void {
   const sorted = samples.toSorted((one, other) => one.index - other.index);
   for (const [at, later] of sorted.entries()) {
     const earlier = sorted[at - 1] ?? later;

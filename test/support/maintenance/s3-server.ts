@@ -22,8 +22,14 @@ export async function startS3Server() {
   const root = mkdtempSync(join(tmpdir(), 'coxswain-s3-'));
   const ports = (await findAddresses(PORTS.length)).map((address) => address.split(':')[1]);
   const flags = [
-    ...['-s3', '-ip=127.0.0.1', `-dir=${root}`, '-master.telemetry=false', '-master.peers=none'],
-    ...['-s3.port.iceberg=0', '-volume.max=100', '-master.volumeSizeLimitMB=64'],
+    '-s3',
+    '-ip=127.0.0.1',
+    `-dir=${root}`,
+    '-master.telemetry=false',
+    '-master.peers=none',
+    '-s3.port.iceberg=0',
+    '-volume.max=100',
+    '-master.volumeSizeLimitMB=64',
     ...['s3', 'filer'].map((part) => `-${part}.localSocket=${join(root, `${part}.sock`)}`),
     ...PORTS.map((flag, at) => `${flag}=${ports[at]}`),
   ];

@@ -146,7 +146,7 @@ const TURNS: readonly Row[] = [
     'steps-share-an-index',
     'a call gets the context.index of a timer in the entry before it',
     TURN,
-    'Math.max(given.entry.index, this.#lastStep + 1)',
+    'Math.max(given.entry.index, this.#lastStep + 1, given.firstStep ?? 0)',
     'given.entry.index',
   ],
 ];
