@@ -28,30 +28,6 @@ describe.skipIf(!hasS3Server)('with S3', () => {
   }, 150_000);
   beforeEach(() => server.useVariables());
 
-  test('a large object is stored whole, and nothing stays of one that fails', async () => {
-    const store = backupFolder(`s3://${BUCKET}/parts/`);
-    const bytes = Buffer.alloc(6 * 1024 * 1024, 'seven b');
-    async function* failing() {
-      yield bytes;
-      throw new Error('the member has closed');
-    }
-    await store.put('a%2F1', Readable.from([bytes]), signal);
-    await store.put('empty', Readable.from([]), signal);
-    await expect(store.put('half', Readable.from(failing()), signal)).rejects.toThrow('has closed');
-    expect((await server.client.listMultipartUploads({ Bucket: BUCKET })).Uploads ?? []).toEqual(
-      [],
-    );
-    expect(await store.list(signal)).toEqual(['a%2F1', 'empty']);
-    expect(bytes.equals(await buffer((await store.openObject('a%2F1', signal)).content))).toBe(
-      true,
-    );
-    const start = await store.openObject('a%2F1', signal, 5);
-    expect([start.bytes, `${await buffer(start.content)}`]).toEqual([bytes.length, 'seven']);
-    expect((await store.openObject('empty', signal, 5)).bytes).toBe(0);
-    await store.remove('empty', signal);
-    expect(await store.openObject('empty', signal)).toBeUndefined();
-  });
-
   test.each([
     ['a missing bucket', 'nowhere', {}, 'NoSuchBucket'],
     ['an empty prefix', `${BUCKET}/typo`, {}, 'no scheduled backups'],
@@ -150,4 +126,29 @@ describe.skipIf(!hasS3Server)('with S3', () => {
     expect(progress).toHaveBeenCalledWith(expect.stringContaining('fetching'));
     expect((await verify(folder)).findings).toEqual([]);
   }, 180_000);
+
+  // This test comes last, because a new server delays the first large upload for many seconds.
+  test('a large object is stored whole, and nothing stays of one that fails', async () => {
+    const store = backupFolder(`s3://${BUCKET}/parts/`);
+    const bytes = Buffer.alloc(6 * 1024 * 1024, 'seven b');
+    async function* failing() {
+      yield bytes;
+      throw new Error('the member has closed');
+    }
+    await store.put('a%2F1', Readable.from([bytes]), signal);
+    await store.put('empty', Readable.from([]), signal);
+    await expect(store.put('half', Readable.from(failing()), signal)).rejects.toThrow('has closed');
+    expect((await server.client.listMultipartUploads({ Bucket: BUCKET })).Uploads ?? []).toEqual(
+      [],
+    );
+    expect(await store.list(signal)).toEqual(['a%2F1', 'empty']);
+    expect(bytes.equals(await buffer((await store.openObject('a%2F1', signal)).content))).toBe(
+      true,
+    );
+    const start = await store.openObject('a%2F1', signal, 5);
+    expect([start.bytes, `${await buffer(start.content)}`]).toEqual([bytes.length, 'seven']);
+    expect((await store.openObject('empty', signal, 5)).bytes).toBe(0);
+    await store.remove('empty', signal);
+    expect(await store.openObject('empty', signal)).toBeUndefined();
+  }, 60_000);
 });
