@@ -30,6 +30,7 @@ import {
   newsOfMark,
 } from './field-marks.ts';
 import { Guesses, type PartPath } from './guesses.ts';
+import { alignedWith, hasRepeats, renumbered } from './repeated-items.ts';
 
 /** @internal */
 export interface Ancestor {
@@ -95,23 +96,12 @@ class MarkMerge {
       y?.fields !== undefined &&
       isItems(x.value) === isItems(y.value)
     ) {
-      const fields = new Map<string, MarkedPart>();
-      const isItem = isItems(x.value);
-      const names = isItem ? this.#orderOfItems(x, y) : [...x.fields.keys(), ...y.fields.keys()];
-      for (const name of new Set(names)) {
-        const step = { name, parent: path, isItem };
-        const part = this.at(x.fields.get(name), y.fields.get(name), fieldOf(base, name), step);
-        if (part !== undefined) fields.set(name, part);
-      }
-      // Two sites have created this object, and each side has removed the other side's.
-      if (path !== undefined && this.#areBothDropped(x.mark, y.mark)) {
-        this.hasLoser ||= fields.size === 0;
-        if (fields.size === 0) return undefined;
-        if (path.isItem) this.#keepEqualFields(x, y, fields);
-      }
-      const values = [...fields].map(([name, part]) => [name, part.value] as const);
-      const value = isItem ? toItems(values) : Object.fromEntries(values);
-      return { value, mark: this.#ofEqual(x, y).mark, fields };
+      if (!isItems(x.value) || ![x, y].some(hasRepeats)) return this.#ofFields(x, y, base, path);
+      const merged =
+        compareAges(this.#a.stamp, this.#b.stamp) < 0
+          ? this.#ofFields(x, alignedWith(x, y), base, path)
+          : this.#ofFields(alignedWith(y, x), y, base, path);
+      return merged && renumbered(merged);
     }
     if (x && y && this.#areBothGone(x, y)) {
       this.hasLoser = true;
@@ -127,6 +117,28 @@ class MarkMerge {
     return second.part === undefined
       ? this.#ofOneSide(first, second, base, path)
       : this.#ofDifferent(first, second, base, path);
+  }
+
+  #ofFields(x: MarkedPart, y: MarkedPart, base: unknown, path: PartPath): MarkedPart | undefined {
+    const fields = new Map<string, MarkedPart>();
+    const isItem = isItems(x.value);
+    const names = isItem
+      ? this.#orderOfItems(x, y)
+      : [...(x.fields?.keys() ?? []), ...(y.fields?.keys() ?? [])];
+    for (const name of new Set(names)) {
+      const step = { name, parent: path, isItem };
+      const part = this.at(x.fields?.get(name), y.fields?.get(name), fieldOf(base, name), step);
+      if (part !== undefined) fields.set(name, part);
+    }
+    // Two sites have created this object, and each side has removed the other side's.
+    if (path !== undefined && this.#areBothDropped(x.mark, y.mark)) {
+      this.hasLoser ||= fields.size === 0;
+      if (fields.size === 0) return undefined;
+      if (path.isItem) this.#keepEqualFields(x, y, fields);
+    }
+    const values = [...fields].map(([name, part]) => [name, part.value] as const);
+    const value = isItem ? toItems(values) : Object.fromEntries(values);
+    return { value, mark: this.#ofEqual(x, y).mark, fields };
   }
 
   /** The items of the earlier side come first, in their order. */

@@ -56,6 +56,11 @@ export function lifetimeOfReceived(
   return { keepsLease: isSameWrite || hasOwnWrite, keepsExpiry, keepMs };
 }
 
+/** @internal */
+export function hasTtl({ labels, stamp }: Version): boolean {
+  return TTL.exec(labels?.[LABEL] ?? '')?.[2] === stamp.hlc;
+}
+
 function ttlOfMerge(sides: readonly (Version | undefined)[], time: SiteTime): number | undefined {
   const times = sides.flatMap((side) => {
     return side?.deleted === false ? (msLeft(side, time) ?? Number.POSITIVE_INFINITY) : [];

@@ -191,6 +191,13 @@ describe('recover', () => {
     expect(refusal.message).toContain(`drops entries ${first} to ${last}`);
   });
 
+  test('does not trust the end of a log that has no vote file', async () => {
+    const { dataOf } = await stopped('a');
+    rmSync(join(dataOf('a'), 'vote'));
+    await expect(recovered(dataOf('a'))).rejects.toThrow('nothing shows where the log');
+    expect((await recovered(dataOf('a'), { untilDamage: true })).keys).toBe(20);
+  });
+
   test('does not take a snapshot for the end of a log that cannot be read', async () => {
     const { all, dataOf } = await running('a');
     const backup = join(tempFolder(), 'old.backup');

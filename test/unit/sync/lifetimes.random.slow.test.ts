@@ -1,5 +1,7 @@
 // Keys with a TTL or a lease that several sites write.
 import { expect, test } from 'vitest';
+import { createPrng, nextFloat } from '../../../src/lib/prng.ts';
+import { howMany } from '../../support/how-many.ts';
 import { MergingSites } from '../../support/sync/merging-sites.ts';
 
 async function set(sites, name, value, options) {
@@ -87,3 +89,40 @@ test('before version 13, a write has no label, and a merge has the time of day',
   expect(Number.parseInt(stamp.hlc.slice(0, 12), 16)).toBe(createdAt);
   expect(sites.at.eu.machine.nextDeadlineMs()).toBeUndefined();
 });
+
+// Each of three sites writes once, and then the sites meet at random, before and after the deadlines.
+test.each(Array.from({ length: howMany(24, 2000) }, (_, seed) => seed))(
+  'a key lives as long as the guide says, whenever the sites meet: seed %i',
+  async (seed) => {
+    const prng = createPrng(seed);
+    const pick = (list) => list[Math.floor(nextFloat(prng) * list.length)];
+    const names = pick([
+      ['eu', 'us', 'ap'],
+      ['us', 'ap', 'eu'],
+      ['ap', 'us'],
+      ['us', 'ap'],
+    ]);
+    const sites = await MergingSites.open(Object.fromEntries(names.map((name) => [name, {}])));
+    const kind = ['different', 'equal', 'whole'][seed % 3];
+    if (pick([true, false])) await set(sites, 'us', {}).then(() => sites.exchange(1));
+    const ttls = names.map(() => pick([2500, 2500, 20_000, Infinity]));
+    for (const [at, name] of names.entries()) {
+      const value = { different: { [name]: 1 }, equal: { same: 1 }, whole: name }[kind];
+      await set(sites, name, value, ttls[at] === Infinity ? {} : { ttlMs: ttls[at] });
+    }
+    for (let step = 0; step < 6; step++) {
+      const [from, to] = [pick(names), pick(names)];
+      if (from !== to) await sites.send(from, to);
+      await pass(sites, 1000);
+    }
+    const lifeMs = kind === 'whole' ? ttls.at(-1) : Math.max(...ttls);
+    for (const [waitMs, ageMs] of [
+      [1000, 7000],
+      [20_000, 27_000],
+    ]) {
+      await sites.exchange();
+      await pass(sites, waitMs);
+      expect((await sites.settled()) !== undefined, `${kind} ${ttls}`).toBe(lifeMs > ageMs);
+    }
+  },
+);
