@@ -58,3 +58,17 @@ test('a close in the turn of a shared answer sends the commands that have gather
   await answer();
   expect(await closed).toEqual([[3], [4]]);
 });
+
+test.each([
+  ['shares a call after one short run', [2], 1],
+  ['shares a call if a long run lies between two short ones', [2, 40, 2], 1],
+  ['is sent singly after two short runs', [2, 2], 95],
+  ['is sent singly if no command has run', [0], 99],
+])('the rest of a shared call %s', async (_, runs, calls) => {
+  const { answer, clock, note, sent } = sharing();
+  void upTo(100).map(note);
+  await clock.advance(1);
+  for (const most of runs) await answer(most);
+  expect(sent()).toHaveLength(calls);
+  expect(sent().flat()).toEqual(upTo(100).slice(runs.reduce((sum, most) => sum + most, 1)));
+});
