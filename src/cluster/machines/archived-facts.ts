@@ -2,7 +2,12 @@
 import type { SnapshotStore, StoredSnapshot } from '../../contracts/index.ts';
 import { decodeContent } from '../../formats/index.ts';
 import { KvMachine } from '../../kv/index.ts';
-import { inputOfCall, isOutboxRequest, kindOfCall } from '../../machines/defined/index.ts';
+import {
+  inputOfCall,
+  isOutboxRequest,
+  kindOfCall,
+  unpackChanges,
+} from '../../machines/defined/index.ts';
 import { readSnapshot } from './cluster-snapshot.ts';
 import { type ClusterCommand, isCustomCall } from './commands.ts';
 import { PurgeEntries } from './purge-entries.ts';
@@ -36,7 +41,9 @@ export function exchangeIn(logged: unknown): LoggedExchange | undefined {
     isOutboxRequest(request) && request.type === 'exchange'
       ? { machine, isRecorded, ended: request.ended.map(([number]) => number) }
       : undefined;
-  if (command?.type === 'changes') return of(command.machine, command.set[7]?.[0], true);
+  if (command?.type === 'changes') {
+    return of(command.machine, unpackChanges(command.set).outbox?.request, true);
+  }
   if (!isCustomCall(command) || kindOfCall(command.call) !== 'outbox') return undefined;
   return of(command.machine, inputOfCall(command.call), false);
 }

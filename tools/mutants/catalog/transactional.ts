@@ -13,7 +13,7 @@ const PART = 'src/cluster/machines/defined-part.ts';
 
 const edit = (file: string, find: string, replace: string): Edit => ({ file, find, replace });
 
-const NO_BASE = edit(MACHINE, 'position?.head !== set[0]', 'position === undefined');
+const NO_BASE = edit(MACHINE, 'position?.head !== set.base', 'position === undefined');
 const NO_FORECAST = edit(EVALUATION, 'forecast.accepts(ticket, index) && ', '');
 /** The second edit removes a limit for all machines, which has the same effect. */
 const NO_BARRIER = [

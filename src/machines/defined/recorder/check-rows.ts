@@ -5,7 +5,7 @@ import { decodeKey } from '../large-map/entry-codec.ts';
 import type { EntryStore } from '../large-map/entry-store.ts';
 import { LargeMap } from '../large-map/large-map.ts';
 import { StateWalk } from '../slices/state-walk.ts';
-import { checkTable } from './change-set.ts';
+import { checkTable } from './change-collector.ts';
 import { checkedCopy, copyOf, storedCopy } from './copy.ts';
 import {
   checkKey,
