@@ -59,6 +59,12 @@ export class Block {
     if (this.#kind === 'buffer') return Buffer.from(this.#memory, bytes.byteOffset + at, length);
     return new Uint8Array(this.#memory, bytes.byteOffset + at, length);
   }
+
+  /** Like `view`, but always a Buffer. */
+  bufferView(at: number, length: number): Buffer {
+    this.#memory ??= this.bytes.buffer;
+    return Buffer.from(this.#memory, this.bytes.byteOffset + at, length);
+  }
 }
 
 /** Bytes that nothing changes, at a place in a block. */

@@ -2,6 +2,7 @@
 //
 // A member and its machine may come from two releases of this library, so change sets also pass
 // between those two in this form.
+import type { Projection } from '../../../lib/projection.ts';
 import type { MachineReply } from '../envelopes.ts';
 import type { OutboxRequest } from '../outbox/outbox-calls.ts';
 import type {
@@ -36,6 +37,11 @@ type PackedStep = readonly [
 ];
 
 const STEP_KINDS: readonly StepKind[] = ['command', 'timer', 'done', 'failed'];
+
+/** Only the history reads the steps' inputs, and applying the rows keeps none of their bytes. */
+export const APPLIED_CHANGES: Projection = {
+  parts: { 5: { items: { parts: { 2: 'skip', 3: 'view' } } } },
+};
 
 export function packChanges(set: ChangeSet): LoggedChanges {
   const { aheadMs, base, by, index, isShared, outbox, reply, steps, timeMs } = set;
