@@ -4,6 +4,7 @@ import { isObject } from '../../../lib/check-arguments.ts';
 import { decodeKey } from '../large-map/entry-codec.ts';
 import type { EntryStore } from '../large-map/entry-store.ts';
 import { LargeMap } from '../large-map/large-map.ts';
+import { checkedFlatKeys, MAX_FLAT_BYTES } from '../slices/flat-records.ts';
 import { StateWalk } from '../slices/state-walk.ts';
 import { checkTable } from './change-collector.ts';
 import { checkedCopy, copyOf, storedCopy } from './copy.ts';
@@ -129,13 +130,23 @@ class RowCheck {
     replace: (key: unknown, copy: unknown) => void,
   ): CheckSteps {
     const tablePath = pathOfTable(field);
+    // A flat record is never large, and so needs no walk. A field of the state may have too many
+    // keys to list them twice.
+    const skipsFlat = shape !== 'record' && this.#usualBytes >= MAX_FLAT_BYTES;
     for (const [key, row] of rows) {
       checkKey(tablePath, key);
-      const walk = this.#walk;
-      const path = () => pathOfRow(field, shape, key);
       this.#row = [field, shape, key];
       this.#value = row;
       this.#isRowShared = false;
+      const keys = skipsFlat ? checkedFlatKeys(row) : undefined;
+      if (keys !== undefined) {
+        this.#claim(row as object, this.#row);
+        if (this.#isRowShared) replace(key, { ...(row as object) });
+        if (this.#isSliceOver(1 + 2 * keys.length)) yield;
+        continue;
+      }
+      const walk = this.#walk;
+      const path = () => pathOfRow(field, shape, key);
       walk.items = 0;
       walk.add(row);
       while (!walk.advance(Number.POSITIVE_INFINITY)) yield;
