@@ -1,4 +1,7 @@
-// Logs an encoded state in chunks, one at a time, for a repair or for a new version.
+// Logs an encoded state in pieces, for a repair or for a new version.
+//
+// Members ignore a piece that does not follow its predecessor. So of the pieces that are sent
+// together, only those count that the log has in order, and the rest is sent again (go-back-N).
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import type { ClusterCommand } from '../machines/commands.ts';
@@ -18,9 +21,12 @@ export interface SendDeps extends Pick<SupervisionDeps, 'clock' | 'node' | 'sign
 const RESEND_MS = 100;
 /**
  * A piece is lost if the link to the leader breaks, and a paused machine cannot wait for long. So
- * the time for a piece follows the time that the last one took, within these limits.
+ * the time for a round follows the time that the last one took, within these limits.
  */
 const TIMEOUT_MS = { min: 500, max: 10_000 };
+const MAX_PIECES_PER_ROUND = 8;
+/** Other writes wait behind a round, so rounds grow only while they are faster than this. */
+const FAST_ROUND_MS = 150;
 
 /** A piece may be logged twice. Rejects with an error that no retry can end. */
 export async function sendState(
@@ -30,19 +36,42 @@ export async function sendState(
   isCurrent: () => boolean,
 ): Promise<void> {
   const pieces = piecesOf(chunks, chunkBytes);
+  const unlogged: StatePiece[] = [];
   let timeoutMs = TIMEOUT_MS.min;
-  for (let piece = pieces.next().value; piece !== undefined && isCurrent() && !signal.aborted; ) {
-    const startMs = clock.now();
-    try {
-      await node.propose(entryOf(piece), { signal, timeoutMs });
-      piece = pieces.next().value;
-    } catch (error) {
-      if (!(error instanceof CoxswainError && error.retryable)) throw error;
-      await pause(clock, RESEND_MS, signal);
+  for (let most = 1; isCurrent() && !signal.aborted; ) {
+    while (unlogged.length < most) {
+      const { value: piece } = pieces.next();
+      if (piece === undefined) break;
+      unlogged.push(piece);
     }
-    const nextMs = Math.ceil(2 * (clock.now() - startMs));
-    timeoutMs = Math.min(Math.max(nextMs, TIMEOUT_MS.min), TIMEOUT_MS.max);
+    if (unlogged.length === 0) return;
+    const startMs = clock.now();
+    const round = unlogged.slice(0, most);
+    const sent = round.map(async (piece) => node.propose(entryOf(piece), { signal, timeoutMs }));
+    const logged = countInOrder(await Promise.allSettled(sent));
+    unlogged.splice(0, logged);
+    if (logged < round.length) await pause(clock, RESEND_MS, signal);
+    const tookMs = clock.now() - startMs;
+    if (logged < round.length) most = 1;
+    else
+      most =
+        tookMs < FAST_ROUND_MS ? Math.min(most + 1, MAX_PIECES_PER_ROUND) : Math.ceil(most / 2);
+    timeoutMs = Math.min(Math.max(Math.ceil(2 * tookMs), TIMEOUT_MS.min), TIMEOUT_MS.max);
   }
+}
+
+/** How many of the first pieces the log has in order. Throws an error that no retry can end. */
+function countInOrder(ends: readonly PromiseSettledResult<{ readonly index: number }>[]): number {
+  let last = 0;
+  for (const [at, end] of ends.entries()) {
+    if (end.status === 'rejected') {
+      if (end.reason instanceof CoxswainError && end.reason.retryable) return at;
+      throw end.reason;
+    }
+    if (end.value.index < last) return at;
+    last = end.value.index;
+  }
+  return ends.length;
 }
 
 /** Reads one chunk ahead, to know the last piece. */
