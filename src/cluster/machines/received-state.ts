@@ -8,6 +8,7 @@ export class ReceivedState {
   readonly #machine: Instance;
   readonly #clock: Pick<Clock, 'soon'>;
   readonly #loader: SnapshotLoader | undefined;
+  readonly #decodesAll: boolean;
   /** The chunks that are not decoded yet. */
   #queued: Uint8Array[] = [];
   #failure: { readonly cause: unknown } | undefined;
@@ -23,7 +24,9 @@ export class ReceivedState {
     await machine.restore(paced(chunks, nextTurn), meta);
   }
 
-  constructor(machine: Instance, clock: Pick<Clock, 'soon'>) {
+  /** With `decodesAll`, the plain part is decoded as it arrives too. */
+  constructor(machine: Instance, clock: Pick<Clock, 'soon'>, decodesAll: boolean = false) {
+    this.#decodesAll = decodesAll;
     this.#machine = machine;
     this.#clock = clock;
     this.#loader = machine.loader?.();
@@ -44,7 +47,8 @@ export class ReceivedState {
 
   /** One chunk in a turn, because a member that catches up applies many at once. */
   #decodeNext(): void {
-    const chunk = this.#loader?.isAtSlices === false ? this.#queued.shift() : undefined;
+    const mayDecode = this.#loader !== undefined && (this.#decodesAll || !this.#loader.isAtSlices);
+    const chunk = mayDecode ? this.#queued.shift() : undefined;
     if (chunk === undefined) return;
     try {
       this.#loader?.add(chunk);
