@@ -7,6 +7,7 @@ import { largeStateTable, measureLargeStates } from './machines/large-state.ts';
 import { liveQueriesTable, measureLiveQueries } from './machines/live-queries.ts';
 import { machineBuilds } from './machines/machine-builds.ts';
 import { measureMigrations } from './machines/migration.ts';
+import { measureQueries } from './machines/queries.ts';
 import { measureTimers, timersTable } from './machines/timers.ts';
 import { formatNumber } from './report/numbers.ts';
 import { median } from './report/statistics.ts';
@@ -75,6 +76,9 @@ export const machines: Bench = {
 
 /** The last table of `machines`, alone. It runs only when it is named. */
 export const outbox: Bench = { name: 'outbox', run: applications };
+
+/** It runs only when it is named. */
+export const queries: Bench = { name: 'queries', run: measureQueries };
 
 /** It takes minutes, so it runs only when it is named. */
 export const migration: Bench = { name: 'migration', run: measureMigrations };

@@ -14,7 +14,7 @@ import { failover } from './failover.ts';
 import { idle } from './idle.ts';
 import { keys } from './keys.ts';
 import { locks } from './locks.ts';
-import { machines, migration, outbox } from './machines.ts';
+import { machines, migration, outbox, queries } from './machines.ts';
 import { memory } from './memory.ts';
 import { monitor } from './monitor.ts';
 import { onDisk } from './on-disk.ts';
@@ -102,7 +102,7 @@ function readOptions(): BenchOptions | undefined {
 }
 
 function chooseBenches(names: readonly string[]): readonly Bench[] | undefined {
-  const all = [...benches, archive, archiveNames, outbox, migration, onDisk];
+  const all = [...benches, archive, archiveNames, outbox, queries, migration, onDisk];
   const unknown = names.find((name) => !all.some((bench) => bench.name === name));
   if (unknown !== undefined) {
     console.error(`there is no bench '${unknown}'`);

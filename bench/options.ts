@@ -11,9 +11,11 @@ export interface BenchOptions {
    * Measures each row only for a moment. The tables look as usual, but the numbers mean nothing.
    */
   readonly smoke: boolean;
+  /** The benches transfers, queries and migration measure less, to compare builds quickly. */
+  readonly brief: boolean;
   /** How often each row is measured. */
   readonly rounds: number;
-  /** The numbers of keys for the benches keys, clients, sync, reconcile and shared. */
+  /** The numbers of keys for the benches keys, clients, sync, reconcile, shared and migration. */
   readonly keys: readonly number[] | undefined;
   /** The size of the database in the bench on-disk. */
   readonly megabytes: number | undefined;
@@ -22,7 +24,7 @@ export interface BenchOptions {
   /** How many leaders the bench failover kills in its first row, and in each other row. */
   readonly kills: number;
   readonly otherKills: number;
-  /** Another built checkout, for the benches clients, failover, machines, overload and sync. */
+  /** Another built checkout, for the benches that can compare two builds. */
   readonly checkout: string | undefined;
   /** A checkout of github.com/hoytech/negentropy, to compare with. It is not on npm. */
   readonly negentropy: string | undefined;
@@ -33,8 +35,8 @@ export interface BenchOptions {
 export const USAGE =
   'npm run bench -- [keys] [clients] [memory] [reads] [snapshots] [core] [idle] [store] ' +
   '[versions] [sync] [reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] ' +
-  '[transfers] [archive] [archive-names] [outbox] [migration] ' +
-  '[cluster] [failover] [overload] [restart] [shared] [on-disk] [--smoke] [--rounds N] ' +
+  '[transfers] [archive] [archive-names] [outbox] [queries] [migration] ' +
+  '[cluster] [failover] [overload] [restart] [shared] [on-disk] [--smoke] [--brief] [--rounds N] ' +
   '[--megabytes N] [--keys N,…] [--rows NAME,…] [--kills N] [--other-kills N] [--checkout PATH] ' +
   '[--negentropy PATH] [--json FILE]';
 
@@ -47,6 +49,7 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     allowPositionals: true,
     options: {
       smoke: { type: 'boolean', default: false },
+      brief: { type: 'boolean', default: false },
       rounds: { type: 'string' },
       keys: { type: 'string' },
       megabytes: { type: 'string' },
@@ -67,13 +70,14 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     throw new RangeError(`--keys is ${values.keys}; accepted: ${accepted}`);
   }
   const rows = values.rows?.split(',').map(toRowName);
-  const { checkout, json, negentropy, smoke } = values;
+  const { brief, checkout, json, negentropy, smoke } = values;
   if (checkout !== undefined && !existsSync(join(checkout, 'dist/cli/main.js'))) {
     throw new RangeError(`--checkout is ${checkout}, which has no dist; run npm run build there`);
   }
   return {
     names: positionals,
     smoke,
+    brief,
     rounds,
     keys,
     megabytes: values.megabytes === undefined ? undefined : toCount('megabytes', values.megabytes),

@@ -1,6 +1,9 @@
 // Measures durable transfers from one Node.js process, beside PostgreSQL and Redis.
+
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
-import { hookFor } from './rows/row-runner.ts';
+import { buildsOf } from './processes/builds.ts';
 import { coxswainBank, type TransferSystem } from './transfers/coxswain-bank.ts';
 import { cellsOf, measureSystems } from './transfers/measure-systems.ts';
 import { otherBanks } from './transfers/other-banks.ts';
@@ -9,13 +12,14 @@ const LOADS = [
   { clients: 1, isHot: false },
   { clients: 64, isHot: false },
   { clients: 64, isHot: true },
+  { clients: 64, isHot: false, isStaggered: true },
   { clients: 512, isHot: false },
 ] as const;
 
 export const transfers: Bench = {
   name: 'transfers',
   async run(context: BenchContext): Promise<BenchReport> {
-    const { missing, systems: others } = otherBanks();
+    const { missing, systems: others } = otherBanks(context.options.brief);
     const systems = [...ownBanks(context), ...others];
     const rows = await measureSystems(context, systems, LOADS, 600);
     const table = {
@@ -24,6 +28,7 @@ export const transfers: Bench = {
       rows: cellsOf(systems, rows),
       notes: [
         'a transfer checks a balance, changes two of 10,000 accounts, and adds a row of history',
+        'in two groups: half of the callers start one turn of the event loop later',
         "CPU µs is the CPU time of a system's servers and client for one transfer",
         ...missing.map((name) => `${name} is left out, because it is not installed`),
       ],
@@ -32,15 +37,12 @@ export const transfers: Bench = {
   },
 };
 
-function ownBanks({ options: { checkout } }: BenchContext): readonly TransferSystem[] {
-  // All builds load through the same hooks.
-  const flagsOf = (folder: string) => (checkout === undefined ? [] : ['--import', hookFor(folder)]);
-  const own = flagsOf(process.cwd());
-  return [
-    coxswainBank('coxswain, transactional', 'transactional', { nodeFlags: own }),
-    coxswainBank('coxswain, logging commands', 'commands', { nodeFlags: own }),
-    ...(checkout === undefined
-      ? []
-      : [coxswainBank(checkout, 'commands', { nodeFlags: flagsOf(checkout) })]),
-  ];
+function ownBanks({ options }: BenchContext): readonly TransferSystem[] {
+  return buildsOf(options).flatMap(({ folder, name, nodeFlags }) => {
+    const transactional = coxswainBank(`${name}, transactional`, 'transactional', { nodeFlags });
+    const logging = coxswainBank(`${name}, logging commands`, 'commands', { nodeFlags });
+    const hasTransactions = existsSync(join(folder, 'docs/guide/transactional.md'));
+    if (!hasTransactions) return [logging];
+    return options.brief ? [transactional] : [transactional, logging];
+  });
 }

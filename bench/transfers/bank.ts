@@ -11,6 +11,8 @@ export interface Transfer {
 export interface TransferLoad extends ProcessLoad {
   /** True: every transfer goes to one account. */
   readonly isHot: boolean;
+  /** True: half of the clients start while the first calls of the others are in flight. */
+  readonly isStaggered?: boolean;
 }
 
 export const ACCOUNTS = 10_000;

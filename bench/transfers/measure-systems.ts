@@ -4,15 +4,16 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { BenchContext } from '../bench.ts';
+import { rotated } from '../processes/builds.ts';
 import { ProcessGroup } from '../processes/process-group.ts';
 import { formatNumber } from '../report/numbers.ts';
 import { median, medianRatio } from '../report/statistics.ts';
 import type { TransferLoad } from './bank.ts';
 import type { TransferSystem } from './coxswain-bank.ts';
 
-export interface TransferRow {
-  readonly clients: number;
-  readonly isHot: boolean;
+type RowLoad = Pick<TransferLoad, 'clients' | 'isHot' | 'isStaggered'>;
+
+export interface TransferRow extends RowLoad {
   /** For each system, one figure for each turn. */
   readonly perSecond: number[][];
   readonly cpuUs: number[][];
@@ -21,12 +22,13 @@ export interface TransferRow {
 export async function measureSystems(
   context: BenchContext,
   systems: readonly TransferSystem[],
-  loads: readonly Pick<TransferRow, 'clients' | 'isHot'>[],
+  loads: readonly RowLoad[],
   windowMs: number,
 ): Promise<readonly TransferRow[]> {
   const perSystem = () => systems.map((): number[] => []);
   const rows = loads.map((load) => ({ ...load, perSecond: perSystem(), cpuUs: perSystem() }));
-  for (let round = 1; round <= context.options.rounds; round++) {
+  const { brief, rounds } = context.options;
+  for (let round = 1; round <= (brief ? 1 : rounds); round++) {
     context.progress(`transfers, round ${round}`);
     await measureRound(context, rotated([...systems.entries()], round), rows, windowMs);
   }
@@ -38,9 +40,9 @@ export function cellsOf(
   systems: readonly TransferSystem[],
   rows: readonly TransferRow[],
 ): string[][] {
-  return rows.flatMap(({ clients, cpuUs, isHot, perSecond }) =>
+  return rows.flatMap(({ clients, cpuUs, isHot, isStaggered, perSecond }) =>
     systems.map(({ hidesCpu, name }, at) => [
-      isHot ? `${clients}, one hot account` : String(clients),
+      `${clients}${isHot ? ', one hot account' : ''}${isStaggered ? ' in two groups' : ''}`,
       name,
       formatNumber(median(perSecond[at] ?? [])),
       medianRatio(perSecond[0] ?? [], perSecond[at] ?? []).toFixed(2),
@@ -49,7 +51,7 @@ export function cellsOf(
   );
 }
 
-/** Each round starts all systems anew. */
+/** Each round starts all systems anew. With --brief, one start and warm-up serves all rounds. */
 async function measureRound(
   { options }: BenchContext,
   systems: readonly (readonly [number, TransferSystem])[],
@@ -58,7 +60,7 @@ async function measureRound(
 ): Promise<void> {
   const { turns, warmMs, ...times } = options.smoke
     ? { turns: 1, warmMs: 20, settleMs: 20, windowMs: 50 }
-    : { turns: 3, warmMs: 1500, settleMs: 100, windowMs };
+    : { turns: options.brief ? 2 : 3, warmMs: 1500, settleMs: 100, windowMs };
   const root = mkdtempSync(join(tmpdir(), 'coxswain-transfers-'));
   const groups = systems.map(() => new ProcessGroup());
   try {
@@ -74,9 +76,10 @@ async function measureRound(
       }
       running.push({ at, client, group });
     }
-    for (const { cpuUs, perSecond, ...load } of rows) {
+    const passes = Array.from({ length: options.brief ? options.rounds : 1 }, () => rows);
+    for (const [step, { cpuUs, perSecond, ...load }] of passes.flat().entries()) {
       for (let turn = 0; turn < turns; turn++) {
-        for (const { at, client, group } of rotated(running, turn)) {
+        for (const { at, client, group } of rotated(running, step + turn)) {
           const beforeUs = group.cpuUs();
           const result = await client.measure({ ...load, ...times });
           group.check();
@@ -89,10 +92,4 @@ async function measureRound(
     await Promise.all(groups.map((group) => group.end()));
     rmSync(root, { recursive: true, force: true });
   }
-}
-
-/** The system that goes first is at a disadvantage, so the systems take turns in that. */
-function rotated<T>(all: readonly T[], turn: number): readonly T[] {
-  const at = turn % all.length;
-  return [...all.slice(at), ...all.slice(0, at)];
 }

@@ -18,7 +18,10 @@ const CLIENT = new URL('./database-client.ts', import.meta.url);
 const DURABLE = ['fsync=on', 'synchronous_standby_names=ANY 1 (*)'];
 
 /** `missing` names the systems that are not installed. */
-export function otherBanks(): { systems: readonly TransferSystem[]; missing: readonly string[] } {
+export function otherBanks(isBrief: boolean): {
+  systems: readonly TransferSystem[];
+  missing: readonly string[];
+} {
   const programs = findPrograms();
   const hasRedis = spawnSync('redis-server', ['--version']).status === 0;
   const postgres = (name: string, mode: string): TransferSystem => ({
@@ -31,7 +34,7 @@ export function otherBanks(): { systems: readonly TransferSystem[]; missing: rea
     start: async (group, root) => connect(group, 'redis', await startDurableRedis(group, root)),
   };
   const both = [
-    postgres('a transaction', 'transaction'),
+    ...(isBrief ? [] : [postgres('a transaction', 'transaction')]),
     postgres('a stored function', 'function'),
   ];
   return {
