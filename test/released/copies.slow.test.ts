@@ -75,3 +75,42 @@ test.each([
   await run(box('a').note());
   expect(member('a').node.status().machineVersion).toBe(11);
 });
+
+test('0.4.0 and this build log the same change sets, and apply those of each other', async () => {
+  const store = ({ large, rows }, { key, row }, { after, enqueue }) => {
+    rows.set(key, { ...rows.get(key), ...row });
+    large.set(key, row);
+    after(0, 'ring', key);
+    if (row.fails) throw new Error('no');
+    return enqueue('mail', row);
+  };
+  const ring = ({ rows }, key) => {
+    rows.get(key).hasRung = true;
+    if (key === 'b') throw Object.assign(new Error('no'), { stack: 'the same stack' });
+  };
+  const machines = [await load('0.4.0'), today].map(({ defineMachine, LargeMap }) =>
+    defineMachine({
+      transactional: true,
+      state: () => ({ rows: new Map(), large: new LargeMap() }),
+      commands: { store },
+      timers: { ring },
+      outbox: { mail: {} },
+    }).create(),
+  );
+  const calls = [{ n: 1, é: 'é' }, { n: -0.5 }, { fails: true }, { in: [{}] }].map((row, at) => [
+    'store',
+    1,
+    { key: 'ab'[at % 2], row },
+  ]);
+  const others = [{ type: 'shared', calls }, undefined, {}].map((input) => ['', 1, input]);
+  const { encode } = today.msgpack();
+  for (const [at, call] of [...calls, ...others].entries()) {
+    const entry = { index: at + 1, term: 1, timeMs: at, machineVersion: 1 };
+    const sets = machines.map((machine) => machine.record(call, entry));
+    expect(encode(sets[1])).toEqual(encode(sets[0]));
+    expect(machines[1].commit(sets[0], entry)).toEqual(machines[0].commit(sets[1], entry));
+  }
+  expect(machines[1].state.large.size).toBe(2);
+  const [old, own] = machines.map((machine) => Buffer.concat([...machine.snapshot()]));
+  expect(own).toEqual(old);
+});

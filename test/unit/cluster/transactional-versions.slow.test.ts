@@ -1,6 +1,7 @@
 // How a transactional version begins: the first state, a migration, and the move from commands.
 import { defineMachine, MemoryNetwork } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { SupervisedMachine } from '../../../src/cluster/machines/supervised-machine.ts';
 import { VersionStage } from '../../../src/cluster/machines/version-stages.ts';
 import { VersionTrials } from '../../../src/cluster/supervision/version-trials.ts';
 import { releasing } from '../../support/cluster/releasing.ts';
@@ -246,4 +247,27 @@ test('a version that is transactional on only some members waits, and says why',
   }
   expect(await versionsOf(cluster)).toEqual([1, 1, 1]);
   expect(cluster.said(/only the definition on a, b has transactional: true/)).not.toEqual([]);
+});
+
+test.each([
+  ['once if it is sound', 0, 1],
+  ['again after a repair', 100, 2],
+])('the source copies a paused transactional state %s', async (_, damage, copies) => {
+  const Old = first({ transactional: true });
+  const cluster = await releasing(Old);
+  const { box, clock, deploy, run } = cluster;
+  await run(box('a').pay());
+  onTestFinished(() => vi.restoreAllMocks());
+  const { capture } = SupervisedMachine.prototype;
+  const copied = [];
+  vi.spyOn(SupervisedMachine.prototype, 'capture').mockImplementation(function (what) {
+    // The first copy is that of the trial.
+    if (what === 'copy' && copied.push(this) === 2) this.machine.state.sum += damage;
+    return capture.call(this, what);
+  });
+  await deploy('abc', next(Old));
+  await clock.advance(10_000);
+  expect(await versionsOf(cluster)).toEqual([2, 2, 2]);
+  expect((await run(box('a').all())).sum).toBe(1);
+  expect(copied.slice(1).filter((each) => each === copied[0])).toHaveLength(copies);
 });
