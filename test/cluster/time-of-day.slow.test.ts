@@ -207,7 +207,8 @@ describe('log time', () => {
     await world.clock.advance(3000);
     errors.clear();
     await world.clock.advance(3000);
-    expect((await propose('after')).logMs).toSatisfy(about(0));
+    // No clock could measure the three idle seconds before the boot.
+    expect((await propose('after')).logMs).toSatisfy(about(-1500));
   });
 
   test('keeps its offset over terms that end after their first entry', async () => {

@@ -24,6 +24,11 @@ export class SelfCallGuard implements GuardedProposer, WatchableProposer {
     this.#machines = machines;
   }
 
+  /** True if the running code was called by a machine that is written by hand. */
+  get isWithinMachine(): boolean {
+    return this.#caller() !== undefined;
+  }
+
   propose(command: ClusterCommand, options?: WaitOptions): Promise<Proposed<unknown>> {
     const caller = this.#caller();
     if (caller === undefined) return this.#proposer.propose(command, options);

@@ -2,7 +2,8 @@
 import type { ApplyContext } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import type { GuardReason, MachineGuard, WaitingVersion } from '../../machines/abilities/index.ts';
-import type { SupervisionCommand } from './commands.ts';
+import type { MachineCall } from '../../machines/defined/index.ts';
+import type { KeepLease, SupervisionCommand } from './commands.ts';
 import type { MachineObserver } from './machine-observer.ts';
 import type { SupervisedMachine } from './supervised-machine.ts';
 
@@ -14,6 +15,15 @@ export interface EntryGuards extends Pick<MachineGuard, 'recalled'> {
   restoring(): Promise<void>;
 }
 
+/** What the leader changes in the requests to an outbox, before it logs them. */
+export interface RequestAmender {
+  /** False while `amend` would change no call. */
+  readonly mayAmend: boolean;
+  /** Returns the same call if there is nothing to change. */
+  amend(supervised: SupervisedMachine, call: MachineCall, entry: ApplyContext): MachineCall;
+  keepLease(command: KeepLease, entry: ApplyContext): boolean;
+}
+
 export interface ClusterObserver extends MachineObserver<SupervisedMachine> {
   /** Machines have come into force, were raised, or were restored from a snapshot. */
   changed(how: 'raised' | 'restored', index: number): void;
@@ -21,6 +31,7 @@ export interface ClusterObserver extends MachineObserver<SupervisedMachine> {
   started(machine: string, index: number): void;
   apply(command: SupervisionCommand, context: ApplyContext): void;
   readonly guards: EntryGuards | undefined;
+  readonly requests: RequestAmender;
   readonly states: Pick<MachineGuard, 'removalObstacle'>;
   reasons(): readonly GuardReason[];
   waiting(): readonly WaitingVersion[];

@@ -1,4 +1,5 @@
 // What a `SupervisedMachine`, here `M`, tells and asks the one who watches over it.
+import type { ApplyContext } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import type { CallKind } from '../rerun/outcomes.ts';
 import type { FiredStep } from './index-builds.ts';
@@ -9,6 +10,8 @@ export interface MachineObserver<M> {
   readonly guards: { answersIn(machine: string, term: number): boolean } | undefined;
   /** A command or a query is about to run, or a function without a caller has run. */
   called(supervised: M, kind: CallKind | 'query', name: string, index: number): void;
+  /** False for an entry from before this process, whose calls are neither counted nor logged. */
+  isNews(entry: ApplyContext): boolean;
   /** A function without a caller has thrown. */
   stepFailed(supervised: M, step: FiredStep, index: number, error: unknown): void;
   threw(supervised: M, kind: 'command' | 'query', name: string, error: unknown): void;

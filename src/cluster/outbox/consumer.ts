@@ -1,8 +1,5 @@
 // One call of `cluster.consume`. It has one exchange under way at a time, which logs the ends of
 // attempts, takes new messages and renews its lease. Its group wakes it, so nothing polls.
-//
-// Its lease counts from the moment at which it has sent its last successful exchange, which is
-// before the cluster begins to count. So signals abort before another consumer gets a message.
 import type { Cancel } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause, randomOf, Wakeup } from '../../host/index.ts';
@@ -17,6 +14,7 @@ import {
 import type { ConsumeHandler, ConsumeOptions } from './consume-options.ts';
 import type { ConsumerGroup, ConsumerGroupParts, GroupMember } from './consumer-group.ts';
 import { HandlerRuns, lostLease } from './handler-runs.ts';
+import { OwnLease, RENEWALS_PER_LEASE } from './own-lease.ts';
 
 export interface ConsumerParts {
   readonly group: ConsumerGroup;
@@ -29,9 +27,6 @@ export interface ConsumerParts {
 const NEVER = Number.POSITIVE_INFINITY;
 const LONGEST_PAUSE_MS = 3_600_000;
 const MAX_RESULT_BYTES = 512 * 1024;
-/** Clocks differ in speed, and timers are late. */
-const TRUSTED_SHARE = 0.9;
-const RENEWALS_PER_LEASE = 4;
 /** A consumer that waits for the end of another consumer's suspect asks again after this time. */
 const BLOCKED_MS = 1000;
 const PATIENCE_MS = 5000;
@@ -54,19 +49,17 @@ export class Consumer implements GroupMember {
   readonly #leaseMs: number;
   readonly #graceMs: number;
   readonly #attempts: HandlerRuns;
+  readonly #lease: OwnLease;
   readonly #wakeup: Wakeup;
   readonly #stopping = new AbortController();
   readonly #over = new AbortController();
   #sequence = 0;
-  /** When the last successful exchange was sent. */
-  #renewedMs = 0;
   /** True if the cluster may count other messages as held than `#attempts` has. */
   #isUnsure = false;
   /** Until then, a suspect keeps this consumer from getting messages. */
   #blockedUntilMs = Number.NEGATIVE_INFINITY;
   /** True if the last reply came from the first rules of the outbox. */
   #hasFirstRules = false;
-  #cancelExpiry: Cancel | undefined;
   #cancelGrace: Cancel | undefined;
 
   constructor(parts: ConsumerParts, options: ConsumeOptions) {
@@ -89,6 +82,14 @@ export class Consumer implements GroupMember {
       suspects,
       stopping: this.#stopping.signal,
       ended: this.#attemptEnded,
+    });
+    this.#lease = new OwnLease({
+      clock,
+      leaseMs,
+      holdsMessages: () => this.#attempts.running + this.#attempts.unlogged > 0,
+      keep: (wait) => group.parts.proposer.keepLease(this.#id, leaseMs, wait),
+      expired: () =>
+        this.#attempts.abortAll(lostLease(`its lease of ${leaseMs} ms was not renewed`)),
     });
     group.join(this);
     this.ended = this.#run().then(() => group.leave(this));
@@ -159,7 +160,7 @@ export class Consumer implements GroupMember {
         await pause(clock, delayMs, this.isStopping ? signal : this.#stopping.signal);
       }
     }
-    this.#cancelExpiry?.();
+    this.#lease.end();
     this.#cancelGrace?.();
   }
 
@@ -171,15 +172,12 @@ export class Consumer implements GroupMember {
     return this.#stopping.signal.aborted ? 0 : this.#concurrency - this.#attempts.running;
   }
 
-  get #expiryMs(): number {
-    return this.#renewedMs + TRUSTED_SHARE * this.#leaseMs;
-  }
-
   #nextExchangeMs(): number {
     const { clock, group } = this.#parts;
     const { running, unlogged } = this.#attempts;
     if (unlogged > 0 || this.#isUnsure) return Number.NEGATIVE_INFINITY;
-    const renewalMs = running > 0 ? this.#renewedMs + this.#leaseMs / RENEWALS_PER_LEASE : NEVER;
+    const renewalMs =
+      running > 0 ? this.#lease.renewedMs + this.#leaseMs / RENEWALS_PER_LEASE : NEVER;
     const isBlocked = clock.now() < this.#blockedUntilMs;
     group.setIdle(this, this.#room > 0 && !isBlocked);
     const askMs = group.asker === this ? group.due.nextMs : NEVER;
@@ -191,7 +189,8 @@ export class Consumer implements GroupMember {
     const lease = { consumer: this.#id, sequence: ++this.#sequence, leaseMs: this.#leaseMs };
     // Ends that do not fit into this exchange keep their slots, or long ones would pile up.
     const room = Math.max(0, this.#room - (this.#attempts.unlogged - ended.length));
-    const request: Exchange = { type: 'exchange', name, ...lease, ended, room };
+    const part = ended.length > 1 && ({ acceptsPart: true } as const);
+    const request: Exchange = { type: 'exchange', name, ...lease, ended, room, ...part };
     if (!this.#isUnsure && suspects.size === 0) return request;
     const held = this.#attempts.held();
     const running = { running: [...held.values()], runningIds: [...held.keys()] };
@@ -213,20 +212,20 @@ export class Consumer implements GroupMember {
       throw error;
     });
     if (signal.aborted) return;
-    const { dueMs, handed, held, isBlocked, lost, timeMs } = (reply ?? {
+    const { dueMs, handed, held, isBlocked, logged, lost, timeMs } = (reply ?? {
       handed: [],
       held: 0,
       timeMs: 0,
       dueMs: undefined,
       lost: [...attempts.held().keys()],
     }) as ExchangeReply;
-    this.#renewedMs = sentMs;
+    this.#lease.renewed(sentMs);
     this.#hasFirstRules = isBlocked === undefined;
     // The due time of a blocked consumer does not apply to the others in its group.
     if (!isBlocked) due.replied(heardCount, dueMs, timeMs, clock.now());
     if (handed.length > 0) due.won();
     else if (isOnlyAsking && !isBlocked) due.lost(randomOf(clock), sentMs, clock.now());
-    attempts.logged(ended);
+    attempts.logged(ended, logged);
     if (lost.length > 0) this.#forget(new Set(lost));
     this.#start(handed);
     this.#isUnsure = held !== attempts.running + attempts.unlogged;
@@ -235,7 +234,7 @@ export class Consumer implements GroupMember {
     this.#blockedUntilMs = isBlocked ? clock.now() + blockedMs : Number.NEGATIVE_INFINITY;
     group.setIdle(this, this.#room > 0 && !isBlocked);
     if (group.asker !== this) group.asker?.wake();
-    if (this.#cancelExpiry === undefined) this.#watchExpiry();
+    this.#lease.watch();
     this.#warnIfSlow();
   }
 
@@ -251,7 +250,10 @@ export class Consumer implements GroupMember {
   #start(handed: readonly HandedMessage[]): void {
     const { clock, group, suspects } = this.#parts;
     // Handlers that block the event loop must leave time for a renewal.
-    const untilMs = Math.min(this.#expiryMs, clock.now() + this.#leaseMs / RENEWALS_PER_LEASE);
+    const untilMs = Math.min(
+      this.#lease.expiryMs,
+      clock.now() + this.#leaseMs / RENEWALS_PER_LEASE,
+    );
     for (const message of handed) {
       if (this.isStopping || clock.now() >= untilMs) break;
       const [, , id, , , isSuspect] = message;
@@ -260,20 +262,12 @@ export class Consumer implements GroupMember {
     }
   }
 
-  readonly #watchExpiry = (): void => {
-    const { clock } = this.#parts;
-    const leftMs = Math.ceil(this.#expiryMs - clock.now());
-    this.#cancelExpiry = undefined;
-    if (this.#attempts.running === 0) return;
-    if (leftMs > 0) this.#cancelExpiry = clock.after(leftMs, this.#watchExpiry);
-    else this.#attempts.abortAll(lostLease(`its lease of ${this.#leaseMs} ms was not renewed`));
-  };
-
   #giveUpIfStopping(error: unknown, troubleMs: number): void {
     const { running, unlogged } = this.#attempts;
     // Results are worth a wait, since their handlers would run again.
     const longestMs = Math.max(this.#graceMs, LONGEST_EXCHANGE_MS);
-    const patienceMs = unlogged > 0 ? Math.min(this.#leaseMs, longestMs) : 0;
+    const isKept = this.#parts.clock.now() < this.#lease.expiryMs;
+    const patienceMs = unlogged > 0 ? Math.min(isKept ? NEVER : this.#leaseMs, longestMs) : 0;
     const givesUp = this.#stopping.signal.aborted && running === 0 && troubleMs >= patienceMs;
     if (!givesUp || this.#over.signal.aborted) return;
     const what = `stops with ${unlogged} results that may not be logged, so those may run again`;

@@ -146,9 +146,11 @@ export class HandlerRuns {
     return batch;
   }
 
-  logged(batch: readonly AttemptEnd[]): void {
-    for (const [, , , , id = ''] of batch) this.#ends.delete(id);
-    if (batch.length >= this.#batchCount) this.#batchCount *= BATCH_GROWTH;
+  /** The leader may have logged only the first `count` ends. */
+  logged(batch: readonly AttemptEnd[], count: number = batch.length): void {
+    for (const [, , , , id = ''] of batch.slice(0, count)) this.#ends.delete(id);
+    if (count < batch.length) this.#batchCount = Math.max(2 * count, batch.length / 2);
+    else if (batch.length >= this.#batchCount) this.#batchCount *= BATCH_GROWTH;
   }
 
   /** The members have refused this batch as too large, so the next one is smaller. */

@@ -53,12 +53,16 @@ export function namespaceOfLock(lock: string): string {
 /** Returns the leases in the command. The caller must pass each to `requireLease`. */
 export function checkCommandRights(principal: Principal, command: KvCommand): readonly number[] {
   if (principal.sharesFolder) return NO_LEASES;
-  // Only `openCluster` knows this command, so its type is not among those of the keys.
+  // Only `openCluster` knows these two commands, so their types are not among those of the keys.
   if ((command?.type as string) === 'purge') {
     requireRight(principal, 'admin');
     return NO_LEASES;
   }
   requireRight(principal, 'write');
+  if ((command?.type as string) === 'keep-lease') {
+    requireNamespace(principal, Reflect.get(command, 'machine'));
+    return NO_LEASES;
+  }
   switch (command?.type) {
     case 'write':
       return checkTransaction(principal, command);

@@ -49,6 +49,7 @@ export interface SeenMessage extends Omit<SeenTimer, 'id'> {
   readonly state: 'pending' | 'running' | 'dead';
   readonly attempts: number;
   readonly threwIn?: 'done' | 'failed';
+  readonly timer?: number;
   readonly isCancelled?: boolean;
   readonly error?: { readonly name: string; readonly message: string };
 }

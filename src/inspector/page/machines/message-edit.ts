@@ -49,7 +49,8 @@ export class MessageEdit extends Edit<MachineApi> {
     const { action, message } = this;
     const answer = await this.attempt(() => this.parts.api.changeMessage(action, message.id));
     if (answer === undefined) return;
-    if (action === 'cancel') this.result = 'The message is cancelled.';
+    if (action === 'cancel') this.result = `The ${kindOf(message)} is cancelled.`;
+    else if (message.timer) this.result = 'The timer has run.';
     else if (message.threwIn) this.result = `The function ${message.threwIn} has run.`;
     else this.result = `The message is ${message.state === 'dead' ? 'pending again' : 'due now'}.`;
   }
@@ -58,8 +59,8 @@ export class MessageEdit extends Edit<MachineApi> {
 export function messageForm({ action, message }: MessageEdit): DialogForm {
   const isRetry = action === 'retry';
   return {
-    title: `${isRetry ? 'Retry' : 'Cancel'} the message ${printable(message.name)}`,
-    action: isRetry ? 'Retry' : 'Cancel the message',
+    title: `${isRetry ? 'Retry' : 'Cancel'} the ${kindOf(message)} ${printable(message.name)}`,
+    action: isRetry ? 'Retry' : `Cancel the ${kindOf(message)}`,
     uncertainty: UNCERTAIN[action],
     isDestructive: !isRetry,
     input: undefined,
@@ -68,7 +69,15 @@ export function messageForm({ action, message }: MessageEdit): DialogForm {
   };
 }
 
-function consequenceOf(action: MessageAction, { threwIn }: SeenMessage): string {
+function kindOf({ timer }: SeenMessage): string {
+  return timer ? 'timer' : 'message';
+}
+
+function consequenceOf(action: MessageAction, { threwIn, timer }: SeenMessage): string {
+  if (timer) {
+    const what = action === 'retry' ? 'runs again with this input' : 'is deleted, and never runs';
+    return `The timer ${what}. This cannot be undone.`;
+  }
   if (action === 'cancel') {
     return (
       'The message is deleted, and neither done nor failed runs. A running handler is aborted, ' +

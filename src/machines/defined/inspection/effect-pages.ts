@@ -2,6 +2,7 @@
 import { invalidArgument } from '../../../lib/error-helpers.ts';
 import { unwrap } from '../envelopes.ts';
 import { bytesOf } from '../fold-value.ts';
+import { timerOf } from '../outbox/dead-timers.ts';
 import type { StoredMessage } from '../outbox/message-blocks.ts';
 import type { MessageStore } from '../outbox/message-store.ts';
 import type { PendingTimer, PendingTimers } from '../timers.ts';
@@ -69,7 +70,9 @@ export function* messagePage(
     if (number <= after || (wanted !== undefined && state !== wanted)) continue;
     if (entries.length === limit) return { entries, next: String(last) };
     const status = { state, attempts, error, dueMs: wallMs };
-    const rare = { threwIn: outcome?.[0], isCancelled: message.isCancelled || undefined };
+    const timer = timerOf(message);
+    const threwIn = timer === undefined ? outcome?.[0] : undefined;
+    const rare = { threwIn, timer, isCancelled: message.isCancelled || undefined };
     entries.push({ id, name, key, ...status, ...rare, ...inputOf(input) });
     last = number;
     if (entries.length % 100 === 0) yield;

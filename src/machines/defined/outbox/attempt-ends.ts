@@ -70,10 +70,13 @@ export function conclude(step: OutboxStep, message: StoredMessage, outcome: Mess
   const { entry, isRevised, store } = step;
   const { lastNumber } = store;
   const failure = step.run(message, outcome);
-  if (message.outcome !== undefined) deleteRepeats(store, lastNumber, message.outcome);
+  const isRetry = message.outcome !== undefined;
+  if (isRetry) deleteRepeats(store, lastNumber, outcome);
   if (failure === undefined || !isRevised) return remove(step, message.number);
-  const stored = message.outcome ?? outcomeToStore(store, outcome);
-  const error = errorOfStep(`outbox.${message.name}.${outcome[0]}`, failure.error, stored);
+  const stored = isRetry ? outcome : outcomeToStore(store, outcome);
+  const lost = stored ? '' : ' (no room to keep the result: a retry runs the handler)';
+  const subject = `outbox.${message.name}.${outcome[0]} threw${lost}`;
+  const error = errorOfStep(subject, failure.error, step.hasRecordedErrors);
   store.change(message.number, {
     state: 'dead',
     consumer: undefined,
@@ -122,13 +125,11 @@ function withEnqueued(
 }
 
 /** All members must store the same error, but versions of Node.js word theirs differently. */
-function errorOfStep(subject: string, thrown: unknown, stored: unknown): MessageError {
+export function errorOfStep(subject: string, thrown: unknown, isRecorded: boolean): MessageError {
   const { code, message, name } = errorIn(replyToError(thrown, false)) as MessageError;
-  const isPortable = !isBuiltInError(name);
+  const isPortable = isRecorded || !isBuiltInError(name);
   const text = isPortable ? message : `a ${name}, whose text is in the log output of the members`;
-  const lost =
-    stored === undefined ? ' (no room to keep the result: a retry runs the handler)' : '';
-  return { name, message: `${subject} threw${lost}: ${text}`, code };
+  return { name, message: `${subject}: ${text}`, code };
 }
 
 /** From 0 to 1. The ID decides it, so that the random numbers of `done` do not depend on it. */

@@ -13,7 +13,7 @@ import {
 } from './outbox-calls.ts';
 import type { MessageError } from './outbox-types.ts';
 
-/** A message that gets no further attempt until it is retried. */
+/** A dead letter: a message or a timer that gets no further attempt until it is retried. */
 export interface DeadMessage {
   readonly id: string;
   readonly name: string;
@@ -29,6 +29,8 @@ export interface DeadMessage {
   readonly threwIn?: 'done' | 'failed';
   /** What the handler has returned, if `done` has thrown. */
   readonly result?: unknown;
+  /** Only for a timer that has thrown: the ID that `context.after` returned. A retry runs it. */
+  readonly timer?: number;
 }
 
 /** The dead messages of a machine. All methods need `write`; `timeoutMs` is for each page. */

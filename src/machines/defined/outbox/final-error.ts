@@ -1,12 +1,12 @@
 // How a handler says that another attempt cannot succeed.
-import { isObject } from '../../../lib/check-arguments.ts';
+import { isNativeError } from 'node:util/types';
 
 /** It is the same in every copy of this library. */
 const FINAL = Symbol.for('coxswain.final');
 
 /**
  * A handler of `cluster.consume` throws this if another attempt cannot succeed, as for a card that
- * was declined. The message then fails at once.
+ * was declined. The message then fails at once. A timer that throws it leaves no dead letter.
  *
  * @category Defined machines
  */
@@ -26,5 +26,6 @@ export class FinalError extends Error {
 }
 
 export function isFinal(error: unknown): boolean {
-  return isObject(error) && FINAL in error;
+  // A timer may throw a view of the state, which must not be read after its step.
+  return isNativeError(error) && FINAL in error;
 }

@@ -26,7 +26,10 @@ const PAUSING_OUTCOMES_BYTES = 8 * MIB;
 /** For the whole machine. The handlers that are running when a pause begins can reach it. */
 const MAX_OUTCOMES_BYTES = 32 * MIB;
 
-export function errorToStore({ isRevised, store }: OutboxStep, error: MessageError): MessageError {
+export function errorToStore(
+  { isRevised, store }: Pick<OutboxStep, 'isRevised' | 'store'>,
+  error: MessageError,
+): MessageError {
   if (!isRevised || store.errorBytes < WHOLE_ERRORS_BYTES) return error;
   if (store.errorBytes >= SHORT_ERRORS_BYTES) return OMITTED;
   const { code, message, name } = error;

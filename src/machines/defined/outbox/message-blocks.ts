@@ -17,6 +17,9 @@ export type MessageOutcome = readonly [
   enqueued?: readonly string[],
 ];
 
+/** Marks the dead letter of a timer. */
+export type TimerOutcome = readonly [how: 'timer', cause: string | undefined];
+
 export type NewMessage = Pick<StoredMessage, 'input' | 'key' | 'name'>;
 
 /** It never changes, so a snapshot only has to keep a reference. */
@@ -42,8 +45,8 @@ export interface StoredMessage {
   readonly error: MessageError | undefined;
   /** The entry at which it has joined the queue, or 0. It orders messages with equal due times. */
   readonly turn: number;
-  /** Only a dead letter whose `done` or `failed` has thrown has one. */
-  readonly outcome: MessageOutcome | undefined;
+  /** Only a dead letter whose `done`, `failed` or timer has thrown has one. */
+  readonly outcome: MessageOutcome | TimerOutcome | undefined;
   /** True if it was cancelled while it runs, and its consumer has not yet confirmed that. */
   readonly isCancelled: boolean;
 }

@@ -1,6 +1,7 @@
 // What the requests of an operator do: list dead letters, and retry or cancel messages.
 import { bytesOf } from '../fold-value.ts';
 import { conclude } from './attempt-ends.ts';
+import { retryDeadTimer, timerOf } from './dead-timers.ts';
 import type { StoredMessage } from './message-blocks.ts';
 import type { MessageStore } from './message-store.ts';
 import {
@@ -24,21 +25,29 @@ export function serveOperator(step: OutboxStep, request: OperatorRequest): Opera
   const numbers = id === undefined ? lowestDead(store, request) : own;
   const messages: ListedMessage[] = [];
   let [bytes, stillDead] = [0, 0];
-  for (const number of numbers) {
+  for (const [position, number] of numbers.entries()) {
     if (bytes >= REPLY_BYTES) return { count: messages.length, messages, next: number - 1 };
-    const message = store.get(number) as StoredMessage;
+    const message = store.get(number);
+    // An earlier step has cancelled this timer.
+    if (message === undefined) continue;
+    step.reached?.(position);
     if (type !== 'dead') stillDead += Number(changeMessage(step, message, type) !== 'changed');
     else {
-      const { attempts, error, id, input, key, name, outcome, wallMs } = message;
-      const listed = { id, name, key, input, attempts, error, sinceMs: wallMs };
-      messages.push(
-        outcome === undefined ? listed : { ...listed, outcome: [outcome[0], outcome[1]] },
-      );
+      const { error, input, outcome } = message;
+      messages.push(listed(message));
       bytes += bytesOf(input) + bytesOf(error) + bytesOf(outcome);
     }
   }
   const next = id === undefined && numbers.length === limit ? numbers.at(-1) : undefined;
   return { count: numbers.length, messages, next, ...(stillDead > 0 && { stillDead }) };
+}
+
+function listed(message: StoredMessage): ListedMessage {
+  const { attempts, error, id, input, key, name, outcome, wallMs } = message;
+  const always = { id, name, key, input, attempts, error, sinceMs: wallMs };
+  if (outcome === undefined) return always;
+  if (outcome[0] === 'timer') return { ...always, timer: timerOf(message) as number };
+  return { ...always, outcome: [outcome[0], outcome[1]] };
 }
 
 function changeMessage(
@@ -63,6 +72,8 @@ function retry(step: OutboxStep, message: StoredMessage): MessageChange {
     store.change(number, dueIn(0, entry));
   } else if (outcome === undefined) {
     store.change(number, { state: 'pending', failures: 0, lapses: 0, ...dueIn(0, entry) });
+  } else if (outcome[0] === 'timer') {
+    if (!retryDeadTimer(step, message)) return 'threw';
   } else {
     if (!kinds.has(name)) return 'undeclared';
     conclude(step, message, outcome);

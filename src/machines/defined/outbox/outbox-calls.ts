@@ -32,8 +32,15 @@ export interface AttemptError extends MessageError {
   readonly delayMs?: number;
 }
 
+export type KeptLease = readonly [consumer: string, untilMs: number];
+
+interface AnyRequest {
+  /** The leader adds it. `cluster/supervision/kept-leases.ts` says why. */
+  readonly kept?: readonly KeptLease[];
+}
+
 /** Renews a consumer's lease, ends attempts, and begins new ones, all in one entry. */
-export interface Exchange {
+export interface Exchange extends AnyRequest {
   readonly type: 'exchange';
   readonly name: string;
   readonly consumer: string;
@@ -49,10 +56,14 @@ export interface Exchange {
   readonly runningIds?: readonly string[] | undefined;
   /** True if its process runs a suspect, and so must not get another. See `hand-out.ts`. */
   readonly runsSuspect?: boolean | undefined;
+  /** True if the consumer reads `logged` in the reply. */
+  readonly acceptsPart?: true;
+  /** The leader sets it when it has shortened `ended`. */
+  readonly isPartial?: true;
 }
 
 /** Concerns the dead message `id`, or else up to `limit` of those after the number `after`. */
-export interface OperatorRequest {
+export interface OperatorRequest extends AnyRequest {
   readonly type: 'dead' | 'retry' | 'drop';
   readonly id?: string | undefined;
   readonly after: number;
@@ -85,6 +96,8 @@ export interface ExchangeReply {
   readonly dueMs: number | undefined;
   /** True if a suspect keeps it from getting messages. Undefined under the first rules. */
   readonly isBlocked?: boolean;
+  /** How many of `ended` the entry holds, unless it holds all. */
+  readonly logged?: number;
 }
 
 /** What has become of a request to cancel or retry one message. */
@@ -111,6 +124,7 @@ export interface ListedMessage {
   readonly error: MessageError | undefined;
   readonly sinceMs: number;
   readonly outcome?: MessageOutcome;
+  readonly timer?: number;
 }
 
 /**

@@ -33,7 +33,7 @@ const REFUSALS: Readonly<Record<Exclude<MessageChange, 'changed'>, string>> = {
   unknown: 'is not in the outbox: it has ended or was cancelled, or the ID is wrong',
   running: 'is running, so it cannot be retried now',
   due: 'is already due. It waits for a consumer, or for an earlier message with its key',
-  threw: 'is still a dead letter, because its function done or failed has thrown again',
+  threw: 'is still a dead letter, because its timer, done or failed has thrown again',
   undeclared: 'is still a dead letter, because the active version of the machine lacks its name',
 };
 

@@ -14,12 +14,18 @@ export interface OutboxStep {
    * the reply must be exactly those of 0.3.0, which ignores the newer fields of a request.
    */
   readonly isRevised: boolean;
+  /** True if the errors of steps come from the log, and so are the same on every member. */
+  readonly hasRecordedErrors: boolean;
   /** The messages that the active version declares. */
   readonly kinds: MessageKinds;
   /** Throws if the code lacks this message. */
   kindOf(name: string): CheckedMessage;
   /** Runs `done` or `failed`, if the definition has that function. Returns what it has thrown. */
   run(message: StoredMessage, outcome: MessageOutcome): { readonly error: unknown } | undefined;
+  /** The same for the dead letter of a timer. */
+  runTimer(letter: StoredMessage): { readonly error: unknown } | undefined;
+  /** Is called with the position of each result or dead letter, before that is dealt with. */
+  readonly reached: ((position: number) => void) | undefined;
 }
 
 type DueFields = Pick<StoredMessage, 'dueMs' | 'index' | 'wallMs'>;

@@ -87,7 +87,10 @@ export function exchange(step: OutboxStep, request: Exchange): ExchangeReply {
   let given = NOTHING;
   if (!isLate) {
     endLeases(step, request);
-    for (const end of request.ended) endAttempt(step, consumer, end);
+    for (const [position, end] of request.ended.entries()) {
+      step.reached?.(position);
+      endAttempt(step, consumer, end);
+    }
     if (running !== undefined) takeBack(step, consumer, new Set<number | string>(running));
     given = handOut(step, request);
     if (store.heldBy(consumer).size === 0) store.leases.delete(consumer);
@@ -107,6 +110,16 @@ export function exchange(step: OutboxStep, request: Exchange): ExchangeReply {
   if (!isRevised) return { handed, held, lost, timeMs, dueMs: soonestMs };
   const dueMs = isBlocked ? Math.max(soonestMs ?? 0, timeMs + BLOCKED_MS) : soonestMs;
   return { handed, held, lost, timeMs, dueMs, isBlocked };
+}
+
+/** Extends the leases that consumers have renewed while the machine took no calls. */
+export function keepLeases({ entry, store }: OutboxStep, kept: unknown): void {
+  for (const [consumer, untilMs] of Array.isArray(kept) ? kept.filter(Array.isArray) : []) {
+    const lease = store.leases.get(consumer);
+    if (lease === undefined || !Number.isFinite(untilMs)) continue;
+    const { dueMs, wallMs } = dueIn(Math.min(untilMs - entry.timeMs, lease.leaseMs), entry);
+    if (dueMs > lease.dueMs) store.leases.set(consumer, { ...lease, dueMs, wallMs });
+  }
 }
 
 /** The log time at which a cancelled message is deleted, unless its consumer answers first. */

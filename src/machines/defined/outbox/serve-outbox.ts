@@ -2,10 +2,11 @@
 import type { ApplyContext } from '../../../contracts/index.ts';
 import type { CheckedMessage, NamedFunction } from '../check-definition.ts';
 import { unwrap } from '../envelopes.ts';
-import { indexScope } from '../large-map/index-scope.ts';
+import { indexScope, type StepRule } from '../large-map/index-scope.ts';
+import type { StoredMessage } from './message-blocks.ts';
 import type { MessageStore } from './message-store.ts';
 import { serveOperator } from './operator-requests.ts';
-import { exchange } from './outbox.ts';
+import { exchange, keepLeases } from './outbox.ts';
 import type { ExchangeReply, OperatorReply, OutboxRequest } from './outbox-calls.ts';
 import type { MessageKinds, OutboxStep } from './outbox-step.ts';
 
@@ -31,12 +32,15 @@ export interface OutboxHost {
   readonly entry: ApplyContext;
   readonly kinds: MessageKinds;
   readonly fire: (fired: FiredEnd) => ReturnType<OutboxStep['run']>;
+  /** Only a transactional machine has it. */
+  readonly fireTimer?: (letter: StoredMessage) => ReturnType<OutboxStep['run']>;
+  readonly reached?: OutboxStep['reached'];
   /** Returns the error for a message that the code lacks. */
   readonly lacks: (name: string) => Error;
 }
 
 export function serveOutbox(
-  { entry, fire, kinds, lacks, store }: OutboxHost,
+  { entry, fire, fireTimer, kinds, lacks, reached, store }: OutboxHost,
   request: OutboxRequest,
 ): ExchangeReply | OperatorReply {
   const kindOf = (name: string): CheckedMessage => {
@@ -49,7 +53,10 @@ export function serveOutbox(
     entry,
     kinds,
     kindOf,
-    isRevised: indexScope()?.supports('revisedOutbox') === true,
+    reached,
+    isRevised: supports('revisedOutbox'),
+    hasRecordedErrors: fireTimer !== undefined && supports('recordedErrors'),
+    runTimer: (letter) => fireTimer?.(letter),
     run({ id, input, key, name }, [how, value]) {
       const run = kindOf(name)[how];
       if (run === undefined) return undefined;
@@ -68,5 +75,13 @@ export function serveOutbox(
       });
     },
   };
-  return request.type === 'exchange' ? exchange(step, request) : serveOperator(step, request);
+  if (request.kept !== undefined && supports('keptLeases')) keepLeases(step, request.kept);
+  if (request.type !== 'exchange') return serveOperator(step, request);
+  const reply = exchange(step, request);
+  const isPartial = request.isPartial === true && supports('partialExchanges');
+  return isPartial ? { ...reply, logged: request.ended.length } : reply;
+}
+
+function supports(rule: StepRule): boolean {
+  return indexScope()?.supports(rule) === true;
 }

@@ -1,0 +1,74 @@
+// Decides how many messages a machine hands out while it is past its quota.
+//
+// The problem: the result of a handler cannot be refused, and `done` may store it. But a full
+// machine must also drain, and only a walk over the state shows which of the two is happening.
+//
+// The rule: each name has a window of results between two walks, which doubles while the state does
+// not grow. If the state reaches a new peak, the names that had results are slowed to single
+// probes, with exponential backoff. Probes take turns, so a harmless name is soon cleared.
+import { retryDelayMs } from '../../lib/retry-delay.ts';
+
+interface NameThrottle {
+  /** The number of results since the last walk. */
+  ended: number;
+  window: number;
+  /** How many walks in a row have found a new peak after its results. */
+  strikes: number;
+  nextProbeMs: number;
+}
+
+const FIRST_WINDOW = 16;
+const MAX_WINDOW = 1024;
+const PROBE_DELAYS = { firstMs: 1000, maxMs: 3_600_000 };
+const BETWEEN_PROBES_MS = 1000;
+/** Up to this share of the quota, growth may be a step on the way to an empty outbox. */
+const TOLERATED_SHARE = 1.05;
+
+export class HandOutThrottle {
+  readonly #names = new Map<string, NameThrottle>();
+  #bytes = 0;
+  /** The largest size since the state has reached its quota. */
+  #peakBytes: number | undefined;
+  #probedMs = Number.NEGATIVE_INFINITY;
+
+  get isFull(): boolean {
+    return this.#peakBytes !== undefined;
+  }
+
+  /** The `done` or `failed` of a message with this name has run. */
+  ended(name: string): void {
+    const known = this.#names.get(name);
+    if (known !== undefined) known.ended++;
+    else this.#names.set(name, { ended: 1, window: FIRST_WINDOW, strikes: 0, nextProbeMs: 0 });
+  }
+
+  /** `share` is the used share of the quota. */
+  measured(bytes: number, share: number, nowMs: number): void {
+    const isPeak = bytes > (this.#peakBytes ?? bytes) && share > TOLERATED_SHARE;
+    const hasGrown = bytes > this.#bytes;
+    this.#bytes = bytes;
+    this.#peakBytes = share < 1 ? undefined : Math.max(bytes, this.#peakBytes ?? 0);
+    for (const name of this.#names.values()) {
+      if (name.ended === 0 && this.isFull) continue;
+      name.ended = 0;
+      name.strikes = isPeak ? name.strikes + 1 : 0;
+      name.window = hasGrown ? FIRST_WINDOW : Math.min(2 * name.window, MAX_WINDOW);
+      if (isPeak) name.nextProbeMs = nowMs + retryDelayMs(name.strikes, PROBE_DELAYS, 1);
+    }
+  }
+
+  isSlowed(name: string): boolean {
+    return (this.#names.get(name)?.strikes ?? 0) > 0;
+  }
+
+  /** How many of the `wanted` messages a consumer gets. */
+  grant(name: string, wanted: number, nowMs: number): number {
+    const known = this.#names.get(name);
+    if (!this.isFull || known === undefined || wanted === 0) return wanted;
+    if (known.strikes === 0) return Math.max(0, Math.min(wanted, known.window - known.ended));
+    if (nowMs < Math.max(known.nextProbeMs, this.#probedMs + BETWEEN_PROBES_MS)) return 0;
+    this.#probedMs = nowMs;
+    known.nextProbeMs = nowMs + retryDelayMs(known.strikes, PROBE_DELAYS, 1);
+    return 1;
+  }
+}
