@@ -4,7 +4,7 @@ import { msgpack } from '../formats/index.ts';
 import { checkInteger, checkObject } from '../host/index.ts';
 import { checkKnown } from '../lib/check-arguments.ts';
 import { decodeBody } from './entry-body.ts';
-import { type MemberStore, sourceOf } from './folder.ts';
+import { type MemberStore, sourceToShow } from './folder.ts';
 import { openMember, readEntries } from './stored-member.ts';
 
 /** The options of `dump`. */
@@ -42,7 +42,7 @@ export async function* dump(
   for (const [name, value] of Object.entries({ from, until, limit })) {
     checkInteger(name, value, 1, most);
   }
-  const [member, storage] = await openMember(await sourceOf(source));
+  const [member, storage] = await openMember(await sourceToShow(source));
   const { base, last } = member.log;
   try {
     const first = Math.max(from, base.index + 1);

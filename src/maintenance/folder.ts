@@ -107,24 +107,31 @@ async function archiveIn(store: StoreSource, source: string | undefined): Promis
 }
 
 /** It holds nothing until it is called, and closing its storage releases the archive. */
-async function openerOf(archive: Archive): Promise<OpenStorage> {
+async function openerOf(archive: Archive): Promise<OpenSource> {
   await archive.release();
-  return () => wholeArchive(archive).catch(archive.abandon);
+  return Object.assign(() => wholeArchive(archive).catch(archive.abandon), { archive });
+}
+
+/** For tools that only show the log, and so lose nothing through an unreadable newest backup. */
+export async function sourceToShow(from: MemberStore | BackupStore): Promise<OpenSource> {
+  const open = await sourceOf(from);
+  const { archive } = open;
+  if (archive === undefined) return open;
+  const until = archive.entries.last + 1;
+  return Object.assign(() => wholeArchive(archive, until).catch(archive.abandon), { archive });
 }
 
 /** The longest log without a gap that ends at the last archived entry. */
-async function wholeArchive(archive: Archive): Promise<ArchiveStorage> {
-  const { last } = await archive.cutAt({});
+async function wholeArchive(archive: Archive, until?: number): Promise<Storage> {
+  const { last } = await archive.cutAt({ until });
   const first = archive.entries.ranges.at(-1)?.first ?? last;
   const backup = await archive
     .backupUpTo({ index: first })
     .catch(() => archive.backupUpTo({ index: last }));
-  return { ...archive.storageOf({ backup, last }), archive };
+  return archive.storageOf({ backup, last });
 }
 
-export interface ArchiveStorage extends Storage {
-  readonly archive?: Archive;
-}
+export type OpenSource = OpenStorage & { readonly archive?: Archive };
 
 function isOfMember(names: readonly string[]): boolean {
   return names.some((name) => PARTS.includes(name));
@@ -147,7 +154,7 @@ async function whyNoMember(path: string, names: readonly string[]): Promise<stri
 }
 
 /** The store from which a tool reads. Warnings become warnings of the process. */
-export async function sourceOf(from: MemberStore | BackupStore): Promise<OpenStorage> {
+export async function sourceOf(from: MemberStore | BackupStore): Promise<OpenSource> {
   if (isStore(from)) return openerOf(await archiveIn(sourceIn(from), undefined));
   checkStore('from', from);
   if (typeof from !== 'string') return from;

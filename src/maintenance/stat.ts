@@ -15,7 +15,7 @@ import {
   incarnationText,
   type StoreIdentity,
 } from '../formats/index.ts';
-import { type MemberStore, sourceOf } from './folder.ts';
+import { type MemberStore, sourceToShow } from './folder.ts';
 import { lastTimeOf, openMember, readEntries, type StoredMember } from './stored-member.ts';
 
 /** The result of `stat`. */
@@ -73,7 +73,7 @@ export interface SnapshotSummary extends Omit<StoredSnapshot, 'header'> {
  * be read. `verify` then says more.
  */
 export async function stat(from: MemberStore): Promise<StoreSummary> {
-  const [member, storage] = await openMember(await sourceOf(from));
+  const [member, storage] = await openMember(await sourceToShow(from));
   try {
     const { identity, snapshot } = member;
     const { base, hardState, last } = member.log;

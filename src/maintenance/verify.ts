@@ -6,7 +6,7 @@ import { rawCodec, readStored, verifySnapshot } from '../formats/index.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 import { decodeBody } from './entry-body.ts';
 import { type Finding, Findings } from './findings.ts';
-import { type ArchiveStorage, type MemberStore, sourceOf } from './folder.ts';
+import { type MemberStore, sourceToShow } from './folder.ts';
 import {
   missingState,
   readEntries,
@@ -42,19 +42,20 @@ export interface Verification {
  * data, which cannot be checked here.
  */
 export async function verify(from: MemberStore | BackupStore): Promise<Verification> {
-  const open = await sourceOf(from);
+  const open = await sourceToShow(from);
   const findings = new Findings();
   const storage = await findings.of('open', open);
   const found = storage && (await inspect(storage, findings));
   const missing = missingState(found?.member);
   if (missing !== undefined) findings.add(invalidArgument(missing), SHALLOW_ADVICE);
-  const archive = (storage as ArchiveStorage | undefined)?.archive;
+  const { archive } = open;
   await findings.of('read', async () => {
     for await (const problem of archive?.problems() ?? []) findings.add(problem, IN_ARCHIVE);
   });
   const damage = found?.stored?.damage;
   if (damage !== undefined) findings.add(new CoxswainError('ERR_STORE_CORRUPT', damage), COVERED);
   if (storage !== undefined) await findings.of('close', () => storage.close());
+  else await archive?.release();
   return {
     findings: findings.list,
     entries: found?.entries ?? 0,

@@ -145,6 +145,20 @@ export class Archive {
     throw damage ?? this.entries.lacks(`a backup from before that point${since}`);
   }
 
+  /** Where a whole history begins: at the oldest backup of some member. */
+  async oldestBackup(): Promise<ArchivedBackup> {
+    const backup = await this.backupUpTo();
+    const { index } = backup.snapshot;
+    const damaged = [...this.#damaged].filter(([{ snapshot }]) => snapshot.index < index);
+    const cause = [
+      ...this.listing.unreadable.filter(({ atMs }) => atMs < backup.atMs),
+      ...damaged.map(([{ prefix }, error]) => ({ prefix, error })),
+    ].find(({ prefix }) => prefix === backup.prefix)?.error;
+    if (cause === undefined) return backup;
+    const advice = `To begin the history at the next backup, add --from ${index + 1}`;
+    throw new CoxswainError(cause.code, `${cause.message}. ${advice}`, { cause });
+  }
+
   /** The entries after the backup and before `until`, some at a time. */
   async *after({ snapshot }: ArchivedBackup, until: number): AsyncGenerator<readonly LogEntry[]> {
     for (let from = snapshot.index + 1; from < until; ) {

@@ -80,8 +80,9 @@ async function* historyIn(
   const { from, fromMs, limit = NEVER, machine, until = NEVER, untilMs = NEVER } = options;
   // The tools for members' folders do without the code of a cluster.
   const { HistoryReplay } = await import('../../cluster/internal.ts');
-  const start = fromMs === undefined ? undefined : { wallMs: fromMs - 1 };
-  const backup = await archive.backupUpTo(from === undefined ? start : { index: from - 1 });
+  const byTime = fromMs === undefined ? undefined : { wallMs: fromMs - 1 };
+  const start = from === undefined ? byTime : { index: from - 1 };
+  const backup = await (start ? archive.backupUpTo(start) : archive.oldestBackup());
   const search = new Search(options);
   const replay = await HistoryReplay.open(
     machine,

@@ -1,7 +1,7 @@
 // Reads an archive from an object store. A restore passes over its files several times, so each
 // object is fetched once, into a temporary file.
 import { buffer } from 'node:stream/consumers';
-import type { BackupStore } from '../../backups/index.ts';
+import type { BackupObject, BackupStore } from '../../backups/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { systemClock, withDeadline } from '../../host/index.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
@@ -42,9 +42,8 @@ export class StoreSource implements ArchiveSource {
   }
 
   async readStart(name: string, maxBytes: number): Promise<FileStart | undefined> {
-    const chunks: Uint8Array[] = [];
-    const bytes = await this.#download(name, (chunk) => chunks.push(Buffer.from(chunk)), maxBytes);
-    return bytes === undefined ? undefined : { bytes, start: Buffer.concat(chunks) };
+    const found = await this.#download(name, async (chunk) => Buffer.from(chunk), maxBytes);
+    return found && { bytes: found.bytes, start: Buffer.concat(found.kept) };
   }
 
   read(name: string): Promise<Uint8Array> {
@@ -78,43 +77,41 @@ export class StoreSource implements ArchiveSource {
     return fetch;
   }
 
-  async #fetch(name: string, attempt = 1): Promise<readonly Extent[]> {
-    const extents: Extent[] = [];
-    const keep = async (chunk: Uint8Array) => extents.push(await this.#spool.append(chunk));
-    try {
-      if ((await this.#download(name, keep)) !== undefined) return extents;
-    } catch (error) {
-      if (extents.length === 0 || attempt === ATTEMPTS) throw error;
-      return this.#fetch(name, attempt + 1);
-    }
+  async #fetch(name: string): Promise<readonly Extent[]> {
+    const found = await this.#download(name, (chunk) => this.#spool.append(chunk));
+    if (found !== undefined) return found.kept;
     throw new CoxswainError('ERR_STORE_FAILED', `${this.pathOf(name)} was removed meanwhile`);
   }
 
-  /** Returns the length of the whole object, or undefined if it does not exist. */
-  async #download(
+  /** Undefined if the object does not exist. `bytes` is the length of the whole object. */
+  async #download<T>(
     name: string,
-    take: (chunk: Uint8Array) => unknown,
+    keep: (chunk: Uint8Array) => Promise<T>,
     maxBytes?: number,
-  ): Promise<number | undefined> {
+    attempt = 1,
+  ): Promise<{ bytes: number; kept: T[] } | undefined> {
     const stop = new AbortController();
+    const kept: T[] = [];
+    let found: BackupObject | undefined;
     try {
       const open = async () => this.#store.openObject?.(name, stop.signal, maxBytes);
-      const found = await this.#ask(name, SILENCE_MS, open);
+      found = await this.#ask(name, SILENCE_MS, open);
       if (found === undefined) return undefined;
       const chunks = found.content[Symbol.asyncIterator]();
       for (let left = maxBytes ?? Number.POSITIVE_INFINITY; left >= 0; ) {
         const { done, value } = await this.#ask(name, SILENCE_MS, () => chunks.next());
-        if (done === true) return found.bytes;
-        await take(value);
+        if (done === true) return { bytes: found.bytes, kept };
+        kept.push(await keep(value));
         left -= value.length;
         this.#bytes += value.length;
         this.#onFetched?.(this.#bytes);
       }
       await chunks.return?.();
-      return found.bytes;
+      return { bytes: found.bytes, kept };
     } catch (error) {
       stop.abort(error);
-      throw error;
+      if (found === undefined || attempt === ATTEMPTS) throw error;
+      return this.#download(name, keep, maxBytes, attempt + 1);
     }
   }
 
