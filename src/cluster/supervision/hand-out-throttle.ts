@@ -6,7 +6,6 @@
 // The rule: each name has a window of results between two walks, which doubles while the state does
 // not grow. If the state reaches a new peak, the names that had results are slowed to single
 // probes, with exponential backoff. Probes take turns, so a harmless name is soon cleared.
-import { retryDelayMs } from '../../lib/retry-delay.ts';
 
 interface NameThrottle {
   /** The number of results since the last walk. */
@@ -19,7 +18,7 @@ interface NameThrottle {
 
 const FIRST_WINDOW = 16;
 const MAX_WINDOW = 1024;
-const PROBE_DELAYS = { firstMs: 1000, maxMs: 3_600_000 };
+const LONGEST_DELAY_MS = 3_600_000;
 const BETWEEN_PROBES_MS = 1000;
 /** Up to this share of the quota, growth may be a step on the way to an empty outbox. */
 const TOLERATED_SHARE = 1.05;
@@ -53,7 +52,7 @@ export class HandOutThrottle {
       name.ended = 0;
       name.strikes = isPeak ? name.strikes + 1 : 0;
       name.window = hasGrown ? FIRST_WINDOW : Math.min(2 * name.window, MAX_WINDOW);
-      if (isPeak) name.nextProbeMs = nowMs + retryDelayMs(name.strikes, PROBE_DELAYS, 1);
+      if (isPeak) name.nextProbeMs = nowMs + probeDelayMs(name);
     }
   }
 
@@ -68,7 +67,11 @@ export class HandOutThrottle {
     if (known.strikes === 0) return Math.max(0, Math.min(wanted, known.window - known.ended));
     if (nowMs < Math.max(known.nextProbeMs, this.#probedMs + BETWEEN_PROBES_MS)) return 0;
     this.#probedMs = nowMs;
-    known.nextProbeMs = nowMs + retryDelayMs(known.strikes, PROBE_DELAYS, 1);
+    known.nextProbeMs = nowMs + probeDelayMs(known);
     return 1;
   }
+}
+
+function probeDelayMs({ strikes }: NameThrottle): number {
+  return Math.min(BETWEEN_PROBES_MS * 4 ** (strikes - 1), LONGEST_DELAY_MS);
 }

@@ -21,7 +21,7 @@ import { KeptLeases } from './kept-leases.ts';
 export class OutboxRequests implements RequestAmender {
   readonly #deps: SupervisionDeps;
   readonly #leases = new KeptLeases();
-  /** By machine, from its first `done` or `failed` on. */
+  /** By machine. */
   readonly #throttles = new Map<string, HandOutThrottle>();
 
   constructor(deps: SupervisionDeps) {
@@ -40,15 +40,13 @@ export class OutboxRequests implements RequestAmender {
 
   /** `step` is a name such as `charge.done`. */
   ended(supervised: SupervisedMachine, step: string): void {
-    const throttle = this.#throttles.get(supervised.name) ?? new HandOutThrottle();
-    this.#throttles.set(supervised.name, throttle);
-    throttle.ended(step.slice(0, step.lastIndexOf('.')));
+    this.#throttleOf(supervised.name).ended(step.slice(0, step.lastIndexOf('.')));
   }
 
-  measured({ measured, name }: SupervisedMachine): void {
+  measured({ machine: { outbox = [] }, measured, name }: SupervisedMachine): void {
     const { clock, machine } = this.#deps;
-    const throttle = this.#throttles.get(name);
-    if (throttle === undefined) return;
+    if (outbox.length === 0) return;
+    const throttle = this.#throttleOf(name);
     const { limitBytes = 1, usedBytes = 0 } = machine.reachedQuota(name) ?? {};
     throttle.measured(sizeOf(measured).totalBytes, usedBytes / limitBytes, clock.now());
   }
@@ -63,6 +61,12 @@ export class OutboxRequests implements RequestAmender {
     const kept = this.#leases.missingIn(supervised);
     if (kept.length > 0) return libraryCommand({ ...request, kept });
     return request === given ? call : libraryCommand(request);
+  }
+
+  #throttleOf(machine: string): HandOutThrottle {
+    const throttle = this.#throttles.get(machine) ?? new HandOutThrottle();
+    this.#throttles.set(machine, throttle);
+    return throttle;
   }
 
   #throttled({ name: machine }: SupervisedMachine, request: Exchange): Exchange {

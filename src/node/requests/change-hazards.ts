@@ -20,13 +20,14 @@ export function hazardOf(parts: HazardParts, next: Configuration): CoxswainError
   const { guard, state } = parts;
   const leaving = state.config.voters.filter((id) => !next.voters.includes(id));
   const replaced = next.joining.flatMap(({ replaces }) => replaces ?? []);
-  const faults = faultsOf(parts, next.voters);
+  // A member whose store is lost has no state or disk left to protect, and must be replaced.
+  const hasStore = (id: MemberId) => state.leading?.progress.get(id)?.stranger !== true;
+  const counts = (fault: VoterFault) => fault !== 'has a low disk' || leaving.some(hasStore);
+  const faults = new Map([...faultsOf(parts, next.voters)].filter(([, fault]) => counts(fault)));
   const live = next.voters.filter((id) => !faults.has(id));
   const hasMajority = leaving.length === 0 || 2 * live.length > next.voters.length;
   const staying = live.filter((id) => !replaced.includes(id));
   const learners = state.config.learners.filter((id) => !next.learners.includes(id));
-  // A member whose store is lost has no state left to protect, and must be replaced.
-  const hasStore = (id: MemberId) => state.leading?.progress.get(id)?.stranger !== true;
   const loss = guard?.removalObstacle({
     leaving: [...leaving, ...learners].filter(hasStore),
     replaced: replaced.filter(hasStore),

@@ -89,7 +89,9 @@ test('a command that the leader lacks is refused alone', async () => {
 });
 
 test('an abort ends one command, and tells whether that may still run', async () => {
-  const { box, numbers, run } = await warm();
+  const { box, clock, numbers, run } = await warm();
+  await run(Promise.all(upTo(3).map(() => box('b').note({ n: -1 }))));
+  await clock.advance(1);
   const [early, late] = [new AbortController(), new AbortController()];
   const signals = [undefined, early.signal, late.signal, undefined];
   const ends = ended(signals.map((signal, n) => box('b').note({ n }, { signal })));
@@ -102,6 +104,25 @@ test('an abort ends one command, and tells whether that may still run', async ()
     3,
   ]);
   expect(await numbers()).toEqual([0, 2, 3]);
+});
+
+test.each([
+  ['one signal', () => true, []],
+  ['signals of their own', (n) => n % 2 === 0, [1, 3, 5]],
+])('without a leader, aborted commands with %s are withdrawn', async (_, isAborted, applied) => {
+  const { box, clock, heal, isolate, numbers, run } = await warm();
+  isolate('b');
+  await clock.advance(4000);
+  const stop = new AbortController();
+  const signalOf = (n) => (isAborted(n) ? stop : new AbortController()).signal;
+  const ends = ended(upTo(6).map((n) => box('b').note({ n }, { signal: signalOf(n) })));
+  await clock.advance(200);
+  stop.abort();
+  heal();
+  const outcomes = (await run(ends)).map((end) => end.outcome ?? end);
+  expect(outcomes).toEqual(upTo(6).map((n) => (isAborted(n) ? 'not-applied' : n)));
+  await clock.advance(3000);
+  expect(await numbers()).toEqual(applied);
 });
 
 test('without a leader, each command ends at its own timeout', async () => {
