@@ -8,7 +8,7 @@ export interface OutageReporter {
   outage(): string | undefined;
 }
 
-/** An error to give as the cause of a timeout. Undefined unless the leader is known to be missing. */
+/** The cause of a timeout. Undefined unless the leader is known to be missing. */
 export function outageOf(proposer: object): CoxswainError | undefined {
   // A node reports through its `owner`, and an application's own proposer not at all.
   const { owner = proposer } = proposer as { readonly owner?: unknown };

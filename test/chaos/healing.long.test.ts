@@ -9,8 +9,8 @@ import { filesOf, flipText } from '../support/disk/flip.ts';
 import { allReady, listOf, open, PATIENTLY } from '../support/front-door/members.ts';
 import { REPOSITORY } from '../support/gates/temp-package.ts';
 
-test('a member that is killed at any step of its healing heals, and keeps its damaged data', async () => {
-  const program = compiledPathOf(join(REPOSITORY, 'test/support/front-door/killed-member.ts'));
+test('a member that is killed at any step still heals, and keeps its damaged data', async () => {
+  const program = compiledPathOf(join(REPOSITORY, 'test/support/front-door/killed-process.ts'));
   const listed = await listOf('abc');
   const optionsOf = (id) => ({ ...listed(id), replaceAfterMs: 1000 });
   const { data } = optionsOf('c');

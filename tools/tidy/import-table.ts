@@ -133,6 +133,7 @@ export const IMPORT_TABLE: ImportTable = {
       'cluster',
       'machines/defined',
       'node',
+      'raft',
       'file-storage',
       'level',
       'disk',

@@ -3,7 +3,8 @@
 // It counts from the moment at which the last successful renewal was sent, which is before the
 // cluster begins to count. So signals abort before another consumer gets a message.
 //
-// Exchanges renew the lease. When they stay out, `keep-lease` does: `../supervision/kept-leases.ts`.
+// Exchanges renew the lease. If they fail or wait, the command `keep-lease` does: see
+// `../supervision/kept-leases.ts`.
 import type { Cancel, Clock, WaitOptions } from '../../contracts/index.ts';
 
 export interface OwnLeaseParts {
@@ -69,7 +70,7 @@ export class OwnLease {
 
   async #keep(sentMs: number): Promise<void> {
     const { clock, keep, leaseMs } = this.#parts;
-    const timeoutMs = Math.ceil(leaseMs / RENEWALS_PER_LEASE);
+    const timeoutMs = Math.ceil(OVERDUE_SHARE * leaseMs);
     this.#isKeeping = true;
     // The exchanges fail for the same reason, and log it.
     const isKept = await keep({ signal: this.#ended.signal, timeoutMs }).catch(() => false);

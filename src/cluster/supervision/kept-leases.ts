@@ -6,7 +6,7 @@
 // The rule: such a consumer logs `keep-lease`, which no machine holds up. The leader remembers that
 // entry, and adds it to the next requests that the outbox serves. This memory need not be stored,
 // because the first request of a new term renews all leases anyway.
-import type { KeptLease } from '../../machines/defined/index.ts';
+import type { LeaseExtension } from '../../machines/defined/index.ts';
 import type { KeepLease } from '../machines/commands.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 
@@ -44,10 +44,10 @@ export class KeptLeases {
   }
 
   /** The renewals that the outbox of this machine does not have yet. */
-  missingIn(supervised: SupervisedMachine): readonly KeptLease[] {
+  missingIn(supervised: SupervisedMachine): readonly LeaseExtension[] {
     if (this.isEmpty) return [];
     const leases = supervised.machine.contents?.messages.leases;
-    const missing: KeptLease[] = [];
+    const missing: LeaseExtension[] = [];
     for (const [consumer, { machine, untilMs }] of this.#renewals) {
       // A wrapped machine does not show its leases.
       const storedMs = leases === undefined ? 0 : (leases.get(consumer)?.dueMs ?? untilMs);

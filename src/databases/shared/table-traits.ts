@@ -23,7 +23,8 @@ export function hasLostTrait(known: readonly string[], now: readonly string[]): 
 export function mappingTrait(mapping: TableMapping): string {
   const { columns, deletedColumn, target } = mapping;
   const renamed = [...(columns ?? [])].filter(([from, to]) => from !== to).sort();
-  return `m${hashText(JSON.stringify([target, renamed, deletedColumn]) + constantsSuffix(mapping))}`;
+  const text = JSON.stringify([target, renamed, deletedColumn]) + constantsSuffix(mapping);
+  return `m${hashText(text)}`;
 }
 
 /** The end of the layout of a table. It is empty without a condition, as in cursors before 0.2. */

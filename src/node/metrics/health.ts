@@ -76,7 +76,7 @@ export interface ClusterHealth {
    */
   readonly canCommit: boolean;
   /**
-   * How many more voters may fail before the leader can no longer commit. A voter that answers counts
+   * How many more voters may fail until the leader cannot commit. A voter that answers counts
    * as failed if it has stored none of its new entries for 5 s, or has a low disk or a wrong clock.
    */
   readonly faultTolerance: number | undefined;

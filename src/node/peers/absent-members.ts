@@ -1,4 +1,4 @@
-// Members that have left the configuration for a while, because `openCluster` replaces their stores.
+// Members that have left the configuration while `openCluster` replaces their stores.
 // Whatever waits for every member counts them as members that are down.
 import type { MemberId, MembershipChange, WaitOptions } from '../../contracts/index.ts';
 import type { RaftState } from '../../raft/index.ts';

@@ -5,7 +5,7 @@ import { onTestFinished } from 'vitest';
 import { recordingLogger } from '../front-door/members.ts';
 
 export async function testCluster<M extends OwnMachines>(options: TestClusterOptions<M> = {}) {
-  const clock = new ManualClock();
+  const clock = options.clock ?? new ManualClock();
   const { lines, logger } = recordingLogger();
   const cluster = await createTestCluster({ workers: 1, clock, logger, ...options });
   onTestFinished(() => cluster.close());

@@ -90,7 +90,7 @@ test('before version 13, a write has no label, and a merge has the time of day',
   expect(sites.at.eu.machine.nextDeadlineMs()).toBeUndefined();
 });
 
-// Each of three sites writes once, and then the sites meet at random, before and after the deadlines.
+// Each of three sites writes once. Then the sites meet at random, before and after the deadlines.
 test.each(Array.from({ length: howMany(24, 2000) }, (_, seed) => seed))(
   'a key lives as long as the guide says, whenever the sites meet: seed %i',
   async (seed) => {

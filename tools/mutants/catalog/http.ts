@@ -10,8 +10,8 @@ export const HTTP: readonly Mutant[] = fromRows('docs/guide/http.md', [
     'reader-may-write',
     'a token that may only read sends commands through the client',
     RIGHTS,
-    "  requireRight(principal, 'write');\n  switch",
-    '  switch',
+    "  requireRight(principal, 'write');\n  if ((command",
+    '  if ((command',
   ],
   [
     'condition-reads-any-key',

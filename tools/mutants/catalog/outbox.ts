@@ -52,7 +52,7 @@ const ROWS: readonly Row[] = [
     'cut-off-handler-is-not-aborted',
     'a handler goes on beside that of the next consumer',
     CONSUMER,
-    'if (this.#cancelExpiry === undefined) this.#watchExpiry();',
+    'this.#lease.watch();',
     '',
   ],
   [

@@ -58,7 +58,11 @@ const RULES: readonly (readonly [name: string, bug: string, ...edits: Edit[]])[]
   [
     'call-runs-during-an-encoding',
     'a call runs while committed entries wait for the state to be encoded or indexed in slices',
-    edit(EVALUATOR, '!supervised.isTransactional || !supervised.isBusy', 'supervised'),
+    edit(
+      EVALUATOR,
+      '!isTransactional || !(isBusy || this.#built.get(supervised)?.isAwaited)',
+      'supervised',
+    ),
     edit(EVALUATOR, 'if (supervised.isBusy) return this.#wakeWhenIdle(supervised, wake);', ''),
   ],
 ];

@@ -32,11 +32,11 @@ export interface AttemptError extends MessageError {
   readonly delayMs?: number;
 }
 
-export type KeptLease = readonly [consumer: string, untilMs: number];
+export type LeaseExtension = readonly [consumer: string, untilMs: number];
 
 interface AnyRequest {
   /** The leader adds it. `cluster/supervision/kept-leases.ts` says why. */
-  readonly kept?: readonly KeptLease[];
+  readonly kept?: readonly LeaseExtension[];
 }
 
 /** Renews a consumer's lease, ends attempts, and begins new ones, all in one entry. */
