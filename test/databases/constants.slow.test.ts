@@ -60,6 +60,16 @@ describe.skipIf(!has(...KINDS)).each(KINDS)('two shops with a target in %s', (ki
     expect(await all.rows('select * from checked')).toEqual(['7|1|a', '7|2|z', '7|3|c']);
   });
 
+  if (kind !== 'sqlite') {
+    test('leave a table that numbers new rows after a cutover', async () => {
+      await north.run('create table ids (id serial primary key); insert into ids default values');
+      const options = { constants: { shop: 7 }, createTables: true };
+      await (await streams.start(north, all, ['ids'], options)).cutOver();
+      await all.run('insert into ids (shop) values (7)');
+      expect(await all.rows('select shop, id from ids')).toEqual(['7|1', '7|2']);
+    });
+  }
+
   test('get a warning without constants', async () => {
     await fill('Mixed');
     const options = { deletes: 'keep', createTables: true } as const;

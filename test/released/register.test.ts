@@ -35,3 +35,19 @@ describe.skipIf(!hasSqlite).each(sqliteDrivers)('a registry from 0.2, with $name
     expect(entriesOf(rows)).toEqual(entriesOf(stored.cursors));
   });
 });
+
+describe.skipIf(!hasSqlite).each(sqliteDrivers)('a registry from 0.5, with $name', ({ open }) => {
+  test('admits a second source only with other constants', async () => {
+    const file = new URL('register-0.5.json', import.meta.url);
+    const { cursors, statements } = JSON.parse(readFileSync(file, 'utf8'));
+    const [source, target] = [open(':memory:'), open(':memory:')];
+    source.exec('create table orders (id int primary key)');
+    target.exec(statements.join(';'));
+    const insert = target.prepare('insert into coxswain_cursor values (?, ?, ?, ?)');
+    for (const row of cursors) insert.run(...Object.values(row));
+    const options = { from: fromSqlite(source), to: fromSqlite(target), tables: ['orders'] };
+    const start = (shop: string) => syncTables({ ...options, constants: { shop, region: 7 } });
+    await expect(start('Köln')).rejects.toThrow('has another source, by the stream north');
+    await (await start('Bonn')).close();
+  });
+});

@@ -90,16 +90,17 @@ export function proposeTable(
   const short = columns.map(lengthOf).filter((length) => length !== undefined && length <= 1000);
   const total = short.reduce((sum: number, length = 0) => sum + length, 0);
   const maxLength = total <= MAX_ROW_CHARACTERS ? 1000 : MAX_ROW_CHARACTERS / short.length;
+  const first = key.find(({ constant }) => constant === undefined);
   const definitions = list(columns, (column) => {
     const type = typeOf(column, target, column.isKey ? keyLength : maxLength);
-    // Only a column that begins a key can be numbered.
-    const isNumbered = column.native?.isIdentity && column === key[0] && /^\w*int\b/.test(type);
-
+    const isNumbered = column.native?.isIdentity && column === first && /^\w*int\b/.test(type);
+    // Only a column that begins an index can be numbered.
+    const index = isNumbered && column !== key[0] ? `, key (${quoteMysqlName(column.target)})` : '';
     // Without `null`, older servers make a `timestamp` required.
     const nullable = type.startsWith('timestamp') ? ' null' : '';
     const suffix = column.isNullable && !column.isKey ? nullable : ' not null';
     const numbering = isNumbered ? ' auto_increment' : '';
-    return `${quoteMysqlName(column.target)} ${type}${suffix}${numbering}`;
+    return `${quoteMysqlName(column.target)} ${type}${suffix}${numbering}${index}`;
   });
   const names = list(key, ({ target: name }) => quoteMysqlName(name));
   const table = quoteMysqlName(mapping.target);

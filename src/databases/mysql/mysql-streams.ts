@@ -14,7 +14,7 @@ export const STREAM_TABLES: readonly string[] = [
   stream longtext character set utf8mb4 not null,
   position longtext character set utf8mb4,
   progress longtext character set utf8mb4,
-  fence bigint not null)`,
+  fence bigint not null) engine = InnoDB`,
   `create table if not exists coxswain_rejected (
   id char(16) character set ascii not null,
   tab varchar(255) character set utf8mb4 collate utf8mb4_bin not null,
@@ -23,7 +23,7 @@ export const STREAM_TABLES: readonly string[] = [
   code varchar(16) not null,
   message longtext character set utf8mb4 not null,
   since timestamp(3) not null default current_timestamp(3),
-  primary key (id, tab, key_id))`,
+  primary key (id, tab, key_id)) engine = InnoDB`,
 ];
 
 const IS_INSTALLED = `

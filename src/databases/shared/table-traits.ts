@@ -23,8 +23,8 @@ export function hasLostTrait(known: readonly string[], now: readonly string[]): 
 export function mappingTrait(mapping: TableMapping): string {
   const { columns, deletedColumn, target } = mapping;
   const renamed = [...(columns ?? [])].filter(([from, to]) => from !== to).sort();
-  const text = JSON.stringify([target, renamed, deletedColumn]) + constantsSuffix(mapping);
-  return `m${hashText(text)}`;
+  const text = JSON.stringify([target, renamed, deletedColumn]);
+  return `m${hashText(text + constantsSuffix(mapping))}`;
 }
 
 /** The end of the layout of a table. It is empty without a condition, as in cursors before 0.2. */

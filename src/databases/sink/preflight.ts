@@ -47,7 +47,7 @@ export function checkSharedKeys(
     );
     const rivals = findRivals({ ...registry, entries }, stream, feed);
     if (rivals.length === 0) return [];
-    const problem = `rows of two sources overwrite each other in table ${sql} if their keys match`;
+    const problem = `rows of two sources with equal keys overwrite each other in table ${sql}`;
     const remedy = "give each stream its own value, as with constants: { shop: 'north' }";
     return [`${label}: ${problem}; ${remedy}. The other stream is ${rivals.join('; ')}`];
   });
