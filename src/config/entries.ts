@@ -64,7 +64,7 @@ export function* entriesOf(
       const { line, tree } = field;
       const key = start + name;
       if (heap.step()) yield;
-      const isMap = tree.kind === 'map' && tree.fields.size > 0 && markerOf(tree) === undefined;
+      const isMap = tree.kind === 'map' && hasKeys(tree);
       if ((isMap || start !== prefix) && willBeSplit(name, fields)) warn(DOTTED, key);
       if (isMap) {
         yield* addAll(`${key}.`, tree);
@@ -92,7 +92,14 @@ export function* entriesOf(
 /** A nested export keeps `log.level` whole if it stands beside a value called `log`. */
 function willBeSplit(name: string, siblings: TreeMap['fields']): boolean {
   const dot = name.lastIndexOf('.');
-  return dot !== -1 && !siblings.has(name.slice(0, dot));
+  if (dot === -1) return false;
+  const sibling = siblings.get(name.slice(0, dot));
+  return sibling === undefined || hasKeys(sibling.tree);
+}
+
+/** True for a map whose fields become keys. Any other tree is one value. */
+function hasKeys(tree: Tree): boolean {
+  return tree.kind === 'map' && tree.fields.size > 0 && markerOf(tree) === undefined;
 }
 
 function markerOf({ fields }: TreeMap): string | undefined {

@@ -120,6 +120,7 @@ it.each([
   ['json', '{ "a": { "$value": { "b": -0 } } }', /another spelling.*'a'$/],
   ['json', '{ "hosts": { "a.example": 1 } }', /has a dot.*'hosts.a.example'$/],
   ['yaml', 'a.example: { port: 1 }', /has a dot.*'a.example'$/],
+  ['yaml', 'a: { port: 1 }\na.example: { port: 2 }', /has a dot.*'a.example'$/],
   ['yaml', 'a.b: 1.5\nc: { $value: { d.e: 1.0e+21 } }\nf: { g: "2.0", g.h: -3 }', undefined],
 ] as const)(
   'an import of %s warns only of what it changes in %j',
