@@ -10,7 +10,7 @@ import type { LocalSite } from './local-site.ts';
 const MAX_ATTEMPTS = 10;
 const RETRY_MS = 100;
 /** The maximum number of keys to read before yielding to other work. */
-const SLICE_KEYS = 20_000;
+const SLICE_KEYS = 4096;
 const MAX_WRITES = 512;
 const REASON = 'written again under the name of the site';
 
@@ -55,7 +55,11 @@ async function* findKeys(
         break;
       }
       if (found.length > 0) yield found;
-      else if (afterKey !== undefined) await site.refresh();
+      else if (afterKey !== undefined) {
+        // Without other members, a refresh resolves within the same turn.
+        await new Promise<void>((resume) => site.clock.soon(resume));
+        await site.refresh();
+      }
     }
   }
 }
