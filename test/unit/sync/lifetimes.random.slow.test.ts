@@ -90,7 +90,7 @@ test('before version 13, a write has no label, and a merge has the time of day',
   expect(sites.at.eu.machine.nextDeadlineMs()).toBeUndefined();
 });
 
-// Each of three sites writes once. Then the sites meet at random, before and after the deadlines.
+// Each of three sites writes once, and the sites meet at random, before and after the deadlines.
 test.each(Array.from({ length: howMany(24, 2000) }, (_, seed) => seed))(
   'a key lives as long as the guide says, whenever the sites meet: seed %i',
   async (seed) => {
@@ -126,3 +126,17 @@ test.each(Array.from({ length: howMany(24, 2000) }, (_, seed) => seed))(
     }
   },
 );
+
+test.each([
+  ['before', 'later'],
+  ['after', undefined],
+])('a write that arrives %s the end of a lease leaves %s', async (when, expected) => {
+  const sites = await MergingSites.open({ eu: {}, us: {}, ap: {} });
+  await set(sites, 'eu', 'leased', { lease: await sites.at.eu.keys().grant(5000) });
+  await set(sites, 'us', 'later');
+  await sites.send('us', 'ap');
+  if (when === 'before') await sites.send('ap', 'eu');
+  await pass(sites, 6000);
+  expect(await sites.settled()).toBe(expected);
+  expect(await sites.records()).not.toEqual([]);
+});
