@@ -37,6 +37,7 @@ export function mergeFields(
 
 /** Ignores the order of keys. A value that is not JSON is only equal to itself. @internal */
 export function isEqual(a: unknown, b: unknown): boolean {
+  if (typeof a !== 'object' && typeof b !== 'object') return a === b;
   return a === b || new Comparer().isEqual(a, b);
 }
 

@@ -3,17 +3,20 @@ import { decodeUtf8 } from '../lib/encodings.ts';
 import type { Version } from '../versions/index.ts';
 import { withNumberTexts } from './number-texts.ts';
 
+/** Throws for bytes that are not UTF-8. @internal */
+export type Utf8Decoder = (bytes: Uint8Array) => string;
+
 /** As deep as the values of `jsonValues`. Only bytes from elsewhere can be deeper. */
 const MAX_DEPTH = 1000;
 
 /** Undefined unless the content is JSON of an ordinary depth. @internal */
-export function parseContent({
-  content,
-  contentType = 'application/json',
-}: Pick<Version, 'content' | 'contentType'>): unknown {
+export function parseContent(
+  { content, contentType = 'application/json' }: Pick<Version, 'content' | 'contentType'>,
+  decode: Utf8Decoder = decodeUtf8,
+): unknown {
   if (content === undefined || contentType !== 'application/json') return undefined;
   try {
-    const text = decodeUtf8(content);
+    const text = decode(content);
     const value: unknown = JSON.parse(text);
     const isTooDeep = hasManyBrackets(text) && isDeeperThan(MAX_DEPTH, value);
     return isTooDeep ? undefined : withNumberTexts(value, text);
@@ -24,6 +27,7 @@ export function parseContent({
 
 /** A wide object takes long to walk, and cannot be deep without as many brackets. */
 function hasManyBrackets(text: string): boolean {
+  if (text.length <= MAX_DEPTH) return false;
   const brackets = /[[{]/g;
   for (let count = 0; count <= MAX_DEPTH; count++) if (!brackets.test(text)) return false;
   return true;

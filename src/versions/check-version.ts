@@ -145,8 +145,9 @@ function contentOf(input: unknown, deleted: boolean): Uint8Array | undefined {
 }
 
 function labelsOf(input: unknown, name: string): Readonly<Record<string, string>> {
-  const labels = Object.entries(fieldsOf(input, name));
-  return Object.fromEntries(labels.map(([label, text]) => [label, textOf(text, name)]));
+  const labels = { ...fieldsOf(input, name) };
+  for (const label of Object.keys(labels)) textOf(labels[label], name);
+  return labels as Record<string, string>;
 }
 
 function trueOf(input: unknown, name: string): true {

@@ -34,6 +34,8 @@ const DECODED_OVERHEAD_BYTES = 600;
 /** The memory that `decodeVersions` allows for any block, and in addition for each of its bytes. */
 const ALLOWED = { bytes: 64 * 1024 * 1024, perByte: 256 };
 
+const PLAIN_FIELD = { configurable: true, enumerable: true, writable: true };
+
 /** So many versions are looked at before they are written. */
 const AHEAD = 32;
 
@@ -265,11 +267,14 @@ function writeMore(writer: BlockWriter, { labels, reason, rolledBackTo }: Versio
 }
 
 function readLabels(reader: BlockReader): Readonly<Record<string, string>> {
-  const entries: [string, string][] = [];
+  const labels: Record<string, string> = {};
   for (let left = reader.count(); left > 0; left--) {
-    entries.push([reader.repeated(), reader.text()]);
+    const name = reader.repeated();
+    // An assignment alone would drop a label called `__proto__`.
+    if (name in labels) Object.defineProperty(labels, name, PLAIN_FIELD);
+    labels[name] = reader.text();
   }
-  return Object.fromEntries(entries);
+  return labels;
 }
 
 function writeDot(writer: BlockWriter, { revision, site }: Dot, before: number): void {
@@ -337,8 +342,8 @@ function digitsOf(reader: BlockReader, words: number): string {
   return Array.from({ length: words }, () => reader.hex()).join('');
 }
 
-/** A number that is out of range gives a text that is no time. */
-function hybridTimeOf(ms: number, counter: number): string {
+/** A number that is out of range gives a text that is no time. @internal */
+export function hybridTimeOf(ms: number, counter: number): string {
   if (ms >= 2 ** 48 || counter >= 2 ** 16) return '?';
   return hexOf(Math.floor(ms / 0x1_0000), ((ms % 0x1_0000) << 16) | counter);
 }

@@ -4,7 +4,7 @@
 import { toItems } from '../json.ts';
 import type { MarkedPart } from './field-marks.ts';
 
-type ListItem = readonly [name: string, part: MarkedPart];
+type NamedItem = readonly [name: string, part: MarkedPart];
 
 const LATER_COPY = /^[1-9]\d*=/;
 
@@ -33,7 +33,7 @@ export function renumbered(list: MarkedPart): MarkedPart {
 /** An item without a given name gets the lowest free number for its value. */
 function numbered(
   { mark }: MarkedPart,
-  items: readonly ListItem[],
+  items: readonly NamedItem[],
   given: readonly (string | undefined)[],
 ): MarkedPart {
   const taken = new Set(given);
@@ -51,11 +51,11 @@ function numbered(
 }
 
 /** In the order of the list. */
-function itemsOf({ fields, value }: MarkedPart): ListItem[] {
+function itemsOf({ fields, value }: MarkedPart): NamedItem[] {
   return Object.keys(value as object).map((name) => [name, fields?.get(name) as MarkedPart]);
 }
 
-function originOf([name, { mark }]: ListItem): string {
+function originOf([name, { mark }]: NamedItem): string {
   return `${mark.site} ${mark.revision}${textOf(name)}`;
 }
 
