@@ -30,6 +30,7 @@ import { shared } from './shared.ts';
 import { snapshots } from './snapshots.ts';
 import { store } from './store.ts';
 import { sync } from './sync.ts';
+import { syncMirror } from './sync-mirror.ts';
 import { transfers } from './transfers.ts';
 import { versions } from './versions.ts';
 
@@ -102,7 +103,7 @@ function readOptions(): BenchOptions | undefined {
 }
 
 function chooseBenches(names: readonly string[]): readonly Bench[] | undefined {
-  const all = [...benches, archive, archiveNames, outbox, queries, migration, onDisk];
+  const all = [...benches, archive, archiveNames, outbox, queries, migration, onDisk, syncMirror];
   const unknown = names.find((name) => !all.some((bench) => bench.name === name));
   if (unknown !== undefined) {
     console.error(`there is no bench '${unknown}'`);

@@ -52,6 +52,6 @@ export async function syncConflicts({
   return { tables: [table], records };
 }
 
-function judged(text: string, isReached: boolean): Cell {
+export function judged(text: string, isReached: boolean): Cell {
   return isReached ? { text } : { text: `▼ ${text}`, tone: 'bad' };
 }

@@ -10,6 +10,7 @@ import type { SyncCost, SyncMedium, SyncResult, SyncSpec, SyncSystem } from './r
 import { syncBuilds, syncEdits } from './sync-builds.ts';
 import { syncConflicts } from './sync-conflicts.ts';
 import { syncLayouts } from './sync-layouts.ts';
+import { syncMirror } from './sync-mirror.ts';
 
 type Work = Exclude<keyof SyncResult, 'writesInVain'>;
 
@@ -62,9 +63,10 @@ export const sync: Bench = {
     const layouts = await syncLayouts(context, media);
     const edits = await syncEdits(context, [['this build', runner]]);
     const conflicts = await syncConflicts(context);
+    const parts = [layouts, edits, conflicts, await syncMirror.run(context)];
     return {
-      tables: [...tables, ...layouts.tables, ...edits.tables, ...conflicts.tables],
-      records: [...rows, ...layouts.records, ...edits.records, ...conflicts.records],
+      tables: [...tables, ...parts.flatMap((part) => part.tables)],
+      records: [...rows, ...parts.flatMap((part) => part.records)],
     };
   },
 };

@@ -71,7 +71,7 @@ async function untilAllHave(sites: readonly Site[], keys: readonly string[], ...
 }
 
 /** A turn counts with the lesser of its real time and its processor time, which has all threads. */
-async function watchTurns(work: () => Promise<void>): Promise<ConflictsResult> {
+export async function watchTurns(work: () => Promise<void>): Promise<ConflictsResult> {
   const read = () => {
     const { system, user } = process.cpuUsage();
     return { cpuMs: (system + user) / 1000, ms: performance.now() };

@@ -9,6 +9,7 @@ import { measureKeyState } from './key-state-row.ts';
 import { measureLayout } from './layout-row.ts';
 import { measureLoad } from './load-row.ts';
 import { measureMachine } from './machine-row.ts';
+import { measureFieldVersions, measureMirrorRestart } from './mirror-row.ts';
 import { measureMonitor } from './monitor-row.ts';
 import { measureReconcile, measureSketchTax } from './reconcile-row.ts';
 import { measureRegistry } from './registry-row.ts';
@@ -37,6 +38,10 @@ async function measure(spec: RowSpec): Promise<object> {
       return measureLoad(spec);
     case 'core':
       return measureCore(spec);
+    case 'fieldVersions':
+      return measureFieldVersions(spec);
+    case 'mirrorRestart':
+      return measureMirrorRestart(spec);
     case 'conflicts':
       return measureConflicts(spec);
     case 'edits':

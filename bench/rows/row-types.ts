@@ -238,6 +238,20 @@ export interface ConflictsResult {
   readonly longestTurnMs: number;
 }
 
+export interface FieldVersionsSpec {
+  readonly kind: 'fieldVersions';
+  readonly resolver: 'default' | 'lastWriterWins';
+  readonly keys: number;
+  readonly fields: number;
+  /** How often each object is changed and pulled, after half as many passes that warm up. */
+  readonly passes: number;
+}
+
+export interface MirrorRestartSpec {
+  readonly kind: 'mirrorRestart';
+  readonly keys: number;
+}
+
 export interface EditsSpec {
   readonly kind: 'edits';
   readonly objects: number;
@@ -408,6 +422,8 @@ export type RowSpec =
   | IdleSpec
   | KeyStateSpec
   | ConflictsSpec
+  | FieldVersionsSpec
+  | MirrorRestartSpec
   | EditsSpec
   | LayoutSpec
   | MachineSpec
@@ -428,6 +444,8 @@ export interface RowResults {
   readonly idle: IdleResult;
   readonly 'key-state': KeyStateResult;
   readonly conflicts: ConflictsResult;
+  readonly fieldVersions: { readonly cpuUs: number };
+  readonly mirrorRestart: ConflictsResult;
   readonly edits: EditsResult;
   readonly layout: LayoutResult;
   readonly machine: MachineResult;
