@@ -9,7 +9,12 @@ import { CoxswainError, printable } from '../../errors.ts';
 import { clip } from '../../lib/clip.ts';
 import { checkJson, explainJson } from '../../lib/json-syntax.ts';
 import { shellWord } from '../../lib/shell-word.ts';
-import type { DataListPage, PatchRecord, StatePage } from '../../machines/defined/index.ts';
+import type {
+  DataListPage,
+  PatchRecord,
+  StatePage,
+  ViolatingRow,
+} from '../../machines/defined/index.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
 import { printableLines } from '../output.ts';
 import { request, requestCall, requestJson } from '../request.ts';
@@ -27,6 +32,7 @@ interface ListedEffect extends ShownEntry {
 }
 
 const MAX_CELL = 100;
+const DEFAULT_LIMIT = 100;
 const PAGING = {
   limit: { value: 'N', help: 'at most this many; default 100' },
   cursor: { value: 'CURSOR', help: 'continues after an earlier page' },
@@ -170,6 +176,26 @@ export const machinePatches: CliCommand = {
     });
     const head = ['PATCH', 'TIME', 'BY', 'PATH', 'OLD', 'NEW', 'REASON'];
     return call.report(page, table([head, ...rows]) + moreAfter(page));
+  },
+};
+
+export const machineViolations: CliCommand = {
+  takes: 'MACHINE',
+  summary: 'lists the stored rows that break a constraint; needs an admin',
+  flags: { ...PAGING, ...CONNECTION_FLAGS },
+  async run(call) {
+    let page = await readPage<DataListPage<ViolatingRow>>(call, 'violations', Object.keys(PAGING));
+    const limit = Number(call.text('limit') ?? DEFAULT_LIMIT);
+    const entries = [...page.entries];
+    // A member checks only some rows for each request, so most pages are empty.
+    while (page.next !== undefined && entries.length < limit) {
+      const query = new URLSearchParams({ cursor: page.next, limit: `${limit - entries.length}` });
+      page = await requestJson(call, `${pathOf(call, 'violations')}?${query}`);
+      entries.push(...page.entries);
+    }
+    const rows = entries.map(({ path, reason }) => [shownPath(path), reason]);
+    const text = rows.length > 0 ? table([['PATH', 'REASON'], ...rows]) : 'no violation was found';
+    return call.report({ ...page, entries }, text + moreAfter(page));
   },
 };
 

@@ -23,7 +23,10 @@ import {
   refusalOf,
   StateExport,
   type StatePage,
+  type TransactionalMachine,
   timerPage,
+  type ViolatingRow,
+  violationPage,
 } from '../../machines/defined/index.ts';
 import type { Instance } from '../machines/capture-state.ts';
 import { CustomProposer } from '../machines/custom-proposer.ts';
@@ -43,6 +46,8 @@ export interface MachineDataParts extends LookDeps {
 const MAX_EXPORTS = 2;
 /** A turn of the event loop writes this much of an export, and a page this much of the patches. */
 const CHUNK_LENGTH = 64 * 1024;
+/** A page of violations checks rows for this long. */
+const CHECK_MS = 10;
 
 export class MachineData implements ServedData {
   readonly #name: string;
@@ -72,6 +77,23 @@ export class MachineData implements ServedData {
   ): Promise<DataPosition & DataListPage> {
     const { messages, ...position } = await this.#look(({ messages }) => ({ messages }));
     return { ...position, ...(await this.#inTurns(messagePage(messages, request, state))) };
+  }
+
+  violations(request: ListRequest): Promise<DataPosition & DataListPage<ViolatingRow>> {
+    const { clock } = this.#parts;
+    return this.#look(({ state }, { machine }) => {
+      const { rules } = machine as Partial<TransactionalMachine>;
+      if (rules === undefined || rules.constraints.size === 0) {
+        const which = `the active version of the machine '${this.#name}'`;
+        throw invalidArgument(`${which} has no constraints on this member`);
+      }
+      // The time begins once the cursor's row is found, so that every page makes progress.
+      let untilMs: number | undefined;
+      return violationPage(rules, state, request, () => {
+        untilMs ??= clock.now() + CHECK_MS;
+        return clock.now() >= untilMs;
+      });
+    });
   }
 
   async retry(id: string): Promise<void> {

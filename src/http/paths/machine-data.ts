@@ -21,7 +21,7 @@ import { present, QueryParameters } from './request-parts.ts';
 const LIMITS = { usual: 100, most: 1000 };
 const PAGING = ['cursor', 'limit'];
 const BOUNDS = ['equals', 'gte', 'lte'] as const;
-const PARTS: readonly string[] = ['state', 'export', 'timers', 'messages', 'patches'];
+const PARTS: readonly string[] = ['state', 'export', 'timers', 'messages', 'patches', 'violations'];
 const STATES = ['pending', 'running', 'dead'] as const;
 /** Two values, each of whose characters may take three bytes. */
 const MAX_PATCH_BYTES = 1024 * 1024;
@@ -39,6 +39,7 @@ export async function getData(exchange: ApiExchange): Promise<OutgoingResponse |
   const query = new QueryParameters(exchange, part === 'messages' ? [...PAGING, 'state'] : PAGING);
   if (part === 'timers') return answer(data.timers(pagingOf(query)));
   if (part === 'patches') return answer(data.patches(pagingOf(query)));
+  if (part === 'violations') return answer(data.violations(pagingOf(query)));
   const state = STATES.find((each) => each === query.text('state'));
   if (state !== query.text('state')) throw badRequest(`state must be one of ${STATES.join(', ')}`);
   return answer(data.messages(pagingOf(query), state));

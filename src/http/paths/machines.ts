@@ -203,8 +203,8 @@ function thrownResponse({ isCommand }: NamedCall, thrown: unknown): OutgoingResp
   const isMachineError = ['name', 'code'].every((field) => Object.hasOwn(Object(thrown), field));
   if (isCommand && !isMachineError) throw thrown;
   const [, name, message, code] = replyToError(thrown, false) as readonly unknown[];
-  const { uniqueIndex } = Object(thrown);
-  return errorOf(THREW_STATUS, { name, code, message, uniqueIndex }, isCommand);
+  const { constraint, uniqueIndex } = Object(thrown);
+  return errorOf(THREW_STATUS, { name, code, message, uniqueIndex, constraint }, isCommand);
 }
 
 function notJsonResponse({ isCommand, subject }: NamedCall, why: string): OutgoingResponse {

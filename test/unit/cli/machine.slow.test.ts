@@ -53,6 +53,34 @@ test('an operator finds a booking, patches it, lists the patch and undoes it', a
   expect(await shop.find('ann')).toMatchObject([['4711', { cents: 900n }]]);
 });
 
+test('violations are listed across pages and tables, and a patch must repair its row', async () => {
+  const rows = Array.from({ length: 5100 }, (_, at) => [`k${at}`, at % 5000 === 0 ? -1 : 1]);
+  const isPositive = (row, { kind }) => kind === 'command' || row > 0;
+  const shop = defineMachine({
+    transactional: true,
+    state: () => ({ large: new LargeMap(), list: [1, -1, -1], count: -1 }),
+    constraints: { large: isPositive, list: isPositive, count: isPositive },
+    commands: { get: (state) => void Object.assign(state, { large: new LargeMap(rows) }) },
+  });
+  const { cli } = await served({ tokens, machines: { shop } });
+  const list = async (...flags) => JSON.parse((await cli('violations', '--json', ...flags)).out);
+  const first = await list('--limit', '3');
+  const pages = [first, await list('--cursor', first.next)];
+  expect(pages.map(({ entries }) => entries.map(({ path }) => path))).toEqual([
+    ['large/k0', 'large/k5000', 'list/1'],
+    ['list/2', 'count'],
+  ]);
+  for (const path of ['large/k0', 'list/1', 'count']) {
+    const patch = (value) => cli('patch', path, value, '--old=-1', '--reason', 'repair');
+    expect(await patch('0')).toMatchObject({
+      code: 1,
+      complaint: expect.stringMatching(/the constraint "\w+" refuses/),
+    });
+    expect((await patch('2')).code).toBe(0);
+  }
+  expect((await cli('violations')).out).toMatch(/^PATH.*\nlarge\/k5000 .*false\nlist\/2 .*\n$/);
+});
+
 test('a call takes and gives typed JSON, and a long number is not rounded', async () => {
   const { cli, shop } = await served();
   await cli('call', 'put', '["when",{"$set":[{"$date":"2030-01-31T00:00:00Z"}]}]');
@@ -92,7 +120,15 @@ test('timers and messages are listed in pages, exported, and a dead one is retri
 test('a token that is not an admin’s sees nothing, and cannot log a patch as a call', async () => {
   const { send, shop, url } = await served();
   for (const may of ['write', 'read']) {
-    for (const part of ['state', 'export', 'timers', 'messages', 'patches', 'unknown']) {
+    for (const part of [
+      'state',
+      'export',
+      'timers',
+      'messages',
+      'patches',
+      'violations',
+      'unknown',
+    ]) {
       expect((await send(part, may)).status).toBe(403);
     }
     expect((await send('patches', may, PATCH)).status).toBe(403);

@@ -157,10 +157,8 @@ class PageReader {
     if (!sorted && range === undefined) {
       return { sorted, indexes, ...this.#list(placesFrom(store, offsetIn(cursor)), at, store) };
     }
-    const found = new IndexRange(store, { ...range, prefix, cursor }, (place) => [
-      keyAt(place),
-      place,
-    ]);
+    const options = { ...range, ...(prefix !== undefined && { prefix }), cursor };
+    const found = new IndexRange(store, options, (place) => [keyAt(place), place]);
     const entries = [];
     for (const [key, place] of found) {
       entries.push(this.#entry([key, undefined, place], at, 0, store));

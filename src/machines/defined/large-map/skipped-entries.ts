@@ -47,9 +47,14 @@ export class SkippedEntries {
   /** Logs the mistake, if one was found. After a restore, the next write logs it. */
   report(): void {
     if (this.#warning === undefined) return;
-    (indexScope() ?? OUTSIDE).warn(`skipped ${JSON.stringify(this.#definition)}`, this.#warning);
+    warnOfMistake(`skipped ${JSON.stringify(this.#definition)}`, this.#warning);
     this.#warning = undefined;
   }
+}
+
+/** Logs once for each `kind`. */
+export function warnOfMistake(kind: string, message: string): void {
+  (indexScope() ?? OUTSIDE).warn(kind, message);
 }
 
 function watch(field: IndexedField): WatchedField {

@@ -1,0 +1,158 @@
+// Checks the changes of one step by the options `constraints` and `invariants`. Only the member
+// that makes the changes runs these rules, so editing a rule needs no version.
+import { isObject } from '../../../lib/check-arguments.ts';
+import { messageOf } from '../../../lib/error-helpers.ts';
+import type { CheckedRules, RuleFunction } from '../check-definition.ts';
+import type { ChangeCheck } from '../recorder/pending-state.ts';
+import { pathOfRow, type Shape } from '../recorder/shapes.ts';
+import { WatchedValue } from '../recorder/watched-value.ts';
+import type { WrittenRow, WrittenRows } from '../recorder/written-rows.ts';
+import { isPromised } from '../step-faults.ts';
+import type { RuleContext } from './constraint-types.ts';
+import { schemaRefusal } from './schema-refusal.ts';
+import { violationError, violationText } from './violation-error.ts';
+
+type CheckedStep = Omit<RuleContext<unknown>, 'state'>;
+type RowsByField = Record<string | symbol, readonly WrittenRow[] | undefined>;
+
+/** The error of an invariant names this many rows. */
+const MAX_NAMED = 5;
+
+export class RuleCheck implements ChangeCheck {
+  readonly #rules: CheckedRules;
+  readonly #step: CheckedStep;
+  /** The objects that the running rule has got. They are copies, so a write would be lost. */
+  #watched: Map<object, WatchedValue> | undefined;
+
+  constructor(rules: CheckedRules, step: CheckedStep) {
+    this.#rules = rules;
+    this.#step = step;
+  }
+
+  hasConstraint(field: string | null): boolean {
+    return this.#rules.constraints.has(field);
+  }
+
+  readonly watch = (row: unknown): void => {
+    if (!isObject(row) || this.#watched?.has(row)) return;
+    this.#watched = (this.#watched ?? new Map()).set(row, new WatchedValue(row));
+  };
+
+  /** Throws ERR_CONDITION. */
+  run(written: WrittenRows, state: unknown): void {
+    if (written.changes.size === 0) return;
+    for (const field of this.#rules.constraints.keys()) {
+      const changes = written.changes.get(field);
+      if (!changes?.some(({ kind }) => kind === 'put' || kind === 'putEntry')) continue;
+      const { rows, shape } = written.of(field);
+      for (const row of rows) {
+        const reason = 'value' in row ? this.refusalOfRow(field, row, state) : undefined;
+        if (reason !== undefined)
+          throw violationError(textOfRefusal(field, shape, row.key, reason));
+      }
+    }
+    for (const [name, rule] of this.#rules.invariants) this.#require(name, rule, written, state);
+  }
+
+  /** Returns why a constraint of the field refuses the row, or undefined. */
+  refusalOfRow(
+    field: string | null,
+    { key, old, value }: WrittenRow,
+    state: unknown,
+  ): string | undefined {
+    const { kind, name } = this.#step;
+    for (const rule of this.#rules.constraints.get(field) ?? []) {
+      this.watch(value);
+      this.watch(old);
+      const refusal =
+        '~standard' in rule
+          ? schemaRefusal(rule, value)
+          : functionRefusal(rule, value, { state, kind, name, key, old });
+      const reason = this.#endWatch() ?? refusal;
+      if (reason !== undefined) return reason;
+    }
+    return undefined;
+  }
+
+  #require(invariant: string, rule: RuleFunction, written: WrittenRows, state: unknown): void {
+    const { kind, name } = this.#step;
+    const read: (string | null)[] = [];
+    const rowsOf = (field: string | null) => {
+      read.push(field);
+      // Each invariant gets a list of its own, which it may sort.
+      return written.of(field).rows.map((row) => {
+        this.watch(row.old);
+        this.watch(row.value);
+        return { ...row };
+      });
+    };
+    const changes = written.changes.has(null) ? rowsOf(null) : byField(written, rowsOf);
+    const refusal = functionRefusal(rule, changes, { state, kind, name });
+    const reason = this.#endWatch() ?? refusal;
+    if (reason === undefined) return;
+    const rows = namedRows(written, read) || namedRows(written, [...written.changes.keys()]);
+    const subject = `the changes of '${name}' to ${rows || 'the state'}`;
+    throw violationError(violationText('invariant', invariant, subject, reason));
+  }
+
+  #endWatch(): string | undefined {
+    const watched = this.#watched;
+    if (watched === undefined) return undefined;
+    this.#watched = undefined;
+    for (const { isChanged } of watched.values()) {
+      if (isChanged) return 'the rule has changed a row, but a rule may only read';
+    }
+    return undefined;
+  }
+}
+
+export function textOfRefusal(
+  field: string | null,
+  shape: Shape,
+  key: unknown,
+  reason: string,
+): string {
+  return violationText('constraint', field ?? 'state', pathOfRow(field, shape, key), reason);
+}
+
+/** Anything but true refuses, so a forgotten `return` lets nothing pass. */
+function functionRefusal(
+  rule: RuleFunction,
+  subject: unknown,
+  context: object,
+): string | undefined {
+  try {
+    const result = rule(subject, context);
+    if (result === true) return undefined;
+    if (result === false) return 'the rule has returned false';
+    if (isPromised(result)) return 'the rule has returned a promise, but it must be synchronous';
+    return `the rule must return true or false, but its result has the type ${typeof result}`;
+  } catch (error) {
+    return `the rule has thrown: ${messageOf(error)}`;
+  }
+}
+
+/** Any field without changes has an empty list, even a field that the stored state lacks. */
+function byField(written: WrittenRows, rowsOf: (field: string) => readonly WrittenRow[]): object {
+  const lists: RowsByField = Object.create(null);
+  for (const field of written.changes.keys()) lists[field as string] = undefined;
+  const get = (_: object, field: string | symbol) => {
+    if (typeof field === 'symbol') return undefined;
+    if (field in lists) lists[field] ??= rowsOf(field);
+    return lists[field] ?? [];
+  };
+  return new Proxy(lists, { get });
+}
+
+function namedRows(written: WrittenRows, fields: readonly (string | null)[]): string {
+  const paths: string[] = [];
+  let count = 0;
+  for (const field of fields) {
+    const { rows, shape } = written.of(field);
+    count += rows.length;
+    for (const { key } of rows.slice(0, MAX_NAMED - paths.length)) {
+      paths.push(pathOfRow(field, shape, key));
+    }
+  }
+  return paths.join(', ') + (count > paths.length ? ` and ${count - paths.length} more` : '');
+}

@@ -1,0 +1,152 @@
+// Checks the rows of a whole state by its constraints, a slice at a time: for the start of a
+// version, and for an operator who looks for rows from before a constraint.
+import { isObject } from '../../../lib/check-arguments.ts';
+import { clip } from '../../../lib/clip.ts';
+import { invalidArgument } from '../../../lib/error-helpers.ts';
+import type { CheckedRules } from '../check-definition.ts';
+import { type DataListPage, type ListRequest, numbersIn } from '../inspection/effect-pages.ts';
+import { valueAt } from '../inspection/follow-path.ts';
+import { textOfPath } from '../inspection/state-path.ts';
+import { decodeKey } from '../large-map/entry-codec.ts';
+import type { EntryStore } from '../large-map/entry-store.ts';
+import { LargeMap } from '../large-map/large-map.ts';
+import { queryCopy } from '../recorder/copy.ts';
+import { readOnly } from '../recorder/index.ts';
+import { type Fields, type Shape, tableShapeOf } from '../recorder/shapes.ts';
+import { RuleCheck, textOfRefusal } from './rule-check.ts';
+
+export interface ViolatingRow {
+  /** As for a patch, such as `accounts/ann`. */
+  readonly path: string;
+  readonly constraint: string;
+  readonly reason: string;
+}
+
+interface ConstrainedRow {
+  readonly field: string | null;
+  readonly shape: Shape;
+  readonly key: unknown;
+  readonly value: unknown;
+  /** The number of the field among the constraints, and the row's position in that field. */
+  readonly place: readonly [table: number, position: number];
+}
+
+type PlacedRows = Generator<readonly [position: number, key: unknown, copy: unknown], void>;
+
+const ROWS_PER_SLICE = 256;
+const ROWS_PER_PAGE = 5000;
+const MAX_NAMED = 10;
+const MAX_REASON_LENGTH = 1000;
+
+/** Throws ERR_INVALID_OPTION for a constraint that would never run. */
+export function requireConstrainedFields({ constraints }: CheckedRules, state: unknown): void {
+  const isTable = tableShapeOf(state) !== undefined;
+  for (const field of constraints.keys()) {
+    if (isTable !== (field === null)) {
+      const form = isTable
+        ? 'a schema, a function or a list, since the state is a table'
+        : 'an object with the rules for each field, since the state has fields';
+      throw invalidArgument(`defineMachine: constraints must be ${form}`);
+    }
+    if (field === null || Object.hasOwn(state as object, field)) continue;
+    throw invalidArgument(
+      `defineMachine: constraints.${field} names no field of the state, which has ` +
+        `${Object.keys(state as object).join(', ')}. Give an optional field the value undefined`,
+    );
+  }
+}
+
+/** Yields between slices. Returns a text that names the first violations, if there are any. */
+export function* describeViolations(
+  rules: CheckedRules,
+  state: unknown,
+  kind: 'migrate' | 'stored',
+): Generator<undefined, string | undefined, undefined> {
+  const check = new RuleCheck(rules, { kind, name: kind });
+  const texts: string[] = [];
+  let [checked, count] = [0, 0];
+  for (const row of constrainedRows(rules, state, 0, 0)) {
+    const reason = refusalOfStored(check, row, state);
+    if (reason !== undefined && ++count <= MAX_NAMED) {
+      texts.push(textOfRefusal(row.field, row.shape, row.key, reason));
+    }
+    if (++checked % ROWS_PER_SLICE === 0) yield;
+  }
+  if (count > MAX_NAMED) texts.push(`and ${count - MAX_NAMED} more rows`);
+  return count === 0 ? undefined : texts.join('; ');
+}
+
+/** A page ends when `isLate` says so, and may then be empty. */
+export function violationPage(
+  rules: CheckedRules,
+  state: unknown,
+  { cursor, limit }: ListRequest,
+  isLate: () => boolean,
+): DataListPage<ViolatingRow> {
+  const [table = 0, position = 0] = numbersIn(cursor, 2);
+  const check = new RuleCheck(rules, { kind: 'stored', name: 'stored' });
+  const entries: ViolatingRow[] = [];
+  let checked = 0;
+  for (const row of constrainedRows(rules, state, table, position)) {
+    const isOver = entries.length === limit || checked === ROWS_PER_PAGE;
+    if (checked++ > 0 && (isOver || isLate())) return { entries, next: row.place.join('.') };
+    const reason = refusalOfStored(check, row, state);
+    if (reason === undefined) continue;
+    entries.push({ path: patchPathOf(row), constraint: row.field ?? 'state', reason });
+  }
+  return { entries, next: undefined };
+}
+
+/** Each row gets a view of its own, since a view keeps the rows that a rule has read. */
+function refusalOfStored(
+  check: RuleCheck,
+  row: ConstrainedRow,
+  state: unknown,
+): string | undefined {
+  const reason = readOnly(state, (view) => check.refusalOfRow(row.field, row, view));
+  return reason && clip(reason, MAX_REASON_LENGTH);
+}
+
+function* constrainedRows(
+  rules: CheckedRules,
+  state: unknown,
+  firstTable: number,
+  from: number,
+): Generator<ConstrainedRow, void> {
+  for (const [table, field] of [...rules.constraints.keys()].entries()) {
+    if (table < firstTable || (field !== null && !Object.hasOwn(state as object, field))) continue;
+    const stored = field === null ? state : (state as Fields)[field];
+    const shape = tableShapeOf(stored) ?? 'record';
+    const rows =
+      shape === 'record' ? new Map([[field, stored]]) : (stored as Map<unknown, unknown>);
+    const read = shape === 'largeMap' ? entriesFrom : plainRowsFrom;
+    for (const [position, key, value] of read(rows, table === firstTable ? from : 0)) {
+      yield { field, shape, key, value, place: [table, position] };
+    }
+  }
+}
+
+function* plainRowsFrom(table: ReadonlyMap<unknown, unknown>, from: number): PlacedRows {
+  let position = -1;
+  for (const entry of table.entries()) {
+    if (++position < from) continue;
+    const [key, row] = entry;
+    yield [position, key, isObject(row) ? queryCopy(row) : row];
+  }
+}
+
+function* entriesFrom(map: object, from: number): PlacedRows {
+  const store = LargeMap.storeOf(map) as EntryStore;
+  for (let place = store.from(from); place !== undefined; ) {
+    const { page, slot } = place;
+    const sequence = page.sequenceAt(slot);
+    yield [sequence, decodeKey(page.bytes, page.startOf(slot)), valueAt(place)];
+    place = store.from(sequence + 1);
+  }
+}
+
+function patchPathOf({ field, key, shape }: ConstrainedRow): string {
+  const parent =
+    field === null || shape === 'record' ? '' : { parent: '', key: field, position: 0 };
+  return textOfPath({ parent, key: shape === 'array' ? String(key) : key, position: 0 });
+}
