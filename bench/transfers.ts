@@ -28,6 +28,8 @@ export const transfers: Bench = {
       rows: cellsOf(systems, rows),
       notes: [
         'a transfer checks a balance, changes two of 10,000 accounts, and adds a row of history',
+        'with constraints: a function checks each account, and an invariant checks their total',
+        'with constraints, the target at 64 in flight is a ratio of at most 1.25',
         'in two groups: half of the callers start one turn of the event loop later',
         "CPU µs is the CPU time of a system's servers and client for one transfer",
         ...missing.map((name) => `${name} is left out, because it is not installed`),
@@ -43,6 +45,9 @@ function ownBanks({ options }: BenchContext): readonly TransferSystem[] {
     const logging = coxswainBank(`${name}, logging commands`, 'commands', { nodeFlags });
     const hasTransactions = existsSync(join(folder, 'docs/guide/transactional.md'));
     if (!hasTransactions) return [logging];
-    return options.brief ? [transactional] : [transactional, logging];
+    const checked = existsSync(join(folder, 'docs/guide/constraints.md'))
+      ? [coxswainBank(`${name}, with constraints`, 'constraints', { nodeFlags })]
+      : [];
+    return [transactional, ...checked, ...(options.brief ? [] : [logging])];
   });
 }

@@ -4,7 +4,7 @@ import { bankOf, TOKEN } from './bank.ts';
 import { serveTransfers } from './serve-transfers.ts';
 
 const [mode, options = ''] = process.argv.slice(2);
-const machines = { bank: bankOf(mode === 'transactional') };
+const machines = { bank: bankOf(mode !== 'commands', mode === 'constraints') };
 const cluster = await openCluster({ ...(JSON.parse(options) as object), token: TOKEN, machines });
 const { bank } = cluster.machines;
 await cluster.ready();

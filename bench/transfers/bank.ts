@@ -1,5 +1,5 @@
 // The work of `bench -- transfers`: check a balance, change two accounts, and add a row of history.
-import { defineMachine, LargeMap } from 'coxswain';
+import { type Constraints, defineMachine, type Invariants, LargeMap } from 'coxswain';
 import type { ProcessLoad } from '../processes/messages.ts';
 
 export interface Transfer {
@@ -19,10 +19,22 @@ export const ACCOUNTS = 10_000;
 export const FIRST_CENTS = 1e9;
 export const TOKEN = 'a-token-for-this-benchmark';
 
-export function bankOf(isTransactional: boolean) {
+type Balances = { accounts: Map<number, number> };
+
+const constraints: Constraints<Balances> = {
+  accounts: (cents) => Number.isSafeInteger(cents) && cents >= 0,
+};
+const invariants: Invariants<Balances> = {
+  conserved: ({ accounts }) =>
+    accounts.reduce((sum, { old = FIRST_CENTS, value = FIRST_CENTS }) => sum + value - old, 0) ===
+    0,
+};
+
+export function bankOf(isTransactional: boolean, hasRules = false) {
   return defineMachine({
     // An earlier build refuses the option, even if it is false.
     ...(isTransactional && { transactional: true }),
+    ...(hasRules && { constraints, invariants }),
     state: () => ({
       accounts: new Map<number, number>(),
       history: new LargeMap<Transfer & { at: number }>(),

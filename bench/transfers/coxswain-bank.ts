@@ -25,7 +25,7 @@ export interface BankVariant {
 
 export function coxswainBank(
   name: string,
-  mode: 'transactional' | 'commands',
+  mode: 'transactional' | 'constraints' | 'commands',
   { nodeFlags = [], options: more }: BankVariant = {},
 ): TransferSystem {
   const start: TransferSystem['start'] = async (group, root) => {

@@ -108,6 +108,7 @@ const OF_MACHINES =
 const OF_TRANSACTIONAL =
   /^src\/(node\/requests\/(evaluation|session-forecast)|machines\/defined\/transactions\/)/;
 const OF_CHANGE_SETS = /^src\/cluster\/machines\/(call-evaluator|change-entries)/;
+const OF_CONSTRAINTS = /^src\/machines\/defined\/(constraints\/|recorder\/written-rows)/;
 const OF_HAND_WRITTEN = /^src\/(cluster\/hand-written\/|http\/(gateway|checked-)|host\/send-order)/;
 const OF_LIVE_QUERIES =
   /^src\/(machines\/live-queries\/|http\/calls\/query-|cluster\/data\/value-schema)/;
@@ -125,6 +126,7 @@ export function layersFor({ edits, profile }: Mutant): readonly Layer[] {
   if (STORE_FOLDERS.some(isIn)) return ['stores', 'disks'];
   if (edits.some(({ file }) => OF_TRANSACTIONAL.test(file))) return ['machines', 'wallet'];
   if (edits.some(({ file }) => OF_CHANGE_SETS.test(file))) return ['machines', 'wallet'];
+  if (edits.some(({ file }) => OF_CONSTRAINTS.test(file))) return ['machines', 'wallet'];
   if (edits.some(({ file }) => OF_MACHINES.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_HAND_WRITTEN.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_LIVE_QUERIES.test(file))) return ['machines'];

@@ -149,6 +149,9 @@ export class Callers implements History {
       observation.outcome = 'threw';
       if (error.message.startsWith('{')) return this.#saw(observation, JSON.parse(error.message));
       if (error.uniqueIndex !== undefined) return;
+      if (error.constraint !== undefined && error.message.endsWith('has returned false')) {
+        return this.#run.count(`refused by the rule ${error.constraint}`);
+      }
     } else if (error instanceof CoxswainError) {
       observation.outcome = error.outcome === 'not-applied' ? 'not-applied' : 'unknown';
       this.#run.count(`errors: ${error.code}`);
@@ -232,6 +235,8 @@ export class Callers implements History {
 
 function isExplained(kind: string, { code, message }: CoxswainError, mustWork: boolean): boolean {
   if (message.includes('the state has changed')) return false;
+  // No patch of the note breaks a rule.
+  if (/^the (constraint|invariant) /.test(message)) return false;
   // Another patch was first, or a release has changed the version since the operator looked.
   if (kind === 'patch' && code === 'ERR_CONDITION') return true;
   if (code === 'ERR_VERSION_UNSUPPORTED') {

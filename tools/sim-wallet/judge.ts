@@ -54,6 +54,7 @@ export function* findingsIn(
   const views = [viewOf(state)];
   if (state.last.tag < 0) yield 'the first state is from a replay of state()';
   for (const step of steps) {
+    if (step.flaw !== undefined) yield `step '${step.id}' ${step.flaw}, which breaks a rule`;
     yield* compare(`step '${step.id}'`, step.before, views.at(-1));
     for (const part of PARTS) part(state, step);
     views.push(viewOf(state));

@@ -42,6 +42,8 @@ export interface WalletPlan {
   readonly padding: Padding;
   /** True if a command fills a `LargeMap` whose indexes are then built in slices. */
   readonly hasArchive: boolean;
+  /** True if every transactional release has constraints, which the edited releases often break. */
+  readonly hasRules: boolean;
 }
 
 const SEARCHED: readonly Story[] = ['new', 'new', 'migrate', 'migrate', 'move', 'move-and-migrate'];
@@ -78,5 +80,6 @@ export function drawPlan(seed: number, wanted?: Story): WalletPlan {
     keepsLog: happens(0.5),
     padding,
     hasArchive: happens(0.08) && padding === 'none',
+    hasRules: happens(0.6),
   };
 }

@@ -85,7 +85,10 @@ async function settle(run: WalletRun, callers: Callers): Promise<void> {
   await callers.finish();
   const isIdle = async () => {
     const { backend, cluster } = run.world.leader?.process ?? {};
-    await cluster?.deadMessages('wallet').retryAll();
+    const dead = cluster?.deadMessages('wallet');
+    // A timer that has failed would fail at every retry.
+    for await (const { id, name } of dead?.list() ?? []) if (name !== 'mail') await dead?.drop(id);
+    await dead?.retryAll();
     const [stats] = backend?.member.stats() ?? [];
     const page = await backend?.data.get('wallet')?.messages({ limit: 1 }, undefined);
     return stats?.pendingTimers === 0 && page?.entries.length === 0;

@@ -16,6 +16,7 @@ const HARMLESS = [
   /^dead letters/,
   /^version \d of the machine 'wallet' (waits for|has not started)/,
   /the timer 'sooner' is due, but/,
+  /the (constraint|invariant) "\w+" refuses .*: the rule has returned false/,
 ];
 const DAMAGED = 'the data directory is damaged';
 const HEALTHY = ['sound', undefined];

@@ -27,6 +27,8 @@ export interface Step {
   readonly catches: boolean;
   /** Adds or drops an index, or fills the archive. */
   readonly chore: 'index' | 'archive' | undefined;
+  /** How the step breaks a rule, so that it must never be committed. */
+  readonly flaw?: string;
   readonly isTransactional: boolean;
   readonly index: number;
   readonly timeMs: number;

@@ -10,6 +10,7 @@ import {
   type WaitOptions,
 } from 'coxswain';
 import type { Version, WalletPlan } from './plan.ts';
+import { constraints, FLAWS, invariants } from './wallet-rules.ts';
 import {
   ACCOUNTS,
   accountOf,
@@ -78,6 +79,7 @@ interface TimerInput {
 interface Manner extends Pick<WalletCode, 'edition'> {
   readonly version: Version;
   readonly hasArchive: boolean;
+  readonly hasRules: boolean;
 }
 
 /** The ID of an effect has that of its cause, so this ends each chain of effects. */
@@ -92,7 +94,8 @@ export function walletOf(plan: WalletPlan, code: WalletCode): AnyDefinedMachine 
     const isTransactional = version === 'transactional';
     const isBroken = isTransactional && at < code.begun;
     const edition = isTransactional ? code.edition : 0;
-    const manner = { version, edition, hasArchive: plan.hasArchive };
+    const hasRules = isTransactional && plan.hasRules;
+    const manner = { version, edition, hasRules, hasArchive: plan.hasArchive };
     const tag = isBroken ? -1 : isTransactional ? code.tag : 0;
     const migrate = (state: WalletState, _from: number, context: GivenContext) => {
       code.migrating(isBroken);
@@ -102,6 +105,7 @@ export function walletOf(plan: WalletPlan, code: WalletCode): AnyDefinedMachine 
     previous = defineMachine({
       ...partsFor(manner),
       transactional: isTransactional,
+      ...(hasRules && { constraints, invariants }),
       state: () => firstState(tag, plan.padding),
       ...(previous !== undefined && { previous: code.deletesPrevious ? at : previous }),
       ...(plan.migrations.includes(at + 1) && { migrate }),
@@ -184,8 +188,18 @@ function takeStep(manner: Manner, state: WalletState, order: Order, context: Giv
     outcome,
     ...causeEffects(manner, state, { of: id, view: before }, { context, random }),
   };
+  if (throwsAt !== undefined && manner.hasRules && edition > 0) return breakRule(state, step);
   for (const part of PARTS.slice(0, throwsAt)) part(state, step);
   if (throwsAt !== undefined) throw new Error(JSON.stringify(before));
+  return step;
+}
+
+/** Where the first edition throws, a faulty release finishes the step and breaks a rule. */
+function breakRule(state: WalletState, correct: Step): Step {
+  const names = Object.keys(FLAWS);
+  const step = { ...correct, flaw: names[correct.cents % names.length] as string };
+  for (const part of PARTS) part(state, step);
+  FLAWS[step.flaw]?.(state, step);
   return step;
 }
 

@@ -10,6 +10,8 @@ const STAGES = 'src/cluster/machines/version-stages.ts';
 const CLUSTER = 'src/cluster/machines/cluster-machine.ts';
 const SHARER = 'src/cluster/machines/call-sharer.ts';
 const PART = 'src/cluster/machines/defined-part.ts';
+const RULE_CHECK = 'src/machines/defined/constraints/rule-check.ts';
+const WRITTEN = 'src/machines/defined/recorder/written-rows.ts';
 
 const edit = (file: string, find: string, replace: string): Edit => ({ file, find, replace });
 
@@ -26,6 +28,16 @@ const COUNTED_BASE = [
 ];
 
 const RULES: readonly (readonly [name: string, bug: string, ...edits: Edit[]])[] = [
+  [
+    'rules-check-only-commands',
+    'a timer, done or failed commits a row that breaks a constraint',
+    edit(RULE_CHECK, 'if (written.changes.size === 0)', "if (this.#step.kind !== 'command')"),
+  ],
+  [
+    'rules-miss-pending-changes',
+    'an invariant gets old rows without the uncommitted changes',
+    edit(WRITTEN, 'this.#overlays.get(table as object) ?? ', ''),
+  ],
   ['stale-changes-are-applied', 'a change set is applied to a state that it has not seen', NO_BASE],
   [
     'refused-call-is-evaluated',
@@ -143,8 +155,8 @@ const TURNS: readonly Row[] = [
     'call-overtakes-a-patch',
     'calls fail, since they have run before a logged patch was applied',
     EVALUATOR,
-    "kind === 'patch' ? PATCH : UNCHANGED",
-    'UNCHANGED',
+    'command: undefined, isBarrier: true',
+    'command: undefined, isBarrier: false',
   ],
   [
     'steps-share-an-index',
