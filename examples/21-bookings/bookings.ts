@@ -70,6 +70,8 @@ const queries = {
 export const First = defineMachine({
   transactional: true,
   state,
+  // No command can store a booking without a valid price, not even in a later release.
+  constraints: { bookings: ({ cents }) => Number.isSafeInteger(cents) && cents >= 0 },
   commands: { hold, buy },
   timers,
   outbox,
