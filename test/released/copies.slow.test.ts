@@ -86,7 +86,8 @@ test('0.4.0 and this build log the same change sets, and apply those of each oth
   };
   const ring = ({ rows }, key) => {
     rows.get(key).hasRung = true;
-    if (key === 'b') throw Object.assign(new Error('no'), { stack: 'the same stack' });
+    // Any other error leaves a dead letter, which 0.4.0 does not know.
+    if (key === 'b') throw Object.assign(new today.FinalError('no'), { stack: 'the same stack' });
   };
   const machines = [await load('0.4.0'), today].map(({ defineMachine, LargeMap }) =>
     defineMachine({
