@@ -132,9 +132,9 @@ const CASES: [string, Change, Change?][] = [
   ['purge-reaches-all (a file is left)', (h) => h.purges.push(purge({ files: ['a:/data/x'] }))],
   ['purge-date (a log file is left)', (h) => h.purges.push(purge({ overdueBackups: ['a.log'] }))],
   [
-    'keeps-running (ERR_STORE_FAILED failed)',
-    (h) => h.stops.push(stop('a', 'ERR_STORE_FAILED')),
-    (h) => h.stops[0].faults.push('read-error'),
+    'keeps-running (ERR_DISK_FULL failed)',
+    (h) => h.stops.push(stop('a', 'ERR_DISK_FULL')),
+    (h) => h.stops[0].faults.push('full-disk'),
   ],
   [
     'low-disks-refuse (a majority is full)',
