@@ -31,7 +31,13 @@ export const CODE_FOLDERS: readonly string[] = ['src', 'tools', 'examples', 'ben
 export const SOURCE_FOLDERS: readonly string[] = [...CODE_FOLDERS, 'test'];
 
 const SKIPPED = new Set(['node_modules', '.git', '.compiled', 'dist', 'coverage']);
-const ROOT_PAGES = new Set(['README.md', 'ARCHITECTURE.md', 'CHANGELOG.md', 'CONTRIBUTING.md']);
+const ROOT_PAGES = new Set([
+  'README.md',
+  'ARCHITECTURE.md',
+  'CHANGELOG.md',
+  'CONTRIBUTING.md',
+  'SECURITY.md',
+]);
 
 export function readTree(root: string): Tree {
   const paths = listPaths(root, '');

@@ -52,9 +52,10 @@ export function buildCommit(commit: string, folder: string): void {
   run(REPOSITORY, 'git', 'archive', '--output', `${folder}.tar`, commit);
   run(folder, 'tar', '-xf', `${folder}.tar`);
   const [own, earlier] = [REPOSITORY, folder].map(
-    (root) => JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).dependencies ?? {},
+    (root) => JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')).packages,
   );
-  if (Object.keys(earlier).every((name) => earlier[name] === own[name])) {
+  const paths = Object.keys(earlier[''].dependencies ?? {}).map((name) => `node_modules/${name}`);
+  if (paths.every((path) => earlier[path].version === own[path]?.version)) {
     symlinkSync(join(REPOSITORY, 'node_modules'), join(folder, 'node_modules'));
   } else run(folder, 'npm', 'ci', '--ignore-scripts');
   execFileSync('npm', ['run', '-s', 'build'], { cwd: folder, stdio: 'inherit' });
