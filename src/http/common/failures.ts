@@ -22,7 +22,12 @@ export function readRetryAfter(
 ): number | undefined {
   if (retryAfter === undefined) return undefined;
   if (/^\d{1,9}$/.test(retryAfter)) return Number(retryAfter) * 1000;
-  const now = Date.parse(date ?? '');
-  const ms = Date.parse(retryAfter) - (Number.isNaN(now) ? Date.now() : now);
+  const now = parseHttpDate(date ?? '');
+  const ms = parseHttpDate(retryAfter) - (Number.isNaN(now) ? Date.now() : now);
   return Number.isNaN(ms) ? undefined : Math.max(0, ms);
+}
+
+/** The obsolete asctime form names no zone, but is in UTC too (RFC 9110, §5.6.7). */
+function parseHttpDate(text: string): number {
+  return Date.parse(/:\d\d \d{4}$/.test(text) ? `${text} GMT` : text);
 }

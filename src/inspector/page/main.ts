@@ -8,6 +8,7 @@ import { detail } from './cluster/detail.ts';
 import { feed } from './cluster/feed.ts';
 import { judge } from './cluster/judge.ts';
 import { lanes } from './cluster/lanes.ts';
+import { includeMachines } from './cluster/machine-verdict.ts';
 import { reportOf } from './cluster/report.ts';
 import { ring } from './cluster/ring.ts';
 import { storiesOf } from './cluster/stories.ts';
@@ -22,7 +23,7 @@ import { MachineBrowser, NEEDS_ADMIN } from './machines/machine-browser.ts';
 import { Settings } from './settings.ts';
 import { jobsTab } from './tabs/jobs-tab.ts';
 import { keysTabs } from './tabs/keys-tabs.ts';
-import { type Tab, tabsOf } from './tabs/tabs.ts';
+import { machinesOf, type Tab, tabsOf } from './tabs/tabs.ts';
 
 const DRAW_MS = 500;
 /**
@@ -198,7 +199,8 @@ class InspectorPage {
   #drawCluster(): void {
     const { choose, chosen, isLong } = this.#settings;
     const view = viewOf(this.#model, Date.now());
-    const verdict = judge(view);
+    const reports = this.#model.reports(view.nowMs);
+    const verdict = includeMachines(judge(view), machinesOf(reports));
     const samples = view.members.flatMap(({ sample }) => sample ?? []);
     const cluster = samples[0]?.cluster ?? '';
     const isStarting = samples.length === 0 && view.isConnecting;
@@ -218,7 +220,7 @@ class InspectorPage {
     const tabs = [
       ...(this.#isRefused ? [] : this.#keysTabs()),
       ...(this.#hasKeys && !this.#isRefused ? [jobsTab(this.#jobs)] : []),
-      ...tabsOf(this.#model.reports(view.nowMs)),
+      ...tabsOf(reports),
     ];
     const tab = tabs.find(({ title }) => title === this.#settings.tab);
     render(

@@ -8,13 +8,13 @@ import { html, type TemplateResult } from '../html.ts';
 import { rest, table } from '../table.ts';
 
 const UNKNOWN = '–';
-/** More calls of a healthy machine are folded, so that its data stays in view. */
+/** More calls are folded, so that the data stays in view. The verdict names a faulty call. */
 const MAX_OPEN_CALLS = 3;
 
 export function machineCard(machine: MachineSample): TemplateResult {
   const { bytes, calls, compared, comparedAgeMs, member, name, pendingTimers, version } = machine;
   const rows = calls.shown.map(callRow);
-  const isOpen = machine.level !== 'good' || rows.length <= MAX_OPEN_CALLS;
+  const isOpen = rows.length <= MAX_OPEN_CALLS;
   const errors = calls.shown.reduce((sum, call) => sum + (call.errors ?? 0), 0);
   return html`<article>${banner({ ...machine, title: name }, 'heading')}${facts([
     ['Member', member],

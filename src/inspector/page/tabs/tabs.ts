@@ -1,6 +1,6 @@
 // The tabs beside the cluster tab. A tab that would be empty is not shown.
 
-import type { TruncatedList } from '../../messages.ts';
+import type { MachineSample, TruncatedList } from '../../messages.ts';
 import { banner } from '../cluster/banner.ts';
 import { OLD_MS, type ReceivedReport, streamsOf, witnesses } from '../data/reports.ts';
 import { span } from '../format.ts';
@@ -29,10 +29,14 @@ export function tabsOf(all: readonly ReceivedReport[]): readonly Tab[] {
   ];
 }
 
+export function machinesOf(all: readonly ReceivedReport[]): readonly MachineSample[] {
+  return witnesses(all, 'machines').flatMap(({ report }) => report.machines?.shown ?? []);
+}
+
 function machinesTab(all: readonly ReceivedReport[]): readonly Tab[] {
   const watching = witnesses(all, 'machines');
   const parts = watching.flatMap(({ report }) => report.machines ?? []);
-  const machines = parts.flatMap(({ shown }) => shown);
+  const machines = machinesOf(all);
   const body = html`<section class="cards wide">${machines.map(machineCard)}</section>
     ${rest(parts)}`;
   return tab(watching, 'Machines', machines.filter(({ level }) => level !== 'good').length, body);
