@@ -12,7 +12,7 @@
  * Each code below says what happened, and then, for each outcome, when it has that outcome and what
  * to do. docs/reference/errors.md is generated from these comments by `npm run reference`.
  *
- * @category Getting started
+ * @category Main API
  */
 export type ErrorCode =
   /**
@@ -413,7 +413,7 @@ export interface ErrorDetails {
  * Every error that this library throws. `code` says which one; see `ErrorCode`. The message is one
  * line, in which control characters are written as escapes.
  *
- * @category Getting started
+ * @category Main API
  */
 export class CoxswainError extends Error {
   override readonly name = 'CoxswainError';

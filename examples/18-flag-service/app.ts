@@ -4,7 +4,7 @@ import { type ClusterOptions, openCluster } from 'coxswain/cluster';
 import Fastify from 'fastify';
 
 const Stock = defineMachine({
-  version: 2,
+  transactional: true,
   state: () => new Map<string, number>(),
   commands: {
     add(stock, { count, item }: { item: string; count: number }) {
@@ -12,7 +12,7 @@ const Stock = defineMachine({
       if (!Number.isSafeInteger(left) || left < 0) throw new Error(`cannot add ${count} ${item}`);
       return stock.set(item, left).get(item);
     },
-    discontinue: { since: 2, run: (stock, item: string) => stock.delete(item) },
+    discontinue: (stock, item: string) => stock.delete(item),
   },
   queries: { all: (stock) => Object.fromEntries(stock) },
 });

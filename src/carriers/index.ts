@@ -4,6 +4,8 @@
  * `TransportCarrier` uses a `Transport` such as TCP, for members that reach each other directly.
  * To use anything else, implement `SyncCarrier`.
  *
+ * **Rank:** building blocks.
+ *
  * ```ts
  * import { createServer } from 'node:http';
  * import { HttpCarrier } from 'coxswain/carriers';

@@ -76,7 +76,7 @@ const CLOSING_MS = 1000;
  * ERR_INVALID_OPTION, ERR_ACCESS_DENIED, ERR_TIMEOUT, or ERR_TRANSPORT if the URLs are not those of
  * members.
  *
- * @category Getting started
+ * @category Building blocks
  */
 export async function connect<C = KvCommand, R = KvResult, Q = KvQuery, A = KvAnswer>(
   options: ConnectOptions,

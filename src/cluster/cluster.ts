@@ -49,7 +49,7 @@ export interface KeysSchemaOptions<In, Out = In> extends KeysOptions<NoInfer<In>
  *
  * Hosts implement this interface for test doubles, so later releases add no required member to it.
  *
- * @category Getting started
+ * @category Main API
  */
 export interface Cluster<M extends OwnMachines = Record<never, never>> extends AsyncDisposable {
   /** Returns a client whose values are checked by a schema, which also gives their types. */

@@ -31,7 +31,7 @@ import { WorkerBackend } from './worker/worker-backend.ts';
  * await cluster.close();
  * ```
  *
- * @category Getting started
+ * @category Main API
  */
 export async function openCluster<M extends OwnMachines = Record<never, never>>(
   options: ClusterOptions<M> = {},

@@ -58,6 +58,6 @@ export interface NondeterministicResolver<V> {
  * };
  * ```
  *
- * @category Getting started
+ * @category Building blocks
  */
 export type ConflictResolver<V> = DeterministicResolver<V> | NondeterministicResolver<V>;

@@ -64,7 +64,7 @@ export interface Proposed<R> {
 /**
  * Proposes commands to a replicated state machine, and reads from it. A `RaftNode` is one.
  *
- * @category Getting started
+ * @category Building blocks
  */
 export interface Proposer<C, R, Q = never, A = never> {
   propose(command: C, options?: WaitOptions): Promise<Proposed<R>>;

@@ -35,7 +35,7 @@ const HOUR_MS = 3_600_000;
  * await sync.caughtUp();
  * ```
  *
- * @category Getting started
+ * @category Building blocks
  */
 export async function syncTables(given: SyncTablesOptions): Promise<TableSync> {
   checkOptions('syncTables', given, SYNC_TABLES_RULES);

@@ -29,7 +29,7 @@ export interface FileStorageOptions {
 /**
  * Stores a member's log, vote and snapshots in a folder on disk, in files of its own.
  *
- * @category Getting started
+ * @category Building blocks
  */
 export class FileStorage extends FolderStorage {
   /**

@@ -3,6 +3,8 @@
  * to `RaftNode.open` as `storage`. {@link FileVersionStore} stores keys for a single process,
  * without a cluster.
  *
+ * **Rank:** building blocks.
+ *
  * ```ts
  * import { FileVersionStore } from 'coxswain/file';
  * import { KvClient } from 'coxswain/kv';

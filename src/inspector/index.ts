@@ -3,6 +3,8 @@
  * optionally, keys, locks, replication, conflicts and alerts. Mount it in any Node.js HTTP server.
  * By default, only browsers on the same machine may see it.
  *
+ * **Rank:** building blocks.
+ *
  * ```ts
  * import { createServer } from 'node:http';
  * import { createInspector, type InspectedNode } from 'coxswain/inspector';

@@ -2,6 +2,8 @@
  * Durable storage in LevelDB. Pass a {@link LevelStorage} to `RaftNode.open` as `storage`. {@link
  * LevelVersionStore} stores keys for a single process, without a cluster.
  *
+ * **Rank:** building blocks.
+ *
  * ```ts
  * import { KvClient } from 'coxswain/kv';
  * import { LevelVersionStore } from 'coxswain/level';

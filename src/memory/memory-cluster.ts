@@ -273,7 +273,7 @@ const patient: StallLimits = { storeMs: 10_000, applyMs: 10_000, loopMs: 10_000 
  * await cluster.close();
  * ```
  *
- * @category Getting started
+ * @category Building blocks
  */
 export function createMemoryCluster<C, R, A, M = StateMachine<C, R, void, A>>(
   options: MemoryClusterOptions<C, R, void, A, M> & {

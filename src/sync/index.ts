@@ -3,6 +3,8 @@
  * disconnected. Changes are pushed and pulled from checkpoints, conflicts are detected with version
  * vectors and resolved, and all sites converge (eventual consistency).
  *
+ * **Rank:** building blocks.
+ *
  * ```ts
  * import { HttpCarrier } from 'coxswain/carriers';
  * import { FileVersionStore } from 'coxswain/file';

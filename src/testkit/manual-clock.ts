@@ -12,7 +12,7 @@ const MAX_ROUNDS = 100_000;
 /**
  * A `Clock` that only advances when the test says so.
  *
- * @category Getting started
+ * @category Main API
  */
 export class ManualClock implements Clock {
   #nowMs = 0;

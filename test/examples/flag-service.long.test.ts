@@ -16,13 +16,13 @@ const built = await bundle([`${EXAMPLE}/server.ts`, 'src/cli/main.ts']);
 const earlier = await bundleEarlierRelease();
 const runExample = await prepareExample('18-flag-service');
 
-/** The example without version 2 of its machine. */
+/** The example without the command `discontinue`. */
 async function bundleEarlierRelease() {
   const folder = mkdtempSync(join(tmpdir(), 'coxswain-earlier-'));
   afterAll(() => rmSync(folder, { recursive: true }));
   for (const name of ['app.ts', 'server.ts']) {
     const source = readFileSync(join(EXAMPLE, name), 'utf8');
-    writeFileSync(join(folder, name), source.replace(/^.*(version: 2|discontinue).*\n/gm, ''));
+    writeFileSync(join(folder, name), source.replace(/^.*discontinue.*\n/gm, ''));
   }
   return join(await bundle(['server.ts'], folder), 'server.mjs');
 }
@@ -99,10 +99,7 @@ test('the flag service loses no write and repeats no report in its whole life', 
 
   main.program = join(built, EXAMPLE, 'server.mjs');
   await main.call('a', 'POST', '/stock/tea', 5);
-  await main.roll('abcd');
-  const early = await main.call('a', 'DELETE', '/stock/tea');
-  expect(early).toMatchObject({ status: 503, body: { code: 'ERR_VERSION_UNSUPPORTED' } });
-  await main.roll('e');
+  await main.roll('abcde');
   const discontinue = () => main.call('a', 'DELETE', '/stock/tea');
   await expect.poll(discontinue, PATIENTLY).toEqual({ status: 200, body: true });
   await stage('a rolling upgrade');

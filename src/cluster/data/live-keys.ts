@@ -70,7 +70,7 @@ export interface LiveState {
  * The keys of a namespace, in memory. Reading never waits and never fails. The values of one
  * transaction appear together. Readers share the values, so they must not change them.
  *
- * @category Getting started
+ * @category Main API
  */
 export interface LiveKeys<V> extends Iterable<[string, V]> {
   get(key: string): V | undefined;

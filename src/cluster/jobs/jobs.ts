@@ -39,7 +39,7 @@ export interface EveryOptions {
 /**
  * A recurring job in this process. `Cluster.every` returns it.
  *
- * @category Getting started
+ * @category Main API
  */
 export interface JobHandle {
   /**

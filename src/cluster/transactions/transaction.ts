@@ -7,7 +7,7 @@ import type { KvClient, LockCondition } from '../../kv/index.ts';
  * are JSON, or a client from `Cluster.keys`, whose schema, codec and author then apply. It can be
  * used only until the function of the transaction has returned.
  *
- * @category Getting started
+ * @category Main API
  */
 export interface KeyTransaction {
   /**

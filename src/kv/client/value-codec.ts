@@ -66,7 +66,7 @@ export function byteValues(): ValueCodec<Uint8Array> {
 /**
  * A version from a list, a history or a watch.
  *
- * @category Getting started
+ * @category Main API
  */
 export interface KvVersion<V> extends Version<V> {
   /**

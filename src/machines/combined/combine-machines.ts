@@ -32,7 +32,7 @@ import type { Parts, PartVersions } from './parts.ts';
  * await cluster.close();
  * ```
  *
- * @category Getting started
+ * @category Building blocks
  */
 export function combineMachines<P extends Parts>(
   parts: P,
@@ -100,7 +100,7 @@ export type PartSession<S, K> =
  * `propose` rejects with ERR_VERSION_UNSUPPORTED while some member still runs code without this
  * part.
  *
- * @category Getting started
+ * @category Building blocks
  */
 export function partOf<N extends Proposer<never, unknown, never, unknown>, K extends PartNames<N>>(
   node: N,

@@ -13,7 +13,7 @@ export interface TimingPreset {
 /**
  * Timeouts for common networks: `RaftNode.open({ ...presets.lan, … })`.
  *
- * @category Getting started
+ * @category Building blocks
  */
 export const presets: Readonly<Record<'lan' | 'wan', TimingPreset>> = {
   /** Members in one data centre, whose event loops are never blocked for long. */

@@ -62,7 +62,7 @@ const OPTIONS = {
  * await stock.ready();
  * ```
  *
- * @category Getting started
+ * @category Building blocks
  */
 export class ServiceRegistry implements AsyncDisposable {
   readonly #parts: RegistrationParts & ViewParts;

@@ -84,6 +84,7 @@ const RULES = {
  * import { simulateCluster } from 'coxswain/testkit';
  *
  * const Guests = defineMachine({
+ *   transactional: true,
  *   state: () => new Set<number>(),
  *   commands: { add: (guests, id: number) => guests.add(id).size },
  *   queries: { has: (guests, id: number) => guests.has(id) },
@@ -99,6 +100,8 @@ const RULES = {
  * });
  * console.log(violation); // undefined
  * ```
+ *
+ * @category Main API
  */
 export async function simulateCluster<M extends OwnMachines>(
   options: ClusterSimulationOptions<M>,

@@ -108,7 +108,11 @@ const RULES: Rules = {
  * import { defineMachine } from 'coxswain';
  * import { createTestCluster } from 'coxswain/testkit';
  *
- * const Counter = defineMachine({ state: () => ({ n: 0 }), commands: { add: (it) => ++it.n } });
+ * const Counter = defineMachine({
+ *   transactional: true,
+ *   state: () => ({ count: 0 }),
+ *   commands: { add: (counter) => ++counter.count },
+ * });
  * const cluster = await createTestCluster({ size: 3, machines: { counter: Counter } });
  * await cluster.members[0]?.machines.counter.add();
  * await cluster.crash(await cluster.leader());
@@ -116,7 +120,7 @@ const RULES: Rules = {
  * await cluster.close();
  * ```
  *
- * @category Getting started
+ * @category Main API
  */
 export async function createTestCluster<M extends OwnMachines = Record<never, never>>(
   options: TestClusterOptions<M> = {},

@@ -31,7 +31,7 @@ import type { Witness } from './witness.ts';
  * TypeError when the machine returns promises or values that are not plain, or when `workload.next`
  * or `codec` throws.
  *
- * @category Getting started
+ * @category Building blocks
  */
 export function simulate<C, R, M>(options: SimulateOptions<C, R, M>): RunReport<C, R> {
   return simulateWith(options, undefined);

@@ -38,7 +38,7 @@ interface MachineFixture {
  * For a defined machine without `previous`, it emits a warning if the samples go wrong on the state
  * of the version before.
  *
- * @category Getting started
+ * @category Building blocks
  */
 export function stateMachineSuite<C, R, Q, A>(
   make: () => StateMachine<C, R, Q, A> | PromiseLike<StateMachine<C, R, Q, A>>,
