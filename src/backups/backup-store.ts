@@ -2,8 +2,8 @@
 import type { Readable } from 'node:stream';
 
 /**
- * Stores backups by name, in a folder or an object store. It may hold other objects as well. Each
- * method should stop its work when `signal` is aborted.
+ * Stores backups by name, in a directory or an object store. It may hold other objects as well.
+ * Each method should stop its work when `signal` is aborted.
  */
 export interface BackupStore {
   /**

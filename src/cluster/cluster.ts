@@ -184,8 +184,8 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
 
   /**
    * The node of this member, for backups, its status and changes of the members. Undefined while a
-   * member with an empty folder waits for the others. It exists once `ready` has resolved. A
-   * worker has none. With `shared`, only the process that runs the member has it.
+   * member with an empty data directory waits for the others. It exists once `ready` has resolved.
+   * A worker has none. With `shared`, only the process that runs the member has it.
    */
   readonly node: RaftNode<KvCommand, KvResult, KvQuery, KvAnswer> | undefined;
 

@@ -11,11 +11,11 @@ import { SharedBackend } from './shared/shared-backend.ts';
 import { WorkerBackend } from './worker/worker-backend.ts';
 
 /**
- * Opens this process's member of a cluster. It resolves when the folder and the ports are open, and
- * waits for no leader: writes and `/ready` do that. The members found, join and repair their
- * cluster by themselves, from the list in `members`.
+ * Opens this process's member of a cluster. It resolves when the data directory and the ports are
+ * open, and waits for no leader: writes and `/ready` do that. The members found, join and repair
+ * their cluster by themselves, from the list in `members`.
  *
- * With `shared`, several processes may open the folder, and one of them runs the member.
+ * With `shared`, several processes may open the data directory, and one of them runs the member.
  * With `urls` it opens a worker instead, which is not a member, and waits for none.
  *
  * Rejects with ERR_INVALID_OPTION, ERR_TRANSPORT (a port is in use), ERR_WRONG_CLUSTER,

@@ -5,7 +5,7 @@ import type { Version } from '../versions/index.ts';
 export type ConflictType =
   /**
    * One version knows the other, but `ConflictDetectorOptions.forbids` does not let it win, or it
-   * may have lost fields of the other at a site that does not merge by field marks.
+   * may have lost fields of the other at a site that does not merge by per-field versions.
    */
   | 'versionConflict'
   /** One write has two contents: one of them is damaged, or two copies of a site are running. */

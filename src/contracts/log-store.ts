@@ -210,7 +210,7 @@ export interface LogStoreSupports {
 export interface Storage {
   readonly log: LogStore;
   readonly snapshots: SnapshotStore;
-  /** Opens a storage of the same kind in another folder, for a backup. Optional. */
+  /** Opens a storage of the same kind in another directory, for a backup. Optional. */
   openNew?(folder: string): Promise<Storage>;
   /** Closes both stores. It must do nothing when called twice. */
   close(): Promise<void>;

@@ -39,7 +39,7 @@ export interface Members {
  * @category Membership
  */
 export interface Membership {
-  /** The members in force: the latest configuration in this member's log, committed or not. */
+  /** The active members: the latest configuration in this member's log, committed or not. */
   readonly effective: Members;
   /** The latest configuration that this member knows to be committed. */
   readonly committed: Members;

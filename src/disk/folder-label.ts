@@ -10,7 +10,7 @@ const FORMAT = 1;
 export interface FolderLabel {
   /** The name of the cluster. */
   readonly name: string;
-  /** The id of the cluster from whose data `recover` has made this folder. */
+  /** The id of the cluster from whose data `recover` has made this directory. */
   readonly restoredFrom: string;
 }
 

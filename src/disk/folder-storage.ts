@@ -4,7 +4,7 @@ import type { LogStore, SnapshotStore, Storage, StoredLog } from '../contracts/i
 import { CoxswainError } from '../errors.ts';
 import { invalidOption } from '../host/index.ts';
 
-/** The open stores of a folder. */
+/** The open stores of a directory. */
 export type Stores = Pick<Storage, 'log' | 'snapshots'>;
 
 export class FolderStorage implements Storage {
@@ -20,7 +20,7 @@ export class FolderStorage implements Storage {
   /** True while a node uses it. */
   #isLoaded = false;
 
-  /** `open` opens the folder again. `stores` are what it returned the first time. @internal */
+  /** `open` opens the directory again. `stores` are what it returned the first time. @internal */
   protected constructor(
     open: () => Promise<Stores>,
     stores: Stores,

@@ -9,9 +9,9 @@ export interface DiskSystem {
   readonly files: Files;
 
   /**
-   * Makes this process the owner of an existing folder, until the lock is closed or the process
-   * ends. Rejects with ERR_STORE_LOCKED if the folder has an owner, be it in another thread or by
-   * another path. If it is missing, only `openDatabase` refuses a folder that is open.
+   * Makes this process the owner of an existing directory, until the lock is closed or the process
+   * ends. Rejects with ERR_STORE_LOCKED if the directory has an owner, be it in another thread or
+   * by another path. If it is missing, only `openDatabase` refuses a directory that is open.
    */
   lockFolder?(folder: string): Promise<FolderLock>;
 
@@ -25,7 +25,7 @@ export interface DiskSystem {
 /** The operating system as `LevelStorage` needs it, too. */
 export interface System extends DiskSystem {
   /**
-   * Opens the LevelDB in a folder, or creates an empty one.
+   * Opens the LevelDB in a directory, or creates an empty one.
    *
    * Rejects with ERR_STORE_LOCKED if it is open elsewhere, with ERR_STORE_CORRUPT if its files are
    * damaged, and otherwise with ERR_DISK_FULL or ERR_STORE_FAILED.
@@ -55,24 +55,26 @@ export interface LogFile {
   close(): Promise<void>;
 }
 
-/** An exclusive lock on a member's folder. */
+/** An exclusive lock on a member's data directory. */
 export interface FolderLock {
-  /** Rejects with ERR_STORE_LOCKED if somebody else has opened the folder in spite of the lock. */
+  /**
+   * Rejects with ERR_STORE_LOCKED if somebody else has opened the directory in spite of the lock.
+   */
   check(): Promise<void>;
   close(): Promise<void>;
 }
 
 /**
- * Files and folders. Paths are those of the operating system. All methods reject with the system's
- * error, which has a `code`.
+ * Files and directories. Paths are those of the operating system. All methods reject with the
+ * system's error, which has a `code`.
  */
 export interface Files {
   /**
-   * Creates a folder and its parents, readable for its owner only. It must survive a crash, and
+   * Creates a directory and its parents, readable for its owner only. It must survive a crash, and
    * creating it again must do no harm.
    */
   makeFolder(path: string): Promise<void>;
-  /** The names in a folder, in any order. */
+  /** The names in a directory, in any order. */
   list(folder: string): Promise<readonly string[]>;
   /**
    * `read` and `write` need an existing file. `create` creates an empty one, or empties an existing

@@ -27,17 +27,17 @@ export interface FileStorageOptions {
 }
 
 /**
- * Stores a member's log, vote and snapshots in a folder on disk, in files of its own.
+ * Stores a member's log, vote and snapshots in a directory on disk, in files of its own.
  *
  * @category Building blocks
  */
 export class FileStorage extends FolderStorage {
   /**
-   * Opens a member's folder, or creates it, readable for its owner only. One process at a time can
-   * have it open. Rejects with ERR_INVALID_OPTION, ERR_STORE_LOCKED, ERR_STORE_CORRUPT,
+   * Opens a member's data directory, or creates it, readable for its owner only. One process at a
+   * time can have it open. Rejects with ERR_INVALID_OPTION, ERR_STORE_LOCKED, ERR_STORE_CORRUPT,
    * ERR_STORE_FORMAT, ERR_DISK_FULL or ERR_STORE_FAILED.
    *
-   * A folder that `LevelStorage` has written is refused with ERR_STORE_FORMAT. Move it with
+   * A directory that `LevelStorage` has written is refused with ERR_STORE_FORMAT. Move it with
    * `npx coxswain log convert`.
    */
   static async open(folder: string, options: FileStorageOptions = {}): Promise<FileStorage> {

@@ -16,16 +16,16 @@ import {
 export interface FileVersionStoreOptions extends FileStorageOptions, VersionStoreOptions {}
 
 /**
- * Stores keys with their versions in a folder. Pass it as `proposer` to `KvClient` or
+ * Stores keys with their versions in a directory. Pass it as `proposer` to `KvClient` or
  * `VersionManager`.
  */
 export class FileVersionStore extends VersionStore {
   /**
-   * Opens the folder, or creates it. Rejects with the errors of `FileStorage.open`. The given
-   * settings take effect, and all others stay as they are in the folder. In a new folder,
+   * Opens the directory, or creates it. Rejects with the errors of `FileStorage.open`. The given
+   * settings take effect, and all others stay as they are in the directory. In a new directory,
    * `keepBytes` defaults to an eighth of the free space, and to 1 GiB at most.
    *
-   * A folder that `LevelVersionStore` has written is refused with ERR_STORE_FORMAT. Move it with
+   * A directory that `LevelVersionStore` has written is refused with ERR_STORE_FORMAT. Move it with
    * `npx coxswain log convert`.
    */
   static async open(

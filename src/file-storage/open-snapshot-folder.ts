@@ -4,7 +4,7 @@ import { checkFolder, diskError, diskSystem, FileSnapshotStore } from '../disk/i
 
 /**
  * Opens a `SnapshotStore` that keeps each snapshot as a file, as `FileStorage` does. With a
- * `LogStore` of your own, it makes a `Storage`. The folder is created if it does not exist, and
+ * `LogStore` of your own, it makes a `Storage`. The directory is created if it does not exist, and
  * must hold nothing else. It is not locked, so your log store has to keep a second process out.
  *
  * Rejects with ERR_INVALID_OPTION, ERR_DISK_FULL or ERR_STORE_FAILED.

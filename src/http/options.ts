@@ -43,8 +43,8 @@ export interface Lineage {
 }
 
 /**
- * With this option, a handler serves the processes that share a member's folder. It asks for no
- * token and refuses no command, so nobody else may reach it.
+ * With this option, a handler serves the processes that share a member's data directory. It asks
+ * for no token and refuses no command, so nobody else may reach it.
  *
  * @internal
  */
@@ -64,9 +64,10 @@ export interface ApiHandlerOptions {
    */
   readonly token?: string | undefined;
   /**
-   * Tokens and their rights, or the path of a JSON file with such a list, which is read again every
-   * second. Give every member the same. Without `token` and `tokens`, every request that seems to
-   * come from this host has all permissions, also one from a proxy that adds no forwarding header.
+   * Tokens and their permissions, or the path of a JSON file with such a list, which is read again
+   * every second. Give every member the same. Without `token` and `tokens`, every request that
+   * seems to come from this host has all permissions, also one from a proxy that adds no forwarding
+   * header.
    */
   readonly tokens?: readonly AccessToken[] | string | undefined;
   /** The URLs at which clients reach all members. A client that knows one learns the others. */

@@ -105,7 +105,7 @@ export interface InspectorOptions {
   readonly namespaces?: ((request: IncomingMessage) => Iterable<string> | undefined) | undefined;
   /**
    * Lets visitors edit keys. The page then reads and writes them through `/v1/`, with a bearer
-   * token that it asks for, so that token's rights apply, and not `access`, `namespaces` or
+   * token that it asks for, so that token's permissions apply, and not `access`, `namespaces` or
    * `showValues`. Mount `createHandler` from `coxswain/http`, with tokens, on the same origin. True
    * expects it beside the inspector, at `../v1/`; otherwise give its path, such as `/api/v1/`.
    * Default false.

@@ -26,11 +26,11 @@ export interface LevelStorageOptions {
   readonly system?: System;
 }
 
-/** Stores a member's log in LevelDB, and its vote and snapshots in files of the same folder. */
+/** Stores a member's log in LevelDB, and its vote and snapshots in files of the same directory. */
 export class LevelStorage extends FolderStorage {
   /**
-   * Opens a member's folder, or creates it, readable for its owner only. One process at a time can
-   * have it open. Rejects with ERR_INVALID_OPTION, ERR_STORE_LOCKED, ERR_STORE_CORRUPT,
+   * Opens a member's data directory, or creates it, readable for its owner only. One process at a
+   * time can have it open. Rejects with ERR_INVALID_OPTION, ERR_STORE_LOCKED, ERR_STORE_CORRUPT,
    * ERR_STORE_FORMAT, ERR_DISK_FULL or ERR_STORE_FAILED.
    */
   static async open(folder: string, options: LevelStorageOptions = {}): Promise<LevelStorage> {

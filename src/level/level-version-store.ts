@@ -16,13 +16,13 @@ import { nodeSystem } from './node-system.ts';
 export interface LevelVersionStoreOptions extends LevelStorageOptions, VersionStoreOptions {}
 
 /**
- * Stores keys with their versions in a folder. Pass it as `proposer` to `KvClient` or
+ * Stores keys with their versions in a directory. Pass it as `proposer` to `KvClient` or
  * `VersionManager`.
  */
 export class LevelVersionStore extends VersionStore {
   /**
-   * Opens the folder, or creates it. Rejects with the errors of `LevelStorage.open`. The given
-   * settings take effect, and all others stay as they are in the folder. In a new folder,
+   * Opens the directory, or creates it. Rejects with the errors of `LevelStorage.open`. The given
+   * settings take effect, and all others stay as they are in the directory. In a new directory,
    * `keepBytes` defaults to an eighth of the free space, and to 1 GiB at most.
    */
   static async open(

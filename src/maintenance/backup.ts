@@ -6,7 +6,7 @@ import { type MemberStore, sourceOf, targetOf } from './folder.ts';
 /**
  * Copies the log and the latest snapshot of a stopped member into an empty store, and reads the
  * copy again. Rejects with ERR_STORE_… if something is damaged. `verify` then says more. A new
- * folder is for the storage that has written the old one.
+ * directory is for the storage that has written the old one.
  *
  * `RaftNode.open` refuses a backup with ERR_IDENTITY_TAKEN. Use `recover` to begin a new cluster
  * with it. A member whose snapshot is shallow is refused with ERR_INVALID_OPTION.

@@ -24,20 +24,21 @@ export interface ConvertOptions {
 
 /** The result of `convert`. */
 export interface Conversion {
-  /** False if the folder was for `FileStorage` already. */
+  /** False if the directory was for `FileStorage` already. */
   readonly isNew: boolean;
   /** The position of the last entry. */
   readonly last: LogPosition;
 }
 
 /**
- * Moves the folder of a stopped member from `LevelStorage` to `FileStorage`, in place. The member
- * stays the same, with its identity, vote, log and snapshots: open it with `FileStorage` from now
- * on. `LevelStorage` refuses the folder with ERR_STORE_FORMAT.
+ * Moves the data directory of a stopped member from `LevelStorage` to `FileStorage`, in place. The
+ * member stays the same, with its identity, vote, log and snapshots: open it with `FileStorage`
+ * from now on. `LevelStorage` refuses the directory with ERR_STORE_FORMAT.
  *
- * If it fails or is interrupted, `LevelStorage` opens the folder as before, and the next call
- * begins anew. Rejects with ERR_INVALID_OPTION if no member has used the folder, and with
- * ERR_STORE_… or ERR_DISK_FULL if the folder is in use or damaged, or there is no room for a copy.
+ * If it fails or is interrupted, `LevelStorage` opens the directory as before, and the next call
+ * begins anew. Rejects with ERR_INVALID_OPTION if no member has used the directory, and with
+ * ERR_STORE_… or ERR_DISK_FULL if the directory is in use or damaged, or there is no room for a
+ * copy.
  */
 export async function convert(folder: string, options: ConvertOptions = {}): Promise<Conversion> {
   checkFolder(folder);

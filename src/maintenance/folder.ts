@@ -19,8 +19,8 @@ import { openReadOnly } from './read-only-folder.ts';
 import type { OpenStorage, OpenTarget } from './stored-member.ts';
 
 /**
- * The path of a folder that `FileStorage` or `LevelStorage` has written, or of a file that
- * `RaftNode.backup` has written, or of a folder of scheduled backups, or a function that opens a
+ * The path of a directory that `FileStorage` or `LevelStorage` has written, or of a file that
+ * `RaftNode.backup` has written, or of a directory of scheduled backups, or a function that opens a
  * storage. Scheduled backups may also be read from `s3://BUCKET/PREFIX`.
  */
 export type MemberStore = string | OpenStorage;

@@ -66,21 +66,21 @@ export interface Recovery {
   readonly isDiverged: boolean;
   /** Present if there were several sources, or if damage was worked around. */
   readonly salvage?: Salvage;
-  /** Present if the source was a folder of scheduled backups. */
+  /** Present if the source was a directory of scheduled backups. */
   readonly restored?: RestorePreview;
 }
 
 /**
  * Fills an empty store with the data of a stopped member, or of a backup, for the first member of a
- * new cluster. The original stays as it is. A new folder is for the storage that has written the
+ * new cluster. The original stays as it is. A new directory is for the storage that has written the
  * old one.
  *
  * Given several members of one cluster, it takes the newest log, and whatever is damaged there from
  * the others.
  *
- * Given a folder of scheduled backups, it takes the newest backup before the target, and the
+ * Given a directory of scheduled backups, it takes the newest backup before the target, and the
  * archived entries up to that target. Rejects with ERR_COMPACTED if the archive has a gap there.
- * That folder may also be `s3://BUCKET/PREFIX`, or a store with `openObject`.
+ * That directory may also be `s3://BUCKET/PREFIX`, or a store with `openObject`.
  *
  * Open a node on it with that `cluster` and `bootstrap: [{ id, address }]`. It leads, with all data
  * and every session. Other members join with `join: true`.

@@ -115,7 +115,7 @@ export class MemoryNetwork {
     }
   }
 
-  /** For the transports in this folder. */
+  /** For the transports in this directory. */
   attach(id: MemberId, receive: (from: MemberId, frame: Uint8Array) => void, clusterId = ''): void {
     if (this.#open.has(id)) {
       throw new CoxswainError('ERR_TRANSPORT', `member ${id} is on this network already`);
@@ -124,13 +124,13 @@ export class MemoryNetwork {
     this.#clusterIds.set(id, clusterId);
   }
 
-  /** For the transports in this folder. */
+  /** For the transports in this directory. */
   detach(id: MemberId): void {
     this.#open.delete(id);
   }
 
   /**
-   * For the transports in this folder. Says why nothing would arrive there now; undefined if it
+   * For the transports in this directory. Says why nothing would arrive there now; undefined if it
    * would.
    */
   faultOf(from: MemberId, to: MemberId): string | undefined {
@@ -138,14 +138,14 @@ export class MemoryNetwork {
     return this.#cuts.has(linkOf(from, to)) ? 'the link is cut' : undefined;
   }
 
-  /** For the transports in this folder. True if their clusters only have the name in common. */
+  /** For the transports in this directory. True if their clusters only have the name in common. */
   areNamesakes(a: MemberId, b: MemberId): boolean {
     const one = this.#clusterIds.get(a) ?? '';
     const other = this.#clusterIds.get(b) ?? '';
     return isSameName(one, other) && !isSameCluster(one, other);
   }
 
-  /** For the transports in this folder. */
+  /** For the transports in this directory. */
   carry(from: MemberId, to: MemberId, parts: readonly Uint8Array[]): boolean {
     const link = linkOf(from, to);
     const waiting = this.#onTheWay.get(link) ?? 0;

@@ -16,11 +16,11 @@ export interface Joining {
   readonly replaces: MemberId | undefined;
 }
 
-/** The members in force. */
+/** The active members. */
 export interface Configuration extends Voters {
   /**
-   * Members that receive the log and have no vote. While a joint configuration is in force, a
-   * learner that it demotes still votes.
+   * Members that receive the log and have no vote. While a joint configuration is active, a learner
+   * that it demotes still votes.
    */
   readonly learners: readonly MemberId[];
   /** The learners that become voters, all at once, when each of them has caught up. */
@@ -71,7 +71,7 @@ export function isMoveUnderWay({
 }
 
 /**
- * The version of the configuration in force: the index of its entry.
+ * The version of the active configuration: the index of its entry.
  *
  * @internal
  */
@@ -120,8 +120,8 @@ export function otherVoters(config: Voters, self: MemberId): readonly MemberId[]
 }
 
 /**
- * The configurations in a log that can still be in force: the last one that is known to be
- * committed, and every later one. That of a snapshot replaces all before it.
+ * The configurations in a log that can still be active: the last one that is known to be committed,
+ * and every later one. That of a snapshot replaces all before it.
  *
  * @internal
  */

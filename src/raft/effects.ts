@@ -179,13 +179,12 @@ export interface RoleChange {
 }
 
 /**
- * Another configuration is in force, or the one in force is now committed. At most one for each
- * step.
+ * Another configuration is active, or the active one is now committed. At most one for each step.
  */
 export interface MembersChanged {
   readonly type: 'members';
   /**
-   * The first one is committed, and the last one is in force. They are one and the same unless a
+   * The first one is committed, and the last one is active. They are one and the same unless a
    * change is in progress.
    */
   readonly configs: readonly ConfigurationAt[];

@@ -24,7 +24,7 @@ export interface Summary {
   /** The base of the log. Entries before it exist only in a snapshot. */
   readonly base: number;
   readonly completed: number;
-  /** The version of the configuration in force. */
+  /** The version of the active configuration. */
   readonly version: number;
   readonly config: Configuration;
   /**

@@ -22,7 +22,7 @@ export interface SnapshotHead extends LogPosition {
   readonly id: string;
   /** Log time at that entry. */
   readonly timeMs: number;
-  /** The configuration in force at that entry. */
+  /** The active configuration at that entry. */
   readonly config: ConfigurationAt;
   /** Its length in bytes. */
   readonly bytes: number;

@@ -19,12 +19,13 @@ export function writeOptions(sources: readonly Source[]): string {
 }
 
 function writeTable(
-  { about, areOptional = false, prefix = '', title }: OptionsTable,
+  { about, areOptional = false, prefix = '', title, types }: OptionsTable,
   rows: readonly Documented[],
 ): readonly string[] {
   const lines = rows.map(({ isOptional, name, text, type }) => {
     const mark = isOptional || areOptional ? '' : ' (required)';
-    return `| ${code(`${prefix}${name}`)}${mark} | ${code(type)} | ${cell(text)} |`;
+    const shown = types?.[name] ?? type;
+    return `| ${code(`${prefix}${name}`)}${mark} | ${code(shown)} | ${cell(text)} |`;
   });
   return [
     `## ${title}`,

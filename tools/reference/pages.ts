@@ -11,6 +11,8 @@ export interface OptionsTable {
   readonly prefix?: string;
   /** Every option has a default, although the type does not say so. */
   readonly areOptional?: boolean;
+  /** Simpler types to show for options whose declared types serve inference. */
+  readonly types?: Readonly<Record<string, string>>;
 }
 
 export const OPTIONS_TABLES: readonly OptionsTable[] = [
@@ -20,6 +22,20 @@ export const OPTIONS_TABLES: readonly OptionsTable[] = [
       'A whole member in one call. Most options can also ' +
       'be [variables](../guide/cluster.md#options-and-variables).',
     type: 'ClusterOptions',
+  },
+  {
+    title: 'defineMachine',
+    about: 'A [state machine](../guide/state-machines.md) with the state `S`.',
+    type: 'MachineDefinition',
+    types: {
+      constraints: 'Constraints<S>',
+      invariants: 'Invariants<S>',
+      commands: 'Record<string, (state, input, context) => result>',
+      queries: 'Record<string, (state, input) => result>',
+      timers: 'Record<string, (state, input, context) => void>',
+      outbox: 'Record<string, OutboxMessage>',
+      migrate: '(earlierState, from, context) => S | void',
+    },
   },
   {
     title: 'cluster.every',

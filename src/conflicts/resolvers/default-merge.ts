@@ -31,8 +31,8 @@ const RULES = Symbol.for('coxswain.defaultMerge');
 
 /**
  * The default resolver, with options. It merges JSON objects field by field, and needs no common
- * ancestor for that. Of other values, the later one wins. Inside `chain` or `route` it has no field
- * marks, and merges only if there is a common ancestor.
+ * ancestor for that. Of other values, the later one wins. Inside `chain` or `route` it has no
+ * per-field versions, and merges only if there is a common ancestor.
  */
 export function defaultMerge<V>(options: DefaultMergeOptions = {}): DeterministicResolver<V> {
   checkOptions('defaultMerge', options, { arrays: ARRAYS_BY_PATH });

@@ -8,7 +8,7 @@ import { checkToken, secretDigest } from '../common/index.ts';
 /** What a token may do. Each right includes those before it. */
 export type Right = 'read' | 'write' | 'admin';
 
-/** A bearer token and its rights. Give either `token` or `sha256`. */
+/** A bearer token and its permissions. Give either `token` or `sha256`. */
 export interface AccessToken {
   /** The author of its writes. To rotate a token, give two entries the same name. */
   readonly name: string;
@@ -31,7 +31,10 @@ export interface Principal {
   readonly may: Right;
   /** Undefined: all. */
   readonly namespaces: ReadonlySet<string> | undefined;
-  /** A process that shares the member's folder. It may do all that the member's own code may. */
+  /**
+   * A process that shares the member's data directory. It may do all that the member's own code
+   * may.
+   */
   readonly sharesFolder?: true;
 }
 

@@ -17,7 +17,7 @@ export type AnyMachine = StateMachine<never, unknown, never, unknown>;
 export type Parts = Readonly<Record<string, AnyMachine>>;
 
 /**
- * The version of each part. A part that is missing is not in force.
+ * The version of each part. A part that is missing is not active.
  *
  * @category Combined machines
  */
@@ -60,7 +60,7 @@ export type PartCommand<P extends Parts> = {
 }[keyof P & string];
 
 /**
- * `isMissing`: the part was not in force on every member, so the command had no effect.
+ * `isMissing`: the part was not active on every member, so the command had no effect.
  *
  * @category Combined machines
  */

@@ -16,7 +16,7 @@ export interface RestoreTarget {
   readonly until?: number | undefined;
   /** Stops before the first entry that is later than this time, in ms since 1970. */
   readonly untilMs?: number | undefined;
-  /** Chooses a cluster if the folder has files of several. The error lists the values. */
+  /** Chooses a cluster if the directory has files of several. The error lists the values. */
   readonly source?: string | undefined;
 }
 

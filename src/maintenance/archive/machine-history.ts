@@ -31,7 +31,7 @@ export interface MachineHistoryOptions {
   readonly untilMs?: number | undefined;
   /** The most records: a count. Default: all. */
   readonly limit?: number | undefined;
-  /** Chooses a cluster if the folder has files of several. The error lists the values. */
+  /** Chooses a cluster if the directory has files of several. The error lists the values. */
   readonly source?: string | undefined;
 }
 

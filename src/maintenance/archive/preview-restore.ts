@@ -43,8 +43,8 @@ export const TARGET_OPTIONS: readonly string[] = ['until', 'untilMs', 'source'];
 const MAX_TIME_MS = 8.64e15;
 
 /**
- * Reads what `recover` would read from a folder of scheduled backups, and writes nothing. Rejects
- * like `recover`. `folder` may also be `s3://BUCKET/PREFIX`, or a store with `openObject`.
+ * Reads what `recover` would read from a directory of scheduled backups, and writes nothing.
+ * Rejects like `recover`. `folder` may also be `s3://BUCKET/PREFIX`, or a store with `openObject`.
  */
 export function previewRestore(
   folder: string | BackupStore,

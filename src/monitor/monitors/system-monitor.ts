@@ -14,7 +14,7 @@ import { type MonitorPart, metricsOf, readingsOf, SYSTEM } from './monitor-table
 export interface SystemMonitorOptions {
   /** Its traffic is `network_traffic`. Its cluster and id become labels of the metrics. */
   readonly node?: MonitoredNode;
-  /** A folder on the disk that `disk_usage` measures, such as the storage folder. */
+  /** A directory on the disk that `disk_usage` measures, such as the storage directory. */
   readonly folder?: string;
   /** Default: the system clock. */
   readonly clock?: Clock;

@@ -26,7 +26,7 @@ export interface BackupParts {
 }
 
 /**
- * Where a backup can go: a new folder, or any stream.
+ * Where a backup can go: a new directory, or any stream.
  *
  * @category Requests and results
  */

@@ -31,7 +31,7 @@ export type NodeHealth = 'ok' | 'degraded' | 'stopped';
  * - `machine-differs`: the state machine differs from the others and is not repaired yet.
  * - `machine-suspended`: a machine of `openCluster` applies no commands on this member.
  * - `machine-unsaved`: the state of such a machine holds a value that cannot be saved.
- * - `messages-stuck`: its outbox has dead messages, or some that nobody has consumed for a minute.
+ * - `messages-stuck`: its outbox has dead letters, or some that nobody has consumed for a minute.
  * - `closed`: the node was closed. If an error has stopped the node, the reason is its code.
  *
  * @category Status and events

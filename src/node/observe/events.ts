@@ -109,7 +109,10 @@ export interface NodeEvents {
   committed: (event: CommittedEvent) => void;
   /** A newer snapshot is durable on this member. */
   snapshot: (event: SnapshotEvent) => void;
-  /** A stall was noticed or is over. A leader that stalls hands over, if another voter can lead. */
+  /**
+   * A stall was noticed or is over. A leader that stalls transfers leadership, if another voter can
+   * lead.
+   */
   stall: (event: StallEvent) => void;
   /**
    * State machines differ, or the one of this member was repaired. If no majority has the same

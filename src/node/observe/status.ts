@@ -52,7 +52,7 @@ export interface NodeStatus {
   /** The version that the state machine follows at `applied`. */
   readonly machineVersion: number;
   /**
-   * Set while this member's state machine has a newer version than the one in force. `pending`: it
+   * Set while this member's state machine has a newer version than the active one. `pending`: it
    * comes into force once all members are running. `blocked`: a member runs older code.
    */
   readonly machineUpgrade?: 'pending' | 'blocked' | undefined;

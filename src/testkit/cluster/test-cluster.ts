@@ -59,7 +59,7 @@ export interface TestCluster<M extends OwnMachines = OwnMachines> extends AsyncD
   readonly workers: readonly Cluster<M>[];
   /** Waits for a leader that is not isolated. Rejects with ERR_NO_LEADER after 30 seconds. */
   leader(): Promise<Cluster<M>>;
-  /** Closes a process, as a release does. A leader hands over first. */
+  /** Closes a process, as a release does. A leader transfers leadership first. */
   stop(process: TestProcessName): Promise<void>;
   /** Ends a process at once, like `kill -9`. Its disk keeps what it had stored. */
   crash(process: TestProcessName): Promise<void>;

@@ -70,7 +70,7 @@ export class SimulatedDisk {
     for (const pairs of this.#databases.values()) pairs.cutPower(this.#random);
   }
 
-  /** The paths of all files, and the folders of all databases. */
+  /** The paths of all files, and the directories of all databases. */
   get paths(): readonly string[] {
     return [...this.#volume.names.paths, ...this.#databases.keys()];
   }

@@ -33,7 +33,7 @@ export interface DeadMessage {
   readonly timer?: number;
 }
 
-/** The dead messages of a machine. All methods need `write`; `timeoutMs` is for each page. */
+/** The dead letters of a machine. All methods need `write`; `timeoutMs` is for each page. */
 export interface DeadMessages {
   /** Yields them in the order in which they were enqueued, and reads a page at a time. */
   list(options?: WaitOptions): AsyncIterableIterator<DeadMessage>;
@@ -42,7 +42,7 @@ export interface DeadMessages {
    * Resolves with false if the message is not dead.
    */
   retry(id: string, options?: WaitOptions): Promise<boolean>;
-  /** Retries every dead message once, and resolves with their number, even if some fail again. */
+  /** Retries every dead letter once, and resolves with their number, even if some fail again. */
   retryAll(options?: WaitOptions): Promise<number>;
   /** Deletes a message; neither `done` nor `failed` runs. Resolves with false if it is not dead. */
   drop(id: string, options?: WaitOptions): Promise<boolean>;

@@ -62,7 +62,7 @@ export interface Exchange extends AnyRequest {
   readonly isPartial?: true;
 }
 
-/** Concerns the dead message `id`, or else up to `limit` of those after the number `after`. */
+/** Concerns the dead letter `id`, or else up to `limit` of those after the number `after`. */
 export interface OperatorRequest extends AnyRequest {
   readonly type: 'dead' | 'retry' | 'drop';
   readonly id?: string | undefined;

@@ -16,8 +16,9 @@ import {
  */
 export interface OutboxMessages {
   /**
-   * Deletes a pending, running or dead message. Neither `done` nor `failed` runs afterwards. The
-   * `signal` of a running handler aborts, but the handler may already have had its effect.
+   * Deletes a pending or running message, or a dead letter. Neither `done` nor `failed` runs
+   * afterwards. The `signal` of a running handler aborts, but the handler may already have had its
+   * effect.
    */
   cancel(id: string, options?: WaitOptions): Promise<void>;
   /**
