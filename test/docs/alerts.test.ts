@@ -20,7 +20,7 @@ import {
 import { World } from '../support/cluster/nodes.ts';
 import { readPage } from '../support/docs/pages.ts';
 
-const alerts = await readPage('docs/guide/alerts.md');
+const alerts = await readPage('docs/guide/monitoring.md');
 const metrics = await readPage('docs/reference/metrics.md');
 const world = new World('ab');
 beforeAll(async () => {
@@ -30,7 +30,7 @@ beforeAll(async () => {
 afterAll(() => world.close());
 
 test('the table of ready-made rules has all of them, in their order', () => {
-  const [table = ''] = alerts.split(/^## /m).filter((part) => part.startsWith('Ready-made'));
+  const [table = ''] = alerts.split(/^#+ /m).filter((part) => part.startsWith('Ready-made'));
   const names = [...table.matchAll(/^\| `([a-z-]+)` +\| /gm)].map(([, name]) => name);
   expect(names).toEqual(alertRules().map(({ name }) => name));
 });

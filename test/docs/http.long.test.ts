@@ -43,9 +43,7 @@ test('every curl line in the guide to HTTP prints what its comment says', async 
   const withMachines = await servedWith({ stock: Stock, total: CheckedTotal });
   const folder = await mkdtemp(join(tmpdir(), 'curl-'));
   onTestFinished(() => rm(folder, { recursive: true }));
-  const lines = (guide + (await read('http-machines.md')) + (await read('housekeeping.md'))).match(
-    /^curl .*/gm,
-  );
+  const lines = (guide + (await read('kv-retention.md'))).match(/^curl .*/gm);
   expect(lines.length).toBeGreaterThan(15);
   for (const line of lines) {
     const own = line.includes('/v1/machines') ? withMachines.url : url;
@@ -56,7 +54,7 @@ test('every curl line in the guide to HTTP prints what its comment says', async 
 
 test('the Python program in the guide to HTTP writes, reads and watches', async ({ skip }) => {
   skip(isMissing('python3'), 'Python is not installed');
-  const [, program] = /```python\n([\s\S]*?)```/.exec(await read('http-events.md'));
+  const [, program] = /```python\n([\s\S]*?)```/.exec(guide);
   const expected = [...program.matchAll(/ {2}# (.*\n)/g)].map(([, line]) => line).join('');
   expect(await run('python3', ['-c', program], (await served()).url)).toBe(expected);
 });

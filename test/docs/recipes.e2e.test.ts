@@ -31,7 +31,7 @@ const SOURCES = {
     const Tickets = defineMachine({ state: () => ({ last: 0 }), commands });
     let startJobs = () => { throw Object.assign(new Error(), { code: 'bad job' }); };
     function load() {
-      ${blockWith('hot-reload', 'function getCluster').replace(/^import .*|^export /gm, '')}
+      ${blockWith('platforms', 'function getCluster').replace(/^import .*|^export /gm, '')}
       return getCluster;
     }
     let current = load();

@@ -141,7 +141,7 @@ describe('the tarball', () => {
         join(dirname(page), link),
       ),
     );
-    expect(targets).toContain('docs/guide/hot-reload.md');
+    expect(targets).toContain('docs/guide/platforms.md');
     expect(targets.filter((path) => !existsSync(join(packed.root, path)))).toEqual([]);
   });
 

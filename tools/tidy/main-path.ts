@@ -7,8 +7,7 @@ import { type Tree, visitNodes } from './tree.ts';
 const CALL = 'defineMachine({';
 const CODE_BLOCK = /```[jt]s\n([\s\S]*?)```/g;
 /** These pages are about legacy machines, or about bare nodes, which refuse the option. */
-const EXEMPT_PAGES =
-  /^docs\/guide\/(logged-commands|command-versions|raft-node|sessions|storage|simulation)\.md$/;
+const EXEMPT_PAGES = /^docs\/guide\/(legacy-machines|raft-node)\.md$/;
 
 export function checkMainPath({ pages, sources, texts }: Tree): readonly Finding[] {
   return [...sources, ...pages].flatMap(({ path }) => {

@@ -66,7 +66,7 @@ export function warnOfOlderCopies(machines: readonly MachineFromCopy[], logger: 
     const message =
       `the machine '${machine}' is from an older copy of coxswain than this member, so the ` +
       `cluster activates no version of the keys after ${keysVersion}. Upgrade that copy as ` +
-      'coxswain/docs/guide/two-copies.md describes';
+      'coxswain/docs/guide/upgrading.md#two-copies-of-coxswain describes';
     logger.warn({ machine, keysVersion }, message);
   }
 }

@@ -24,7 +24,7 @@ const CLAIMS = Symbol.for('coxswain.claims');
 const EVERY_HOST = ['0.0.0.0', '::'];
 const HOT_RELOAD =
   'Use that cluster, or await its close() first. If a development server has reloaded your ' +
-  'module, see coxswain/docs/guide/hot-reload.md';
+  'module, see coxswain/docs/guide/platforms.md#hot-reload';
 
 export class ProcessClaim {
   readonly #own: MemberClaim | undefined;

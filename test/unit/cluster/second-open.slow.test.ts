@@ -18,7 +18,9 @@ const member = async () => ({
 });
 const byThisProcess = (code: string, what: string) => ({
   code,
-  message: expect.stringMatching(`^this process already has the ${what},.*guide/hot-reload.md$`),
+  message: expect.stringMatching(
+    `^this process already has the ${what},.*platforms.md#hot-reload$`,
+  ),
 });
 
 test('a second openCluster is told that this process has the folder, by any path', async () => {

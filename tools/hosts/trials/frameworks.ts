@@ -13,7 +13,7 @@ export const vite: Host = {
   title: 'Vite 8 with SSR',
   async run(project, service) {
     project.copy('vite');
-    project.write('cluster.js', blockWith('hot-reload', 'function getCluster'));
+    project.write('cluster.js', blockWith('platforms', 'function getCluster'));
     await project.install({ vite: '^8.4.6' });
     const server = await service.start('node server.js');
     await service.editCode();
@@ -29,7 +29,7 @@ export function nextHost(bundler: 'Turbopack' | 'webpack'): Host {
     title: `Next.js 16 with ${bundler}`,
     async run(project, service) {
       project.copy('next');
-      project.write('cluster.js', blockWith('hot-reload', 'function getCluster'));
+      project.write('cluster.js', blockWith('platforms', 'function getCluster'));
       project.write('instrumentation.js', blockWith('platforms', 'function register'));
       const settings = blockWith('platforms', 'serverExternalPackages');
       project.write('next.config.js', settings);

@@ -77,14 +77,14 @@ export const HEALING: readonly Mutant[] = [
   {
     name: 'low-followers-are-filled',
     bug: 'a leader with room fills the low disks of a majority',
-    source: 'docs/guide/sick-members.md',
+    source: 'docs/guide/operations.md',
     profile: 'disks',
     edits: [{ file: 'src/raft/replication.ts', find: 'ack.isDiskLow === true', replace: 'false' }],
   },
   {
     name: 'corrected-clock-delays-timers',
     bug: 'a leader whose clock was corrected forgets the idle time',
-    source: 'docs/guide/sick-members.md',
+    source: 'docs/guide/operations.md',
     profile: 'clocks',
     edits: [
       { file: 'src/raft/clocks.ts', find: 'isCorrection ? 0 : ', replace: '' },

@@ -31,7 +31,7 @@ export const LIVE_QUERIES: readonly Mutant[] = [
   {
     name: 'schema-transforms-twice',
     bug: 'a write stores the output of its schema, which readers transform again',
-    source: 'docs/guide/key-schemas.md',
+    source: 'docs/guide/kv.md',
     edits: [
       {
         file: 'src/cluster/data/value-schema.ts',

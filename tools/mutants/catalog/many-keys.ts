@@ -22,7 +22,7 @@ export const MANY_KEYS: readonly Mutant[] = [
   {
     name: 'rollback-compacts-its-target',
     bug: 'a long rollback begins although its own writes will remove the revision that it reads',
-    source: 'docs/guide/housekeeping.md',
+    source: 'docs/guide/kv-retention.md',
     edits: [
       {
         file: REWRITE,
@@ -34,7 +34,7 @@ export const MANY_KEYS: readonly Mutant[] = [
   {
     name: 'rollback-ignores-a-later-deletion',
     bug: 'a rollback with ifRevision undoes a deletion that its caller has not seen',
-    source: 'docs/guide/housekeeping.md',
+    source: 'docs/guide/kv-retention.md',
     edits: [{ file: REWRITE, find: 'lastRevision > ifRevision', replace: 'lastRevision < 0' }],
   },
 ];

@@ -31,7 +31,7 @@ export function mayBeLost(history: History, call: Span): boolean {
  * By how much log time may have jumped up to `untilMs`.
  *
  * consistency.md: a leader that has started with a slightly wrong clock passes that error on.
- * sick-members.md: a step of a majority's clocks looks like downtime to a member that was down.
+ * operations.md: a step of a majority's clocks looks like downtime to a member that was down.
  */
 export function clockSlackMs(history: History, untilMs: number): number {
   const starts = history.starts.filter(({ atMs }) => atMs <= untilMs);
