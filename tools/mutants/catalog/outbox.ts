@@ -85,4 +85,19 @@ const ROWS: readonly Row[] = [
   ],
 ];
 
-export const OUTBOX: readonly Mutant[] = fromRows('docs/guide/outbox.md', ROWS);
+export const OUTBOX: readonly Mutant[] = [
+  ...fromRows('docs/guide/outbox.md', ROWS),
+  {
+    name: 'pause-ends-the-leases',
+    bug: 'a consumer sends no keep-lease, so the pause of a release runs its handlers twice',
+    source: 'coxswain 0.4.0',
+    profile: 'releases',
+    edits: [
+      {
+        file: 'src/cluster/outbox/own-lease.ts',
+        find: 'if (!this.#isKeeping) void this.#keep(nowMs);',
+        replace: '',
+      },
+    ],
+  },
+];
