@@ -17,6 +17,7 @@ type RowsByField = Record<string | symbol, readonly WrittenRow[] | undefined>;
 
 /** The error of an invariant names this many rows. */
 const MAX_NAMED = 5;
+const OTHER_FORM = 'only migrate or a patch may turn a single value into a table, or the reverse';
 
 export class RuleCheck implements ChangeCheck {
   readonly #rules: CheckedRules;
@@ -42,6 +43,10 @@ export class RuleCheck implements ChangeCheck {
   run(written: WrittenRows, state: unknown): void {
     if (written.changes.size === 0) return;
     for (const field of this.#rules.constraints.keys()) {
+      // A rule for a number would otherwise accept `[5]`. A patch has its own check of types.
+      if (this.#step.kind !== 'patch' && written.changesForm(field)) {
+        throw violationError(textOfRefusal(field, 'record', field, OTHER_FORM));
+      }
       const changes = written.changes.get(field);
       if (!changes?.some(({ kind }) => kind === 'put' || kind === 'putEntry')) continue;
       const { rows, shape } = written.of(field);
