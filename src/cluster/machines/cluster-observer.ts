@@ -21,6 +21,8 @@ export interface RequestAmender {
   readonly mayAmend: boolean;
   /** Returns the same call if there is nothing to change. */
   amend(supervised: SupervisedMachine, call: MachineCall, entry: ApplyContext): MachineCall;
+  /** True if a machine with messages or dead letters was last measured well past its quota. */
+  isOverfull(machine: string): boolean;
   keepLease(command: KeepLease, entry: ApplyContext): boolean;
 }
 

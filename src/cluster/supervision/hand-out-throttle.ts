@@ -6,6 +6,9 @@
 // The rule: each name has a window of results between two walks, which doubles while the state does
 // not grow. If the state reaches a new peak, the names that had results are slowed to single
 // probes, with exponential backoff. Probes take turns, so a harmless name is soon cleared.
+//
+// Timers go on too, and may be what fills the outbox. Walks without any result show what a timer
+// adds on average, and that much growth is not blamed on a name.
 
 interface NameThrottle {
   /** The number of results since the last walk. */
@@ -24,11 +27,17 @@ const BETWEEN_PROBES_MS = 1000;
 const TOLERATED_SHARE = 1.05;
 
 export class HandOutThrottle {
+  /** True if the last walk has found the state beyond what is tolerated. */
+  isOverfull = false;
   readonly #names = new Map<string, NameThrottle>();
   #bytes = 0;
   /** The largest size since the state has reached its quota. */
   #peakBytes: number | undefined;
   #probedMs = Number.NEGATIVE_INFINITY;
+  /** The number of timers that have fired since the last walk. */
+  #fired = 0;
+  /** Sums over the walks without results, since the state has reached its quota. */
+  #ofTimers = { bytes: 0, fired: 0 };
 
   get isFull(): boolean {
     return this.#peakBytes !== undefined;
@@ -41,10 +50,16 @@ export class HandOutThrottle {
     else this.#names.set(name, { ended: 1, window: FIRST_WINDOW, strikes: 0, nextProbeMs: 0 });
   }
 
+  timerFired(): void {
+    this.#fired++;
+  }
+
   /** `share` is the used share of the quota. */
   measured(bytes: number, share: number, nowMs: number): void {
-    const isPeak = bytes > (this.#peakBytes ?? bytes) && share > TOLERATED_SHARE;
-    const hasGrown = bytes > this.#bytes;
+    this.isOverfull = share > TOLERATED_SHARE;
+    const blamedBytes = bytes - this.#takeGrowthByTimers(bytes);
+    const isPeak = blamedBytes > (this.#peakBytes ?? bytes) && this.isOverfull;
+    const hasGrown = blamedBytes > this.#bytes;
     this.#bytes = bytes;
     this.#peakBytes = share < 1 ? undefined : Math.max(bytes, this.#peakBytes ?? 0);
     for (const name of this.#names.values()) {
@@ -69,6 +84,18 @@ export class HandOutThrottle {
     this.#probedMs = nowMs;
     known.nextProbeMs = nowMs + probeDelayMs(known);
     return 1;
+  }
+
+  /** Estimates what timers have added since the last walk. */
+  #takeGrowthByTimers(bytes: number): number {
+    const fired = this.#fired;
+    this.#fired = 0;
+    if (!this.isFull) this.#ofTimers = { bytes: 0, fired: 0 };
+    else if (fired > 0 && [...this.#names.values()].every(({ ended }) => ended === 0)) {
+      this.#ofTimers.bytes += bytes - this.#bytes;
+      this.#ofTimers.fired += fired;
+    }
+    return (fired * Math.max(0, this.#ofTimers.bytes)) / Math.max(1, this.#ofTimers.fired);
   }
 }
 

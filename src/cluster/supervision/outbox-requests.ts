@@ -33,6 +33,10 @@ export class OutboxRequests implements RequestAmender {
     return !this.#leases.isEmpty;
   }
 
+  isOverfull(machine: string): boolean {
+    return this.#throttles.get(machine)?.isOverfull === true;
+  }
+
   keepLease(command: KeepLease, { timeMs }: ApplyContext): boolean {
     const isKnown = this.#deps.machine.find(command.machine) !== undefined;
     return isKnown && this.#leases.keep(command, timeMs);
@@ -41,6 +45,10 @@ export class OutboxRequests implements RequestAmender {
   /** `step` is a name such as `charge.done`. */
   ended(supervised: SupervisedMachine, step: string): void {
     this.#throttleOf(supervised.name).ended(step.slice(0, step.lastIndexOf('.')));
+  }
+
+  timerFired({ name }: SupervisedMachine): void {
+    this.#throttles.get(name)?.timerFired();
   }
 
   measured({ machine: { outbox = [] }, measured, name }: SupervisedMachine): void {

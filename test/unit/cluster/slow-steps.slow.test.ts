@@ -94,7 +94,7 @@ describe('the budget of a turn', () => {
 /** The first run of the handler ends on demand. A rival consumer waits for the message. */
 async function charging({ box, clock, member, run, workers }) {
   const signals = [];
-  let end;
+  let end = () => undefined;
   const handler = (_, { signal }) => signals.push(signal) > 1 || new Promise((go) => (end = go));
   await run(box('w1').order(1));
   workers[0].consume('box', 'charge', handler, { leaseMs: 2000 });
@@ -187,4 +187,31 @@ describe.each([true, false])('at the quota, with transactional: %s', (transactio
     await clock.advance(5000);
     expect(said(/version 1 .* stays active, .* lacks memory/)).not.toEqual([]);
   });
+});
+
+test.each(['a', 'w1'])('a close on %s drops no command that a slow turn has left', async (id) => {
+  const clock = new BusyClock();
+  const machine = shopOf(undefined, { commands: { slow: () => clock.step() } });
+  const { box, member, run, workers } = await releasing(machine, { clock, size: 1 });
+  await run(box(id).slow());
+  const ends = Promise.allSettled(upTo(40).map(() => box(id).slow()));
+  await Promise.resolve();
+  await run((id === 'a' ? member(id) : workers[0]).close());
+  expect((await ends).filter(({ reason }) => reason)).toEqual([]);
+});
+
+test('timers that throw wait once their dead letters exceed the quota, and none is lost', async () => {
+  let isFixed = false;
+  const machine = shopOf(() => {
+    if (!isFixed) throw new Error('a bug');
+  });
+  const options = { size: 1, memoryBytes: 16 * 1024 * 1024 };
+  const { box, clock, member, run, said } = await releasing(machine, options);
+  await run(box('a').wait(3000));
+  await clock.advance(2000);
+  expect(said(/no room for more dead letters/)).toHaveLength(1);
+  isFixed = true;
+  await clock.advance(7000);
+  expect(await run(member('a').deadMessages('box').retryAll())).toBeLessThan(2500);
+  expect(await run(box('a').ended())).toEqual(upTo(3000));
 });
