@@ -200,7 +200,7 @@ test.each(['a', 'w1'])('a close on %s drops no command that a slow turn has left
   expect((await ends).filter(({ reason }) => reason)).toEqual([]);
 });
 
-test('timers that throw wait once their dead letters exceed the quota, and none is lost', async () => {
+test('timers that throw wait once their dead letters exceed the quota', async () => {
   let isFixed = false;
   const machine = shopOf(() => {
     if (!isFixed) throw new Error('a bug');
