@@ -1,8 +1,9 @@
 // Finds the fields that a version may have lost at a site which does not merge by marks. Such a
 // version includes the local one, so it replaces it without a conflict, and would do so in silence.
 import type { Version } from '../../versions/index.ts';
+import { mayHaveFields } from '../../versions/internal.ts';
 import { Comparer, isItems } from '../json.ts';
-import { doubtsAfter, mayHaveFields } from './derive-marks.ts';
+import { doubtsAfter } from './derive-marks.ts';
 import {
   isDoubted,
   type MarkedObject,

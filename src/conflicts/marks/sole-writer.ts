@@ -2,9 +2,9 @@
 // doubts and are ordered by revision, so they can stay the numbers that `marks-label.ts` describes.
 // The label is exactly the one that `deriveInSteps` and `labelsOfMarks` would give.
 import { hybridTimeMs, type Version } from '../../versions/index.ts';
+import { mayHaveFields } from '../../versions/internal.ts';
 import { isEqual, isFields } from '../json.ts';
 import { parseContent, type Utf8Decoder } from '../parse-content.ts';
-import { mayHaveFields } from './derive-marks.ts';
 import {
   FIRST,
   FORMAT,

@@ -15,7 +15,6 @@ import {
   type MarkedObject,
   MarksChain,
   mayDropFields,
-  mayHaveFields,
   mergeByMarks,
   numberTextsIn,
   valueForMarks,
@@ -24,7 +23,7 @@ import {
 import { decodeVersion, jsonValues, type KvClient, type ValueCodec } from '../../kv/index.ts';
 import { encodeUtf8 } from '../../lib/encodings.ts';
 import { joinVectors, siteNameOf, type Version } from '../../versions/index.ts';
-import { covers, isLastIn } from '../../versions/internal.ts';
+import { covers, isLastIn, mayHaveFields } from '../../versions/internal.ts';
 import { pagedHistory } from './paged-history.ts';
 import type { SharedWork } from './version-planner.ts';
 import { runSteps, type WorkPause } from './work-slices.ts';

@@ -1,6 +1,7 @@
 // Tracks the size of a batch, so that it stays within its limits and fits into one message.
-import { MAX_MARKS_BYTES, mayHaveFields } from '../../conflicts/internal.ts';
+import { MAX_MARKS_BYTES } from '../../conflicts/internal.ts';
 import type { Version } from '../../versions/index.ts';
+import { mayHaveFields } from '../../versions/internal.ts';
 import type { BatchLimits } from './messages.ts';
 
 /** The approximate size of a version without its content. */

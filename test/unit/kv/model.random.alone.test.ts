@@ -66,10 +66,12 @@ test('the model is another state than the real one', async () => {
 const VERSIONS = [8, 1, 6, 7, 2, 3, 4, 5];
 const STEPS = howMany(800, 2400);
 const runs = Array.from({ length: howMany(3, 16) }, (_, seed) => [VERSIONS[seed % 8], seed]);
+runs.push([14, 0]);
 
 test.each(runs)('machine version %i agrees with the model: seed %i', async (version, seed) => {
   const draw = new Random(seed, 'model');
-  const site = draw.pick(['eu@1', 'local@1']);
+  // The rules of versions 13 and 14 apply only to named sites.
+  const site = version >= 13 ? 'eu@1' : draw.pick(['eu@1', 'local@1']);
   const settings = { site, keepRevisions: 100, keepVersions: 3, keepBytes: 300_000 };
   const machines = [await KvMachine.create(settings), await ModelMachine.create(settings)];
   const sites = machines.map((machine) => new TestMachine(machine, version));

@@ -1,8 +1,8 @@
 // Keys with a TTL or a lease that several sites write.
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { createPrng, nextFloat } from '../../../src/lib/prng.ts';
 import { howMany } from '../../support/how-many.ts';
-import { MergingSites } from '../../support/sync/merging-sites.ts';
+import { MergingSites, OLD_MERGE } from '../../support/sync/merging-sites.ts';
 
 async function set(sites, name, value, options) {
   await sites.world.clock.advance(1);
@@ -127,16 +127,85 @@ test.each(Array.from({ length: howMany(24, 2000) }, (_, seed) => seed))(
   },
 );
 
+async function setLeased(sites, value) {
+  const lease = await sites.at.eu.keys().grant(5000);
+  await set(sites, 'eu', value, { lease });
+  return lease;
+}
+
+// An informed write is a later one whose site had received the leased value.
+describe.each([
+  ['leased', 'earlier', 'other', undefined],
+  ['leased', 'earlier', { us: 1 }, undefined],
+  ['leased', 'later', 'other', 'other'],
+  ['leased', 'later', { us: 1 }, { us: 1 }],
+  ['leased', 'informed', 'other', 'other'],
+  [{ eu: 1 }, 'earlier', 'other', undefined],
+  [{ eu: 1 }, 'earlier', { us: 1 }, undefined],
+  [{ eu: 1 }, 'later', 'other', 'other'],
+  [{ eu: 1 }, 'later', { us: 1 }, undefined],
+  [{ eu: 1 }, 'informed', { us: 1 }, { us: 1 }],
+])('the end of the lease of %j and the %s write %j leave %j', (leased, order, other, expected) => {
+  test.each([
+    ['eu', 'before'],
+    ['us', 'before'],
+    ['eu', 'after'],
+    ['us', 'after'],
+  ])('if they meet at %s %s that end', async (at, when) => {
+    const sites = await MergingSites.open({ eu: {}, us: {} });
+    if (order === 'earlier') await set(sites, 'us', other);
+    await setLeased(sites, leased);
+    if (order === 'informed') await sites.send('eu', 'us');
+    if (order !== 'earlier') await set(sites, 'us', other);
+    if (when === 'after') await pass(sites, 6000);
+    await sites.send(at === 'eu' ? 'us' : 'eu', at);
+    await pass(sites, 6000);
+    expect(await sites.settled()).toEqual(expected);
+  });
+});
+
 test.each([
-  ['before', 'later'],
-  ['after', undefined],
-])('a write that arrives %s the end of a lease leaves %s', async (when, expected) => {
+  ['deletes a further merge', false, undefined],
+  ['spares a merge with its replacement', true, { ap: 1, again: 1 }],
+])('revoking the lease of a merged object %s', async (_, isReplaced, expected) => {
   const sites = await MergingSites.open({ eu: {}, us: {}, ap: {} });
-  await set(sites, 'eu', 'leased', { lease: await sites.at.eu.keys().grant(5000) });
+  const lease = await setLeased(sites, { eu: 1 });
+  await set(sites, 'us', { us: 1 });
+  await set(sites, 'ap', { ap: 1 });
+  await sites.send('us', 'eu');
+  await sites.send('eu', 'us');
+  if (isReplaced) await set(sites, 'us', { again: 1 });
+  await sites.send('ap', 'us');
+  await pass(sites, 1000);
+  await sites.at.eu.keys().revoke(lease);
+  expect(await sites.settled()).toEqual(expected);
+});
+
+test.each([
+  ['leased', 'later'],
+  [{ eu: 1 }, undefined],
+])('a site that decides by time alone agrees on the leased %j', async (leased, expected) => {
+  const old = { machineVersion: 13, receiver: { resolver: OLD_MERGE } };
+  const sites = await MergingSites.open({ eu: {}, us: {}, ap: old });
+  await setLeased(sites, leased);
   await set(sites, 'us', 'later');
   await sites.send('us', 'ap');
-  if (when === 'before') await sites.send('ap', 'eu');
   await pass(sites, 6000);
+  await sites.send('eu', 'us', 'ap');
+  expect([sites.at.us.get('k'), sites.at.ap.get('k')]).toEqual(['later', expected]);
   expect(await sites.settled()).toBe(expected);
-  expect(await sites.records()).not.toEqual([]);
 });
+
+test.each(['leased', { eu: 1 }])(
+  'before version 14, the end of the lease of %j has the time of day and no label',
+  async (leased) => {
+    const sites = await MergingSites.open({ eu: { machineVersion: 13 }, us: {} });
+    await setLeased(sites, leased);
+    await set(sites, 'us', 'later');
+    await pass(sites, 6000);
+    const { createdAt, labels, stamp } = sites.at.eu.latest('k');
+    expect([Number.parseInt(stamp.hlc.slice(0, 12), 16), labels]).toEqual([createdAt, undefined]);
+    expect(await sites.settled()).toBeUndefined();
+    expect(await sites.records()).not.toEqual([]);
+  },
+);
