@@ -151,7 +151,10 @@ test('a patch is refused if a command moves its item just before it is logged', 
 
 test('the refusal of a patch in a rolling upgrade names the members to upgrade', () => {
   const heard = { onHeard: (_from, _announcement) => {} };
-  const node = { status: () => ({ machineVersion: 1, voters: [...'abcd'], learners: [] }) };
+  const node = {
+    status: () => ({ machineVersion: 1, voters: [...'abcd'], learners: [] }),
+    owner: { absent: { ids: [], withPresent: [...'abcd'] } },
+  };
   const machine = { supported: [], code: [] };
   const peers = new PeerVersions(
     { node, machine, self: 'a', clock: { now: () => 0 }, wake() {} },
