@@ -3,8 +3,10 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { Agent, get } from 'node:http';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { findAddresses } from '../../bench/processes/addresses.ts';
 import { blockWith } from '../../tools/hosts/guides.ts';
@@ -80,19 +82,26 @@ async function launch(name: string, more: object = {}) {
 
 test.each(['shared', 'graceful'])('the %s shutdown ends under keep-alive load', async (name) => {
   const { child, ended, url } = await launch(name);
+  // All other connections may be idle when the signal arrives, but this one is within a request.
+  const open = () => connect(Number(new URL(url).port), '127.0.0.1');
+  const slow = open();
+  slow.write('GET / HTTP/1.1\r\nhost: localhost\r\n');
   const agent = new Agent({ keepAlive: true });
-  const answers: (string | undefined)[] = [];
+  let answers = 0;
   const ask = () =>
     get(url, { agent }, (response) => {
-      answers.push(response.headers.connection);
+      answers++;
       response.resume().on('end', ask);
     }).on('error', () => undefined);
   for (let count = 0; count < 8; count++) ask();
-  await vi.waitFor(() => expect(answers.length).toBeGreaterThan(100), { timeout: 30_000 });
+  await vi.waitFor(() => expect(answers).toBeGreaterThan(100), { timeout: 30_000 });
   child.kill('SIGTERM');
+  const probe = (socket = open()) => once(socket, 'connect').then(() => socket.destroy());
+  await vi.waitFor(() => expect(probe()).rejects.toThrow('ECONNREFUSED'), { timeout: 30_000 });
+  slow.write('\r\n');
+  // The client is told to leave, and not cut off at the deadline.
+  expect(await text(slow)).toMatch(/connection: close.*counted/is);
   expect(await ended).toEqual([0, null]);
-  // The clients were told to leave, and not cut off at the deadline.
-  expect(answers).toContain('close');
 });
 
 test.each(['production', 'development'])(
