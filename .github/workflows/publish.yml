@@ -3,7 +3,7 @@ name: Publish
 
 on:
   push:
-    tags: ['v[0-9]+.[0-9]+.[0-9]+']
+    tags: ["v[0-9]+.[0-9]+.[0-9]+"]
 
 permissions:
   contents: read
@@ -32,7 +32,7 @@ jobs:
       - uses: actions/upload-artifact@v4
         with:
           name: package
-          path: '*.tgz'
+          path: "*.tgz"
           if-no-files-found: error
 
   publish:
