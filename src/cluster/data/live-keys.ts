@@ -158,7 +158,7 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
   ): Promise<LiveKeys<Out>> {
     const { backend, closing } = context;
     let live: LiveMap<V, Out> | undefined;
-    const cause = () => (live && live.#follower.failure) ?? outageOf(backend.proposer);
+    const cause = () => (live ? live.#follower.failure : undefined) ?? outageOf(backend.proposer);
     const limits = { clock: backend.clock, closing, rules: RULES, cause };
     try {
       return await withWaitOptions('live', options, limits, async () => {

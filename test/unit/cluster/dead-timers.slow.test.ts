@@ -1,5 +1,5 @@
 // A timer of a transactional machine that throws becomes a dead letter.
-import { defineMachine, FinalError } from 'coxswain';
+import { defineMachine, FinalError, partsOf } from 'coxswain';
 import { expect, test } from 'vitest';
 import { withKeysVersion } from '../../support/cluster/earlier-keys.ts';
 import { releasing } from '../../support/cluster/releasing.ts';
@@ -75,6 +75,15 @@ test('cancelling the timer deletes it, also in the middle of a retry', async () 
   await run(dead.retryAll());
   expect((await run(box('a').notes())).map(([id]) => id)).toEqual(['cancels b', 'c']);
   expect(await list()).toEqual([]);
+});
+
+test('it keeps its error under a leader that lacks the timer', async () => {
+  const { dead, deploy, lead, list, run } = await failed(['a']);
+  const before = await list();
+  await deploy('c', defineMachine({ ...partsOf(holdsOf(false)), transactional: true, timers: {} }));
+  await lead('c');
+  await run(dead.retryAll());
+  expect(await list()).toEqual(before);
 });
 
 test('no dead letter is logged that a member of 0.4.0 could not read', async () => {

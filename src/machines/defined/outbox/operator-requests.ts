@@ -18,7 +18,7 @@ export function serveOperator(step: OutboxStep, request: OperatorRequest): Opera
   const { id, limit, type } = request;
   const named = id === undefined ? undefined : store.find(id);
   if (isRevised && request.inAnyState === true && type !== 'dead') {
-    const change = changeMessage(step, named, type);
+    const change = changeMessage(step, named, request);
     return { count: Number(change === 'changed'), messages: [], next: undefined, change };
   }
   const own = named?.state === 'dead' ? [named.number] : [];
@@ -31,7 +31,7 @@ export function serveOperator(step: OutboxStep, request: OperatorRequest): Opera
     // An earlier step has cancelled this timer.
     if (message === undefined) continue;
     step.reached?.(position);
-    if (type !== 'dead') stillDead += Number(changeMessage(step, message, type) !== 'changed');
+    if (type !== 'dead') stillDead += Number(changeMessage(step, message, request) !== 'changed');
     else {
       const { error, input, outcome } = message;
       messages.push(listed(message));
@@ -53,9 +53,11 @@ function listed(message: StoredMessage): ListedMessage {
 function changeMessage(
   step: OutboxStep,
   message: StoredMessage | undefined,
-  type: 'retry' | 'drop',
+  { type, unknownTimers }: OperatorRequest,
 ): MessageChange {
   if (message === undefined || message.isCancelled) return 'unknown';
+  const isUnknown = Array.isArray(unknownTimers) && unknownTimers.includes(message.name);
+  if (isUnknown && timerOf(message) !== undefined) return 'undeclared';
   if (type === 'retry') return retry(step, message);
   // A running message holds up its key until its consumer has aborted the handler.
   if (message.state === 'running') step.store.change(message.number, { isCancelled: true });

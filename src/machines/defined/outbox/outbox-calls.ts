@@ -70,6 +70,8 @@ export interface OperatorRequest extends AnyRequest {
   readonly limit: number;
   /** True if the message `id` may also be pending or running. */
   readonly inAnyState?: boolean;
+  /** The leader adds it: it has no timers with these names, so their dead letters stay. */
+  readonly unknownTimers?: readonly string[];
 }
 
 export type OutboxProposer = Pick<Proposer<MachineCall, MachineReply>, 'propose'>;
