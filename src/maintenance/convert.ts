@@ -36,7 +36,7 @@ export interface Conversion {
  * from now on. `LevelStorage` refuses the directory with ERR_STORE_FORMAT.
  *
  * If it fails or is interrupted, `LevelStorage` opens the directory as before, and the next call
- * begins anew. Rejects with ERR_INVALID_OPTION if no member has used the directory, and with
+ * starts over. Rejects with ERR_INVALID_OPTION if no member has used the directory, and with
  * ERR_STORE_… or ERR_DISK_FULL if the directory is in use or damaged, or there is no room for a
  * copy.
  */
