@@ -13,10 +13,10 @@ import type { Handlers, Strike } from './events/strike.ts';
 import { failureOf, type Stop } from './history.ts';
 import { type Kind, type PlannedEvent, VARIANTS } from './plans/plan.ts';
 import { describeEvent } from './plans/plan-text.ts';
-import { withOwnAsyncContexts } from './world/async-contexts.ts';
 import type { LogLine, WorldSetup } from './world/environment.ts';
 import type { Application, Host } from './world/host.ts';
 import type { HostProcess } from './world/host-process.ts';
+import { withoutLeftovers } from './world/leftovers.ts';
 import { withSeededEntropy } from './world/seeded-entropy.ts';
 import { World } from './world/world.ts';
 
@@ -96,7 +96,7 @@ export abstract class StoryRun {
       return structuredClone(report);
     };
     process.on('unhandledRejection', this.#escaped);
-    return withOwnAsyncContexts(() =>
+    return withoutLeftovers(() =>
       withSeededEntropy(world.plan.seed, () => world.run(playToTheEnd())),
     ).finally(() => process.off('unhandledRejection', this.#escaped));
   }
