@@ -59,8 +59,11 @@ export async function listOf(ids: string) {
 
 /** Waits until all are ready, without waiting for an election timeout. */
 export async function allReady(clusters: readonly Cluster<OwnMachines>[]): Promise<void> {
+  let polls = 0;
   const hasLeader = () => {
-    clusters[0]?.node?.campaign();
+    // A campaign ends the election before it. The pauses grow, so that a slow disk can keep up.
+    const [{ node }] = clusters;
+    if (node !== undefined && Number.isInteger(Math.sqrt(polls++))) node.campaign();
     return clusters.every(({ node }) => node?.status().leader !== undefined);
   };
   await expect.poll(hasLeader, { ...PATIENTLY, interval: 50 }).toBe(true);

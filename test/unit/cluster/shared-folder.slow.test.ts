@@ -57,7 +57,10 @@ test('the newest process takes over the member, and one that is closing comes la
   const { join, lines } = await sharedFolder();
   const [a, b, c, d] = [await join(), await join(), await join(), await join()];
   expect(holders(a, b, c, d)).toEqual([true, false, false, false]);
+  // A process that closes before it is ready refuses the calls of its drain.
+  await d.ready();
   const { promise: drained, resolve } = deferred();
+  onTestFinished(resolve);
   const closing = d.close(() => drained);
   await a.close();
   await b.keys('app').set('first', 1);

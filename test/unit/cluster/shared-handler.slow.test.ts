@@ -153,7 +153,7 @@ test('a closing process is not ready and ends its streams, while the others go o
   const http = await freeAddress();
   const { join } = await sharedFolder({ http });
   const [holder, other] = [await join(), await join()];
-  await other.ready();
+  await Promise.all([holder.ready(), other.ready()]);
   const [own, others] = [await mounted(holder.handler), await mounted(other.handler)];
   const [stream] = await once(request(`${own}/v1/watch/app`).end(), 'response');
   expect(stream.statusCode).toBe(200);
