@@ -244,3 +244,27 @@ test('four due timers fire for each command of a shared call', async () => {
   const calls = upTo(21).map((n) => box('a').note({ timers: n === 0 ? 80 : 0 }));
   expect((await run(Promise.all(calls))).at(-1)).toBe(80);
 });
+
+test('a call from inside a machine is refused, even while other calls gather', async () => {
+  const note = (n) => cluster.machines.notes.note({ n }).catch(({ code }) => code);
+  let release: () => void;
+  const others = new Promise<void>((resolve) => {
+    release = resolve;
+  }).then(() => Promise.all(upTo(3).map(note)));
+  const caller = () => ({
+    async apply(isCalling) {
+      await null;
+      if (!isCalling) return undefined;
+      release();
+      await null;
+      return note(9);
+    },
+    snapshot: () => new Uint8Array(0),
+    restore() {},
+  });
+  const { cluster, settled } = await onManualClock(0, { machines: { notes: Notes, caller } });
+  await settled(note(-1));
+  for (const _ of upTo(2)) await settled(cluster.machines.caller.propose(false));
+  expect((await settled(cluster.machines.caller.propose(true))).result).toBe('ERR_INVALID_OPTION');
+  expect(await settled(others)).toEqual(upTo(3));
+});
