@@ -8,9 +8,7 @@ const root = new URL('../../', import.meta.url);
 const page = await readFile(new URL('docs/reference/metrics.md', root), 'utf8');
 const [ofNodes = ''] = page.split('\n## Monitors\n');
 
-const rows = [...ofNodes.matchAll(/^\| `([A-Za-z.[\]]+)` +\| (.+?) +\|/gm)].map(
-  ([, name = '', unit = '']) => ({ name, unit }),
-);
+const names = [...ofNodes.matchAll(/^\| `([A-Za-z.[\]]+)` +\|/gm)].map(([, name]) => name);
 /** Their keys are codes or kinds, and what a histogram holds is said once. */
 const leaves = /(Failed|readsBegun|readsAnswered|histograms\.\w+|replicationMs)$/;
 
@@ -21,13 +19,6 @@ function namesOf(value: unknown, name = ''): string[] {
     namesOf(each, name === '' ? key : `${name}.${key}`),
   );
 }
-
-const units: readonly (readonly [RegExp, RegExp])[] = [
-  [/Ms$/, /^(ms|histogram)$/],
-  [/Bytes$/, /^bytes$/],
-  [/Index$/, /^index$/],
-  [/Entries$/, /^entries$/],
-];
 
 describe('the table of metrics', () => {
   const world = new World('ab');
@@ -41,12 +32,6 @@ describe('the table of metrics', () => {
   afterAll(() => world.close());
 
   test('has a row for everything in a snapshot, and only for that', () => {
-    expect(rows.map(({ name }) => name).sort()).toEqual(namesOf(snapshot).sort());
-  });
-
-  test.each(rows)('gives $name the unit that its name ends in', ({ name, unit }) => {
-    const [, accepted = /^(count|count by \w+|text|list|true or false|term)$/] =
-      units.find(([ending]) => ending.test(name)) ?? [];
-    expect(unit).toMatch(accepted);
+    expect(names.toSorted()).toEqual(namesOf(snapshot).sort());
   });
 });

@@ -15,7 +15,8 @@ import { bundle } from '../support/bundle.ts';
 const COUNT = "cluster.keys('visits').set('last', 1).then(() => response.end('counted'))";
 const LISTEN = "Number(process.env.PORT), '127.0.0.1'";
 const SOURCES = {
-  'shared.ts': blockWith('shared-folder', 'function drain')
+  'shared.ts': blockWith('shared-folder', 'shared: true')
+    .concat(blockWith('cluster', 'function drain').replace(/^process.*/, ''))
     .replace('3000', LISTEN)
     .replace('response.end(JSON.stringify(flags))', COUNT),
   'graceful.ts': `

@@ -28,8 +28,9 @@ export interface HealthCheckerOptions {
   /**
    * Checks one node, for example with a request to its address. The probe fails if it throws, or
    * returns `false`, an error, a response with status 400 or above, or an object such as `{ ok:
-   * false }` or `{ status: 'down' }`. Return `{ degraded: reason }` if the node works, but not
-   * well. Pass on the signal, which aborts at the timeout.
+   * false }`, `{ healthy: false }`, or one whose `status` is `'down'`, `'error'` or `'fail'`. A
+   * response may have `statusCode` instead. Return `{ degraded: reason }` if the node works, but
+   * not well. Any other result is a success. Pass on the signal, which aborts at the timeout.
    */
   readonly probe: Probe;
   /** The interval between probes of a node, in ms, with 10 % jitter. Default 5000. */

@@ -26,7 +26,16 @@ export interface NodeInfo {
   readonly metadata: Readonly<Record<string, string>>;
 }
 
-/** The health of a node, as an observer sees it. It is never written to the registry. */
+/**
+ * The health of a node, as an observer sees it. It is never written to the registry.
+ *
+ * - `unknown`: there are not enough results yet.
+ * - `healthy`: the node works.
+ * - `degraded`: the node works, but reports a problem, is slow, or fails now and then.
+ * - `suspect`: the node has been silent for longer than usual.
+ * - `failed`: the node does not work.
+ * - `shuttingDown`: the node reports that it is draining, whatever probes say.
+ */
 export type HealthStatus =
   | 'unknown'
   | 'healthy'
