@@ -9,8 +9,13 @@ export interface Documented {
   readonly text: string;
 }
 
-/** The members of the interface with that name. Throws when src has none, or more than one. */
-export function readInterface(sources: readonly Source[], name: string): readonly Documented[] {
+interface Declared {
+  readonly source: Source;
+  readonly statement: ts.InterfaceDeclaration;
+}
+
+/** The interface with that name. Throws when src has none, or more than one. */
+export function findInterface(sources: readonly Source[], name: string): Declared {
   const found = sources
     .filter(({ path, text }) => path.startsWith('src/') && text.includes(`interface ${name}`))
     .flatMap((source) =>
@@ -22,6 +27,12 @@ export function readInterface(sources: readonly Source[], name: string): readonl
   if (only === undefined || found.length > 1) {
     throw new Error(`src has ${found.length} interfaces called ${name}, not one`);
   }
+  return only;
+}
+
+/** The members of the interface with that name. */
+export function readInterface(sources: readonly Source[], name: string): readonly Documented[] {
+  const only = findInterface(sources, name);
   return only.statement.members.flatMap((member) => {
     if (!ts.isPropertySignature(member) || member.type === undefined) return [];
     const { ast } = only.source;

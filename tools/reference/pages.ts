@@ -93,37 +93,9 @@ export const OPTIONS_TABLES: readonly OptionsTable[] = [
     type: 'ReadOptions',
   },
   {
-    title: 'createMemoryCluster',
-    about:
-      'A whole cluster in one process. It also accepts the options of `RaftNode.open` that fit.',
-    type: 'MemoryClusterOptions',
-  },
-  {
     title: 'new TcpTransport',
     about: 'Connections between members.',
     type: 'TcpTransportOptions',
-  },
-  {
-    title: 'FileStorage.open',
-    about: "A member's data directory on disk.",
-    type: 'FileStorageOptions',
-  },
-  {
-    title: 'LevelStorage.open',
-    about: "A member's data directory on disk, with its log in LevelDB.",
-    type: 'LevelStorageOptions',
-  },
-  {
-    title: 'FileVersionStore.open, LevelVersionStore.open',
-    about:
-      'Keys with versions for one process. They also accept `limits` and `requestTimeoutMs` of ' +
-      '`RaftNode.open`, and the options of the storage.',
-    type: 'VersionStoreOptions',
-  },
-  {
-    title: 'convert',
-    about: 'Moves a data directory from `LevelStorage` to `FileStorage`.',
-    type: 'ConvertOptions',
   },
   {
     title: 'KvMachine.create',
@@ -132,79 +104,9 @@ export const OPTIONS_TABLES: readonly OptionsTable[] = [
     areOptional: true,
   },
   {
-    title: 'KvMachine.create: second argument',
-    about: 'Options of one member, which are not replicated.',
-    type: 'KvMachineOptions',
-  },
-  {
-    title: 'new KvClient',
-    about: 'Reads and writes the keys of one namespace.',
-    type: 'KvClientOptions',
-  },
-  {
     title: 'KvClient: set, update, delete',
     about: 'Conditions and details of a write.',
     type: 'WriteOptions',
-  },
-  {
-    title: 'new VersionReceiver',
-    about: 'Receives versions from other sites. It also accepts the options of `KvClient`.',
-    type: 'VersionReceiverOptions',
-  },
-  {
-    title: 'new SyncEngine',
-    about: 'Replicates the keys of a site with other sites.',
-    type: 'SyncEngineOptions',
-  },
-  {
-    title: 'SyncEngine: peers, addPeer',
-    about: 'Another site.',
-    type: 'SyncPeer',
-  },
-  {
-    title: 'new ConsistencyChecker',
-    about: 'Compares the keys of a site with those of its peers, and repairs them.',
-    type: 'ConsistencyCheckerOptions',
-  },
-  {
-    title: 'new RatelessSketch',
-    about: 'A sketch of a set, from which somebody with a similar set finds the differences.',
-    type: 'RatelessSketchOptions',
-  },
-  {
-    title: 'new PushStrategy',
-    about: 'When changes are sent to a peer. It also accepts the shared options below.',
-    type: 'PushStrategyOptions',
-  },
-  {
-    title: 'new PullStrategy',
-    about: 'When a peer is asked for changes. It also accepts the shared options below.',
-    type: 'PullStrategyOptions',
-  },
-  {
-    title: 'PushStrategy and PullStrategy',
-    about: 'Both strategies accept these shared options.',
-    type: 'StrategyOptions',
-  },
-  {
-    title: 'engine.tasks.start',
-    about: 'One exchange with a peer. It also accepts the shared options of both strategies.',
-    type: 'SyncTaskOptions',
-  },
-  {
-    title: 'new SyncObserver',
-    about: 'A copy that only reads.',
-    type: 'SyncObserverOptions',
-  },
-  {
-    title: 'new HttpCarrier',
-    about: 'Connects sites by HTTP.',
-    type: 'HttpCarrierOptions',
-  },
-  {
-    title: 'new TransportCarrier',
-    about: 'Connects sites whose members reach each other, over a `TcpTransport`.',
-    type: 'TransportCarrierOptions',
   },
   {
     title: 'new Locks',
@@ -232,98 +134,6 @@ export const OPTIONS_TABLES: readonly OptionsTable[] = [
     type: 'EvictOptions',
   },
   {
-    title: 'KeptLease.grant',
-    about: 'A lease that renews itself.',
-    type: 'KeptLeaseOptions',
-  },
-  {
-    title: 'new ServiceRegistry',
-    about: 'Says which copies of a service run, and where.',
-    type: 'ServiceRegistryOptions',
-  },
-  {
-    title: 'ServiceRegistry: register',
-    about: 'What a node says of itself. All but `service` and `id` can change later.',
-    type: 'NodeRegistration',
-  },
-  {
-    title: 'new LoadBalancer',
-    about: 'Chooses a node of a service for each call.',
-    type: 'LoadBalancerOptions',
-  },
-  {
-    title: 'LoadBalancer: ejection',
-    about: 'When a node that fails calls gets none for a while.',
-    type: 'EjectionOptions',
-    prefix: 'ejection.',
-  },
-  {
-    title: 'LoadBalancer: run',
-    about: 'One call, on as many nodes as it takes.',
-    type: 'CallOptions',
-  },
-  {
-    title: 'retry',
-    about: 'Retries calls that failed.',
-    type: 'RetryOptions',
-  },
-  {
-    title: 'new RetryBudget',
-    about: 'Limits the retries of several policies together.',
-    type: 'RetryBudgetOptions',
-  },
-  {
-    title: 'circuitBreaker',
-    about: 'Refuses calls to a service while most of them fail.',
-    type: 'CircuitBreakerOptions',
-  },
-  {
-    title: 'rateLimit',
-    about: 'Limits the calls a second.',
-    type: 'RateLimitOptions',
-  },
-  {
-    title: 'concurrencyLimit',
-    about: 'Limits the calls under way at once.',
-    type: 'ConcurrencyLimitOptions',
-  },
-  {
-    title: 'new HealthChecker',
-    about: 'Asks the nodes of a service regularly how they are.',
-    type: 'HealthCheckerOptions',
-  },
-  {
-    title: 'degraded',
-    about: 'When a node that answers is degraded: an option of `HealthChecker`.',
-    type: 'DegradedLimits',
-    prefix: 'degraded.',
-  },
-  {
-    title: 'new PhiAccrualDetector',
-    about: 'Finds out from heartbeats which nodes have failed.',
-    type: 'PhiAccrualOptions',
-  },
-  {
-    title: 'new FailureRecovery',
-    about: 'Brings failed nodes back.',
-    type: 'FailureRecoveryOptions',
-  },
-  {
-    title: 'new MemberCleanup',
-    about: 'Removes voters that are gone for good.',
-    type: 'MemberCleanupOptions',
-  },
-  {
-    title: 'ManagedCache.create',
-    about: 'Keeps values that take long to get.',
-    type: 'ManagedCacheOptions',
-  },
-  {
-    title: 'ResourcePool.create',
-    about: 'Shares things that take long to create, such as connections.',
-    type: 'ResourcePoolOptions',
-  },
-  {
     title: 'syncTables',
     about: 'Tables of one database that are kept up to date in another one.',
     type: 'SyncTablesOptions',
@@ -333,55 +143,63 @@ export const OPTIONS_TABLES: readonly OptionsTable[] = [
     about: 'A table with another name in the target, fewer columns or rows, or converted values.',
     type: 'TableOptions',
   },
-  {
-    title: 'syncTwoWay',
-    about:
-      'Tables that two PostgreSQL databases write. It also takes some options of `syncTables`.',
-    type: 'SyncTwoWayOptions',
-  },
-  {
-    title: 'sync.verify',
-    about: 'Compares the target with the source, and names the rows that differ.',
-    type: 'VerifyOptions',
-  },
-  {
-    title: 'sync.cutOver',
-    about: 'Makes sure that the application can move to the target.',
-    type: 'CutOverOptions',
-  },
-  {
-    title: 'new KvSink',
-    about: 'Writes the rows of tables into replicated keys. Pass it to `syncTables` as `to`.',
-    type: 'KvSinkOptions',
-  },
-  {
-    title: 'new KvSource',
-    about: 'Follows replicated keys as rows of tables. Pass it to `syncTables` as `from`.',
-    type: 'KvSourceOptions',
-  },
-  {
-    title: 'tableMap',
-    about: 'Which keys the rows of a table have, and how their values are written.',
-    type: 'TableMapOptions',
-  },
-  {
-    title: 'new ReadWriteRouter',
-    about: 'Reads from the standbys of a PostgreSQL server that still see the writes before them.',
-    type: 'ReadWriteRouterOptions',
-  },
-  {
-    title: 'new DualWriter',
-    about: 'Replaces a database while the application goes on writing.',
-    type: 'DualWriterOptions',
-  },
-  {
-    title: 'new RedisEventSink',
-    about: 'Sends changed rows to a stream of Redis. Pass it to `syncTables` as `to`.',
-    type: 'RedisEventSinkOptions',
-  },
-  {
-    title: 'new RedisEventSource',
-    about: 'Reads changed rows from that stream.',
-    type: 'RedisEventSourceOptions',
-  },
 ];
+
+/** The options of the other building blocks, by area. The page links to their doc comments. */
+export const LINKED_OPTIONS: Readonly<Record<string, readonly string[]>> = {
+  'Nodes, stores and keys': [
+    'MemoryClusterOptions',
+    'FileStorageOptions',
+    'LevelStorageOptions',
+    'VersionStoreOptions',
+    'ConvertOptions',
+    'KvMachineOptions',
+    'KvClientOptions',
+  ],
+  Sites: [
+    'VersionReceiverOptions',
+    'SyncEngineOptions',
+    'SyncPeer',
+    'ConsistencyCheckerOptions',
+    'RatelessSketchOptions',
+    'PushStrategyOptions',
+    'PullStrategyOptions',
+    'StrategyOptions',
+    'SyncTaskOptions',
+    'SyncObserverOptions',
+    'HttpCarrierOptions',
+    'TransportCarrierOptions',
+  ],
+  Services: [
+    'KeptLeaseOptions',
+    'ServiceRegistryOptions',
+    'NodeRegistration',
+    'LoadBalancerOptions',
+    'EjectionOptions',
+    'CallOptions',
+    'RetryOptions',
+    'RetryBudgetOptions',
+    'CircuitBreakerOptions',
+    'RateLimitOptions',
+    'ConcurrencyLimitOptions',
+    'HealthCheckerOptions',
+    'DegradedLimits',
+    'PhiAccrualOptions',
+    'FailureRecoveryOptions',
+    'MemberCleanupOptions',
+    'ManagedCacheOptions',
+    'ResourcePoolOptions',
+  ],
+  Databases: [
+    'SyncTwoWayOptions',
+    'VerifyOptions',
+    'CutOverOptions',
+    'KvSinkOptions',
+    'KvSourceOptions',
+    'TableMapOptions',
+    'ReadWriteRouterOptions',
+    'DualWriterOptions',
+    'RedisEventSinkOptions',
+    'RedisEventSourceOptions',
+  ],
+};
