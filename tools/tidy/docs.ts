@@ -8,7 +8,7 @@ import type { Page, Tree } from './tree.ts';
 /** The anchors of each page, by its path. */
 type Anchors = ReadonlyMap<string, ReadonlySet<string>>;
 
-const MAX_GUIDE_BYTES = 18_000;
+const MAX_GUIDE_BYTES = 16_300;
 
 export function checkDocs(tree: Tree): readonly Finding[] {
   const anchors = new Map(tree.pages.map((page) => [page.path, listAnchors(page)]));
