@@ -4,7 +4,12 @@ import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { type BackupStore, backupFolder, isUrl } from '../backups/index.ts';
 import type { Storage } from '../contracts/index.ts';
-import { diskSystem, type FolderLock } from '../disk/index.ts';
+import {
+  diskSystem,
+  type FolderLock,
+  UNFINISHED_RESTORE,
+  unfinishedRestore,
+} from '../disk/index.ts';
 import { type CoxswainError, printable } from '../errors.ts';
 import { FileStorage } from '../file-storage/index.ts';
 import { invalidOption } from '../host/index.ts';
@@ -26,7 +31,7 @@ import type { OpenStorage, OpenTarget } from './stored-member.ts';
 export type MemberStore = string | OpenStorage;
 
 /** A member's folder contains at least one of these. */
-const PARTS = ['vote', 'segments', 'log', 'snapshots'];
+const PARTS = ['vote', 'segments', 'log', 'snapshots', UNFINISHED_RESTORE];
 /**
  * An empty folder may contain these: new volumes have the first, and a refused start may leave the
  * second.
@@ -170,7 +175,9 @@ export async function targetOf(to: MemberStore): Promise<OpenTarget> {
   // The host's function may accept something else.
   if (typeof to !== 'string') return () => to();
   if (isUrl(to)) throw invalidArgument('the new data directory must be a local path, not a URL');
-  const name = (await list(to)).find((each) => !NOTHING.includes(each));
+  const names = await list(to);
+  if (names.includes(UNFINISHED_RESTORE)) throw invalidArgument(unfinishedRestore(to).message);
+  const name = names.find((each) => !NOTHING.includes(each));
   if (name !== undefined) throw invalidArgument(`${to} is not empty: it contains ${name}`);
   return (source) => source.openNew?.(to) ?? FileStorage.open(to);
 }

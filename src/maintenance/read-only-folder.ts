@@ -3,7 +3,13 @@ import { copyFile, mkdir, mkdtemp, readdir, rm, symlink } from 'node:fs/promises
 import { tmpdir } from 'node:os';
 import { join, resolve, sep } from 'node:path';
 import type { LogStore, Storage } from '../contracts/index.ts';
-import { diskError, diskSystem, FileSnapshotStore, type FolderLock } from '../disk/index.ts';
+import {
+  checkRestoreFinished,
+  diskError,
+  diskSystem,
+  FileSnapshotStore,
+  type FolderLock,
+} from '../disk/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { FileStorage } from '../file-storage/index.ts';
 import { salvageLog } from '../file-storage/internal.ts';
@@ -25,6 +31,7 @@ const MESSAGES = /^LOG(\.old)?$/;
  */
 export async function openReadOnly(path: string, lock?: FolderLock): Promise<Storage> {
   try {
+    checkRestoreFinished(path, await diskSystem.files.list(path));
     const kind = await kindOf(path, diskSystem.files);
     return await (kind === 'file' ? openSegments(path, lock) : openLevel(path, lock));
   } catch (error) {

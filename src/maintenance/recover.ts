@@ -2,7 +2,6 @@
 // cluster has another id, so it ignores old members that come back.
 import type { BackupStore } from '../backups/index.ts';
 import type { LogEntry, LogPosition, MemberId } from '../contracts/index.ts';
-import { writeFolderLabel } from '../disk/index.ts';
 import { isDamage } from '../errors.ts';
 import {
   clusterIdOf,
@@ -31,8 +30,9 @@ import {
   type Original,
   type RecoverProgress,
 } from './copy-member.ts';
-import { type MemberStore, sourceOf, targetOf } from './folder.ts';
+import { type MemberStore, sourceOf } from './folder.ts';
 import { openSalvaged, type Salvage } from './salvage.ts';
+import { stagedTarget } from './staged-target.ts';
 import { lastTimeOf, type OpenStorage, type OpenTarget } from './stored-member.ts';
 
 /** The options with which the first member of the new cluster will be opened. */
@@ -107,7 +107,7 @@ export async function recover(
   const stores: readonly MemberStore[] = Array.isArray(from) ? from : [from];
   if (stores.length === 0) throw invalidOption('from', from, 'at least one source');
   const sources: OpenStorage[] = [];
-  const target = await targetOf(to);
+  const target = await stagedTarget(to);
   const onFetched = (fetchedBytes: number) =>
     onProgress?.({ step: 'check', bytes: 0, fetchedBytes });
   const archive = await openTarget(stores.length === 1 ? stores[0] : undefined, options, onFetched);
@@ -116,10 +116,9 @@ export async function recover(
     cut && { restored: await previewOf(archive, cut).catch(archive.abandon) };
   if (archive && cut) sources.push(async () => archive.storageOf(cut));
   else for (const store of stores) sources.push(await sourceOf(store));
-  const { original, ...salvaged } = await copyOrSalvage(sources, target, options);
+  const { original, ...salvaged } = await copyOrSalvage(sources, target.open, options);
   const { identity, log } = original;
-  const label = { name: options.cluster, restoredFrom: identity.clusterId };
-  if (typeof to === 'string') await writeFolderLabel(to, label);
+  await target.finish({ name: options.cluster, restoredFrom: identity.clusterId });
   return {
     from: identity.id,
     last: log.last,

@@ -1,5 +1,11 @@
 // Everything that a member does with its data directory, on a real disk or a simulated one.
-import { readFolderLabel, type TreeSystem } from '../../disk/index.ts';
+import { join } from 'node:path';
+import {
+  readFolderLabel,
+  type TreeSystem,
+  UNFINISHED_RESTORE,
+  unfinishedRestore,
+} from '../../disk/index.ts';
 import { FileStorage } from '../../file-storage/index.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
 import { warnOfDamagedCopies } from './damaged-copies.ts';
@@ -32,6 +38,8 @@ export function dataDirectory(
     setStoreAside: healFromPeers ? setAside : undefined,
     readLabel: () => readFolderLabel(folder, ignored, system.tree),
     prepare: async () => {
+      // The other members of a restored cluster are empty, so healing would wait for ever.
+      if (system.tree.exists(join(folder, UNFINISHED_RESTORE))) throw unfinishedRestore(folder);
       await finishSettingAside(folder, clock.wallMs(), system);
       await warnOfDamagedCopies(folder, system, logger);
     },
