@@ -12,11 +12,13 @@ import { whenAborted } from '../host/index.ts';
 export interface BackupUpload {
   readonly write: (to: Writable, signal: AbortSignal) => PromiseLike<unknown>;
   readonly put: (content: Readable, signal: AbortSignal) => PromiseLike<unknown>;
+  /** The stream for `put` ends only after this has resolved. */
+  readonly beforeEnd: () => Promise<void>;
 }
 
 /** Rejects with the first error of either side, and then stops the other one. */
 export async function uploadBackup(
-  { put, write }: BackupUpload,
+  { beforeEnd, put, write }: BackupUpload,
   signal: AbortSignal,
 ): Promise<void> {
   const written = new PassThrough();
@@ -36,7 +38,9 @@ export async function uploadBackup(
   };
   const leave = whenAborted(signal, () => fail(signal.reason));
   try {
-    const copying = copyVerified(written, checked, stop.signal);
+    const copying = copyVerified(written, checked, stop.signal)
+      .then(beforeEnd)
+      .then(() => checked.end());
     await Promise.all([store(), copying, (async () => write(written, stop.signal))()]);
   } catch (error) {
     fail(error);
@@ -67,5 +71,4 @@ async function copyVerified(from: Readable, to: Writable, signal: AbortSignal): 
   const { machine } = await decodeContent(snapshot.id, content());
   while (!(await machine.next()).done);
   while ((await copyNext()) !== undefined);
-  to.end();
 }
