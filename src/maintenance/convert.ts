@@ -47,6 +47,9 @@ export async function convert(folder: string, options: ConvertOptions = {}): Pro
   const { remove = false } = options;
   checkBoolean('remove', remove);
   const open = await sourceOf(folder);
+  if (open.archive !== undefined) {
+    throw invalidArgument(`${folder} has scheduled backups, and is no data directory of a member`);
+  }
   if ((await backupFile(folder)) !== undefined) {
     throw invalidArgument(`${folder} is a backup in one file, and no data directory of a member`);
   }

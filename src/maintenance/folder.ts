@@ -32,6 +32,8 @@ export type MemberStore = string | OpenStorage;
 
 /** A member's folder contains at least one of these. */
 const PARTS = ['vote', 'segments', 'log', 'snapshots', UNFINISHED_RESTORE];
+/** A folder of backups may have other things with these names. */
+const COMMON_NAMES = ['log', 'snapshots'];
 /**
  * An empty folder may contain these: new volumes have the first, and a refused start may leave the
  * second.
@@ -91,7 +93,8 @@ export async function archiveAt(
   const isFolder =
     typeof from === 'string' && (await stat(from).catch(() => undefined))?.isDirectory();
   const names = isFolder ? await list(from) : [];
-  if (isOfMember(names) || !isArchive(names)) return undefined;
+  const telling = names.filter((name) => !COMMON_NAMES.includes(name));
+  if (isOfMember(telling) || !isArchive(names)) return undefined;
   return new Archive(await listArchive(folderSource(from as string), names, source));
 }
 
@@ -104,6 +107,12 @@ async function archiveIn(store: StoreSource, source: string | undefined): Promis
   try {
     const names = await store.list();
     if (isArchive(names)) return new Archive(await listArchive(store, names, source));
+    if (store.title.endsWith('.backup')) {
+      throw invalidArgument(
+        `${store.title} names a single backup, but a URL must name a directory of scheduled ` +
+          `backups. Use ${dirname(store.title)}, or download the file and give its path`,
+      );
+    }
     throw invalidArgument(`there are no scheduled backups directly under ${store.title}/`);
   } catch (error) {
     await store.release();
@@ -112,7 +121,7 @@ async function archiveIn(store: StoreSource, source: string | undefined): Promis
 }
 
 /** It holds nothing until it is called, and closing its storage releases the archive. */
-async function openerOf(archive: Archive): Promise<OpenSource> {
+export async function openerOf(archive: Archive): Promise<OpenSource> {
   await archive.release();
   return Object.assign(() => wholeArchive(archive).catch(archive.abandon), { archive });
 }

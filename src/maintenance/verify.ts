@@ -6,7 +6,7 @@ import { rawCodec, readStored, verifySnapshot } from '../formats/index.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 import { decodeBody } from './entry-body.ts';
 import { type Finding, Findings } from './findings.ts';
-import { type MemberStore, sourceToShow } from './folder.ts';
+import { type MemberStore, type OpenSource, openerOf, sourceToShow } from './folder.ts';
 import {
   missingState,
   readEntries,
@@ -22,6 +22,9 @@ const COVERED =
 const IN_ARCHIVE =
   'a restore uses the files of other members in its place, and refuses a target that it cannot ' +
   'reach. Make a new backup, and check the store';
+
+/** Running members remove their oldest backups, with which the check of an archive begins. */
+const ATTEMPTS = 3;
 
 /** The result of `verify`. */
 export interface Verification {
@@ -42,7 +45,20 @@ export interface Verification {
  * data, which cannot be checked here.
  */
 export async function verify(from: MemberStore | BackupStore): Promise<Verification> {
-  const open = await sourceToShow(from);
+  let open = await sourceToShow(from);
+  for (let attempt = 1; ; attempt++) {
+    const result = await verifyOnce(open);
+    const { archive } = open;
+    const hasUnread = result.findings.some(({ code }) => code !== 'ERR_STORE_CORRUPT');
+    if (archive === undefined || !hasUnread || attempt === ATTEMPTS) return result;
+    // If the store cannot be listed again, the findings stand.
+    const present = await archive.afterRemovals().catch(archive.release);
+    if (!present) return result;
+    open = await sourceToShow(await openerOf(present));
+  }
+}
+
+async function verifyOnce(open: OpenSource): Promise<Verification> {
   const findings = new Findings();
   const storage = await findings.of('open', open);
   const found = storage && (await inspect(storage, findings));

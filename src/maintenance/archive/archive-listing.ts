@@ -22,6 +22,9 @@ export interface UnreadableBackup extends NamedBackup {
 
 export interface ArchiveListing {
   readonly source: ArchiveSource;
+  /** The arguments of `listArchive`. */
+  readonly names: readonly string[];
+  readonly cluster: string | undefined;
   /** The newest first. */
   readonly backups: readonly ArchivedBackup[];
   readonly logs: readonly NamedLog[];
@@ -65,6 +68,8 @@ export async function listArchive(
   const possible = members.filter((own) => chosen.includes(own) || own.clusterId === undefined);
   return {
     source,
+    names,
+    cluster,
     backups,
     logs: ([] as NamedLog[]).concat(...logs),
     unreadable: possible.flatMap((own) => own.unreadable),

@@ -1,5 +1,5 @@
 // Where the tools read the files of an archive: a directory, or an object store.
-import { readFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { backupFolder } from '../../backups/index.ts';
@@ -19,6 +19,7 @@ export interface ArchiveSource {
   /** True if each file costs a request. */
   readonly isRemote: boolean;
   pathOf(name: string): string;
+  list(): Promise<readonly string[]>;
   /** Undefined if the file no longer exists. */
   readStart(name: string, maxBytes: number): Promise<FileStart | undefined>;
   read(name: string): Promise<Uint8Array>;
@@ -39,6 +40,7 @@ export function folderSource(folder: string): ArchiveSource {
     title: folder,
     isRemote: false,
     pathOf,
+    list: () => readdir(folder).catch(failed('')),
     async readStart(name, maxBytes) {
       const found = await backupFolder(resolve(folder)).openObject?.(name, signal, maxBytes);
       return (

@@ -7,7 +7,7 @@ import { invalidArgument } from '../../lib/error-helpers.ts';
 import { AppliedPoint, appliedAt } from '../../node/index.ts';
 import { joinedStorage } from '../joined-storage.ts';
 import { type ArchivedBackup, damageOf, readLogFile } from './archive-files.ts';
-import type { ArchiveListing } from './archive-listing.ts';
+import { type ArchiveListing, isArchive, listArchive } from './archive-listing.ts';
 import { ArchivedEntries, PREFETCHED } from './archived-entries.ts';
 
 /** The point in time to restore. Without one, it is the last archived entry. */
@@ -201,16 +201,29 @@ export class Archive {
     return { ...joined, close: this.release };
   }
 
-  /** Reads every file, and yields all damage and every gap. */
+  /** The archive as it is now, if files have been removed since it was listed. */
+  async afterRemovals(): Promise<Archive | undefined> {
+    const { cluster, names, source } = this.listing;
+    const present = await source.list();
+    const kept = new Set(present);
+    if (!isArchive(names.filter((name) => !kept.has(name)))) return undefined;
+    return new Archive(await listArchive(source, present, cluster));
+  }
+
+  /** Reads every file, and yields all damage and every gap. Files may expire meanwhile. */
   async *problems(): AsyncGenerator<unknown> {
     const { backups, logs, source, unreadable } = this.listing;
     const { beginsAt, last, ranges } = this.entries;
     yield* unreadable.map(({ error }) => error);
-    for (const backup of backups) yield* [await damageOf(backup)].filter(Boolean);
+    const exists = (name: string) => source.readStart(name, 1).then(Boolean, () => true);
+    for (const backup of backups) {
+      const damage = await damageOf(backup);
+      if (damage !== undefined && (await exists(backup.name))) yield damage;
+    }
     for (const [at, log] of logs.entries()) {
       for (const { name } of logs.slice(at, at + PREFETCHED)) source.prefetch(name);
       const file = await readLogFile(source, log).catch((error: Error) => error);
-      if (file instanceof Error) yield file;
+      if (file instanceof Error && (await exists(log.name))) yield file;
     }
     const beforeGaps = ranges.filter((range) => range.last >= beginsAt && range.last < last);
     for (const range of beforeGaps) yield this.entries.lacks(`entry ${range.last + 1}`);
@@ -237,7 +250,7 @@ function isCommand({ kind }: LogEntry): boolean {
   return kind === 'command' || kind === 'session-command';
 }
 
-function usableFromMs({ atMs, snapshot }: ArchivedBackup): number {
+export function usableFromMs({ atMs, snapshot }: ArchivedBackup): number {
   return Math.max(atMs, appliedAt(snapshot).wallMs);
 }
 

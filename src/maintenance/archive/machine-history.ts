@@ -1,6 +1,7 @@
 // Lists who has changed which rows of a transactional machine, from a log archive.
 
 import type { BackupStore } from '../../backups/index.ts';
+import { CoxswainError } from '../../errors.ts';
 import { checkInteger, checkObject, checkText } from '../../host/index.ts';
 import { checkKnown } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
@@ -10,7 +11,8 @@ import {
   requireSteps,
   type StepObserver,
 } from '../../machines/defined/index.ts';
-import type { Archive } from './archive.ts';
+import { type Archive, usableFromMs } from './archive.ts';
+import type { ArchivedBackup } from './archive-files.ts';
 import { noArchive, openTarget } from './preview-restore.ts';
 
 /** The options of `machineHistory`. A record has to match all that are given. */
@@ -55,7 +57,7 @@ const NEVER = Number.POSITIVE_INFINITY;
  * It may also be `s3://BUCKET/PREFIX`, or a store with `openObject`.
  *
  * Rejects with ERR_INVALID_OPTION, ERR_WRONG_CLUSTER, ERR_STORE_CORRUPT, and with ERR_COMPACTED if
- * the range begins before the archive or has a gap.
+ * the range begins or ends before the archive or has a gap.
  */
 export async function* machineHistory(
   folder: string | BackupStore,
@@ -109,8 +111,17 @@ async function* historyIn(
       if (left <= 0) break reading;
     }
   }
+  // A wrong clock may have dated the backup, so the steps in the range decide first.
+  if (start === undefined && search.names.size === 0) checkEndsAfter(backup, until, untilMs);
   if (first === undefined) throw noHistory(machine, replay.versions);
   return { first, last: here(), names: [...search.names], callers: [...search.callers] };
+}
+
+function checkEndsAfter(oldest: ArchivedBackup, until: number, untilMs: number): void {
+  const [first, firstMs] = [oldest.snapshot.index + 1, usableFromMs(oldest)];
+  if (until > first && untilMs >= firstMs) return;
+  const begin = `the history begins at entry ${first} (${new Date(firstMs).toISOString()})`;
+  throw new CoxswainError('ERR_COMPACTED', `the range ends before the oldest backup: ${begin}`);
 }
 
 /** A step has the time at which it ran, and its entry may have been appended this much later. */

@@ -31,6 +31,7 @@ describe.skipIf(!hasS3Server)('with S3', () => {
   test.each([
     ['a missing bucket', 'nowhere', {}, 'NoSuchBucket'],
     ['an empty prefix', `${BUCKET}/typo`, {}, 'no scheduled backups'],
+    ['a single backup', `${BUCKET}/shop/monday.backup`, {}, `Use s3://${BUCKET}/shop, or`],
     [
       'a wrong secret',
       BUCKET,
