@@ -6,10 +6,27 @@ import type { CheckedDefinition } from './check-definition.ts';
 import { shapeCheck } from './declared-shape.ts';
 import { definitionFor, hasItsOwnShape, isDeleted } from './definition-chain.ts';
 import { checkState, fieldsOf } from './first-state.ts';
-import { withIndexScope } from './large-map/index-scope.ts';
+import { withIndexScope, withObservers } from './large-map/index-scope.ts';
+import { UndraftedMaps } from './recorder/index.ts';
 
 /** Returns the next state. Throws what `migrate` throws, or ERR_INVALID_OPTION for its result. */
 export function migrateOnce(
+  definition: CheckedDefinition,
+  state: unknown,
+  from: number,
+  context: unknown,
+): unknown {
+  const run = () => runMigrate(definition, state, from, context);
+  // A replay runs the migration of a machine that logs commands, and must get the same result.
+  if (!definition.transactional) return run();
+  const maps = new UndraftedMaps();
+  const next = withObservers(maps, run, undefined);
+  const fields = isPlainObject(next) ? Object.entries(next) : [[null, next] as const];
+  for (const [field, value] of fields) maps.finish(field, value, definition.rules !== undefined);
+  return next;
+}
+
+function runMigrate(
   { migrate }: CheckedDefinition,
   state: unknown,
   from: number,

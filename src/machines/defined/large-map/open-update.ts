@@ -26,13 +26,6 @@ export interface WrittenKey {
   isIndependent: boolean;
 }
 
-/** A transaction looks for writes that a map would lose. */
-export interface WriteObserver {
-  wasSet(key: string, value: unknown): void;
-  /** Throws if the callback of `update` has left `row` unchanged, and has returned the new row. */
-  checkResult(key: string, row: object, result: unknown, stored: () => unknown): void;
-}
-
 export type UpdateEnd = 'store-draft' | 'keep-write' | 'conflict';
 
 export function endOfUpdate(

@@ -1,10 +1,12 @@
 // Checks that a whole state keeps the rules for rows, before a version begins with that state.
 import { isReadOnly } from '../../../encoding/msgpackr/index.ts';
 import { isObject } from '../../../lib/check-arguments.ts';
-import { decodeKey } from '../large-map/entry-codec.ts';
+import { decodeEntryValue, decodeKey } from '../large-map/entry-codec.ts';
 import type { EntryStore } from '../large-map/entry-store.ts';
 import { LargeMap } from '../large-map/large-map.ts';
+import type { Page } from '../large-map/page.ts';
 import { checkedFlatKeys, MAX_FLAT_BYTES } from '../slices/flat-records.ts';
+import { NAN } from '../slices/slice-writer.ts';
 import { StateWalk } from '../slices/state-walk.ts';
 import { checkTable } from './change-collector.ts';
 import { checkedCopy, copyOf, storedCopy } from './copy.ts';
@@ -17,6 +19,7 @@ import {
   USE_PLAIN_DATA,
   unchangeableRow,
 } from './refusals.ts';
+import { mayHoldNaN, warnOfNaNRow } from './row-warnings.ts';
 import {
   type Fields,
   isShareable,
@@ -30,11 +33,14 @@ import {
   type TableType,
   tableShapeOf,
 } from './shapes.ts';
+import { partsIn } from './watched-value.ts';
 
 type CheckSteps<R = void> = Generator<undefined, R, undefined>;
 
 /** Checking this many values and keys takes a few ms. */
 const SLICE_ITEMS = 8192;
+/** The search in the bytes of a page takes as long as this many of those. */
+const PAGE_ITEMS = 8;
 const MAX_LARGE_ROWS = 8;
 /** A larger Map blocks the event loop for too long when it grows. */
 const HOLDERS_PER_MAP = 2 ** 20;
@@ -44,7 +50,7 @@ type Holder = readonly [field: string | null, shape: Shape, key: unknown];
 
 /**
  * Yields every few ms, and returns the first rows over 64 KiB. Throws `RowError`, also for a row
- * over `maxRowBytes`.
+ * over `maxRowBytes`. It warns of NaN, except in the `constrained` fields.
  *
  * It replaces some parts of the state by equal copies: a row that shares a Date or a frozen object
  * with another row, and a table that is frozen or read-only. A snapshot keeps objects shared but
@@ -53,8 +59,9 @@ type Holder = readonly [field: string | null, shape: Shape, key: unknown];
 export function* checkRows(
   state: unknown,
   maxRowBytes: number = Number.POSITIVE_INFINITY,
+  constrained: Iterable<string | null> = [],
 ): Generator<undefined, readonly LargeRow[], undefined> {
-  const check = new RowCheck(maxRowBytes);
+  const check = new RowCheck(maxRowBytes, constrained);
   if (isObject(state)) yield* check.state(state);
   else copyOf(state, 'state');
   return check.largeRows;
@@ -71,8 +78,11 @@ class RowCheck {
   readonly #maxBytes: number;
   /** A longer row gets a warning, or is refused. */
   readonly #usualBytes: number;
+  /** The fields that have a constraint, or have had their warning. */
+  readonly #acceptsNaN: Set<string | null>;
 
-  constructor(maxBytes: number) {
+  constructor(maxBytes: number, constrained: Iterable<string | null>) {
+    this.#acceptsNaN = new Set(constrained);
     this.#maxBytes = maxBytes;
     this.#usualBytes = Math.min(LARGE_ROW_BYTES, maxBytes);
   }
@@ -142,6 +152,7 @@ class RowCheck {
       if (keys !== undefined) {
         this.#claim(row as object, this.#row);
         if (this.#isRowShared) replace(key, { ...(row as object) });
+        if (keys.some((name) => Number.isNaN((row as Fields)[name]))) this.#noteNaN(this.#row, row);
         if (this.#isSliceOver(1 + 2 * keys.length)) yield;
         continue;
       }
@@ -154,6 +165,10 @@ class RowCheck {
       if (fault !== undefined) throw new RowError(`${fault}; ${USE_PLAIN_DATA}`);
       if (this.#isRowShared) replace(key, storedCopy(row as object, new Map()));
       const bytes = walk.writer.length;
+      // The search in a large row could not be done in slices.
+      if (bytes <= LARGE_ROW_BYTES && mayHoldNaN(walk.writer.peek(), bytes)) {
+        this.#noteNaN(this.#row, row);
+      }
       if (bytes <= this.#usualBytes) walk.reset();
       else {
         this.#noteLarge(path(), bytes);
@@ -171,8 +186,27 @@ class RowCheck {
         const key = decodeKey(page.bytes, page.startOf(slot));
         this.#noteLarge(pathOfRow(field, 'largeMap', key), page.lengthOf(slot));
       }
-      if (this.#isSliceOver(1)) yield;
+      this.#searchForNaN(field, page);
+      if (this.#isSliceOver(PAGE_ITEMS)) yield;
     }
+  }
+
+  #searchForNaN(field: string | null, page: Page): void {
+    const { bytes, count } = page;
+    if (this.#acceptsNaN.has(field) || !bytes.includes(NAN)) return;
+    for (let slot = 0; slot < count; slot++) {
+      const start = page.startOf(slot);
+      if (!bytes.subarray(start, start + page.lengthOf(slot)).includes(NAN)) continue;
+      const row = decodeEntryValue(bytes, start, false);
+      this.#noteNaN([field, 'largeMap', decodeKey(bytes, start)], row);
+    }
+  }
+
+  #noteNaN([table, shape, key]: Holder, row: unknown): void {
+    const field = shape === 'record' ? (key as string) : table;
+    if (this.#acceptsNaN.has(field) || !partsIn(row).includes(Number.NaN)) return;
+    this.#acceptsNaN.add(field);
+    warnOfNaNRow(field, shape, key);
   }
 
   #newWalk(): StateWalk {

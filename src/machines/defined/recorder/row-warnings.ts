@@ -5,14 +5,14 @@ import { indexScope } from '../large-map/index-scope.ts';
 import { NAN } from '../slices/slice-writer.ts';
 import { DRAFT } from '../slices/state-walk.ts';
 import type { RowChange } from './change-format.ts';
-import { type Fields, pathOfRow, tableShapeOf } from './shapes.ts';
+import { type Fields, pathOfRow, type Shape, tableShapeOf } from './shapes.ts';
 import { partsIn } from './watched-value.ts';
 
 /** A quick test of encoded changes. Other values may contain the same bytes. */
-export function mayHoldNaN(bytes: Uint8Array): boolean {
+export function mayHoldNaN(bytes: Uint8Array, length: number = bytes.length): boolean {
   const first = NAN[0];
   const second = NAN[1];
-  for (let at = bytes.length - NAN.length; at >= 0; at--) {
+  for (let at = length - NAN.length; at >= 0; at--) {
     if (bytes[at] === first && bytes[at + 1] === second) return true;
   }
   return false;
@@ -34,12 +34,15 @@ export function warnOfNaN(
     const table = change.field === null ? state : (state as Fields)[change.field];
     const shape = tableShapeOf(table) ?? 'record';
     const field = shape === 'record' ? (key as string) : change.field;
-    if (hasConstraint(field)) continue;
-    const message =
-      `the row ${pathOfRow(field, shape, key)} is stored with NaN, which usually comes from a ` +
-      'missing field or input. A rule in the option constraints can refuse such a row';
-    indexScope()?.warn(`NaN ${field}`, message);
+    if (!hasConstraint(field)) warnOfNaNRow(field, shape, key);
   }
+}
+
+export function warnOfNaNRow(field: string | null, shape: Shape, key: unknown): void {
+  const message =
+    `the row ${pathOfRow(field, shape, key)} is stored with NaN, which usually comes from a ` +
+    'missing field or input. A rule in the option constraints can refuse such a row';
+  indexScope()?.warn(`NaN ${field}`, message);
 }
 
 /** An arrow function such as `(map) => map.set(key, value)` returns its table by accident. */
