@@ -197,6 +197,35 @@ describe('log time', () => {
     expect((await propose('after')).logMs).toSatisfy(about(0));
   });
 
+  test.each([
+    ['a', [30_000]],
+    ['abc', [5000]],
+    ['abc', [59_000]],
+    ['abc', [HOUR_MS, 30_000]],
+    ['abc', [30_000, -30_000]],
+  ])('goes on evenly when %s restart, idle since clock steps of %j ms', async (ids, steps) => {
+    await start(ids);
+    await propose('before');
+    for (const stepMs of steps) {
+      aheadMs += stepMs;
+      await world.clock.advance(3000);
+    }
+    for (let round = 0; round < 2; round++) {
+      await restartAll(10_000);
+      await world.clock.advance(3000);
+    }
+    expect((await propose('after')).logMs).toSatisfy(about(0));
+  });
+
+  test('is late by at most a small step back after a restart', async () => {
+    await start('abc');
+    await propose('before');
+    aheadMs = -30_000;
+    await world.clock.advance(3000);
+    await restartAll(60_000);
+    expect((await propose('after')).logMs).toSatisfy(about(-30_000));
+  });
+
   test('keeps its offset over a boot in 1970', async () => {
     await start('a');
     await propose('before');

@@ -1,7 +1,7 @@
 // Entries carry log time, which need not be the time of day. Where the two differ, the leader logs
 // what its wall clock says, in a `version` entry ahead of the commands that need it. While all wall
 // clocks are right there is no such entry. The next leader begins log time with the same offset, so
-// a large one is logged even if no command follows.
+// a clock step is logged even if no command follows.
 import type { Clock } from '../../contracts/index.ts';
 import { encodeVersion } from '../../formats/index.ts';
 import type { RaftState } from '../../raft/index.ts';
@@ -10,7 +10,7 @@ import type { AppliedPoint } from '../machine/applied-point.ts';
 import { OwnTicket } from '../requests/own-ticket.ts';
 import type { Proposals } from '../requests/proposals.ts';
 import type { Upgrades } from './upgrades.ts';
-import type { WallOffset } from './wall-offset.ts';
+import { TOLERANCE_MS, type WallOffset } from './wall-offset.ts';
 
 export interface TimeOfDayParts {
   readonly state: RaftState;
@@ -26,9 +26,10 @@ export interface TimeOfDayParts {
 interface ClockEntry {
   readonly ticket: OwnTicket;
   readonly aheadMs: number;
+  readonly originMs: number;
 }
 
-/** An idle leader logs the offset only when it has changed by more than this. */
+/** An idle leader logs the gradual shrinking of the offset only in steps of this size. */
 const IDLE_TOLERANCE_MS = 60_000;
 
 export class TimeOfDay {
@@ -60,13 +61,16 @@ export class TimeOfDay {
     this.stepDown();
     const { clock, offset, proposals, state, upgrades } = this.#parts;
     // Each leader begins log time with its own clock, so an entry counts for its own term only.
-    const toldMs = this.#told?.ticket.term === state.term ? this.#told.aheadMs : undefined;
+    const told = this.#told?.ticket.term === state.term ? this.#told : undefined;
+    const toldMs = told?.aheadMs;
+    const toleranceMs = told === undefined ? TOLERANCE_MS : IDLE_TOLERANCE_MS;
+    const wasSet = told !== undefined && Math.abs(offset.originMs - told.originMs) > TOLERANCE_MS;
     // Until this term has a second entry, the next leader would begin with the earlier offset.
     const inheritedMs = toldMs ?? state.loggedAheadMs ?? 0;
     const isOutdated =
-      Math.abs(offset.lastAheadMs - inheritedMs) > IDLE_TOLERANCE_MS || this.#isCatchingUp();
+      wasSet || Math.abs(offset.lastAheadMs - inheritedMs) > toleranceMs || this.#isCatchingUp();
     const isIdle = proposals.queued().length === 0;
-    const isClose = Math.abs(offset.lastAheadMs - (toldMs ?? 0)) <= IDLE_TOLERANCE_MS;
+    const isClose = Math.abs(offset.lastAheadMs - (toldMs ?? 0)) <= toleranceMs;
     if (!isOutdated && ((isIdle && isClose) || !offset.differsFrom(toldMs ?? 0))) return;
     const { features: known, machineVersion } = upgrades.inLog;
     // A log with an offset has features 2, even if this member has not replayed it that far.
@@ -75,7 +79,7 @@ export class TimeOfDay {
     const wallMs = Math.floor(clock.wallMs());
     const body = encodeVersion({ features: Math.max(features, 2), machineVersion, wallMs });
     const ticket = new OwnTicket('version', body, (settled) => proposals.settled(settled));
-    this.#next = { ticket, aheadMs: offset.aheadMs };
+    this.#next = { ticket, aheadMs: offset.aheadMs, originMs: offset.originMs };
     proposals.enqueueFirst(ticket);
     // An older build that reads this log stops at this entry, and says why.
     if (features < 2) upgrades.raiseAlone();

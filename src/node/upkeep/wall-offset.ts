@@ -4,7 +4,7 @@ import type { RaftState } from '../../raft/index.ts';
 import { logTimeAt } from '../../raft/internal.ts';
 
 /** How wrong the time of day in the log may be, in ms. */
-const TOLERANCE_MS = 100;
+export const TOLERANCE_MS = 100;
 
 export class WallOffset {
   readonly #state: RaftState;
@@ -27,6 +27,12 @@ export class WallOffset {
     const state = this.#state;
     if (state.clocks === undefined) return 0;
     return state.clocks.wallMs + (state.now - state.clocks.nowMs) - logTimeAt(state, state.now);
+  }
+
+  /** The time of day at which the monotonic clock showed 0. It moves when the wall clock is set. */
+  get originMs(): number {
+    const { clocks } = this.#state;
+    return clocks === undefined ? 0 : clocks.wallMs - clocks.nowMs;
   }
 
   /** True on a leader whose log has to say what time of day it is. */
