@@ -74,18 +74,23 @@ export function changed(config: Configuration, change: MembersChange): Configura
 }
 
 /**
- * The configuration when all learners in `joining` have caught up: they vote, and the voters that
- * they replace leave.
+ * The configuration when the learners `ids`, by default all in `joining`, have caught up: they
+ * vote, and the voters that they replace leave.
  */
-export function joined(config: Configuration): Configuration {
+export function joined(config: Configuration, ids = config.learners): Configuration {
+  const joining: Target['joining'] = new Map();
   const voters = new Set(config.voters);
   const learners = new Set(config.learners);
   for (const { id, replaces } of config.joining) {
+    if (!ids.includes(id)) {
+      joining.set(id, replaces);
+      continue;
+    }
     learners.delete(id);
     voters.add(id);
     if (replaces !== undefined) voters.delete(replaces);
   }
-  return transition(config, { voters, learners, joining: new Map() });
+  return transition(config, { voters, learners, joining });
 }
 
 /** The configuration after a joint one (§6). */

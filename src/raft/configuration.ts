@@ -23,7 +23,7 @@ export interface Configuration extends Voters {
    * that it demotes still votes.
    */
   readonly learners: readonly MemberId[];
-  /** The learners that become voters, all at once, when each of them has caught up. */
+  /** The learners that become voters when they have caught up (promotion.ts). */
   readonly joining: readonly Joining[];
   /**
    * Which store each member runs on (recognition.ts). Known for every voter except the cluster's

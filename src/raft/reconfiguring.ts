@@ -15,11 +15,11 @@ import {
 import type { ChangeMembers } from './events.ts';
 import { adoptConfiguration } from './in-force.ts';
 import { nextStamp } from './log-time.ts';
-import { voteResult } from './quorum.ts';
+import { promotable } from './promotion.ts';
 import { incarnationOf, isProven } from './recognition.ts';
 import { appendOwn, heartbeat, sendToAll } from './replication.ts';
 import { becomeFollower, isEstablished, notLeader } from './roles.ts';
-import type { Leading, RaftState } from './state.ts';
+import type { RaftState } from './state.ts';
 import { followConfigurations, forgetProgress } from './tracked-members.ts';
 import { heirOf, sendTimeoutNow } from './transfer.ts';
 
@@ -81,8 +81,9 @@ export function advanceMembers(state: RaftState): void {
     return;
   } else if (isJoint(config)) {
     appendConfiguration(state, left(config));
-  } else if (isProven(state) && haveCaughtUp(state, leading) && !wouldStop(state, leading)) {
-    appendConfiguration(state, withIncarnations(state, joined(config)));
+  } else if (isProven(state)) {
+    const ids = promotable(state, leading);
+    if (ids.length > 0) appendConfiguration(state, withIncarnations(state, joined(config, ids)));
   }
 }
 
@@ -121,33 +122,6 @@ function busyWith(state: RaftState): string | undefined {
   if (isJoint(config)) return `the change at index ${index} is not complete yet`;
   if (leading?.handover === undefined) return undefined;
   return `leadership is being transferred to ${leading.handover.to}`;
-}
-
-/**
- * Can all learners that are waiting become voters without delaying commits? Each must have caught
- * up, be heard, and have a known store (thesis §4.2.1).
- */
-function haveCaughtUp(state: RaftState, { progress }: Leading): boolean {
-  const { config, now, options } = state;
-  if (config.joining.length === 0) return false;
-  return config.joining.every(({ id }) => {
-    const follower = progress.get(id);
-    if (follower?.catchUp?.done !== true || incarnationOf(state, id) === undefined) return false;
-    return now - follower.contactMs < options.electionMinMs;
-  });
-}
-
-/** Would a replacement by a member with a wrong clock or a low disk cost the working majority? */
-function wouldStop({ config, options }: RaftState, { progress }: Leading): boolean {
-  const isSound = (id: string) => {
-    const { isDiskLow, wallOffsetMs = 0 } = progress.get(id) ?? {};
-    return isDiskLow !== true && Math.abs(wallOffsetMs) <= options.maxClockOffsetMs;
-  };
-  if (config.joining.every(({ replaces }) => replaces === undefined)) return false;
-  // A member reports both in its answers to heartbeats.
-  const isKnownSound = (id: string) => isSound(id) && progress.get(id)?.heardRound !== 0;
-  if (config.voters.every(isSound) || voteResult(config, isSound) !== 'won') return false;
-  return voteResult(joined(config), isKnownSound) !== 'won';
 }
 
 /** The change that removed this leader is committed, so it steps down (§6; thesis §4.2.2). */

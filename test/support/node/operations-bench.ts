@@ -98,6 +98,8 @@ export class OperationsBench {
     const { last } = this.leader.state.log;
     this.leader.writeAll();
     for (const id of ids) {
+      // A promotion needs answers to heartbeats, which report the clocks and disks.
+      progress(this.leader, id).heardRound ||= 1;
       ack(this.leader, id, last);
       if (progress(this.leader, id).match === last) continue;
       // It was met for the first time: that must be durable before its word counts.

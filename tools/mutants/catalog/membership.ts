@@ -283,7 +283,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
     source: 'Raft thesis §4.2.1',
     edits: [
       {
-        file: RECONFIGURING,
+        file: 'src/raft/promotion.ts',
         find: 'if (follower?.catchUp?.done !== true || ',
         replace: 'if (follower?.catchUp === undefined || ',
       },

@@ -97,7 +97,7 @@ export class ClusterView {
   }
 
   /**
-   * Is there still a majority when all members in `joining` have become voters? That can happen at
+   * Is there still a majority when any members in `joining` have become voters? That can happen at
    * any moment.
    */
   #joins(
@@ -105,10 +105,13 @@ export class ClusterView {
     counts: (config: Configuration) => (id: MemberId) => boolean,
   ): boolean {
     if (config.joining.length === 0) return true;
-    const gone = config.joining.map(({ replaces }) => replaces);
+    const isCounted = counts(config);
+    // The worst case is that only those join which do not count.
+    const joining = config.joining.filter(({ id }) => !isCounted(id));
+    const gone = joining.map(({ replaces }) => replaces);
     const stay = config.voters.filter((id) => !gone.includes(id));
-    const voters = [...stay, ...config.joining.map(({ id }) => id)];
-    return isQuorum({ voters, outgoing: config.outgoing }, counts(config));
+    const voters = [...stay, ...joining.map(({ id }) => id)];
+    return isQuorum({ voters, outgoing: config.outgoing }, isCounted);
   }
 
   /**

@@ -1,0 +1,59 @@
+// Which of the joining learners a leader makes voters now (thesis §4.2.1).
+import { joined } from './changes.ts';
+import type { Progress } from './follower-progress.ts';
+import type { MemberId } from './member-id.ts';
+import { voteResult } from './quorum.ts';
+import { incarnationOf } from './recognition.ts';
+import type { Leading, RaftState } from './state.ts';
+
+/**
+ * Learners become voters together if they can, which avoids an even number of voters. They wait for
+ * one whose round of catching up has lasted less than this many longest election timeouts.
+ */
+export const JOINING_TIMEOUTS = 2;
+
+export function promotable(state: RaftState, leading: Leading): readonly MemberId[] {
+  const { config, now, options } = state;
+  const ready: MemberId[] = [];
+  for (const { id } of config.joining) {
+    const follower = leading.progress.get(id);
+    const roundMs = now - (follower?.catchUp?.startMs ?? now);
+    if (hasCaughtUp(state, id, follower)) ready.push(id);
+    else if (roundMs < JOINING_TIMEOUTS * options.electionMaxMs) return [];
+  }
+  if (ready.length === 0 || !wouldStop(state, ready)) return ready;
+  if (!ready.every((id) => hasReported(state, id))) return [];
+  return ready.filter((id) => canWork(state, id));
+}
+
+/** Can the learner vote without delaying commits? It must also be heard, and have a known store. */
+function hasCaughtUp(state: RaftState, id: MemberId, follower: Progress | undefined): boolean {
+  if (follower?.catchUp?.done !== true || incarnationOf(state, id) === undefined) return false;
+  return state.now - follower.contactMs < state.options.electionMinMs;
+}
+
+/** Would these new voters cost the majority that elects a leader, or that accepts commands? */
+function wouldStop(state: RaftState, ids: readonly MemberId[]): boolean {
+  const next = joined(state.config, ids);
+  return [canElect, canWork].some(
+    (can) =>
+      voteResult(state.config, (id) => can(state, id)) === 'won' &&
+      voteResult(next, (id) => can(state, id) && hasReported(state, id)) !== 'won',
+  );
+}
+
+/** A member reports its clock and its disk in its answers to heartbeats. */
+function hasReported({ clocks, leading }: RaftState, id: MemberId): boolean {
+  return clocks === undefined || leading?.progress.get(id)?.heardRound !== 0;
+}
+
+function canElect({ leading, now, options }: RaftState, id: MemberId): boolean {
+  const { contactMs = now, wallOffsetMs = 0 } = leading?.progress.get(id) ?? {};
+  const isHeard = now - contactMs < options.electionMinMs;
+  return isHeard && Math.abs(wallOffsetMs) <= options.maxClockOffsetMs;
+}
+
+function canWork(state: RaftState, id: MemberId): boolean {
+  if (id === state.id) return state.stalling.impairment !== 'low-disk';
+  return canElect(state, id) && state.leading?.progress.get(id)?.isDiskLow !== true;
+}
