@@ -14,6 +14,7 @@ export function expectMembers(node: ListedNode, keys: KvMachine, listed: readonl
       appliedRecords(keys, clusterId()).flatMap(({ id, returns }) =>
         returns?.isLearner ? id : [],
       ),
+    appliedIndex: () => node.status().applied,
     dismiss: async (ids, wait) => {
       const stored = new MemberRecords(node, clusterId());
       const { records, revision } = await stored.read(wait);

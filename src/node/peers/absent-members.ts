@@ -10,6 +10,8 @@ export interface ExpectedMembers {
   ids(): readonly MemberId[];
   /** Those of `ids` that will not vote. */
   learners(): readonly MemberId[];
+  /** The last entry that `ids` and `learners` reflect. */
+  appliedIndex(): number;
   /** An operator removes these members, so the cluster stops waiting for them. */
   dismiss(ids: readonly MemberId[], wait: WaitOptions): Promise<void>;
 }
@@ -17,6 +19,9 @@ export interface ExpectedMembers {
 /** @internal */
 export class AbsentMembers {
   expected: ExpectedMembers | undefined;
+  /** True while this leader writes the records that `expected` reads. */
+  isRecording = false;
+  readonly #leaving = new Set<readonly MemberId[]>();
   readonly #state: Pick<RaftState, 'config'>;
   readonly #temporary = new WeakSet<MembershipChange>();
   #sinceMs: ReadonlyMap<MemberId, number> = new Map();
@@ -50,16 +55,60 @@ export class AbsentMembers {
     return change;
   }
 
-  /** The expected members that this change removes for good. */
-  dismissedBy(change: MembershipChange): readonly MemberId[] {
-    const { remove = [] } = change;
-    if (this.#temporary.has(change)) return [];
-    return this.expected?.ids().filter((id) => remove.includes(id)) ?? [];
+  /** The members that calls are removing or replacing for good. Their healing has to wait. */
+  get leaving(): readonly MemberId[] {
+    return [...this.#leaving].flat();
   }
 
-  /** What is left of a change for the configuration, which does not have the absent members. */
-  withoutAbsent(change: MembershipChange): MembershipChange {
-    const { ids } = this;
-    return { ...change, remove: change.remove?.filter((id) => !ids.includes(id)) ?? [] };
+  /** Runs the call that makes `change`, with the members that it removes for good. */
+  async during<T>(
+    change: MembershipChange,
+    call: (leaving: readonly MemberId[]) => Promise<T>,
+  ): Promise<T> {
+    const { remove = [], replace = [] } = change;
+    const ids = this.#temporary.has(change) ? [] : [...remove, ...replace.map(({ id }) => id)];
+    this.#leaving.add(ids);
+    try {
+      return await call(ids);
+    } finally {
+      this.#leaving.delete(ids);
+    }
+  }
+
+  /** Does `expected` know of every healing that has begun, given this commit index? */
+  isCurrent(commit: number): boolean {
+    return !this.isRecording && (this.expected?.appliedIndex() ?? commit) >= commit;
+  }
+
+  /** The voters that stay absent after a change. A healing has its own rule for the majority. */
+  votersAfter(change: MembershipChange, leaving: readonly MemberId[]): readonly MemberId[] {
+    return this.#temporary.has(change) ? [] : this.voters.filter((id) => !leaving.includes(id));
+  }
+
+  /**
+   * What a change means for the configuration, in which the `healing` members may be missing, or be
+   * learners. Such a member has no vote to hand over, so it leaves at once if it is replaced.
+   */
+  translate(change: MembershipChange, healing: readonly MemberId[]): MembershipChange {
+    const { config } = this.#state;
+    const { add = [], promote = [], remove = [], replace = [] } = change;
+    const early = replace.filter(({ id }) => healing.includes(id) && !config.voters.includes(id));
+    const successors = early.map(({ by }) => by);
+    const learners = successors.filter(({ id }) => config.learners.includes(id));
+    const removed = [...remove, ...early.map(({ id }) => id)];
+    return {
+      ...change,
+      add: [...add, ...successors.filter((each) => !learners.includes(each))],
+      promote: [...promote, ...learners.map(({ id }) => id)],
+      remove: removed.filter((id) => isMember(config, id) || !healing.includes(id)),
+      replace: replace.filter((each) => !early.includes(each)),
+    };
+  }
+
+  /** Those of `ids` that the cluster waits for. A record ends before its member votes again. */
+  healingOf(ids: readonly MemberId[]): readonly MemberId[] {
+    if (this.expected === undefined) return [];
+    const all = [...this.expected.ids(), ...this.#state.config.joining.map(({ id }) => id)];
+    return ids.filter((id) => all.includes(id));
   }
 }

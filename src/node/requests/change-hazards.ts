@@ -16,7 +16,11 @@ export interface HazardParts extends VoterParts {
 const OVERRIDE = 'To make the change anyway, pass force: true, or --force on the command line';
 
 /** The error that refuses the planned configuration, or undefined if the change is harmless. */
-export function hazardOf(parts: HazardParts, next: Configuration): CoxswainError | undefined {
+export function hazardOf(
+  parts: HazardParts,
+  next: Configuration,
+  absent: readonly MemberId[] = [],
+): CoxswainError | undefined {
   const { guard, state } = parts;
   const leaving = state.config.voters.filter((id) => !next.voters.includes(id));
   const replaced = next.joining.flatMap(({ replaces }) => replaces ?? []);
@@ -24,8 +28,11 @@ export function hazardOf(parts: HazardParts, next: Configuration): CoxswainError
   const hasStore = (id: MemberId) => state.leading?.progress.get(id)?.stranger !== true;
   const counts = (fault: VoterFault) => fault !== 'has a low disk' || leaving.some(hasStore);
   const faults = new Map([...faultsOf(parts, next.voters)].filter(([, fault]) => counts(fault)));
-  const live = next.voters.filter((id) => !faults.has(id));
-  const hasMajority = leaving.length === 0 || 2 * live.length > next.voters.length;
+  const away = absent.filter((id) => !next.voters.includes(id));
+  for (const id of away) faults.set(id, 'is silent');
+  const voters = [...next.voters, ...away];
+  const live = voters.filter((id) => !faults.has(id));
+  const hasMajority = leaving.length === 0 || 2 * live.length > voters.length;
   const staying = live.filter((id) => !replaced.includes(id));
   const learners = state.config.learners.filter((id) => !next.learners.includes(id));
   const loss = guard?.removalObstacle({
@@ -34,7 +41,7 @@ export function hazardOf(parts: HazardParts, next: Configuration): CoxswainError
     staying,
   });
   if (hasMajority && loss === undefined) return undefined;
-  const reasons = [hasMajority ? [] : describeMinority(next.voters, faults), loss ?? []].flat();
+  const reasons = [hasMajority ? [] : describeMinority(voters, faults), loss ?? []].flat();
   const message = `changeMembers: ${reasons.join('. Also, ')}. ${OVERRIDE}`;
   const code = hasMajority ? 'ERR_DIVERGED' : 'ERR_INVALID_OPTION';
   return new CoxswainError(code, message, { outcome: 'not-applied' });

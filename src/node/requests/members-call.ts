@@ -1,9 +1,11 @@
 // One call of `changeMembers`, from its start until the change is committed and all new voters have
 // become voters.
-import type { MemberId, Membership } from '../../contracts/index.ts';
+import type { MemberId, Membership, MembershipChange } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { Configuration, RaftState } from '../../raft/index.ts';
-import { isMember, isVoter, termAt } from '../../raft/internal.ts';
+import { isMember, termAt } from '../../raft/internal.ts';
+import type { AbsentMembers } from '../peers/absent-members.ts';
+import type { VoterFault } from '../peers/voter-faults.ts';
 import type { CallInit } from './call.ts';
 import { PendingOperation } from './operation.ts';
 
@@ -13,6 +15,9 @@ export interface MembersCallParts {
   readonly config: Configuration;
   /** Members that are going to be voters. */
   readonly joining: readonly MemberId[];
+  readonly replace: NonNullable<MembershipChange['replace']>;
+  readonly absent: Pick<AbsentMembers, 'expected'>;
+  readonly faultOf: (id: MemberId) => VoterFault | undefined;
   readonly membership: () => Membership;
   /** Plans the change again, and throws the reason why the core did not accept it. */
   readonly replan: () => void;
@@ -54,27 +59,43 @@ export class MembersCall extends PendingOperation<Membership> {
   }
 
   #isDone(): boolean {
-    const { joining, state } = this.#parts;
+    const { absent, joining, replace, state } = this.#parts;
     const { commit, configs, log } = state;
     if (commit < this.#index) return false;
     if ((termAt(log, this.#index) ?? this.#term) !== this.#term) throw supplanted(this.#index);
     const committed = configs[0]?.config ?? state.config;
     if (committed.outgoing.length > 0) return false;
-    const gone = joining.find((id) => !isMember(committed, id));
+    const isKept = (id: MemberId) => isMember(committed, id) || absent.expected?.ids().includes(id);
+    const gone = joining.find((id) => !isKept(id));
     if (gone !== undefined) throw removed(gone, this.#index);
-    return joining.every((id) => isVoter(committed, id) || !isJoining(committed, id));
+    for (const { by, id } of replace) {
+      const isPending = committed.joining.some(({ replaces }) => replaces === id);
+      if (!isPending && isKept(id)) throw stayed(id, by.id, this.#index);
+    }
+    return joining.every((id) => isMember(committed, id) && !isJoining(committed, id));
   }
 
   protected override describe(): { text: string; index: number } {
-    const { config, state } = this.#parts;
+    const { joining, state } = this.#parts;
     const index = this.#index;
     if (index === 0) return { text: 'the change is in no log', index };
     if (state.commit < index)
       return { text: `the change at index ${index} is not committed`, index };
-    const late = config.joining.map(({ id }) => id).filter((id) => isJoining(state.config, id));
+    const late = joining.filter((id) => isJoining(state.config, id) || !isMember(state.config, id));
     if (late.length === 0) return { text: 'the change is about to be completed', index };
-    const what = 'will vote as soon as it has caught up; remove it to call that off';
-    return { text: `${late.join(', ')} ${what}`, index };
+    const reasons = late.map((id) => `${id} ${this.#delayOf(id)}`).join('; ');
+    return { text: `${reasons}; remove it to call that off`, index };
+  }
+
+  #delayOf(id: MemberId): string {
+    const { faultOf, state } = this.#parts;
+    const fault = faultOf(id);
+    if (fault !== undefined && fault !== 'is silent') {
+      return `${fault}, and will vote once that is repaired and it has caught up`;
+    }
+    return fault === undefined && state.leading?.progress.get(id)?.catchUp?.done
+      ? 'has caught up, and will vote after a short wait for other members'
+      : 'will vote as soon as it has caught up';
   }
 }
 
@@ -86,6 +107,13 @@ function supplanted(index: number): CoxswainError {
   const message = `a later leader committed another entry at index ${index}`;
   const details = { outcome: 'not-applied', retryable: true, index } as const;
   return new CoxswainError('ERR_LEADERSHIP_LOST', message, details);
+}
+
+function stayed(id: MemberId, by: MemberId, index: number): CoxswainError {
+  const message =
+    `${id} is still a member, because a healing or another change has cancelled its ` +
+    `replacement. Remove ${id} once ${by} votes`;
+  return new CoxswainError('ERR_MEMBERS_CHANGED', message, { outcome: 'unknown', index });
 }
 
 function removed(id: MemberId, index: number): CoxswainError {

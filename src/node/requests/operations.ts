@@ -25,6 +25,7 @@ import type { ChangeConditions } from '../options/change-checks.ts';
 import type { Limits } from '../options/options.ts';
 import type { AbsentMembers } from '../peers/absent-members.ts';
 import type { Roster } from '../peers/roster.ts';
+import { faultOfVoter } from '../peers/voter-faults.ts';
 import type { CallInit } from './call.ts';
 import { type HazardParts, hazardOf } from './change-hazards.ts';
 import { type AskNext, HandoverCall, type Successor } from './handover-call.ts';
@@ -57,8 +58,17 @@ export class Operations {
     this.#parts = parts;
   }
 
-  async changeMembers(
+  changeMembers(
+    change: MembershipChange,
+    conditions: ChangeConditions,
+    wait: Wait,
+  ): Promise<Membership> {
+    return this.#parts.absent.during(change, (ids) => this.#change(change, ids, conditions, wait));
+  }
+
+  async #change(
     given: MembershipChange,
+    leaving: readonly MemberId[],
     { force = false, ifVersion }: ChangeConditions,
     wait: Wait,
   ): Promise<Membership> {
@@ -68,9 +78,15 @@ export class Operations {
     const isBusy = () =>
       state.role === 'leader' && (!isEstablished(state) || isMoveUnderWay(state));
     if (isBusy()) await requests.waitFor(() => (isBusy() ? undefined : true), wait);
-    const change = absent.withoutAbsent(given);
-    const plan = () => this.#plan(change, ifVersion);
-    const hazard = (config: Configuration) => (force ? undefined : hazardOf(this.#parts, config));
+    // A state machine that is stuck must not hold up a forced change.
+    const commit = force ? 0 : state.commit;
+    const isUnsure = () =>
+      leaving.length > 0 && state.role === 'leader' && !absent.isCurrent(commit);
+    if (isUnsure()) await requests.waitFor(() => (isUnsure() ? undefined : true), wait);
+    const healing = absent.healingOf(leaving);
+    const plan = () => this.#plan(absent.translate(given, healing), ifVersion);
+    const hazard = (config: Configuration) =>
+      force ? undefined : hazardOf(this.#parts, config, absent.votersAfter(given, leaving));
     const isHazardous = () => {
       try {
         return hazard(plan()) !== undefined;
@@ -86,18 +102,20 @@ export class Operations {
       if (refusal !== undefined) throw refusal;
       return config;
     };
-    const dismissed = absent.dismissedBy(given);
+    const dismissed = healing.filter((id) => absent.expected?.ids().includes(id));
     if (dismissed.length > 0) {
       this.#explained(planSafely);
       await absent.expected?.dismiss(dismissed, wait);
     }
     return this.#start(wait, (init) => {
       const config = planSafely();
-      const { add = [], promote = [], replace = [] } = change;
+      const { add = [], promote = [], replace = [] } = given;
       const joining = [...idsOf(add), ...promote, ...idsOf(replace.map(({ by }) => by))];
-      roster.expect(config, comingOf(change));
+      roster.expect(config, comingOf(given));
       const membership = () => membershipOf(state, roster);
-      const call = new MembersCall(init, { state, config, joining, membership, replan: plan });
+      const faultOf = (id: MemberId) => faultOfVoter(this.#parts, id);
+      const parts = { state, absent, config, joining, replace, membership, faultOf };
+      const call = new MembersCall(init, { ...parts, replan: plan });
       const version = versionOf(state);
       const wallMs = Math.max(0, Math.floor(clock.wallMs()));
       return [{ type: 'change', config, version, wallMs }, call];

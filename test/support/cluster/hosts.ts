@@ -3,7 +3,14 @@ import { expect } from 'vitest';
 import { machinesOf } from '../../../tools/sim-swarm/application/machines.ts';
 import { Host } from '../../../tools/sim-swarm/world/host.ts';
 import { DATA } from '../../../tools/sim-swarm/world/host-disk.ts';
+import { MIN_FREE_BYTES } from '../../../tools/sim-swarm/world/member-options.ts';
 import { World } from '../../../tools/sim-swarm/world/world.ts';
+
+export const SICKNESSES = {
+  'has a hung disk': ({ disk }) => disk.delays.add(() => new Promise(() => {})),
+  'has a low disk': ({ disk }) => Object.assign(disk, { freeBytes: MIN_FREE_BYTES / 2 }),
+  'has a wrong clock': (host) => Object.assign(host, { clockErrorMs: -600_000 }),
+};
 
 export const keysOf = (host) => host.process.cluster.keys('orders');
 export const filesIn = (host, part) =>
@@ -63,4 +70,14 @@ export async function withHosts({ size = 3, features = [] }, story) {
 export function wreck(host) {
   host.kill();
   host.disk.delete(`${DATA}/vote`);
+}
+
+/** The host's process ends after the leader has removed it, and before it has an empty store. */
+export async function interruptHealing({ until, world }, host) {
+  wreck(host);
+  host.disk.afterRename = () => host.kill();
+  host.start();
+  await until(() => host.process === undefined);
+  host.disk.afterRename = undefined;
+  expect(world.leader.node.status().voters).not.toContain(host.id);
 }

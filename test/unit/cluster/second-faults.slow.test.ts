@@ -2,12 +2,14 @@
 import { purge } from 'coxswain/cluster';
 import { describe, expect, test } from 'vitest';
 import { AMPLE_BYTES, DATA } from '../../../tools/sim-swarm/world/host-disk.ts';
-import { MIN_FREE_BYTES, memberOf } from '../../../tools/sim-swarm/world/member-options.ts';
+import { memberOf } from '../../../tools/sim-swarm/world/member-options.ts';
 import {
   codeOf,
   countKeys,
   filesIn,
+  interruptHealing,
   keysOf,
+  SICKNESSES,
   withHosts,
   wreck,
 } from '../../support/cluster/hosts.ts';
@@ -19,11 +21,6 @@ const LOSSES = {
 const CASES = ['vote', 'segments', 'snapshots'].flatMap((part) =>
   Object.keys(LOSSES).map((loss) => [part, loss]),
 );
-const SICKNESSES = {
-  'has a hung disk': ({ disk }) => disk.delays.add(() => new Promise(() => {})),
-  'has a low disk': ({ disk }) => Object.assign(disk, { freeBytes: MIN_FREE_BYTES / 2 }),
-  'has a wrong clock': (host) => Object.assign(host, { clockErrorMs: -600_000 }),
-};
 
 describe.each(CASES)('%s, %s', (part, loss) => {
   test.each(['scrubbing', 'closing'])('is replaced from memory by %s', (how) =>
@@ -142,16 +139,6 @@ describe('a voter that answers', () => {
 });
 
 describe('a healing member', () => {
-  /** Its process ends after the leader has removed it, and before it has an empty store. */
-  async function interruptHealing({ until, world }, host) {
-    wreck(host);
-    host.disk.afterRename = () => host.kill();
-    host.start();
-    await until(() => host.process === undefined);
-    host.disk.afterRename = undefined;
-    expect(world.leader.node.status().voters).not.toContain(host.id);
-  }
-
   test('holds back a release until an operator removes it', () =>
     withHosts({ features: ['machine', 'logged-machine'] }, async (hosts) => {
       const { leader, one, other, until, world } = hosts;

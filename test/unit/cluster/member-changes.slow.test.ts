@@ -1,0 +1,136 @@
+// Changes of the members that meet a member which is down, sick or healing.
+import { describe, expect, test } from 'vitest';
+import { AMPLE_BYTES } from '../../../tools/sim-swarm/world/host-disk.ts';
+import { memberOf } from '../../../tools/sim-swarm/world/member-options.ts';
+import {
+  codeOf,
+  interruptHealing,
+  keysOf,
+  SICKNESSES,
+  withHosts,
+  wreck,
+} from '../../support/cluster/hosts.ts';
+
+const PATIENT = { timeoutMs: 60_000 };
+const LOSSES = { damaged: wreck, lost: (host) => host.replaceDisk() };
+const votersOf = ({ node }) => node.status().voters.toSorted();
+
+describe('a new member', () => {
+  test.each(['before it', 'with it'])('votes although one that was added %s is down', (when) =>
+    withHosts({}, async ({ leader, startUnlisted, until }) => {
+      const add = (...ids) => codeOf(leader.node.changeMembers({ add: ids.map(memberOf) }));
+      startUnlisted('e');
+      if (when === 'with it') await add('d', 'e');
+      else expect([await add('d'), await add('e')]).toEqual(['ERR_TIMEOUT', 'done']);
+      await until(() => votersOf(leader).includes('e'));
+      expect(leader.node.status().learners).toEqual(['d']);
+      startUnlisted('d');
+      await until(() => votersOf(leader).includes('d'));
+    }),
+  );
+
+  describe.each(['has a low disk', 'has a wrong clock'])('that %s', (fault) => {
+    test.each([
+      ['alone', 1, () => {}],
+      ['down', 3, (host) => host.kill()],
+      ['sick too', 3, SICKNESSES[fault]],
+    ])('stays a learner while a voter is %s', (_, size, harm) =>
+      withHosts({ size }, async ({ leader, one, startUnlisted, until, world }) => {
+        const added = startUnlisted('d');
+        SICKNESSES[fault](added);
+        harm(one);
+        await world.wait(6000);
+        const call = leader.node.changeMembers({ add: [memberOf('d')] });
+        await expect(call).rejects.toThrow(`d ${fault}`);
+        expect(leader.node.status().learners).toEqual(['d']);
+        await keysOf(leader).set('20', 'order');
+        added.clockErrorMs = 0;
+        added.disk.freeBytes = AMPLE_BYTES;
+        await until(() => votersOf(leader).includes('d'));
+      }),
+    );
+  });
+
+  test('votes although two others with wrong clocks may not', () =>
+    withHosts({ size: 1 }, async ({ leader, startUnlisted }) => {
+      const ids = ['d', 'e', 'f'];
+      ids.map(startUnlisted).slice(1).forEach(SICKNESSES['has a wrong clock']);
+      await codeOf(leader.node.changeMembers({ add: ids.map(memberOf) }));
+      expect(votersOf(leader)).toEqual(['a', 'd']);
+    }));
+});
+
+describe.each(Object.keys(LOSSES))('a member whose store is %s', (loss) => {
+  test.each([1, 2, 3, 4, 5])('stays removed after a removal at entry %i of its healing', (entry) =>
+    withHosts({}, async ({ leader, one, world }) => {
+      const { node } = leader;
+      const { last } = node.status();
+      for (const { disk } of world.members) disk.delays.add(() => world.wait(10));
+      LOSSES[loss](one);
+      one.start();
+      while (node.status().last < last + entry) await world.wait(1);
+      let code = 'ERR_MEMBERS_BUSY';
+      for (; code === 'ERR_MEMBERS_BUSY'; await world.wait(1)) {
+        code = await codeOf(node.removeMember(one.id));
+      }
+      await world.wait(15_000);
+      expect([code, votersOf(leader).includes(one.id)]).toEqual(['done', false]);
+    }),
+  );
+
+  test('leaves when its replacement comes up late', () =>
+    withHosts({}, async ({ leader, one, other, startUnlisted, world }) => {
+      const replaced = codeOf(leader.node.replaceMember(one.id, memberOf('d'), PATIENT));
+      LOSSES[loss](one);
+      one.start();
+      await world.wait(15_000);
+      startUnlisted('d');
+      expect(await replaced).toBe('done');
+      await world.wait(15_000);
+      expect(votersOf(leader)).toEqual([leader.id, other.id, 'd'].toSorted());
+    }));
+
+  test('fails the call in which it was to replace a voter', () =>
+    withHosts({}, async ({ leader, one, ready, startUnlisted, world }) => {
+      const added = startUnlisted('d');
+      await leader.node.addLearner(memberOf('d'));
+      await ready();
+      LOSSES[loss](added);
+      await world.wait(1500);
+      startUnlisted('d');
+      const call = leader.node.replaceMember(one.id, memberOf('d'), PATIENT);
+      await expect(call).rejects.toThrow(`${one.id} is still a member`);
+    }));
+});
+
+describe('a healing member', () => {
+  test.each(['new member', 'learner'])('can be replaced by a %s', (by) =>
+    withHosts({}, async (hosts) => {
+      const { leader, one, other, startUnlisted, until } = hosts;
+      startUnlisted('d');
+      if (by === 'learner') await leader.node.addLearner(memberOf('d'));
+      await interruptHealing(hosts, one);
+      await leader.node.replaceMember(one.id, memberOf('d'));
+      one.start();
+      await until(() => one.obstacle?.includes('was removed from the cluster'));
+      expect(votersOf(leader)).toEqual([leader.id, other.id, 'd'].toSorted());
+    }),
+  );
+
+  test('counts as down when another voter is removed', () =>
+    withHosts({}, async (hosts) => {
+      const { leader, one, other } = hosts;
+      await interruptHealing(hosts, one);
+      await expect(leader.node.removeMember(other.id)).rejects.toThrow(`${one.id} is silent`);
+      await leader.node.changeMembers({ remove: [one.id, other.id] });
+    }));
+
+  test('completes the call that has added it with a damaged store', () =>
+    withHosts({}, async ({ leader, one }) => {
+      wreck(one);
+      await leader.node.removeMember(one.id);
+      one.start();
+      await leader.node.changeMembers({ add: [memberOf(one.id)] }, PATIENT);
+      expect(votersOf(leader)).toContain(one.id);
+    }));
+});
