@@ -77,7 +77,10 @@ export function changed(config: Configuration, change: MembersChange): Configura
  * The configuration when the learners `ids`, by default all in `joining`, have caught up: they
  * vote, and the voters that they replace leave.
  */
-export function joined(config: Configuration, ids = config.learners): Configuration {
+export function joined(
+  config: Configuration,
+  ids: readonly MemberId[] = config.learners,
+): Configuration {
   const joining: Target['joining'] = new Map();
   const voters = new Set(config.voters);
   const learners = new Set(config.learners);
