@@ -54,6 +54,8 @@ export class Reach {
       this.#activeIn = state.config;
       this.#dueMs = Number.POSITIVE_INFINITY;
       this.#pauseMs = FIRST_PAUSE_MS;
+    } else if (isReceiving(state)) {
+      this.#dueMs = Number.POSITIVE_INFINITY;
     } else if (this.#dueMs === Number.POSITIVE_INFINITY) {
       this.#dueMs = nowMs + PATIENCE_TIMEOUTS * state.options.electionMaxMs;
     } else if (nowMs >= this.#dueMs) {
@@ -71,6 +73,7 @@ export class Reach {
 
   #reason(): string {
     const { state, transport } = this.#parts;
+    if (isReceiving(state)) return 'this member is receiving a snapshot from the leader';
     if (isPassive(state)) {
       const call = `changeMembers({ add: [{ id: '${state.id}', … }] })`;
       const first = isVoter(state.config, state.id) ? `remove the old ${state.id}, then ` : '';
@@ -93,4 +96,9 @@ export class Reach {
 function describe({ address, fault, id }: PeerReach): string {
   const place = address === undefined ? '' : ` at ${address}`;
   return `${id} cannot be reached${place} (${fault ?? 'not connected yet'})`;
+}
+
+/** A new member learns only from the complete snapshot that it has been added. */
+function isReceiving({ commit, leader, snapshots }: RaftState): boolean {
+  return leader !== undefined && (snapshots.incoming?.head.index ?? 0) > commit;
 }

@@ -1,6 +1,6 @@
 import { MemoryNetwork, MemoryStorage, RaftNode } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
-import { ManualClock } from 'coxswain/testkit';
+import { createTestCluster, ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { NOT_ADDED, nodeLogger } from '../../../src/cluster/member/node-logger.ts';
 
@@ -43,4 +43,27 @@ test('a member that waits to be added is not advised to call changeMembers', asy
   expect(lines).toContainEqual({ level: 'warn', reason: NOT_ADDED });
   expect(JSON.stringify(lines)).not.toContain('changeMembers({');
   expect(status.waitsToBeAdded).toBe(true);
+});
+
+test('a member that receives its first snapshot says so, and advises no recovery', async () => {
+  const clock = new ManualClock();
+  const lines: string[] = [];
+  const warn = (...line: unknown[]) => void lines.push(JSON.stringify(line));
+  const logger = { debug() {}, info() {}, warn, error: warn };
+  const node = { snapshot: { keepEntries: 0, chunkBytes: 1000, maxBytesPerSec: 1000 } };
+  const cluster = await createTestCluster({ size: 3, clock, logger, node, replaceAfterMs: 1000 });
+  onTestFinished(() => cluster.close());
+  const leader = await cluster.leader();
+  await clock.run(leader.keys('files').set('large', 'x'.repeat(40_000)));
+  await clock.run(Promise.all(cluster.members.map(async (each) => each.node?.takeSnapshot())));
+  await cluster.stop('c');
+  const joiner = await cluster.start('c', { emptyDisk: true });
+  await expect(clock.run(joiner.ready({ timeoutMs: 25_000 }))).rejects.toThrow(
+    /it has received [1-9]\d % of a snapshot from the leader/,
+  );
+  expect(lines.join()).not.toMatch(/log recover|follows no leader/);
+  await cluster.crash('a');
+  await cluster.crash('b');
+  await clock.advance(15_000);
+  expect(lines.join()).toContain('follows no leader');
 });
