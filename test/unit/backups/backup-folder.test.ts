@@ -29,6 +29,12 @@ test('a backup folder removes what a crash has left, but only for the same prefi
   expect(statSync(join(folder, onDay(2))).mode & 0o777).toBe(0o600);
 });
 
+test.each(['backups', 's3://bucket'])('a store that is spread from %s reads no files', (path) => {
+  const store = backupFolder(path);
+  expect(store.openObject).toBeTypeOf('function');
+  expect(Object.keys({ ...store }).sort()).toEqual(['list', 'put', 'remove']);
+});
+
 test('a backup folder refuses a path with ~, and a name with a path', async () => {
   expect(() => backupFolder('~/backups')).toThrow("without '~'");
   const store = backupFolder(join(tempFolder(), 'backups'));
