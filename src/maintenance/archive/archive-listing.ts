@@ -61,7 +61,7 @@ export async function listArchive(
   for (const own of members) await identify(source, own);
   const chosen = choose(source.title, clustersOf(members), cluster);
   const backups = chosen.flatMap((own) => own.backups);
-  backups.sort((one, other) => other.snapshot.index - one.snapshot.index);
+  backups.sort((one, other) => other.snapshot.index - one.snapshot.index || other.atMs - one.atMs);
   const logs = chosen.map((own) => own.logs);
   await checkOneHistory(source, backups, logs);
   // A member without a readable file may belong to any cluster.
