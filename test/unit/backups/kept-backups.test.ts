@@ -1,0 +1,13 @@
+import { expect, test } from 'vitest';
+import { keptBackups } from '../../../src/backups/kept-backups.ts';
+
+test.each([
+  { keep: 7, kept: [33, 32, 31, 30, 20, 10] },
+  { keep: 5, kept: [33, 32, 30, 20, 10] },
+  { keep: 4, kept: [33, 30, 20, 10] },
+  { keep: 3, kept: [33, 30, 20] },
+  { keep: 1, kept: [33] },
+])('with keep $keep, the inner backups of a period go before the oldest', ({ keep, kept }) => {
+  const backups = [33, 32, 31, 30, 20, 10].map((atMs) => ({ atMs, name: `${atMs}`, prefix: 'a' }));
+  expect(keptBackups(backups, keep, 10).map(({ atMs }) => atMs)).toEqual(kept);
+});
