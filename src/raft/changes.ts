@@ -57,6 +57,8 @@ export function changed(config: Configuration, change: MembersChange): Configura
     if (!target.learners.has(id)) throw refused('promote', id, 'a learner', target.learners);
     target.joining.set(id, target.joining.get(id));
   }
+  // A learner that leaves no longer replaces a voter, so another member may.
+  for (const id of change.remove ?? []) target.joining.delete(id);
   for (const { by, id } of change.replace ?? []) replace(target, id, by);
   for (const id of change.demote ?? []) {
     if (!target.voters.delete(id)) throw refused('demote', id, 'a voter', target.voters);
@@ -175,7 +177,6 @@ function remove(target: Target, id: MemberId): void {
   if (!isVoting && !target.learners.delete(id)) {
     throw refused('remove', id, 'a member', [...target.voters, ...target.learners]);
   }
-  target.joining.delete(id);
 }
 
 function checkNamedOnce(change: MembersChange): void {

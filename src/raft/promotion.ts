@@ -8,7 +8,7 @@ import type { Leading, RaftState } from './state.ts';
 
 /**
  * Learners become voters together if they can, which avoids an even number of voters. They wait for
- * one whose round of catching up has lasted less than this many longest election timeouts.
+ * one that has been catching up for less than this many longest election timeouts.
  */
 export const JOINING_TIMEOUTS = 2;
 
@@ -17,9 +17,9 @@ export function promotable(state: RaftState, leading: Leading): readonly MemberI
   const ready: MemberId[] = [];
   for (const { id } of config.joining) {
     const follower = leading.progress.get(id);
-    const roundMs = now - (follower?.catchUp?.startMs ?? now);
+    const sinceMs = follower?.catchUp?.firstMs ?? follower?.catchUp?.startMs ?? now;
     if (hasCaughtUp(state, id, follower)) ready.push(id);
-    else if (roundMs < JOINING_TIMEOUTS * options.electionMaxMs) return [];
+    else if (now - sinceMs < JOINING_TIMEOUTS * options.electionMaxMs) return [];
   }
   if (ready.length === 0 || !wouldStop(state, ready)) return ready;
   if (!ready.every((id) => hasReported(state, id))) return [];
@@ -29,16 +29,23 @@ export function promotable(state: RaftState, leading: Leading): readonly MemberI
 /** Can the learner vote without delaying commits? It must also be heard, and have a known store. */
 function hasCaughtUp(state: RaftState, id: MemberId, follower: Progress | undefined): boolean {
   if (follower?.catchUp?.done !== true || incarnationOf(state, id) === undefined) return false;
-  return state.now - follower.contactMs < state.options.electionMinMs;
+  return state.now - follower.contactMs < state.options.electionMinMs && isStoring(state, id);
+}
+
+/** A member whose disk hangs still answers heartbeats. */
+function isStoring({ leading, log, now, options }: RaftState, id: MemberId): boolean {
+  const { match = log.last, storedMs } = leading?.progress.get(id) ?? {};
+  return match === log.last || (storedMs !== undefined && now - storedMs < options.electionMinMs);
 }
 
 /** Would these new voters cost the majority that elects a leader, or that accepts commands? */
 function wouldStop(state: RaftState, ids: readonly MemberId[]): boolean {
   const next = joined(state.config, ids);
+  const isKnown = (id: MemberId) => hasReported(state, id) && isStoring(state, id);
   return [canElect, canWork].some(
     (can) =>
       voteResult(state.config, (id) => can(state, id)) === 'won' &&
-      voteResult(next, (id) => can(state, id) && hasReported(state, id)) !== 'won',
+      voteResult(next, (id) => can(state, id) && isKnown(id)) !== 'won',
   );
 }
 

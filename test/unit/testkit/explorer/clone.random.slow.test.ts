@@ -447,6 +447,8 @@ function shifted(state: RaftState, ms: number): RaftState {
     progress.contactMs += ms;
     progress.dropAtMs += ms;
     if (progress.catchUp !== undefined) progress.catchUp.startMs += ms;
+    if (progress.catchUp?.firstMs !== undefined) progress.catchUp.firstMs += ms;
+    if (progress.storedMs !== undefined) progress.storedMs += ms;
   }
   return state;
 }

@@ -35,7 +35,7 @@ describe('an exploration', () => {
     [
       'replaces one of two, jointly',
       replacement,
-      { states: 19_887, transitions: 59_717, depth: 52 },
+      { states: 21_219, transitions: 63_839, depth: 52 },
     ],
     ['hands over', handover, { states: 21_196, transitions: 58_375, depth: 30 }],
   ])('of changes %s, and finds nothing', (_, scope, figures) => {

@@ -97,7 +97,7 @@ describe('an exploration of reads', () => {
 
 describe('an exploration of changes', () => {
   it('makes a learner a voter, and finds nothing', () => {
-    const figures = { states: 13_803, transitions: 32_224, depth: 36, complete: true };
+    const figures = { states: 14_133, transitions: 32_917, depth: 36, complete: true };
     expect(explore(promotion)).toEqual(figures);
   });
 
