@@ -79,8 +79,8 @@ export type ErrorCode =
    *
    * - `not-applied`: The membership has another version than `ifVersion`. Read `members()` again,
    *   decide again, and pass the new version.
-   * - `unknown`: The member that this call added was removed before it could vote. Read `members()`
-   *   to see the active membership.
+   * - `unknown`: Only a part of the change was made, or another change has undone it. Read
+   *   `members()` to see the active membership.
    */
   | 'ERR_MEMBERS_CHANGED'
   /**

@@ -8,12 +8,14 @@ import type { ListedNode } from './reconciler.ts';
 
 export function expectMembers(node: ListedNode, keys: KvMachine, listed: readonly Member[]): void {
   const { absent, clusterId } = node.owner;
+  const returning = (isLearner: boolean) =>
+    appliedRecords(keys, clusterId()).flatMap(({ id, isJoining, returns }) =>
+      isJoining && returns?.isLearner === isLearner ? id : [],
+    );
   absent.expected = {
     ids: () => expectedIn(appliedRecords(keys, clusterId()), listed),
-    learners: () =>
-      appliedRecords(keys, clusterId()).flatMap(({ id, returns }) =>
-        returns?.isLearner ? id : [],
-      ),
+    learners: () => returning(true),
+    voters: () => returning(false),
     appliedIndex: () => node.status().applied,
     dismiss: async (ids, wait) => {
       const stored = new MemberRecords(node, clusterId());

@@ -10,7 +10,9 @@ export interface ExpectedMembers {
   ids(): readonly MemberId[];
   /** Those of `ids` that will not vote. */
   learners(): readonly MemberId[];
-  /** The last entry that `ids` and `learners` reflect. */
+  /** Those of `ids` that are healing, and will vote again. */
+  voters(): readonly MemberId[];
+  /** The last entry that these lists reflect. */
   appliedIndex(): number;
   /** An operator removes these members, so the cluster stops waiting for them. */
   dismiss(ids: readonly MemberId[], wait: WaitOptions): Promise<void>;
@@ -80,20 +82,29 @@ export class AbsentMembers {
     return !this.isRecording && (this.expected?.appliedIndex() ?? commit) >= commit;
   }
 
-  /** The voters that stay absent after a change. A healing has its own rule for the majority. */
+  /** The voters that still heal after a change. A healing has its own rule for the majority. */
   votersAfter(change: MembershipChange, leaving: readonly MemberId[]): readonly MemberId[] {
-    return this.#temporary.has(change) ? [] : this.voters.filter((id) => !leaving.includes(id));
+    if (this.#temporary.has(change)) return [];
+    const ids = new Set([...this.voters, ...(this.expected?.voters() ?? [])]);
+    return [...ids].filter((id) => !leaving.includes(id) && !change.demote?.includes(id));
   }
 
   /**
    * What a change means for the configuration, in which the `healing` members may be missing, or be
-   * learners. Such a member has no vote to hand over, so it leaves at once if it is replaced.
+   * learners. Such a member has no vote to hand over, so it leaves at once if it is replaced. If
+   * that member was to replace a voter, its successor replaces that voter.
    */
   translate(change: MembershipChange, healing: readonly MemberId[]): MembershipChange {
     const { config } = this.#state;
     const { add = [], promote = [], remove = [], replace = [] } = change;
     const early = replace.filter(({ id }) => healing.includes(id) && !config.voters.includes(id));
-    const successors = early.map(({ by }) => by);
+    const inherited = early.flatMap(({ by, id }) => {
+      const voter = config.joining.find((each) => each.id === id)?.replaces;
+      return voter === undefined || remove.includes(voter) ? [] : { id: voter, by };
+    });
+    const successors = early.flatMap(({ by }) =>
+      inherited.some((one) => one.by === by) ? [] : by,
+    );
     const learners = successors.filter(({ id }) => config.learners.includes(id));
     const removed = [...remove, ...early.map(({ id }) => id)];
     return {
@@ -101,7 +112,7 @@ export class AbsentMembers {
       add: [...add, ...successors.filter((each) => !learners.includes(each))],
       promote: [...promote, ...learners.map(({ id }) => id)],
       remove: removed.filter((id) => isMember(config, id) || !healing.includes(id)),
-      replace: replace.filter((each) => !early.includes(each)),
+      replace: [...replace.filter((each) => !early.includes(each)), ...inherited],
     };
   }
 

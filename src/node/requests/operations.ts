@@ -12,6 +12,7 @@ import type { Configuration, RaftEvent, RaftState } from '../../raft/index.ts';
 import {
   heirOf,
   isEstablished,
+  isMember,
   isMoveUnderWay,
   membersOf,
   planChange,
@@ -107,7 +108,7 @@ export class Operations {
       this.#explained(planSafely);
       await absent.expected?.dismiss(dismissed, wait);
     }
-    return this.#start(wait, (init) => {
+    return this.#start<Membership>(wait, (init) => {
       const config = planSafely();
       const { add = [], promote = [], replace = [] } = given;
       const joining = [...idsOf(add), ...promote, ...idsOf(replace.map(({ by }) => by))];
@@ -119,6 +120,9 @@ export class Operations {
       const version = versionOf(state);
       const wallMs = Math.max(0, Math.floor(clock.wallMs()));
       return [{ type: 'change', config, version, wallMs }, call];
+    }).catch((error: unknown) => {
+      const gone = dismissed.filter((id) => !isMember(state.config, id));
+      throw gone.length === 0 ? error : afterRemoval(gone, error);
     });
   }
 
@@ -236,6 +240,15 @@ export class Operations {
     const message = `changeMembers: ${count} members; accepted: limits.maxMembers, ${maxMembers}`;
     throw invalidArgument(message);
   }
+}
+
+/** A call that has removed healing members must not claim that nothing was applied. */
+function afterRemoval(ids: readonly MemberId[], cause: unknown): unknown {
+  if (!(cause instanceof CoxswainError) || cause.outcome !== 'not-applied') return cause;
+  const message =
+    `the call has removed ${ids.join(', ')} during a healing, and was then interrupted ` +
+    `(${cause.message}). Nothing else has changed. Add any replacement as a new member`;
+  return new CoxswainError('ERR_MEMBERS_CHANGED', message, { outcome: 'unknown', cause });
 }
 
 function comingOf(change: MembershipChange): readonly Member[] {

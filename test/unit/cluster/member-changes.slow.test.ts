@@ -33,6 +33,7 @@ describe('a new member', () => {
     test.each([
       ['alone', 1, () => {}],
       ['down', 3, (host) => host.kill()],
+      ['hung', 3, SICKNESSES['has a hung disk']],
       ['sick too', 3, SICKNESSES[fault]],
     ])('stays a learner while a voter is %s', (_, size, harm) =>
       withHosts({ size }, async ({ leader, one, startUnlisted, until, world }) => {
@@ -50,6 +51,37 @@ describe('a new member', () => {
       }),
     );
   });
+
+  test('votes although another one is too slow to catch up', () =>
+    withHosts({}, async ({ leader, startUnlisted, world }) => {
+      const [slow] = ['d', 'e'].map(startUnlisted);
+      await leader.node.addLearner(memberOf('d'));
+      await world.wait(2000);
+      slow.disk.delays.add(() => world.wait(1200));
+      void codeOf(leader.node.changeMembers({ promote: ['d'], add: [memberOf('e')] }));
+      for (let at = 0; at < 40; at++, await world.wait(200)) await keysOf(leader).set('20', at);
+      expect(leader.node.status().learners).toEqual(['d']);
+    }));
+
+  test('stays a learner if its disk hangs after it has caught up', () =>
+    withHosts({ size: 1 }, async ({ leader, startUnlisted, world }) => {
+      const added = startUnlisted('d');
+      const call = codeOf(leader.node.changeMembers({ add: ['d', 'e'].map(memberOf) }));
+      await world.wait(2000);
+      SICKNESSES['has a hung disk'](added);
+      await keysOf(leader).set('20', 'order');
+      await call;
+      expect(votersOf(leader)).toEqual(['a']);
+    }));
+
+  test('takes over the replacement from a learner that it replaces', () =>
+    withHosts({}, async ({ leader, one, other, startUnlisted }) => {
+      startUnlisted('e');
+      expect(await codeOf(leader.node.replaceMember(one.id, memberOf('d')))).toBe('ERR_TIMEOUT');
+      await leader.node.replaceMember('d', memberOf('e'));
+      expect(votersOf(leader)).toEqual([leader.id, other.id, 'e'].toSorted());
+      expect(leader.node.status().learners).toEqual([]);
+    }));
 
   test('votes although two others with wrong clocks may not', () =>
     withHosts({ size: 1 }, async ({ leader, startUnlisted }) => {
@@ -123,6 +155,32 @@ describe('a healing member', () => {
       await interruptHealing(hosts, one);
       await expect(leader.node.removeMember(other.id)).rejects.toThrow(`${one.id} is silent`);
       await leader.node.changeMembers({ remove: [one.id, other.id] });
+    }));
+
+  test('still counts as down while it waits for its data as a learner', () =>
+    withHosts({}, async ({ leader, one, other, world }) => {
+      wreck(one);
+      one.disk.delays.add(() => world.wait(20));
+      one.start();
+      while (leader.node.status().learners.length === 0) await world.wait(1);
+      one.kill();
+      await world.wait(1500);
+      await expect(leader.node.removeMember(other.id)).rejects.toThrow(`${one.id} is silent`);
+    }));
+
+  test('is reported as removed if a new leader interrupts its replacement', () =>
+    withHosts({}, async (hosts) => {
+      const { leader, one, world } = hosts;
+      await interruptHealing(hosts, one);
+      for (const { disk } of world.members) disk.delays.add(() => world.wait(10));
+      const failure = leader.node.replaceMember(one.id, memberOf('d')).catch((error) => error);
+      await world.wait(5);
+      await leader.node.transferLeadership();
+      expect(await failure).toMatchObject({
+        code: 'ERR_MEMBERS_CHANGED',
+        outcome: 'unknown',
+        message: expect.stringContaining(`has removed ${one.id}`),
+      });
     }));
 
   test('completes the call that has added it with a damaged store', () =>
