@@ -23,6 +23,12 @@ export function messageNamesOf({ machine }: DrivenMachine): readonly string[] {
   return (machine as Partial<FunctionMachine>).outbox?.map(({ name }) => name) ?? [];
 }
 
+/** `name` is that of a message or a timer. */
+export function hasDeadLetter({ machine }: DrivenMachine, name: string): boolean {
+  const { outbox = [] } = machine as Partial<FunctionMachine>;
+  return outbox.some((counts) => counts.name === name && counts.dead > 0);
+}
+
 /** Without a handler for its name, a message that is `done` has the result undefined. */
 export async function endMessages(
   driven: DrivenMachine,
