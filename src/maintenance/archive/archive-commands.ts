@@ -84,6 +84,7 @@ export function previewLines(preview: RestorePreview): readonly string[] {
       ? [`passed over ${passedOver.length} files in all`]
       : []),
     'Timers that have become due since then fire at once, and pending messages are sent again.',
+    'Your build must still define the version that each machine had at that time.',
     'A machine without transactional: true needs the code that it had at that time.',
     ...(purgedAt === undefined
       ? []
