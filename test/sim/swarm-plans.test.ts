@@ -22,9 +22,11 @@ const large: Plan = {
 };
 const eventOf = (plan: Plan, kind: string) => plan.events.find((event) => event.kind === kind);
 
-test('long plans have every feature and every kind of event, but none in every plan', () => {
+test('plans have every feature and every kind of event, but none in every plan', () => {
   const plans = Array.from({ length: 40 }, (_, seed) => drawPlan(seed, 'long'));
-  for (const name of [...FEATURES, ...Object.keys(VARIANTS)]) {
+  expect(eventOf(drawPlan(0, 'replacements'), 'replace-member')).toBeDefined();
+  const kinds = Object.keys(VARIANTS).filter((kind) => kind !== 'replace-member');
+  for (const name of [...FEATURES, ...kinds]) {
     const { length } = plans.filter((plan) => plan.features.includes(name) || eventOf(plan, name));
     expect(length, name).toBeGreaterThan(0);
     expect(length, name).toBeLessThan(plans.length);

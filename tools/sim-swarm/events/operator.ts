@@ -17,6 +17,8 @@ const CHANGE_MS = 10_000;
 const CHANGE_LIMIT_MS = 200_000;
 const RETRY_MS = 2000;
 
+type Outcome = 'done' | 'refused' | 'unknown';
+
 export function operatorHandlers() {
   let jobs = 0;
   let queue = Promise.resolve();
@@ -32,6 +34,7 @@ export function operatorHandlers() {
     'toggle-archive': inTurn(toggleArchive),
     'add-member': inTurn(addMember),
     'remove-member': inTurn(removeMember),
+    'replace-member': inTurn(replaceMember),
     'roll-back-disks': inTurn(rollBackDisks),
   } satisfies Partial<Handlers>;
 }
@@ -92,29 +95,57 @@ function pauseOf({ event }: Strike<Kind>): number {
 }
 
 /** The new member has the longer list, and the others keep theirs until they restart. */
-async function addMember({ world }: Strike<'add-member'>): Promise<void> {
+function startNewHost(world: World): Host | undefined {
   const { deployment, hosts } = world;
   const id = world.possibleMemberIds.find((each) => !hosts.has(each));
-  if (id === undefined) return;
+  if (id === undefined) return undefined;
   const host = new Host(world, id, true);
   host.standing = 'joining';
   host.hasLostData = true;
   hosts.set(id, host);
   deployment.memberIds = [...deployment.memberIds, id];
   host.start();
+  return host;
+}
+
+async function addMember({ world }: Strike<'add-member'>): Promise<void> {
+  const host = startNewHost(world);
+  if (host !== undefined) await admit(world, host);
+}
+
+async function admit(world: World, host: Host): Promise<void> {
+  const { id } = host;
   for (const dueMs = world.now + CHANGE_LIMIT_MS; world.now < dueMs; await world.wait(RETRY_MS)) {
     if (isMember(world, id) || (await change(world, { add: [memberOf(id)] })) === 'done') break;
   }
   host.standing = 'settled';
 }
 
+/** membership.md: after a failure, the operator adds the new member and removes the old one. */
+async function replaceMember({ host, world }: Strike<'replace-member'>): Promise<void> {
+  const successor = host.standing === 'settled' ? startNewHost(world) : undefined;
+  if (successor === undefined) return;
+  host.standing = 'leaving';
+  const outcome = await change(world, { replace: [{ id: host.id, by: memberOf(successor.id) }] });
+  if (outcome !== 'done') {
+    await admit(world, successor);
+    await world.until(() => successor.isReady, READY_MS);
+  }
+  successor.standing = 'settled';
+  await finishRemoval(world, host, outcome === 'done' ? 'done' : 'unknown');
+}
+
 /** Gives up after a refusal, unless an earlier attempt may still take effect. */
 async function removeMember({ host, world }: Strike<'remove-member'>): Promise<void> {
-  const { deployment } = world;
   if (host.standing !== 'settled' || world.members.length < 3) return;
   host.standing = 'leaving';
+  await finishRemoval(world, host, await change(world, { remove: [host.id] }));
+}
+
+async function finishRemoval(world: World, host: Host, first: Outcome): Promise<void> {
+  const { deployment } = world;
   const remove = () => change(world, { remove: [host.id] });
-  let outcome = await remove();
+  let outcome = first;
   for (const dueMs = world.now + CHANGE_LIMIT_MS; outcome === 'unknown' && world.now < dueMs; ) {
     await world.wait(RETRY_MS);
     if (isMember(world, host.id) === false || (await remove()) === 'done') outcome = 'done';
@@ -138,7 +169,7 @@ function isMember(world: World, id: string): boolean | undefined {
 async function change(
   world: World,
   request: Parameters<MemberNode['changeMembers']>[0],
-): Promise<'done' | 'refused' | 'unknown'> {
+): Promise<Outcome> {
   const node = world.leader?.node;
   if (node === undefined) return 'refused';
   const answer = node.changeMembers(request, { timeoutMs: CHANGE_MS }).then(

@@ -43,6 +43,7 @@ export const ACTIONS = {
   release: ['edit', 'new-message', 'new-version', 'abandoned-version'],
   'add-member': PLAIN,
   'remove-member': PLAIN,
+  'replace-member': PLAIN,
   'transfer-to': PLAIN,
   'toggle-archive': PLAIN,
   purge: PLAIN,
@@ -134,6 +135,7 @@ export const CLUSTER_WIDE: readonly Kind[] = [
 export const INSTANT: readonly Kind[] = [
   'add-member',
   'remove-member',
+  'replace-member',
   'transfer-to',
   'purge',
   'burst',

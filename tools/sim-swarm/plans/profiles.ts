@@ -45,7 +45,8 @@ const SHORT: Choices = {
   otherShare: 0.2,
   required: [],
   variants: [],
-  kinds: Object.keys(VARIANTS) as Kind[],
+  // Another kind here would change the plan of every seed.
+  kinds: (Object.keys(VARIANTS) as Kind[]).filter((kind) => kind !== 'replace-member'),
   kindCount: [2, 3],
   eventCount: [2, 6],
   targets: [...TARGETS, 'leader', 'follower', 'same'],
@@ -158,18 +159,40 @@ const CHOICES = {
     required: [['lost-disk'], ['burst'], ['store-down']],
     kinds: ['crash', 'store-down'],
   },
+  replacements: {
+    ...NARROW,
+    sizes: [3, 3, 3, 5],
+    often: ['quick-replace', 'latency', 'snapshots'],
+    required: [['flip-stopped', 'delete-stopped', 'lost-disk', 'crash'], ['replace-member']],
+    kinds: [
+      'replace-member',
+      'crash',
+      'isolate',
+      'hung-disk',
+      'slow-disk',
+      'low-disk',
+      'clock-step',
+      'lost-disk',
+      'transfer-to',
+    ],
+    eventCount: [1, 4],
+    targets: ['leader', 'follower', 'same', 'same'],
+    stormMs: 12_000,
+  },
 } satisfies Record<string, Choices>;
 
 export type Profile = keyof typeof CHOICES | 'gray';
 export const PROFILES = [...Object.keys(CHOICES), 'gray'] as readonly Profile[];
+/** Another profile here would change the profile of most seeds. */
+const IN_TURN = PROFILES.filter((profile) => profile !== 'replacements');
 
 /** A shorter idle time would not differ from the pause between two calls. */
 const IDLE_MS = [20_000, 40_000];
 const MEAN_GAP_MS = 2500;
 
-/** Without a chosen profile, successive seeds take turns at all profiles. */
+/** Without a chosen profile, successive seeds take turns at the profiles. */
 export function profileOf(seed: number): Profile {
-  return PROFILES[seed % PROFILES.length] as Profile;
+  return IN_TURN[seed % IN_TURN.length] as Profile;
 }
 
 export function drawPlan(seed: number, profile: Profile): Plan {

@@ -64,7 +64,9 @@ export class Environment {
 
   constructor(plan: Plan, setup: WorldSetup) {
     const { events, seed, size } = plan;
-    const additions = events.filter(({ kind }) => kind === 'add-member').length;
+    const additions = events.filter(
+      ({ kind }) => kind === 'add-member' || kind === 'replace-member',
+    ).length;
     this.plan = plan;
     this.setup = setup;
     this.clock = setup.clock ?? new ManualClock();
