@@ -120,6 +120,15 @@ export function isProven(state: RaftState): boolean {
 }
 
 /**
+ * An answer that does not count yet still shows that its sender is there, so a slow write of a pin
+ * causes no election. A stalled leader has to step down: a transfer needs answers that count.
+ */
+export function noteContact({ leading, now, stalling }: RaftState, from: MemberId): void {
+  const progress = leading?.progress.get(from);
+  if (progress !== undefined && !stalling.stalled) progress.contactMs = now;
+}
+
+/**
  * Forgets the pins of members that `next` adds. Another member may have had the same id until its
  * removal. This member may hear of the removal and the addition at once, so it cannot rely on
  * having forgotten the pin at the removal.
