@@ -1,5 +1,7 @@
 // Changes of the members that meet a member which is down, sick or healing.
 import { describe, expect, test } from 'vitest';
+import { DEFINITION, defineMachine } from '../../../src/machines/defined/index.ts';
+import { machinesOf } from '../../../tools/sim-swarm/application/machines.ts';
 import { AMPLE_BYTES } from '../../../tools/sim-swarm/world/host-disk.ts';
 import { memberOf } from '../../../tools/sim-swarm/world/member-options.ts';
 import {
@@ -72,6 +74,40 @@ describe('a new member', () => {
       await keysOf(leader).set('20', 'order');
       await call;
       expect(votersOf(leader)).toEqual(['a']);
+    }));
+
+  test('causes no election while all disks are slow', () =>
+    withHosts({}, async ({ leader, startUnlisted, world }) => {
+      for (const { disk } of world.members) disk.delays.add(() => world.wait(900));
+      startUnlisted('d');
+      await world.wait(2000);
+      const { term } = leader.node.status();
+      const call = codeOf(leader.node.changeMembers({ add: [memberOf('d')] }, PATIENT));
+      await world.wait(5000);
+      expect(leader.node.status()).toMatchObject({ role: 'leader', term });
+      expect(await call).toBe('done');
+    }));
+
+  test('does not prevent an election while the disk of the leader hangs', () =>
+    withHosts({}, async ({ leader, one, startUnlisted, world }) => {
+      startUnlisted('d');
+      await world.wait(2000);
+      SICKNESSES['has a hung disk'](leader);
+      void codeOf(leader.node.changeMembers({ add: [memberOf('d')] }));
+      await world.wait(500);
+      expect(await codeOf(keysOf(one).set('20', 'order'))).toBe('done');
+    }));
+
+  test('is named with its fault while it delays a healing', () =>
+    withHosts({}, async ({ leader, one, ready, startUnlisted, until, world }) => {
+      wreck(one);
+      const added = SICKNESSES['has a wrong clock'](startUnlisted('d'));
+      await world.wait(2000);
+      await codeOf(leader.node.changeMembers({ add: [memberOf('d')] }));
+      one.start();
+      await until(() => one.obstacle?.includes('d has a wrong clock'));
+      added.clockErrorMs = 0;
+      await ready();
     }));
 
   test('takes over the replacement from a learner that it replaces', () =>
@@ -148,6 +184,40 @@ describe('a healing member', () => {
       expect(votersOf(leader)).toEqual([leader.id, other.id, 'd'].toSorted());
     }),
   );
+
+  test('holds back new versions until its replacement has their code', () => {
+    const idle = defineMachine({ state: () => ({}), commands: { run() {} } });
+    const older = { ...idle, [DEFINITION]: { ...idle[DEFINITION], keysVersion: 13 } };
+    const machines = (process) => ({
+      ...machinesOf(process),
+      idle: process.build.version === 1 ? older : idle,
+    });
+    return withHosts({ machines, features: ['machine', 'logged-machine'] }, async (hosts) => {
+      const { leader, one, other, startUnlisted, until, world } = hosts;
+      const upgrade = async (host) => {
+        host.build = { ...host.build, version: 2 };
+        await host.keepDown(() => host.stop());
+        await until(() => host.isReady);
+      };
+      const versions = () => [
+        leader.node.status().machineVersion,
+        ...['shop', 'tally'].map(
+          (name) => leader.process.backend.member.machine.find(name).version,
+        ),
+      ];
+      await interruptHealing(hosts, one);
+      for (const host of [leader, other]) await upgrade(host);
+      const added = startUnlisted('d');
+      await world.wait(5000);
+      await world.leader.node.replaceMember(one.id, memberOf('d'));
+      await world.wait(5000);
+      const before = versions();
+      expect(before).toEqual([13, 1, 1]);
+      world.deployment.memberIds = [leader.id, other.id, 'd'];
+      await upgrade(added);
+      await until(() => versions().every((version, at) => version > before[at]));
+    });
+  });
 
   test('counts as down when another voter is removed', () =>
     withHosts({}, async (hosts) => {
