@@ -28,10 +28,10 @@ export async function countKeys(host) {
 }
 
 /** Runs `story` on members with 20 keys, of which a snapshot has the first 10. */
-export async function withHosts({ size = 3, features = [], machines = machinesOf }, story) {
+export async function withHosts({ size = 3, features = [], machines = machinesOf, member }, story) {
   const all = ['quick-replace', 'snapshots', ...features];
   const plan = { seed: 1, size, ending: 'calm', features: all, events: [] };
-  const world = new World(plan, { machinesOf: machines, start() {} });
+  const world = new World(plan, { machinesOf: machines, member, start() {} });
   const trace = () => world.trace.slice(-40).join('\n');
   const until = async (isTrue) => expect(await world.until(isTrue, 90_000), trace()).toBe(true);
   const ready = () => until(() => world.everyone.every(({ isReady }) => isReady));
