@@ -4,7 +4,7 @@ import { isObject } from '../../../lib/check-arguments.ts';
 import { messageOf } from '../../../lib/error-helpers.ts';
 import type { CheckedRules, RuleFunction } from '../check-definition.ts';
 import type { ChangeCheck } from '../recorder/pending-state.ts';
-import { pathOfRow, type Shape } from '../recorder/shapes.ts';
+import { pathOfRow, pathOfTable, type Shape } from '../recorder/shapes.ts';
 import { WatchedValue } from '../recorder/watched-value.ts';
 import type { WrittenRow, WrittenRows } from '../recorder/written-rows.ts';
 import { isPromised } from '../step-faults.ts';
@@ -22,8 +22,10 @@ const OTHER_FORM = 'only migrate or a patch may turn a single value into a table
 export class RuleCheck implements ChangeCheck {
   readonly #rules: CheckedRules;
   readonly #step: CheckedStep;
-  /** The objects that the running rule has got. They are copies, so a write would be lost. */
-  #watched: Map<object, WatchedValue> | undefined;
+  /** The written rows that the running rule has got. */
+  readonly #given = new WatchedRows();
+  /** What rules have read from the state. That may be large, so it is not compared for each row. */
+  readonly #read = new WatchedRows();
 
   constructor(rules: CheckedRules, step: CheckedStep) {
     this.#rules = rules;
@@ -34,10 +36,7 @@ export class RuleCheck implements ChangeCheck {
     return this.#rules.constraints.has(field);
   }
 
-  readonly watch = (row: unknown): void => {
-    if (!isObject(row) || this.#watched?.has(row)) return;
-    this.#watched = (this.#watched ?? new Map()).set(row, new WatchedValue(row));
-  };
+  readonly watch = (row: unknown): void => this.#read.add(row);
 
   /** Throws ERR_CONDITION. */
   run(written: WrittenRows, state: unknown): void {
@@ -55,6 +54,11 @@ export class RuleCheck implements ChangeCheck {
         if (reason !== undefined)
           throw violationError(textOfRefusal(field, shape, row.key, reason));
       }
+      const write = this.#read.end();
+      if (write === undefined) continue;
+      throw violationError(
+        violationText('constraint', field ?? 'state', pathOfTable(field), write),
+      );
     }
     for (const [name, rule] of this.#rules.invariants) this.#require(name, rule, written, state);
   }
@@ -67,13 +71,13 @@ export class RuleCheck implements ChangeCheck {
   ): string | undefined {
     const { kind, name } = this.#step;
     for (const rule of this.#rules.constraints.get(field) ?? []) {
-      this.watch(value);
-      this.watch(old);
+      this.#given.add(value);
+      this.#given.add(old);
       const refusal =
         '~standard' in rule
           ? schemaRefusal(rule, value)
           : functionRefusal(rule, value, { state, kind, name, key, old });
-      const reason = this.#endWatch() ?? refusal;
+      const reason = this.#given.end() ?? refusal;
       if (reason !== undefined) return reason;
     }
     return undefined;
@@ -86,25 +90,36 @@ export class RuleCheck implements ChangeCheck {
       read.push(field);
       // Each invariant gets a list of its own, which it may sort.
       return written.of(field).rows.map((row) => {
-        this.watch(row.old);
-        this.watch(row.value);
+        this.#given.add(row.old);
+        this.#given.add(row.value);
         return { ...row };
       });
     };
     const changes = written.changes.has(null) ? rowsOf(null) : byField(written, rowsOf);
     const refusal = functionRefusal(rule, changes, { state, kind, name });
-    const reason = this.#endWatch() ?? refusal;
+    const reason = this.#given.end() ?? this.#read.end() ?? refusal;
     if (reason === undefined) return;
     const rows = namedRows(written, read) || namedRows(written, [...written.changes.keys()]);
     const subject = `the changes of '${name}' to ${rows || 'the state'}`;
     throw violationError(violationText('invariant', invariant, subject, reason));
   }
+}
 
-  #endWatch(): string | undefined {
-    const watched = this.#watched;
-    if (watched === undefined) return undefined;
-    this.#watched = undefined;
-    for (const { isChanged } of watched.values()) {
+/** A rule gets copies, so a write would be lost. */
+class WatchedRows {
+  #rows: Map<object, WatchedValue> | undefined;
+
+  add(row: unknown): void {
+    if (!isObject(row) || this.#rows?.has(row)) return;
+    this.#rows = (this.#rows ?? new Map()).set(row, new WatchedValue(row));
+  }
+
+  /** Forgets the rows. Returns a refusal if one of them has changed. */
+  end(): string | undefined {
+    const rows = this.#rows;
+    if (rows === undefined) return undefined;
+    this.#rows = undefined;
+    for (const { isChanged } of rows.values()) {
       if (isChanged) return 'the rule has changed a row, but a rule may only read';
     }
     return undefined;

@@ -51,7 +51,8 @@ export function requireConstrainedFields({ constraints }: CheckedRules, state: u
     if (field === null || Object.hasOwn(state as object, field)) continue;
     throw invalidArgument(
       `defineMachine: constraints.${field} names no field of the state, which has ` +
-        `${Object.keys(state as object).join(', ')}. Give an optional field the value undefined`,
+        `${Object.keys(state as object).join(', ')}. Give an optional field the value undefined. ` +
+        'If partsOf brings the rule of a removed field, state constraints, even as {}',
     );
   }
 }
