@@ -63,8 +63,12 @@ export function reportCommand(member: ReportingMember, report: PurgeReport): KvC
 }
 
 /** A restored cluster has the files from before the purge again, so old reports do not count. */
+export function reportsPrefix(cluster: string): string {
+  return `purged/${cluster}/`;
+}
+
 function keyOf({ cluster, id }: ReportingMember): string {
-  return `purged/${cluster}/${id}`;
+  return reportsPrefix(cluster) + id;
 }
 
 function writeOf(key: string, value: object): KvCommand {

@@ -16,6 +16,7 @@ import {
   open,
   PATIENTLY,
   recordingLogger,
+  tempFolder,
 } from '../../support/front-door/members.ts';
 import { PREPAID, Prepaid } from '../../support/front-door/prepaid.ts';
 import { historyOf, MemoryBackups, restored } from '../../support/maintenance/archive.ts';
@@ -227,7 +228,7 @@ describe('a purge and the log archive', () => {
     const to = new MemoryBackups();
     const { lines, logger } = recordingLogger();
     const backups = { to, everyMs: DAY_MS, keep: 2, logEveryMs: DAY_MS };
-    const started = await members('a', { backups, logger });
+    const started = await members('a', { name: 'shop', backups, logger });
     await expect.poll(() => to.names('.backup'), PATIENTLY).toHaveLength(1);
     return { ...started, to, lines };
   }
@@ -262,6 +263,20 @@ describe('a purge and the log archive', () => {
     await a.close();
     const options = { ...(await listOf('a'))('a'), name: 'new', machines: { wallet: Prepaid } };
     await recover(to.folder(), options.data, { cluster: 'new', ...options.members[0] });
+    expect(filesWith(SECRET, options.data)).not.toEqual([]);
+    await open(options);
+    await expect.poll(() => filesWith(SECRET, options.data), PATIENTLY).toEqual([]);
+  });
+
+  test('a cluster that gets its old name back in a second restore repeats the purge', async () => {
+    const { a, optionsOf, to, wallet } = await archived();
+    await wallet.erase('dee');
+    await purge(a);
+    await a.close();
+    const options = { ...optionsOf('a'), data: tempFolder(), backups: undefined };
+    const between = tempFolder();
+    await recover(to.folder(), between, { cluster: 'between', ...options.members[0] });
+    await recover(between, options.data, { cluster: options.name, ...options.members[0] });
     expect(filesWith(SECRET, options.data)).not.toEqual([]);
     await open(options);
     await expect.poll(() => filesWith(SECRET, options.data), PATIENTLY).toEqual([]);
