@@ -60,11 +60,15 @@ export async function verify(from: MemberStore | BackupStore): Promise<Verificat
 
 async function verifyOnce(open: OpenSource): Promise<Verification> {
   const findings = new Findings();
-  const storage = await findings.of('open', open);
+  const { archive } = open;
+  const unlessIncomplete = (error: unknown): undefined => {
+    if (!(error instanceof CoxswainError) || error.code !== 'ERR_COMPACTED') throw error;
+    findings.add(error, IN_ARCHIVE);
+  };
+  const storage = await findings.of('open', archive ? () => open().catch(unlessIncomplete) : open);
   const found = storage && (await inspect(storage, findings));
   const missing = missingState(found?.member);
   if (missing !== undefined) findings.add(invalidArgument(missing), SHALLOW_ADVICE);
-  const { archive } = open;
   await findings.of('read', async () => {
     for await (const problem of archive?.problems() ?? []) findings.add(problem, IN_ARCHIVE);
   });
