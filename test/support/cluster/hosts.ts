@@ -31,7 +31,7 @@ export async function countKeys(host) {
 export async function withHosts({ size = 3, features = [], machines = machinesOf, member }, story) {
   const all = ['quick-replace', 'snapshots', ...features];
   const plan = { seed: 1, size, ending: 'calm', features: all, events: [] };
-  const world = new World(plan, { machinesOf: machines, member, start() {} });
+  const world = new World(plan, { machinesOf: machines, start() {} }, { member });
   const trace = () => world.trace.slice(-40).join('\n');
   const until = async (isTrue) => expect(await world.until(isTrue, 90_000), trace()).toBe(true);
   const ready = () => until(() => world.everyone.every(({ isReady }) => isReady));
