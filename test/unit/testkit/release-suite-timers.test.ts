@@ -47,6 +47,16 @@ test('releaseSuite accepts a timer that throws in both builds, or on purpose', a
   await release(throwing(new Error('no longer due')), { changed: ['debit'] });
 });
 
+test.each([
+  ['fires sooner', 500, 'debit'],
+  ['has a new name', 1000, 'charge'],
+])('releaseSuite accepts a timer that throws in both builds and %s', async (_, delayMs, name) => {
+  const { debit } = partsOf(First).timers;
+  const schedule = (_, cents, { after }) => void after(delayMs, name, cents);
+  const parts = { commands: { schedule }, timers: { debit, [name]: debit } };
+  await release(parts, { commands: [First.call('schedule', 0)] });
+});
+
 test.each(['done', 'failed'])('releaseSuite runs %s for the message of a timer', async (how) => {
   const pay = { [how]: (_, { input }) => input.amount.currency };
   await expect(release({ outbox: { pay } })).rejects.toThrow(`outbox.pay.${how} throws TypeError`);
