@@ -34,24 +34,50 @@ export async function endMessages(
   driven: DrivenMachine,
   how: 'done' | 'failed',
   handlers: SampleHandlers,
+  names: readonly string[] = messageNamesOf(driven),
 ): Promise<void> {
   for (let round = 0, isBusy = true; isBusy && round < MAX_ROUNDS; round++) {
     isBusy = false;
-    for (const name of messageNamesOf(driven)) {
-      const ended: AttemptEnd[] = [];
-      for (const [number, attempt, , , input] of await exchange(driven, name, [], ROOM)) {
-        if (how === 'failed') ended.push([number, attempt, 'final', FAILURE]);
-        else {
-          const handler = Object.hasOwn(handlers, name) ? handlers[name] : undefined;
-          const result = await handler?.(unwrap(input) as never);
-          ended.push([number, attempt, 'done', wrap(result, 'result')]);
-        }
-      }
+    for (const name of names) {
+      const ended = await handle(driven, name, how, handlers);
       if (ended.length === 0) continue;
       await exchange(driven, name, ended, 0);
       isBusy = true;
     }
   }
+}
+
+/**
+ * Ends only the messages that can run now, and none that those enqueue. It takes the same number of
+ * entries in every build, so that `done` and `failed` see the same times.
+ */
+export async function endReadyMessages(
+  driven: DrivenMachine,
+  names: readonly string[],
+  how: 'done' | 'failed',
+  handlers: SampleHandlers,
+): Promise<void> {
+  const ends = new Map<string, readonly AttemptEnd[]>();
+  for (const name of names) ends.set(name, await handle(driven, name, how, handlers));
+  for (const [name, ended] of ends) await exchange(driven, name, ended, 0);
+}
+
+async function handle(
+  driven: DrivenMachine,
+  name: string,
+  how: 'done' | 'failed',
+  handlers: SampleHandlers,
+): Promise<readonly AttemptEnd[]> {
+  const ended: AttemptEnd[] = [];
+  for (const [number, attempt, , , input] of await exchange(driven, name, [], ROOM)) {
+    if (how === 'failed') ended.push([number, attempt, 'final', FAILURE]);
+    else {
+      const handler = Object.hasOwn(handlers, name) ? handlers[name] : undefined;
+      const result = await handler?.(unwrap(input) as never);
+      ended.push([number, attempt, 'done', wrap(result, 'result')]);
+    }
+  }
+  return ended;
 }
 
 async function exchange(
