@@ -21,9 +21,18 @@ export function promotable(state: RaftState, leading: Leading): readonly MemberI
     if (hasCaughtUp(state, id, follower)) ready.push(id);
     else if (now - sinceMs < JOINING_TIMEOUTS * options.electionMaxMs) return [];
   }
-  if (ready.length === 0 || !wouldStop(state, ready)) return ready;
-  if (!ready.every((id) => hasReported(state, id))) return [];
-  return ready.filter((id) => canWork(state, id));
+  const ids = keepingLeader(state, ready);
+  if (ids.length === 0 || !wouldStop(state, ids)) return ids;
+  if (!ids.every((id) => hasReported(state, id))) return [];
+  const working = ids.filter((id) => canWork(state, id));
+  return keepingLeader(state, working);
+}
+
+/** The leader is replaced last: once it has left, it cannot tell its caller how the change ends. */
+function keepingLeader({ config, id }: RaftState, ids: readonly MemberId[]): readonly MemberId[] {
+  if (ids.length === config.joining.length) return ids;
+  const successor = config.joining.find(({ replaces }) => replaces === id);
+  return ids.filter((each) => each !== successor?.id);
 }
 
 /** Can the learner vote without delaying commits? It must also be heard, and have a known store. */

@@ -117,6 +117,30 @@ describe('a cluster', () => {
     await world.value(leader.propose('by a and d'));
   });
 
+  test('replaces its leader last, so that the call outlasts a late member', async () => {
+    const leader = await start('abc');
+    for (const id of 'de') await world.join(id);
+    const replace = [...'abc'].map((id, index) => ({ id, by: at('def'.charAt(index)) }));
+    const change = leader.changeMembers({ replace }, { timeoutMs: 30_000 });
+    await world.clock.advance(10_000);
+    const meanwhile = idsOf(leader.members().committed.voters);
+    await world.join('f');
+    expect(idsOf((await world.value(change)).committed.voters)).toEqual(['d', 'e', 'f']);
+    expect(meanwhile).toEqual(['a', 'c', 'e']);
+  });
+
+  test('says why the replacement of its leader waits, and completes it afterwards', async () => {
+    const leader = await start('abc');
+    await world.join('d');
+    await world.settled(leader.changeMembers({ add: [at('e')] }));
+    expect(await world.settled(leader.replaceMember('a', at('d')))).toMatchObject({
+      reason: { message: expect.stringContaining('once no other member is joining') },
+    });
+    await world.value(leader.removeMember('e'));
+    await world.clock.until(() => leader.status().role !== 'leader');
+    expect(idsOf(leader.members().committed.voters)).toEqual(['b', 'c', 'd']);
+  });
+
   test('goes on when its leader is removed, and the removed one disturbs nobody', async () => {
     const leader = await start('abc');
     await world.value(leader.propose('before'));

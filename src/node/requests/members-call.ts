@@ -93,9 +93,12 @@ export class MembersCall extends PendingOperation<Membership> {
     if (fault !== undefined && fault !== 'is silent') {
       return `${fault}, and will vote once that is repaired and it has caught up`;
     }
-    return fault === undefined && state.leading?.progress.get(id)?.catchUp?.done
-      ? 'has caught up, and will vote after a short wait for other members'
-      : 'will vote as soon as it has caught up';
+    if (fault !== undefined || !state.leading?.progress.get(id)?.catchUp?.done) {
+      return 'will vote as soon as it has caught up';
+    }
+    return state.config.joining.some((each) => each.id === id && each.replaces === state.id)
+      ? 'has caught up, and will replace the leader once no other member is joining'
+      : 'has caught up, and will vote after a short wait for other members';
   }
 }
 
