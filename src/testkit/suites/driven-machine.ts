@@ -141,6 +141,11 @@ export class DrivenMachine implements AppliedPosition {
     );
   }
 
+  ask(query: unknown): unknown {
+    const ask = () => this.machine.query?.(query);
+    return this.#options.isAligned ? this.#inSandbox(ask) : ask();
+  }
+
   /** Brings a defined machine to its newest version, as the trial of a leader does. */
   async migrate(): Promise<void> {
     const { machine } = this as {

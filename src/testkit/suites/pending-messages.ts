@@ -49,17 +49,21 @@ export async function endMessages(
 
 /**
  * Ends only the messages that can run now, and none that those enqueue. It takes the same number of
- * entries in every build, so that `done` and `failed` see the same times.
+ * entries in every build, so that `done` and `failed` see the same times. A handler may return a
+ * new ID each time, so all machines get the first result for each message.
  */
 export async function endReadyMessages(
-  driven: DrivenMachine,
+  machines: readonly DrivenMachine[],
   names: readonly string[],
   how: 'done' | 'failed',
   handlers: SampleHandlers,
 ): Promise<void> {
-  const ends = new Map<string, readonly AttemptEnd[]>();
-  for (const name of names) ends.set(name, await handle(driven, name, how, handlers));
-  for (const [name, ended] of ends) await exchange(driven, name, ended, 0);
+  const results = new Map<number, unknown>();
+  for (const driven of machines) {
+    const ends = new Map<string, readonly AttemptEnd[]>();
+    for (const name of names) ends.set(name, await handle(driven, name, how, handlers, results));
+    for (const [name, ended] of ends) await exchange(driven, name, ended, 0);
+  }
 }
 
 async function handle(
@@ -67,14 +71,15 @@ async function handle(
   name: string,
   how: 'done' | 'failed',
   handlers: SampleHandlers,
+  results = new Map<number, unknown>(),
 ): Promise<readonly AttemptEnd[]> {
   const ended: AttemptEnd[] = [];
   for (const [number, attempt, , , input] of await exchange(driven, name, [], ROOM)) {
     if (how === 'failed') ended.push([number, attempt, 'final', FAILURE]);
     else {
       const handler = Object.hasOwn(handlers, name) ? handlers[name] : undefined;
-      const result = await handler?.(unwrap(input) as never);
-      ended.push([number, attempt, 'done', wrap(result, 'result')]);
+      if (!results.has(number)) results.set(number, await handler?.(unwrap(input) as never));
+      ended.push([number, attempt, 'done', wrap(results.get(number), 'result')]);
     }
   }
   return ended;

@@ -1,4 +1,5 @@
 // Queries must also agree about the rows that only timers, `done` and `failed` write.
+import { randomUUID } from 'node:crypto';
 import { defineMachine, partsOf } from 'coxswain';
 import { releaseSuite } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
@@ -21,15 +22,19 @@ const First = defineMachine({
   queries: { all: ({ fees, receipts, refunds }) => [...fees, ...receipts, ...refunds] },
 });
 
-async function release(parts, samples = {}) {
+async function release(parts, samples = {}, Earlier = First) {
   const Second = defineMachine({
-    ...partsOf(First),
-    previous: First,
+    ...partsOf(Earlier),
+    previous: Earlier,
     transactional: true,
     ...parts,
   });
-  const calls = { commands: [First.call('order', 5)], queries: [First.call('all')] };
-  const cases = releaseSuite(First, Second, { ...calls, results: { pay: () => 'r' }, ...samples });
+  const calls = { commands: [Earlier.call('order', 5)], queries: [Earlier.call('all')] };
+  const cases = releaseSuite(Earlier, Second, {
+    ...calls,
+    results: { pay: () => 'r' },
+    ...samples,
+  });
   for (const { run } of cases) await run();
 }
 
@@ -57,4 +62,30 @@ test('releaseSuite does not judge what done stores without a result', async () =
     for (const receipt of receipts) receipt.result = receipt.result.trim();
   };
   await release({ migrate, outbox: { pay: { ...pay, done } } }, { results: {} });
+});
+
+test('releaseSuite gives both builds the same result for a message', async () => {
+  let count = 0;
+  const results = { pay: () => `receipt ${++count}` };
+  await release({}, { results });
+  const outbox = { pay: { ...pay, done() {} } };
+  await expect(release({ outbox }, { results })).rejects.toThrow("pay.done, 'all' gives");
+});
+
+test('releaseSuite skips only the queries that show a random ID from failed', async () => {
+  const Earlier = defineMachine({
+    ...partsOf(First),
+    transactional: true,
+    outbox: { pay: { failed: ({ refunds }) => void refunds.push(randomUUID()) } },
+    queries: { all: ({ refunds }) => [...refunds], count: ({ refunds }) => refunds.length },
+  });
+  const queries = [Earlier.call('all'), Earlier.call('count')];
+  await release({}, { queries }, Earlier);
+  const outbox = { pay: { failed() {} } };
+  await expect(release({ outbox }, { queries }, Earlier)).rejects.toThrow("'count' gives 0");
+});
+
+test('releaseSuite gives the queries of both builds the same Date and Math.random', async () => {
+  const queries = { all: () => [Date.now(), Math.random()] };
+  await release({}, {}, defineMachine({ ...partsOf(First), transactional: true, queries }));
 });
