@@ -19,6 +19,8 @@ export interface TransferRow extends RowLoad {
   readonly cpuUs: number[][];
 }
 
+const WARM_LAPS = 4;
+
 export async function measureSystems(
   context: BenchContext,
   systems: readonly TransferSystem[],
@@ -60,7 +62,7 @@ async function measureRound(
 ): Promise<void> {
   const { turns, warmMs, ...times } = options.smoke
     ? { turns: 1, warmMs: 20, settleMs: 20, windowMs: 50 }
-    : { turns: options.brief ? 2 : 3, warmMs: 1500, settleMs: 100, windowMs };
+    : { turns: options.brief ? 2 : 3, warmMs: 1000, settleMs: 100, windowMs };
   const root = mkdtempSync(join(tmpdir(), 'coxswain-transfers-'));
   const groups = systems.map(() => new ProcessGroup());
   try {
@@ -68,13 +70,17 @@ async function measureRound(
     for (const [place, [at, system]] of systems.entries()) {
       const group = groups[place] as ProcessGroup;
       const client = await system.start(group, mkdtempSync(join(root, 'system-')));
-      // V8 needs many seconds on two cores to compile the code of four processes.
-      const settleMs = (system.isCompiledLate ? 4 : 0.5) * warmMs;
+      running.push({ at, client, group, system });
+    }
+    // V8 needs many seconds on two cores to compile the code of four processes. The systems take
+    // turns here too, because the one that warms up last would have an advantage.
+    for (let lap = 1; lap <= WARM_LAPS; lap++) {
       for (const clients of [64, 1, 512, 1, 64]) {
-        const load: TransferLoad = { clients, isHot: false, ...times, settleMs };
-        await client.measure(load);
+        for (const { client, system } of rotated(running, lap)) {
+          const load: TransferLoad = { clients, isHot: false, ...times, settleMs: warmMs };
+          if (system.isCompiledLate || lap === WARM_LAPS) await client.measure(load);
+        }
       }
-      running.push({ at, client, group });
     }
     const passes = Array.from({ length: options.brief ? options.rounds : 1 }, () => rows);
     for (const [step, { cpuUs, perSecond, ...load }] of passes.flat().entries()) {
