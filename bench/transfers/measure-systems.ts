@@ -62,7 +62,7 @@ async function measureRound(
 ): Promise<void> {
   const { turns, warmMs, ...times } = options.smoke
     ? { turns: 1, warmMs: 20, settleMs: 20, windowMs: 50 }
-    : { turns: options.brief ? 2 : 3, warmMs: 1000, settleMs: 100, windowMs };
+    : { turns: options.brief ? 2 : 3, warmMs: 800, settleMs: 100, windowMs };
   const root = mkdtempSync(join(tmpdir(), 'coxswain-transfers-'));
   const groups = systems.map(() => new ProcessGroup());
   try {
@@ -77,7 +77,7 @@ async function measureRound(
     for (let lap = 1; lap <= WARM_LAPS; lap++) {
       for (const clients of [64, 1, 512, 1, 64]) {
         for (const { client, system } of rotated(running, lap)) {
-          const load: TransferLoad = { clients, isHot: false, ...times, settleMs: warmMs };
+          const load: TransferLoad = { clients, isHot: false, settleMs: warmMs, windowMs: warmMs };
           if (system.isCompiledLate || lap === WARM_LAPS) await client.measure(load);
         }
       }
