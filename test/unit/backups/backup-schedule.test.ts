@@ -195,3 +195,17 @@ test('scheduleBackups names the option that is wrong', async () => {
   }
   await expect(scheduleBackups(options).run(undefined as never)).rejects.toThrow('run: signal');
 });
+
+test('backups that a wrong clock has dated ahead replace no backup when their time comes', async () => {
+  const { names, objects, pass, start } = await setUp([
+    named('20200101T0130'),
+    named('20200101T0200'),
+  ]);
+  start();
+  await pass(1);
+  for (const hour of ['01', '02']) {
+    await pass(60);
+    const made = names().filter((name) => objects.get(name)?.length !== 0);
+    expect(made.at(-1)).toContain(`T${hour}`);
+  }
+});
