@@ -196,7 +196,7 @@ test('scheduleBackups names the option that is wrong', async () => {
   await expect(scheduleBackups(options).run(undefined as never)).rejects.toThrow('run: signal');
 });
 
-test('backups that a wrong clock has dated ahead replace no backup when their time comes', async () => {
+test('a backup that a wrong clock has dated ahead does not stand for its period', async () => {
   const { names, objects, pass, start } = await setUp([
     named('20200101T0130'),
     named('20200101T0200'),
