@@ -90,7 +90,7 @@ export class PeerVersions {
 
   /** All members, this one included. */
   get members(): readonly string[] {
-    return [this.#deps.self, ...this.#othersIn(this.#deps.node.status())];
+    return [this.#deps.self, ...this.#others()];
   }
 
   codeOf(id: string, machine: string): CodePrints | undefined {
@@ -116,7 +116,7 @@ export class PeerVersions {
   haveLaterVersion({ name, version }: SupervisedMachine, withinMs: number): boolean {
     const hasIt = (id: string) =>
       this.silentMs(id) < withinMs && (this.codeOf(id, name)?.version ?? 0) > version;
-    return this.#othersIn(this.#deps.node.status()).every(hasIt);
+    return this.#others().every(hasIt);
   }
 
   /** The members, this one included, whose code has a later version than the one in force. */
@@ -127,19 +127,19 @@ export class PeerVersions {
   /** The other members that have announced themselves with an earlier release of this library. */
   earlierReleases(): readonly string[] {
     const isEarlier = (id: string) => this.#heard.has(id) && !this.#heard.get(id)?.serves;
-    return this.#othersIn(this.#deps.node.status()).filter(isEarlier);
+    return this.#others().filter(isEarlier);
   }
 
   /** Tells all members which code this one runs, and asks for theirs. */
   announce(): void {
-    for (const id of this.#othersIn(this.#deps.node.status())) this.#transport.ask(id);
+    for (const id of this.#others()) this.#transport.ask(id);
   }
 
   /** Asks the members whose code is not known, or may be about to change. */
   step(status: NodeStatus, isUneven: boolean): number {
     const { clock, notices } = this.#deps;
     const waiting = this.waiting();
-    const others = this.#othersIn(status);
+    const others = this.#others();
     const isMoving = waiting.length > 0 || isUneven;
     const asked = isMoving ? others : others.filter((id) => !this.#heard.has(id));
     if (asked.length === 0) return NEVER;
@@ -171,15 +171,13 @@ export class PeerVersions {
       status.followers.some(
         (each) => each.id === id && each.silentMs > status.electionTimeoutMs[1],
       );
-    const others = this.#othersIn(status).filter(
-      (id) => !has(this.#heard.get(id)?.machines) || isDown(id),
-    );
+    const others = this.#others().filter((id) => !has(this.#heard.get(id)?.machines) || isDown(id));
     return has(cluster.supported) ? others : [self, ...others];
   }
 
-  #othersIn({ learners, voters }: NodeStatus): readonly string[] {
+  #others(): readonly string[] {
     const { node, self } = this.#deps;
-    return [...voters, ...learners, ...node.owner.absent.ids].filter((id) => id !== self);
+    return node.owner.absent.neededForVersions.filter((id) => id !== self);
   }
 
   #hear(from: string, announcement: Announcement): void {

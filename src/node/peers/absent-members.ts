@@ -51,6 +51,14 @@ export class AbsentMembers {
     return [...membersOf(this.#state.config), ...this.ids];
   }
 
+  /**
+   * The members whose code a new version needs. The cluster stops expecting a healing member just
+   * before its replacement is added, so a member that is leaving still counts.
+   */
+  get neededForVersions(): readonly MemberId[] {
+    return [...new Set([...this.withPresent, ...this.leaving])];
+  }
+
   /** Marks a change whose removals are not meant to last. */
   temporarily(change: MembershipChange): MembershipChange {
     this.#temporary.add(change);
