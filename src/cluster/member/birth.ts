@@ -60,6 +60,17 @@ export class Birth {
     return this.#known?.birth;
   }
 
+  /** Throws ERR_STORE_CORRUPT if a new cluster would hide the loss of an earlier one. */
+  checkFirstStart(): void {
+    const { files } = this.#parts;
+    if (files?.has(FILE) !== true) return;
+    const message =
+      `the vote file, the log and the snapshots are missing, but ${files.pathOf(FILE)} shows ` +
+      'that this member had data. No other member has that data, so restore a backup. To create ' +
+      'an empty cluster instead, empty the data directories of all members';
+    throw new CoxswainError('ERR_STORE_CORRUPT', message);
+  }
+
   readonly of = (store: string): string | undefined =>
     this.#known?.store === store ? this.#known.birth : undefined;
 

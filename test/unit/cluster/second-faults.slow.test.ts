@@ -57,6 +57,37 @@ test('a member that has only its snapshot left heals from a leader that has lost
     expect([await countKeys(one), world.history.stops]).toEqual([20, []]);
   }));
 
+describe('a member that has lost all but the files beside its store', () => {
+  const loseStore = (host) => {
+    host.kill();
+    for (const part of ['vote', 'segments', 'snapshots']) LOSSES.deleted(host, part);
+  };
+
+  test('gets its data from the others', () =>
+    withHosts({}, async ({ one, ready, world }) => {
+      loseStore(one);
+      one.start();
+      await ready();
+      expect([await countKeys(one), world.history.stops]).toEqual([20, []]);
+    }));
+
+  test.each([1, 2, 3])('creates no cluster of %i until an operator decides so', (size) =>
+    withHosts({ size }, async ({ leader, ready, world }) => {
+      world.members.forEach(loseStore);
+      for (const host of world.members) host.start();
+      await world.wait(20_000);
+      expect(world.members.filter(({ node }) => node !== undefined)).toHaveLength(0);
+      expect(world.history.stops.at(-1)).toMatchObject({
+        code: 'ERR_STORE_CORRUPT',
+        message: expect.stringContaining(`${DATA}/birth.json`),
+      });
+      for (const host of world.members) LOSSES.deleted(host, 'birth.json');
+      await ready();
+      expect(await countKeys(leader)).toBe(0);
+    }),
+  );
+});
+
 test('a follower that has lost its last write gets it again, and the leader logs an error', () =>
   withHosts({}, async ({ leader, logOf, one, ready, world }) => {
     const { term } = leader.node.status();
