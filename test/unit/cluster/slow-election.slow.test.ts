@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import { withHosts } from '../../support/cluster/hosts.ts';
+import { codeOf, keysOf, withHosts } from '../../support/cluster/hosts.ts';
 
-const member = { node: { electionTimeoutMs: [5000, 10_000] } };
-
-test('a longer election timeout lets two members with very slow disks elect a leader', () =>
+test.each([
+  [600, 'the default', {}],
+  [2000, 'the default', {}],
+  [3000, 'a longer', { node: { electionTimeoutMs: [5000, 10_000] } }],
+])('two members whose syncs take %i ms elect a leader with %s timeout', (ms, _, member) =>
   withHosts({ member }, async ({ leader, one, other, world }) => {
-    for (const { disk } of [one, other]) disk.delays.add(() => world.wait(600));
+    for (const { disk } of [one, other]) disk.delays.add(() => world.wait(ms));
     leader.process.end();
-    const hasLeader = () => [one, other].some(({ node }) => node.status().role === 'leader');
-    expect(await world.until(hasLeader, 60_000)).toBe(true);
-    const keys = one.process.cluster.keys('orders');
-    await expect(keys.set('after', 1, { timeoutMs: 30_000 })).resolves.toHaveProperty('revision');
-  }));
+    expect(await codeOf(keysOf(one).set('after', 1, { timeoutMs: 60_000 }))).toBe('done');
+  }),
+);

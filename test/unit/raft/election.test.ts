@@ -45,6 +45,18 @@ describe('an election', () => {
     expect(nextDeadline(member.state)).toBeGreaterThanOrEqual(due + 100);
   });
 
+  it.each([
+    [50, 0],
+    [80, 160],
+    [3_600_000, 400],
+  ])('lasts, if storing the own vote took %i ms, for %i ms more', (writeMs, moreMs) => {
+    const member = candidate();
+    const due = nextDeadline(member.state);
+    member.now += writeMs;
+    member.writeOne();
+    expect(nextDeadline(member.state)).toBe(due + moreMs);
+  });
+
   it('raises the term by one and asks every other voter for its vote', () => {
     const member = candidate({ terms: [1, 2], learners: ['l'], outgoing: ['c', 'd'] });
     expect(member.state).toMatchObject({ term: 3, votedFor: 'a' });
@@ -102,8 +114,16 @@ describe('an election', () => {
     }
   });
 
+  it('does not time out before its requests have left', () => {
+    const member = candidate();
+    member.timeout();
+    expect(member.state.role).toBe('candidate');
+    expect(nextDeadline(member.state)).toBeGreaterThan(member.now);
+  });
+
   it('times out into another one, which begins with a pre-vote again', () => {
     const member = candidate({ terms: [1] });
+    member.writeOne();
     member.timeout();
     expect(member.state).toMatchObject({ role: 'pre-candidate', term: 2, votedFor: 'a' });
   });
