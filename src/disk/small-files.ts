@@ -58,7 +58,9 @@ export async function readJsonFile<T>(
     const { code, message, name } = cause as NodeJS.ErrnoException;
     if (code === 'ENOENT' || code === 'ENOTDIR') return undefined;
     if (name === 'SyntaxError' || isLost(cause)) {
-      warn(`${path} is damaged, and is ignored: ${message}. No data is lost. Check the disk`);
+      warn(
+        `${path} is damaged, and is ignored: ${message}. The file holds no data. Check the disk`,
+      );
       return undefined;
     }
     if (code !== undefined) throw diskError(`read ${path}`, cause);

@@ -134,7 +134,7 @@ describe('a cluster', () => {
     await world.join('d');
     await world.settled(leader.changeMembers({ add: [at('e')] }));
     expect(await world.settled(leader.replaceMember('a', at('d')))).toMatchObject({
-      reason: { message: expect.stringContaining('once no other member is joining') },
+      reason: { message: expect.stringMatching(/once no other member \(\w+\) is joining/) },
     });
     await world.value(leader.removeMember('e'));
     await world.clock.until(() => leader.status().role !== 'leader');

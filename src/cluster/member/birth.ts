@@ -65,9 +65,9 @@ export class Birth {
     const { files } = this.#parts;
     if (files?.has(FILE) !== true) return;
     const message =
-      `the vote file, the log and the snapshots are missing, but ${files.pathOf(FILE)} shows ` +
-      'that this member had data. No other member has that data, so restore a backup. To create ' +
-      'an empty cluster instead, empty the data directories of all members';
+      `the store is empty or was deleted, but ${files.pathOf(FILE)} shows that this member had ` +
+      'data. No other member has that data, so restore a backup into an empty directory. To ' +
+      'create an empty cluster instead, empty the data directories of all members';
     throw new CoxswainError('ERR_STORE_CORRUPT', message);
   }
 

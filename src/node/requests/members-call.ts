@@ -96,8 +96,10 @@ export class MembersCall extends PendingOperation<Membership> {
     if (fault !== undefined || !state.leading?.progress.get(id)?.catchUp?.done) {
       return 'will vote as soon as it has caught up';
     }
-    return state.config.joining.some((each) => each.id === id && each.replaces === state.id)
-      ? 'has caught up, and will replace the leader once no other member is joining'
+    const { joining } = state.config;
+    const others = joining.flatMap((each) => (each.id === id ? [] : each.id)).join(', ');
+    return others && joining.some((each) => each.id === id && each.replaces === state.id)
+      ? `has caught up, and will replace the leader once no other member (${others}) is joining`
       : 'has caught up, and will vote after a short wait for other members';
   }
 }
