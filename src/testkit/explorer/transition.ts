@@ -322,7 +322,6 @@ class Transition {
 function settleClock(state: RaftState): void {
   const { leading, now, reading } = state;
   state.electionDueMs = now + PATIENCE_MS;
-  state.candidacy &&= { ...state.candidacy, sinceMs: now };
   // The short waits of a quick election take no time.
   const fromMs = state.following.gone?.fromMs ?? Number.NEGATIVE_INFINITY;
   const isQuick = now < fromMs + PATIENCE_MS && state.role !== 'candidate';

@@ -2,13 +2,16 @@ import { expect, test } from 'vitest';
 import { codeOf, keysOf, withHosts } from '../../support/cluster/hosts.ts';
 
 test.each([
-  [600, 'the default', {}],
-  [2000, 'the default', {}],
-  [3000, 'a longer', { node: { electionTimeoutMs: [5000, 10_000] } }],
-])('two members whose syncs take %i ms elect a leader with %s timeout', (ms, _, member) =>
-  withHosts({ member }, async ({ leader, one, other, world }) => {
-    for (const { disk } of [one, other]) disk.delays.add(() => world.wait(ms));
-    leader.process.end();
-    expect(await codeOf(keysOf(one).set('after', 1, { timeoutMs: 60_000 }))).toBe('done');
+  [[600, 600], 'the default', {}],
+  [[2000, 2000], 'the default', {}],
+  [[0, 1900], 'the default', {}],
+  [[0, 0, 1500, 1500], 'the default', {}],
+  [[3000, 3000], 'a longer', { electionTimeoutMs: [5000, 10_000] }],
+])('members whose syncs take %j ms elect a leader with %s timeout', (syncsMs, _, node) =>
+  withHosts({ size: syncsMs.length + 1, member: { node } }, async ({ leader, one, world }) => {
+    const others = world.members.filter((host) => host !== leader);
+    for (const [at, { disk }] of others.entries()) disk.delays.add(() => world.wait(syncsMs[at]));
+    leader.kill();
+    expect(await codeOf(keysOf(one).set('after', 1, { timeoutMs: 120_000 }))).toBe('done');
   }),
 );

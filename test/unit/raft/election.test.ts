@@ -46,15 +46,19 @@ describe('an election', () => {
   });
 
   it.each([
-    [50, 0],
-    [80, 160],
-    [3_600_000, 400],
-  ])('lasts, if storing the own vote took %i ms, for %i ms more', (writeMs, moreMs) => {
-    const member = candidate();
-    const due = nextDeadline(member.state);
-    member.now += writeMs;
-    member.writeOne();
-    expect(nextDeadline(member.state)).toBe(due + moreMs);
+    [1, 0],
+    [2, 200],
+    [3, 400],
+    [5000, 800],
+  ])('waits, after %i terms without a leader, for %i ms more', (failures, moreMs) => {
+    const deadlines = (term) => {
+      const member = candidate({ terms: [1], term });
+      const voter = new TestMember({ terms: [1], term });
+      voter.pass(500);
+      voter.receive('b', member.sent('vote-request')[0].message);
+      return [member, voter].map(({ state }) => Math.round(nextDeadline(state)));
+    };
+    expect(deadlines(1 + failures)).toEqual(deadlines(1).map((ms) => ms + moreMs));
   });
 
   it('raises the term by one and asks every other voter for its vote', () => {
@@ -114,16 +118,8 @@ describe('an election', () => {
     }
   });
 
-  it('does not time out before its requests have left', () => {
-    const member = candidate();
-    member.timeout();
-    expect(member.state.role).toBe('candidate');
-    expect(nextDeadline(member.state)).toBeGreaterThan(member.now);
-  });
-
   it('times out into another one, which begins with a pre-vote again', () => {
     const member = candidate({ terms: [1] });
-    member.writeOne();
     member.timeout();
     expect(member.state).toMatchObject({ role: 'pre-candidate', term: 2, votedFor: 'a' });
   });

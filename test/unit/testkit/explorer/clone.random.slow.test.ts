@@ -438,7 +438,6 @@ function shifted(state: RaftState, ms: number): RaftState {
   state.electionDueMs += ms;
   state.silentUntilMs += ms;
   state.following.contactMs += ms;
-  if (state.candidacy?.sinceMs !== undefined) state.candidacy.sinceMs += ms;
   if (state.leading === undefined) return state;
   state.leading.heartbeatDueMs += ms;
   state.leading.chunksDueMs += ms;

@@ -13,7 +13,7 @@ import {
 
 describe('an exploration', () => {
   it('of two members and two elections finds nothing', () => {
-    const figures = { states: 40_038, transitions: 104_549, depth: 31, complete: true };
+    const figures = { states: 40_105, transitions: 104_824, depth: 31, complete: true };
     expect(explore({ ...small, maxTerm: 3 })).toEqual(figures);
   });
 
@@ -31,13 +31,13 @@ describe('an exploration', () => {
   });
 
   it.each([
-    ['removes either of two', removals, { states: 43_175, transitions: 104_860, depth: 29 }],
+    ['removes either of two', removals, { states: 43_309, transitions: 105_410, depth: 29 }],
     [
       'replaces one of two, jointly',
       replacement,
-      { states: 21_179, transitions: 63_717, depth: 52 },
+      { states: 21_219, transitions: 63_839, depth: 52 },
     ],
-    ['hands over', handover, { states: 21_176, transitions: 58_314, depth: 30 }],
+    ['hands over', handover, { states: 21_196, transitions: 58_375, depth: 30 }],
   ])('of changes %s, and finds nothing', (_, scope, figures) => {
     expect(explore(scope)).toEqual({ ...figures, complete: true });
   });

@@ -90,14 +90,14 @@ describe('a core with a planted bug', () => {
 
 describe('an exploration of reads', () => {
   it('of two members finds nothing', () => {
-    const figures = { states: 10_203, transitions: 27_017, depth: 24, complete: true };
+    const figures = { states: 10_323, transitions: 27_503, depth: 24, complete: true };
     expect(explore(reads)).toEqual(figures);
   });
 });
 
 describe('an exploration of changes', () => {
   it('makes a learner a voter, and finds nothing', () => {
-    const figures = { states: 13_556, transitions: 31_806, depth: 36, complete: true };
+    const figures = { states: 14_133, transitions: 32_917, depth: 36, complete: true };
     expect(explore(promotion)).toEqual(figures);
   });
 
