@@ -5,7 +5,9 @@ test.each([
   [[600, 600], 'the default', {}],
   [[2000, 2000], 'the default', {}],
   [[0, 1900], 'the default', {}],
+  [[0, 0, 1200], 'the default', {}],
   [[0, 0, 1500, 1500], 'the default', {}],
+  [[0, 0, 0, 1200, 1200, 1200], 'the default', {}],
   [[3000, 3000], 'a longer', { electionTimeoutMs: [5000, 10_000] }],
 ])('members whose syncs take %j ms elect a leader with %s timeout', (syncsMs, _, node) =>
   withHosts({ size: syncsMs.length + 1, member: { node } }, async ({ leader, one, world }) => {

@@ -47,18 +47,36 @@ describe('an election', () => {
 
   it.each([
     [1, 0],
-    [2, 200],
-    [3, 400],
-    [5000, 800],
-  ])('waits, after %i terms without a leader, for %i ms more', (failures, moreMs) => {
-    const deadlines = (term) => {
-      const member = candidate({ terms: [1], term });
-      const voter = new TestMember({ terms: [1], term });
-      voter.pass(500);
-      voter.receive('b', member.sent('vote-request')[0].message);
-      return [member, voter].map(({ state }) => Math.round(nextDeadline(state)));
-    };
-    expect(deadlines(1 + failures)).toEqual(deadlines(1).map((ms) => ms + moreMs));
+    [2, 6],
+    [5000, 6],
+  ])('after %i terms without a leader, repeats its requests %i times', (failures, repeats) => {
+    const member = candidate({ terms: [1], term: 1 + failures });
+    const requests = () => member.sent('vote-request').map(({ message, to }) => [to, message.term]);
+    const first = requests();
+    for (let count = 0; count < repeats; count++) {
+      member.timeout();
+      expect(requests()).toEqual(first);
+    }
+    member.timeout();
+    expect(member.state.role).toBe('pre-candidate');
+  });
+
+  it('repeats its requests only twice after a refusal', () => {
+    const member = candidate({ terms: [1], term: 3 });
+    vote(member, 'b', false);
+    for (const role of ['candidate', 'candidate', 'pre-candidate']) {
+      member.timeout();
+      expect(member.state.role).toBe(role);
+    }
+  });
+
+  it('is not disturbed by a voter before the candidate repeats its request', () => {
+    const voter = new TestMember({ terms: [1] });
+    voter.pass(500);
+    voter.receive('b', candidate({ terms: [1], term: 3 }).sent('vote-request')[0].message);
+    expect(nextDeadline(voter.state) - voter.now).toBeGreaterThan(
+      voter.state.options.electionMaxMs,
+    );
   });
 
   it('raises the term by one and asks every other voter for its vote', () => {

@@ -70,8 +70,8 @@ export const LIVENESS: readonly Mutant[] = [
     edits: [
       {
         file: ELECTION,
-        find: 'if (granted) awaitResult(',
-        replace: 'awaitResult(',
+        find: 'if (granted) resetElectionDue(state);',
+        replace: 'resetElectionDue(state);',
       },
     ],
   },
