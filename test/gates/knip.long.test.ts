@@ -36,6 +36,7 @@ const CLEAN: Files = {
     "execFileSync('openssl');",
     "execFileSync('pg_config');",
     "execFileSync('unshare');",
+    "execFileSync('weed');",
   ],
 };
 
