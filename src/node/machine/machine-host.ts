@@ -75,6 +75,7 @@ export class MachineHost<C, R, Q, A> {
       logger: options.logger,
       machine: new MachineState({ machine, applier: this.applier, sessions }),
       disk: options,
+      freeBytes: () => storage.log.health?.().freeBytes,
       canBeShallow: machine.syncApplied !== undefined,
       guard: machine.guard,
       origin: originOf(startup.identity),

@@ -36,6 +36,7 @@ import { IncomingSnapshot } from './incoming-snapshot.ts';
 import { LentSource } from './lent-source.ts';
 import type { Captured, ChainPart, MachineState } from './machine-state.ts';
 import { paced } from './paced.ts';
+import { RoomWait, SHORTEST_PAUSE_MS } from './room-wait.ts';
 import { WatchedChunks } from './watched.ts';
 
 export interface SnapshotterParts {
@@ -44,6 +45,7 @@ export interface SnapshotterParts {
   /** True if the state machine can sync its own state. */
   readonly canBeShallow?: boolean;
   readonly disk?: { readonly minFreeBytes: number };
+  readonly freeBytes?: () => number | undefined;
   readonly machine: Pick<MachineState, 'applied' | 'capture' | 'restore'>;
   readonly guard?: Pick<MachineGuard, 'snapshotObstacle'> | undefined;
   /** Part of the ids of this run's snapshots, so that no two snapshots have the same id. */
@@ -66,10 +68,6 @@ interface LocalSnapshot {
   readonly stored: StoredSnapshot;
   readonly at: AppliedAt;
 }
-
-/** Each attempt fills the disk anew: the pause doubles from the shortest to the longest. */
-const SHORTEST_PAUSE_MS = 1000;
-const LONGEST_PAUSE_MS = 3_600_000;
 
 /** How often a machine that has deferred a snapshot is asked again. */
 const OBSTACLE_POLL_MS = 200;
@@ -94,9 +92,8 @@ export class Snapshotter {
   #taken = 0;
   /** True if the last attempt was put off. */
   #wasDeferred = false;
-  #pauseMs = SHORTEST_PAUSE_MS;
-  /** Until this time, a shallow snapshot is taken in place of a whole one, which had no room. */
-  #noRoomUntilMs = Number.NEGATIVE_INFINITY;
+  /** During this wait, a shallow snapshot is taken in place of a whole one, which had no room. */
+  readonly #room: RoomWait;
   /** Snapshots that backups are reading. The core does not know of them. */
   readonly #held = new Set<{ readonly id: string }>();
   #stopped = false;
@@ -107,6 +104,7 @@ export class Snapshotter {
 
   constructor(parts: SnapshotterParts) {
     this.#parts = parts;
+    this.#room = new RoomWait(parts);
     if (parts.latest !== undefined) this.#headers.set(parts.latest.id, parts.latest.header);
   }
 
@@ -237,10 +235,11 @@ export class Snapshotter {
     isShallow: boolean,
   ): Promise<void> {
     const { signal } = taking;
+    const freeBytes = this.#parts.freeBytes?.();
     const taken = await this.#attempt(signal, previous, isShallow).catch((cause) =>
       cause?.cause instanceof SnapshotDeferred
         ? this.#waitForMachine(signal)
-        : this.#waitForRoom(cause, signal, isShallow),
+        : this.#waitForRoom(cause, signal, isShallow, freeBytes),
     );
     if (this.#taking === taking) this.#taking = undefined;
     this.#wasDeferred = taken.isDeferred === true;
@@ -253,7 +252,7 @@ export class Snapshotter {
     mayBeShallow: boolean,
   ): Promise<SnapshotOutcome> {
     const { canBeShallow, clock, machine } = this.#parts;
-    const isInstead = !mayBeShallow && canBeShallow === true && clock.now() < this.#noRoomUntilMs;
+    const isInstead = !mayBeShallow && canBeShallow === true && this.#room.isWaiting;
     // The core asks for the whole one again at once.
     if (isInstead) await pause(clock, SHORTEST_PAUSE_MS, signal);
     if (isInstead && signal.aborted) return NOT_TAKEN;
@@ -264,7 +263,7 @@ export class Snapshotter {
     const machineDurable = captured.durable?.index ?? Number.POSITIVE_INFINITY;
     const header = headerAt(captured, captured.isIncremental ? previous?.stored : undefined);
     const head = await this.#save(captured, header, signal);
-    if (head !== undefined && !isInstead) this.#pauseMs = SHORTEST_PAUSE_MS;
+    if (head !== undefined && !isInstead) this.#room.reset();
     return { head, machineDurable, ...(captured.isDeclined && { isDeclined: true }) };
   }
 
@@ -286,19 +285,18 @@ export class Snapshotter {
     cause: unknown,
     signal: AbortSignal,
     isShallow: boolean,
+    freeBytes: number | undefined,
   ): Promise<SnapshotOutcome> {
     if (!(cause instanceof CoxswainError) || cause.code !== 'ERR_DISK_FULL') throw cause;
-    const { clock, logger } = this.#parts;
-    const delayMs = this.#pauseMs;
-    this.#pauseMs = Math.min(2 * delayMs, LONGEST_PAUSE_MS);
+    const { logger } = this.#parts;
+    const delayMs = this.#room.begin(freeBytes);
     if (this.#parts.canBeShallow && !isShallow) {
       const text = 'the disk has no room for the copy of the state that a follower or backup needs';
       logger.warn({ err: cause, delayMs }, text);
-      this.#noRoomUntilMs = clock.now() + delayMs;
     } else if (!signal.aborted) {
       const text = 'the disk has no room for a snapshot, so the log becomes longer';
       logger.warn({ err: cause, delayMs }, text);
-      await pause(clock, delayMs, signal);
+      await this.#room.ended(signal);
     }
     return signal.aborted ? NOT_TAKEN : DEFERRED;
   }

@@ -88,6 +88,19 @@ describe('a member that has lost all but the files beside its store', () => {
   );
 });
 
+test('a snapshot that has long lacked room is taken as soon as space is freed', () =>
+  withHosts({ size: 1, features: ['scrubbing'] }, async ({ leader, logOf, world }) => {
+    for (let at = 0; at < 20; at++) await keysOf(leader).set(`${at}`, `${at}`.padEnd(500_000));
+    await leader.node.takeSnapshot();
+    LOSSES.unreadable(leader, 'snapshots');
+    SICKNESSES['has a low disk'](leader);
+    await world.wait(300_000);
+    expect(logOf(leader).match(/no room for a snapshot/g)).toHaveLength(9);
+    leader.disk.freeBytes = AMPLE_BYTES;
+    await world.wait(5000);
+    expect(logOf(leader)).toContain('the damaged snapshot has been replaced');
+  }));
+
 test('a follower that has lost its last write gets it again, and the leader logs an error', () =>
   withHosts({}, async ({ leader, logOf, one, ready, world }) => {
     const { term } = leader.node.status();

@@ -104,8 +104,8 @@ export const DATABASE_STATE: readonly Mutant[] = fromRows('docs/guide/hand-writt
     'full-disk-stops-compaction',
     'no shallow snapshot is taken while a whole one has no room',
     SNAPSHOTTER,
-    'this.#noRoomUntilMs = clock.now() + delayMs;',
-    'await pause(clock, delayMs, signal);',
+    'if (this.#parts.canBeShallow && !isShallow) {',
+    'if (this.#parts.canBeShallow && !isShallow) { await this.#room.ended(signal);',
   ],
   [
     'applied-entries-wait-for-a-majority',

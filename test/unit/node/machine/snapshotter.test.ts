@@ -55,6 +55,7 @@ class Bench {
       origin: 'ab-1',
       latest,
       clock: {
+        now: () => this.clock.now(),
         soon: (next) => this.turns.push(next),
         after: (delayMs, wake) => this.clock.after(delayMs, wake),
       },
