@@ -36,6 +36,8 @@ export async function expectLeaseToHold(
 }
 
 export class FailoverTrial {
+  /** The members that have led before a. */
+  readonly earlierLeaders = new Set<string>();
   readonly #children = new Map<string, ChildProcess>();
   readonly #ports = new Map<string, number>();
   readonly #ids: readonly string[];
@@ -160,7 +162,10 @@ export class FailoverTrial {
   async #expectLeader(): Promise<void> {
     const states = await Promise.all(this.#ids.map((id) => this.ask(id, 'status')));
     const leader = states.find(({ role }) => role === 'leader')?.id;
-    if (leader !== undefined && leader !== 'a') await this.ask(leader, 'handOver', 'a');
+    if (leader !== undefined && leader !== 'a') {
+      this.earlierLeaders.add(leader);
+      await this.ask(leader, 'handOver', 'a');
+    }
     expect(states.map((status) => status.leader)).toEqual(this.#ids.map(() => 'a'));
   }
 }
