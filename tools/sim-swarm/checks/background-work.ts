@@ -2,7 +2,7 @@
 import { type History, NEVER, type Sample, type Turn } from '../history.ts';
 import { hasFeature } from '../plans/plan.ts';
 import { type Finding, seconds } from './check.ts';
-import { clockSlackMs, isRolledBack, overlap } from './excuses.ts';
+import { clockSlackMs, isRolledBack, overlap, setBackMs } from './excuses.ts';
 
 /** Log time may run 1 % fast or slow, and a step runs a little after its entry was stamped. */
 const EARLY_MS = 1500;
@@ -28,7 +28,8 @@ export function* timersOnTime(history: History): Iterable<Finding> {
     const text = `${id} was due at ${seconds(atMs + delayMs)}, fired at ${seconds(firedMs)}`;
     if (firedMs < calledMs + delayMs - EARLY_MS - slackMs) yield ['early', text];
     if (isRolledBack(history, { startMs: atMs, endMs: firedMs })) continue;
-    const overdue = history.samplesIn(atMs + delayMs + slackMs, firedMs);
+    const dueMs = atMs + delayMs + slackMs + setBackMs(history, firedMs);
+    const overdue = history.samplesIn(dueMs, firedMs);
     if (longestStretch(overdue, (sample) => works(sample) && !sample.isPaused) > LATE_MS) {
       yield ['late', text];
     }

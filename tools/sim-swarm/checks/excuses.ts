@@ -46,6 +46,16 @@ export function clockSlackMs(history: History, untilMs: number): number {
   return Math.max(0, ...slight, ...medians) - Math.min(0, ...slight, ...medians);
 }
 
+/** trust.md: a member that restarts takes a small step back of all clocks for a correction. */
+export function setBackMs(history: History, untilMs: number): number {
+  const lastStartMs = history.starts.findLast(({ atMs }) => atMs <= untilMs)?.atMs ?? 0;
+  const offsets = history
+    .samplesIn(0, lastStartMs)
+    .map(({ members }) => Math.max(...members.map(({ offsetMs }) => offsetMs)));
+  const backMs = Math.max(0, ...offsets) - (offsets.at(-1) ?? 0);
+  return backMs <= MAX_CLOCK_OFFSET_MS ? backMs : 0;
+}
+
 export function overlap(one: Span, other: Span): boolean {
   return one.startMs <= other.endMs && other.startMs <= one.endMs;
 }

@@ -45,7 +45,12 @@ async function storeAndPurge({ host, random, world }: Strike<'purge'>): Promise<
   await process.wait(random.pick([10, 3000, 12_000]));
   await cluster.keys('users').delete(key);
   await shop?.erase(secret);
-  const { backupsUntilMs } = await purge(cluster, { keys: ['users'], timeoutMs: PURGE_MS });
+  const wait = { timeoutMs: PURGE_MS };
+  const { backupsUntilMs } = await purge(cluster, { keys: ['users'], ...wait }).catch((error) => {
+    // erasure.md: leave out a namespace that another purge has emptied.
+    if (!String(error).includes('no keys and no history')) throw error;
+    return purge(cluster, wait);
+  });
   world.note(`${secret} is purged`);
   const files = world.members
     .filter(({ standing }) => standing !== 'leaving')
