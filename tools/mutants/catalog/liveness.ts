@@ -40,8 +40,9 @@ export const LIVENESS: readonly Mutant[] = [
     edits: [
       {
         file: RAFT,
-        find: 'else if (!defersElection(state)) startPreVote',
-        replace: "else if (!defersElection(state) && state.role !== 'candidate') startPreVote",
+        find: 'else if (!defersElection(state)) campaignAfterTimeout',
+        replace:
+          "else if (!defersElection(state) && state.role !== 'candidate') campaignAfterTimeout",
       },
       {
         file: RAFT,
