@@ -83,7 +83,9 @@ test.each(runs)('machine version %i agrees with the model: seed %i', async (vers
     const timeMs = 1_000_000 + (step >> 1);
     const wallMs = timeMs + (draw.chance(0.01) ? draw.pick([-50, 0.5]) : 0);
     for (const each of sites) Object.assign(each, { timeMs, wallMs, term: 1 + (step >> 9) });
-    const command = commands.next();
+    let command = commands.next();
+    // The frozen model cannot skip revisions.
+    while (command.type === 'skip') command = commands.next();
     const result = expectSame(sites, what, (each) => each.apply(structuredCopy(command)));
     if (result.ok) accepted++;
     if (result.ok && result.lease !== undefined) commands.noteLease(result.lease);
