@@ -153,7 +153,7 @@ test('the refusal of a patch in a rolling upgrade names the members to upgrade',
   const heard = { onHeard: (_from, _announcement) => {} };
   const node = {
     status: () => ({ machineVersion: 1, voters: [...'abcd'], learners: [] }),
-    owner: { absent: { ids: [], withPresent: [...'abcd'] } },
+    owner: { absent: { ids: [], neededForVersions: [...'abcd'] } },
   };
   const machine = { supported: [], code: [] };
   const peers = new PeerVersions(
