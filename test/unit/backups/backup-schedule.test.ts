@@ -209,3 +209,34 @@ test('a backup that a wrong clock has dated ahead does not stand for its period'
     expect(made.at(-1)).toContain(`T${hour}`);
   }
 });
+
+test('a backup that a wrong clock has dated ahead pushes out no other, and expires', async () => {
+  const { names, pass, start } = await setUp([named('20200101T0130')]);
+  start();
+  await pass(61);
+  expect(names()).toContain(named('20200101T0000'));
+  await pass(60);
+  expect(names()).toEqual(['shop_20200101T013000.001Z.backup', named('20200101T0200')]);
+});
+
+test('a schedule removes backups only after it has stored a newer one itself', async () => {
+  const found = [named('20191231T2300'), named('20200101T0030')];
+  const { names, pass, start } = await setUp(found, { keep: 1 });
+  await pass(40);
+  start();
+  await pass(1);
+  expect(names()).toEqual(found);
+  await pass(20);
+  expect(names()).toEqual([named('20200101T0100')]);
+});
+
+test('a listing that fails after the upload does not put off the removal', async () => {
+  const { errors, names, pass, start, to } = await setUp([named('20191231T2300')], { keep: 1 });
+  to.list = async () => {
+    if (names().length === 2 && errors.length === 0) throw new Error('the store is busy');
+    return names();
+  };
+  start();
+  await pass(2);
+  expect([errors.length, names()]).toEqual([1, [named('20200101T0000')]]);
+});
