@@ -219,7 +219,7 @@ test('a backup that a wrong clock has dated ahead pushes out no other, and expir
   expect(names()).toEqual(['shop_20200101T013000.001Z.backup', named('20200101T0200')]);
 });
 
-test('a schedule removes backups only after it has stored a newer one itself', async () => {
+test('a backup that the schedule has only found does not push out the last other one', async () => {
   const found = [named('20191231T2300'), named('20200101T0030')];
   const { names, pass, start } = await setUp(found, { keep: 1 });
   await pass(40);
@@ -239,4 +239,26 @@ test('a listing that fails after the upload does not put off the removal', async
   start();
   await pass(2);
   expect([errors.length, names()]).toEqual([1, [named('20200101T0000')]]);
+});
+
+test('a schedule that starts removes the surplus that an interrupted one has left', async () => {
+  const found = ['20191231T2200', '20191231T2300', '20200101T0000'].map((time) => named(time));
+  const { names, pass, start } = await setUp(found);
+  start();
+  await pass(1);
+  expect(names()).toEqual(found.slice(1));
+});
+
+test.each([1, 2])('a failed removal does not fill a store for good, with keep %i', async (keep) => {
+  const { errors, names, objects, pass, start, to } = await setUp([], { keep });
+  const { put, remove } = to;
+  to.put = (...all) => (objects.size > keep ? Promise.reject(new Error('no room')) : put(...all));
+  to.remove = (...all) => (errors.length > 0 ? remove(...all) : Promise.reject(new Error('busy')));
+  start();
+  await pass(241);
+  expect([errors.length, names().length, names().at(-1)]).toEqual([
+    2,
+    keep,
+    named('20200101T0400'),
+  ]);
 });
