@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { REPOSITORY } from '../support/gates/temp-package.ts';
 import { isPublic, resolved } from '../support/package/exported-symbols.ts';
 
-const RELEASES = ['5c687ee', '4f8cccd', 'd436425', '905ca93', '3696cf0'];
+const RELEASES = ['5c687ee', '4f8cccd', 'd436425', '905ca93', '3696cf0', '5f560c5'];
 
 const namesOf = (release: string) =>
   readFileSync(new URL(`${release}-names.txt`, import.meta.url), 'utf8')
@@ -76,7 +76,7 @@ test('a name or a member that is gone is noticed', () => {
   expect(lines.flatMap(missingOf)).toEqual(['./kv Gone', './kv KvMachine.gone']);
 });
 
-test.each(['905ca93', '3696cf0'])('no interface of %s has a new required member', (release) => {
+test.each(RELEASES.slice(3))('no interface of %s has a new required member', (release) => {
   expect(namesOf(release).flatMap(newlyRequiredOf)).toEqual([]);
 });
 
