@@ -1,4 +1,4 @@
-// A command that catches errors cannot hide that it has exceeded a limit.
+// A command that catches errors cannot hide that it has exceeded the limit of its entry.
 import { defineMachine, LargeMap } from 'coxswain';
 import { expect, test } from 'vitest';
 import { releasing } from '../../support/cluster/releasing.ts';
@@ -43,7 +43,7 @@ test('a command that is too large changes nothing, even if it catches the error'
   expect(await run(box('a').size())).toBe(0);
 });
 
-test('an oversized message fails only its own call, even if the error is caught', async () => {
+test('a command can catch the error for an oversized message, and go on', async () => {
   const sendLong = (rows, key, { enqueue }) => {
     rows.set(key, 'debited');
     enqueue('mail', key === '2 1' ? TEXT.repeat(60) : TEXT);
@@ -51,7 +51,6 @@ test('an oversized message fails only its own call, even if the error is caught'
   const { box, run } = await payroll(sendLong, decline);
   await run(box('a').pay(0));
   const calls = [0, 1, 2, 3].map((count) => box('a').pay(count));
-  const results = await run(Promise.all(calls.map((call) => call.catch(({ code }) => code))));
-  expect(results).toEqual(['paid', 'paid', 'ERR_COMMAND_TOO_LARGE', 'paid']);
-  expect(await run(box('a').size())).toBe(4);
+  expect(await run(Promise.all(calls))).toEqual(['paid', 'paid', 'declined', 'paid']);
+  expect(await run(box('a').size())).toBe(6);
 });
