@@ -1,5 +1,6 @@
 // Collects the warnings about keys, so that a thousand keys with one cause give one message.
 import { printable } from '../errors.ts';
+import { warnProcess } from '../host/index.ts';
 import type { Warn } from './formats/format.ts';
 import { quoted } from './tree.ts';
 
@@ -17,8 +18,4 @@ export class Warnings {
       onWarning(printable(first === undefined ? trouble : `${trouble}: ${quoted(first)}${more}`));
     }
   }
-}
-
-function warnProcess(message: string): void {
-  process.emitWarning(message, { type: 'CoxswainWarning' });
 }

@@ -27,7 +27,7 @@ export class HostMistakes {
     this.#logger.warn({}, message);
     if (this.#logger !== silentLogger || this.#warned.has(kind)) return;
     this.#warned.add(kind);
-    process.emitWarning(printable(message), { type: 'CoxswainWarning' });
+    warnProcess(printable(message));
   }
 }
 
@@ -51,7 +51,10 @@ export function guardLogger(logger: Logger): Logger {
 }
 
 function warn(what: string, error: unknown): void {
-  const message = `${printable(what)}; this is said only once. ${textOf(error)}`;
+  warnProcess(`${printable(what)}; this is said only once. ${textOf(error)}`);
+}
+
+export function warnProcess(message: string): void {
   process.emitWarning(message, { type: 'CoxswainWarning' });
 }
 
