@@ -1,4 +1,5 @@
 // Keys with a TTL or a lease that several sites write.
+import { chain, custom, lastWriterWins } from 'coxswain/conflicts';
 import { describe, expect, test } from 'vitest';
 import { createPrng, nextFloat } from '../../../src/lib/prng.ts';
 import { howMany } from '../../support/how-many.ts';
@@ -209,3 +210,58 @@ test.each(['leased', { eu: 1 }])(
     expect(await sites.records()).not.toEqual([]);
   },
 );
+
+describe('with a resolver that unites lists', () => {
+  function openUniting(onDeletion = () => ({ type: 'passed', reason: 'a deletion' })) {
+    const unite = ({ source, target }) =>
+      source.deleted || target.deleted
+        ? onDeletion(source)
+        : { type: 'merged', value: [...new Set([...source.content, ...target.content])].sort() };
+    const resolver = chain(custom('unite', unite, { deterministic: true }), lastWriterWins());
+    const site = { receiver: { resolver } };
+    return MergingSites.open({ eu: site, us: site, ap: site });
+  }
+
+  async function mergeAtUs(sites) {
+    const lease = await setLeased(sites, ['eu']);
+    await set(sites, 'ap', ['ap']);
+    await set(sites, 'us', ['us']);
+    await sites.send('eu', 'us');
+    return lease;
+  }
+
+  test.each([
+    ['deletes a merge that arrives late', () => {}, undefined],
+    ['deletes a merge beside its own merge', (sites) => sites.send('ap', 'eu'), undefined],
+    ['spares a write that has replaced the merge', (sites) => set(sites, 'us', ['z']), ['z']],
+  ])('the end of a lease %s', async (_, meanwhile, expected) => {
+    for (const [from, to] of [
+      ['eu', 'us'],
+      ['us', 'eu'],
+    ]) {
+      const sites = await openUniting();
+      await mergeAtUs(sites);
+      await meanwhile(sites);
+      await pass(sites, 6000);
+      await sites.send(from, to);
+      expect(sites.at[to].get('k')).toEqual(expected);
+      expect((await sites.settled()) ?? []).not.toContain('eu');
+    }
+  });
+
+  test('the end of a lease spares a merge with a write from after that end', async () => {
+    const sites = await openUniting();
+    await mergeAtUs(sites);
+    await pass(sites, 6000);
+    await set(sites, 'ap', ['late']);
+    await sites.send('ap', 'us');
+    expect(await sites.settled()).toContain('late');
+  });
+
+  test('the resolver can still prefer a merge to the end of a lease', async () => {
+    const sites = await openUniting((source) => ({ type: source.deleted ? 'target' : 'source' }));
+    await mergeAtUs(sites);
+    await pass(sites, 6000);
+    expect(await sites.settled()).toEqual(['ap', 'eu', 'us']);
+  });
+});
