@@ -7,6 +7,7 @@ import {
   type MysqlKind,
   startMysql,
 } from '../support/databases/mysql-process.ts';
+import { recordingLogger } from '../support/front-door/members.ts';
 
 const programs = { mariadb: findMysqlProgram('mariadb'), mysql: findMysqlProgram('mysql') };
 for (const [kind, program] of Object.entries(programs)) {
@@ -32,14 +33,45 @@ async function start(kind: MysqlKind, flags: readonly string[]) {
   };
 }
 
-test.skipIf(!programs.mysql)('with GTIDs, a MyISAM table gets no triggers', async () => {
-  const { options, shop } = await start('mysql', [
-    '--gtid-mode=ON',
-    '--enforce-gtid-consistency=ON',
-  ]);
-  await shop.query('create table t (id int primary key) engine = MyISAM');
-  await expect(syncTables(options)).rejects.toThrow('alter table `t` engine = InnoDB');
-  expect((await shop.query('show triggers'))[0]).toEqual([]);
+test.skipIf(!programs.mysql)('with GTIDs, a MyISAM table is copied without triggers', async () => {
+  const { copy, options, shop } = await start('mysql', []);
+  const { lines, logger } = recordingLogger();
+  const enforce = (value) => shop.query(`set global enforce_gtid_consistency = ${value}`);
+  const triggers = async () => (await shop.query('show triggers'))[0].length;
+  const copied = async () => (await copy.query('select id from t'))[0].map(({ id }) => id);
+  await shop.query('create table t (id int primary key) engine = MyISAM; insert into t values (1)');
+  // This leaves the triggers that 0.4.0 has created despite the setting.
+  const earlier = await syncTables({ ...options, logger });
+  await earlier.caughtUp();
+  await earlier.close();
+  expect(await triggers()).toBe(3);
+  await shop.query('insert into t values (2)');
+  await enforce('ON');
+
+  const sync = await syncTables({ ...options, logger });
+  onTestFinished(() => sync.close());
+  await sync.caughtUp();
+  expect([await triggers(), await copied()]).toEqual([0, [1, 2]]);
+  const reason = expect.stringContaining('caughtUp excludes its later changes');
+  expect(sync.status().blindSpots).toEqual([{ table: 't', reason }]);
+  expect(lines).toContainEqual(reason);
+
+  await shop.query('insert into t values (3)');
+  await expect(sync.cutOver({ quietMs: 0 })).rejects.toThrow('the target differs in 1');
+  await sync.verify({ repair: true });
+  expect(await sync.cutOver({ quietMs: 0 })).toMatchObject({ rows: 3 });
+  const onProgress = ({ tablesDone }) => tablesDone && shop.query('replace into t values (4)');
+  await expect(sync.cutOver({ quietMs: 0, onProgress })).rejects.toThrow('the target differs in 1');
+
+  for (const [value, count] of Object.entries({ OFF: 3, ON: 0 })) {
+    await enforce(value);
+    await sync.caughtUp();
+    expect(await triggers()).toBe(count);
+  }
+  await shop.query('insert into t values (5); alter table t engine = InnoDB');
+  await sync.caughtUp();
+  expect([await triggers(), await copied()]).toEqual([3, [1, 2, 3, 4, 5]]);
+  expect(sync.status().blindSpots).toBeUndefined();
 });
 
 test.skipIf(!programs.mariadb)(

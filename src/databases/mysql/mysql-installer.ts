@@ -171,6 +171,28 @@ export class MysqlInstaller {
     return undefined;
   }
 
+  /** Drops the triggers that make every write to their table fail. It waits for a busy table. */
+  async dropHarmful(
+    tables: readonly MysqlTable[],
+    installed: readonly InstalledTrigger[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { database, logger } = this.#options;
+    for (const table of tables.filter(({ takesTriggers }) => !takesTriggers)) {
+      try {
+        for (const trigger of installed.filter((each) => isSameTable(each.table, table))) {
+          await this.whenFree(MAX_TRIES, signal, (connection, mayQueue) =>
+            dropTrigger(connection, trigger, mayQueue),
+          );
+        }
+      } catch (error) {
+        if (errorNumberOf(error) === undefined) throw error;
+        const fact = `writes to table ${table.name} fail until its triggers coxswain_… are dropped`;
+        logger.warn({}, `${database.label}: ${fact}: ${reasonOf(error)}`);
+      }
+    }
+  }
+
   /** A table that was renamed has taken its trigger along: `stray` has the name that is needed. */
   async #create(
     trigger: MysqlTrigger,

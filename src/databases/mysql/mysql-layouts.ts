@@ -6,7 +6,13 @@ import { hasLostTrait, mappingTrait, type TableTraits, traitsOf } from '../share
 import { isBinary } from './mysql-catalog.ts';
 import { isSameTable, qualifiedName } from './mysql-foreign-keys.ts';
 import { type InstalledTrigger, readTriggers } from './mysql-installer.ts';
-import { type MysqlServer, queryIfAllowed, readServer, readStorageIds } from './mysql-server.ts';
+import {
+  enforcesGtids,
+  type MysqlServer,
+  queryIfAllowed,
+  readServer,
+  readStorageIds,
+} from './mysql-server.ts';
 import type { MysqlTable } from './mysql-source-table.ts';
 
 export interface MysqlLayouts {
@@ -78,6 +84,10 @@ export async function readDefinitions(
   for (const name of new Set(all.map(qualifiedName))) {
     const [row] = (await queryIfAllowed(connection, `show create table ${name}`)) ?? [];
     definitions.push(String(row?.[1]).replace(/ AUTO_INCREMENT=\d+/, ''));
+  }
+  // This setting decides whether a table without transactions can have triggers.
+  if (tables.some(({ blindSpot }) => blindSpot !== undefined)) {
+    definitions.push(String(await enforcesGtids(connection)));
   }
   return hashText(definitions.join());
 }

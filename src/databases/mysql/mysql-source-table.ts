@@ -38,9 +38,11 @@ export interface MysqlTable extends MysqlTableName {
   readonly cascades: readonly CascadingKey[];
   /** Which changes the triggers miss, with the remedy. */
   readonly blindSpot: string | undefined;
+  /** False if triggers would make the application's writes fail. The table is then only copied. */
+  readonly takesTriggers: boolean;
   /** Those of the generated columns that are replicated. */
   readonly expressions: readonly string[];
-  /** It differs once the table has other columns, cascades, or another condition. */
+  /** It differs once the table has other columns or cascades, another condition, or no triggers. */
   readonly layout: string;
 }
 
@@ -71,7 +73,7 @@ export async function readMysqlTable(
   const [schema, actual, kind, engine] = (await connection.query(FIND, [name])).rows[0] ?? [];
   if (!schema || !actual) throw refuse('does not exist in this database');
   if (kind === 'VIEW') throw refuse('is a view; only tables can be replicated');
-  const blindSpot = await checkEngine(connection, String(engine), sql, refuse);
+  const { blindSpot, takesTriggers } = await checkEngine(connection, String(engine), sql);
   const { rows } = await connection.query(COLUMNS, [name]);
   const all = rows.map(readMysqlColumn);
   const index = chooseIndex((await connection.query(UNIQUES, [name])).rows, rows);
@@ -107,8 +109,9 @@ export async function readMysqlTable(
     key,
     cascades,
     blindSpot: blindSpot && `${database}: table ${name} ${blindSpot}`,
+    takesTriggers,
     expressions: relevant.flatMap((row) => (row.at(-1) ? [`${row[0]} ${row.at(-1)}`] : [])),
-    layout: layout + conditionSuffix(condition) + reached,
+    layout: layout + conditionSuffix(condition) + reached + (takesTriggers ? '' : '/copied'),
   };
 }
 
@@ -117,18 +120,19 @@ async function checkEngine(
   connection: SqlConnection,
   engine: string,
   sql: string,
-  refuse: (reason: string) => CoxswainError,
-): Promise<string | undefined> {
-  if (engine === 'InnoDB') return undefined;
+): Promise<Pick<MysqlTable, 'blindSpot' | 'takesTriggers'>> {
   const text = "select 1 from information_schema.engines where engine = ? and transactions = 'YES'";
-  if ((await connection.query(text, [engine])).rows.length > 0) return undefined;
+  if (engine === 'InnoDB' || (await connection.query(text, [engine])).rows.length > 0) {
+    return { blindSpot: undefined, takesTriggers: true };
+  }
   const fact = `uses ${engine}, which has no transactions`;
   const remedy = `alter table ${sql} engine = InnoDB`;
-  if (await enforcesGtids(connection)) {
-    const effect = 'with enforce_gtid_consistency, the triggers make every write to it fail';
-    throw refuse(`${fact}; ${effect}: ${remedy}`);
-  }
-  return `${fact}, so the rows that a failed statement or a rollback leaves are missed: ${remedy}`;
+  const takesTriggers = !(await enforcesGtids(connection));
+  const effect = takesTriggers
+    ? 'the rows that a failed statement or a rollback leaves are missed'
+    : 'with enforce_gtid_consistency it can have no triggers. The table is only copied, and ' +
+      'caughtUp excludes its later changes. To replicate those';
+  return { blindSpot: `${fact}, so ${effect}: ${remedy}`, takesTriggers };
 }
 
 function shapeOf(

@@ -202,6 +202,7 @@ export class MysqlSource implements ChangeSource {
     let before = await read();
     const intact = this.#tables.filter(({ shape }) => known && isIntact(shape.name, known, before));
     const { account, schema } = before.server;
+    await this.#installer.dropHarmful(this.#tables, before.installed, signal);
     for (;;) {
       this.#triggers = planTriggers(this.#tables, { reader, schema, definer: account });
       const refused = await this.#installer.install(

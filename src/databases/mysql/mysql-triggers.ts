@@ -57,7 +57,9 @@ export function planTriggers(
   const keys = [...new Map(all.map((key) => [JSON.stringify(key), key])).values()];
   const parents = new Map(keys.map(({ parent }) => [qualifiedName(parent), parent]));
   return [
-    ...tables.flatMap((table) => new TriggerWriter(table, owner).forRows(table)),
+    ...tables
+      .filter(({ takesTriggers }) => takesTriggers)
+      .flatMap((table) => new TriggerWriter(table, owner).forRows(table)),
     ...[...parents.values()].flatMap((parent) =>
       new TriggerWriter(parent, owner).forCascades(keys, tables),
     ),

@@ -357,6 +357,7 @@ export class TableSync implements AsyncDisposable {
       signal,
       run: (work) => this.#request(work, signal, true),
       caughtUp: () => this.#request(undefined, signal, true),
+      blindTables: () => this.status().blindSpots?.map(({ table }) => table) ?? [],
       rejected: () => this.rejected(),
       observe: async (observer, work) => {
         this.#observers.add(observer);

@@ -82,6 +82,9 @@ export async function cutOver(
     refuseWritten();
     await refuseRejected(access);
     refuseDifferences(report);
+    // No change record shows that these tables were written since their comparison.
+    const tables = access.blindTables();
+    if (tables.length > 0) refuseDifferences(await new TableVerification(access, { tables }).run());
     const sequences = await advanceSequences(access, shapes);
     // In this order, a transaction is seen whether it commits before, between or after the two.
     await refuseOpenWrites(access, shapes);

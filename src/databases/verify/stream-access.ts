@@ -32,6 +32,8 @@ export interface StreamAccess {
    */
   run<T>(work: (session: StreamSession, signal: AbortSignal) => Promise<T>): Promise<T>;
   caughtUp(): Promise<void>;
+  /** The tables in which the source misses some or all changes. */
+  blindTables(): readonly string[];
   rejected(): Promise<readonly RejectedRow[]>;
   /** Shows `observer` all changes that the stream reads while `work` runs. */
   observe<T>(observer: ChangeObserver, work: () => Promise<T>): Promise<T>;
