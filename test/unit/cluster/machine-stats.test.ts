@@ -93,6 +93,24 @@ async function verdictOf(clock, url) {
   return `${level}: ${text}`;
 }
 
+test('the inspector says how many dead letters are timers', async () => {
+  const mail = defineMachine({
+    transactional: true,
+    state: () => ({}),
+    commands: { send: (_, __, { after, enqueue }) => void [enqueue('mail'), after(1, 'mail')] },
+    timers: { mail: () => JSON.parse('') },
+    outbox: { mail: { attempts: 1 } },
+  });
+  const { clock, cluster, settled } = await onManualClock(0, { machines: { mail } });
+  const { url } = await listen(cluster.handler);
+  cluster.consume('mail', 'mail', () => Promise.reject(new Error('no such address')));
+  for (const _ of [1, 2]) await settled(cluster.machines.mail.send());
+  await clock.advance(1000);
+  await settled(cluster.deadMessages('mail').retry('timer-1'));
+  expect(await settled(cluster.deadMessages('mail').drop('timer-2'))).toBe(true);
+  expect(await verdictOf(clock, url)).toContain('3 dead letters, of which 1 is a timer.');
+});
+
 test('the inspector warns while the outbox has a dead letter', async () => {
   const Mail = defineMachine({
     state: () => ({}),

@@ -1,4 +1,5 @@
 // The outbox over sockets: tokens, a shared folder, and the command `outbox`.
+import { defineMachine } from 'coxswain';
 import { expect, test, vi } from 'vitest';
 import { start } from '../../support/cli.ts';
 import { shopWith } from '../../support/cluster/shop.ts';
@@ -104,4 +105,20 @@ test('a consumer goes on after a member has refused its token for a while', asyn
   await eventually(() => expect(lines.join()).toMatch(/was refused, and tries again/));
   serving = member;
   await eventually(async () => expect(await member.machines.shop.ends()).toHaveLength(1));
+});
+
+test('the command outbox counts the dead timers, also beyond its limit', async () => {
+  const shop = defineMachine({
+    transactional: true,
+    state: () => ({}),
+    commands: { send: (_, __, { after, enqueue }) => void [enqueue('mail'), after(1, 'mail')] },
+    timers: { mail: () => JSON.parse('') },
+    outbox: { mail: { attempts: 1 } },
+  });
+  const member: Untyped = await open({ data: ':memory:', machines: { shop } });
+  const args = ['outbox', 'shop', '--limit', '1', '--url', String(await mounted(member.handler))];
+  member.consume('shop', 'mail', () => Promise.reject(new Error('no route')));
+  await member.machines.shop.send();
+  await eventually(async () => expect((await start(args).ended).out).toContain('timers: 1 of 2'));
+  expect(JSON.parse((await start([...args, '--json']).ended).out)).toMatchObject({ timers: 1 });
 });

@@ -24,6 +24,8 @@ import { dueIn, type OutboxStep, remove } from './outbox-step.ts';
 /** @internal */
 export interface OutboxStats extends MessageCounts {
   readonly name: string;
+  /** How many of the dead letters are timers, if any. */
+  readonly deadTimers?: number;
   /** The date from which a consumer has been needed, and none has come. It may lie ahead. */
   readonly neededMs: number | undefined;
   /** True if such messages exist, although the code lacks their name. */
@@ -160,7 +162,8 @@ export function statsOf(
 }
 
 function statsOfName(store: MessageStore, name: string): OutboxStats {
-  const counts = { name, ...store.countsOf(name) };
+  const deadTimers = store.deadTimersOf(name);
+  const counts = { name, ...store.countsOf(name), ...(deadTimers > 0 && { deadTimers }) };
   if (isPaused(store, name)) return { ...counts, neededMs: undefined, isPaused: true };
   const ends = [...store.leases.values()].flatMap((each) =>
     each.name === name ? each.wallMs : [],
