@@ -242,3 +242,29 @@ describe('the transfer target', () => {
     expect(member.state).toMatchObject({ role: 'follower', term: 3, votedFor: 'b' });
   });
 });
+
+describe('the successor that a leader picks', () => {
+  const conditions = {
+    'is healthy': {},
+    'has a low disk': { isDiskLow: true },
+    'has a wrong clock': { wallOffsetMs: -1e7 },
+    'is silent': { contactMs: -1e7 },
+    'needs a snapshot': { mode: 'snapshot' },
+  };
+
+  it.each([
+    ['is healthy', 'has a wrong clock'],
+    ['is healthy', 'has a low disk'],
+    ['is healthy', 'is silent'],
+    ['has a low disk', 'has a wrong clock'],
+    ['has a low disk', 'needs a snapshot'],
+  ] as const)('%s, if the other voter %s', (better, worse) => {
+    const member = leaderOf();
+    member.propose(1);
+    ack(member, 'b', member.state.log.last);
+    expect(planTransfer(member.state, undefined)).toBe('b');
+    Object.assign(progress(member, 'b'), conditions[worse]);
+    Object.assign(progress(member, 'c'), conditions[better]);
+    expect(planTransfer(member.state, undefined)).toBe('c');
+  });
+});
