@@ -15,7 +15,7 @@ export const COUNTERS: readonly MetricRow<MetricsCounters>[] = [
   ['preVotesBegun', 'Rounds of pre-votes that this member started'],
   ['electionsBegun', 'Terms in which this member was a candidate'],
   ['electionsWon', 'Elections that this member won'],
-  ['electionsLost', 'Elections that this member lost to another member, or that timed out'],
+  ['electionsLost', 'Elections that this member lost to another member, or gave up'],
   ['leadershipsLost', 'How often this member lost leadership'],
   ['leaderChanges', 'How often this member learned of a new leader, or of a leader in a new term'],
   ['termChanges', 'How often the term of this member rose'],

@@ -150,7 +150,10 @@ export class CoreMeter {
     if (isAnew && (role === 'pre-candidate' || hasAskedFirst)) counting.preVotesBegun++;
     if (isAnew && role === 'candidate') counting.electionsBegun++;
     if (isAnew && (before === 'follower' || before === 'leader')) this.#standingSinceMs = now;
-    if (before === 'candidate' && role !== 'leader') counting.electionsLost++;
+    // A candidate that has timed out can still win, for as long as it keeps its votes.
+    const wasOpen = before === 'candidate' || this.#candidacy?.keptVotes !== undefined;
+    const isOver = wasOpen && candidacy?.keptVotes === undefined;
+    if (isOver && role !== 'leader') counting.electionsLost++;
     if (before === 'leader' && role !== 'leader') counting.leadershipsLost++;
     if (before !== 'leader' && role === 'leader') {
       counting.electionsWon++;

@@ -194,6 +194,7 @@ describe('a stalled member that does not lead', () => {
     const member = leaderOf();
     member.step(begins);
     member.receive('b', ...appendOf({ term: 3, prev: [2, 2] }, [3]));
+    member.writeAll();
     member.pass(electionMaxMs);
     member.step(ends);
     const until = member.now + 2 * electionMaxMs;

@@ -35,6 +35,36 @@ export const ELECTION: readonly Mutant[] = [
     ],
   },
   {
+    name: 'kept-votes-carried-into-the-next-term',
+    bug: 'a candidate begins its next term with the votes that it has kept after its timeout',
+    source: 'Raft §5.2',
+    edits: [
+      {
+        file: FILE,
+        find: 'votes: new Map(), ownVoteWrite',
+        replace: 'votes: new Map(state.candidacy?.keptVotes), ownVoteWrite',
+      },
+    ],
+  },
+  {
+    name: 'late-vote-added-to-pre-votes',
+    bug: 'a candidate that has timed out wins by a majority of votes and pre-votes together',
+    source: 'thesis §9.6',
+    edits: [
+      {
+        file: FILE,
+        find: 'const votes = state.candidacy?.keptVotes;',
+        replace: 'const votes = state.candidacy?.votes;',
+      },
+    ],
+  },
+  {
+    name: 'election-timer-never-resumed',
+    bug: 'a member whose timeout has ended during the write of its vote never campaigns again',
+    source: 'Raft §5.2',
+    edits: [{ file: RAFT, find: '  resumeElectionTimer(state);\n', replace: '' }],
+  },
+  {
     name: 'two-votes-in-a-term',
     bug: 'a member votes for everyone who asks, whomever it has voted for in that term',
     source: 'Raft §5.2',

@@ -40,9 +40,8 @@ export const LIVENESS: readonly Mutant[] = [
     edits: [
       {
         file: RAFT,
-        find: 'else if (!defersElection(state)) campaignAfterTimeout',
-        replace:
-          "else if (!defersElection(state) && state.role !== 'candidate') campaignAfterTimeout",
+        find: 'else if (!defersElection(state)) startPreVote',
+        replace: "else if (!defersElection(state) && state.role !== 'candidate') startPreVote",
       },
       {
         file: RAFT,

@@ -19,7 +19,7 @@ import {
 
 describe('an exploration', () => {
   it('of the real core is complete and finds nothing, with the same figures each time', () => {
-    const figures = { states: 919, transitions: 2058, depth: 19, complete: true };
+    const figures = { states: 918, transitions: 2058, depth: 19, complete: true };
     expect(explore(small)).toEqual(figures);
     expect(explore(small)).toEqual(figures);
   });
@@ -90,14 +90,14 @@ describe('a core with a planted bug', () => {
 
 describe('an exploration of reads', () => {
   it('of two members finds nothing', () => {
-    const figures = { states: 10_323, transitions: 27_503, depth: 24, complete: true };
+    const figures = { states: 9711, transitions: 25_339, depth: 24, complete: true };
     expect(explore(reads)).toEqual(figures);
   });
 });
 
 describe('an exploration of changes', () => {
   it('makes a learner a voter, and finds nothing', () => {
-    const figures = { states: 14_133, transitions: 32_917, depth: 36, complete: true };
+    const figures = { states: 13_267, transitions: 30_950, depth: 36, complete: true };
     expect(explore(promotion)).toEqual(figures);
   });
 
