@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { cloneState, hashState, logTimeAt, planChange } from '../../../src/raft/internal.ts';
 import { commitBy, leaderOf } from '../../support/raft/changing.ts';
-import { makeLeader, TestMember, testOptions } from '../../support/raft/member.ts';
+import { heartbeatAck, makeLeader, TestMember, testOptions } from '../../support/raft/member.ts';
 
 const WALL_MS = Date.UTC(2026, 0, 1);
 const HOUR_MS = 3_600_000;
@@ -118,6 +118,38 @@ describe('log time', () => {
     makeLeader(member);
     expect(stamp(member, wallHours * HOUR_MS) / HOUR_MS).toBeCloseTo(expectedHours, 2);
   });
+
+  it.each([45_000, -45_000, 1500, -1500])(
+    'goes on from what a new leader has heard, although its wall clock is off by %i ms',
+    (aheadMs) => {
+      const member = new TestMember({ terms: [1] });
+      tell(member, aheadMs);
+      const beat = { type: 'heartbeat', term: 1, stream: 1, round: 1, commit: 0, sent: 0 } as const;
+      member.receive('b', { ...beat, timeMs: WALL_MS + member.now });
+      makeLeader(member);
+      expect(stamp(member, aheadMs)).toBeCloseTo(member.now, -1);
+    },
+  );
+
+  it.each([0, 1, 3])(
+    'reaches a busy follower in every fourth heartbeat, with %i reads between two of them',
+    (reads) => {
+      const member = leaderOf();
+      const timed: boolean[] = [];
+      for (let count = 0; count < 8; count++) {
+        stamp(member, 0);
+        for (let read = 1; read <= reads; read++) {
+          member.step({ type: 'read', upTo: count * reads + read });
+          member.receive('b', heartbeatAck(member, 'b'));
+        }
+        member.pass(testOptions.heartbeatMs);
+        member.step({ type: 'timeout' });
+        timed.push(member.sent('heartbeat')[0]?.message.timeMs !== undefined);
+        member.receive('b', heartbeatAck(member, 'b'));
+      }
+      expect(timed).toEqual([false, false, false, true, false, false, false, true]);
+    },
+  );
 
   it('stands still until the leader knows the time of day', () => {
     const member = leaderOf();
