@@ -74,16 +74,24 @@ function damagedView(ids: string): LeaderView {
   };
 }
 
-test('damaged members are removed one at a time, and each hears of it only afterwards', () => {
+test('damaged members are removed while a majority works, and hear of it only afterwards', () => {
   const both = damagedView('de');
   const first = planMembers(both);
   expect([first.step.change, first.removed]).toEqual([{ remove: ['d'] }, []]);
   const voters = members.filter(({ id }) => id !== 'd');
   const second = planMembers({ ...both, voters, records: first.step.records });
-  expect([second.step, second.removed]).toEqual([undefined, ['d']]);
-  expect(second.refusals.get('e')).toContain('d has to join the cluster first');
-  const learning = planMembers({ ...damagedView('e'), joining: ['d'] });
-  expect(learning.step).toBeUndefined();
+  expect([second.step.change, second.removed]).toEqual([{ remove: ['e'] }, ['d']]);
+  const faultOf = (id) => (id === 'c' ? 'is silent' : undefined);
+  const third = planMembers({ ...both, voters, records: first.step.records, faultOf });
+  expect(third.refusals.get('e')).toContain('no working majority');
+});
+
+test('a healing does not wait for a member that was added and never came up', () => {
+  const view = damagedView('e');
+  const learners = [{ id: 'f', address: 'f:7400' }];
+  const records = [...view.records, { id: 'f', isJoining: true, stores: [] }];
+  const { step } = planMembers({ ...view, learners, records, joining: ['f'] });
+  expect(step.change).toEqual({ remove: ['e'] });
 });
 
 test('a damaged member stays while it may have the last sound state, or its store answers', () => {

@@ -99,14 +99,14 @@ describe('a new member', () => {
       expect(await codeOf(keysOf(one).set('20', 'order'))).toBe('done');
     }));
 
-  test('is named with its fault while it delays a healing', () =>
+  test('does not delay a healing while it cannot become a voter', () =>
     withHosts({}, async ({ leader, one, ready, startUnlisted, until, world }) => {
       wreck(one);
       const added = SICKNESSES['has a wrong clock'](startUnlisted('d'));
       await world.wait(2000);
       await codeOf(leader.node.changeMembers({ add: [memberOf('d')] }));
       one.start();
-      await until(() => one.obstacle?.includes('d has a wrong clock'));
+      await until(() => one.isReady);
       added.clockErrorMs = 0;
       await ready();
     }));
@@ -284,3 +284,26 @@ describe('a healing member', () => {
       expect(votersOf(leader)).toContain(one.id);
     }));
 });
+
+test('a cluster grows if its members get the longer list before the new members start', () =>
+  withHosts({}, async ({ startUnlisted, until, world }) => {
+    const { deployment, members } = world;
+    const { memberIds } = deployment;
+    for (const host of members) {
+      await host.stop();
+      deployment.memberIds = [...memberIds, 'd', 'e'];
+      host.start();
+      deployment.memberIds = memberIds;
+      await until(() => host.isReady);
+    }
+    const added = [...'de'].map(startUnlisted);
+    await until(() => added.every(({ isReady }) => isReady));
+    await until(() => world.leader.node.status().voters.length === 5);
+  }));
+
+test("a member that the leader's list lacks names the command that adds it", () =>
+  withHosts({}, async ({ startUnlisted, world }) => {
+    const added = startUnlisted('d');
+    await world.wait(15_000);
+    expect(added.obstacle).toContain('npx coxswain members add');
+  }));
