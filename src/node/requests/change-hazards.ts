@@ -65,8 +65,11 @@ function describeMinority(
   const reasons = areSilent
     ? `${[...faults.keys()].join(', ')} are silent`
     : [...faults].map(([id, fault]) => `${id} ${fault}`).join(', ');
+  const advice = [...faults.values()].every((each) => each === 'is catching up from a snapshot')
+    ? 'Wait until those voters are ready'
+    : 'Start, repair or remove those voters first';
   return (
     `the change would stop the cluster, because the voters ${voters.join(', ')} would have no ` +
-    `live majority: ${reasons}. Start, repair or remove those voters first`
+    `live majority: ${reasons}. ${advice}`
   );
 }

@@ -1,7 +1,7 @@
 // What a member does while its disk has less free space than `minFreeBytes`. It logs a warning, and
 // counts as impaired, so a leader offers its leadership to the others (raft/impairments.ts). A
 // leader that nobody relieves refuses the commands that would fill its disk. So does a leader
-// whose followers report low disks, unless a majority of the voters has room.
+// whose followers report low disks, unless a majority of the voters answers and has room.
 import type { Logger, MemberId } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { RaftState } from '../../raft/index.ts';
@@ -65,16 +65,19 @@ export class LowDisk {
     return true;
   }
 
-  /** Says which followers are low, if the others are no majority. */
+  /** Says which followers are low or silent, if the others are no majority. */
   #lackOfFollowers(): string | undefined {
     const { logger, state } = this.#parts;
-    const members = lowMajority(state);
-    if (members === undefined) return undefined;
+    const lack = lowMajority(state);
+    if (lack === undefined) return undefined;
+    const { low: members, silent } = lack;
+    const silence = silent.length === 0 ? '' : `, and there is no answer from ${silent.join(', ')}`;
     const message =
       `no majority of the voters has room for more commands: ${members.join(', ')} ` +
-      `${members.length === 1 ? 'has' : 'have'} less free space than minFreeBytes`;
+      `${members.length === 1 ? 'has' : 'have'} less free space than minFreeBytes${silence}`;
     if (state.now >= this.#refusedAtMs + RECOVERY_MS) {
-      logger.warn({ members }, `${message}. Free some space there`);
+      const advice = silent.length === 0 ? ' there' : ', or start the voters that are down';
+      logger.warn({ members }, `${message}. Free some space${advice}`);
     }
     this.#refusedAtMs = state.now;
     return message;
