@@ -101,6 +101,17 @@ test('a snapshot that has long lacked room is taken as soon as space is freed', 
     expect(logOf(leader)).toContain('the damaged snapshot has been replaced');
   }));
 
+test('takeSnapshot ends a long wait for room', () =>
+  withHosts({ size: 1 }, async ({ leader, logOf, world }) => {
+    const attempts = () => logOf(leader).match(/no room for a snapshot/g).length;
+    for (let at = 0; at < 20; at++) await keysOf(leader).set(`${at}`, `${at}`.padEnd(500_000));
+    SICKNESSES['has a low disk'](leader);
+    await codeOf(leader.node.takeSnapshot({ timeoutMs: 70_000 }));
+    const before = attempts();
+    await codeOf(leader.node.takeSnapshot());
+    expect(attempts()).toBe(before + 1);
+  }));
+
 test('a follower that has lost its last write gets it again, and the leader logs an error', () =>
   withHosts({}, async ({ leader, logOf, one, ready, world }) => {
     const { term } = leader.node.status();
@@ -287,3 +298,25 @@ test('without a majority, each call with a deadline of its own names the missing
       expect(message).toMatch(/no leader .*cannot be reached/);
     }
   }));
+
+test.each(['leader', 'other'])(
+  'a voter that is down counts as full only while a disk is low, here that of the %s member',
+  (who) =>
+    withHosts({}, async (story) => {
+      const { one, other, ready, world } = story;
+      const write = () => keysOf(other).set('more', 1);
+      one.kill();
+      await world.wait(3000);
+      expect(await codeOf(write())).toBe('done');
+      SICKNESSES['has a low disk'](story[who]);
+      await world.wait(8000);
+      await expect(write()).rejects.toMatchObject({
+        code: 'ERR_DISK_FULL',
+        message: expect.stringContaining(`no answer from ${one.id}`),
+      });
+      expect(await codeOf(keysOf(other).delete('more'))).toBe('done');
+      one.start();
+      await ready();
+      expect(await codeOf(write())).toBe('done');
+    }),
+);

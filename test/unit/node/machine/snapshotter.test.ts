@@ -182,6 +182,25 @@ describe('a snapshot that is taken', () => {
     await bench.snapshotter.stop();
   });
 
+  it.each(['the attempt', 'the pause'])('is retried once for a request during %s', async (when) => {
+    const bench = new Bench();
+    bench.store.save = () => Promise.reject(new CoxswainError('ERR_DISK_FULL', 'no space left'));
+    const endsWithin = async (ms: number, isRequested = false) => {
+      bench.told.length = 0;
+      bench.snapshotter.take();
+      if (when === 'the pause') await bench.settle();
+      if (isRequested) bench.snapshotter.stepped({ type: 'take-snapshot', index: 9 });
+      await bench.settle();
+      await bench.clock.advance(ms);
+      await bench.settle();
+      return bench.told.length > 0;
+    };
+    expect(await endsWithin(1000)).toBe(true);
+    expect(await endsWithin(1000, true)).toBe(true);
+    expect(await endsWithin(3000)).toBe(false);
+    await bench.snapshotter.stop();
+  });
+
   it('is given up when another is restored: there is none, and the core is told so', async () => {
     const bench = new Bench();
     const head = await bench.take();
