@@ -146,6 +146,11 @@ const CASES: [string, Change, Change?][] = [
   ],
   ['majority-writes (outage)', (h) => stopEarly(h, 'write'), (h) => setWell(h, 'a')],
   [
+    'slow-disks-elect (no leader)',
+    (h) => setMembers(h, 'bc', { faults: ['very-slow-disk'] }),
+    (h) => set(h.samples[30], { leader: 'b' }),
+  ],
+  [
     'no-own-outage (outage)',
     (h) => setWell(stopEarly(h, 'write'), 'a'),
     (h) => h.disturbances.push(8500),
@@ -167,8 +172,12 @@ const CASES: [string, Change, Change?][] = [
   ['timer-once (never)', (h) => orderOf(h).firedAtMs.pop()],
   [
     'timer-on-time (early)',
-    (h) => set(orderOf(h), { firedAtMs: [5000] }),
-    (h) => h.starts.push({ atMs: 0, clockErrorMs: 20_000 }),
+    (h) => {
+      set(orderOf(h), { firedAtMs: [5000] });
+      h.starts.push({ host: 'b', atMs: 0, clockErrorMs: 20_000 });
+      h.elections.push({ host: 'b', atMs: 4500 });
+    },
+    (h) => set(h.elections[0], { atMs: 500 }),
   ],
   [
     'timer-on-time (late)',

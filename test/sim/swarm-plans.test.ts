@@ -1,6 +1,11 @@
 // How `npm run sim:swarm` draws, shrinks and reads its plans.
 import { expect, test } from 'vitest';
-import { FEATURES, type Plan, VARIANTS } from '../../tools/sim-swarm/plans/plan.ts';
+import {
+  BY_PROFILE_ONLY,
+  FEATURES,
+  type Plan,
+  VARIANTS,
+} from '../../tools/sim-swarm/plans/plan.ts';
 import { describePlan, parsePlan } from '../../tools/sim-swarm/plans/plan-text.ts';
 import { drawPlan } from '../../tools/sim-swarm/plans/profiles.ts';
 import { shrink } from '../../tools/sim-swarm/plans/shrink.ts';
@@ -25,7 +30,7 @@ const eventOf = (plan: Plan, kind: string) => plan.events.find((event) => event.
 test('plans have every feature and every kind of event, but none in every plan', () => {
   const plans = Array.from({ length: 40 }, (_, seed) => drawPlan(seed, 'long'));
   expect(eventOf(drawPlan(0, 'replacements'), 'replace-member')).toBeDefined();
-  const kinds = Object.keys(VARIANTS).filter((kind) => kind !== 'replace-member');
+  const kinds = Object.keys(VARIANTS).filter((kind) => !BY_PROFILE_ONLY.includes(kind));
   for (const name of [...FEATURES, ...kinds]) {
     const { length } = plans.filter((plan) => plan.features.includes(name) || eventOf(plan, name));
     expect(length, name).toBeGreaterThan(0);

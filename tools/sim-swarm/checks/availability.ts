@@ -5,6 +5,8 @@ import { describeSample, type Finding, gistOf, seconds } from './check.ts';
 import { beyondHealingFromMs } from './excuses.ts';
 
 const WRITE_MS = 30_000;
+/** Enough for an election with the slowest syncs, even after two split votes. */
+const ELECTION_MS = 55_000;
 const CATCH_UP_MS = 45_000;
 /** A write that began this long after a fault shows that the cluster has survived the fault. */
 const SURVIVED_MS = 6000;
@@ -15,6 +17,18 @@ const STEPS_MS = 2000;
 export function* majorityWrites(history: History): Iterable<Finding> {
   for (const { last, samples } of outages(history)) {
     if (hasWorkingMajority(last, samples)) return yield ['outage', describeSample(last)];
+  }
+}
+
+/** production.md: slow disks delay an election, but do not prevent it. */
+export function* slowDisksElect(history: History): Iterable<Finding> {
+  const isOnlySlow = ({ faults }: MemberSample) => faults.join() === 'very-slow-disk';
+  const lacksLeader = ({ leader, members }: Sample) => {
+    const slow = members.filter(isOnlySlow);
+    return 2 * slow.length > members.length && !slow.some(({ id }) => id === leader);
+  };
+  for (const { last, samples } of windows(history, ELECTION_MS)) {
+    if (samples.every(lacksLeader)) return yield ['no leader', describeSample(last)];
   }
 }
 
@@ -37,14 +51,10 @@ export function* noOwnOutage(history: History): Iterable<Finding> {
 
 export function* catchesUp(history: History): Iterable<Finding> {
   for (const { last, samples } of windows(history, CATCH_UP_MS)) {
-    for (const { hasLostData, id, obstacle } of last.members) {
+    for (const { id, obstacle } of last.members) {
       if (obstacle === undefined) continue;
-      // damage.md: members heal one at a time.
-      const mayWait =
-        hasLostData &&
-        samples.some(({ members }) => members.some((each) => each.id !== id && each.hasLostData));
       const isStuck = isWellAnd(samples, id, (member) => member.obstacle !== undefined);
-      if (isStuck && !mayWait && hasWorkingMajority(last, samples)) {
+      if (isStuck && hasWorkingMajority(last, samples)) {
         return yield [gistOf(obstacle), describeSample(last)];
       }
     }

@@ -1,8 +1,10 @@
 // The limits that the guides admit, for several checks. An excuse needs a sentence in a guide, and
 // a known bug is no excuse.
-import { type History, NEVER, type Span } from '../history.ts';
+import { type History, NEVER, type Span, type Start } from '../history.ts';
 
 const LAST_WRITE_MS = 2000;
+/** A member that was ready in this many samples has had four heartbeats, and so log time. */
+const HEARING_SAMPLES = 4;
 const MAX_CLOCK_OFFSET_MS = 60_000;
 
 /** damage.md: once no majority has sound data, only `recover` is promised to help. */
@@ -30,12 +32,13 @@ export function mayBeLost(history: History, call: Span): boolean {
 /**
  * By how much log time may have jumped up to `untilMs`.
  *
- * consistency.md: a leader that has started with a slightly wrong clock passes that error on.
+ * operations.md: a member that is elected before it has heard a leader passes its clock's error on.
  * operations.md: a step of a majority's clocks looks like downtime to a member that was down.
  */
 export function clockSlackMs(history: History, untilMs: number): number {
   const starts = history.starts.filter(({ atMs }) => atMs <= untilMs);
   const slight = starts
+    .filter((start) => leadsBeforeFollowing(history, start))
     .map(({ clockErrorMs }) => clockErrorMs)
     .filter((ms) => Math.abs(ms) <= MAX_CLOCK_OFFSET_MS);
   const samples = starts.some((start) => start.hasMissedStep) ? history.samplesIn(0, untilMs) : [];
@@ -46,7 +49,16 @@ export function clockSlackMs(history: History, untilMs: number): number {
   return Math.max(0, ...slight, ...medians) - Math.min(0, ...slight, ...medians);
 }
 
-/** trust.md: a member that restarts takes a small step back of all clocks for a correction. */
+function leadsBeforeFollowing(history: History, { atMs, host }: Start): boolean {
+  const election = history.elections.find((each) => each.host === host && each.atMs >= atMs);
+  if (election === undefined) return false;
+  const following = history
+    .samplesIn(atMs, election.atMs)
+    .filter(({ members }) => members.some(({ id, obstacle }) => id === host && !obstacle));
+  return following.length < HEARING_SAMPLES;
+}
+
+/** operations.md: a member that restarts takes a small step back of all clocks for a correction. */
 export function setBackMs(history: History, untilMs: number): number {
   const lastStartMs = history.starts.findLast(({ atMs }) => atMs <= untilMs)?.atMs ?? 0;
   const offsets = history

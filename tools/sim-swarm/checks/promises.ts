@@ -20,6 +20,7 @@ export const PROMISES: Readonly<Record<string, Check>> = {
   'keeps-running': availability.keepsRunning,
   'low-disks-refuse': availability.lowDisksRefuse,
   'majority-writes': availability.majorityWrites,
+  'slow-disks-elect': availability.slowDisksElect,
   'no-own-outage': availability.noOwnOutage,
   'catches-up': availability.catchesUp,
   recovers: availability.recovers,

@@ -51,7 +51,8 @@ export const FAULT_HANDLERS = {
     if (strike.host.faults.includes('lossy-network')) return;
     Object.assign(network, { drop: 0, duplicate: 0 });
   },
-  'slow-disk': (strike) => delaySyncs(strike, () => strike.world.wait(strike.event.variant)),
+  'slow-disk': slowDownSyncs,
+  'very-slow-disk': slowDownSyncs,
   'hung-disk': (strike) => {
     const end = strike.world.wait(strike.event.forMs);
     return delaySyncs(strike, () => end);
@@ -114,6 +115,10 @@ async function cutPowerAtRename(strike: Strike<'crash'>): Promise<void> {
   disk.afterRename = () => --renames === 0 && cut();
   if (!(await world.until(() => outage !== undefined, RENAME_WAIT_MS))) cut();
   await outage;
+}
+
+function slowDownSyncs(strike: Strike<'slow-disk' | 'very-slow-disk'>): Promise<void> {
+  return delaySyncs(strike, () => strike.world.wait(strike.event.variant));
 }
 
 async function delaySyncs(strike: Strike<Fault>, delay: () => Promise<void>): Promise<void> {

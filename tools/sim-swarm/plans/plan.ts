@@ -62,6 +62,7 @@ export const FAULTS = {
   'cut-link': PLAIN,
   'lossy-network': PLAIN,
   'slow-disk': [200, 400, 900],
+  'very-slow-disk': [1200, 2500],
   'hung-disk': PLAIN,
   'low-disk': PLAIN,
   'full-disk': PLAIN,
@@ -117,6 +118,9 @@ export interface Plan {
   readonly features: readonly Feature[];
   readonly events: readonly PlannedEvent[];
 }
+
+/** Only a profile that is chosen by name has these kinds, so they change no other seed's plan. */
+export const BY_PROFILE_ONLY: readonly Kind[] = ['replace-member', 'very-slow-disk'];
 
 /** These kinds concern the whole cluster, and ignore their target. */
 export const CLUSTER_WIDE: readonly Kind[] = [

@@ -5,6 +5,7 @@
 import { Random } from '../../../src/testkit/simulator/plan/random.ts';
 import { drawGrayPlan } from './gray-plan.ts';
 import {
+  BY_PROFILE_ONLY,
   FEATURES,
   type Feature,
   type Kind,
@@ -27,6 +28,8 @@ interface Choices {
   readonly otherShare: number;
   /** Each plan has one event from each of these groups, in this order. */
   readonly required: readonly (readonly Kind[])[];
+  /** A fault that all members have from the start. */
+  readonly background?: { readonly kind: Kind; readonly forMs: number };
   /** Events have one of these variants, if their kind has any of them. */
   readonly variants: readonly string[];
   readonly kinds: readonly Kind[];
@@ -46,7 +49,7 @@ const SHORT: Choices = {
   required: [],
   variants: [],
   // Another kind here would change the plan of every seed.
-  kinds: (Object.keys(VARIANTS) as Kind[]).filter((kind) => kind !== 'replace-member'),
+  kinds: (Object.keys(VARIANTS) as Kind[]).filter((kind) => !BY_PROFILE_ONLY.includes(kind)),
   kindCount: [2, 3],
   eventCount: [2, 6],
   targets: [...TARGETS, 'leader', 'follower', 'same'],
@@ -179,12 +182,22 @@ const CHOICES = {
     targets: ['leader', 'follower', 'same', 'same'],
     stormMs: 12_000,
   },
+  elections: {
+    ...NARROW,
+    sizes: [3, 3, 5],
+    often: ['latency'],
+    background: { kind: 'very-slow-disk', forMs: 110_000 },
+    kinds: ['crash', 'isolate', 'freeze'],
+    eventCount: [1, 2],
+    targets: ['leader'],
+    durationsMs: [3000, 20_000, 90_000],
+  },
 } satisfies Record<string, Choices>;
 
 export type Profile = keyof typeof CHOICES | 'gray';
 export const PROFILES = [...Object.keys(CHOICES), 'gray'] as readonly Profile[];
 /** Another profile here would change the profile of most seeds. */
-const IN_TURN = PROFILES.filter((profile) => profile !== 'replacements');
+const IN_TURN = PROFILES.filter((profile) => profile !== 'replacements' && profile !== 'elections');
 
 /** A shorter idle time would not differ from the pause between two calls. */
 const IDLE_MS = [20_000, 40_000];
@@ -199,7 +212,7 @@ export function drawPlan(seed: number, profile: Profile): Plan {
   const random = new Random(seed, profile);
   if (profile === 'gray') return drawGrayPlan(seed, random);
   const choices: Choices = CHOICES[profile];
-  const { always, often, otherShare, sizes } = choices;
+  const { always, background, often, otherShare, sizes } = choices;
   // Each feature has a generator of its own, so a new feature changes nothing else in a plan.
   const features = FEATURES.filter(
     (each) =>
@@ -207,6 +220,11 @@ export function drawPlan(seed: number, profile: Profile): Plan {
       new Random(seed, `${profile} ${each}`).chance(often.includes(each) ? 0.5 : otherShare),
   );
   const events = drawEvents(choices, random);
+  if (background !== undefined) {
+    const variant = random.pick<number | string>(VARIANTS[background.kind]);
+    const event = { ...background, variant, target: 'all', atMs: 0, waits: false, seed: 0 };
+    events.unshift(event as PlannedEvent);
+  }
   return { seed, size: random.pick(sizes), ending: 'calm', features, events };
 }
 
