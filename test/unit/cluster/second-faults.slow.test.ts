@@ -102,7 +102,7 @@ test('a snapshot that has long lacked room is taken as soon as space is freed', 
   }));
 
 test('takeSnapshot ends a long wait for room', () =>
-  withHosts({ size: 1 }, async ({ leader, logOf, world }) => {
+  withHosts({ size: 1 }, async ({ leader, logOf }) => {
     const attempts = () => logOf(leader).match(/no room for a snapshot/g).length;
     for (let at = 0; at < 20; at++) await keysOf(leader).set(`${at}`, `${at}`.padEnd(500_000));
     SICKNESSES['has a low disk'](leader);
