@@ -13,7 +13,10 @@ export function refusalText(root: string, steps: readonly string[], what: string
 /** Says what an object of an unknown class is. Only from Node.js 22 on, iterators have a class. */
 export function instanceText(value: object, className: unknown): string {
   const prototype: object = Object.getPrototypeOf(value) ?? {};
-  if ('next' in prototype && Symbol.iterator in prototype) return 'is an iterator';
+  // The iterator of a table in a transaction has `next` as its own property.
+  const ownNext: unknown = Object.getOwnPropertyDescriptor(value, 'next')?.value;
+  const hasNext = 'next' in prototype || typeof ownNext === 'function';
+  if (hasNext && Symbol.iterator in prototype) return 'is an iterator';
   return `is an instance of ${typeof className === 'string' && className ? className : 'a class'}`;
 }
 
