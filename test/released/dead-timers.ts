@@ -2,14 +2,16 @@
 import { defineMachine } from 'coxswain';
 import { libraryCommand, MIGRATE } from '../../src/machines/defined/index.ts';
 
-export const holdsOf = (hasBug: boolean) =>
-  defineMachine({
+export const holdsOf = (hasBug: boolean, define = defineMachine) =>
+  define({
     transactional: true,
     state: () => [],
     commands: {
       hold: (_, id, { after, enqueue }) => [after(0, 'expire', id), enqueue('mail', id)],
       cancel: (_, timer, { cancel }) => cancel(timer),
+      step: (_, __, { index }) => index,
     },
+    queries: { expired: (expired) => [...expired] },
     timers: {
       expire(expired, id) {
         if (hasBug) throw Object.assign(new TypeError('no account'), { stack: 'TypeError' });
@@ -18,6 +20,12 @@ export const holdsOf = (hasBug: boolean) =>
     },
     outbox: { mail: {} },
   });
+
+export async function deadLettersOf(cluster) {
+  const letters = [];
+  for await (const letter of cluster.deadMessages('holds').list()) letters.push(letter);
+  return letters;
+}
 
 export const entryAt = (index: number) => ({ index, term: 1, timeMs: index, machineVersion: 1 });
 export const RETRY_ALL = libraryCommand({ type: 'retry', after: 0, limit: 10 });
