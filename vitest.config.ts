@@ -1,6 +1,7 @@
 // The name of a test file says where it runs. CONTRIBUTING.md has the table of suffixes.
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
+import { testsImporting } from './tools/compile/importing-tests.ts';
 import { compiledTests, twoCopies } from './tools/compile/vitest-plugins.ts';
 
 const named = (suffix: string) => `test/**/*.${suffix}.test.ts`;
@@ -21,6 +22,11 @@ const VERSIONED_RULES = [
 ];
 
 const SECOND_COPY = 'test/unit/cluster/second-copy.test.ts';
+
+/** These files run with transactional machines in their usual projects, and again in this mode. */
+const BOTH_MODES = testsImporting('test/support/machine-mode.ts');
+const LEGACY = { MACHINE_MODE: 'legacy' };
+const bothModes = (suffix: string) => BOTH_MODES.filter((it) => it.endsWith(`.${suffix}.test.ts`));
 
 /** Finds or starts PostgreSQL, MariaDB and Redis. */
 const SERVERS = { globalSetup: 'test/databases/server.ts' };
@@ -62,11 +68,14 @@ const PROJECTS = {
   // npm run test:slow
   databases: { ...SHARED, ...SERVERS, include: [DATABASES], exclude: [...NOT_QUICK, ...ALONE] },
   slow: { ...SHARED, ...SERVERS, include: [named('slow')] },
-  'two-copies': { ...SHARED, include: [SECOND_COPY, ...VERSIONED_RULES] },
+  'two-copies': { ...SHARED, env: LEGACY, include: [SECOND_COPY, ...VERSIONED_RULES] },
+  legacy: { ...SHARED, env: LEGACY, include: BOTH_MODES, exclude: ['e2e', 'long'].map(named) },
   // npm run test:e2e
   e2e: { ...LONG, execArgv: SHORT_RUNS, include: [named('e2e')] },
+  'legacy-e2e': { ...LONG, execArgv: SHORT_RUNS, env: LEGACY, include: bothModes('e2e') },
   // npm run search
   long: { ...SEARCH, include: [named('long')] },
+  'legacy-long': { ...SEARCH, env: { ...SEARCH.env, ...LEGACY }, include: bothModes('long') },
   random: { ...SEARCH, include: [named('random'), named('random.*')] },
 };
 

@@ -3,11 +3,11 @@ import { execFile, spawnSync } from 'node:child_process';
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { defineMachine } from 'coxswain';
 import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import { CheckedTotal, served as servedWith } from '../support/front-door/hand-written.ts';
 import { served } from '../support/http/served.ts';
+import { defineInMode } from '../support/machine-mode.ts';
 
 const read = (name) => readFile(new URL(`../../docs/guide/${name}`, import.meta.url), 'utf8');
 const guide = await read('http.md');
@@ -20,7 +20,7 @@ function run(program, args, url, cwd) {
   );
 }
 
-const Stock = defineMachine({
+const Stock = defineInMode({
   state: () => new Map(),
   commands: {
     add: {

@@ -194,8 +194,8 @@ const TESTS = {
 } as const;
 
 /** The projects in vitest.config.ts. The long ones run only if the quick ones pass. */
-const QUICK_PROJECTS = ['shared', 'alone', 'databases', 'slow'];
-const LONG_PROJECTS = ['e2e', 'long'];
+const QUICK_PROJECTS = ['shared', 'alone', 'databases', 'slow', 'legacy'];
+const LONG_PROJECTS = ['e2e', 'long', 'legacy-e2e', 'legacy-long'];
 export const LONG_FILE: RegExp = /\.(e2e|long)\.test\.ts$/;
 
 export async function runLayer(

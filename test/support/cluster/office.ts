@@ -1,6 +1,7 @@
 // A machine whose state has every kind of collection, for the tests of operators' tools.
-import { defineMachine, LargeMap } from 'coxswain';
+import { LargeMap } from 'coxswain';
 import type { Untyped } from '../defined/bank.ts';
+import { defineInMode } from '../machine-mode.ts';
 
 export const officeParts = (member = ''): Untyped => ({
   state: () => ({
@@ -38,4 +39,4 @@ export const officeParts = (member = ''): Untyped => ({
   },
 });
 
-export const Office: Untyped = defineMachine(officeParts());
+export const Office: Untyped = defineInMode(officeParts());

@@ -1,9 +1,11 @@
 // A machine for the tests of live queries, which counts how often each query runs.
-import { defineMachine } from 'coxswain';
+import { defineInMode } from '../machine-mode.ts';
 
-export function seatsMachine() {
+/** A bare node needs `{ transactional: false }`. */
+export function seatsMachine(mode = {}) {
   const runs = { count: 0, all: 0 };
-  const Seats = defineMachine({
+  const Seats = defineInMode({
+    ...mode,
     state: () => new Set<string>(),
     commands: {
       hold: (held, seat: string) => held.add(seat).size,

@@ -2,30 +2,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { defineMachine } from 'coxswain';
 import { type Cluster, type ClusterOptions, type OwnMachines, openCluster } from 'coxswain/cluster';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished } from 'vitest';
 import { freePort } from '../tcp/members.ts';
 
 export const PATIENTLY = { timeout: 30_000, interval: 10 };
-
-const pay = (accounts: Map<string, bigint>, { cents, to }: { to: string; cents: bigint }) => {
-  accounts.set(to, (accounts.get(to) ?? 0n) + cents);
-  return accounts.get(to);
-};
-const first = {
-  state: () => new Map<string, bigint>(),
-  queries: { balance: (accounts: Map<string, bigint>, of: string) => accounts.get(of) ?? 0n },
-};
-export const Bank = defineMachine({ ...first, commands: { pay } });
-/** The next release of `Bank`: it opens an account for fees, and has one more command. */
-export const NewBank = defineMachine({
-  ...first,
-  version: 2,
-  migrate: (accounts) => void accounts.set('fees', 1n),
-  commands: { pay, cancel: { since: 2, run: (accounts, of: string) => accounts.delete(of) } },
-});
 
 export function tempFolder(): string {
   const root = mkdtempSync(join(tmpdir(), 'coxswain-cluster-'));

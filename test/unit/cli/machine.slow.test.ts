@@ -1,7 +1,7 @@
 // The commands `machine …` and their paths, on a member with tokens.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CoxswainError, defineMachine, LargeMap } from 'coxswain';
+import { CoxswainError, LargeMap } from 'coxswain';
 import { connect } from 'coxswain/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { patchOf } from '../../released/patches.ts';
@@ -10,6 +10,7 @@ import { Office } from '../../support/cluster/office.ts';
 import type { Untyped } from '../../support/defined/bank.ts';
 import { open, PATIENTLY, tempFolder } from '../../support/front-door/members.ts';
 import { mounted } from '../../support/front-door/shared.ts';
+import { defineInMode, legacyTest } from '../../support/machine-mode.ts';
 
 const tokens = (['admin', 'write', 'read'] as const).map((may) => {
   return { name: `${may}-user`, token: may.repeat(4), may };
@@ -56,7 +57,7 @@ test('an operator finds a booking, patches it, lists the patch and undoes it', a
 test('violations are listed across pages and tables, and a patch must repair its row', async () => {
   const rows = Array.from({ length: 5100 }, (_, at) => [`k${at}`, at % 5000 === 0 ? -1 : 1]);
   const isPositive = (row, { kind }) => kind === 'command' || row > 0;
-  const shop = defineMachine({
+  const shop = defineInMode({
     transactional: true,
     state: () => ({ large: new LargeMap(), list: [1, -1, -1], count: -1 }),
     constraints: { large: isPositive, list: isPositive, count: isPositive },
@@ -83,8 +84,8 @@ test('violations are listed across pages and tables, and a patch must repair its
 
 test('a call takes and gives typed JSON, and a long number is not rounded', async () => {
   const { cli, shop } = await served();
-  await cli('call', 'put', '["when",{"$set":[{"$date":"2030-01-31T00:00:00Z"}]}]');
-  expect(await shop.get('when')).toEqual(new Set([new Date('2030-01-31')]));
+  await cli('call', 'put', '["when",[{"$set":[{"$date":"2030-01-31T00:00:00Z"}]}]]');
+  expect(await shop.get('when')).toEqual([new Set([new Date('2030-01-31')])]);
   const { out } = await cli('call', 'get', '"seats"', '--json');
   expect(JSON.parse(out)).toEqual({ result: { $map: [[12, 'ann']] } });
   const long = await cli('patch', 'count', '9007199254740993', '--old', '1', '--reason', 'x');
@@ -193,7 +194,7 @@ test('an argument that is not intact JSON is refused with its own cause', async 
   expect(await shop.get('x')).toBe('Müller');
 });
 
-test('an operator passes the guard of an item, and separates a shared object', async () => {
+test('an operator passes the guard of an item', async () => {
   const { cli, shop } = await served();
   await shop.put(['orders', [{ id: 1, paid: false }]]);
   const guard = /--guard (\w+)/.exec((await cli('get', 'orders/0')).complaint)?.[1];
@@ -202,6 +203,10 @@ test('an operator passes the guard of an item, and separates a shared object', a
   expect((await cli(...pay)).code).toBe(2);
   await cli(...pay, '--guard', guard);
   expect(await shop.get('orders')).toEqual([{ id: 1, paid: true }]);
+});
+
+legacyTest('an operator separates a shared object', async () => {
+  const { cli, shop } = await served();
   await shop.freeze();
   const reset = ['patch', 'rules/limits', '[]', '--old', '[1,2]', '--reason', 'x'] as const;
   expect((await cli(...reset)).code).toBe(0);
@@ -220,22 +225,25 @@ test('an export escapes control characters, and a listed path leads to its key',
   expect((await cli('get', path)).out).toBe('"\\u009b"\n');
 });
 
-test('a command that has taken effect without a result exits with 3, and says so', async () => {
-  const Shop = defineMachine({
-    state: () => ({ count: 0, rows: new LargeMap() }),
-    commands: {
-      stamp: (state) => [++state.count, () => 'a function cannot be sent'],
-      misuse: ({ rows }) => rows.set(1 as never, {}),
-    },
-    queries: { get: (state) => state.count },
-  });
-  const { cli, shop } = await served({ tokens, machines: { shop: Shop } });
-  const complaint = expect.stringContaining('has taken effect');
-  expect(await cli('call', 'stamp')).toMatchObject({ code: 3, complaint });
-  expect(await shop.get()).toBe(1);
-  const threw = expect.stringContaining('the command ran, and threw');
-  expect(await cli('call', 'misuse')).toMatchObject({ code: 2, complaint: threw });
-});
+legacyTest(
+  'a command that has taken effect without a result exits with 3, and says so',
+  async () => {
+    const Shop = defineInMode({
+      state: () => ({ count: 0, rows: new LargeMap() }),
+      commands: {
+        stamp: (state) => [++state.count, () => 'a function cannot be sent'],
+        misuse: ({ rows }) => rows.set(1 as never, {}),
+      },
+      queries: { get: (state) => state.count },
+    });
+    const { cli, shop } = await served({ tokens, machines: { shop: Shop } });
+    const complaint = expect.stringContaining('has taken effect');
+    expect(await cli('call', 'stamp')).toMatchObject({ code: 3, complaint });
+    expect(await shop.get()).toBe(1);
+    const threw = expect.stringContaining('the command ran, and threw');
+    expect(await cli('call', 'misuse')).toMatchObject({ code: 2, complaint: threw });
+  },
+);
 
 test.each([false, true])(
   'a failed condition in a call exits with 1, with transactional: %s',
@@ -244,7 +252,7 @@ test.each([false, true])(
       throw new CoxswainError('ERR_CONDITION', 'sold out');
     };
     const indexes = { seat: { fields: ['seat'], unique: true } };
-    const Shop = defineMachine({
+    const Shop = defineInMode({
       transactional,
       state: () => ({ rows: new LargeMap([['a', { seat: 1 }]], { indexes }) }),
       commands: { book: ({ rows }) => void rows.set('b', { seat: 1 }), refuse },

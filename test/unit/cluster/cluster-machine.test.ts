@@ -7,7 +7,9 @@ import { expect, test, vi } from 'vitest';
 import { ClusterMachine } from '../../../src/cluster/machines/cluster-machine.ts';
 import { ReceivedState } from '../../../src/cluster/machines/received-state.ts';
 import { EntryContext } from '../../../src/node/machine/entry-context.ts';
-import { Bank, NewBank } from '../../support/front-door/members.ts';
+import { banksOf } from '../../support/front-door/bank.ts';
+
+const { Bank, NewBank } = banksOf({ transactional: false });
 
 const context = { index: 1, term: 1, timeMs: 0, machineVersion: 9, random: () => 0 };
 const write = { type: 'write', writes: [{ namespace: 'a', key: 'b', content: Buffer.of(1) }] };

@@ -1,15 +1,16 @@
 // A migrated state must have the fields and indexes that `state` declares.
-import { defineMachine, LargeMap } from 'coxswain';
+import { LargeMap } from 'coxswain';
 import { releaseSuite } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
 import { releasing } from '../../support/cluster/releasing.ts';
+import { defineInMode, IS_LEGACY, legacyTest } from '../../support/machine-mode.ts';
 
 const unique = { indexes: { email: { fields: ['email'], unique: true } } };
 const stateWith =
   (options, more = {}) =>
   () => ({
     users: new LargeMap([], options),
-    shards: [new LargeMap([], options)],
+    ...(IS_LEGACY && { shards: [new LargeMap([], options)] }),
     payments: [],
     limits: { daily: 5 },
     stock: { apples: 1 },
@@ -21,15 +22,15 @@ const commands = {
   forget: (state) => delete state.payments,
 };
 const queries = { paid: ({ payments }) => payments?.length };
-const First = defineMachine({ state: stateWith(unique), commands, queries });
+const First = defineInMode({ state: stateWith(unique), commands, queries });
 const second = (more) =>
-  defineMachine({ previous: First, state: stateWith(unique), commands, queries, ...more });
+  defineInMode({ previous: First, state: stateWith(unique), commands, queries, ...more });
 const inPlace = (change) => ({ migrate: (state) => void change(state) });
 const replacing = (name, create) => ({ migrate: (state) => ({ ...state, [name]: create() }) });
 
 async function faultOf(Later, ...names) {
   const calls = ['pay', 'sellOut', ...names].map((name) => First.call(name, 1));
-  const [, after] = releaseSuite(First, Later, { commands: calls });
+  const after = releaseSuite(First, Later, { commands: calls }).at(-1);
   return after.run().catch(({ message }) => message);
 }
 
@@ -47,7 +48,6 @@ test.each([
     replacing('users', () => new LargeMap()),
     /index "email" on state.users.*addIndex/,
   ],
-  ['rebuilds a map in a list', replacing('shards', () => [new LargeMap()]), /on state.shards\[0\]/],
   ['returns a Map', replacing('users', () => new Map()), /Make it a LargeMap/],
   ['does not sort', { state: stateWith({ ...unique, sorted: true }) }, /setSorted\(true\)/],
   [
@@ -56,6 +56,20 @@ test.each([
     /dropIndex\("email"\) and addIndex/,
   ],
   ['keeps a unique index', { state: stateWith() }, /no longer declares the index "email"/],
+])('releaseSuite finds a migration that %s', async (_, more, words) => {
+  expect(await faultOf(second(more))).toMatch(words);
+});
+
+test.each([
+  ['changes nothing, after a key was deleted from a dictionary', {}],
+  ['adds an index that is not declared', inPlace(({ users }) => users.addIndex('name', 'name'))],
+  ['sets a nested object to null', replacing('limits', () => null)],
+])('releaseSuite accepts a migration that %s', async (_, more) => {
+  expect(await faultOf(second(more))).toBeUndefined();
+});
+
+legacyTest.each([
+  ['rebuilds a map in a list', replacing('shards', () => [new LargeMap()]), /on state.shards\[0\]/],
   [
     "lacks an index, with previous: 'self'",
     { previous: 'self', version: 2, state: stateWith({ ...unique, sorted: true }) },
@@ -65,17 +79,13 @@ test.each([
   expect(await faultOf(second(more))).toMatch(words);
 });
 
-test.each([
-  ['changes nothing, after a key was deleted from a dictionary', {}],
-  ['adds an index that is not declared', inPlace(({ users }) => users.addIndex('name', 'name'))],
-  ['sets a nested object to null', replacing('limits', () => null)],
-  [
-    "removes a field, with previous: 'self'",
-    { previous: 'self', version: 2, ...inPlace((it) => delete it.limits) },
-  ],
-])('releaseSuite accepts a migration that %s', async (_, more) => {
-  expect(await faultOf(second(more))).toBeUndefined();
-});
+legacyTest(
+  "releaseSuite accepts a migration that removes a field, with previous: 'self'",
+  async () => {
+    const more = { previous: 'self', version: 2, ...inPlace((it) => delete it.limits) };
+    expect(await faultOf(second(more))).toBeUndefined();
+  },
+);
 
 test('a deleted field is refused, unless migrate marks it as optional', async () => {
   expect(await faultOf(second(), 'forget')).toMatch(/state.payments.*set it to undefined/);
@@ -83,14 +93,14 @@ test('a deleted field is refused, unless migrate marks it as optional', async ()
   expect(await faultOf(optional, 'forget')).toBeUndefined();
 });
 
-const Jobs = defineMachine({
+const Jobs = defineInMode({
   state: () => ({ phase: { kind: 'idle' }, seats: new Map(), tries: 0, owner: undefined }),
   commands: {
     begin: (state) => void Object.assign(state, { phase: { kind: 'running' }, owner: 'ann' }),
   },
 });
 const jobsWith = (more, migrate) =>
-  defineMachine({
+  defineInMode({
     previous: Jobs,
     state: () => ({ ...Jobs.create().state, ...more }),
     migrate,
@@ -100,7 +110,7 @@ const idleSince = { phase: { kind: 'idle', since: 0 } };
 const addSince = ({ phase }) => void (phase.kind === 'idle' && Object.assign(phase, { since: 0 }));
 
 function faultOfJobs(Later) {
-  const [, after] = releaseSuite(Jobs, Later, { commands: [Jobs.call('begin')] });
+  const after = releaseSuite(Jobs, Later, { commands: [Jobs.call('begin')] }).at(-1);
   return after.run().catch(({ message }) => message);
 }
 
@@ -134,16 +144,19 @@ test('the trial keeps the old version if the migration would erase a field', asy
   expect(await run(box('b').pay(5))).toBe(2);
 });
 
-test('members whose migration erases a field are repaired by a corrected leader', async () => {
-  const { box, clock, deploy, lead, run, said } = await releasing(First);
-  await run(box('a').pay(5));
-  await deploy('abc', Careless);
-  await deploy('a', second());
-  await lead('a');
-  await clock.advance(3000);
-  expect(said(/suspended.*has state.payments/)).not.toEqual([]);
-  expect(await run(box('c').paid())).toBe(1);
-});
+legacyTest(
+  'members whose migration erases a field are repaired by a corrected leader',
+  async () => {
+    const { box, clock, deploy, lead, run, said } = await releasing(First);
+    await run(box('a').pay(5));
+    await deploy('abc', Careless);
+    await deploy('a', second());
+    await lead('a');
+    await clock.advance(3000);
+    expect(said(/suspended.*has state.payments/)).not.toEqual([]);
+    expect(await run(box('c').paid())).toBe(1);
+  },
+);
 
 test('a failed trial does not hold up a later version that corrects the state', async () => {
   const { box, clock, deploy, lead, run, said } = await releasing(First);

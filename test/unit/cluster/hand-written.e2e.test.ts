@@ -1,7 +1,8 @@
 // Machines that are written by hand, on three members: rolling releases, digests and failover.
 import { expect, test } from 'vitest';
+import { Bank } from '../../support/front-door/bank.ts';
 import { threeMembers, totalWith } from '../../support/front-door/hand-written.ts';
-import { Bank, PATIENTLY } from '../../support/front-door/members.ts';
+import { PATIENTLY } from '../../support/front-door/members.ts';
 
 const LONG_MS = 90_000;
 const COMPARED = { verifyEveryEntries: 5 };

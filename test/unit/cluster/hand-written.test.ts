@@ -7,8 +7,9 @@ import * as v from 'valibot';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { CALLS_TYPE, COMMAND, decodeValue, encodeValue } from '../../../src/http/protocol/index.ts';
+import { Bank } from '../../support/front-door/bank.ts';
 import { CheckedTotal, served, Total, totalWith } from '../../support/front-door/hand-written.ts';
-import { Bank, listOf, onManualClock, open, PATIENTLY } from '../../support/front-door/members.ts';
+import { listOf, onManualClock, open, PATIENTLY } from '../../support/front-door/members.ts';
 
 const inMemory = (machines) => open({ data: ':memory:', machines });
 const turn = () => new Promise((resolve) => setImmediate(resolve));

@@ -1,5 +1,5 @@
 // Indexes in a cluster: when they are allowed, and how large ones are built.
-import { defineMachine, LargeMap } from 'coxswain';
+import { LargeMap } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
@@ -7,6 +7,7 @@ import { ClusterMachine } from '../../../src/cluster/machines/cluster-machine.ts
 import { withKeysVersion } from '../../support/cluster/earlier-keys.ts';
 import { releasing } from '../../support/cluster/releasing.ts';
 import type { Untyped } from '../../support/defined/bank.ts';
+import { defineInMode, legacyTest } from '../../support/machine-mode.ts';
 
 const UNIQUE = { fields: ['n'], unique: true };
 const parts = (options?: object): Untyped => ({
@@ -33,9 +34,9 @@ const parts = (options?: object): Untyped => ({
     find: ({ map }, equals) => [...map.range({ index: 'n', equals })].map(([key]) => key),
   },
 });
-const Plain: Untyped = defineMachine(parts());
+const Plain: Untyped = defineInMode(parts());
 const second = (options: object | undefined, previous: Untyped = Plain): Untyped =>
-  defineMachine({
+  defineInMode({
     ...parts(options),
     version: 2,
     previous,
@@ -65,25 +66,28 @@ async function alone(Machine: Untyped, keysVersion: number, version = 1) {
   };
 }
 
-test.each(['a command', 'migrate'])('%s builds a large index in many turns', async (where) => {
-  const { apply, clock, own, query, raise } = await alone(Indexed, 11);
-  apply('fill', 20_000);
-  if (where === 'migrate') raise(2);
-  else void apply('index', UNIQUE);
-  const index = LargeMap.storeOf(own.machine.state.map).indexes;
-  const sizes = new Set<number>();
-  const look = () => {
-    sizes.add(index.externalBytes);
-    if (own.isBusy) clock.soon(look);
-  };
-  look();
-  const found = query('find', 19_999);
-  expect(found).toBeInstanceOf(Promise);
-  expect(await clock.run(found)).toEqual([0, ['k19999']]);
-  expect(sizes.size).toBeGreaterThan(3);
-});
+legacyTest.each(['a command', 'migrate'])(
+  '%s builds a large index in many turns',
+  async (where) => {
+    const { apply, clock, own, query, raise } = await alone(Indexed, 11);
+    apply('fill', 20_000);
+    if (where === 'migrate') raise(2);
+    else void apply('index', UNIQUE);
+    const index = LargeMap.storeOf(own.machine.state.map).indexes;
+    const sizes = new Set<number>();
+    const look = () => {
+      sizes.add(index.externalBytes);
+      if (own.isBusy) clock.soon(look);
+    };
+    look();
+    const found = query('find', 19_999);
+    expect(found).toBeInstanceOf(Promise);
+    expect(await clock.run(found)).toEqual([0, ['k19999']]);
+    expect(sizes.size).toBeGreaterThan(3);
+  },
+);
 
-test.each([UNIQUE, 'n'])(
+legacyTest.each([UNIQUE, 'n'])(
   'a command can use the large index %j that it has added',
   async (index) => {
     const { apply, clock } = await alone(Plain, 11);
@@ -124,7 +128,7 @@ test('a release waits while its migration would break a large unique index', asy
   expect(await run(box('c').find(-7))).toEqual(['twin']);
 });
 
-test.each([
+legacyTest.each([
   ['its first state', Indexed, /version 2 of the machine 'box' waits, because a LargeMap/],
   ['only its migration', second(undefined), /stays active.*index .*n.* needs version 11/],
 ])('a release with an index in %s waits until every member can read it', async (_, Next, why) => {
@@ -147,26 +151,29 @@ test.each([
   expect(said(/differ|suspended/)).toEqual([]);
 });
 
-test('a first state from before indexes has none, so an earlier release can read it', async () => {
-  const old = await alone(Plain, 10);
-  const { apply, own, query, raise } = await alone(second({ sorted: true }, 'self'), 10);
-  for (const each of [apply, old.apply]) each('fill', 3);
-  const bytesOf = (machine) => Buffer.concat([...machine.capture('copy').chunks]);
-  expect(bytesOf(own)).toEqual(bytesOf(old.own));
-  expect(query('find', 1)[3]).toBe('ERR_INVALID_OPTION');
-  raise(2);
-  expect(own.fault.message).toContain('needs version 11');
-});
+legacyTest(
+  'a first state from before indexes has none, so an earlier release can read it',
+  async () => {
+    const old = await alone(Plain, 10);
+    const { apply, own, query, raise } = await alone(second({ sorted: true }, 'self'), 10);
+    for (const each of [apply, old.apply]) each('fill', 3);
+    const bytesOf = (machine) => Buffer.concat([...machine.capture('copy').chunks]);
+    expect(bytesOf(own)).toEqual(bytesOf(old.own));
+    expect(query('find', 1)[3]).toBe('ERR_INVALID_OPTION');
+    raise(2);
+    expect(own.fault.message).toContain('needs version 11');
+  },
+);
 
 const NESTED = [['n', 'city']];
-const Nested: Untyped = defineMachine({
+const Nested: Untyped = defineInMode({
   ...parts({ indexes: { n: NESTED } }),
   version: 2,
   previous: Plain,
   migrate: ({ map }) => void map.addIndex('n', NESTED),
 } as Untyped);
 
-test('a release with a nested index waits until every member can read it', async () => {
+legacyTest('a release with a nested index waits until every member can read it', async () => {
   const cluster = await withKeysVersion(11, () => releasing(Plain));
   const { box, clock, deploy, failureOf, run, said } = cluster;
   await run(box('a').set(['ann', { city: 'Bern' }]));
@@ -183,8 +190,8 @@ test('a release with a nested index waits until every member can read it', async
   expect(said(/differ|suspended/)).toEqual([]);
 });
 
-test('a first state from before nested indexes keeps only its other indexes', async () => {
-  const old = await alone(defineMachine(parts({ sorted: true })), 11);
+legacyTest('a first state from before nested indexes keeps only its other indexes', async () => {
+  const old = await alone(defineInMode(parts({ sorted: true })), 11);
   const { own } = await alone(second({ sorted: true, indexes: { n: NESTED } }, 'self'), 11);
   expect(own.machine.digest()).toEqual(old.own.machine.digest());
 });
@@ -196,7 +203,7 @@ test('a migration that lacks a nested index is told the call that adds it', asyn
   expect(said(/Call addIndex.*fields\W+\[\[\W+n\W+city\W+\]\]/)).not.toEqual([]);
 });
 
-test.each([
+legacyTest.each([
   [11, 0],
   [12, 3],
 ])('under version %i of the keys, a purge by a text leaves %i numbers', async (version, left) => {

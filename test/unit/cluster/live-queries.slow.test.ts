@@ -1,9 +1,10 @@
-import { combineMachines, createMemoryCluster, defineMachine, partOf } from 'coxswain';
+import { combineMachines, createMemoryCluster, partOf } from 'coxswain';
 import { ManualClock } from 'coxswain/testkit';
 import * as v from 'valibot';
 import { expect, onTestFinished, test } from 'vitest';
 import { seatsMachine, valuesOf } from '../../support/defined/seats.ts';
 import { onManualClock } from '../../support/front-door/members.ts';
+import { defineInMode, legacyTest } from '../../support/machine-mode.ts';
 
 async function onMember() {
   const { runs, Seats } = seatsMachine();
@@ -116,7 +117,7 @@ test('the input of a watch passes its schema once, and a wrong one fails next', 
     v.number(),
     v.transformAsync(async (count) => count + ++checks),
   );
-  const Sum = defineMachine({
+  const Sum = defineInMode({
     state: () => ({ sum: 0 }),
     commands: { add: (state) => ++state.sum },
     queries: { plus: { input, run: ({ sum }, more) => sum + more } },
@@ -131,7 +132,7 @@ test('the input of a watch passes its schema once, and a wrong one fails next', 
   await expect(plus.watch(1, { every: 1 }).next()).rejects.toThrow("no option 'every'");
 });
 
-test('on a member that is cut off, the first result waits, or times out', async () => {
+legacyTest('on a member that is cut off, the first result waits, or times out', async () => {
   const { Seats } = seatsMachine();
   const { clock, cluster, follower, leader, settled } = await onNodes(Seats.create);
   const { count } = Seats.on(follower);
@@ -148,7 +149,7 @@ test('on a member that is cut off, the first result waits, or times out', async 
   expect([old.values, fresh.values]).toEqual([[0, 1], [1]]);
 });
 
-test('a snapshot that a follower installs reaches its watch', async () => {
+legacyTest('a snapshot that a follower installs reaches its watch', async () => {
   const { Seats } = seatsMachine();
   const options = { snapshot: { keepEntries: 0, keepBytes: 0 } };
   const { clock, cluster, follower, leader, settled } = await onNodes(Seats.create, options);
@@ -165,7 +166,7 @@ test('a snapshot that a follower installs reaches its watch', async () => {
   expect([values, origins]).toEqual([[0, 3], ['received']]);
 });
 
-test('a watch through partOf ends with its node, and leaves no listener', async () => {
+legacyTest('a watch through partOf ends with its node, and leaves no listener', async () => {
   const { Seats } = seatsMachine();
   const create = () => combineMachines({ seats: Seats.create() }, [{ seats: 1 }]);
   const { clock, follower, leader, settled } = await onNodes(create);

@@ -2,7 +2,6 @@
 import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
-import { defineMachine } from 'coxswain';
 import { openCluster } from 'coxswain/cluster';
 import { expect, test } from 'vitest';
 import {
@@ -13,9 +12,10 @@ import {
   recordingLogger,
   tempFolder,
 } from '../../support/front-door/members.ts';
+import { defineInMode, legacyTest } from '../../support/machine-mode.ts';
 
 const shopOf = (commands, more = {}) =>
-  defineMachine({
+  defineInMode({
     state: () => ({ points: 0 }),
     commands,
     queries: { points: (state) => state.points },
@@ -45,7 +45,7 @@ async function crashedAfterOrders(Shop) {
   return copy;
 }
 
-test('after a close, an edited command changes no earlier result, and is named', async () => {
+legacyTest('after a close, an edited command changes no earlier result, and is named', async () => {
   const data = tempFolder();
   const before = await start(data, { shop: One });
   for (let count = 0; count < 3; count++) await before.shop.order();
@@ -57,23 +57,26 @@ test('after a close, an edited command changes no earlier result, and is named',
   expect((await start(data, { shop: Ten })).lines).toEqual([]);
 });
 
-test('a snapshot follows commands within seconds, without a close', async () => {
+legacyTest('a snapshot follows commands within seconds, without a close', async () => {
   const { cluster, shop } = await start(tempFolder(), { shop: One });
   await shop.order();
   const { applied } = cluster.node.status();
   await expect.poll(() => cluster.node.status().snapshot?.index >= applied, PATIENTLY).toBe(true);
 });
 
-test('a replay to another state is reported, and old code gets the old state back', async () => {
-  const withRate = (rate) => shopOf({ order: (state) => (state.points += rate) });
-  const data = await crashedAfterOrders(withRate(1));
-  const after = await start(data, { shop: withRate(10) });
-  await after.logged(/replay .* 'shop' has given another state .*the command 'order' at entry/);
-  await after.logged(/copy of this member's data directory/);
-  await after.cluster.close();
-  const old = await start(join(data, 'before-replay', 'first'), { shop: withRate(1) });
-  expect(await old.shop.points()).toBe(3);
-});
+legacyTest(
+  'a replay to another state is reported, and old code gets the old state back',
+  async () => {
+    const withRate = (rate) => shopOf({ order: (state) => (state.points += rate) });
+    const data = await crashedAfterOrders(withRate(1));
+    const after = await start(data, { shop: withRate(10) });
+    await after.logged(/replay .* 'shop' has given another state .*the command 'order' at entry/);
+    await after.logged(/copy of this member's data directory/);
+    await after.cluster.close();
+    const old = await start(join(data, 'before-replay', 'first'), { shop: withRate(1) });
+    expect(await old.shop.points()).toBe(3);
+  },
+);
 
 test.each([
   ['lacks the machine', {}, /'shop', but the option machines lacks it/],
@@ -93,32 +96,35 @@ test.each([
   expect(contents()).toEqual(before);
 });
 
-test('a migrate that throws suspends its machine alone, until the code is corrected', async () => {
-  const data = tempFolder();
-  const migrating = (migrate) =>
-    shopOf({ order: (state) => ++state.points }, { version: 2, migrate });
-  const broken = migrating((state) => void state.no.such);
-  const http = await freeAddress();
-  const first = await start(data, { shop: broken, other: One }, { http });
-  await first.logged(/'shop' is suspended since entry \d+: Cannot read/);
-  const refusal = { code: 'ERR_STATE_MACHINE', outcome: 'not-applied' };
-  await expect(first.shop.order()).rejects.toMatchObject(refusal);
-  await expect(first.shop.points()).rejects.toMatchObject(refusal);
-  const worker = await open({ urls: [`http://${http}`], machines: { shop: broken } });
-  await expect(worker.machines.shop.points()).rejects.toThrow("'shop' is suspended");
-  await expect(worker.machines.shop.order()).rejects.toThrow("'shop' is suspended");
-  await worker.close();
-  expect(await first.cluster.machines.other.order()).toBe(1);
-  await first.cluster.keys('app').set('a', 1);
-  expect(first.cluster.node.metrics().health.reasons).toEqual(['machine-suspended']);
-  await first.cluster.close();
-  const corrected = migrating((state) => ({ ...state, points: 100 }));
-  expect(await (await start(data, { shop: corrected, other: One })).shop.order()).toBe(101);
-});
+legacyTest(
+  'a migrate that throws suspends its machine alone, until the code is corrected',
+  async () => {
+    const data = tempFolder();
+    const migrating = (migrate) =>
+      shopOf({ order: (state) => ++state.points }, { version: 2, migrate });
+    const broken = migrating((state) => void state.no.such);
+    const http = await freeAddress();
+    const first = await start(data, { shop: broken, other: One }, { http });
+    await first.logged(/'shop' is suspended since entry \d+: Cannot read/);
+    const refusal = { code: 'ERR_STATE_MACHINE', outcome: 'not-applied' };
+    await expect(first.shop.order()).rejects.toMatchObject(refusal);
+    await expect(first.shop.points()).rejects.toMatchObject(refusal);
+    const worker = await open({ urls: [`http://${http}`], machines: { shop: broken } });
+    await expect(worker.machines.shop.points()).rejects.toThrow("'shop' is suspended");
+    await expect(worker.machines.shop.order()).rejects.toThrow("'shop' is suspended");
+    await worker.close();
+    expect(await first.cluster.machines.other.order()).toBe(1);
+    await first.cluster.keys('app').set('a', 1);
+    expect(first.cluster.node.metrics().health.reasons).toEqual(['machine-suspended']);
+    await first.cluster.close();
+    const corrected = migrating((state) => ({ ...state, points: 100 }));
+    expect(await (await start(data, { shop: corrected, other: One })).shop.order()).toBe(101);
+  },
+);
 
-test('an unsavable value is named at once, and fails backups until it is gone', async () => {
+legacyTest('an unsavable value is named at once, and fails backups until it is gone', async () => {
   class Seat {}
-  const seats = defineMachine({
+  const seats = defineInMode({
     state: () => new Map(),
     commands: {
       hold: (all, id) => all.set(id, new Seat()).size,
@@ -136,8 +142,8 @@ test('an unsavable value is named at once, and fails backups until it is gone', 
   expect((await backUp()).index).toBeGreaterThan(0);
 });
 
-test('a query that changes the state is reported, and others log no entry', async () => {
-  const list = defineMachine({
+legacyTest('a query that changes the state is reported, and others log no entry', async () => {
+  const list = defineInMode({
     state: () => [2, 1],
     commands: { add: (all, item) => all.push(item) },
     queries: { first: (all) => all[0], lowest: (all) => all.sort()[0] },
@@ -155,7 +161,7 @@ test('a query that changes the state is reported, and others log no entry', asyn
 });
 
 test('calls on a member keep order and messages, beyond a window and an expiry', async () => {
-  const log = defineMachine({
+  const log = defineInMode({
     state: () => [],
     commands: { add: (all, item) => all.push(item), slip: (all) => all.no.such },
   });
@@ -169,7 +175,7 @@ test('calls on a member keep order and messages, beyond a window and an expiry',
   expect(places).toEqual(places.map((_, at) => at + 1));
 });
 
-test('a command that the leader lacks is refused amid calls that it admits', async () => {
+legacyTest('a command that the leader lacks is refused amid calls that it admits', async () => {
   const { cluster, shop } = await start(tempFolder(), { shop: One });
   await shop.order();
   const send = (name) =>

@@ -1,10 +1,10 @@
 // What the inspector and `/metrics` of `openCluster` say about the custom machines.
-import { defineMachine } from 'coxswain';
 import { expect, test } from 'vitest';
 import { onManualClock } from '../../support/front-door/members.ts';
 import { ask, listen, stream, until } from '../../support/http/served.ts';
+import { defineInMode, IS_LEGACY, legacyTest } from '../../support/machine-mode.ts';
 
-const Shop = defineMachine({
+const Shop = defineInMode({
   state: () => ({ items: [] as unknown[] }),
   commands: {
     order({ items }, item: string, context) {
@@ -71,14 +71,16 @@ test('/metrics has the size, calls, errors, timers and comparison of each machin
 
 test('the inspector shows machines, and their error messages only with showValues', async () => {
   const [shop, byHand] = await (await busyShop()).report();
-  expect(shop).toMatchObject({ level: 'good', version: 1, pendingTimers: 1, compared: 'equal' });
+  // In a transactional machine, the timer that has thrown is a dead letter.
+  const level = IS_LEGACY ? 'good' : 'warn';
+  expect(shop).toMatchObject({ level, version: 1, pendingTimers: 1, compared: 'equal' });
   expect(shop.calls.shown[0]).toMatchObject({ name: 'order', errors: 1, lastError: 'RangeError' });
   expect(byHand).toMatchObject({ name: 'total', text: 'It is written by hand.' });
   const [shown] = await (await busyShop({ showValues: true })).report();
   expect(shown.calls.shown[0].lastError).toBe('RangeError: no secret is sold');
 });
 
-test('the inspector marks a machine whose state cannot be saved', async () => {
+legacyTest('the inspector marks a machine whose state cannot be saved', async () => {
   const { report, settled, shop } = await busyShop();
   await settled(shop.hoard());
   const [first] = await report();
@@ -94,7 +96,7 @@ async function verdictOf(clock, url) {
 }
 
 test('the inspector says how many dead letters are timers', async () => {
-  const mail = defineMachine({
+  const mail = defineInMode({
     transactional: true,
     state: () => ({}),
     commands: { send: (_, __, { after, enqueue }) => void [enqueue('mail'), after(1, 'mail')] },
@@ -112,7 +114,7 @@ test('the inspector says how many dead letters are timers', async () => {
 });
 
 test('the inspector warns while the outbox has a dead letter', async () => {
-  const Mail = defineMachine({
+  const Mail = defineInMode({
     state: () => ({}),
     commands: { send: (_, to: string, { enqueue }) => void enqueue('mail', to) },
     outbox: { mail: { attempts: 1 } },
@@ -130,7 +132,7 @@ test('the inspector warns while the outbox has a dead letter', async () => {
 test.each([false, true])(
   'the inspector warns for 15 minutes after a TypeError, with transactional: %s',
   async (transactional) => {
-    const Till = defineMachine({
+    const Till = defineInMode({
       transactional: transactional as true,
       state: () => ({}),
       commands: {

@@ -1,11 +1,11 @@
 // What a member gets when it is empty or was long absent, when it is ready, and when it may leave.
-import { defineMachine } from 'coxswain';
 import { expect, test } from 'vitest';
 import { clusterWorld } from '../../support/cluster/cluster-world.ts';
+import { defineInMode, legacyTest } from '../../support/machine-mode.ts';
 
 /** All builds have the same text, so nothing warns of the change. Each payment calls `fee`. */
 const wallet = (fee: () => number) => ({
-  wallet: defineMachine({
+  wallet: defineInMode({
     state: () => ({ cents: 1000 }),
     commands: {
       pay: (state, cents) => (state.cents -= cents + fee()),
@@ -73,7 +73,7 @@ test('a member that was absent during a release runs no command from before it',
   expect([await cents('c'), build.payments]).toEqual([899, 0]);
 });
 
-test('a member that was absent for a moment catches up from the log', async () => {
+legacyTest('a member that was absent for a moment catches up from the log', async () => {
   const { on, pay, run, start, world } = await wallets();
   await run(world.stop('c'));
   await pay();
@@ -90,7 +90,7 @@ test('a member that was absent for a moment catches up from the log', async () =
   expect(payments).toBe(1);
 });
 
-test('a lost disk is replaced from the log while a state cannot be saved', async () => {
+legacyTest('a lost disk is replaced from the log while a state cannot be saved', async () => {
   const { cents, clock, on, pay, replace, run } = await wallets();
   await pay();
   await run(on('a').machines.wallet.spoil());
@@ -102,7 +102,7 @@ test('a lost disk is replaced from the log while a state cannot be saved', async
   expect([await cents('c'), on('c').node.status().base]).toEqual([899, 0]);
 });
 
-test('a member whose replay has gone wrong is ready only after its repair', async () => {
+legacyTest('a member whose replay has gone wrong is ready only after its repair', async () => {
   const { clock, member, on, pay, run, start, world } = await wallets();
   await pay();
   await clock.advance(100);
@@ -119,7 +119,7 @@ test('a member whose replay has gone wrong is ready only after its repair', asyn
   expect(await run(on('c').machines.wallet.cents(undefined, { consistency: 'local' }))).toBe(899);
 });
 
-test('members stay ready while a machine is suspended on all of them', async () => {
+legacyTest('members stay ready while a machine is suspended on all of them', async () => {
   const { clock, member, on } = await wallets(() => overflow);
   on('a')
     .machines.wallet.pay(100)
@@ -138,7 +138,7 @@ async function onlyTheLeaderIsSound() {
   return { ...parts, node: parts.on('a').node };
 }
 
-test.each([
+legacyTest.each([
   ['removed', { remove: ['a'] }],
   ['demoted', { demote: ['a'] }],
   ['replaced', { replace: [{ id: 'a', by: { id: 'd', address: 'd:7400' } }] }],
@@ -153,13 +153,13 @@ test.each([
   expect(node.members().version).toBe(version);
 });
 
-test('the last sound member leaves once another one has been repaired', async () => {
+legacyTest('the last sound member leaves once another one has been repaired', async () => {
   const { cents, node, run } = await onlyTheLeaderIsSound();
   await run(node.removeMember('a'));
   expect([await cents('b'), await cents('c')]).toEqual([899, 899]);
 });
 
-test('force removes the last sound member without waiting', async () => {
+legacyTest('force removes the last sound member without waiting', async () => {
   const { clock, node } = await onlyTheLeaderIsSound();
   node.removeMember('a', { force: true }).catch(() => undefined);
   await clock.advance(1);

@@ -6,8 +6,8 @@ import { openCluster } from 'coxswain/cluster';
 import { ManualClock } from 'coxswain/testkit';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { checkClusterOptions } from '../../../src/cluster/options/check-options.ts';
+import { Bank } from '../../support/front-door/bank.ts';
 import {
-  Bank,
   freeAddress,
   listOf,
   open,

@@ -1,11 +1,12 @@
 // The outbox in a cluster: what handlers are given, and what the machine has in the end.
-import { defineMachine, FinalError } from 'coxswain';
+import { FinalError } from 'coxswain';
 import { expect, test } from 'vitest';
 import { withKeysVersion } from '../../support/cluster/earlier-keys.ts';
 import { shopParts, shopWith } from '../../support/cluster/shop.ts';
 import { fail, listOf, never, shopping } from '../../support/cluster/shopping.ts';
 import { testCluster } from '../../support/cluster/test-cluster.ts';
 import type { Untyped } from '../../support/defined/bank.ts';
+import { defineInMode, IS_LEGACY, legacyTest } from '../../support/machine-mode.ts';
 
 test('a worker gets the input, done gets the result, and both can enqueue', async () => {
   const { clock, consume, ends, members, run, runs, send, shop, workers } = await shopping();
@@ -94,7 +95,7 @@ test('a FinalError fails at once, and a done that throws is logged', async () =>
   const error = { name: 'FinalError', message: 'declined', code: 402 };
   expect(await ends()).toEqual([
     ['failed', 1, error],
-    ['done', 2, 'throw'],
+    ...(IS_LEGACY ? [['done', 2, 'throw']] : []),
   ]);
   expect(said(/outbox.charge.done of the machine 'shop' threw.*done is broken/)).toHaveLength(3);
 });
@@ -208,7 +209,7 @@ test('a rolling release repeats no handler, and pending messages meet the new do
   const { clock, consume, ends, members, run, runs, shop, wait } = cluster;
   const parts = shopParts();
   parts.outbox.charge.done = ({ ends }, { input }) => ends.push(['new', input]);
-  const machines = { shop: defineMachine({ ...parts, previous: shopWith() } as Untyped) };
+  const machines = { shop: defineInMode({ ...parts, previous: shopWith() } as Untyped) };
   const serve = (member) => consume(member, 'charge', () => wait(700), { concurrency: 3 });
   members.forEach(serve);
   await run(shop().sendMany(['charge', 120]));
@@ -278,9 +279,11 @@ test('results and errors over maxCommandBytes do not block the consumer of a wor
     { attempts: 1 },
     { node },
   );
+  // A change set has the result, and also the row in which `done` stores it.
+  const length = IS_LEGACY ? 5000 : 3000;
   consume(workers[0], 'charge', (n) => {
     if (n === 1) throw new Error('€'.repeat(4000));
-    return 'x'.repeat(n === 0 ? 100_000 : 5000);
+    return 'x'.repeat(n === 0 ? 100_000 : length);
   });
   await run(shop().sendMany(['charge', 5]));
   await clock.advance(3000);
@@ -316,12 +319,12 @@ test('an error that is returned, has no message, or cannot be read fails its att
   expect(said(/has thrown.*: only text/)).toHaveLength(1);
 });
 
-test('pending messages whose name a release has removed are reported', async () => {
+legacyTest('pending messages whose name a release has removed are reported', async () => {
   const { clock, run, said, shop, start, stop } = await shopping({}, { size: 1 });
   await run(shop(0).send(['mail', 1]));
   await stop('a');
   const parts = { ...shopParts(), outbox: {}, version: 2, previous: 'self' };
-  const { node } = await start('a', { machines: { shop: defineMachine(parts) } });
+  const { node } = await start('a', { machines: { shop: defineInMode(parts) } });
   await clock.advance(6000);
   expect(node.metrics().health.reasons).toEqual(['messages-stuck']);
   expect(said(/messages 'mail' in the machine 'shop' are waiting.*: 1\./)).toHaveLength(1);
@@ -365,8 +368,10 @@ test.each([
 
 test('many long inputs and results pass in portions', async () => {
   const { clock, consume, ends, runs, send, workers } = await shopping();
-  for (let n = 0; n < 6; n++) await send('charge', `${n}`.repeat(900_000));
-  consume(workers[0], 'charge', () => '€'.repeat(250_000));
+  // A change set also has the row in which `done` stores the input and the result.
+  const [input, result] = IS_LEGACY ? [900_000, 250_000] : [400_000, 90_000];
+  for (let n = 0; n < 6; n++) await send('charge', `${n}`.repeat(input));
+  consume(workers[0], 'charge', () => '€'.repeat(result));
   await clock.advance(500);
   expect(runs.map(({ attempt }) => attempt)).toEqual(Array(6).fill(1));
   await expect(ends()).resolves.toHaveLength(6);
@@ -376,14 +381,16 @@ test('bad input is refused by name, and the machine goes on', async () => {
   const { consume, members, run, send, shop } = await shopping();
   await expect(send('sms', 1)).rejects.toThrow(/shop.send: context.enqueue: name.*charge, mail/);
   await expect(send('mail', 1, 7)).rejects.toThrow(/context.enqueue: key/);
-  await expect(run(shop().sendFunction())).rejects.toThrow(/'mail' cannot be saved.*input\.run/);
+  await expect(run(shop().sendFunction())).rejects.toThrow(
+    IS_LEGACY ? /'mail' cannot be saved.*input\.run/ : /input\.run is a function/,
+  );
   await expect(run(shop().sendLong())).rejects.toThrow(/'mail' takes more than 2 MiB/);
   expect(() => consume(members[0], 'sms')).toThrow(/consume: name.*sms.*charge/);
   expect(() => consume(members[0], 'mail', fail, { limit: 1 })).toThrow(/limit/);
   expect(() => members[0].deadMessages('shoe')).toThrow(/deadMessages: machine/);
   expect(await send('mail', 1)).toHaveLength(36);
   const { outbox, ...without } = shopParts();
-  expect(() => defineMachine({ ...without, previous: shopWith() })).toThrow(
+  expect(() => defineInMode({ ...without, previous: shopWith() })).toThrow(
     /outbox.charge.*pending/,
   );
   expect(() => shopWith({ retryDelayMs: 9, maxRetryDelayMs: 8 })).toThrow(/maxRetryDelayMs/);
@@ -403,9 +410,9 @@ test('messages and leases reach a member with a new disk through a snapshot', as
   expect([runs.length, said(/differ/)]).toEqual([4, []]);
 });
 
-test('twin clusters and twin machines give other ids at the same entry', async () => {
+legacyTest('twin clusters and twin machines give other ids at the same entry', async () => {
   const ids = new Set();
-  const Twice = defineMachine({
+  const Twice = defineInMode({
     state: () => ({ id: '' }),
     commands: {},
     version: 2,
@@ -420,7 +427,7 @@ test('twin clusters and twin machines give other ids at the same entry', async (
   expect(ids.size).toBe(4);
 });
 
-test('a machine with an outbox waits until every member can read one', async () => {
+legacyTest('a machine with an outbox waits until every member can read one', async () => {
   const cluster = await withKeysVersion(10, () => shopping());
   cluster.consume(cluster.workers[0], 'mail');
   await expect(cluster.send('mail', 1)).rejects.toMatchObject({ code: 'ERR_VERSION_UNSUPPORTED' });

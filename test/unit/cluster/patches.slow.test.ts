@@ -1,5 +1,4 @@
 // Patches in a cluster: releases, repairs, snapshots and live queries.
-import { defineMachine } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { MachineData } from '../../../src/cluster/inspection/machine-data.ts';
 import { CustomProposer } from '../../../src/cluster/machines/custom-proposer.ts';
@@ -9,6 +8,7 @@ import { patchRefusal } from '../../../src/cluster/supervision/patch-refusal.ts'
 import { PeerVersions } from '../../../src/cluster/supervision/peer-versions.ts';
 import { Office, officeParts } from '../../support/cluster/office.ts';
 import { releasing } from '../../support/cluster/releasing.ts';
+import { defineInMode, legacyTest } from '../../support/machine-mode.ts';
 
 const COUNT = { by: 'ann', reason: 'why', path: 'count', old: '1', value: '2' };
 
@@ -39,7 +39,7 @@ test('a patch reaches all members, indexes and live queries, and outlasts a snap
 
 test('no patch is taken while a release waits, and none from before it is undone', async () => {
   const { box, data, deploy, failureOf, run, clock } = await offices();
-  const Next = defineMachine({ ...officeParts(), previous: Office, migrate() {} });
+  const Next = defineInMode({ ...officeParts(), previous: Office, migrate() {} });
   await run(data('a').patch(COUNT));
   await deploy('c', Next);
   for (const id of 'abc') {
@@ -73,9 +73,9 @@ test('no patch is taken while members differ', async () => {
   expect(await run(box('b').get('count'))).toBe(1);
 });
 
-test('a repair brings the list of patches along', async () => {
+legacyTest('a repair brings the list of patches along', async () => {
   const { box, clock, data, deploy, run, said } = await offices();
-  await deploy('c', defineMachine(officeParts('c')));
+  await deploy('c', defineInMode(officeParts('c')));
   await run(data('a').patch(COUNT));
   await run(box('a').differ());
   await clock.advance(5000);
@@ -83,9 +83,9 @@ test('a repair brings the list of patches along', async () => {
   expect((await run(data('c').patches({ limit: 9 }))).entries).toHaveLength(1);
 });
 
-test('an export ends with an error if its member has differed meanwhile', async () => {
+legacyTest('an export ends with an error if its member has differed meanwhile', async () => {
   const { box, clock, data, deploy, failureOf, run } = await offices();
-  await deploy('c', defineMachine(officeParts('c')));
+  await deploy('c', defineInMode(officeParts('c')));
   await run(box('a').fill(3000));
   const [one, other, third] = [1, 2, 3].map(() => data('c').export());
   for (const chunks of [one, other]) await run(chunks.next());
@@ -96,17 +96,20 @@ test('an export ends with an error if its member has differed meanwhile', async 
   expect(await failureOf(data('c').export().next())).toBeUndefined();
 });
 
-test('members stay equal after a patch of a frozen object that only one has restored', async () => {
-  const { box, clock, data, deploy, member, run, said } = await offices();
-  await run(box('a').freeze());
-  await run(box('c').get('count'));
-  await run(member('c').node.takeSnapshot());
-  await deploy('c', Office);
-  await run(data('a').patch({ ...COUNT, path: 'rules/limits/0' }));
-  await clock.advance(5000);
-  expect(said(/differs/)).toEqual([]);
-  for (const id of 'abc') expect(await run(box(id).get('sameRules'))).toEqual({ limits: [2, 2] });
-});
+legacyTest(
+  'members stay equal after a patch of a frozen object that only one has restored',
+  async () => {
+    const { box, clock, data, deploy, member, run, said } = await offices();
+    await run(box('a').freeze());
+    await run(box('c').get('count'));
+    await run(member('c').node.takeSnapshot());
+    await deploy('c', Office);
+    await run(data('a').patch({ ...COUNT, path: 'rules/limits/0' }));
+    await clock.advance(5000);
+    expect(said(/differs/)).toEqual([]);
+    for (const id of 'abc') expect(await run(box(id).get('sameRules'))).toEqual({ limits: [2, 2] });
+  },
+);
 
 test('a patch of an object with too many keys is refused before it is logged', async () => {
   const { box, data, failureOf, member, run } = await offices();
@@ -172,7 +175,7 @@ test('the refusal of a patch in a rolling upgrade names the members to upgrade',
 test('a transactional machine takes a patch between calls, unless it breaks a rule', async () => {
   const opened = vi.spyOn(MemberBackend, 'open');
   onTestFinished(() => opened.mockRestore());
-  const Till = defineMachine({
+  const Till = defineInMode({
     transactional: true,
     state: () => ({ count: 1, calls: 0, rows: [] }),
     commands: { read: (till) => [++till.calls, till.count] },

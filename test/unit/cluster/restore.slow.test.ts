@@ -4,7 +4,8 @@ import { openCluster } from 'coxswain/cluster';
 import { recover } from 'coxswain/maintenance';
 import { KeptLease } from 'coxswain/services';
 import { expect, test } from 'vitest';
-import { Bank, freeAddress, open, tempFolder } from '../../support/front-door/members.ts';
+import { Bank } from '../../support/front-door/bank.ts';
+import { freeAddress, open, tempFolder } from '../../support/front-door/members.ts';
 import { listen, until } from '../../support/http/served.ts';
 
 const machines = { bank: Bank };

@@ -1,12 +1,15 @@
 // `cluster.scan` over HTTP, and over the socket of a shared folder.
-import { defineMachine, LargeMap } from 'coxswain';
+import { LargeMap } from 'coxswain';
 import { expect, test } from 'vitest';
 import type { Untyped } from '../../support/defined/bank.ts';
 import { open } from '../../support/front-door/members.ts';
 import { mounted, sharedFolder } from '../../support/front-door/shared.ts';
+import { defineInMode, IS_LEGACY } from '../../support/machine-mode.ts';
 
-const VALUES = [{ cents: 5n, at: new Date(5) }, 'x'.repeat(9_000_000), undefined, Buffer.of(1)];
-const Notes = defineMachine({
+/** The row of a transactional machine has to fit in a log entry. */
+const LONG_TEXT = 'x'.repeat(IS_LEGACY ? 9_000_000 : 900_000);
+const VALUES = [{ cents: 5n, at: new Date(5) }, LONG_TEXT, undefined, Buffer.of(1)];
+const Notes = defineInMode({
   state: () => ({ notes: new LargeMap<unknown>(), empty: new LargeMap() }),
   commands: {
     fill: ({ notes }) => VALUES.forEach((value, at) => void notes.set(`\uD800${at}`, value)),

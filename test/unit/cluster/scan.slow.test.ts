@@ -1,5 +1,5 @@
 // `cluster.scan` on members and workers in memory.
-import { defineMachine, LargeMap } from 'coxswain';
+import { LargeMap } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { IDLE_MS, MAX_SCANS } from '../../../src/cluster/scans/scan-views.ts';
 import { badRequest } from '../../../src/http/common/index.ts';
@@ -7,6 +7,7 @@ import { Gateway } from '../../../src/http/gateway.ts';
 import { PageLoan } from '../../../src/machines/defined/large-map/page.ts';
 import { releasing } from '../../support/cluster/releasing.ts';
 import type { Untyped } from '../../support/defined/bank.ts';
+import { defineInMode, legacyTest } from '../../support/machine-mode.ts';
 
 /** An hour has few heartbeats then. */
 const SLEEPY = { heartbeatMs: 10_000, electionTimeoutMs: [40_000, 50_000] };
@@ -28,7 +29,7 @@ const parts = (member = ''): Untyped => ({
     },
   },
 });
-const Notes: Untyped = defineMachine(parts());
+const Notes: Untyped = defineInMode(parts());
 const written = (round: number) =>
   Array.from({ length: SIZE }, (_, at) => [`${at}`, { round, text: TEXT }]);
 
@@ -159,12 +160,12 @@ test('a slow loop keeps its scan, but not for over an hour', async () => {
   expect(count).toBeGreaterThan(70);
 });
 
-test.each(['differ', 'overflow'])(
+legacyTest.each(['differ', 'overflow'])(
   'after %s, a member ends its scans, even once repaired',
   async (name) => {
     const { begun, box, clock, failureOf, run, said, scan, startWith, stop } = await filled();
     await stop('c');
-    await startWith('c', defineMachine(parts('c')));
+    await startWith('c', defineInMode(parts('c')));
     const entries = await begun('c');
     await run(box('a')[name]());
     await clock.advance(5000);
@@ -174,8 +175,8 @@ test.each(['differ', 'overflow'])(
   },
 );
 
-test('a machine that is suspended on every member gives no scan', async () => {
-  const Fragile: Untyped = defineMachine(parts('c'));
+legacyTest('a machine that is suspended on every member gives no scan', async () => {
+  const Fragile: Untyped = defineInMode(parts('c'));
   const { box, failureOf, member, run, workers } = await releasing(Fragile);
   await run(box('a').write(1));
   await failureOf(box('a').overflow(undefined, { timeoutMs: 1000 }));
@@ -187,9 +188,9 @@ test('a machine that is suspended on every member gives no scan', async () => {
   }
 });
 
-test('a stand-in whose state is not proven gives no scan', async () => {
+legacyTest('a stand-in whose state is not proven gives no scan', async () => {
   const { box, deploy, failureOf, run, scan } = await filled();
-  await deploy('c', defineMachine({ ...parts(), version: 2 }));
+  await deploy('c', defineInMode({ ...parts(), version: 2 }));
   await run(box('a').write(2));
   expect(await failureOf(rest(scan('c')))).toMatchObject({ code: 'ERR_DIVERGED' });
   expect(await run(rest(scan('b')))).toEqual(written(2));

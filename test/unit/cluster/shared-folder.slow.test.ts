@@ -11,25 +11,24 @@ import {
 } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join as joinPath } from 'node:path';
-import { defineMachine } from 'coxswain';
 import { openCluster } from 'coxswain/cluster';
 import { changeSettings } from 'coxswain/kv';
 import { expect, onTestFinished, test } from 'vitest';
 import { checkShared } from '../../../src/cluster/options/check-shared.ts';
 import { ShortLog } from '../../../src/cluster/shared/short-log.ts';
 import { SocketFolder } from '../../../src/cluster/shared/socket-folder.ts';
+import { Bank, NewBank } from '../../support/front-door/bank.ts';
 import { CheckedTotal, totalWith } from '../../support/front-door/hand-written.ts';
 import {
   allReady,
-  Bank,
   freeAddress,
   listOf,
-  NewBank,
   open,
   PATIENTLY,
   tempFolder,
 } from '../../support/front-door/members.ts';
 import { answerOf, holders, mounted, sharedFolder } from '../../support/front-door/shared.ts';
+import { defineInMode } from '../../support/machine-mode.ts';
 
 const range = (length: number) => Array.from({ length }, (_, at) => at);
 const errorOf = (call: Promise<unknown>) => call.then(() => 'no error', String);
@@ -165,7 +164,7 @@ test('early snapshots of a large state take at most a twentieth of the time', as
 });
 
 test('a lock, a watch, live keys, a live query, a timer and a job survive a takeover', async () => {
-  const Alarm = defineMachine({
+  const Alarm = defineInMode({
     state: () => ({ rings: 0 }),
     commands: { set: (_, ms: number, context) => context.after(ms, 'ring', undefined) },
     timers: { ring: (state) => state.rings++ },

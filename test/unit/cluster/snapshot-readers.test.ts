@@ -1,11 +1,12 @@
 // A snapshot file that stays open keeps its descriptor and its disk space after it is deleted.
-import { combineMachines, defineMachine, MemoryStorage } from 'coxswain';
+import { combineMachines, MemoryStorage } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { World } from '../../support/cluster/nodes.ts';
 import { testCluster } from '../../support/cluster/test-cluster.ts';
+import { defineInMode, legacyTest } from '../../support/machine-mode.ts';
 
-const Counter = defineMachine({
+const Counter = defineInMode({
   state: () => ({ count: 0 }),
   commands: { add: (state) => ++state.count },
 });
@@ -47,7 +48,7 @@ test.each([
   expect(readers.open).toBe(0);
 });
 
-test.each([
+legacyTest.each([
   ['KvMachine', () => KvMachine.create()],
   ['a defined machine', () => Counter.create()],
   ['combined machines', () => combineMachines({ counter: Counter.create() }, [{ counter: 1 }])],

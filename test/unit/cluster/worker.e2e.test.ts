@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import type { KeyTransaction } from 'coxswain/cluster';
 import { describe, expect, test } from 'vitest';
 import { checkWorkerOptions } from '../../../src/cluster/options/check-options.ts';
-import { Bank, open, recordingLogger, tempFolder } from '../../support/front-door/members.ts';
+import { Bank } from '../../support/front-door/bank.ts';
+import { open, recordingLogger, tempFolder } from '../../support/front-door/members.ts';
 import { ask, listen, until } from '../../support/http/served.ts';
 
 const token = '0123456789abcdef';

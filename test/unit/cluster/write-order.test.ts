@@ -1,9 +1,9 @@
 // The writes of one process are applied in the order of their calls, although it awaits none.
-import { defineMachine } from 'coxswain';
 import { describe, expect, test } from 'vitest';
 import { testCluster } from '../../support/cluster/test-cluster.ts';
+import { defineInMode } from '../../support/machine-mode.ts';
 
-const List = defineMachine({
+const List = defineInMode({
   state: () => ({ items: [] as number[] }),
   commands: {
     add({ items }, item: number) {

@@ -25,7 +25,7 @@ const secret = (name: string) => `${name}-0123456789abcdef`;
 const lastOf = ({ values }, value) => until(() => expect(values.at(-1)).toEqual(value));
 
 async function servedSeats(options = {}) {
-  const { runs, Seats } = seatsMachine();
+  const { runs, Seats } = seatsMachine({ transactional: false });
   const world = await served({ stateMachine: Seats.create, ...options });
   const through = async (urls) => Seats.on(await connected({ urls }));
   return { ...world, direct: Seats.on(world.leader), runs, Seats, through };

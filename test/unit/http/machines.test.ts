@@ -1,11 +1,12 @@
 // `/v1/machines/`, as a program without this library sees it.
-import { defineMachine, LargeMap } from 'coxswain';
+import { LargeMap } from 'coxswain';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { exactJson, findInexactNumber } from '../../../src/http/paths/exact-json.ts';
 import { CheckedTotal, served, totalWith } from '../../support/front-door/hand-written.ts';
+import { defineInMode } from '../../support/machine-mode.ts';
 
-const Shop = defineMachine({
+const Shop = defineInMode({
   state: () => ({ orders: [] as unknown[] }),
   commands: {
     order: ({ orders }, item: unknown) => orders.push(item),
@@ -98,7 +99,7 @@ test('an error of a command, and a result that is not JSON, say that it was appl
 });
 
 test('the error for a duplicate names its index', async () => {
-  const Users = defineMachine({
+  const Users = defineInMode({
     state: () => new LargeMap([], { indexes: { byEmail: { fields: ['email'], unique: true } } }),
     commands: { add: (users, id: string) => void users.set(id, { email: 'ann@example.org' }) },
   });

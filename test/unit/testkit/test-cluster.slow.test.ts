@@ -1,8 +1,8 @@
-import { defineMachine } from 'coxswain';
 import { createTestCluster, ManualClock } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
 import { testCluster } from '../../support/cluster/test-cluster.ts';
-import { Bank, NewBank } from '../../support/front-door/members.ts';
+import { Bank, NewBank } from '../../support/front-door/bank.ts';
+import { defineInMode, legacyTest } from '../../support/machine-mode.ts';
 
 const pay = { to: 'shop', cents: 5n };
 
@@ -69,9 +69,9 @@ test('a member with an empty disk is replaced, and gets the state', async () => 
   expect(await run(empty.machines.bank.balance('shop', { consistency: 'local' }))).toBe(5n);
 });
 
-test('an impure command is logged and repaired, as in openCluster', async () => {
+legacyTest('an impure command is logged and repaired, as in openCluster', async () => {
   let outside = 0;
-  const Impure = defineMachine({
+  const Impure = defineInMode({
     state: () => ({ n: 0 }),
     commands: { take: (state) => (state.n = ++outside) },
     queries: { n: ({ n }) => n },

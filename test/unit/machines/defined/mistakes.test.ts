@@ -1,12 +1,12 @@
 // The first mistakes of a machine's author: each message says what is wrong, and where.
-import { defineMachine } from 'coxswain';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { stderrLogger } from '../../../../src/host/stderr-logger.ts';
 import type { Untyped } from '../../../support/defined/bank.ts';
 import { onManualClock } from '../../../support/front-door/members.ts';
+import { defineInMode, IS_LEGACY } from '../../../support/machine-mode.ts';
 
 const shopOf = (more): Untyped =>
-  defineMachine({
+  defineInMode({
     state: () => ({ items: new Map() }),
     commands: { add: ({ items }, name: string) => items.set(name, 1).size },
     queries: { all: (state) => state },
@@ -69,7 +69,11 @@ describe('the default logger', () => {
 describe('a migrate', () => {
   test('that returns the field that it has added does not replace the state by it', async () => {
     const migrate = (state) => (state.tags = []);
-    const { clock, lines, settled, shop } = await start({ version: 2, migrate });
+    const { clock, lines, settled, shop } = await start({
+      transactional: false,
+      version: 2,
+      migrate,
+    });
     await clock.advance(3000);
     await expect(settled(shop.all())).rejects.toMatchObject({ code: 'ERR_STATE_MACHINE' });
     expect(lines[0]).toMatch(/suspended.*migrate has returned state\.tags.*braces/);
@@ -80,7 +84,7 @@ describe('a migrate', () => {
     ['a new object', () => ({ tags: [] }), { tags: [] }],
     ['the state', (state) => Object.assign(state, { n: 1 }), { items: new Map(), n: 1 }],
   ])('may return %s as the next state', async (_, migrate, next) => {
-    const { clock, settled, shop } = await start({ version: 2, migrate });
+    const { clock, settled, shop } = await start({ transactional: false, version: 2, migrate });
     await clock.advance(3000);
     expect(await settled(shop.all())).toEqual(next);
   });
@@ -103,8 +107,10 @@ test('an iterator is called by that name, in a result and in the state', async (
     queries: { names: ({ items }) => items.keys() },
   });
   await expect(settled(shop.names())).rejects.toThrow('result is an iterator');
-  await settled(shop.keep());
-  expect(lines).toEqual([expect.stringContaining('state.names is an iterator')]);
+  const refusal = await settled(shop.keep().catch(({ message }) => message));
+  expect(IS_LEGACY ? lines : [refusal]).toEqual([
+    expect.stringContaining('state.names is an iterator'),
+  ]);
 });
 
 test('a command that calls setTimeout gets a warning that names context.after', () => {

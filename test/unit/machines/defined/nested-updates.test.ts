@@ -1,9 +1,10 @@
 // `LargeMap.update`, when its callback writes through the map.
-import { defineMachine, LargeMap } from 'coxswain';
+import { LargeMap } from 'coxswain';
 import { releaseSuite } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
 import { withKeysVersion } from '../../../support/cluster/earlier-keys.ts';
 import { releasing } from '../../../support/cluster/releasing.ts';
+import { defineInMode, legacyTest } from '../../../support/machine-mode.ts';
 
 const twoAccounts = () =>
   new LargeMap([
@@ -45,7 +46,7 @@ test.each([
   expect(credit(map, 'ann', 1) && map.get('ann')).toEqual({ cents: 11 });
 });
 
-const Bank = defineMachine({
+const Bank = defineInMode({
   state: twoAccounts,
   commands: {
     pay: (map, to) => map.update('ann', (ann) => credit(map, to, 3) && add(ann, -3)),
@@ -53,7 +54,7 @@ const Bank = defineMachine({
   queries: { balance: (map) => map.get('ann').cents },
 });
 
-test('members keep the old rule of update until all of them have the new one', async () => {
+legacyTest('members keep the old rule of update until all of them have the new one', async () => {
   const { box, clock, deploy, failureOf, run, said } = await withKeysVersion(11, () =>
     releasing(Bank),
   );
@@ -66,7 +67,7 @@ test('members keep the old rule of update until all of them have the new one', a
   expect(said(/differ/)).toEqual([]);
 });
 
-test('outside openCluster, a log replays by the old rule of update, with one warning', () => {
+legacyTest('outside openCluster, a log replays by the old rule of update, with one warning', () => {
   const machine = Bank.create();
   const warnings = [];
   machine.memberStarted({ logger: { warn: (_, message) => warnings.push(message) } });
@@ -76,11 +77,11 @@ test('outside openCluster, a log replays by the old rule of update, with one war
 });
 
 test('releaseSuite runs update by the rule of openCluster', async () => {
-  const Checked = defineMachine({
+  const Checked = defineInMode({
     previous: Bank,
     state: twoAccounts,
     commands: { pay: () => true },
   });
-  const [, after] = releaseSuite(Bank, Checked, { commands: [Bank.call('pay', 'ann')] });
+  const after = releaseSuite(Bank, Checked, { commands: [Bank.call('pay', 'ann')] }).at(-1);
   await expect(after.run()).rejects.toThrow(/the earlier build throws .*has also written that key/);
 });

@@ -2,11 +2,14 @@
 import { defineMachine } from 'coxswain';
 import { expect, test } from 'vitest';
 import { createPrng, nextFloat } from '../../../../src/lib/prng.ts';
-import { shopParts, shopWith } from '../../../support/cluster/shop.ts';
+import { shopParts } from '../../../support/cluster/shop.ts';
 import type { Untyped } from '../../../support/defined/bank.ts';
 import { drivenOutbox, ERROR } from '../../../support/defined/driven-outbox.ts';
 
-const Shop = shopWith({ attempts: 2, retryDelayMs: 100 });
+const Shop = defineMachine({
+  ...shopParts({ attempts: 2, retryDelayMs: 100 }),
+  transactional: false,
+});
 const inputsOf = (handed: Untyped[]) => handed.map((message) => message[4]);
 const idsOf = (handed: Untyped[]) => handed.map((message) => message[2]);
 

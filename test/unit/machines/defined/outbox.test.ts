@@ -1,11 +1,15 @@
 // The rules of an outbox, entry by entry.
 import { Readable } from 'node:stream';
+import { defineMachine } from 'coxswain';
 import { expect, test } from 'vitest';
 import { createPrng, nextFloat } from '../../../../src/lib/prng.ts';
-import { shopWith } from '../../../support/cluster/shop.ts';
+import { shopParts } from '../../../support/cluster/shop.ts';
 import type { Untyped } from '../../../support/defined/bank.ts';
 
-const Shop = shopWith({ attempts: 2, retryDelayMs: 100 });
+const Shop = defineMachine({
+  ...shopParts({ attempts: 2, retryDelayMs: 100 }),
+  transactional: false,
+});
 const ERROR = { name: 'Error', message: 'no', code: undefined };
 
 function driven() {

@@ -13,6 +13,7 @@ import {
   recordingLogger,
   tempFolder,
 } from '../../../support/front-door/members.ts';
+import { IS_LEGACY, legacyTest } from '../../../support/machine-mode.ts';
 
 const alarmOf = (timers = {}, more = {}): Untyped =>
   defineMachine({
@@ -209,13 +210,21 @@ describe('timers on nodes', () => {
 });
 
 describe('timers in openCluster', () => {
+  const mode = { transactional: !IS_LEGACY };
+  const Alarm = alarmOf({}, mode);
+
   test.each([
     ['an unknown timer', 'set', [1, 0, 'rung'], /alarm\.set: .*name is 'rung'; accepted: ring/],
     ['a negative delay', 'set', [-1], /alarm\.set: .*delayMs is -1/],
     ['an endless delay', 'set', [Infinity], /alarm\.set: .*delayMs is Infinity/],
     ['a delay that is NaN', 'set', [Number.NaN], /alarm\.set: .*delayMs is NaN/],
     ['a delay as text', 'set', ['5'], /alarm\.set: .*delayMs is '5'/],
-    ['an unsavable input', 'setFunction', 0, /alarm\.setFunction: .*'ring'.*input\.list\[0\]/],
+    [
+      'an unsavable input',
+      'setFunction',
+      0,
+      IS_LEGACY ? /alarm\.setFunction: .*'ring'.*input\.list\[0\]/ : /input\.list\[0\]/,
+    ],
     ['a name in place of an id', 'cancel', 'ring', /alarm\.cancel: .*timer is 'ring'/],
   ])('%s gives a typed error, and the machine goes on', async (_, call, input, message) => {
     const { cluster, settled }: Untyped = await onManualClock(0, { machines: { alarm: Alarm } });
@@ -234,10 +243,13 @@ describe('timers in openCluster', () => {
     const { applied } = cluster.node.status();
     await clock.advance(5000);
     expect(cluster.node.status().applied).toBe(applied);
-    expect(lines).toEqual([expect.stringMatching(/timer 'fail' of the machine 'alarm'.*no bell/)]);
+    expect(lines).toEqual([
+      expect.stringMatching(/timer 'fail' of the machine 'alarm'.*no bell/),
+      ...(IS_LEGACY ? [] : [expect.stringContaining('dead letters')]),
+    ]);
   });
 
-  test('a migration may set one', async () => {
+  legacyTest('a migration may set one', async () => {
     const migrate = (_, __, { after }) => void after(100, 'ring', 'migrated');
     const alarm = alarmOf({}, { version: 2, migrate });
     const { clock, cluster, settled }: Untyped = await onManualClock(0, { machines: { alarm } });
@@ -252,11 +264,11 @@ describe('timers in openCluster', () => {
     await first.machines.alarm.set([300, 'soon']);
     await first.close();
     const { lines, logger } = recordingLogger();
-    const alarm = alarmOf({ fail() {} });
+    const alarm = alarmOf({ fail() {} }, mode);
     const second: Untyped = await open({ data, members, logger, machines: { alarm } });
     await expect.poll(() => second.machines.alarm.rung(), PATIENTLY).toEqual(['soon']);
     expect(await second.machines.alarm.cancel(1)).toBe(true);
-    expect(lines).toEqual([expect.stringMatching(/its timer 'fail' differs/)]);
+    expect(lines).toEqual(IS_LEGACY ? [expect.stringMatching(/its timer 'fail' differs/)] : []);
   });
 });
 
