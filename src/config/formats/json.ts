@@ -18,11 +18,11 @@ import {
 import type { FileFrame, Nesting } from './format.ts';
 
 export const FRAME: FileFrame = { start: '{\n', between: ',\n', end: '\n}\n', empty: '{}\n' };
-/** The parser builds a string from one piece for each escape. */
-const ESCAPE_BYTES = 64;
+/** The parser builds a token from one piece for each escape, space or tab. */
+const PIECE_BYTES = 64;
 
 export function parse(text: string, heap: HeapGuard): FileDocument[] {
-  heap.reserve(countOf('\\', text) * ESCAPE_BYTES);
+  heap.reserve((countOf('\\', text) + longestBlankRun(text)) * PIECE_BYTES);
   let root: Tree = emptyMap();
   let field = { name: '', line: 0 };
   const open: (TreeList | TreeMap)[] = [];
@@ -66,6 +66,30 @@ export function parse(text: string, heap: HeapGuard): FileDocument[] {
     { allowEmptyContent: true, allowTrailingComma: true },
   );
   return [{ line: 1, tree: root }];
+}
+
+/** The longest run of spaces and tabs between tokens. In strings and comments they cost nothing. */
+function longestBlankRun(text: string): number {
+  let longest = 0;
+  for (let at = 0, run = 0; at < text.length; at++) {
+    const sign = text[at];
+    run = sign === ' ' || sign === '\t' ? run + 1 : 0;
+    if (run > longest) longest = run;
+    if (sign === '"' || sign === '/') at = endOfToken(text, at);
+  }
+  return longest;
+}
+
+/** The position of the last character of the string or comment that begins at `start`. */
+function endOfToken(text: string, start: number): number {
+  if (text.startsWith('/*', start)) return text.indexOf('*/', start + 2) + 1 || text.length;
+  const isString = text[start] === '"';
+  let at = start + 1;
+  for (; at < text.length && text[at] !== '\n' && text[at] !== '\r'; at++) {
+    if (isString && text[at] === '"') break;
+    if (isString && text[at] === '\\') at++;
+  }
+  return at;
 }
 
 export function print(values: ReadonlyMap<string, JsonValue>): string {

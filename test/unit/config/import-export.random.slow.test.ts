@@ -103,6 +103,7 @@ describe('importKeys', () => {
 
   it.each([
     ['json', `{"a":[${'1,'.repeat(5000)}]}`],
+    ['json', `{"a":1 /* " */${' \t'.repeat(10_000)}}`],
     ['yaml', `a: "${'x'.repeat(40_000)}"`],
     ['env', '\n'.repeat(30_000)],
   ] as const)('refuses a %s file for which the heap has no room', async (format, content) => {
