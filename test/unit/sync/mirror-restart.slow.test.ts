@@ -51,3 +51,20 @@ test('a restarted mirror is syncing while it reads in slices, and then current',
   expect([eu.status().state, us.status().state]).not.toContain('current');
   expect(await world.close()).toBe(0);
 });
+
+test('a mirror has an unsent write even if only a merge still contains that write', async () => {
+  const world = new SyncWorld();
+  const peers = [{ site: 'eu', addresses: ['eu'], strategies: [new PullStrategy()] }];
+  const eu = await world.site('eu', { peers: [{ site: 'us' }] });
+  const us = await world.site('us', { peers, settings: { keepRevisions: 4, keepVersions: 1 } });
+  for (let stock = 0; stock < 12; stock++) {
+    await eu.keys().set('tea', { stock });
+    await world.clock.advance(2000);
+    if (stock === 0) await us.keys().set('tea', { stock, note: 'recalled' });
+  }
+  await world.value(us.engine.close());
+  const { engine } = await world.site('us', { peers, machine: us.machine });
+  expect(us.get('tea')).toEqual({ stock: 11, note: 'recalled' });
+  await expect(world.value(engine.waitFor('eu'))).rejects.toMatchObject({ code: 'ERR_TIMEOUT' });
+  await world.close();
+});
