@@ -39,6 +39,7 @@ export function drawPlan(seed: number, isObjects: boolean = [2, 5].includes(seed
     hasTwoSenders: seed % 5 === 3,
   };
   if (seed % 8 === 3) plan = { ...plan, restore: 'skipping' };
+  if (seed % 16 === 9 && !isObjects) return { ...plan, restore: 'unannounced', worksOffline: true };
   if (isObjects) return withObjects(plan, below);
   return seed % 8 === 6 ? withExtremes(plan, below) : plan;
 }
@@ -57,6 +58,7 @@ function withObjects(plan: Plan, below: (max: number) => number): Plan {
   return {
     ...plan,
     objects,
+    worksOffline: history === 'short' && size >= 8 && plan.seed % 16 === 10,
     steps: Math.min(plan.steps, size < 8 ? 40 : 70),
     keepRevisions: history === 'short' ? plan.keepRevisions : 100_000,
     batchSize: below(2) === 0 ? plan.batchSize : 1000,

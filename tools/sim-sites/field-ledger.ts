@@ -51,6 +51,10 @@ export class FieldLedger {
   readonly #world: World;
   readonly #edits: Edit[] = [];
   readonly #merges: Merge[] = [];
+  /** The versions that sites have stored before the restore. Later ones may reuse lost dots. */
+  readonly #beforeRestore = new Set<string>();
+  /** Those of them that a site has received from another one. */
+  readonly #replicated: Version[] = [];
   readonly #parsed = new WeakMap<Version, unknown>();
 
   constructor(world: World) {
@@ -70,6 +74,15 @@ export class FieldLedger {
   merged(site: string, merge: Merge): void {
     if (!this.#world.mergesFields(site) || this.#edits.length > MAX_EDITS_FOR_MERGES) return;
     this.#merges.push(merge);
+  }
+
+  /** A site has stored a version, possibly because it has received one. */
+  stored(version: Version, received: Version | undefined): void {
+    const { events, plan } = this.#world;
+    if (plan.objects === undefined || plan.restore === 'none') return;
+    const idOf = ({ checksum, key, stamp }: Version) => `${key} ${checksum} ${stamp.hlc}`;
+    if (events['restore'] === undefined) this.#beforeRestore.add(idOf(version));
+    if (received && this.#beforeRestore.has(idOf(received))) this.#replicated.push(received);
   }
 
   /** The log of a site now ends at `revision`. */
@@ -107,6 +120,7 @@ export class FieldLedger {
       const ctx = keys.get(edit.key)?.stamp.ctx ?? {};
       // A write that no other site had received is gone with the restore.
       if (edit.isRolledBack && !edit.dots.some((dot) => covers(ctx, dot))) continue;
+      if (edit.isRolledBack && !this.#wasReplicated(edit)) continue;
       const name = nameOf(edit.key, edit.path);
       byName.set(name, [...(byName.get(name) ?? []), edit]);
     }
@@ -116,6 +130,11 @@ export class FieldLedger {
       const edits = path.flatMap((_, at) => byName.get(nameOf(key, path.slice(0, at + 1))) ?? []);
       yield { key, path, edits };
     }
+  }
+
+  #wasReplicated({ dots, key }: Edit): boolean {
+    const hasEdit = ({ stamp }: Version) => dots.some((dot) => covers(stamp.ctx, dot));
+    return this.#replicated.some((version) => version.key === key && hasEdit(version));
   }
 
   #judgeField(field: Field, states: readonly FinalState[]): string | undefined {

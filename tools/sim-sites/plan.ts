@@ -26,6 +26,8 @@ export interface Plan {
   readonly hasWrongClock: boolean;
   /** A deposed leader goes on sending until the next election, or to the end of the run. */
   readonly hasTwoSenders?: boolean;
+  /** After a restore, and after some crashes, a site prunes its history before it meets a peer. */
+  readonly worksOffline?: boolean;
   /** Undefined in most runs: users write short values to short keys, and commands have no limit. */
   readonly extremes?: Extremes;
   /** Set if users edit the fields of objects. Otherwise they write strings. */

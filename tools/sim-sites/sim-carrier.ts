@@ -37,6 +37,7 @@ export class SimCarrier implements SyncCarrier {
       const deliver = async (isRepeated: boolean) => {
         await world.travel();
         if (world.isLucky(world.plan.loss)) return world.count('request lost');
+        if (world.offline === site || world.offline === this.#site) return fail('no network');
         const handler = world.sites.get(site)?.carrierAt(address);
         if (handler === undefined) return fail(`${site} is down`);
         const response = await handler.receive(this.#site, request, signal);

@@ -60,21 +60,7 @@ export async function simulateSites(
   world.events['conflict records'] = states.flatMap(({ records }) => records).length;
   const rules = { isRestored: plan.restore !== 'none', keepsBoth: plan.resolver === 'both' };
   broken ??= ledger.judge(states, rules) ?? fields.judge(states);
-  if (broken !== undefined && isUnnoticed(world)) {
-    world.count('writes lost after an undetected restore');
-    world.note('', broken);
-    broken = undefined;
-  }
   return { plan, broken, events: world.events };
-}
-
-/**
- * A restore cannot be detected if the site compacts its history before it contacts a peer. That is
- * why the guide requires a new epoch after each restore.
- */
-function isUnnoticed({ events, plan }: World): boolean {
-  const isUnannounced = plan.restore === 'unannounced' && events['restore'] !== undefined;
-  return isUnannounced && events['epoch: restored'] === undefined;
 }
 
 function pickKeys(world: World): readonly string[] {
@@ -93,6 +79,7 @@ async function act(world: World, sites: readonly SimSite[]): Promise<void> {
     world.count('crash');
     world.note(site.name, 'crashes');
     await site.crash();
+    if (plan.worksOffline === true && world.below(2) === 0) await workOffline(world, site);
   } else if (luck < 0.72) {
     world.count('election');
     site.elect();
@@ -102,10 +89,29 @@ async function act(world: World, sites: readonly SimSite[]): Promise<void> {
     world.count('restore');
     world.note(site.name, `is restored from ${site.entries.length} to ${count} entries`);
     await site.restore(count, plan.restore);
+    if (plan.worksOffline === true) await workOffline(world, site);
     // No writes are allowed until the engine has started.
     await world.clock.advance(100);
   }
   await world.clock.advance(world.random() < 0.1 ? world.below(5000) : world.below(40));
+}
+
+/** A site that has just started reaches no peer until it has pruned the history of that start. */
+async function workOffline(world: World, site: SimSite): Promise<void> {
+  const { clock, plan } = world;
+  world.count('work offline');
+  world.note(site.name, 'is offline');
+  world.offline = site.name;
+  await clock.advance(1000);
+  const keys = pickKeys(world);
+  for (let count = 0; count < 2 * plan.keepRevisions; count++) {
+    if (plan.objects !== undefined) editObject(world, site, plan.objects);
+    else site.write([world.pick(keys)], world.random() < 0.2);
+    if (world.below(30) > 0) continue;
+    await site.crash();
+    await clock.advance(1000);
+  }
+  world.offline = undefined;
 }
 
 /** Ends the leases, and upgrades the sites. After that, no dead letter should remain. */

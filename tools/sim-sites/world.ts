@@ -22,6 +22,8 @@ export class World {
   #ticks = 0;
   /** While it is false, no message is lost and no process crashes. */
   isStormy = true;
+  /** The site that no request reaches or leaves. */
+  offline: string | undefined;
   trace: ((line: string) => void) | undefined;
 
   constructor(plan: Plan) {

@@ -1,0 +1,165 @@
+// Sites that start, possibly from a disk image, and prune their history before they meet a peer.
+import { PullStrategy } from 'coxswain/sync';
+import { expect, onTestFinished, test } from 'vitest';
+import { SyncWorld } from '../../../support/sync/sync-world.ts';
+
+const KEEP = 40;
+
+/** `us` has replicated the keys `kept`, `edited` and `deleted` to `others`. */
+async function setUp(others = ['eu'], { isMirrored = false } = {}) {
+  const world = new SyncWorld();
+  onTestFinished(async () => void (await world.close()));
+  const peers = [];
+  for (const name of others) {
+    const all = ['us', ...others].filter((other) => other !== name);
+    const source = { site: 'us', addresses: ['us'], strategies: [new PullStrategy()] };
+    peers.push(await world.site(name, { peers: isMirrored ? [source] : all }));
+  }
+  const own = others.map((site) => ({
+    site,
+    expiryMs: 60_000,
+    ...(!isMirrored && { addresses: [site] }),
+  }));
+  const epochs = [];
+  let starts = 0;
+  const scene = {
+    world,
+    peers,
+    epochs,
+    us: await world.site('us', { peers: own, settings: { keepRevisions: KEEP } }),
+    pass: () => world.clock.advance(3 * 60_000),
+    async restart(machine = scene.us.machine, beforeStart = async () => undefined) {
+      await world.value(scene.us.engine.close());
+      const chance = ++starts / 100;
+      const engine = { random: () => chance };
+      scene.us = await world.unstarted('us', { machine, peers: own, engine });
+      scene.us.engine.on('epoch', ({ reason }) => epochs.push(reason));
+      await beforeStart();
+      await world.value(scene.us.engine.start());
+    },
+    async write(count) {
+      for (let at = 0; at < count; at++) await scene.us.keys().set('position', at);
+    },
+    async edit() {
+      await scene.us.keys().set('after', 2);
+      await scene.us.keys().set('edited', 2);
+      await scene.us.keys().delete('deleted');
+    },
+    /** Writes the key `before`, and goes back to an image from before that, without a network. */
+    async restore(beforeStart = undefined) {
+      const image = await scene.us.image();
+      await scene.us.keys().set('before', 1);
+      await scene.pass();
+      world.lines.cut('us');
+      await scene.restart(image, beforeStart);
+    },
+    async expectEverywhere(more) {
+      world.lines.heal();
+      for (const { engine } of [scene.us, ...peers]) engine.resume();
+      await scene.pass();
+      for (const site of isMirrored ? peers : [scene.us, ...peers]) {
+        const keys = ['kept', 'edited', 'deleted', 'before', 'after'];
+        const values = Object.fromEntries(keys.map((key) => [key, site.get(key)]));
+        expect(values, site.name).toEqual({ kept: 1, edited: 2, after: 2, ...more });
+        expect([...site.machine.siteLog.behind('shop.conflicts', '')]).toEqual([]);
+      }
+    },
+  };
+  for (const key of ['kept', 'edited', 'deleted']) await scene.us.keys().set(key, 1);
+  await scene.pass();
+  return scene;
+}
+
+const PRUNINGS = Object.entries({
+  'many writes': (scene) => scene.write(2 * KEEP),
+  'a compaction': async (scene) => {
+    await scene.write(10);
+    await scene.us.proposer.propose({ type: 'compact', revision: scene.us.machine.revision });
+  },
+  'a few writes in each of many runs': async (scene) => {
+    for (let run = 0; run < 8; run++) await scene.write(KEEP / 4).then(() => scene.restart());
+  },
+});
+
+test.each(PRUNINGS)('a restore loses no write if %s pruned the history', async (_, prune) => {
+  const scene = await setUp();
+  await scene.restore();
+  await scene.edit();
+  await prune(scene);
+  await scene.expectEverywhere({ before: 1 });
+  expect(scene.epochs).toEqual(['restored']);
+});
+
+test('a mirror keeps the writes that its restored source has lost', async () => {
+  const scene = await setUp(['eu'], { isMirrored: true });
+  await scene.restore();
+  await scene.edit();
+  await scene.write(2 * KEEP);
+  await scene.expectEverywhere({ before: 1 });
+});
+
+test('writes from before the engine has started do not hide a restore', async () => {
+  const scene = await setUp();
+  await scene.restore(async () => {
+    for (let at = 0; at < 10; at++) await scene.us.keys('local').set('count', at);
+  });
+  await scene.edit();
+  await scene.write(2 * KEEP);
+  await scene.expectEverywhere({ before: 1 });
+});
+
+test('a restored site loses no write if it first meets a peer that knows of no loss', async () => {
+  const scene = await setUp(['eu', 'ap']);
+  scene.world.lines.cut('ap');
+  await scene.pass();
+  await scene.restore();
+  await scene.edit();
+  await scene.write(2 * KEEP);
+  scene.world.lines.heal();
+  scene.world.lines.cut('eu');
+  scene.us.engine.resume();
+  await scene.pass();
+  expect(['before', 'after'].map((key) => scene.peers[1].get(key))).toEqual([undefined, 2]);
+  await scene.expectEverywhere({ before: 1 });
+});
+
+test.each([
+  { others: ['eu'], epochs: [] },
+  { others: ['eu', 'ap'], epochs: ['restored'] },
+])('$others apply the purged deletions of a site that was only offline', async (expected) => {
+  const scene = await setUp(expected.others);
+  scene.world.lines.cut('us');
+  await scene.restart();
+  await scene.edit();
+  await scene.write(2 * KEEP);
+  await scene.pass();
+  expect(scene.us.latest('deleted')).toBeUndefined();
+  await scene.expectEverywhere({});
+  expect(scene.epochs).toEqual(expected.epochs);
+});
+
+test('a site whose mirror has read on since its restart begins no epoch later', async () => {
+  const scene = await setUp(['eu'], { isMirrored: true });
+  await scene.restart();
+  await scene.edit();
+  await scene.pass();
+  scene.world.lines.cut('us');
+  await scene.pass();
+  await scene.write(2 * KEEP);
+  await scene.restart();
+  await scene.expectEverywhere({});
+  expect(scene.epochs).toEqual([]);
+});
+
+test("a long poll from before another member's start gets no batch without a contact", async () => {
+  const scene = await setUp(['eu'], { isMirrored: true });
+  const { us, world } = scene;
+  await world.site('second', { machine: us.machine, peers: [{ site: 'eu' }] });
+  world.lines.cut('us');
+  await scene.edit();
+  await scene.pass();
+  await scene.write(2 * KEEP);
+  const { site } = us.machine.siteLog;
+  await scene.expectEverywhere({});
+  expect(us.machine.siteLog.site).toBe(site);
+});
