@@ -25,6 +25,7 @@ import { reconcile } from './reconcile.ts';
 import { registry } from './registry.ts';
 import { formatTable } from './report/table.ts';
 import { restart } from './restart.ts';
+import { restore } from './restore.ts';
 import { RowRunner } from './rows/row-runner.ts';
 import { shared } from './shared.ts';
 import { snapshots } from './snapshots.ts';
@@ -103,7 +104,17 @@ function readOptions(): BenchOptions | undefined {
 }
 
 function chooseBenches(names: readonly string[]): readonly Bench[] | undefined {
-  const all = [...benches, archive, archiveNames, outbox, queries, migration, onDisk, syncMirror];
+  const all = [
+    ...benches,
+    archive,
+    archiveNames,
+    restore,
+    outbox,
+    queries,
+    migration,
+    onDisk,
+    syncMirror,
+  ];
   const unknown = names.find((name) => !all.some((bench) => bench.name === name));
   if (unknown !== undefined) {
     console.error(`there is no bench '${unknown}'`);
