@@ -1,5 +1,6 @@
 // Turns an error of the AWS SDK into one that says what to do, and that is safe to log.
 import { CoxswainError } from '../../errors.ts';
+import { isRefusal } from '../is-refusal.ts';
 
 const CREDENTIALS = 'Check the credentials, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY';
 const ADVICE: readonly (readonly [cause: RegExp, advice: string])[] = [
@@ -24,5 +25,5 @@ export function s3Error(what: string, cause: unknown): CoxswainError {
   }
   const advice = ADVICE.find(([pattern]) => pattern.test(`${name} ${code}`))?.[1];
   const text = `could not ${what}: ${why}${advice === undefined ? '' : `. ${advice}`}`;
-  return new CoxswainError('ERR_STORE_FAILED', text);
+  return new CoxswainError('ERR_STORE_FAILED', text, { retryable: !isRefusal(cause) });
 }

@@ -1,6 +1,7 @@
 // Backups in a real S3 server.
 import { spawn } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { backupFolder, verify } from 'coxswain/maintenance';
@@ -56,6 +57,20 @@ describe.skipIf(!hasS3Server)('with S3', () => {
       false,
       [],
     ]);
+  });
+
+  test('a store reads its file of credentials again when the server refuses them', async () => {
+    const { AWS_ACCESS_KEY_ID: valid, AWS_SECRET_ACCESS_KEY: secret } = process.env;
+    const file = join(tempFolder(), 'credentials');
+    const rotate = (id) =>
+      writeFileSync(file, `[default]\naws_access_key_id=${id}\naws_secret_access_key=${secret}\n`);
+    vi.stubEnv('AWS_SHARED_CREDENTIALS_FILE', file);
+    for (const name of ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY']) vi.stubEnv(name, undefined);
+    const store = backupFolder(`s3://${BUCKET}/rotated`);
+    rotate('expired');
+    await expect(store.list(signal)).rejects.toThrow('InvalidAccessKeyId');
+    rotate(valid);
+    expect(await store.list(signal)).toEqual([]);
   });
 
   test('a member without its bucket says so, and takes writes', async () => {
