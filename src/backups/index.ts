@@ -9,6 +9,8 @@ export {
   scheduleBackups,
 } from './backup-schedule.ts';
 export type { BackupObject, BackupStore } from './backup-store.ts';
+export { compareStamps } from './file-order.ts';
 export { inSlices } from './in-slices.ts';
+export { isRefusal } from './is-refusal.ts';
 export { requireS3Sdk } from './s3/s3-store.ts';
 export { isUrl } from './s3/s3-url.ts';

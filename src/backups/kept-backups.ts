@@ -3,6 +3,7 @@
 // of a period therefore go first. Every period still adds a backup that pushes out an older one,
 // as the date of a purge assumes.
 import type { NamedBackup } from './backup-name.ts';
+import { periodOf } from './file-order.ts';
 
 /** Returns up to `keep` backups. Both lists have the newest first. */
 export function keptBackups(
@@ -10,8 +11,11 @@ export function keptBackups(
   keep: number,
   everyMs: number,
 ): readonly NamedBackup[] {
-  const periods = backups.map(({ atMs }) => Math.floor(atMs / everyMs));
-  const inner = backups.filter((_, at) => at > 0 && periods[at - 1] === periods[at + 1]);
+  // A clock that jumps can return to a period, so the backups of a period need not be neighbours.
+  const byPeriod = backups.map((backup) => [periodOf(backup.atMs, everyMs), backup] as const);
+  const [firsts, lasts] = [new Map(byPeriod), new Map(byPeriod.toReversed())];
+  const outer = new Set([...firsts.values(), ...lasts.values()]);
+  const inner = backups.filter((backup) => !outer.has(backup));
   const dropped = new Set(inner.reverse().slice(0, Math.max(0, backups.length - keep)));
   return backups.filter((backup) => !dropped.has(backup)).slice(0, keep);
 }

@@ -45,6 +45,18 @@ describe('a monitor that follows a SyncEngine', () => {
     expect(monitor.status().recordsSynced).toBeGreaterThanOrEqual(5);
   });
 
+  test('has a reading for every ready-made rule about sites', async () => {
+    const { monitor, us } = await start();
+    await us.keys().set('tea', 1);
+    await world.agree();
+    monitor.recordCheckFailure('us', new Error('the peer is busy'));
+    const metrics = alertRules().flatMap(({ metric, name }) =>
+      name.startsWith('sync-') ? metric : [],
+    );
+    expect(metrics).toHaveLength(6);
+    expect(Object.keys(readingsOf(monitor))).toEqual(expect.arrayContaining(metrics));
+  });
+
   test('has a growing lag while the peer cannot be reached', async () => {
     const { monitor, us } = await start();
     await world.agree();
