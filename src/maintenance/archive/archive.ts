@@ -1,5 +1,6 @@
 // A folder of scheduled backups with a log archive. Each state that it can restore is a backup, and
 // the entries after that backup.
+import { compareStamps, type NamedBackup } from '../../backups/index.ts';
 import type { LogEntry, Storage } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { encodeIdentity } from '../../formats/index.ts';
@@ -70,7 +71,7 @@ export class Archive {
     const reach = entries.reachFrom(backup.snapshot.index);
     if (reach < last) {
       const damage = [...this.#damaged].find(([{ snapshot }]) => snapshot.index > reach)?.[1];
-      throw damage === undefined ? entries.lacks(`entry ${reach + 1}`) : needed(damage, reach);
+      throw damage === undefined ? entries.lacksEntry(reach + 1) : needed(damage, reach);
     }
     if (until === undefined) this.#checkNothingIsNewer();
     return { backup, last };
@@ -84,7 +85,7 @@ export class Archive {
       ...backups.filter(({ snapshot }) => snapshot.index === last),
       ...logs.filter((log) => log.last === last),
     ];
-    const newer = unreadable.find(({ atMs }) => ends.every((end) => end.atMs <= atMs));
+    const newer = unreadable.find((backup) => !ends.some((end) => isLater(end, backup)));
     if (newer !== undefined) throw needed(newer.error, last);
   }
 
@@ -112,7 +113,7 @@ export class Archive {
 
   /** Whoever has asked for a time cannot do much with indexes alone. */
   #withTimes(error: unknown, lastMs: number, untilMs: number): unknown {
-    if (!(error instanceof CoxswainError)) return error;
+    if (!(error instanceof CoxswainError) || error.retryable) return error;
     const nextMs = this.listing.backups.map(usableFromMs).findLast((ms) => ms > untilMs);
     const next = nextMs === undefined ? '' : `, and the next backup is from ${timeText(nextMs)}`;
     const message = `${error.message}. The entries can be read up to ${timeText(lastMs)}${next}`;
@@ -151,10 +152,11 @@ export class Archive {
     const { index } = backup.snapshot;
     const damaged = [...this.#damaged].filter(([{ snapshot }]) => snapshot.index < index);
     const cause = [
-      ...this.listing.unreadable.filter(({ atMs }) => atMs < backup.atMs),
+      ...this.listing.unreadable.filter((other) => isLater(backup, other)),
       ...damaged.map(([{ prefix }, error]) => ({ prefix, error })),
     ].find(({ prefix }) => prefix === backup.prefix)?.error;
     if (cause === undefined) return backup;
+    if (cause.retryable) throw cause;
     const advice = `To begin the history at the next backup, add --from ${index + 1}`;
     throw new CoxswainError(cause.code, `${cause.message}. ${advice}`, { cause });
   }
@@ -226,7 +228,7 @@ export class Archive {
       if (file instanceof Error && (await exists(log.name))) yield file;
     }
     const beforeGaps = ranges.filter((range) => range.last >= beginsAt && range.last < last);
-    for (const range of beforeGaps) yield this.entries.lacks(`entry ${range.last + 1}`);
+    for (const range of beforeGaps) yield this.entries.lacksEntry(range.last + 1);
   }
 
   async #cutAtTime(untilMs: number): Promise<ArchiveCut> {
@@ -246,6 +248,11 @@ export class Archive {
   }
 }
 
+/** Each member counts its own eras, so only the dates compare the files of two members. */
+function isLater(one: NamedBackup, other: NamedBackup): boolean {
+  return one.prefix === other.prefix ? compareStamps(one, other) > 0 : one.atMs > other.atMs;
+}
+
 function isCommand({ kind }: LogEntry): boolean {
   return kind === 'command' || kind === 'session-command';
 }
@@ -255,6 +262,7 @@ export function usableFromMs({ atMs, snapshot }: ArchivedBackup): number {
 }
 
 function needed(cause: CoxswainError, reach: number): CoxswainError {
+  if (cause.retryable) return cause;
   const message =
     `${cause.message}. That backup may have entries that no other file has. To restore without ` +
     `them, add --until ${reach + 1}`;

@@ -4,7 +4,7 @@
 // could also read only the abandoned history, which may have the higher indexes. So this file
 // compares samples: in one log, an index has one entry, and neither terms nor log time go back.
 // The dates in the names only suggest samples, and never decide.
-import type { NamedLog } from '../../backups/index.ts';
+import { compareStamps, type NamedLog } from '../../backups/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { type EntryLink, isSameLink, linkTo } from '../../formats/index.ts';
 import { appliedAt } from '../../node/index.ts';
@@ -61,7 +61,7 @@ export async function checkOneHistory(
 /** The ends of a member's histories, and the places where its archive started again too early. */
 function tellingFiles(logs: readonly NamedLog[]): readonly NamedLog[] {
   if (logs.length === 0) return [];
-  const latest = logs.reduce((one, other) => (other.atMs >= one.atMs ? other : one));
+  const latest = logs.reduce((one, other) => (compareStamps(other, one) >= 0 ? other : one));
   const overlaps = logs
     .filter(({ isStart }) => isStart)
     .map((start) => logs.filter(({ first, last }) => first <= start.first && start.first <= last));

@@ -1,9 +1,10 @@
 // Reads an archive from an object store. A restore passes over its files several times, so each
 // object is fetched once, into a temporary file.
 import { buffer } from 'node:stream/consumers';
-import type { BackupObject, BackupStore } from '../../backups/index.ts';
+import { type BackupObject, type BackupStore, isRefusal } from '../../backups/index.ts';
+import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { systemClock, withDeadline } from '../../host/index.ts';
+import { pause, systemClock, withDeadline } from '../../host/index.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import type { ArchiveSource, FileStart } from './archive-source.ts';
 import { type Extent, Spool } from './spool.ts';
@@ -13,8 +14,15 @@ export type OnFetched = (bytes: number) => void;
 
 const SILENCE_MS = 60_000;
 const LISTING_MS = 3_600_000;
-/** The SDK retries a request, but not a response that breaks off. */
+/** No request is retried after this long. It is below the 30 s in which a silent S3 server fails. */
+const RETRY_MS = 15_000;
+const FIRST_PAUSE_MS = 100;
+const LONGEST_PAUSE_MS = 2000;
+/** How often a download is tried whose response breaks off, however long each attempt takes. */
 const ATTEMPTS = 3;
+/** The name of no file. A working store says so within `PROBE_MS`. */
+const ABSENT = 'absent.probe';
+const PROBE_MS = 3000;
 
 export class StoreSource implements ArchiveSource {
   readonly isRemote = true;
@@ -25,8 +33,17 @@ export class StoreSource implements ArchiveSource {
   #spool = new Spool();
   #releasing = new AbortController();
   #bytes = 0;
+  readonly #clock: Clock;
+  /** The failure after which the store counts as down, so that other files do not wait again. */
+  #outage: CoxswainError | undefined;
 
-  constructor(store: BackupStore, title: string, onFetched?: OnFetched) {
+  constructor(
+    store: BackupStore,
+    title: string,
+    onFetched?: OnFetched,
+    clock: Clock = systemClock,
+  ) {
+    this.#clock = clock;
     this.#store = store;
     this.title = title.replace(/\/$/, '');
     this.#onFetched = onFetched;
@@ -34,7 +51,7 @@ export class StoreSource implements ArchiveSource {
 
   list(): Promise<readonly string[]> {
     this.#onFetched?.(0);
-    return this.#ask('', LISTING_MS, (signal) => this.#store.list(signal));
+    return this.#request('', LISTING_MS, (signal) => this.#store.list(signal));
   }
 
   pathOf(name: string): string {
@@ -68,6 +85,7 @@ export class StoreSource implements ArchiveSource {
     await Promise.allSettled(this.#fetches.values());
     await this.#spool.close();
     this.#fetches.clear();
+    this.#outage = undefined;
     [this.#spool, this.#releasing] = [new Spool(), new AbortController()];
   }
 
@@ -95,7 +113,7 @@ export class StoreSource implements ArchiveSource {
     let found: BackupObject | undefined;
     try {
       const open = async () => this.#store.openObject?.(name, stop.signal, maxBytes);
-      found = await this.#ask(name, SILENCE_MS, open);
+      found = await this.#request(name, SILENCE_MS, open);
       if (found === undefined) return undefined;
       const chunks = found.content[Symbol.asyncIterator]();
       for (let left = maxBytes ?? Number.POSITIVE_INFINITY; left >= 0; ) {
@@ -115,13 +133,50 @@ export class StoreSource implements ArchiveSource {
     }
   }
 
+  /** Retries a request during a short outage. */
+  async #request<T>(
+    name: string,
+    ms: number,
+    work: (signal: AbortSignal) => PromiseLike<T>,
+  ): Promise<T> {
+    const clock = this.#clock;
+    const { signal } = this.#releasing;
+    const untilMs = clock.now() + RETRY_MS;
+    for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
+      if (this.#outage !== undefined) throw this.#outage;
+      try {
+        return await this.#ask(name, ms, work);
+      } catch (error) {
+        if (!(error instanceof CoxswainError) || !error.retryable || signal.aborted) throw error;
+        if (clock.now() >= untilMs) throw await this.#giveUp(name, error);
+      }
+      await pause(clock, pauseMs, signal);
+    }
+  }
+
+  /** If the store still answers for another object, a copy of this one may stand in. */
+  async #giveUp(name: string, { cause, code, message }: CoxswainError): Promise<CoxswainError> {
+    const text = `${message}. Try again when the store is available`;
+    const error = new CoxswainError(code, text, { cause, retryable: true });
+    if (name !== '' && !(await this.#isUp())) this.#outage = error;
+    return error;
+  }
+
+  async #isUp(): Promise<boolean> {
+    const open = async (signal: AbortSignal) => this.#store.openObject?.(ABSENT, signal, 1);
+    return this.#ask(ABSENT, PROBE_MS, open).then(
+      () => true,
+      (error: CoxswainError) => !error.retryable,
+    );
+  }
+
   #ask<T>(name: string, ms: number, work: (signal: AbortSignal) => PromiseLike<T>): Promise<T> {
     const late = () => new Error(`the store has not answered for ${ms} ms`);
     const { signal } = this.#releasing;
-    return withDeadline({ clock: systemClock, ms, late, signal }, work).catch((cause: unknown) => {
+    return withDeadline({ clock: this.#clock, ms, late, signal }, work).catch((cause: unknown) => {
       if (cause instanceof CoxswainError) throw cause;
       const message = `could not read ${this.pathOf(name)}: ${messageOf(cause)}`;
-      throw new CoxswainError('ERR_STORE_FAILED', message, { cause });
+      throw new CoxswainError('ERR_STORE_FAILED', message, { cause, retryable: !isRefusal(cause) });
     });
   }
 }
