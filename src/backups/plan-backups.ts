@@ -11,7 +11,7 @@
 //
 // Both doubts end after `keep` further backups at the latest, as the date of a purge assumes.
 import type { NamedBackup } from './backup-name.ts';
-import { BEFORE_ALL, compareStamps, isAhead, periodOf, type Stamp } from './file-order.ts';
+import { BEFORE_ALL, compareStamps, isAhead, periodOf, type FileStamp } from './file-order.ts';
 import { keptBackups } from './kept-backups.ts';
 import { completeOf, type ScheduleMemory } from './schedule-memory.ts';
 
@@ -21,7 +21,7 @@ export interface BackupListing {
   /** The newest first. */
   readonly backups: Backups;
   /** The log archive can be restored to its end only from a backup that is not older than this. */
-  readonly neededFrom: Stamp;
+  readonly neededFrom: FileStamp;
 }
 
 export interface PlanSettings {
@@ -34,7 +34,7 @@ export interface BackupPlan {
   /** The backups to remove, oldest first, because a store may lock its newer files. */
   readonly remove: readonly string[];
   /** The oldest backup that stays. The log files that only earlier ones need are removed. */
-  readonly keepLogsFrom: Stamp;
+  readonly keepLogsFrom: FileStamp;
   /** A backup beyond `keep` that has to go if the store is full, or none could ever follow. */
   readonly removeIfFull: string | undefined;
 }

@@ -1,6 +1,6 @@
-// What a schedule knows that the names in its store do not show: failed uploads, and gaps. A restart
-// forgets this record, and `planBackups` then keeps more backups until an upload has succeeded.
-// All times are by the monotonic clock.
+// What a schedule knows that the names in its store do not show: failed uploads, and gaps. A
+// restart forgets this record, and `planBackups` then keeps more backups until an upload has
+// succeeded. All times are by the monotonic clock.
 import type { NamedBackup } from './backup-name.ts';
 
 export interface ScheduleMemory {

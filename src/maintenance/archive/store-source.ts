@@ -14,7 +14,7 @@ export type OnFetched = (bytes: number) => void;
 
 const SILENCE_MS = 60_000;
 const LISTING_MS = 3_600_000;
-/** No request is retried after this long. It is below the 30 s in which a silent S3 server fails. */
+/** No request is retried after this long. So a silent S3 server, with its 30 s, gets no retry. */
 const RETRY_MS = 15_000;
 const FIRST_PAUSE_MS = 100;
 const LONGEST_PAUSE_MS = 2000;

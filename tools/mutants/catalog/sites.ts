@@ -8,6 +8,18 @@ const METADATA = 'src/sync/stream/sync-metadata.ts';
 
 export const SITES: readonly Mutant[] = [
   {
+    name: 'start-is-not-recorded',
+    bug: 'a restore goes unnoticed once the history has been pruned',
+    source: 'coxswain 0.5.0',
+    edits: [
+      {
+        file: 'src/sync/engine/site/prepare-site.ts',
+        find: 'if (site.log.site === epoch) await recordStart(site);',
+        replace: '',
+      },
+    ],
+  },
+  {
     name: 'empty-batches-are-written',
     bug: 'a site stores its checkpoint after each pull, which triggers another pull, forever',
     source: 'pouchdb#6597',
