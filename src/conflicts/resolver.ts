@@ -45,6 +45,10 @@ export interface NondeterministicResolver<V> {
  * Decides the outcome of a conflict between two versions of a key. `resolvers` has those that ship
  * with the library, and `resolverSuite` from `coxswain/testkit` checks your own.
  *
+ * `resolve` must answer every conflict, including one with a deleted side or without a base, and
+ * must not change that conflict. It must not merge two equal contents into another value, unless
+ * `isBaseExact` is true: a counter then adds up both changes.
+ *
  * ```ts
  * import type { ConflictResolver } from 'coxswain/conflicts';
  *

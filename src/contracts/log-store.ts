@@ -37,9 +37,10 @@ export type EntryKind =
 export interface LogEntry {
   readonly index: number;
   readonly term: number;
-  /** Log time in ms when the leader appended the entry. It never goes back along the log. */
+  /** Log time in ms when the leader appended the entry. It needs 64 bits, and never goes back. */
   readonly timeMs: number;
   readonly kind: EntryKind;
+  /** Any bytes, or none. It is usually a view of a longer buffer, so never store `body.buffer`. */
   readonly body: Uint8Array;
 }
 
@@ -51,6 +52,7 @@ export interface LogEntry {
 export interface StoredLog {
   /** The node's own record (format, cluster, store number, starts). A store never interprets it. */
   readonly meta: Uint8Array | undefined;
+  /** In a new store, `term` and `commit` are 0, and `votedFor` is undefined, as `meta` is. */
   readonly hardState: HardState;
   /** The position before the first entry; index 0 and term 0 in a new store. */
   readonly base: LogPosition;
@@ -60,7 +62,7 @@ export interface StoredLog {
   readonly runs: readonly TermRun[];
   /** The lengths of the bodies of the entries after `base`, in order, in bytes. */
   readonly sizes: readonly number[];
-  /** The indexes of the entries of the kind `members`. */
+  /** The indexes of the entries of the kind `members` after `base`, in ascending order. */
   readonly configIndexes: readonly number[];
   /** `timeMs` of the last entry; 0 when there are no entries. */
   readonly lastTimeMs: number;
@@ -76,11 +78,12 @@ export interface StoredLog {
  * changes nothing.
  *
  * - `meta` and `hardState` replace the stored values.
- * - `reset` removes all entries. The next entry follows this position.
- * - `truncateFrom` removes all entries from this index on.
+ * - `reset` removes all entries. The next entry follows this position, which becomes the `base`,
+ *   and may be lower than the present one.
+ * - `truncateFrom` removes all entries from this index on, and none if the log ends before it.
  * - `entries` are added after the last entry. There is no gap between them.
  * - `compactTo` removes all entries up to and including this index, and makes it the new `base`,
- *   with its term.
+ *   with its term. It may be the present base, which changes nothing.
  *
  * @category Storage
  */
@@ -99,7 +102,8 @@ export interface LogWrite {
  * lose committed commands.
  *
  * `FileStorage`, `LevelStorage` and `MemoryStorage` each have one. `logStoreSuite` from
- * `coxswain/testkit` checks your own.
+ * `coxswain/testkit` checks your own. Where a method must reject with a code, the error is a
+ * `CoxswainError`.
  *
  * @category Pluggable interfaces
  */
@@ -110,11 +114,13 @@ export interface LogStore {
    * It must return the state after the last write that has resolved, or after a later one, and must
    * change nothing. If anything is missing or damaged, it must reject with ERR_STORE_CORRUPT or
    * ERR_STORE_FORMAT. It may leave out only entries that a verified snapshot covers: see `damage`.
+   * Numbers must have the type `number`, and a missing value is undefined, not null.
    */
   load(): Promise<StoredLog>;
 
   /**
-   * Makes the whole batch durable. The node has one write in progress at a time.
+   * Makes the whole batch durable. The node has one write in progress at a time. If another caller
+   * does not wait, its writes must take effect in the order of the calls.
    *
    * - When it resolves, everything in the batch must be on disk: it has to survive a power cut.
    * - It must be atomic: after a crash either all of it is there or nothing. Only a new term and
@@ -123,6 +129,8 @@ export interface LogStore {
    * - It rejects with ERR_STORE_FAILED or ERR_DISK_FULL. From then on every call must reject. A
    *   store must never try a failed write again and confirm it: the system may have dropped the
    *   data.
+   * - It must reject with ERR_STORE_FAILED, and change nothing, if `entries` would leave a gap, if
+   *   `compactTo` is beyond the last entry, or if the store is closed.
    * - It must not keep the `batch` object. It may keep the entries.
    * - It must read the fields of an entry by name. They may be getters, which spreading, cloning
    *   and serializing the entry leave out.
@@ -137,6 +145,9 @@ export interface LogStore {
    * It must return them in order and without a gap. It must reject with ERR_STORE_CORRUPT when an
    * entry is damaged, and with ERR_COMPACTED when `from` is at or below the base. The node replaces
    * damaged entries with a snapshot, so the store should stay usable after either error.
+   *
+   * It must reject with ERR_STORE_FAILED if the range goes beyond the last entry. Each field of an
+   * entry must have the value and the type that were written.
    */
   read(from: number, until: number, maxBytes: number): Promise<readonly LogEntry[]>;
 
@@ -146,7 +157,7 @@ export interface LogStore {
    *
    * It must return at once with what is known, even when the store is closed, and must not throw.
    * It must check again when it is called again, even if nothing is written in between: the leader
-   * goes on as soon as there is room.
+   * goes on as soon as there is room. Its numbers are never negative or NaN.
    */
   health?(): LogStoreHealth;
 

@@ -32,6 +32,8 @@ export interface StoredSnapshot extends SnapshotInfo {
 
 /**
  * Stores a member's snapshots. `snapshotStoreSuite` from `coxswain/testkit` checks your own.
+ * Where a method must reject with a code, the error is a `CoxswainError`. The bytes that a store is
+ * given may be empty, and may be views of longer buffers.
  *
  * @category Pluggable interfaces
  */
@@ -43,7 +45,8 @@ export interface SnapshotStore {
    *   snapshot must not exist, not even after a crash.
    * - It must read `chunks` no faster than it writes them. It may keep the chunks: they do not
    *   change.
-   * - When `signal` is aborted, it must stop reading `chunks` and reject with the signal's reason.
+   * - When `signal` is aborted, it must stop reading `chunks` and reject with the signal's reason,
+   *   even while it waits for a chunk. It must call `return` of their iterator then.
    * - It rejects with whatever `chunks` throws, and otherwise with ERR_STORE_FAILED or
    *   ERR_DISK_FULL. After ERR_DISK_FULL the node tries again later.
    * - With `reserveBytes`, it should reject with ERR_DISK_FULL before less space than that is free.
@@ -67,7 +70,8 @@ export interface SnapshotStore {
    * several times at once, and a reader may stop early.
    *
    * It must throw ERR_COMPACTED when there is no such snapshot, or no longer. It must give the same
-   * bytes each time, and must not change a piece after it was given out.
+   * bytes each time, and must not change a piece after it was given out. A reader that changes a
+   * piece must not change the snapshot.
    */
   read(id: string, fromByte?: number): AsyncIterable<Uint8Array>;
 
@@ -82,16 +86,24 @@ export interface SnapshotStore {
 
   /**
    * Deletes every snapshot whose id is not in `keep`. One that is being read may be deleted later.
-   * No snapshot is saved or committed before this has resolved.
+   * No snapshot is saved or committed before this has resolved. `keep` may have unknown ids.
    */
   prune(keep: readonly string[]): Promise<void>;
 
-  /** Closes the store. It must wait for what is being written, and do nothing when called twice. */
+  /**
+   * Closes the store. It must wait for what is being written, and do nothing when called twice.
+   * Afterwards, all other methods must reject with ERR_STORE_FAILED.
+   */
   close(): Promise<void>;
+
+  /** True for `MemorySnapshotStore`, which must not be paired with a durable log. @internal */
+  readonly isInMemory?: boolean;
 }
 
 /**
  * A snapshot that is being received. Each call comes after the previous one has resolved.
+ * `write` and `commit` must reject with ERR_STORE_FAILED after `discard`, after the store has begun
+ * to receive another snapshot, and after the store was closed.
  *
  * @category Storage
  */

@@ -1,13 +1,15 @@
 // The memory parts pass the suites that every store and transport must pass; broken ones do not.
 import {
   CoxswainError,
+  type LogEntry,
   type LogStore,
   type LogWrite,
   MemoryNetwork,
   MemoryStorage,
   type StoredLog,
+  type Transport,
 } from 'coxswain';
-import { logStoreSuite, ManualClock, transportSuite } from 'coxswain/testkit';
+import { type Case, logStoreSuite, ManualClock, transportSuite } from 'coxswain/testkit';
 import { describe, expect, test } from 'vitest';
 
 async function makeStore(wrap: (store: LogStore) => LogStore = (store) => store) {
@@ -31,6 +33,7 @@ async function makeTransports() {
     b: network.transport('b'),
     addresses: { a: 'a', b: 'b' },
     settle: () => clock.settle(),
+    reopen: (id: string) => network.transport(id),
     dispose: async () => undefined,
   };
 }
@@ -126,7 +129,86 @@ describe('the log store suite', () => {
   });
 });
 
+async function failuresOf(cases: readonly Case[]): Promise<string[]> {
+  const results = await Promise.allSettled(cases.map(({ run }) => run()));
+  return results.flatMap((result) => (result.status === 'rejected' ? result.reason.message : []));
+}
+
+const reading = (change: (entries: readonly LogEntry[]) => unknown) => (store: LogStore) => ({
+  ...changed((write) => write)(store),
+  read: (from: number, until: number, most: number) => store.read(from, until, most).then(change),
+});
+
+test.each([
+  [
+    'stores the whole buffer of a body',
+    changed((write) => ({
+      ...write,
+      entries: write.entries?.map((one) => ({ ...one, body: new Uint8Array(one.body.buffer) })),
+    })),
+    'load(), sizes: expected [ 8, 8, 8 ], got [ 10, 10, 10 ]',
+  ],
+  [
+    'reads terms as text',
+    reading((all) => all.map((one) => ({ ...one, term: String(one.term) }))),
+    "read(), index and term: expected [ 1, 1 ], got [ 1, '1' ]",
+  ],
+  [
+    'sorts indexes as text',
+    reading((all) => all.toSorted((x, y) => `${x.index}`.localeCompare(`${y.index}`))),
+    'read(6, 301), bodies',
+  ],
+  [
+    'keeps its first meta',
+    (store: LogStore) => {
+      let meta: Uint8Array | undefined;
+      return changed((write) => {
+        meta ??= write.meta;
+        return { ...write, meta };
+      })(store);
+    },
+    'load(), meta: expected [ 1, 2, 255 ], got [ 9 ]',
+  ],
+  [
+    'reads beyond its end',
+    (store: LogStore) => ({ ...changed((write) => write)(store), read: async () => [] }),
+    'read(1, 3), which goes beyond the last entry, must reject with ERR_STORE_FAILED',
+  ],
+  [
+    'throws',
+    loading(() => JSON.parse('')),
+    'load() has failed: Unexpected end of JSON input\nThe duty: a new store is empty.',
+  ],
+])('the log store suite names the call of a store that %s', async (_name, wrap, message) => {
+  expect((await failuresOf(logStoreSuite(() => makeStore(wrap)))).join()).toContain(message);
+});
+
 describe('the transport suite', () => {
+  const sending = (change: (parts: readonly Uint8Array[], hasRestarted: boolean) => unknown) => async () => {
+    const under = await makeTransports();
+    let hasRestarted = false;
+    for (const transport of [under.a, under.b]) {
+      const send = transport.send.bind(transport);
+      transport.send = (to, parts, lane) => {
+        const sent = change(parts, hasRestarted) as Uint8Array[] | undefined;
+        return sent !== undefined && send(to, sent, lane);
+      };
+    }
+    const reopen = (id: string): Transport => {
+      hasRestarted = true;
+      return under.reopen(id);
+    };
+    return { ...under, reopen };
+  };
+
+  test.each([
+    ['loses the high bit', sending((parts) => parts.map((part) => part.map((byte) => byte & 127))), 'receive() got other bytes'],
+    ['sends whole buffers', sending((parts) => parts.map(({ buffer }) => new Uint8Array(buffer))), "got [ 'a: 0,1,2,3,0' ]"],
+    ['never reconnects', sending((parts, hasRestarted) => (hasRestarted ? undefined : parts)), 'must reconnect by itself'],
+  ])('fails a transport that %s', async (_name, make, message) => {
+    expect((await failuresOf(transportSuite(make, { reconnectMs: 1 }))).join()).toContain(message);
+  });
+
   test('fails a transport that calls back inside send', async () => {
     const soon = { ...clockOf(new ManualClock()), soon: (callback: () => void) => callback() };
     const make = async () => {

@@ -98,3 +98,21 @@ test.each<[string, Answer, string]>([
   const broken = custom('broken', resolve as () => Resolution<unknown>, { deterministic: true });
   expect(await complaintsOf(broken)).toContain(complaint);
 });
+
+test('the resolver suite runs the arithmetic that needs an exact base', async () => {
+  const check = async (sum: (source: number, target: number, base: number) => number) => {
+    const counter: ConflictResolver<number> = {
+      name: 'counter',
+      deterministic: true,
+      resolve: ({ base, isBaseExact, source, target }) =>
+        isBaseExact
+          ? { type: 'merged', value: sum(source.content ?? 0, target.content ?? 0, base?.content ?? 0) }
+          : { type: 'deferred', reason: 'no exact base' },
+    };
+    for (const { run } of resolverSuite(() => counter, { contents: [3, 5], converges: true })) await run();
+  };
+  await check((source, target, base) => source + target - base);
+  await expect(check((source, target, base) => source - target + base)).rejects.toThrow(
+    'as an exact base: two sites get different values',
+  );
+});

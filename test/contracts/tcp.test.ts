@@ -20,7 +20,8 @@ describe.each(Object.entries(ways))('TcpTransport %s', (_name, optionsOf) => {
     const [a, b] = [new CountingTransport(optionsOf('a')), new CountingTransport(optionsOf('b'))];
     const addresses = { a: `127.0.0.1:${await freePort()}`, b: `127.0.0.1:${await freePort()}` };
     const settle = () => settleBoth(a, b);
-    return { a, b, addresses, settle, dispose: async () => undefined };
+    const reopen = (id: 'a' | 'b') => new CountingTransport(optionsOf(id));
+    return { a, b, addresses, settle, reopen, dispose: async () => undefined };
   };
-  for (const { name, run } of transportSuite(make, { reportsGone: true })) test(name, run);
+  for (const { name, run } of transportSuite(make, { reportsGone: true, reconnectMs: 30_000 })) test(name, run);
 });

@@ -222,7 +222,11 @@ async function fences({ expectRows, next, sink }: SinkFixture): Promise<void> {
   const later = await next();
   const after = await later.open(STREAM, undefined, signal);
   expectTrue(after.fencingToken > before.fencingToken, 'the later token is not larger');
-  await expectCode(sink.apply(batch('a', 'b', put(1, 'late')), signal), 'ERR_FENCED');
+  await expectCode(
+    sink.apply(batch('a', 'b', put(1, 'late')), signal),
+    'ERR_FENCED',
+    'apply() of an earlier writer',
+  );
   await later.apply(batch('a', 'b', put(2, 'two')), signal);
   await expectRows({ 1: 'one', 2: 'two' }, 'the rows');
 }
@@ -230,7 +234,11 @@ async function fences({ expectRows, next, sink }: SinkFixture): Promise<void> {
 async function comparesTokens({ next, sink }: SinkFixture): Promise<void> {
   const { fencingToken } = await sink.open(STREAM, 7, signal);
   expectEqual(fencingToken, 7, 'the token that was given');
-  await expectCode((await next()).open(STREAM, 6, signal), 'ERR_FENCED');
+  await expectCode(
+    (await next()).open(STREAM, 6, signal),
+    'ERR_FENCED',
+    'open() with a lower token',
+  );
   await sink.apply(batch(undefined, 'a'), signal);
   const again = await (await next()).open(STREAM, 7, signal);
   expectEqual([again.fencingToken, again.cursor], [7, 'a'], 'the same leader, once more');

@@ -19,7 +19,10 @@ export const receivingCases: readonly SnapshotCase[] = [
   ['a snapshot that has arrived in part can be continued', goesOn],
   ['a snapshot that has arrived in part can be continued after a restart', goesOnAfterReopen],
   ['receiving another snapshot drops the one that has arrived in part', forgetsOther],
-  ['so does receiving another snapshot with the same index', forgetsOtherOfSameIndex],
+  [
+    'receiving another snapshot with the same index also drops the partial one',
+    forgetsOtherOfSameIndex,
+  ],
   ['commit refuses a snapshot that is too short or too long', refusesIncomplete],
   ['discard drops a snapshot, and may be called twice and after a commit', discards],
   ['prune does not touch a snapshot that is being received', prunesNothingBegun],
@@ -30,17 +33,17 @@ async function receives({ store, reopen }: SnapshotStoreUnderTest): Promise<void
   const bytes = patternOf(150_000);
   const snapshot = { ...infoOf('theirs', 9), bytes: bytes.length };
   const sink = await store.receive(snapshot);
-  expectEqual(sink.received, 0, 'received at first');
+  expectEqual(sink.received, 0, 'sink.received, received at first');
   await sink.write(bytes.subarray(0, 100_000));
   await sink.write(bytes.subarray(100_000));
-  expectEqual(sink.received, 150_000, 'received');
-  expectBytes(await collect(sink.read()), bytes, 'what the sink reads');
+  expectEqual(sink.received, 150_000, 'sink.received, received');
+  expectBytes(await collect(sink.read()), bytes, 'sink.read(), what the sink reads');
   await expectNothing(store, 'theirs');
   await sink.commit();
   for (const open of [async () => store, reopen]) {
     const each = await open();
-    expectSnapshot(await each.latest(), snapshot, 'latest');
-    expectBytes(await collect(each.read('theirs')), bytes, 'its bytes');
+    expectSnapshot(await each.latest(), snapshot, 'latest()');
+    expectBytes(await collect(each.read('theirs')), bytes, 'read(), its bytes');
   }
 }
 
@@ -49,7 +52,7 @@ async function goesOn({ store }: SnapshotStoreUnderTest): Promise<void> {
   const snapshot = { ...infoOf('theirs', 9), bytes: bytes.length };
   await (await store.receive(snapshot)).write(bytes.subarray(0, 50_000));
   await finish(await store.receive(snapshot), bytes, 50_000);
-  expectBytes(await collect(store.read('theirs')), bytes, 'its bytes');
+  expectBytes(await collect(store.read('theirs')), bytes, 'read(), its bytes');
 }
 
 async function goesOnAfterReopen({ store, reopen }: SnapshotStoreUnderTest): Promise<void> {
@@ -59,8 +62,8 @@ async function goesOnAfterReopen({ store, reopen }: SnapshotStoreUnderTest): Pro
   const again = await reopen();
   await expectNothing(again, 'theirs');
   await finish(await again.receive(snapshot), bytes, 50_000);
-  expectSnapshot(await again.latest(), snapshot, 'latest');
-  expectBytes(await collect(again.read('theirs')), bytes, 'its bytes');
+  expectSnapshot(await again.latest(), snapshot, 'latest()');
+  expectBytes(await collect(again.read('theirs')), bytes, 'read(), its bytes');
 }
 
 async function forgetsOther({ store, reopen }: SnapshotStoreUnderTest): Promise<void> {
@@ -69,33 +72,37 @@ async function forgetsOther({ store, reopen }: SnapshotStoreUnderTest): Promise<
   const stale = await store.receive(first);
   await stale.write(patternOf(60));
   const sink = await store.receive(second);
-  expectEqual(sink.received, 0, 'nothing of the first');
-  await expectCode(stale.write(patternOf(40)), 'ERR_STORE_FAILED');
-  await expectCode(stale.commit(), 'ERR_STORE_FAILED');
+  expectEqual(sink.received, 0, 'sink.received, nothing of the first');
+  await expectCode(stale.write(patternOf(40)), 'ERR_STORE_FAILED', 'sink.write()');
+  await expectCode(stale.commit(), 'ERR_STORE_FAILED', 'sink.commit()');
   await stale.discard();
   await sink.write(patternOf(50));
   await sink.commit();
-  expectBytes(await collect(store.read('second')), patternOf(50), 'the second');
+  expectBytes(await collect(store.read('second')), patternOf(50), 'read(), the second');
   const again = await reopen();
-  expectEqual((await again.receive(first)).received, 0, 'the first is forgotten');
+  expectEqual((await again.receive(first)).received, 0, 'sink.received, the first is forgotten');
 }
 
 async function forgetsOtherOfSameIndex({ store }: SnapshotStoreUnderTest): Promise<void> {
   await (await store.receive({ ...infoOf('first', 9), bytes: 100 })).write(patternOf(60));
   const other = await store.receive({ ...infoOf('other', 9), bytes: 100 });
-  expectEqual(other.received, 0, 'received');
+  expectEqual(other.received, 0, 'sink.received, received');
 }
 
 async function refusesIncomplete({ store }: SnapshotStoreUnderTest): Promise<void> {
   const snapshot = { ...infoOf('theirs', 9), bytes: 100 };
   const sink = await store.receive(snapshot);
-  await expectCode(sink.commit(), 'ERR_STORE_FAILED');
+  await expectCode(sink.commit(), 'ERR_STORE_FAILED', 'sink.commit()');
   await sink.write(patternOf(99));
-  await expectCode(sink.commit(), 'ERR_STORE_FAILED');
+  await expectCode(sink.commit(), 'ERR_STORE_FAILED', 'sink.commit()');
   await expectNothing(store, 'theirs');
   const long = await store.receive({ ...infoOf('longer', 9), bytes: 100 });
   const writing = long.write(patternOf(101)).then(() => long.commit());
-  await expectCode(writing, 'ERR_STORE_FAILED');
+  await expectCode(
+    writing,
+    'ERR_STORE_FAILED',
+    'sink.write() or sink.commit() with too many bytes',
+  );
   await expectNothing(store, 'longer');
 }
 
@@ -105,14 +112,18 @@ async function discards({ store, reopen }: SnapshotStoreUnderTest): Promise<void
   await sink.write(patternOf(60));
   await sink.discard();
   await sink.discard();
-  await expectCode(sink.write(patternOf(40)), 'ERR_STORE_FAILED');
+  await expectCode(sink.write(patternOf(40)), 'ERR_STORE_FAILED', 'sink.write()');
   const next = await store.receive(snapshot);
-  expectEqual(next.received, 0, 'nothing is left');
+  expectEqual(next.received, 0, 'sink.received, nothing is left');
   await next.write(patternOf(100));
   await next.commit();
   await next.discard();
   const again = await reopen();
-  expectBytes(await collect(again.read('theirs')), patternOf(100), 'what was committed stays');
+  expectBytes(
+    await collect(again.read('theirs')),
+    patternOf(100),
+    'read(), what was committed stays',
+  );
 }
 
 async function prunesNothingBegun({ store }: SnapshotStoreUnderTest): Promise<void> {
@@ -120,9 +131,9 @@ async function prunesNothingBegun({ store }: SnapshotStoreUnderTest): Promise<vo
   const sink = await store.receive({ ...infoOf('theirs', 9), bytes: 100 });
   await sink.write(patternOf(100));
   await store.prune([]);
-  expectEqual(await store.latest(), undefined, 'nothing whole is left');
+  expectEqual(await store.latest(), undefined, 'latest(), nothing whole is left');
   await sink.commit();
-  expectEqual((await store.latest())?.id, 'theirs', 'what was received');
+  expectEqual((await store.latest())?.id, 'theirs', 'latest(), what was received');
 }
 
 async function closesAfterWrites({ store }: SnapshotStoreUnderTest): Promise<void> {
@@ -133,7 +144,7 @@ async function closesAfterWrites({ store }: SnapshotStoreUnderTest): Promise<voi
   });
   const closing = store.close().then(async () => {
     await nextTurn();
-    expectTrue(isWritten, 'it is written when the store is closed');
+    expectTrue(isWritten, 'close() has resolved before sink.write()');
   });
   await Promise.all([writing, closing]);
 }
@@ -141,9 +152,13 @@ async function closesAfterWrites({ store }: SnapshotStoreUnderTest): Promise<voi
 /** Writes the missing bytes, and commits. `most` is how many bytes the store can have kept. */
 async function finish(sink: SnapshotSink, bytes: Uint8Array, most: number): Promise<void> {
   const { received } = sink;
-  expectTrue(received >= 0 && received <= most, `${received} of ${most} bytes were kept`);
-  expectBytes(await collect(sink.read()), bytes.subarray(0, received), 'what was kept');
+  expectTrue(received >= 0 && received <= most, `sink.received is ${received} after ${most} bytes`);
+  expectBytes(
+    await collect(sink.read()),
+    bytes.subarray(0, received),
+    'sink.read(), what was kept',
+  );
   await sink.write(bytes.subarray(received));
-  expectBytes(await collect(sink.read()), bytes, 'what is there before the commit');
+  expectBytes(await collect(sink.read()), bytes, 'sink.read(), what is there before the commit');
   await sink.commit();
 }

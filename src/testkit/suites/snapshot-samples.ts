@@ -18,8 +18,8 @@ export type SnapshotCase = readonly [
 ];
 
 export async function expectNothing(store: SnapshotStore, id: string): Promise<void> {
-  expectEqual(await store.latest(), undefined, 'latest');
-  await expectCode(collect(store.read(id)), 'ERR_COMPACTED');
+  expectEqual(await store.latest(), undefined, 'latest()');
+  await expectCode(collect(store.read(id)), 'ERR_COMPACTED', 'read()');
 }
 
 export function expectSnapshot(
@@ -34,20 +34,21 @@ export function expectSnapshot(
     each?.bytes,
   ];
   expectEqual(fields(found), fields(expected), message);
-  expectBytes(found?.header ?? new Uint8Array(0), expected.header, `header of ${message}`);
+  expectBytes(found?.header ?? new Uint8Array(0), expected.header, `${message}, the header`);
 }
 
 export function expectBytes(actual: Uint8Array, expected: Uint8Array, message: string): void {
-  expectEqual(actual.length, expected.length, `length of ${message}`);
-  expectTrue(Buffer.compare(actual, expected) === 0, `bytes of ${message}`);
+  expectEqual(actual.length, expected.length, `${message}: the length`);
+  expectTrue(Buffer.compare(actual, expected) === 0, `${message}: the bytes have changed`);
 }
 
 export function infoOf(id: string, index: number): SnapshotInfo {
-  return { id, index, term: 3, header: Uint8Array.of(index, 255, 0) };
+  return { id, index, term: 3, header: Uint8Array.of(9, index, 255, 0).subarray(1) };
 }
 
+/** Like the chunks of a node, these bytes are a view of a longer buffer. */
 export function patternOf(length: number): Uint8Array {
-  const bytes = new Uint8Array(length);
+  const bytes = new Uint8Array(length + 2).subarray(1, -1);
   for (let at = 0; at < length; at++) bytes[at] = (at * 7 + (at >> 8)) % 251;
   return bytes;
 }
@@ -77,7 +78,7 @@ export async function reasonOf(promise: Promise<unknown>): Promise<unknown> {
   } catch (reason) {
     return reason;
   }
-  throw new Error('the call should have been rejected, but it was not');
+  throw new Error('save() must reject, but has resolved');
 }
 
 export function nextTurn(): Promise<void> {

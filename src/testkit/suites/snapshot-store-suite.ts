@@ -1,6 +1,7 @@
 // What every SnapshotStore must do. A store that passes is safe for a node's snapshots, as far as a
 // process can tell without a power cut.
 import { joinBytes } from '../../lib/bytes.ts';
+import { storeCase } from './part-case.ts';
 import { receivingCases } from './snapshot-receiving-cases.ts';
 import {
   collect,
@@ -26,17 +27,7 @@ const PATIENCE_MS = 1000;
  * empty store.
  */
 export function snapshotStoreSuite(make: () => Promise<SnapshotStoreUnderTest>): readonly Case[] {
-  return [...cases, ...receivingCases].map(([name, body]) => ({
-    name,
-    run: async () => {
-      const under = await make();
-      try {
-        await body(under);
-      } finally {
-        await under.dispose();
-      }
-    },
-  }));
+  return [...cases, ...receivingCases].map(([name, body]) => storeCase(name, make, body));
 }
 
 const cases: readonly SnapshotCase[] = [
@@ -68,7 +59,7 @@ const cases: readonly SnapshotCase[] = [
 ];
 
 async function emptyAtFirst({ store }: SnapshotStoreUnderTest): Promise<void> {
-  expectEqual(await store.latest(), undefined, 'no snapshot');
+  expectEqual(await store.latest(), undefined, 'latest(), no snapshot');
   await store.prune([]);
 }
 
@@ -76,25 +67,25 @@ async function keepsSaves({ store, reopen }: SnapshotStoreUnderTest): Promise<vo
   const header = Uint8Array.from({ length: 128 * 1024 }, (_, at) => at % 253);
   const info = { ...infoOf('one', 7), header };
   const saved = await save(store, info, [patternOf(10), new Uint8Array(0), patternOf(5)]);
-  expectSnapshot(saved, { ...info, bytes: 15 }, 'what save gives');
+  expectSnapshot(saved, { ...info, bytes: 15 }, 'save(), what save gives');
   for (const open of [async () => store, reopen]) {
     const each = await open();
-    expectSnapshot(await each.latest(), { ...info, bytes: 15 }, 'latest');
+    expectSnapshot(await each.latest(), { ...info, bytes: 15 }, 'latest()');
     const expected = joinBytes([patternOf(10), patternOf(5)]);
-    expectBytes(await collect(each.read('one')), expected, 'its bytes');
-    expectBytes(await collect(each.read('one')), expected, 'its bytes, again');
+    expectBytes(await collect(each.read('one')), expected, 'read(), its bytes');
+    expectBytes(await collect(each.read('one')), expected, 'read(), its bytes, again');
   }
 }
 
 async function keepsSizes({ store, reopen }: SnapshotStoreUnderTest): Promise<void> {
   await save(store, { ...infoOf('empty', 1), header: new Uint8Array(0) }, []);
-  expectEqual((await store.latest())?.bytes, 0, 'length of the empty one');
+  expectEqual((await store.latest())?.bytes, 0, 'latest(), length of the empty one');
   const chunks = Array.from({ length: 30 }, (_, at) => patternOf(100_000 + at));
   await save(store, infoOf('large', 2), chunks);
   const again = await reopen();
-  expectEqual((await again.latest())?.bytes, 3_000_435, 'length of the large one');
-  expectBytes(await collect(again.read('empty')), new Uint8Array(0), 'the empty one');
-  expectBytes(await collect(again.read('large')), joinBytes(chunks), 'the large one');
+  expectEqual((await again.latest())?.bytes, 3_000_435, 'latest(), length of the large one');
+  expectBytes(await collect(again.read('empty')), new Uint8Array(0), 'read(), the empty one');
+  expectBytes(await collect(again.read('large')), joinBytes(chunks), 'read(), the large one');
 }
 
 async function keepsBytes({ store }: SnapshotStoreUnderTest): Promise<void> {
@@ -103,21 +94,25 @@ async function keepsBytes({ store }: SnapshotStoreUnderTest): Promise<void> {
   }
   await store.save(infoOf('one', 1), chunks(), new AbortController().signal);
   const expected = joinBytes([1, 2, 3].map((byte) => new Uint8Array(1000).fill(byte)));
-  expectBytes(await collect(store.read('one')), expected, 'what was given');
+  expectBytes(await collect(store.read('one')), expected, 'read(), what was given');
   for await (const piece of store.read('one')) piece.fill(9);
-  expectBytes(await collect(store.read('one')), expected, 'after a reader changed its pieces');
+  expectBytes(
+    await collect(store.read('one')),
+    expected,
+    'read(), after a reader changed its pieces',
+  );
 }
 
 async function savesAtOnce({ store }: SnapshotStoreUnderTest): Promise<void> {
   await save(store, infoOf('before', 1), [patternOf(3)]);
   async function* chunks(): AsyncGenerator<Uint8Array> {
     yield patternOf(50_000);
-    expectEqual((await store.latest())?.id, 'before', 'latest while another is being saved');
-    await expectCode(collect(store.read('after')), 'ERR_COMPACTED');
+    expectEqual((await store.latest())?.id, 'before', 'latest() while another is being saved');
+    await expectCode(collect(store.read('after')), 'ERR_COMPACTED', 'read()');
     yield patternOf(50_000);
   }
   await store.save(infoOf('after', 2), chunks(), new AbortController().signal);
-  expectEqual((await store.latest())?.id, 'after', 'latest once it is there');
+  expectEqual((await store.latest())?.id, 'after', 'latest() once it is there');
 }
 
 async function takesOneAtATime({ store }: SnapshotStoreUnderTest): Promise<void> {
@@ -126,7 +121,7 @@ async function takesOneAtATime({ store }: SnapshotStoreUnderTest): Promise<void>
     [Symbol.asyncIterator]: () => ({
       next: async () => {
         asked++;
-        expectEqual(asked, 1, 'questions under way');
+        expectEqual(asked, 1, 'save(), concurrent requests for a chunk');
         await Promise.resolve();
         asked--;
         left--;
@@ -136,7 +131,7 @@ async function takesOneAtATime({ store }: SnapshotStoreUnderTest): Promise<void>
   };
   let left = 20;
   await store.save(infoOf('one', 1), source, new AbortController().signal);
-  expectEqual((await store.latest())?.bytes, 180, 'length');
+  expectEqual((await store.latest())?.bytes, 180, 'latest(), length');
 }
 
 async function refusesFailingChunks({ store, reopen }: SnapshotStoreUnderTest): Promise<void> {
@@ -146,7 +141,7 @@ async function refusesFailingChunks({ store, reopen }: SnapshotStoreUnderTest): 
     throw failure;
   }
   const saving = store.save(infoOf('bad', 5), chunks(), new AbortController().signal);
-  expectEqual(await reasonOf(saving), failure, 'the error of the chunks');
+  expectEqual(await reasonOf(saving), failure, 'save(), the error of the chunks');
   await expectNothing(store, 'bad');
   await expectNothing(await reopen(), 'bad');
 }
@@ -166,14 +161,14 @@ async function abortsSaves({ store, reopen }: SnapshotStoreUnderTest): Promise<v
     }
   }
   const saving = store.save(infoOf('bad', 5), chunks(), aborting.signal);
-  expectEqual(await reasonOf(saving), reason, 'the reason of the signal');
+  expectEqual(await reasonOf(saving), reason, 'save(), the reason of the signal');
   await nextTurn();
-  expectTrue(letGo, 'the chunks are let go');
+  expectTrue(letGo, 'save() must call return() of the chunks');
   await expectNothing(store, 'bad');
   await save(store, infoOf('good', 4), [patternOf(3)]);
   const again = await reopen();
-  expectEqual((await again.latest())?.id, 'good', 'latest after a reopen');
-  await expectCode(collect(again.read('bad')), 'ERR_COMPACTED');
+  expectEqual((await again.latest())?.id, 'good', 'latest() after a reopen');
+  await expectCode(collect(again.read('bad')), 'ERR_COMPACTED', 'read()');
 }
 
 async function abortsWaitingSaves({ store }: SnapshotStoreUnderTest): Promise<void> {
@@ -189,7 +184,10 @@ async function abortsWaitingSaves({ store }: SnapshotStoreUnderTest): Promise<vo
       next: () => {
         asked();
         return new Promise((_, reject) => {
-          timer = setTimeout(() => reject(new Error('it still waits for a chunk')), PATIENCE_MS);
+          timer = setTimeout(
+            () => reject(new Error('save() still waits for a chunk')),
+            PATIENCE_MS,
+          );
         });
       },
       return: async () => {
@@ -202,14 +200,14 @@ async function abortsWaitingSaves({ store }: SnapshotStoreUnderTest): Promise<vo
   const saving = reasonOf(store.save(infoOf('bad', 5), never, aborting.signal));
   await waiting;
   aborting.abort('enough');
-  expectEqual(await saving, 'enough', 'the reason of the signal');
-  expectTrue(letGo, 'the chunks are let go');
+  expectEqual(await saving, 'enough', 'save(), the reason of the signal');
+  expectTrue(letGo, 'save() must call return() of the chunks');
   await expectNothing(store, 'bad');
 }
 
 async function abortsAtOnce({ store }: SnapshotStoreUnderTest): Promise<void> {
   const saving = store.save(infoOf('bad', 5), from([patternOf(3)]), AbortSignal.abort('before'));
-  expectEqual(await reasonOf(saving), 'before', 'the reason of the signal');
+  expectEqual(await reasonOf(saving), 'before', 'save(), the reason of the signal');
   await expectNothing(store, 'bad');
 }
 
@@ -222,25 +220,29 @@ async function leavesOthers({ store, reopen }: SnapshotStoreUnderTest): Promise<
   await reasonOf(store.save(infoOf('bad', 5), chunks(), new AbortController().signal));
   for (const open of [async () => store, reopen]) {
     const each = await open();
-    expectEqual((await each.latest())?.id, 'good', 'latest');
-    expectBytes(await collect(each.read('good')), patternOf(50_000), 'the one that was there');
+    expectEqual((await each.latest())?.id, 'good', 'latest()');
+    expectBytes(
+      await collect(each.read('good')),
+      patternOf(50_000),
+      'read(), the one that was there',
+    );
   }
 }
 
 async function findsHighest({ store, reopen }: SnapshotStoreUnderTest): Promise<void> {
   for (const index of [9, 100, 20]) await save(store, infoOf(`at-${index}`, index), []);
-  expectEqual((await store.latest())?.id, 'at-100', 'latest');
+  expectEqual((await store.latest())?.id, 'at-100', 'latest()');
   expectEqual((await (await reopen()).latest())?.id, 'at-100', 'latest after a reopen');
 }
 
 async function findsLastOfEqual({ store, reopen }: SnapshotStoreUnderTest): Promise<void> {
   for (const id of ['b', 'c', 'a']) await save(store, infoOf(id, 4), [patternOf(1)]);
-  expectEqual((await store.latest())?.id, 'a', 'the last that was saved');
+  expectEqual((await store.latest())?.id, 'a', 'latest(), the last that was saved');
   const snapshot = { ...infoOf('0', 4), bytes: 2 };
   const sink = await store.receive(snapshot);
   await sink.write(patternOf(2));
   await sink.commit();
-  expectEqual((await store.latest())?.id, '0', 'the last that was received');
+  expectEqual((await store.latest())?.id, '0', 'latest(), the last that was received');
   expectEqual((await (await reopen()).latest())?.id, '0', 'latest after a reopen');
 }
 
@@ -249,7 +251,7 @@ async function findsLastAfterReopens(under: SnapshotStoreUnderTest): Promise<voi
   for (const id of ['b', 'c', 'a', 'd']) {
     await save(store, infoOf(id, 4), [patternOf(1)]);
     store = await under.reopen();
-    expectEqual((await store.latest())?.id, id, 'the last that was saved');
+    expectEqual((await store.latest())?.id, id, 'latest(), the last that was saved');
   }
 }
 
@@ -257,7 +259,11 @@ async function readsFrom({ store }: SnapshotStoreUnderTest): Promise<void> {
   const bytes = patternOf(200_000);
   await save(store, infoOf('one', 1), [bytes.subarray(0, 70_000), bytes.subarray(70_000)]);
   for (const at of [0, 1, 65_536, 70_000, 131_073, 199_999, 200_000]) {
-    expectBytes(await collect(store.read('one', at)), bytes.subarray(at), `from byte ${at}`);
+    expectBytes(
+      await collect(store.read('one', at)),
+      bytes.subarray(at),
+      `read(), from byte ${at}`,
+    );
   }
 }
 
@@ -267,7 +273,7 @@ async function leavesPieces({ store }: SnapshotStoreUnderTest): Promise<void> {
   await save(store, infoOf('one', 1), chunks);
   const pieces: Uint8Array[] = [];
   for await (const piece of store.read('one')) pieces.push(piece);
-  expectBytes(joinBytes(pieces), bytes, 'all pieces, after the last');
+  expectBytes(joinBytes(pieces), bytes, 'read(), all pieces, after the last');
 }
 
 async function readsAtOnce({ store }: SnapshotStoreUnderTest): Promise<void> {
@@ -282,17 +288,17 @@ async function readsAtOnce({ store }: SnapshotStoreUnderTest): Promise<void> {
     collect(store.read('one', 1000)),
     collect(store.read('one')),
   ]);
-  expectTrue((await early) > 0, 'a first piece');
+  expectTrue((await early) > 0, 'read() must yield a first piece');
   for (const [at, read] of all.entries()) {
-    expectBytes(read, bytes.subarray(at === 1 ? 1000 : 0), `reader ${at}`);
+    expectBytes(read, bytes.subarray(at === 1 ? 1000 : 0), `read(), reader ${at}`);
   }
-  expectBytes(await collect(store.read('one')), bytes, 'a reader after them');
+  expectBytes(await collect(store.read('one')), bytes, 'read(), a reader after them');
 }
 
 async function refusesMissing({ store }: SnapshotStoreUnderTest): Promise<void> {
-  await expectCode(collect(store.read('one')), 'ERR_COMPACTED');
+  await expectCode(collect(store.read('one')), 'ERR_COMPACTED', 'read()');
   await save(store, infoOf('one', 1), [patternOf(3)]);
-  await expectCode(collect(store.read('two')), 'ERR_COMPACTED');
+  await expectCode(collect(store.read('two')), 'ERR_COMPACTED', 'read()');
 }
 
 async function prunes({ store, reopen }: SnapshotStoreUnderTest): Promise<void> {
@@ -301,9 +307,10 @@ async function prunes({ store, reopen }: SnapshotStoreUnderTest): Promise<void> 
   await store.prune(['at-2', 'unknown']);
   for (const open of [async () => store, reopen]) {
     const each = await open();
-    expectEqual((await each.latest())?.id, 'at-2', 'latest');
-    expectBytes(await collect(each.read('at-2')), patternOf(2), 'the one that was named');
-    for (const id of ['at-1', 'at-3']) await expectCode(collect(each.read(id)), 'ERR_COMPACTED');
+    expectEqual((await each.latest())?.id, 'at-2', 'latest()');
+    expectBytes(await collect(each.read('at-2')), patternOf(2), 'read(), the one that was named');
+    for (const id of ['at-1', 'at-3'])
+      await expectCode(collect(each.read(id)), 'ERR_COMPACTED', 'read()');
   }
 }
 
@@ -317,9 +324,9 @@ async function prunesWhileReading({ store, reopen }: SnapshotStoreUnderTest): Pr
       pieces.push(piece);
     }
   })();
-  await reading.catch(() => expectCode(reading, 'ERR_COMPACTED'));
+  await reading.catch(() => expectCode(reading, 'ERR_COMPACTED', 'read() of a pruned snapshot'));
   const read = joinBytes(pieces);
-  expectBytes(read, bytes.subarray(0, read.length), 'what was read');
+  expectBytes(read, bytes.subarray(0, read.length), 'read(), what was read');
   await expectNothing(await reopen(), 'one');
 }
 
@@ -341,7 +348,7 @@ async function closesAfterSaves({ store, reopen }: SnapshotStoreUnderTest): Prom
   const isTooSoon = isClosed;
   release();
   await Promise.all([saving, closing]);
-  expectTrue(!isTooSoon, 'it is closed after the snapshot is there');
+  expectTrue(!isTooSoon, 'close() has resolved before save()');
   expectEqual((await (await reopen()).latest())?.id, 'one', 'latest after a reopen');
 }
 
@@ -351,11 +358,11 @@ async function refusesClosed({ store }: SnapshotStoreUnderTest): Promise<void> {
   const sink = await store.receive(snapshot);
   await store.close();
   await store.close();
-  await expectCode(save(store, infoOf('two', 9), []), 'ERR_STORE_FAILED');
-  await expectCode(store.latest(), 'ERR_STORE_FAILED');
-  await expectCode(collect(store.read('one')), 'ERR_STORE_FAILED');
-  await expectCode(store.receive(snapshot), 'ERR_STORE_FAILED');
-  await expectCode(store.prune([]), 'ERR_STORE_FAILED');
-  await expectCode(sink.write(patternOf(3)), 'ERR_STORE_FAILED');
-  await expectCode(sink.commit(), 'ERR_STORE_FAILED');
+  await expectCode(save(store, infoOf('two', 9), []), 'ERR_STORE_FAILED', 'save()');
+  await expectCode(store.latest(), 'ERR_STORE_FAILED', 'latest()');
+  await expectCode(collect(store.read('one')), 'ERR_STORE_FAILED', 'read()');
+  await expectCode(store.receive(snapshot), 'ERR_STORE_FAILED', 'receive()');
+  await expectCode(store.prune([]), 'ERR_STORE_FAILED', 'prune()');
+  await expectCode(sink.write(patternOf(3)), 'ERR_STORE_FAILED', 'sink.write()');
+  await expectCode(sink.commit(), 'ERR_STORE_FAILED', 'sink.commit()');
 }
