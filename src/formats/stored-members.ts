@@ -9,7 +9,7 @@ import type {
   StoredSnapshot,
 } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { storeCall } from '../host/index.ts';
+import { readLog, storeCall } from '../host/index.ts';
 import type { ConfigurationAt } from '../raft/index.ts';
 import { decodeMembers } from './entries/members-entry.ts';
 import { decodeSnapshotHeader } from './snapshots/snapshot-header.ts';
@@ -32,7 +32,7 @@ export async function readMembers(
   if (snapshot !== undefined) members.push(readSnapshot(snapshot));
   let found = 0;
   for (const index of configIndexes.slice(first)) {
-    const [entry] = await storeCall('read', () => log.read(index, index + 1, 1));
+    const [entry] = await storeCall('read', () => readLog(log, index, index + 1, 1));
     if (entry?.kind !== 'members') break;
     // A configuration that is in the log as well is the same one.
     if (index > (members.at(-1)?.index ?? 0)) members.push(readEntry(index, entry));

@@ -9,7 +9,7 @@ import type {
   TermRun,
 } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { storeCall } from '../host/index.ts';
+import { storeCall, storeError } from '../host/index.ts';
 
 /** A log, with the snapshot that replaces the entries before it. */
 export interface StoredState {
@@ -22,6 +22,8 @@ export interface StoredState {
 /** Throws ERR_STORE_… if the two stores contradict each other. */
 export async function loadState(log: StoredLog, snapshots: SnapshotStore): Promise<StoredState> {
   const snapshot = await storeCall('load a snapshot', () => snapshots.latest());
+  const mistake = mistakeIn(log);
+  if (mistake !== undefined) throw storeError('load', new Error(`load() has returned ${mistake}`));
   checkLog(log);
   const state = reconcile(log, snapshot);
   if (log.meta !== undefined) return state;
@@ -32,6 +34,28 @@ export async function loadState(log: StoredLog, snapshots: SnapshotStore): Promi
     throw corrupt(`there is snapshot ${snapshot.id}, but the log is empty: it was lost`);
   }
   return state;
+}
+
+/** Finds what no damage explains, but a mistake in the store's code does. */
+function mistakeIn(log: StoredLog): string | undefined {
+  const { base, configIndexes, hardState, last, meta, runs, sizes } = log ?? {};
+  const numbers = {
+    base: [base?.index, base?.term],
+    last: [last?.index, last?.term],
+    hardState: [hardState?.term, hardState?.commit],
+    runs: runs?.flatMap(({ from, term }) => [from, term]),
+    sizes,
+    configIndexes,
+  };
+  for (const [name, values] of Object.entries(numbers)) {
+    if (!values?.every(Number.isSafeInteger)) return `${name} with a value that is not a number`;
+  }
+  if (meta !== undefined && !ArrayBuffer.isView(meta)) {
+    return 'meta that is neither bytes nor undefined';
+  }
+  const ascends = (all: readonly number[]) => all.every((one, at) => one > (all[at - 1] ?? -1));
+  if (!ascends(runs.map(({ from }) => from))) return 'runs that are not in ascending order';
+  return ascends(configIndexes) ? undefined : 'configIndexes that are not in ascending order';
 }
 
 function checkLog({ base, hardState, last, sizes }: StoredLog): void {

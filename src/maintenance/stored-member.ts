@@ -16,6 +16,7 @@ import {
   readMembers,
   type StoreIdentity,
 } from '../formats/index.ts';
+import { readLog } from '../host/index.ts';
 
 /** The content of a store, as a node finds it when it opens. */
 export interface StoredMember {
@@ -104,8 +105,7 @@ export async function* readEntries(
   for (let at = from; at < until; ) {
     let entries: readonly LogEntry[];
     try {
-      entries = await log.read(at, Math.min(until, at + most), MAX_READ_BYTES);
-      if (entries.length === 0) throw new Error(`the store returned nothing for entry ${at}`);
+      entries = await readLog(log, at, Math.min(until, at + most), MAX_READ_BYTES);
     } catch (cause) {
       if (unreadable === undefined) throw cause;
       // Smaller reads find the entries before and after the damage.

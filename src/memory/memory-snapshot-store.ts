@@ -27,6 +27,8 @@ interface PartialSnapshot {
  * @category In-memory cluster
  */
 export class MemorySnapshotStore implements SnapshotStore {
+  /** @internal */
+  readonly isInMemory: boolean = true;
   /** By id, in the order in which they arrived. */
   readonly #whole = new Map<string, Whole>();
   readonly #saving = new Set<Promise<StoredSnapshot>>();

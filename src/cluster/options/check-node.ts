@@ -5,7 +5,7 @@ import { checkObject } from '../../host/index.ts';
 import { checkKnown } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import { MemoryNetwork, MemoryStorage } from '../../memory/index.ts';
-import { checkNodeOptions } from '../../node/index.ts';
+import { checkNodeOptions, defaultLimits } from '../../node/index.ts';
 import type { ClusterNodeOptions } from './options.ts';
 
 const NAMES = [
@@ -36,7 +36,10 @@ const ANY_MACHINE = {
   restoreChanges() {},
 };
 
-/** Returns the options with `snapshotParts` among them. Throws ERR_INVALID_OPTION. */
+/**
+ * Returns the options with `snapshotParts` among them, and with `maxCommandBytes` if short frames
+ * lower its default. Throws ERR_INVALID_OPTION.
+ */
 export function checkNode(
   given: ClusterNodeOptions,
   snapshotParts: number | undefined,
@@ -46,21 +49,25 @@ export function checkNode(
   checkKnown('node.', given, NAMES);
   const transport = new MemoryNetwork({ maxFrameBytes }).transport('a');
   const parts = { storage: new MemoryStorage(), transport };
+  let fitted = given;
   try {
-    checkNodeOptions({
+    const { maxCommandBytes } = checkNodeOptions({
       ...given,
       ...parts,
       stateMachine: ANY_MACHINE,
       cluster: 'a',
       id: 'a',
       address: 'a',
-    });
+    }).limits;
+    if (maxCommandBytes < defaultLimits.maxCommandBytes) {
+      fitted = { ...given, limits: { ...given.limits, maxCommandBytes } };
+    }
   } catch (error) {
     throw error instanceof CoxswainError ? invalidArgument(`node: ${error.message}`) : error;
   }
-  if (snapshotParts === undefined) return given;
+  if (snapshotParts === undefined) return fitted;
   if ((given.snapshot?.maxParts ?? snapshotParts) !== snapshotParts) {
     throw invalidArgument('snapshotParts and node.snapshot.maxParts differ: give only one of them');
   }
-  return { ...given, snapshot: { ...given.snapshot, maxParts: snapshotParts } };
+  return { ...fitted, snapshot: { ...given.snapshot, maxParts: snapshotParts } };
 }
