@@ -24,7 +24,7 @@ const MAX_DEPTH = 500;
 const OWN_FILES = /^(package(-lock)?|tsconfig.*|biome)\.json$/;
 
 export async function loadInput(path: string | undefined): Promise<Input> {
-  const source = path ?? "this repository's own configuration";
+  const source = path ?? "coxswain's own configuration";
   const root = path ?? REPOSITORY;
   const files = await refusing(source, () => (path === undefined ? ownFiles() : listFiles(path)));
   const values = new Map<string, ConfigValue>();

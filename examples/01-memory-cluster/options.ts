@@ -9,10 +9,11 @@ export interface Options {
 }
 
 export const USAGE = `usage: npm run example -- [--input PATH] [--members N] [--seed N]
+   or: npx coxswain example, with the same options, where the package is installed
 
   --input PATH   a JSON file, or a folder whose JSON files are read, sub-folders included
-                 (but node_modules and what starts with a dot); default: this repository's
-                 package.json, package-lock.json, tsconfig*.json and biome.json
+                 (but node_modules and what starts with a dot); default: coxswain's own
+                 package.json, and in a clone package-lock.json, tsconfig*.json and biome.json
   --members N    3 to 9; default 3
   --seed N       seed of the random choices, 0 to 1000000000; default 1`;
 

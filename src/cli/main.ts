@@ -37,14 +37,21 @@ process.stdout.on('error', ({ code, message }: NodeJS.ErrnoException) => {
 // Nothing is left to report this to. The exit code still tells what has happened.
 process.stderr.on('error', () => undefined);
 
-process.exitCode = await runCli(process.argv.slice(2), {
-  print: to(process.stdout),
-  complain: to(process.stderr),
-  stdin: () => process.stdin,
-  env: process.env,
-  ownsProcess: true,
-  isInteractive: process.stdout.isTTY === true,
-  progress,
-  catchSignals,
-});
+if (process.argv[2] === 'example') {
+  // The example is a program of its own, which the build puts into a directory of that name.
+  const [name] = process.argv.splice(2, 1);
+  const path = `../${name}/main.js`;
+  await import(path);
+} else {
+  process.exitCode = await runCli(process.argv.slice(2), {
+    print: to(process.stdout),
+    complain: to(process.stderr),
+    stdin: () => process.stdin,
+    env: process.env,
+    ownsProcess: true,
+    isInteractive: process.stdout.isTTY === true,
+    progress,
+    catchSignals,
+  });
+}
 if (COMMANDS.get(process.argv[2] ?? '')?.isFinal) setTimeout(() => process.exit(), EXIT_MS).unref();

@@ -131,7 +131,8 @@ describe('the tarball', () => {
   });
 
   it('has no import.meta, which Jest cannot load and bundlers lead astray', () => {
-    const files = listPacked(/^dist\/.*\.js$/);
+    // No module imports the example.
+    const files = listPacked(/^dist\/(?!example\/).*\.js$/);
     expect(files.filter((path) => readPacked(path).includes('import.meta'))).toEqual([]);
   });
 
@@ -227,6 +228,14 @@ describe('a host', () => {
     const command = join(packed.root, 'dist/cli/main.js');
     const printed = execFileSync('node', [command, '--version'], { encoding: 'utf8' });
     expect(printed).toBe(`${JSON.parse(readPacked('package.json')).version}\n`);
+  });
+
+  it('runs the in-memory example with the command that the README names', () => {
+    expect(readPacked('README.md')).toContain('npx coxswain example');
+    const args = [join(packed.root, 'dist/cli/main.js'), 'example', '--members', '5'];
+    const printed = execFileSync('node', args, { cwd: packed.folder, encoding: 'utf8' });
+    expect(printed).toContain('5 members');
+    expect(printed).toContain('one leader lost, nothing acknowledged with it');
   });
 
   it('reads the manifest', () => {
