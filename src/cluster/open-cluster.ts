@@ -19,7 +19,7 @@ import { WorkerBackend } from './worker/worker-backend.ts';
  * With `urls` it opens a worker instead, which is not a member, and waits for none.
  *
  * Rejects with ERR_INVALID_OPTION, ERR_TRANSPORT (a port is in use), ERR_WRONG_CLUSTER,
- * ERR_STORE_LOCKED, or another error of `FileStorage.open`.
+ * ERR_STORE_LOCKED, or another error of `FileStorage.open` or of `openStorage`.
  *
  * ```ts
  * import { openCluster } from 'coxswain/cluster';

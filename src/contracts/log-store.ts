@@ -211,6 +211,12 @@ export interface LogStoreSupports {
    * member. No store supports it at present: a member with such damage is replaced as a whole.
    */
   readonly repair: boolean;
+  /**
+   * True: when a write has resolved, no file has the entries that it removed, and the same holds
+   * for what the snapshot store beside it deletes. A purge is refused otherwise. Most databases keep
+   * deleted rows for a while, and must not claim this. Default: false if the store is durable.
+   */
+  readonly erases?: boolean;
 }
 
 /**

@@ -5,6 +5,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { type BackupStore, backupFolder, isUrl } from '../backups/index.ts';
 import type { Storage } from '../contracts/index.ts';
 import {
+  CUSTOM_STORAGE,
   diskSystem,
   type FolderLock,
   UNFINISHED_RESTORE,
@@ -156,6 +157,13 @@ async function whyNoMember(path: string, names: readonly string[]): Promise<stri
   const isMissing = (await stat(path).catch(() => undefined)) === undefined;
   const none = `${path} contains no member's data`;
   if (isMissing) return `${none}: the directory ${resolve(path)} does not exist`;
+  if (names.includes(CUSTOM_STORAGE)) {
+    return (
+      `${path} belongs to a member with the option openStorage. For a LevelStorage, give ` +
+      `${join(path, CUSTOM_STORAGE)}. For any other storage, use coxswain/maintenance in a ` +
+      'program, and pass a function that opens the storage'
+    );
+  }
   const hasMember = async (folder: string) => isOfMember(await readdir(folder).catch(() => []));
   if (PARTS.includes(basename(path)) && (await hasMember(dirname(path)))) {
     return `${none}: it is a part of the member's data directory ${dirname(path)}`;

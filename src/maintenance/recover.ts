@@ -1,7 +1,7 @@
 // Begins a new cluster with the data of one member, after a majority was lost for good. The new
 // cluster has another id, so it ignores old members that come back.
 import type { BackupStore } from '../backups/index.ts';
-import type { LogEntry, LogPosition, MemberId } from '../contracts/index.ts';
+import type { LogEntry, LogPosition, MemberId, Storage } from '../contracts/index.ts';
 import { isDamage } from '../errors.ts';
 import {
   clusterIdOf,
@@ -30,6 +30,7 @@ import {
   type Original,
   type RecoverProgress,
 } from './copy-member.ts';
+import { customTarget } from './custom-target.ts';
 import { type MemberStore, sourceOf } from './folder.ts';
 import { openSalvaged, type Salvage } from './salvage.ts';
 import { stagedTarget } from './staged-target.ts';
@@ -46,6 +47,11 @@ export interface RecoverOptions extends RestoreTarget {
    * the rest. Default false, which rejects with ERR_STORE_CORRUPT then.
    */
   readonly untilDamage?: boolean | undefined;
+  /**
+   * The option `openStorage` of the new member. The data then goes into that storage, which must be
+   * empty, and `to` is the member's data directory. The storage is opened and closed several times.
+   */
+  readonly openStorage?: ((directory: string) => Promise<Storage>) | undefined;
   /** Is called at each step, and while the copy grows. */
   readonly onProgress?: ((progress: RecoverProgress) => void) | undefined;
 }
@@ -97,9 +103,10 @@ export async function recover(
     'address',
     'untilDamage',
     'onProgress',
+    'openStorage',
     ...TARGET_OPTIONS,
   ]);
-  const { onProgress, untilDamage = false } = options;
+  const { onProgress, openStorage, untilDamage = false } = options;
   checkBoolean('untilDamage', untilDamage);
   if (onProgress !== undefined) checkArgument('onProgress', onProgress, FUNCTION);
   checkText('cluster', options.cluster, 255);
@@ -107,7 +114,9 @@ export async function recover(
   const stores: readonly MemberStore[] = Array.isArray(from) ? from : [from];
   if (stores.length === 0) throw invalidOption('from', from, 'at least one source');
   const sources: OpenStorage[] = [];
-  const target = await stagedTarget(to);
+  const target = await (openStorage === undefined
+    ? stagedTarget(to)
+    : customTarget(to, openStorage));
   const onFetched = (fetchedBytes: number) =>
     onProgress?.({ step: 'check', bytes: 0, fetchedBytes });
   const archive = await openTarget(stores.length === 1 ? stores[0] : undefined, options, onFetched);

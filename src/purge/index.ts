@@ -1,5 +1,6 @@
 // The caller's side of a purge, for `openCluster`, the endpoint and the command line.
 export {
+  erasureRefusal,
   PURGE_TIMEOUT_MS,
   type PurgeOptions,
   type PurgeQuery,

@@ -55,6 +55,8 @@ export interface PurgeReport {
   readonly index: number;
   readonly directories: readonly string[];
   readonly backupsUntilMs?: number;
+  /** True if the member has a custom storage that may keep what it has removed. */
+  readonly cannotErase?: true;
 }
 
 export interface PurgeStatus {
@@ -88,6 +90,17 @@ export async function runPurge(
   const late = () => run.error('ERR_TIMEOUT', `the purge has not finished after ${ms} ms`);
   const aborted = () => run.error('ERR_ABORTED', 'the caller has stopped waiting for the purge');
   return withDeadline({ clock, ms, late, signal, aborted }, (own) => run.run(options, own));
+}
+
+/** Names the members that can never finish a purge. Undefined if there is none. */
+export function erasureRefusal(reports: PurgeStatus['members']): PurgeStatus['refusal'] {
+  const ids = reports.flatMap(({ cannotErase, member }) => (cannotErase ? member : []));
+  if (ids.length === 0) return undefined;
+  const message =
+    `the custom storage of the ${ids.length === 1 ? 'member' : 'members'} ${ids.join(', ')} ` +
+    'cannot erase data, because its log store lacks supports.erases. For a purge, every member ' +
+    'needs the built-in storage or one that erases: see coxswain/docs/guide/custom-parts.md#purges';
+  return { code: 'ERR_CONDITION', message };
 }
 
 class PurgeRun {
@@ -131,6 +144,10 @@ class PurgeRun {
       const { members: reports } = await this.#status(signal);
       const late = reports.filter((report) => report.index < index).map(({ member }) => member);
       if (late.length === 0) return { ...summaryOf(reports, reports), index, pinnedVersions };
+      // Such a member may have joined since the purge began.
+      const hopeless = erasureRefusal(reports);
+      if (hopeless)
+        throw new CoxswainError(hopeless.code, hopeless.message, { outcome: 'unknown' });
       this.#waitsFor = `${late.join(', ')}. A member that is down finishes when it starts again`;
       await pause(this.#clock, POLL_MS, signal);
     }

@@ -184,27 +184,40 @@ test.each([
 });
 
 describe('the transport suite', () => {
-  const sending = (change: (parts: readonly Uint8Array[], hasRestarted: boolean) => unknown) => async () => {
-    const under = await makeTransports();
-    let hasRestarted = false;
-    for (const transport of [under.a, under.b]) {
-      const send = transport.send.bind(transport);
-      transport.send = (to, parts, lane) => {
-        const sent = change(parts, hasRestarted) as Uint8Array[] | undefined;
-        return sent !== undefined && send(to, sent, lane);
+  const sending =
+    (change: (parts: readonly Uint8Array[], hasRestarted: boolean) => unknown) => async () => {
+      const under = await makeTransports();
+      let hasRestarted = false;
+      for (const transport of [under.a, under.b]) {
+        const send = transport.send.bind(transport);
+        transport.send = (to, parts, lane) => {
+          const sent = change(parts, hasRestarted) as Uint8Array[] | undefined;
+          return sent !== undefined && send(to, sent, lane);
+        };
+      }
+      const reopen = (id: string): Transport => {
+        hasRestarted = true;
+        return under.reopen(id);
       };
-    }
-    const reopen = (id: string): Transport => {
-      hasRestarted = true;
-      return under.reopen(id);
+      return { ...under, reopen };
     };
-    return { ...under, reopen };
-  };
 
   test.each([
-    ['loses the high bit', sending((parts) => parts.map((part) => part.map((byte) => byte & 127))), 'receive() got other bytes'],
-    ['sends whole buffers', sending((parts) => parts.map(({ buffer }) => new Uint8Array(buffer))), "got [ 'a: 0,1,2,3,0' ]"],
-    ['never reconnects', sending((parts, hasRestarted) => (hasRestarted ? undefined : parts)), 'must reconnect by itself'],
+    [
+      'loses the high bit',
+      sending((parts) => parts.map((part) => part.map((byte) => byte & 127))),
+      'receive() got other bytes',
+    ],
+    [
+      'sends whole buffers',
+      sending((parts) => parts.map(({ buffer }) => new Uint8Array(buffer))),
+      "got [ 'a: 0,1,2,3,0' ]",
+    ],
+    [
+      'never reconnects',
+      sending((parts, hasRestarted) => (hasRestarted ? undefined : parts)),
+      'must reconnect by itself',
+    ],
   ])('fails a transport that %s', async (_name, make, message) => {
     expect((await failuresOf(transportSuite(make, { reconnectMs: 1 }))).join()).toContain(message);
   });

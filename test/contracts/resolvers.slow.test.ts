@@ -106,10 +106,14 @@ test('the resolver suite runs the arithmetic that needs an exact base', async ()
       deterministic: true,
       resolve: ({ base, isBaseExact, source, target }) =>
         isBaseExact
-          ? { type: 'merged', value: sum(source.content ?? 0, target.content ?? 0, base?.content ?? 0) }
+          ? {
+              type: 'merged',
+              value: sum(source.content ?? 0, target.content ?? 0, base?.content ?? 0),
+            }
           : { type: 'deferred', reason: 'no exact base' },
     };
-    for (const { run } of resolverSuite(() => counter, { contents: [3, 5], converges: true })) await run();
+    for (const { run } of resolverSuite(() => counter, { contents: [3, 5], converges: true }))
+      await run();
   };
   await check((source, target, base) => source + target - base);
   await expect(check((source, target, base) => source - target + base)).rejects.toThrow(

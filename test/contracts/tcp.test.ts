@@ -23,5 +23,6 @@ describe.each(Object.entries(ways))('TcpTransport %s', (_name, optionsOf) => {
     const reopen = (id: 'a' | 'b') => new CountingTransport(optionsOf(id));
     return { a, b, addresses, settle, reopen, dispose: async () => undefined };
   };
-  for (const { name, run } of transportSuite(make, { reportsGone: true, reconnectMs: 30_000 })) test(name, run);
+  for (const { name, run } of transportSuite(make, { reportsGone: true, reconnectMs: 30_000 }))
+    test(name, run);
 });

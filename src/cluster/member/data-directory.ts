@@ -15,7 +15,10 @@ import { OldFiles } from './old-files.ts';
 import { finishSettingAside, setStoreAside } from './set-aside.ts';
 
 export interface DataDirectory
-  extends Pick<MemberHost, 'files' | 'oldFiles' | 'openStorage' | 'readLabel' | 'setStoreAside'> {
+  extends Pick<
+    MemberHost,
+    'bootstrapRefusal' | 'files' | 'oldFiles' | 'openStorage' | 'readLabel' | 'setStoreAside'
+  > {
   /** Completes what a crash has interrupted. Call this before the member starts. */
   readonly prepare: () => Promise<void>;
 }

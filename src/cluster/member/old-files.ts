@@ -7,7 +7,20 @@ const COPY = /^(lost|before-replay|damaged\.partial|damaged-\d{8}T\d+Z)$/;
 /** `log convert` leaves LevelDB's files in `log`. A directory with other files is the user's. */
 const OF_LEVEL_DB = /^(CURRENT|LOCK|LOG(\.old)?|MANIFEST-\d+|\d+\.(log|ldb|sst|dbtmp))$/;
 
-export class OldFiles {
+/** The data from before a purge, in a member's storage and beside it. */
+export interface OldData {
+  /** False if the storage may keep what it has removed. */
+  readonly canErase: boolean;
+  /** The paths of the subdirectories with old data. */
+  copies(): readonly string[];
+  /** Names the data from before this entry that the storage has not deleted yet. */
+  leftBefore(index: number): readonly string[];
+  /** Deletes the copies and what an unfinished transfer has left. Resolves with the copies. */
+  remove(index: number): Promise<readonly string[]>;
+}
+
+export class OldFiles implements OldData {
+  readonly canErase = true;
   readonly #folder: string;
   readonly #system: TreeSystem;
 
@@ -16,7 +29,6 @@ export class OldFiles {
     this.#system = system;
   }
 
-  /** The paths of the subdirectories with old data. */
   copies(): readonly string[] {
     const isOldLog = (path: string) => {
       const names = this.#namesIn(path);
@@ -29,19 +41,19 @@ export class OldFiles {
     });
   }
 
-  /** The snapshots from before this entry that the store has not deleted yet. */
-  snapshotsBefore(index: number): readonly string[] {
+  leftBefore(index: number): readonly string[] {
     return this.#inSnapshots(index).filter((path) => !path.endsWith('.part'));
   }
 
-  /** Deletes the copies and what an unfinished transfer has left. Resolves with the copies. */
-  async remove(index: number): Promise<readonly string[]> {
+  /** Without an index, it leaves the snapshots alone. */
+  async remove(index?: number): Promise<readonly string[]> {
     try {
       const copies = this.copies();
-      for (const path of [...copies, ...this.#inSnapshots(index)]) {
+      const snapshots = index === undefined ? undefined : this.#inSnapshots(index);
+      for (const path of [...copies, ...(snapshots ?? [])]) {
         await this.#system.tree.remove(path);
       }
-      await this.#system.files.syncFolder(join(this.#folder, 'snapshots'));
+      if (snapshots) await this.#system.files.syncFolder(join(this.#folder, 'snapshots'));
       await this.#system.files.syncFolder(this.#folder);
       return copies;
     } catch (cause) {

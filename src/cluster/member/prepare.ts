@@ -16,6 +16,8 @@ export interface PrepareParts extends LineageParts {
   readonly caughtUp: (lineage: Lineage | undefined) => void;
   /** Resolves when the member has looked for other clusters on its list. */
   readonly lookForSplit: () => Promise<void>;
+  /** Logs what the other members must know about this one. */
+  readonly declare?: () => Promise<void>;
   /** Is called with the error of each attempt that has failed. */
   readonly failed: (error: Error) => void;
 }
@@ -39,6 +41,7 @@ export async function prepare(parts: PrepareParts): Promise<boolean> {
       parts.caughtUp(lineage);
       await parts.lookForSplit();
       await engine?.start();
+      await parts.declare?.();
       return !isOver();
     } catch (error) {
       if (isOver()) break;

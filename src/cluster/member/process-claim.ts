@@ -29,9 +29,10 @@ const HOT_RELOAD =
 export class ProcessClaim {
   readonly #own: MemberClaim | undefined;
 
-  constructor({ folder, http, self, tcp }: ClusterSettings) {
+  constructor({ createTransport, folder, http, self, tcp }: ClusterSettings) {
     if (folder === undefined) return;
-    const addresses = [parseAddress('listen', tcp.listen ?? self.address), ...(http ? [http] : [])];
+    const ofMembers = createTransport ? [] : [parseAddress('listen', tcp.listen ?? self.address)];
+    const addresses = [...ofMembers, ...(http ? [http] : [])];
     this.#own = { folder: resolve(folder), addresses };
   }
 

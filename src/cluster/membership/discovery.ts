@@ -2,6 +2,7 @@
 // others on its list before any node exists, so the store stays empty until the answer is known,
 // and a mistake in the list can be corrected by a restart. `rules/bootstrap.ts` decides.
 import type { Identity, Member, Transport } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
 import { joinerClusterId, PROTOCOL_VERSION } from '../../formats/index.ts';
 import { Wakeup } from '../../host/index.ts';
 import { decideBootstrap } from '../rules/index.ts';
@@ -24,10 +25,14 @@ export class Discovery {
   readonly #list: MemberList;
   readonly #transport: AnnouncingTransport;
   readonly #wakeup: Wakeup;
+  readonly #bootstrapRefusal: string | undefined;
 
-  constructor(list: MemberList, transport: Transport) {
+  /** With `bootstrapRefusal`, this process only joins, and fails if nobody has a cluster. */
+  constructor(list: MemberList, transport: Transport, bootstrapRefusal?: string) {
     const { clock, listed, pollMs, self } = list;
-    const founders = listed.map(({ id }) => id);
+    // Without founders, no other member bootstraps a cluster with this one either.
+    const founders = bootstrapRefusal === undefined ? listed.map(({ id }) => id) : [];
+    this.#bootstrapRefusal = bootstrapRefusal;
     this.#list = list;
     this.#wakeup = new Wakeup(clock);
     this.#transport = new AnnouncingTransport({
@@ -57,6 +62,7 @@ export class Discovery {
         // Asking also tells the others that this store is empty, so it comes before the decision.
         for (const { id } of listed) if (id !== self.id) this.#transport.ask(id);
         const decision = this.#decision();
+        this.#checkMayContinue(decision);
         if (decision.type !== 'wait') {
           logger.info(decision, `this member will ${decision.type} the cluster`);
           return decision.type;
@@ -85,11 +91,20 @@ export class Discovery {
       if (phase === 'member') return describeStranger(id, announced as string);
       if (announced !== address)
         return `${id} is at ${announced} in its own list, and at ${address} here`;
+      if (founders.length === 0) return `${id} has lost its storage, so a cluster exists already`;
       return `${id} has another list of members (${founders.join(', ')})`;
     };
     const reasons = [...decision.silent.map(silent), ...decision.disagreeing.map(disagrees)];
+    if (this.#bootstrapRefusal) return `${this.#bootstrapRefusal}. Now ${reasons.join('; ')}`;
     const rule = 'a new cluster begins once every listed member has started with the same list';
     return `this member's data directory is empty, and ${rule}: ${reasons.join('; ')}`;
+  }
+
+  #checkMayContinue(decision: ReturnType<typeof decideBootstrap>): void {
+    if (this.#bootstrapRefusal === undefined || decision.type === 'join') return;
+    const mayExist = [...this.#heard().values()].some(({ phase }) => phase !== 'empty');
+    if (decision.type === 'wait' && (decision.silent.length > 0 || mayExist)) return;
+    throw new CoxswainError('ERR_STORE_CORRUPT', this.#bootstrapRefusal);
   }
 
   #decision(): ReturnType<typeof decideBootstrap> {

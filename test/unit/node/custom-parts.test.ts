@@ -58,10 +58,12 @@ test.each([
   ['runs', [2, 1].map((term) => ({ from: term, term }))],
   ['configIndexes', [3, 1]],
 ])('a node does not open if load returns a malformed %s', async (field, value) => {
-  await expect(replay('load', (log: object) => ({ ...log, [field]: value }))).rejects.toMatchObject({
-    code: 'ERR_STORE_FAILED',
-    message: expect.stringContaining(`load() has returned ${field}`),
-  });
+  await expect(replay('load', (log: object) => ({ ...log, [field]: value }))).rejects.toMatchObject(
+    {
+      code: 'ERR_STORE_FAILED',
+      message: expect.stringContaining(`load() has returned ${field}`),
+    },
+  );
 });
 
 test('a node warns of snapshots in memory only beside a durable log', async () => {
