@@ -213,8 +213,8 @@ export interface LogStoreSupports {
   readonly repair: boolean;
   /**
    * True: when a write has resolved, no file has the entries that it removed, and the same holds
-   * for what the snapshot store beside it deletes. A purge is refused otherwise. Most databases keep
-   * deleted rows for a while, and must not claim this. Default: false if the store is durable.
+   * for what the snapshot store beside it deletes. A purge is refused otherwise. Most databases
+   * keep deleted rows for a while, and must not claim this. Default: false for a durable store.
    */
   readonly erases?: boolean;
 }

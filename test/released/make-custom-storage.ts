@@ -1,4 +1,4 @@
-// Writes custom-storage-0.6.tar.gz: `tsx make-custom-storage.ts FOLDER`, then pack the subfolder `a`.
+// Writes custom-storage-0.6.tar.gz: `tsx make-custom-storage.ts FOLDER`, then pack `a`.
 import { join } from 'node:path';
 import { MemoryNetwork } from 'coxswain';
 import { openCluster } from 'coxswain/cluster';

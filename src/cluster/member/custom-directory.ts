@@ -41,8 +41,8 @@ import type { DataDirectory } from './data-directory.ts';
 import { FolderFiles } from './folder-files.ts';
 import { OldFiles } from './old-files.ts';
 
-type Settings = Pick<ClusterSettings, 'logger' | 'name' | 'node' | 'self'>;
-type OpenStorage = NonNullable<ClusterSettings['openStorage']>;
+type DirectorySettings = Pick<ClusterSettings, 'logger' | 'name' | 'node' | 'self'>;
+type StorageOpener = NonNullable<ClusterSettings['openStorage']>;
 
 const OF_BUILT_IN_STORAGE = ['vote', 'segments', 'damaged.partial'];
 const SIGNS_OF_USE = [STORAGE_RECORD, 'birth.json', 'cluster.json'];
@@ -64,15 +64,15 @@ export class CustomDirectory implements DataDirectory {
   readonly files: FolderFiles;
   readonly oldFiles: CustomErasure;
   readonly #folder: string;
-  readonly #settings: Settings;
-  readonly #open: OpenStorage;
+  readonly #settings: DirectorySettings;
+  readonly #open: StorageOpener;
   #stores: readonly string[] = [];
   #identity: StoreIdentity | undefined;
   #label: FolderLabel | undefined;
   /** The open storage, until the member takes it. */
   #prepared: Storage | undefined;
 
-  constructor(folder: string, settings: Settings, open: OpenStorage) {
+  constructor(folder: string, settings: DirectorySettings, open: StorageOpener) {
     this.#folder = folder;
     this.#settings = settings;
     this.#open = open;
@@ -212,7 +212,7 @@ export class CustomDirectory implements DataDirectory {
       ERR_STORE_LOCKED: `Each member needs a storage of its own, whose files belong in ${own}`,
       ERR_STORE_CORRUPT:
         'Check that openStorage opens the right storage, for example its database URL. A custom ' +
-        'storage does not heal by itself. If it is damaged or lost, and a majority of the members ' +
+        'storage does not heal by itself. If it is damaged or lost, and a majority of members ' +
         `is running, move its data and ${own} aside, and start again. Otherwise restore a backup`,
     };
     const { code, message } = cause;

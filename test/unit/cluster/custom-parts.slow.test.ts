@@ -107,7 +107,7 @@ describe('options', () => {
     await startAll();
   });
 
-  test('members with frames of 64 KiB take many writes at once, and a long first state', async () => {
+  test('members with frames of 64 KiB take a burst of writes, and a long first state', async () => {
     const Large = defineMachine({
       transactional: true,
       state: () => new Map(Array.from({ length: 300 }, (_, at) => [at, `${at}`.repeat(300)])),
