@@ -26,7 +26,6 @@ const CHECK_EVERY_MS = 1000;
 /** The time limit for storing the entries. Applying them may take as long as a stall may. */
 const STORE_MS = 3000;
 
-/** @internal */
 export class LagWatch {
   readonly #parts: LagWatchParts;
   #isStarted = false;
