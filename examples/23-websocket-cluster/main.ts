@@ -1,5 +1,5 @@
 // Members on WebSockets and LevelDB keep every order through kills, a new member and a restore.
-// With `--postgres URL`, their logs are in that database, which must be empty.
+// With `--postgres URL`, the logs of a and c are in that database, which must be empty.
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -20,7 +20,8 @@ const { postgres } = parseArgs({ options: { postgres: { type: 'string' } } }).va
 const root = await mkdtemp(join(tmpdir(), 'websocket-cluster-'));
 const processes = new Processes({ root, postgres, ports: await freePorts(ALL) });
 const urls = ALL.map((id) => processes.urlOf(id));
-const worker = await openCluster({ urls, machines: { shop: Shop } });
+const { token } = processes;
+const worker = await openCluster({ urls, token, machines: { shop: Shop } });
 const { shop } = worker.machines;
 const confirmed = new Map<number, string>();
 let isOrdering = true;
@@ -34,14 +35,15 @@ async function keepOrdering(customer: string): Promise<void> {
 }
 
 async function ordersGoOn(event: string): Promise<void> {
-  const wanted = confirmed.size + 100;
+  const wanted = confirmed.size + 50;
   await until('more orders are confirmed', () => confirmed.size >= wanted);
   console.log(`${event}: ${confirmed.size} orders are confirmed`);
 }
 
 async function killAndGrow(): Promise<void> {
   await ordersGoOn('three members have started');
-  const status = await (await fetch(`${urls[0]}/v1/status`)).json();
+  const headers = { authorization: `Bearer ${token}` };
+  const status = await (await fetch(`${urls[0]}/v1/status`, { headers })).json();
   const { leader = 'a' } = status as { leader?: string };
   await processes.stop([leader], 'SIGKILL');
   await ordersGoOn(`the leader ${leader} was killed`);

@@ -1,5 +1,5 @@
 // One member. A single HTTP server carries the application's requests and the members' frames.
-// `openCluster` reads its data directory, name, id, members and backups from COXSWAIN_* variables.
+// `openCluster` reads its other options, such as the members, from COXSWAIN_* variables.
 import { createServer } from 'node:http';
 import { openCluster } from 'coxswain/cluster';
 import { Shop } from './shop.ts';
@@ -14,7 +14,7 @@ const cluster = await openCluster({
   createTransport: () => new WebSocketTransport(server, RAFT_SECRET),
   openStorage: storageOpener(POSTGRES_URL, `${COXSWAIN_NAME}_${COXSWAIN_ID}`),
   // The log is this short only so that the example compacts it, and sends snapshots.
-  node: { snapshot: { everyEntries: 50, keepEntries: 10 } },
+  node: { snapshot: { everyEntries: 40, keepEntries: 10 } },
 });
 server.on('request', cluster.handler).listen(Number(PORT), '127.0.0.1');
 

@@ -16,6 +16,7 @@ interface Setup {
 }
 
 export class Processes {
+  readonly token = randomUUID();
   readonly #setup: Setup;
   readonly #secret = randomUUID();
   readonly #running = new Map<string, ChildProcess>();
@@ -39,6 +40,7 @@ export class Processes {
       ...process.env,
       COXSWAIN_NAME: name,
       COXSWAIN_ID: id,
+      COXSWAIN_TOKEN: this.token,
       COXSWAIN_DATA: join(root, name, id),
       COXSWAIN_MEMBERS: ids.map((each) => `${each}=${this.addressOf(each)}`).join(),
       COXSWAIN_BACKUP_FOLDER: join(root, name, 'backups'),
@@ -46,7 +48,8 @@ export class Processes {
       COXSWAIN_BACKUP_LOG_EVERY_MS: '1000',
       COXSWAIN_BACKUP_KEEP: '2',
       PORT: String(ports.get(id)),
-      POSTGRES_URL: postgres,
+      // The members of one cluster may have different storages.
+      POSTGRES_URL: id === 'a' || id === 'c' ? postgres : undefined,
       RAFT_SECRET: this.#secret,
     };
     const child = fork(PROGRAM, { env });
@@ -70,7 +73,7 @@ export async function until(what: string, look: () => boolean | Promise<boolean>
   const patience = AbortSignal.timeout(120_000);
   while (!(await look())) {
     if (patience.aborted) throw new Error(`gave up waiting until ${what}`);
-    await setTimeout(50);
+    await setTimeout(200);
   }
 }
 
