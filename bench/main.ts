@@ -27,6 +27,7 @@ import { formatTable } from './report/table.ts';
 import { restart } from './restart.ts';
 import { restore } from './restore.ts';
 import { RowRunner } from './rows/row-runner.ts';
+import { service } from './service.ts';
 import { shared } from './shared.ts';
 import { snapshots } from './snapshots.ts';
 import { store } from './store.ts';
@@ -54,6 +55,7 @@ const benches: readonly Bench[] = [
   monitor,
   machines,
   transfers,
+  service,
   cluster,
   failover,
   overload,

@@ -35,7 +35,7 @@ export interface BenchOptions {
 export const USAGE =
   'npm run bench -- [keys] [clients] [memory] [reads] [snapshots] [core] [idle] [store] ' +
   '[versions] [sync] [reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] ' +
-  '[transfers] [archive] [archive-names] [restore] [outbox] [queries] [migration] [sync-mirror] ' +
+  '[transfers] [service] [archive] [archive-names] [restore] [outbox] [queries] [migration] [sync-mirror] ' +
   '[cluster] [failover] [overload] [restart] [shared] [on-disk] [--smoke] [--brief] [--rounds N] ' +
   '[--megabytes N] [--keys N,…] [--rows NAME,…] [--kills N] [--other-kills N] [--checkout PATH] ' +
   '[--negentropy PATH] [--json FILE]';

@@ -1,4 +1,5 @@
 // One Redis that syncs each write before it answers, as coxswain's members do.
+import { spawnSync } from 'node:child_process';
 import { findAddresses, LOOPBACK } from './addresses.ts';
 import type { ProcessGroup } from './process-group.ts';
 
@@ -10,4 +11,8 @@ export async function startDurableRedis(group: ProcessGroup, folder: string): Pr
   const durability = ['--save', '', '--appendonly', 'yes', '--appendfsync', 'always'];
   group.startGuarded('redis-server', [...place, ...durability]);
   return port;
+}
+
+export function isRedisInstalled(): boolean {
+  return spawnSync('redis-server', ['--version']).status === 0;
 }

@@ -48,7 +48,10 @@ export function bankOf(isTransactional: boolean, hasRules = false) {
         return left;
       },
     },
-    queries: { count: ({ history }) => history.size },
+    queries: {
+      balance: ({ accounts }, account: number) => accounts.get(account) ?? FIRST_CENTS,
+      count: ({ history }) => history.size,
+    },
   });
 }
 

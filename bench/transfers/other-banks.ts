@@ -1,6 +1,5 @@
 // The systems that somebody would use instead: PostgreSQL with two standbys, of which one has to
 // confirm each commit, and one Redis that syncs each write, but is not replicated.
-import { spawnSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
@@ -10,9 +9,10 @@ import {
 } from '../../test/support/databases/postgres-process.ts';
 import { findPrograms } from '../../test/support/databases/postgres-programs.ts';
 import { startScript } from '../processes/contenders.ts';
-import { startDurableRedis } from '../processes/durable-redis.ts';
+import { isRedisInstalled, startDurableRedis } from '../processes/durable-redis.ts';
 import type { ProcessGroup } from '../processes/process-group.ts';
 import type { TransferSystem } from './coxswain-bank.ts';
+import { preparePostgres } from './database-banks.ts';
 
 const CLIENT = new URL('./database-client.ts', import.meta.url);
 const DURABLE = ['fsync=on', 'synchronous_standby_names=ANY 1 (*)'];
@@ -23,7 +23,7 @@ export function otherBanks(isBrief: boolean): {
   missing: readonly string[];
 } {
   const programs = findPrograms();
-  const hasRedis = spawnSync('redis-server', ['--version']).status === 0;
+  const hasRedis = isRedisInstalled();
   const postgres = (name: string, mode: string): TransferSystem => ({
     name: `PostgreSQL, two standbys, ${name}`,
     hidesCpu: true,
@@ -50,7 +50,7 @@ async function connect(group: ProcessGroup, mode: string, port: number) {
 }
 
 /** Resolves with the port of the primary. */
-async function startReplicated(group: ProcessGroup, programs: string): Promise<number> {
+export async function startReplicated(group: ProcessGroup, programs: string): Promise<number> {
   const { folder } = await createData(programs);
   const standbys = [await copyData(folder, '-1'), await copyData(folder, '-2')];
   const start = async (data: string, settings: readonly string[]) => {
@@ -64,5 +64,6 @@ async function startReplicated(group: ProcessGroup, programs: string): Promise<n
     writeFileSync(join(standby, 'standby.signal'), '');
     await start(standby, [`primary_conninfo=host=127.0.0.1 port=${port} user=postgres`]);
   }
+  await preparePostgres(port);
   return port;
 }

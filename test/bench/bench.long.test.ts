@@ -81,6 +81,7 @@ describe('npm run bench -- --smoke', () => {
       ...services,
       'machines',
       'transfers',
+      'service',
       'cluster',
       'failover',
       'overload',

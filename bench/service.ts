@@ -1,0 +1,110 @@
+// Measures three instances of an HTTP service that embed coxswain, beside the same instances in
+// front of PostgreSQL and Redis. All systems run at once and take short turns, so that a drift in
+// the host's speed cancels out.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Bench, BenchContext, BenchReport } from './bench.ts';
+import { buildsOf, rotated } from './processes/builds.ts';
+import { ProcessGroup } from './processes/process-group.ts';
+import { formatNumber } from './report/numbers.ts';
+import { median, medianRatio } from './report/statistics.ts';
+import {
+  HttpLoad,
+  type LoadResult,
+  MAX_STALENESS_MS,
+  type ServiceLoad,
+} from './service/http-load.ts';
+import { databases, embedded, type ServiceSystem } from './service/systems.ts';
+
+interface ServiceRow {
+  readonly name: string;
+  /** For each system, one result for each round. */
+  readonly results: readonly LoadResult[][];
+}
+
+const LOADS: Readonly<Record<string, ServiceLoad>> = {
+  'writes, 64 connections': { writes: 1, connections: 64 },
+  'mixed, 64 connections': { writes: 0.1, connections: 64 },
+  'reads, 64 connections': { writes: 0, connections: 64 },
+  'reads, 1 connection': { writes: 0, connections: 1 },
+  'reads, 1 connection, not linearizable': { writes: 0, connections: 1, isStale: true },
+  '500 writes a second': { writes: 1, perSecond: 500 },
+  '1,000 mixed a second': { writes: 0.1, perSecond: 1000 },
+};
+const WARM_UPS: readonly ServiceLoad[] = [16, 2, 64, 2].map((connections, at) => ({
+  writes: 0.3,
+  connections,
+  isStale: at === 1,
+}));
+const WINDOW_MS = 1500;
+const SMOKE_MS = 50;
+
+export const service: Bench = {
+  name: 'service',
+  async run(context: BenchContext): Promise<BenchReport> {
+    const all = [...buildsOf(context.options).map(embedded), ...databases()];
+    const systems = all.filter(({ isInstalled }) => isInstalled);
+    const rows = await measure(context, systems);
+    const table = {
+      title: 'service: requests to three instances of an HTTP service',
+      columns: ['load', 'system', 'requests/s', 'median ms', 'p99 ms'],
+      rows: rows.flatMap((row) => cellsOf(systems, row)),
+      notes: [
+        "in brackets: coxswain's figure divided by this one",
+        'a write is a transfer, and a read gets one balance; mixed: a tenth are writes',
+        `not linearizable: coxswain reads with maxStalenessMs ${MAX_STALENESS_MS}, others as usual`,
+        ...all.flatMap(({ isInstalled, name }) => (isInstalled ? [] : `${name} is not installed`)),
+      ],
+    };
+    return { tables: [table], records: rows };
+  },
+};
+
+async function measure(
+  { options, progress }: BenchContext,
+  systems: readonly ServiceSystem[],
+): Promise<readonly ServiceRow[]> {
+  const rows = Object.entries(LOADS).map(([name, load]) => {
+    return { name, load, results: systems.map((): LoadResult[] => []) };
+  });
+  const root = mkdtempSync(join(tmpdir(), 'coxswain-service-'));
+  const group = new ProcessGroup();
+  try {
+    const running = [];
+    for (const [at, { start, warmUpMs }] of systems.entries()) {
+      const instances = await start(group, mkdtempSync(join(root, 'system-')));
+      const ports = await Promise.all(instances.map(async (it) => (await it.ready()).port ?? 0));
+      running.push({ at, http: new HttpLoad(ports), warmUpMs });
+    }
+    for (const [lap, load] of WARM_UPS.entries()) {
+      for (const { http, warmUpMs } of rotated(running, lap)) {
+        await http.measure(load, options.smoke ? SMOKE_MS : warmUpMs / WARM_UPS.length);
+      }
+    }
+    for (let round = 1; round <= options.rounds; round++) {
+      progress(`service, round ${round}`);
+      for (const { load, results } of rows) {
+        for (const { at, http } of rotated(running, round)) {
+          results[at]?.push(await http.measure(load, options.smoke ? SMOKE_MS : WINDOW_MS));
+          group.check();
+        }
+      }
+    }
+    return rows;
+  } finally {
+    await group.end();
+    rmSync(root, { recursive: true, force: true });
+  }
+}
+
+function cellsOf(systems: readonly ServiceSystem[], { name, results }: ServiceRow): string[][] {
+  return systems.map((system, at) => {
+    const figures = (['perSecond', 'p50Ms', 'p99Ms'] as const).map((field) => {
+      const valuesAt = (place: number) => results[place]?.map((result) => result[field]) ?? [];
+      const ratio = at === 0 ? '' : ` (${medianRatio(valuesAt(0), valuesAt(at)).toFixed(2)})`;
+      return formatNumber(median(valuesAt(at))) + ratio;
+    });
+    return [name, system.name, ...figures];
+  });
+}
