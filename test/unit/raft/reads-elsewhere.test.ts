@@ -21,6 +21,15 @@ describe('a read at a follower', () => {
     expect(member.only('read-request').message.upTo).toBe(9);
   });
 
+  it("commits by the answer, but only the entries that are known to be the leader's", () => {
+    const member = new TestMember({ terms: [1, 1, 1], term: 2, commit: 1 });
+    const position = { prevIndex: 2, prevTerm: 1, from: 3, until: 3 };
+    member.receive('b', { type: 'append', term: 2, stream: 1, commit: 1, ...position });
+    ask(member, 1);
+    member.receive('b', replyTo(member, 1, 3));
+    expect(member.state.commit).toBe(2);
+  });
+
   it('is passed again at the second heartbeat, with newer reads', () => {
     const member = followerOf('b');
     member.pass(3);
