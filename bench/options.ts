@@ -35,10 +35,10 @@ export interface BenchOptions {
 export const USAGE =
   'npm run bench -- [keys] [clients] [memory] [reads] [snapshots] [core] [idle] [store] ' +
   '[versions] [sync] [reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] ' +
-  '[transfers] [service] [archive] [archive-names] [restore] [outbox] [queries] [migration] [sync-mirror] ' +
-  '[cluster] [failover] [overload] [restart] [shared] [on-disk] [--smoke] [--brief] [--rounds N] ' +
-  '[--megabytes N] [--keys N,…] [--rows NAME,…] [--kills N] [--other-kills N] [--checkout PATH] ' +
-  '[--negentropy PATH] [--json FILE]';
+  '[transfers] [service] [archive] [archive-names] [restore] [outbox] [queries] [migration] ' +
+  '[sync-mirror] [cluster] [failover] [overload] [restart] [shared] [on-disk] [--smoke] ' +
+  '[--brief] [--rounds N] [--megabytes N] [--keys N,…] [--rows NAME,…] [--kills N] ' +
+  '[--other-kills N] [--checkout PATH] [--negentropy PATH] [--json FILE]';
 
 const MIN_KEYS = 10;
 
