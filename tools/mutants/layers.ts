@@ -147,6 +147,7 @@ const TESTS = {
   core: ['test/scenarios', 'test/unit/raft'],
   cluster: ['test/unit/node', 'test/unit/formats', 'test/unit/host', 'test/cluster'],
   stores: [
+    'test/unit/backups/own-files',
     'test/unit/disk',
     'test/unit/file-storage',
     'test/unit/level',
