@@ -64,7 +64,10 @@ describe('a stalled leader', () => {
     ack(leader, 'e', leader.state.log.last);
     keepAlive(leader, electionMinMs, 'b', 'c', 'd');
     leader.step(begins);
-    expect(leader.state.leading?.handover?.to).not.toBe('e');
+    for (const until = leader.now + 5 * electionMinMs; leader.now < until; ) {
+      expect(leader.state.leading?.handover?.to).not.toBe('e');
+      keepAlive(leader, 10, 'b', 'c', 'd');
+    }
   });
 
   it('goes on leading, with its lease, when too few others are heard to lead without it', () => {
