@@ -151,6 +151,7 @@ const TESTS = {
     'test/unit/disk',
     'test/unit/file-storage',
     'test/unit/level',
+    'test/unit/maintenance/archive-faults',
     'test/contracts/disk-stores',
   ],
   disks: ['test/sim/disks'],
