@@ -113,7 +113,7 @@ export class PostgresLogStore implements LogStore {
       } catch (error) {
         // Nobody knows whether a failed commit has taken effect. `close` rolls anything else back.
         this.#fault ??= error;
-        throw error;
+        throw this.#fault;
       }
     });
   }
@@ -187,5 +187,5 @@ function bufferOf(bytes: Uint8Array): Buffer {
 
 function failed(cause: unknown): CoxswainError {
   if (cause instanceof CoxswainError) return cause;
-  return new CoxswainError('ERR_STORE_FAILED', String(cause), { cause });
+  return new CoxswainError('ERR_STORE_FAILED', `the log in PostgreSQL: ${cause}`, { cause });
 }

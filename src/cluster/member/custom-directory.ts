@@ -3,12 +3,14 @@
 // The storage may be anywhere, so a wrong URL can pair this directory with an empty storage, or
 // with somebody else's. The directory therefore records its stores. It refuses any other store, and
 // once it has had one, an empty storage may only rejoin a running cluster.
-import { join } from 'node:path';
+import { readdirSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import type { LogWrite, Storage, StoredLog } from '../../contracts/index.ts';
 import {
   CUSTOM_STORAGE,
   diskError,
   type FolderLabel,
+  FolderStorage,
   hasCustomStorage,
   makeFolder,
   openCustomStorage,
@@ -53,8 +55,11 @@ const GUIDE = 'coxswain/docs/guide/custom-parts.md';
 /** Throws ERR_STORE_FORMAT if the other kind of storage has used the data directory. */
 export function checkStorageKind(folder: string, isCustom: boolean): void {
   if (!(isCustom ? hasAny(folder, OF_BUILT_IN_STORAGE) : hasCustomStorage(folder))) return;
+  const stored = hasAny(folder, ['log/CURRENT'])
+    ? 'is a LevelStorage itself: restore it into a new data directory, with openStorage in recover'
+    : 'has the data of a member without the option openStorage: remove that option';
   const problem = isCustom
-    ? 'has the data of a member without the option openStorage: remove that option'
+    ? stored
     : 'belongs to a member with a custom storage: pass the option openStorage';
   const message = `${folder} ${problem}. To change the storage, see ${GUIDE}#changing-the-storage`;
   throw new CoxswainError('ERR_STORE_FORMAT', message);
@@ -101,10 +106,15 @@ export class CustomDirectory implements DataDirectory {
     try {
       if (hasAny(folder, [UNFINISHED_RESTORE])) throw unfinishedRestore(folder);
       await this.#readRecord();
+      const hadFiles = this.#stores.length > 0 && hasStoreFiles(join(folder, CUSTOM_STORAGE));
       storage = await openCustomStorage(folder, this.#open).catch(this.#advise);
       checkStorageAbilities(storage, this.#settings.node);
       const stored = await this.#load(storage).catch(this.#advise);
-      const watched = this.oldFiles.watch(preloaded(storage, stored), stored);
+      // A built-in storage has a vote file even while it is empty, and checks its files itself.
+      const isBuiltIn = storage instanceof FolderStorage;
+      if (stored.meta === undefined && hadFiles && !isBuiltIn) throw otherKind(folder);
+      this.#warnOfOtherStore(stored);
+      const watched = this.oldFiles.watch(preloaded(storage, stored), stored, isBuiltIn);
       const write = (batch: LogWrite) => this.#write(watched, batch);
       this.#prepared = { ...watched, log: { ...watched.log, write }, close };
     } catch (error) {
@@ -170,6 +180,21 @@ export class CustomDirectory implements DataDirectory {
     throw new CoxswainError('ERR_WRONG_CLUSTER', message);
   }
 
+  /** Each of these can be right, so none is refused. But a wrong URL or path looks the same. */
+  #warnOfOtherStore({ last }: StoredLog): void {
+    const [identity, latest] = [this.#identity, this.#stores.at(-1)];
+    const warn = (text: string) => this.#warn(`the storage from openStorage ${text}`);
+    if (latest === undefined) {
+      if (identity === undefined || identity.boot === 0 || last.index <= 1) return;
+      warn(`has data, but ${this.#folder} has no record of that storage, and now adopts it`);
+    } else if (identity === undefined) {
+      warn('is empty, but this member had data. Unless that data is lost, check the database URL');
+    } else if (incarnationText(identity.incarnation) !== latest) {
+      const advice = 'return to the later storage, or empty this one';
+      warn(`was replaced by a later one. If the cluster ignores this member, ${advice}`);
+    }
+  }
+
   async #labelOf({
     boot,
     clusterId,
@@ -220,6 +245,21 @@ export class CustomDirectory implements DataDirectory {
     const text = `the storage from openStorage cannot be used: ${message}. ${advice[code]}`;
     throw new CoxswainError(code, text, { cause });
   };
+}
+
+/** Looks for the vote file of `LevelStorage` or `FileStorage`, and for snapshot files. */
+function hasStoreFiles(directory: string): boolean {
+  if (!treeSystem.tree.exists(directory)) return false;
+  const paths = readdirSync(directory, { recursive: true, encoding: 'utf8' });
+  return paths.some((path) => basename(path) === 'vote' || path.endsWith('.snapshot'));
+}
+
+/** No purge would reach the files of the earlier storage. */
+function otherKind(folder: string): CoxswainError {
+  const message =
+    `the storage from openStorage is empty, but ${join(folder, CUSTOM_STORAGE)} has the files of ` +
+    `another kind of storage. To change the storage, see ${GUIDE}#changing-the-storage`;
+  return new CoxswainError('ERR_STORE_FORMAT', message);
 }
 
 function hasAny(folder: string, names: readonly string[]): boolean {

@@ -1,6 +1,7 @@
 // Tells a purge what a custom storage still has. Its files are unknown, so only the calls that have
 // resolved count, and only if the storage promises that those calls erase.
 import type { SnapshotStore, Storage, StoredLog } from '../../contracts/index.ts';
+import { FileSnapshotStore } from '../../disk/index.ts';
 import { Mutex } from '../machines/mutex.ts';
 import type { OldData, OldFiles } from './old-files.ts';
 
@@ -20,9 +21,12 @@ export class CustomErasure implements OldData {
   }
 
   /** Returns the storage for the node. `storage` and its log must be plain objects. */
-  watch(storage: Storage, stored: StoredLog): Storage {
+  watch(storage: Storage, stored: StoredLog, isBuiltIn: boolean): Storage {
     const { log, snapshots } = storage;
-    this.canErase = log.supports.erases ?? (log.seal !== undefined || !log.supports.durable);
+    const logErases = log.seal !== undefined || !log.supports.durable;
+    const snapshotsErase =
+      isBuiltIn || snapshots.isInMemory === true || snapshots instanceof FileSnapshotStore;
+    this.canErase = log.supports.erases ?? (logErases && snapshotsErase);
     this.#snapshots = snapshots;
     this.#base = stored.base.index;
     const write: typeof log.write = async (batch) => {

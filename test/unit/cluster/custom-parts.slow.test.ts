@@ -1,5 +1,5 @@
 // `openCluster` with the options `createTransport` and `openStorage`.
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineMachine, MemoryNetwork, MemoryStorage } from 'coxswain';
 import { type ClusterOptions, purge } from 'coxswain/cluster';
@@ -8,7 +8,7 @@ import { LevelStorage } from 'coxswain/level';
 import { recover, verify } from 'coxswain/maintenance';
 import { describe, expect, test } from 'vitest';
 import { openStorage as openOneFile } from '../../../examples/19-custom-parts/site.ts';
-import { allReady, open, PATIENTLY, tempFolder } from '../../support/front-door/members.ts';
+import { allReady, open, PATIENTLY, recordingLogger, tempFolder } from '../../support/front-door/members.ts';
 
 const Tickets = defineMachine({
   transactional: true,
@@ -21,6 +21,7 @@ const remote =
   (path = tempFolder()) =>
   () =>
     level(path);
+const inMemory = () => async () => new MemoryStorage();
 const refusal = (code: string, text: string) => ({ code, message: expect.stringContaining(text) });
 
 function world(ids = 'a', maxFrameBytes = 1 << 20) {
@@ -136,6 +137,7 @@ describe('the data directory', () => {
   test.each([
     ['forgotten', remote, () => undefined, 'ERR_STORE_FORMAT', 'pass the option openStorage'],
     ['added', () => undefined, remote, 'ERR_STORE_FORMAT', 'remove that option'],
+    ['of another kind', () => level, inMemory, 'ERR_STORE_FORMAT', 'another kind of storage'],
     ['empty', remote, remote, 'ERR_STORE_CORRUPT', 'database URL'],
   ])('of a lone member is unchanged if its storage is %s', async (_, right, wrong, code, text) => {
     const { data, fill, start } = world();
@@ -157,6 +159,21 @@ describe('the data directory', () => {
     }
   });
 
+  test('takes the same empty LevelStorage for a lost one at each start', async () => {
+    const { data, fill, start } = world();
+    await fill();
+    rmSync(join(data, 'custom-storage'), { recursive: true });
+    for (const _ of [1, 2]) await expect(start('a')).rejects.toThrow('may only rejoin');
+  });
+
+  test('that is new adopts a used storage with a warning, but is no storage itself', async () => {
+    const [{ lines, logger }, path] = [recordingLogger(), tempFolder()];
+    await world().fill({ openStorage: remote(path), logger });
+    await expect(world().start('a', { data: path })).rejects.toThrow('is a LevelStorage itself');
+    expect(await limitIn(await world().start('a', { openStorage: remote(path), logger }))).toBe(7);
+    expect(lines.filter((line) => line.includes('now adopts it'))).toHaveLength(1);
+  });
+
   test('with a damaged storage gets advice, as do the offline tools', async () => {
     const { data, fill, start } = world();
     await fill({ openStorage: openOneFile });
@@ -172,11 +189,14 @@ describe('the data directory', () => {
     const [a, b, c] = await startAll((id) => ({ openStorage: storages[id] }));
     await a.keys('shop').set('limit', 7);
     await c.close();
+    const [{ lines, logger }, earlier] = [recordingLogger(), storages.c];
     storages.c = remote();
-    const again = await start('c', { openStorage: storages.c });
+    const again = await start('c', { openStorage: storages.c, logger });
     await again.ready({ timeoutMs: PATIENTLY.timeout });
     expect(await limitIn(again)).toBe(7);
     await Promise.all([a, b, again].map((each) => each.close()));
+    await (await start('c', { openStorage: earlier, logger })).close();
+    expect(lines.join()).toMatch(/is empty, but this member had data.*was replaced by a later one/s);
 
     const fresh = await Promise.all([...'bc'].map((id) => start(id, { data: tempFolder() })));
     const lost = await start('a', { openStorage: remote() });
@@ -250,6 +270,17 @@ describe('a purge', () => {
     await b.close();
     await allReady([a, await start('b', { openStorage: erasing })]);
     expect((await purge(a)).members).toEqual(['a', 'b']);
+  });
+
+  test('is refused for a custom snapshot store beside the log of FileStorage', async () => {
+    const openStorage = async (directory: string) => {
+      const storage = await FileStorage.open(directory);
+      const names = ['save', 'latest', 'read', 'receive', 'prune', 'close'];
+      const methods = names.map((name) => [name, (...args) => storage.snapshots[name](...args)]);
+      const close = () => storage.close();
+      return { log: storage.log, snapshots: Object.fromEntries(methods), close };
+    };
+    await expect(purge(await world().start('a', { openStorage }))).rejects.toThrow('cannot erase');
   });
 
   test('is refused on LevelDB, which keeps deleted data in its files', async () => {
