@@ -131,6 +131,17 @@ describe('log time', () => {
     },
   );
 
+  it('reaches the target of a transfer once, before that target is told to campaign', () => {
+    const member = leaderOf();
+    tell(member, 0);
+    member.step({ type: 'transfer', to: 'b' });
+    const [beat, offer] = member.effects.flatMap((effect) => effect.message ?? []);
+    expect(beat).toMatchObject({ timeMs: WALL_MS + member.now, round: offer.round });
+    expect(offer.type).toBe('timeout-now');
+    member.step({ type: 'transfer', to: 'b' });
+    expect(member.sent('heartbeat')).toEqual([]);
+  });
+
   it.each([0, 1, 3])(
     'reaches a busy follower in every fourth heartbeat, with %i reads between two of them',
     (reads) => {
