@@ -1,5 +1,6 @@
 // A leader refuses a membership change after which it could commit nothing.
 import { expect, onTestFinished, test } from 'vitest';
+import { lowMajority } from '../../src/node/peers/voter-faults.ts';
 import { hazardOf } from '../../src/node/requests/change-hazards.ts';
 import { World } from '../support/cluster/nodes.ts';
 import { CALM_METER } from '../support/node/operations-bench.ts';
@@ -64,6 +65,7 @@ test('a member whose store is lost is not protected as the holder of a state', (
   const state = {
     id: 'b',
     now: 0,
+    log: { base: { index: 0 } },
     options: { electionMinMs: 100 },
     config: { voters: [...'abc'], outgoing: [], learners: [] },
     leading: {
@@ -81,4 +83,17 @@ test('a member whose store is lost is not protected as the holder of a state', (
     );
   expect(without('a')).toBeUndefined();
   expect(without('c')?.message).toContain('c has the state');
+});
+
+test("a silent voter counts as full, but not after the leader's own pause", () => {
+  const low = { contactMs: 0, isDiskLow: true };
+  const state = {
+    now: 500,
+    options: { electionMinMs: 100 },
+    config: { voters: [...'abc'], outgoing: [] },
+    leading: { progress: new Map(Object.entries({ b: low, c: { contactMs: 0 } })) },
+  };
+  expect(lowMajority(state)).toBeUndefined();
+  low.contactMs = 500;
+  expect(lowMajority(state)).toEqual({ low: ['b'], silent: ['c'] });
 });

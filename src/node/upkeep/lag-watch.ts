@@ -84,10 +84,11 @@ export class LagWatch {
 
   /** An idle follower that nobody probes sends nothing. */
   #isDue(): boolean {
-    const { commit, leader, now } = this.#parts.state;
+    const { commit, leader, now, snapshots } = this.#parts.state;
     const latest = this.#latest;
     if (this.#isBehind || leader === undefined) return true;
-    return now - latest.atMs >= CHECK_EVERY_MS && (this.#wasProbed || commit !== latest.commit);
+    const isBusy = commit !== latest.commit || snapshots.incoming !== undefined;
+    return now - latest.atMs >= CHECK_EVERY_MS && (this.#wasProbed || isBusy);
   }
 
   #beginCheck(): void {

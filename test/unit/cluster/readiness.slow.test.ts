@@ -58,6 +58,18 @@ describe('a member that is far behind', () => {
     }),
   );
 
+  test('fails its first probe if a short partition has made it need a snapshot', () =>
+    withHosts(SLOW_SNAPSHOTS, async ({ leader, one, world }) => {
+      for (let at = 0; at < 20; at++) await keysOf(leader).set(`${at}`, `${at}`.padEnd(10_000));
+      await world.wait(5000);
+      world.network.isolate(one.id);
+      for (let at = 0; at < 10; at++) await keysOf(leader).set('small', at);
+      await leader.node.takeSnapshot();
+      world.network.heal();
+      await world.wait(8000);
+      expect(one.obstacle).toMatch(/% of a snapshot/);
+    }));
+
   test('is not ready until it has applied the entries that it has stored', () => {
     let slow: unknown;
     const machine = slowMachine((host) => (host === slow ? 200 : 0));
