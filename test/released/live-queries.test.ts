@@ -8,7 +8,7 @@ import { sendCalls, served } from '../support/http/served.ts';
 
 test('a member answers a recorded poll for a live query with the recorded bytes', async () => {
   const stored = JSON.parse(readFileSync(new URL('live-queries.json', import.meta.url), 'utf8'));
-  const { Seats } = seatsMachine();
+  const { Seats } = seatsMachine({ transactional: false });
   const { leader, url } = await served({ stateMachine: Seats.create });
   await Seats.on(leader).hold('1A');
   const question = decodeValue(Buffer.from(stored.question, 'hex'), 'client');

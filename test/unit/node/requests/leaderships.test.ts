@@ -66,6 +66,8 @@ class Bench {
 
   /** It leads anew, in a later term, and everyone holds its log. */
   leadAgain(): void {
+    // A member does not campaign while it stores its term.
+    this.leader.writeAll();
     makeLeader(this.leader);
     this.leader.writeAll();
     for (const id of ['b', 'c']) ack(this.leader, id, this.leader.state.log.last);
