@@ -54,6 +54,7 @@ export const service: Bench = {
         "in brackets: coxswain's figure divided by this one",
         'a write is a transfer, and a read gets one balance; mixed: a tenth are writes',
         `not linearizable: coxswain reads with maxStalenessMs ${MAX_STALENESS_MS}, others as usual`,
+        'each instance has 8 connections to PostgreSQL, unless PGPOOL sets another number',
         ...all.flatMap(({ isInstalled, name }) => (isInstalled ? [] : `${name} is not installed`)),
       ],
     };

@@ -60,7 +60,10 @@ export class HttpLoad {
   }
 }
 
-/** Requests arrive at random, as from many users, and none waits for the one before it. */
+/**
+ * Requests arrive at random, as from many users, and none waits for the one before it. Timers are
+ * late by about as long as a request takes, so each time counts from when its request is sent.
+ */
 async function measureArrivals(
   act: () => Promise<unknown>,
   perSecond: number,
