@@ -1,7 +1,8 @@
 import { checkOptions, FUNCTION } from '../../lib/check-arguments.ts';
 import type { Conflict } from '../conflict.ts';
-import type { DeterministicResolver } from '../resolver.ts';
-import { newerSide, type Side } from '../sides.ts';
+import { endsLeaseOf } from '../ends-lease.ts';
+import type { DeterministicResolver, Resolution } from '../resolver.ts';
+import { newerSide, otherSide } from '../sides.ts';
 
 /** The options of `lastWriterWins`. */
 export interface LastWriterWinsOptions<V> {
@@ -26,16 +27,20 @@ export function lastWriterWins<V>(
     name: 'lastWriterWins',
     signature: options.by === undefined ? 'lastWriterWins' : 'lastWriterWins(by)',
     deterministic: true,
-    resolve: (conflict) => ({ type: winner(conflict, by) }),
+    resolve: (conflict) => decide(conflict, by),
   };
 }
 
-function winner<V>(conflict: Conflict<V>, by: (content: V | undefined) => number): Side {
+function decide<V>(conflict: Conflict<V>, by: (content: V | undefined) => number): Resolution<V> {
   const source = by(conflict.source.content);
   const target = by(conflict.target.content);
   if (Number.isNaN(source - target) && source !== target) {
     throw new TypeError("its option 'by' did not return a number");
   }
-  if (source === target) return newerSide(conflict);
-  return source > target ? 'source' : 'target';
+  if (source !== target) return { type: source > target ? 'source' : 'target' };
+  const newer = newerSide(conflict);
+  // A site of 0.5.0 keeps the newer side. If this site merely chose the other side, both would know
+  // both writes, and would differ for ever. A new deletion reaches that site.
+  const hasEnded = endsLeaseOf(conflict[otherSide(newer)], conflict[newer]);
+  return hasEnded ? { type: 'merged', value: undefined } : { type: newer };
 }

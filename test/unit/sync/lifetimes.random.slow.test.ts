@@ -212,13 +212,17 @@ test.each(['leased', { eu: 1 }])(
 );
 
 describe('with a resolver that unites lists', () => {
-  function openUniting(onDeletion = () => ({ type: 'passed', reason: 'a deletion' })) {
+  function uniting(onDeletion = () => ({ type: 'passed', reason: 'a deletion' })) {
     const unite = ({ source, target }) =>
       source.deleted || target.deleted
-        ? onDeletion(source)
+        ? onDeletion(source, target)
         : { type: 'merged', value: [...new Set([...source.content, ...target.content])].sort() };
     const resolver = chain(custom('unite', unite, { deterministic: true }), lastWriterWins());
-    const site = { receiver: { resolver } };
+    return { receiver: { resolver } };
+  }
+
+  function openUniting(onDeletion) {
+    const site = uniting(onDeletion);
     return MergingSites.open({ eu: site, us: site, ap: site });
   }
 
@@ -257,6 +261,24 @@ describe('with a resolver that unites lists', () => {
     await sites.send('ap', 'us');
     expect(await sites.settled()).toContain('late');
   });
+
+  test.each(['eu', 'us', 'neither'])(
+    'sites that decide at once converge, if %s goes by the stamps alone, as 0.5.0 does',
+    async (old) => {
+      const byStamps = (a, b) => ({ type: a.stamp.hlc > b.stamp.hlc ? 'source' : 'target' });
+      const site = (name) => uniting(name === old ? byStamps : undefined);
+      const sites = await MergingSites.open({ eu: site('eu'), us: site('us') });
+      await setLeased(sites, ['eu']);
+      await set(sites, 'us', ['us']);
+      await sites.send('eu', 'us');
+      await pass(sites, 6000);
+      const { eu, us } = sites.at;
+      const [end, merge] = [eu.latest('k'), us.latest('k')];
+      await sites.world.value(eu.receivers[0].receive(merge));
+      await sites.world.value(us.receivers[0].receive(end));
+      expect(await sites.settled()).toBeUndefined();
+    },
+  );
 
   test('the resolver can still prefer a merge to the end of a lease', async () => {
     const sites = await openUniting((source) => ({ type: source.deleted ? 'target' : 'source' }));
