@@ -11,7 +11,7 @@
 //
 // Both doubts end after `keep` further backups at the latest, as the date of a purge assumes.
 import type { NamedBackup } from './backup-name.ts';
-import { BEFORE_ALL, compareStamps, isAhead, periodOf, type FileStamp } from './file-order.ts';
+import { BEFORE_ALL, compareStamps, type FileStamp, isAhead, periodOf } from './file-order.ts';
 import { keptBackups } from './kept-backups.ts';
 import { completeOf, type ScheduleMemory } from './schedule-memory.ts';
 

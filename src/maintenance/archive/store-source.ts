@@ -18,8 +18,8 @@ const LISTING_MS = 3_600_000;
 const RETRY_MS = 15_000;
 const FIRST_PAUSE_MS = 100;
 const LONGEST_PAUSE_MS = 2000;
-/** How often a download is tried whose response breaks off, however long each attempt takes. */
-const ATTEMPTS = 3;
+/** The pauses before a download is repeated whose response has broken off, however late. */
+const DOWNLOAD_PAUSES_MS = [0, 0, 1000, 3000];
 /** The name of no file. A working store says so within `PROBE_MS`. */
 const ABSENT = 'absent.probe';
 const PROBE_MS = 3000;
@@ -106,11 +106,12 @@ export class StoreSource implements ArchiveSource {
     name: string,
     keep: (chunk: Uint8Array) => Promise<T>,
     maxBytes?: number,
-    attempt = 1,
+    attempt = 0,
   ): Promise<{ bytes: number; kept: T[] } | undefined> {
     const stop = new AbortController();
     const kept: T[] = [];
     let found: BackupObject | undefined;
+    let heardMs = this.#clock.now();
     try {
       const open = async () => this.#store.openObject?.(name, stop.signal, maxBytes);
       found = await this.#request(name, SILENCE_MS, open);
@@ -120,6 +121,7 @@ export class StoreSource implements ArchiveSource {
         const { done, value } = await this.#ask(name, SILENCE_MS, () => chunks.next());
         if (done === true) return { bytes: found.bytes, kept };
         kept.push(await keep(value));
+        heardMs = this.#clock.now();
         left -= value.length;
         this.#bytes += value.length;
         this.#onFetched?.(this.#bytes);
@@ -128,7 +130,12 @@ export class StoreSource implements ArchiveSource {
       return { bytes: found.bytes, kept };
     } catch (error) {
       stop.abort(error);
-      if (found === undefined || attempt === ATTEMPTS) throw error;
+      const pauseMs = DOWNLOAD_PAUSES_MS[attempt];
+      const { signal } = this.#releasing;
+      if (found === undefined || pauseMs === undefined || signal.aborted) throw error;
+      // A server that has gone silent has had its time.
+      if (this.#clock.now() - heardMs >= RETRY_MS && pauseMs > 0) throw error;
+      if (pauseMs > 0) await pause(this.#clock, pauseMs, signal);
       return this.#download(name, keep, maxBytes, attempt + 1);
     }
   }
