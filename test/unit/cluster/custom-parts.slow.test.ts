@@ -8,7 +8,13 @@ import { LevelStorage } from 'coxswain/level';
 import { recover, verify } from 'coxswain/maintenance';
 import { describe, expect, test } from 'vitest';
 import { openStorage as openOneFile } from '../../../examples/19-custom-parts/site.ts';
-import { allReady, open, PATIENTLY, recordingLogger, tempFolder } from '../../support/front-door/members.ts';
+import {
+  allReady,
+  open,
+  PATIENTLY,
+  recordingLogger,
+  tempFolder,
+} from '../../support/front-door/members.ts';
 
 const Tickets = defineMachine({
   transactional: true,
@@ -196,7 +202,9 @@ describe('the data directory', () => {
     expect(await limitIn(again)).toBe(7);
     await Promise.all([a, b, again].map((each) => each.close()));
     await (await start('c', { openStorage: earlier, logger })).close();
-    expect(lines.join()).toMatch(/is empty, but this member had data.*was replaced by a later one/s);
+    expect(lines.join()).toMatch(
+      /is empty, but this member had data.*was replaced by a later one/s,
+    );
 
     const fresh = await Promise.all([...'bc'].map((id) => start(id, { data: tempFolder() })));
     const lost = await start('a', { openStorage: remote() });
