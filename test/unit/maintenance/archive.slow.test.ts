@@ -227,7 +227,9 @@ describe('while the store is down', () => {
   });
 
   test('beyond maxHeldBytes, a new backup follows, and no reader passes the gap', async () => {
-    const { lines, store } = await outage({ maxHeldBytes: 1 });
+    const { clock, lines, store } = await outage({ maxHeldBytes: 1 });
+    // The last payment causes a gap too, whose backup has yet to be stored.
+    await clock.advance(2000);
     const folder = store.folder();
     expect(lines.join()).toContain('the archive lacks the entries');
     expect(await restored(folder, {}, machines, idsIn)).toHaveLength(10);
