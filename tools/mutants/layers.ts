@@ -166,7 +166,7 @@ const TESTS = {
     'test/unit/cluster/key-schemas',
     'test/unit/cluster/live-queries',
     'test/unit/http/live-queries',
-    'test/unit/cluster/hand-written.test',
+    'test/unit/cluster/hand-written.slow.test',
     'test/unit/cluster/large-map',
     'test/unit/cluster/member-session',
     'test/unit/cluster/outbox.',
