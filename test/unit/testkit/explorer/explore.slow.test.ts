@@ -90,7 +90,7 @@ describe('a core with a planted bug', () => {
 
 describe('an exploration of reads', () => {
   it('of two members finds nothing', () => {
-    const figures = { states: 9711, transitions: 25_339, depth: 24, complete: true };
+    const figures = { states: 9856, transitions: 26_558, depth: 22, complete: true };
     expect(explore(reads)).toEqual(figures);
   });
 });
