@@ -55,14 +55,25 @@ const GUIDE = 'coxswain/docs/guide/custom-parts.md';
 /** Throws ERR_STORE_FORMAT if the other kind of storage has used the data directory. */
 export function checkStorageKind(folder: string, isCustom: boolean): void {
   if (!(isCustom ? hasAny(folder, OF_BUILT_IN_STORAGE) : hasCustomStorage(folder))) return;
-  const stored = hasAny(folder, ['log/CURRENT'])
-    ? 'is a LevelStorage itself: restore it into a new data directory, with openStorage in recover'
-    : 'has the data of a member without the option openStorage: remove that option';
-  const problem = isCustom
-    ? stored
-    : 'belongs to a member with a custom storage: pass the option openStorage';
+  const problem = describeKind(folder);
   const message = `${folder} ${problem}. To change the storage, see ${GUIDE}#changing-the-storage`;
   throw new CoxswainError('ERR_STORE_FORMAT', message);
+}
+
+function describeKind(folder: string): string {
+  if (!hasCustomStorage(folder)) {
+    return hasAny(folder, ['log/CURRENT'])
+      ? 'is a LevelStorage itself: restore it into a new directory, with openStorage in recover'
+      : 'has the data of a member without the option openStorage: remove that option';
+  }
+  if (!hasAny(folder, OF_BUILT_IN_STORAGE)) {
+    return 'belongs to a member with a custom storage: pass the option openStorage';
+  }
+  return (
+    'has both a custom and a built-in storage, as after a start with a release before 0.6.0. If ' +
+    'that start failed, move vote, segments and snapshots aside, and pass openStorage. If the ' +
+    `member ran, move ${CUSTOM_STORAGE} and ${STORAGE_RECORD} aside, and leave out openStorage`
+  );
 }
 
 export class CustomDirectory implements DataDirectory {

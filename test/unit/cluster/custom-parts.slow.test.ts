@@ -165,6 +165,19 @@ describe('the data directory', () => {
     }
   });
 
+  test('to which an older release has added its own store says what to move aside', async () => {
+    const { data, fill, start } = world();
+    await fill();
+    await (await FileStorage.open(data)).close();
+    for (const openStorage of [level, undefined]) {
+      await expect(start('a', { openStorage })).rejects.toThrow('vote, segments and snapshots');
+    }
+    for (const name of ['vote', 'segments', 'snapshots']) {
+      rmSync(join(data, name), { recursive: true });
+    }
+    expect(await limitIn(await start('a'))).toBe(7);
+  });
+
   test('takes the same empty LevelStorage for a lost one at each start', async () => {
     const { data, fill, start } = world();
     await fill();
