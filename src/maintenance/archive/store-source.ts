@@ -6,6 +6,7 @@ import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause, systemClock, withDeadline } from '../../host/index.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
+import { retryDelayMs } from '../../lib/retry-delay.ts';
 import type { ArchiveSource, FileStart } from './archive-source.ts';
 import { type Extent, Spool } from './spool.ts';
 
@@ -16,9 +17,8 @@ const SILENCE_MS = 60_000;
 const LISTING_MS = 3_600_000;
 /** No request is retried after this long. So a silent S3 server, with its 30 s, gets no retry. */
 const RETRY_MS = 15_000;
-const FIRST_PAUSE_MS = 100;
-const LONGEST_PAUSE_MS = 2000;
-/** The pauses before a download is repeated whose response has broken off, however late. */
+const RETRY_DELAYS = { firstMs: 100, maxMs: 2000 };
+/** A download that breaks off is retried after each of these pauses, however long it has run. */
 const DOWNLOAD_PAUSES_MS = [0, 0, 1000, 3000];
 /** The name of no file. A working store says so within `PROBE_MS`. */
 const ABSENT = 'absent.probe';
@@ -133,7 +133,7 @@ export class StoreSource implements ArchiveSource {
       const pauseMs = DOWNLOAD_PAUSES_MS[attempt];
       const { signal } = this.#releasing;
       if (found === undefined || pauseMs === undefined || signal.aborted) throw error;
-      // A server that has gone silent has had its time.
+      // The pauses are for quick failures. A silent server gets only the immediate retries.
       if (this.#clock.now() - heardMs >= RETRY_MS && pauseMs > 0) throw error;
       if (pauseMs > 0) await pause(this.#clock, pauseMs, signal);
       return this.#download(name, keep, maxBytes, attempt + 1);
@@ -149,7 +149,7 @@ export class StoreSource implements ArchiveSource {
     const clock = this.#clock;
     const { signal } = this.#releasing;
     const untilMs = clock.now() + RETRY_MS;
-    for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
+    for (let failures = 1; ; failures++) {
       if (this.#outage !== undefined) throw this.#outage;
       try {
         return await this.#ask(name, ms, work);
@@ -157,7 +157,7 @@ export class StoreSource implements ArchiveSource {
         if (!(error instanceof CoxswainError) || !error.retryable || signal.aborted) throw error;
         if (clock.now() >= untilMs) throw await this.#giveUp(name, error);
       }
-      await pause(clock, pauseMs, signal);
+      await pause(clock, retryDelayMs(failures, RETRY_DELAYS, 1), signal);
     }
   }
 
