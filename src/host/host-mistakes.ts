@@ -3,6 +3,7 @@
 // becomes a warning of the process.
 import type { Logger } from '../contracts/index.ts';
 import { printable } from '../errors.ts';
+import { unwatched } from './promise-watch.ts';
 import { silentLogger } from './silent-logger.ts';
 
 export class HostMistakes {
@@ -36,7 +37,7 @@ export function guardLogger(logger: Logger): Logger {
   let hasWarned = false;
   const guard = (level: keyof Logger) => (fields: object, message: string) => {
     try {
-      logger[level](fields, printable(message));
+      unwatched(() => logger[level](fields, printable(message)));
     } catch (error) {
       if (!hasWarned) warn(`logger.${level} threw`, error);
       hasWarned = true;

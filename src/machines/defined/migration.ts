@@ -1,13 +1,14 @@
 // Brings the state of a defined machine from one version to the next.
 import { propertyStep } from '../../encoding/msgpackr/index.ts';
+import { PromiseWatch } from '../../host/index.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { CheckedDefinition } from './check-definition.ts';
 import { shapeCheck } from './declared-shape.ts';
 import { definitionFor, hasItsOwnShape, isDeleted } from './definition-chain.ts';
 import { checkState, fieldsOf } from './first-state.ts';
-import { withIndexScope, withObservers } from './large-map/index-scope.ts';
-import { UndraftedMaps } from './recorder/index.ts';
+import { withIndexScope } from './large-map/index-scope.ts';
+import { LostWrites } from './recorder/index.ts';
 
 /** Returns the next state. Throws what `migrate` throws, or ERR_INVALID_OPTION for its result. */
 export function migrateOnce(
@@ -19,11 +20,16 @@ export function migrateOnce(
   const run = () => runMigrate(definition, state, from, context);
   // A replay runs the migration of a machine that logs commands, and must get the same result.
   if (!definition.transactional) return run();
-  const maps = new UndraftedMaps();
-  const next = withObservers(maps, run, undefined);
-  const fields = isPlainObject(next) ? Object.entries(next) : [[null, next] as const];
-  for (const [field, value] of fields) maps.finish(field, value, definition.rules !== undefined);
-  return next;
+  const promises = definition.strict ? new PromiseWatch() : undefined;
+  const lostWrites = new LostWrites(promises, definition.rules !== undefined);
+  try {
+    const next = lostWrites.run(run, undefined);
+    const fields = isPlainObject(next) ? Object.entries(next) : [[null, next] as const];
+    for (const [field, value] of fields) lostWrites.finish(field, value);
+    return next;
+  } finally {
+    promises?.stop();
+  }
 }
 
 function runMigrate(

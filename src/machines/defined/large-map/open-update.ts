@@ -6,7 +6,6 @@
 // The rule: the callback's write or deletion stays. If the callback has also changed its copy to
 // something else, neither value is right, so the entry is put back and `update` throws.
 import { CoxswainError } from '../../../errors.ts';
-import { isObject } from '../../../lib/check-arguments.ts';
 import { encodeEntry } from './entry-codec.ts';
 
 /** One call of `update` whose callback is running. */
@@ -37,14 +36,6 @@ export function endOfUpdate(
   if (isDeleted) return 'keep-write';
   if (!isIndependent) return 'store-draft';
   return areEqual(key, draft, original) ? 'keep-write' : 'conflict';
-}
-
-/** True if the result begins with an object that the callback has taken out of its list. */
-export function isSpliced(result: unknown, before: unknown[] | undefined, list: object): boolean {
-  const first: unknown = Array.isArray(result) ? result[0] : undefined;
-  return (
-    isObject(first) && before?.includes(first) === true && !(list as unknown[]).includes(first)
-  );
 }
 
 /** While its callback runs, a draft may hold a value that cannot be saved. That equals nothing. */

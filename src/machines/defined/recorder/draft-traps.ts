@@ -1,5 +1,6 @@
 // What the proxies of the state and of a top-level array have in common.
 import { inspect } from 'node:util';
+import { refusedWrite } from '../large-map/index-scope.ts';
 import { RowError } from './refusals.ts';
 import { pathOfTable } from './shapes.ts';
 
@@ -40,10 +41,10 @@ export abstract class DraftTraps implements ProxyHandler<object> {
   }
 
   defineProperty(): never {
-    throw new RowError(
+    const message =
       `${pathOfTable(this.field)} cannot be frozen, get another prototype, or get a property ` +
-        'from defineProperty; assign its values instead',
-    );
+      'from defineProperty; assign its values instead';
+    throw refusedWrite(new RowError(message));
   }
 
   preventExtensions(): never {

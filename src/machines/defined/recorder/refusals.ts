@@ -1,5 +1,6 @@
 // The errors of the recorder. Each refusal names a path in the state, and a remedy.
 import { CoxswainError } from '../../../errors.ts';
+import { refusedWrite } from '../large-map/index-scope.ts';
 
 /** The recorder has refused something, and the state is unchanged. */
 export class RowError extends CoxswainError {
@@ -57,5 +58,6 @@ export function checkKey(path: string, key: unknown): void {
   const type = typeof key;
   if (key === null || (type !== 'object' && type !== 'function' && type !== 'symbol')) return;
   const what = type === 'object' ? 'an object' : `a ${type}`;
-  throw new RowError(`${path} cannot have ${what} as a key or member; use a string or a number`);
+  const message = `${path} cannot have ${what} as a key or member; use a string or a number`;
+  throw refusedWrite(new RowError(message));
 }

@@ -1,0 +1,132 @@
+// Watches the objects that one LargeMap has copied during a step. The map stores neither a later
+// change to such an object, nor what the callback of `update` returns.
+import { shownKey } from '../../../encoding/msgpackr/index.ts';
+import { isObject } from '../../../lib/check-arguments.ts';
+import { invalidArgument } from '../../../lib/error-helpers.ts';
+import { refusedWrite, type WriteObserver } from '../large-map/index-scope.ts';
+import { LargeMap } from '../large-map/large-map.ts';
+import { DRAFT } from '../slices/state-walk.ts';
+import { guessMeaning } from './guessed-rows.ts';
+import { RowError } from './refusals.ts';
+import { pathOfRow } from './shapes.ts';
+import { partsIn, WatchedValue } from './watched-value.ts';
+
+export interface LossReporter {
+  readonly isStrict: boolean;
+  /** Throws or warns. With `failsWithRules`, a machine with constraints or invariants throws too. */
+  report(kind: string, message: string, failsWithRules?: boolean): void;
+}
+
+interface UpdatedRow {
+  readonly key: string;
+  readonly watched: WatchedValue;
+  /** The last `set` of the key before this update. A later `set` replaces the whole row. */
+  readonly set: WatchedValue | undefined;
+}
+
+export class GivenRows implements WriteObserver {
+  readonly #reporter: LossReporter;
+  /** Undefined unless the map is a draft. */
+  readonly #field: string | null | undefined;
+  readonly #maxWatched: number;
+  /** The last object that was set for each key. */
+  #set: Map<string, WatchedValue> | undefined;
+  #updated: UpdatedRow[] | undefined;
+  /** The keys in `#updated`, if there is a limit. Their `set` counts even beyond that limit. */
+  readonly #updatedKeys: Set<string> | undefined;
+  /** The first key whose update has returned an object that is no part of the row. */
+  #returnedKey: string | undefined;
+  /** The first key whose update has returned a list that may be meant as the new row. */
+  #doubtfulKey: string | undefined;
+
+  constructor(reporter: LossReporter, field: string | null | undefined, maxWatched?: number) {
+    this.#reporter = reporter;
+    this.#field = field;
+    this.#maxWatched = maxWatched ?? Number.POSITIVE_INFINITY;
+    this.#updatedKeys = maxWatched === undefined ? undefined : new Set();
+  }
+
+  wasSet(key: string, value: unknown): void {
+    this.#set ??= new Map();
+    const isFull = this.#set.size >= this.#maxWatched;
+    if (isFull && !this.#set.has(key) && !this.#updatedKeys?.has(key)) return;
+    this.#set.set(key, new WatchedValue(value));
+  }
+
+  wasUpdated(key: string, row: object): void {
+    this.#updated ??= [];
+    if (this.#updated.length >= this.#maxWatched) return;
+    this.#updated.push({ key, watched: new WatchedValue(row), set: this.#set?.get(key) });
+    this.#updatedKeys?.add(key);
+  }
+
+  checkNestedWrite(key: string): void {
+    const message =
+      `${this.#pathOf(key)} was written inside its own update, so one write could overwrite the ` +
+      'other. Make the second write after update has returned';
+    if (this.#reporter.isStrict) throw refusedWrite(new RowError(message));
+  }
+
+  checkResult(
+    key: string,
+    row: object,
+    result: unknown,
+    stored: () => unknown,
+    items?: readonly unknown[],
+  ): void {
+    // `set` and `add` return their table, which is not a row.
+    if (!isObject(result) || result instanceof LargeMap) return;
+    if (result === row || partsIn(row).includes(result)) return;
+    if (!(DRAFT in result)) this.#returnedKey ??= key;
+    if (this.#reporter.isStrict) return;
+    const meaning = guessMeaning({ key, row, result, stored, items });
+    if (meaning === 'doubtful list') this.#doubtfulKey ??= key;
+    if (meaning !== 'new row') return;
+    throw invalidArgument(
+      `the callback of update has returned a new value for ${this.#pathOf(key)}, which would be ` +
+        'lost. Change the value in place, or use set',
+    );
+  }
+
+  /** Reports the lost writes. `field` is where the map is at the end of the step. */
+  finish(field: string | null, map: LargeMap<unknown>): void {
+    if (this.#doubtfulKey !== undefined) {
+      const message =
+        `the callback of update has left ${pathOfRow(field, 'largeMap', this.#doubtfulKey)} ` +
+        'unchanged, and has returned another list, which is not stored. Use set, or return nothing';
+      this.#reporter.report(`returned list ${field}`, message, true);
+    } else if (this.#returnedKey !== undefined) {
+      const message =
+        `the callback of update for ${pathOfRow(field, 'largeMap', this.#returnedKey)} has ` +
+        'returned an object that is not stored. Change the row in place and put the body of the ' +
+        'callback in braces, or use set';
+      this.#reporter.report(`returned object ${field}`, message);
+    }
+    if (this.#set !== undefined) {
+      for (const [key, watched] of this.#set) {
+        if (watched.isChanged && map.has(key)) return this.#reportChange(field, key, 'set');
+      }
+    }
+    if (this.#updated === undefined) return;
+    for (const { key, set, watched } of this.#updated) {
+      const isLost = watched.isChanged && this.#set?.get(key) === set && map.has(key);
+      if (isLost) return this.#reportChange(field, key, 'update');
+    }
+  }
+
+  #reportChange(field: string | null, key: string, method: 'set' | 'update'): void {
+    const advice =
+      method === 'set'
+        ? 'Call set after the last change, or give set a copy'
+        : 'Make the change inside the callback, or change a copy';
+    const message =
+      `the object for ${pathOfRow(field, 'largeMap', key)} was changed after ${method}, and a ` +
+      `LargeMap does not store such a change. ${advice}`;
+    this.#reporter.report(`changed after ${method} ${field}`, message, method === 'set');
+  }
+
+  #pathOf(key: string): string {
+    if (this.#field === undefined) return `the key ${shownKey(key)}`;
+    return pathOfRow(this.#field, 'largeMap', key);
+  }
+}
