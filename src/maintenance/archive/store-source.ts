@@ -133,8 +133,11 @@ export class StoreSource implements ArchiveSource {
       const pauseMs = DOWNLOAD_PAUSES_MS[attempt];
       const { signal } = this.#releasing;
       if (found === undefined || pauseMs === undefined || signal.aborted) throw error;
-      // The pauses are for quick failures. A silent server gets only the immediate retries.
-      if (this.#clock.now() - heardMs >= RETRY_MS && pauseMs > 0) throw error;
+      if (this.#clock.now() - heardMs >= RETRY_MS && isRetryable(error)) {
+        // After a long silence, only a store that answers again gets the immediate retries.
+        const failure = await this.#giveUp(name, error);
+        if (this.#outage !== undefined || pauseMs > 0) throw failure;
+      }
       if (pauseMs > 0) await pause(this.#clock, pauseMs, signal);
       return this.#download(name, keep, maxBytes, attempt + 1);
     }
@@ -154,7 +157,7 @@ export class StoreSource implements ArchiveSource {
       try {
         return await this.#ask(name, ms, work);
       } catch (error) {
-        if (!(error instanceof CoxswainError) || !error.retryable || signal.aborted) throw error;
+        if (!isRetryable(error) || signal.aborted) throw error;
         if (clock.now() >= untilMs) throw await this.#giveUp(name, error);
       }
       await pause(clock, retryDelayMs(failures, RETRY_DELAYS, 1), signal);
@@ -186,4 +189,8 @@ export class StoreSource implements ArchiveSource {
       throw new CoxswainError('ERR_STORE_FAILED', message, { cause, retryable: !isRefusal(cause) });
     });
   }
+}
+
+function isRetryable(error: unknown): error is CoxswainError {
+  return error instanceof CoxswainError && error.retryable;
 }

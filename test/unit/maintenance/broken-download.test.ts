@@ -14,3 +14,22 @@ test('a restore outlasts three seconds in which every download breaks off', asyn
   const source = new StoreSource(store, 'store', undefined, clock);
   expect(String((await clock.run(source.readStart('file', 9))).start)).toBe('ab');
 });
+
+test.each([
+  ['stays silent is not asked for the file again', true, 1, /Try again when the store/],
+  ['answers again is asked for the file again', false, 2, /^ab$/],
+])('after a stalled download, a server that %s', async (_, isSilent, downloads, outcome) => {
+  const clock = new ManualClock();
+  const timeOut = () => new Promise((_, reject) => clock.after(30_000, () => reject('timeout')));
+  const asked = [];
+  async function* content() {
+    yield Buffer.from('a');
+    if (asked.length === 1) await timeOut();
+    yield Buffer.from('b');
+  }
+  const openObject = async (name) =>
+    asked.push(name) > 1 && isSilent ? timeOut() : { bytes: 2, content: content() };
+  const reading = new StoreSource({ openObject }, 'store', undefined, clock).readStart('file', 9);
+  expect(await clock.run(reading.then(({ start }) => String(start), String))).toMatch(outcome);
+  expect(asked.filter((name) => name === 'file')).toHaveLength(downloads);
+});
