@@ -322,6 +322,10 @@ class Transition {
 function settleClock(state: RaftState): void {
   const { leading, now, reading } = state;
   state.electionDueMs = now + PATIENCE_MS;
+  if (state.candidacy?.timedOutAtMs !== undefined) {
+    const { ownVoteWrite, votes } = state.candidacy;
+    state.candidacy = { votes, ownVoteWrite };
+  }
   // The short waits of a quick election take no time.
   const fromMs = state.following.gone?.fromMs ?? Number.NEGATIVE_INFINITY;
   const isQuick = now < fromMs + PATIENCE_MS && state.role !== 'candidate';

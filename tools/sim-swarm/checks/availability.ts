@@ -20,7 +20,7 @@ export function* majorityWrites(history: History): Iterable<Finding> {
   }
 }
 
-/** Slow disks should only delay an election. trust.md has the known fault that this finds. */
+/** production.md: slow disks delay an election, but do not prevent it. */
 export function* slowDisksElect(history: History): Iterable<Finding> {
   const isOnlySlow = ({ faults }: MemberSample) => faults.join() === 'very-slow-disk';
   const lacksLeader = ({ leader, members }: Sample) => {
