@@ -2,6 +2,7 @@
 // emitter nor the other listeners, and its error is reported.
 import { EventEmitter } from 'eventemitter3';
 import type { Logger } from '../contracts/index.ts';
+import { bindContext } from './async-context.ts';
 import { HostMistakes } from './host-mistakes.ts';
 import { silentLogger } from './silent-logger.ts';
 
@@ -10,10 +11,20 @@ interface Listener {
   readonly fn: (...args: readonly unknown[]) => unknown;
   readonly context: unknown;
   readonly once: boolean;
+  /** Our addition: runs a function in the asynchronous context that has added the listener. */
+  inContext?: Scope;
 }
+
+type Scope = (run: () => unknown) => unknown;
+
+const AT_ONCE: Scope = (run) => run();
 
 export class HostEmitter<Events extends EventEmitter.ValidEventTypes> extends EventEmitter<Events> {
   readonly #mistakes: HostMistakes;
+
+  static {
+    keepListenerContexts(HostEmitter.prototype);
+  }
 
   /** Errors of listeners go to `logger.error`. Without it, they become warnings of the process. */
   constructor(logger?: Partial<Logger>) {
@@ -34,20 +45,36 @@ export class HostEmitter<Events extends EventEmitter.ValidEventTypes> extends Ev
   }
 }
 
+/** Lets a subclass of `EventEmitter` note the context of each listener, for `callListeners`. */
+export function keepListenerContexts(prototype: object): void {
+  for (const method of ['addListener', 'on', 'once'] as const) {
+    function value(this: EventEmitter, ...args: Parameters<EventEmitter['on']>): EventEmitter {
+      EventEmitter.prototype[method].apply(this, args);
+      (listenersOf(this, args[0]).at(-1) as Listener).inContext = bindContext(AT_ONCE);
+      return this;
+    }
+    Object.defineProperty(prototype, method, { value, writable: true, configurable: true });
+  }
+}
+
+function listenersOf(emitter: object, event: PropertyKey): readonly Listener[] {
+  const kept: Listener | Listener[] | undefined = Reflect.get(emitter, '_events')[event];
+  return kept === undefined ? [] : [kept].flat();
+}
+
 /** Passes the error of each listener that throws to `failed`. True if the event has listeners. */
 export function callListeners<Events extends EventEmitter.ValidEventTypes>(
   emitter: EventEmitter<Events>,
   event: EventEmitter.EventNames<Events>,
   args: readonly unknown[],
   failed: (error: unknown) => void,
+  around: Scope = AT_ONCE,
 ): boolean {
-  const all = Reflect.get(emitter, '_events') as unknown as object;
-  const kept = Reflect.get(all, event) as Listener | Listener[] | undefined;
-  const listeners = kept === undefined ? [] : [kept].flat();
-  for (const { context, fn, once } of listeners) {
+  const listeners = listenersOf(emitter, event);
+  for (const { context, fn, inContext = AT_ONCE, once } of listeners) {
     if (once) emitter.off(event, fn as never, undefined, true);
     try {
-      Reflect.apply(fn, context, args);
+      inContext(() => around(() => Reflect.apply(fn, context, args)));
     } catch (error) {
       failed(error);
     }

@@ -1,7 +1,7 @@
 // The default logger: one line on stderr for each warning and each error.
 import type { Logger } from '../contracts/index.ts';
 import { printable } from '../errors.ts';
-import { isLikelyBug } from '../lib/error-helpers.ts';
+import { mayBeBug, placeOfBug } from './place-of-bug.ts';
 
 export const stderrLogger: Logger = {
   debug: () => undefined,
@@ -20,18 +20,8 @@ function writeLine(fields: object, message: string): void {
 
 function textOf(value: unknown): string {
   if (value instanceof Error) {
-    const place = isLikelyBug(value) ? placeOf(value) : '';
-    return `${Reflect.get(value, 'code') ?? value.name} ${value.message}${place}`;
+    const place = mayBeBug(value) ? placeOfBug(value) : '';
+    return `${Reflect.get(value, 'code') ?? value.name} ${value.message}${place && ` ${place}`}`;
   }
   return typeof value === 'object' ? JSON.stringify(value) : String(value);
-}
-
-/** The first frame of the stack that is in the application's own code, or the empty string. */
-function placeOf({ message, stack }: Error): string {
-  const frames =
-    String(stack)
-      .replace(message, '')
-      .match(/(?<=^ {4})at .*:\d+:\d+\)?$/gm) ?? [];
-  const caller = frames.find((frame) => !/[ (]node:|[\\/]node_modules[\\/]/.test(frame));
-  return caller === undefined ? '' : ` ${caller}`;
 }

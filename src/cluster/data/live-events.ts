@@ -3,11 +3,18 @@
 import { setImmediate } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from '../../contracts/index.ts';
-import { HostMistakes, isThenable } from '../../host/index.ts';
+import { bindContext, HostMistakes, isThenable } from '../../host/index.ts';
 import { checkArgument, FUNCTION, type Rule } from '../../lib/check-arguments.ts';
 
 type KeysListener = (keys: readonly string[]) => void;
 type Values = ReadonlyMap<string, unknown>;
+
+interface AddedListener {
+  readonly listener: KeysListener;
+  /** Calls the listener in the asynchronous context that has added it. */
+  readonly bound: KeysListener;
+  readonly isOnce: boolean;
+}
 
 /** `once` from `node:events` also listens for `error`, which is never emitted. */
 const EVENT: Rule = {
@@ -19,7 +26,7 @@ const KEYS_PER_SLICE = 2000;
 export class LiveEvents {
   readonly #mistakes: HostMistakes;
   /** It is replaced and never changed, so a listener may add or remove others. */
-  #listeners: readonly { readonly listener: KeysListener; readonly isOnce: boolean }[] = [];
+  #listeners: readonly AddedListener[] = [];
 
   constructor(logger: Logger) {
     this.#mistakes = new HostMistakes(logger);
@@ -54,9 +61,9 @@ export class LiveEvents {
     this.#listeners = listeners.filter(({ isOnce }) => !isOnce);
     const failed = (error: unknown) =>
       this.#mistakes.tell("a listener of live's changes threw", error);
-    for (const { listener } of listeners) {
+    for (const { bound } of listeners) {
       try {
-        const result: unknown = listener([...keys]);
+        const result: unknown = bound([...keys]);
         if (isThenable(result)) result.then(undefined, failed);
       } catch (error) {
         failed(error);
@@ -66,7 +73,7 @@ export class LiveEvents {
 
   #add(call: string, event: string, listener: KeysListener, isOnce: boolean): this {
     if (isChange(call, event, listener))
-      this.#listeners = [...this.#listeners, { listener, isOnce }];
+      this.#listeners = [...this.#listeners, { listener, bound: bindContext(listener), isOnce }];
     return this;
   }
 }

@@ -1,5 +1,5 @@
 // The consumers of one process, and the checks of `consume` and `deadMessages`.
-import { whenAborted } from '../../host/index.ts';
+import { bindContext, whenAborted } from '../../host/index.ts';
 import { checkArgument, checkOptions, FUNCTION, oneOf } from '../../lib/check-arguments.ts';
 import {
   type AnyDefinedMachine,
@@ -55,7 +55,12 @@ export class Consumers {
     closing.throwIfAborted();
     const group = this.#groupOf(machine, name);
     const maxCommandBytes = () => backend.maxCommandBytes;
-    const parts = { group, handler, suspects: this.#suspects, maxCommandBytes };
+    const parts = {
+      group,
+      handler: bindContext(handler),
+      suspects: this.#suspects,
+      maxCommandBytes,
+    };
     const consumer = new Consumer(parts, options);
     this.#all.add(consumer);
     void consumer.ended.then(() => this.#all.delete(consumer));

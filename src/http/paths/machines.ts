@@ -71,12 +71,13 @@ export async function callMachine(exchange: ApiExchange): Promise<OutgoingRespon
   const isTyped = query.isOn('typed');
   const input = await readInput(exchange, isTyped);
   if (machine.hasSchema?.(call) === true) requireCheckable(input);
+  const write = isTyped ? typedJson : exactJson;
   let value: unknown;
   try {
     const options = consistency === undefined ? {} : { consistency };
     value = await machine.call(call, input, options, exchange.principal.name);
   } catch (error) {
-    if (!(error instanceof CoxswainError)) return thrownResponse(named, error);
+    if (!(error instanceof CoxswainError)) return thrownResponse(named, error, write);
     if (error.code !== 'ERR_COMMAND_ENCODING' || error.outcome !== 'unknown') throw error;
     return notJsonResponse(named, error.message.replace(REASON_START, ''));
   }
@@ -84,7 +85,6 @@ export async function callMachine(exchange: ApiExchange): Promise<OutgoingRespon
   const { result, ...position } = isProposed ? (value as Proposed<unknown>) : { result: value };
   try {
     const fields = Object.entries(position).map(([name, number]) => `"${name}":${number}`);
-    const write = isTyped ? typedJson : exactJson;
     if (result !== undefined) fields.unshift(`"result":${write(result, 'result')}`);
     return jsonResponse(`{${fields.join(',')}}`);
   } catch (error) {
@@ -198,13 +198,26 @@ export function requireExactNumbers(json: string): void {
   throw badRequest(`JavaScript cannot hold the number ${inexact} exactly; send it as a string`);
 }
 
-function thrownResponse({ isCommand }: NamedCall, thrown: unknown): OutgoingResponse {
+function thrownResponse(
+  { isCommand, machine }: NamedCall,
+  thrown: unknown,
+  write: typeof typedJson,
+): OutgoingResponse {
   // A command has run only if this is a `MachineError`, perhaps from another copy of this library.
   const isMachineError = ['name', 'code'].every((field) => Object.hasOwn(Object(thrown), field));
   if (isCommand && !isMachineError) throw thrown;
   const [, name, message, code] = replyToError(thrown, false) as readonly unknown[];
-  const { constraint, uniqueIndex } = Object(thrown);
-  return errorOf(THREW_STATUS, { name, code, message, uniqueIndex, constraint }, isCommand);
+  const { constraint, data, uniqueIndex } = Object(thrown);
+  const fields = { name, code, message, uniqueIndex, constraint };
+  // The errors of a machine that is written by hand arrive as they were thrown.
+  const sendsData = data !== undefined && isMachineError && machine.handWritten === undefined;
+  try {
+    return errorOf(THREW_STATUS, fields, isCommand, sendsData ? write(data, 'data') : undefined);
+  } catch (error) {
+    if (!(error instanceof NotJson)) throw error;
+    const warning = `the error's data is left out, because it is not JSON: ${error.message}`;
+    return errorOf(THREW_STATUS, { ...fields, warning }, isCommand);
+  }
 }
 
 function notJsonResponse({ isCommand, subject }: NamedCall, why: string): OutgoingResponse {
@@ -213,9 +226,15 @@ function notJsonResponse({ isCommand, subject }: NamedCall, why: string): Outgoi
   return errorOf(NOT_JSON_STATUS, { code: 'ERR_COMMAND_ENCODING', message }, isCommand);
 }
 
-function errorOf(status: number, fields: object, isApplied: boolean): OutgoingResponse {
+function errorOf(
+  status: number,
+  fields: object,
+  isApplied: boolean,
+  dataJson?: string,
+): OutgoingResponse {
   const error = { ...fields, retryable: false, outcome: isApplied ? 'applied' : 'not-applied' };
-  return jsonResponse(JSON.stringify({ error }), status);
+  const data = dataJson === undefined ? '' : `,"data":${dataJson}`;
+  return jsonResponse(`{"error":${JSON.stringify(error).slice(0, -1)}${data}}}`, status);
 }
 
 function notFound(what: string, which: string, names: readonly string[]): HttpError {

@@ -1,6 +1,6 @@
 // Brings the state of a defined machine from one version to the next.
 import { propertyStep } from '../../encoding/msgpackr/index.ts';
-import { PromiseWatch } from '../../host/index.ts';
+import { inEmptyContext, PromiseWatch } from '../../host/index.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { CheckedDefinition } from './check-definition.ts';
@@ -40,7 +40,7 @@ function runMigrate(
 ): unknown {
   if (migrate === undefined) return state;
   const fields = isPlainObject(state) ? Object.values(state) : [];
-  const next = migrate(state, from, context);
+  const next = inEmptyContext(migrate, state, from, context);
   if (next === undefined) return state;
   checkState('the result of migrate', next);
   if (next !== state && !fields.includes(next)) refuseNewField(state, next);

@@ -4,6 +4,7 @@ import { decodeValue } from '../../encoding/msgpackr/index.ts';
 import { CoxswainError, type ErrorCode } from '../../errors.ts';
 import {
   type CallRefusal,
+  errorDataIn,
   errorIn,
   kindOfReply,
   type MachineReply,
@@ -11,6 +12,7 @@ import {
   RETURNED_BIGINT,
   refusalIn,
   STALE,
+  unwrap,
   valueOfReply,
 } from './envelopes.ts';
 import { MachineError } from './machine-error.ts';
@@ -36,7 +38,9 @@ export function openReply(name: string, reply: MachineReply, index?: number): un
   }
   if (kind === RETURNED_BIGINT) return BigInt(valueOfReply(reply) as string);
   const thrown = kind === undefined ? undefined : errorIn(reply);
-  if (thrown !== undefined) throw new MachineError(thrown.name, thrown.message, thrown.code);
+  if (thrown !== undefined) {
+    throw new MachineError(thrown.name, thrown.message, thrown.code, unwrap(errorDataIn(reply)));
+  }
   const refusal = kind === undefined ? undefined : refusalIn(reply);
   if (refusal?.isWithheld === true) {
     const details = { outcome: 'unknown', ...(index === undefined ? {} : { index }) } as const;

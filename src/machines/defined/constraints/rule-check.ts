@@ -70,7 +70,8 @@ export class RuleCheck implements ChangeCheck {
     state: unknown,
   ): string | undefined {
     const { kind, name } = this.#step;
-    for (const rule of this.#rules.constraints.get(field) ?? []) {
+    const rules = this.#rules.constraints.get(field) ?? [];
+    for (const rule of rules) {
       this.#given.add(value);
       this.#given.add(old);
       const refusal =
@@ -78,7 +79,8 @@ export class RuleCheck implements ChangeCheck {
           ? schemaRefusal(rule, value)
           : functionRefusal(rule, value, { state, kind, name, key, old });
       const reason = this.#given.end() ?? refusal;
-      if (reason !== undefined) return reason;
+      if (reason === undefined) continue;
+      return rules.length === 1 ? reason : `${titleOf(rule, rules)}: ${reason}`;
     }
     return undefined;
   }
@@ -133,6 +135,12 @@ export function textOfRefusal(
   reason: string,
 ): string {
   return violationText('constraint', field ?? 'state', pathOfRow(field, shape, key), reason);
+}
+
+/** Names one rule in a list. */
+function titleOf(rule: object, rules: readonly object[]): string {
+  const name = '~standard' in rule ? '' : (rule as RuleFunction).name;
+  return `rule ${rules.indexOf(rule) + 1} of ${rules.length}${name ? ` (${name})` : ''}`;
 }
 
 /** Anything but true refuses, so a forgotten `return` lets nothing pass. */

@@ -1,5 +1,6 @@
 // Checks the rows of a whole state by its constraints, a slice at a time: for the start of a
 // version, and for an operator who looks for rows from before a constraint.
+import { inEmptyContext } from '../../../host/index.ts';
 import { isObject } from '../../../lib/check-arguments.ts';
 import { clip } from '../../../lib/clip.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
@@ -104,7 +105,8 @@ function refusalOfStored(
   row: ConstrainedRow,
   state: unknown,
 ): string | undefined {
-  const reason = readOnly(state, (view) => check.refusalOfRow(row.field, row, view));
+  const refusalIn = (view: unknown) => check.refusalOfRow(row.field, row, view);
+  const reason = inEmptyContext(() => readOnly(state, refusalIn));
   return reason && clip(reason, MAX_REASON_LENGTH);
 }
 

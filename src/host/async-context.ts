@@ -1,0 +1,33 @@
+// Decides which `AsyncLocalStorage` context the host's functions see.
+//
+// The problem: a member does the work of many callers at once, in the context of whichever caller
+// has woken it. A command would read another request's user from there.
+//
+// The rule: a state machine runs in an empty context, because its caller may be on another member.
+// A handler or a listener runs in the context in which it was registered.
+import { AsyncResource } from 'node:async_hooks';
+
+const EMPTY = new AsyncResource('coxswain', { triggerAsyncId: 0, requireManualDestroy: true });
+const SLOTS = Object.getOwnPropertySymbols(EMPTY);
+
+// This module may be imported inside a request, and no public API leaves all contexts. Node.js keeps
+// what a resource has inherited under these symbols. Bun and Deno keep it in private fields.
+for (const slot of SLOTS) {
+  const isContext = slot.description === 'kResourceStore' || slot.description === 'context_frame';
+  if (isContext) Reflect.set(EMPTY, slot, undefined);
+}
+
+export function inEmptyContext<A extends unknown[], R>(run: (...args: A) => R, ...args: A): R {
+  return forOneCall(EMPTY).runInAsyncScope(run, undefined, ...args);
+}
+
+/** Returns a function that always calls `run` in the present context. */
+export function bindContext<A extends unknown[], R>(run: (...args: A) => R): (...args: A) => R {
+  const resource = new AsyncResource('coxswain');
+  return (...args) => forOneCall(resource).runInAsyncScope(run, undefined, ...args);
+}
+
+/** Before Node.js 24, `enterWith` writes to the resource, and later calls must not see that. */
+function forOneCall(resource: AsyncResource): AsyncResource {
+  return SLOTS.length === 0 ? resource : Object.create(resource);
+}
