@@ -7,7 +7,9 @@ const ATTACHED = Symbol.for('coxswain.attachedReadings');
 
 /** Makes `nodeReadings(node)` include `readings`, whose source the application cannot reach. */
 export function attachReadings(node: MonitoredNode, readings: Readings): void {
-  Object.defineProperty(node, ATTACHED, { value: readings, configurable: true });
+  const earlier: Readings | undefined = Reflect.get(node, ATTACHED);
+  const all: Readings = { read: () => [...(earlier?.read() ?? []), ...readings.read()] };
+  Object.defineProperty(node, ATTACHED, { value: all, configurable: true });
 }
 
 export function attachedReadings(node: MonitoredNode): Iterable<Reading> {

@@ -26,6 +26,13 @@ export interface RequestAmender {
   keepLease(command: KeepLease, entry: ApplyContext): boolean;
 }
 
+/** What the state machine asks of `../supervision/start-gate.ts`. */
+export interface CallGate {
+  readonly mayHold: boolean;
+  holds(machine: string): boolean;
+  untilOpen(machine: string): Promise<void> | undefined;
+}
+
 export interface ClusterObserver extends MachineObserver<SupervisedMachine> {
   /** Machines have come into force, were raised, or were restored from a snapshot. */
   changed(how: 'raised' | 'restored', index: number): void;
@@ -33,6 +40,7 @@ export interface ClusterObserver extends MachineObserver<SupervisedMachine> {
   started(machine: string, index: number): void;
   apply(command: SupervisionCommand, context: ApplyContext): void;
   readonly guards: EntryGuards | undefined;
+  readonly startGate: CallGate;
   readonly requests: RequestAmender;
   readonly states: Pick<MachineGuard, 'removalObstacle'>;
   reasons(): readonly GuardReason[];

@@ -1,6 +1,7 @@
 // The built-in alerts. Each has one row, from which the rules for both `AlertManager` and
 // Prometheus are derived, so that they cannot differ.
 import { checkOptions, type Rule, type Rules, wholeNumber } from '../../lib/check-arguments.ts';
+import { OVERDUE_MS } from '../machine-metrics.ts';
 import type { AlertRule } from './alert-rule.ts';
 import { HEARD_MS, SPARE_FROM, WINDOW_MS } from './node-readings.ts';
 
@@ -56,6 +57,7 @@ export function readyRules(call: string, options: AlertRulesOptions): readonly R
     ...quorumRules(timeoutMs),
     ...replicationRules(),
     ...memberRules(),
+    ...RELEASE_RULES,
     ...slownessRules(timeoutMs),
     ...capacityRules(minFreeBytes),
     BACKUP_RULE,
@@ -216,6 +218,21 @@ function memberRules(): readonly ReadyRule[] {
     },
   ];
 }
+
+const RELEASE_RULES: readonly ReadyRule[] = [
+  {
+    rule: {
+      name: 'timers-overdue',
+      metric: 'timer_overdue_ms',
+      when: '>',
+      threshold: OVERDUE_MS,
+      holdMs: MINUTE_MS,
+      severity: 'warning',
+      advice: "A due timer does not fire: see whether the leader's build has that timer.",
+    },
+    query: 'min by (cluster_name, machine) (coxswain_custom_machine_timer_overdue_seconds)',
+  },
+];
 
 function slownessRules(timeoutMs: number): readonly ReadyRule[] {
   const slow: Pick<AlertRule, 'when' | 'threshold' | 'clear' | 'holdMs' | 'severity'> = {

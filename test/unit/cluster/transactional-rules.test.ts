@@ -114,11 +114,11 @@ test('a call that is proposed right behind a pause waits for the next version', 
 });
 
 test('a tick for the keys fires no timer of a paused machine', async () => {
-  const { box, clock, deploy, member, run } = await releasing(Logged, { size: 1 });
+  const { box, clock, deploy, member, run } = await releasing(Logged, { size: 2 });
   let goOn: () => void;
   onProposal('version-chunk', (send) => new Promise((resolve) => (goOn = resolve)).then(send));
   await run(box('a').begin());
-  await deploy('a', Moved);
+  await deploy('ba', Moved);
   await clock.until(() => goOn !== undefined);
   const paused = await run(box('a').sum());
   await run(member('a').keys('flags').grant(1000));
