@@ -146,11 +146,15 @@ export class MachineData implements ServedData {
     const view = new StateExport();
     this.#exports++;
     try {
-      const { isSound, ...position } = await this.#look(async (contents, supervised) => {
+      const { captured, isSound, ...position } = await this.#look(async (contents, supervised) => {
         const { repairs } = supervised;
-        await this.#inTurns(view.capture(contents), true);
-        return { isSound: () => supervised.may.answer && supervised.repairs === repairs };
+        const { views } = supervised.meter;
+        const captured = this.#inTurns(view.capture(contents, views !== undefined), true);
+        if (views === undefined) await captured;
+        else views.keepOpen(captured);
+        return { captured, isSound: () => supervised.may.answer && supervised.repairs === repairs };
       });
+      await captured;
       let chunk = '';
       for (const piece of view.pieces(position, this.#parts.machine.wallOffsetMs)) {
         chunk += piece;
@@ -191,7 +195,7 @@ export class MachineData implements ServedData {
     });
   }
 
-  /** With `holdsLog`, entries wait meanwhile, which must not look like a stall. */
+  /** With `holdsLog`, entries may wait meanwhile, which must not look like a stall. */
   async #inTurns<T>(steps: Generator<undefined, T, undefined>, holdsLog = false): Promise<T> {
     for (;;) {
       const { done, value } = steps.next();

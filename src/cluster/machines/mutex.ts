@@ -1,6 +1,9 @@
 // Runs tasks one at a time, in order. While no task is pending, a task runs at once, and its result
 // needs no promise.
 
+/** The result of a task may be a whole encoded state, which must not stay in memory. */
+const forget = (): undefined => undefined;
+
 export class Mutex {
   #pending = 0;
   #last: Promise<unknown> = Promise.resolve();
@@ -15,7 +18,7 @@ export class Mutex {
     if (typeof (result as Partial<Promise<T>> | undefined)?.then !== 'function') return result;
     this.#pending++;
     const ended = (result as Promise<T>).finally(() => this.#pending--);
-    this.#last = ended.catch(() => undefined);
+    this.#last = ended.then(forget, forget);
     return ended;
   }
 }

@@ -1,7 +1,8 @@
 // Reads the memory of this process, for the quota of the custom machines.
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { readMemoryLimits } from '../../kv/internal.ts';
-import type { MemoryGauge, MemorySize } from './machine-quota.ts';
+import type { MemoryGauge } from './machine-quota.ts';
+import type { MemorySize } from './state-meter.ts';
 
 export function processGauge(memoryBytes: number | undefined): MemoryGauge {
   return { limits: () => readMemoryLimits(memoryBytes), used };
