@@ -23,6 +23,30 @@ export function messageNamesOf({ machine }: DrivenMachine): readonly string[] {
   return (machine as Partial<FunctionMachine>).outbox?.map(({ name }) => name) ?? [];
 }
 
+/**
+ * Returns a function that describes how the two builds differ in the number of messages that they
+ * have enqueued since this call. No message may end meanwhile.
+ */
+export function watchEnqueued(
+  earlier: DrivenMachine,
+  later: DrivenMachine,
+  changed: readonly string[],
+): () => string | undefined {
+  const pendingIn = ({ machine }: DrivenMachine, name: string) =>
+    (machine as Partial<FunctionMachine>).outbox?.find((it) => it.name === name)?.pending ?? 0;
+  const starts = messageNamesOf(earlier)
+    .filter((name) => !changed.includes(name))
+    .map((name) => [name, pendingIn(earlier, name), pendingIn(later, name)] as const);
+  return () => {
+    for (const [name, one, other] of starts) {
+      const [before, after] = [pendingIn(earlier, name) - one, pendingIn(later, name) - other];
+      if (before === after) continue;
+      return `the number of new messages '${name}' is ${after}, but ${before} in the earlier build`;
+    }
+    return undefined;
+  };
+}
+
 /** `name` is that of a message or a timer. */
 export function hasDeadLetter({ machine }: DrivenMachine, name: string): boolean {
   const { outbox = [] } = machine as Partial<FunctionMachine>;

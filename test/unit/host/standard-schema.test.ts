@@ -135,3 +135,9 @@ test('the global configuration of valibot applies to a long list', () => {
   const messages = v.fallback(v.array(Row), ({ issues }) => issues.map(({ message }) => message));
   expect(check(messages, rows)).toEqual(Array(3).fill('ungültig'));
 });
+
+test('a schema from zod 3 stays synchronous after its refinement has thrown', () => {
+  const schema = z3.string().refine((text) => JSON.parse(text));
+  expect(() => check(schema, '{')).toThrow('JSON');
+  expect(check(schema, '1')).toBe('1');
+});
