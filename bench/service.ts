@@ -43,7 +43,9 @@ const SMOKE_MS = 50;
 export const service: Bench = {
   name: 'service',
   async run(context: BenchContext): Promise<BenchReport> {
-    const all = [...buildsOf(context.options).map(embedded), ...databases()];
+    const builds = buildsOf(context.options);
+    const plain = builds.map((build) => embedded(build, 'transactional'));
+    const all = [...plain, embedded(builds[0], 'strict'), ...databases()];
     const systems = all.filter(({ isInstalled }) => isInstalled);
     const rows = await measure(context, systems);
     const table = {
@@ -51,7 +53,8 @@ export const service: Bench = {
       columns: ['load', 'system', 'requests/s', 'median ms', 'p99 ms'],
       rows: rows.flatMap((row) => cellsOf(systems, row)),
       notes: [
-        "in brackets: coxswain's figure divided by this one",
+        "in brackets: the first system's figure divided by this one",
+        'strict: the target for requests/s is a ratio of at most 1.11',
         'a write is a transfer, and a read gets one balance; mixed: a tenth are writes',
         `not linearizable: coxswain reads with maxStalenessMs ${MAX_STALENESS_MS}, others as usual`,
         'each instance has 8 connections to PostgreSQL, unless PGPOOL sets another number',

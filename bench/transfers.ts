@@ -30,6 +30,7 @@ export const transfers: Bench = {
         'a transfer checks a balance, changes two of 10,000 accounts, and adds a row of history',
         'with constraints: a function checks each account, and an invariant checks their total',
         'with constraints, the target at 64 in flight is a ratio of at most 1.25',
+        'strict: the target is a ratio of at most 1.11',
         'in two groups: half of the callers start one turn of the event loop later',
         "CPU µs is the CPU time of a system's servers and client for one transfer",
         ...missing.map((name) => `${name} is left out, because it is not installed`),
@@ -40,7 +41,7 @@ export const transfers: Bench = {
 };
 
 function ownBanks({ options }: BenchContext): readonly TransferSystem[] {
-  return buildsOf(options).flatMap(({ folder, name, nodeFlags }) => {
+  return buildsOf(options).flatMap(({ folder, name, nodeFlags }, at) => {
     const transactional = coxswainBank(`${name}, transactional`, 'transactional', { nodeFlags });
     const logging = coxswainBank(`${name}, logging commands`, 'commands', { nodeFlags });
     const hasTransactions = existsSync(join(folder, 'docs/guide/transactional.md'));
@@ -48,6 +49,7 @@ function ownBanks({ options }: BenchContext): readonly TransferSystem[] {
     const checked = existsSync(join(folder, 'docs/guide/constraints.md'))
       ? [coxswainBank(`${name}, with constraints`, 'constraints', { nodeFlags })]
       : [];
-    return [transactional, ...checked, ...(options.brief ? [] : [logging])];
+    const strict = at === 0 ? [coxswainBank(`${name}, strict`, 'strict', { nodeFlags })] : [];
+    return [transactional, ...strict, ...checked, ...(options.brief ? [] : [logging])];
   });
 }

@@ -18,17 +18,20 @@ export interface ServiceSystem {
 
 const INSTANCE = new URL('./instance.ts', import.meta.url);
 
-export function embedded({ name, nodeFlags }: ComparedBuild): ServiceSystem {
+export function embedded(
+  { name, nodeFlags }: ComparedBuild,
+  mode: 'strict' | 'transactional',
+): ServiceSystem {
   const start: ServiceSystem['start'] = async (group, root) => {
     const folders = foldersIn(root);
     const addresses = await findAddresses(folders.length);
     const members = addresses.map((address, at) => ({ id: `m${at}`, address }));
     return folders.map((data, at) => {
       const options = JSON.stringify({ id: `m${at}`, data, members });
-      return startScript(group, INSTANCE, ['coxswain', options], nodeFlags);
+      return startScript(group, INSTANCE, [mode, options], nodeFlags);
     });
   };
-  return { name, isInstalled: true, warmUpMs: 24_000, start };
+  return { name: `${name}, ${mode}`, isInstalled: true, warmUpMs: 24_000, start };
 }
 
 export function databases(): readonly ServiceSystem[] {

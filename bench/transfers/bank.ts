@@ -30,11 +30,14 @@ const invariants: Invariants<Balances> = {
     0,
 };
 
-export function bankOf(isTransactional: boolean, hasRules = false) {
+export type BankMode = 'commands' | 'constraints' | 'strict' | 'transactional';
+
+export function bankOf(mode: BankMode) {
   return defineMachine({
-    // An earlier build refuses the option, even if it is false.
-    ...(isTransactional && { transactional: true }),
-    ...(hasRules && { constraints, invariants }),
+    // An earlier build refuses these options, even if they are false.
+    ...(mode !== 'commands' && { transactional: true }),
+    ...(mode === 'strict' && { strict: true }),
+    ...(mode === 'constraints' && { constraints, invariants }),
     state: () => ({
       accounts: new Map<number, number>(),
       history: new LargeMap<Transfer & { at: number }>(),

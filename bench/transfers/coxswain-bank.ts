@@ -3,6 +3,7 @@ import { findAddresses } from '../processes/addresses.ts';
 import type { BenchProcess } from '../processes/bench-process.ts';
 import { foldersIn, startScript } from '../processes/contenders.ts';
 import type { ProcessGroup } from '../processes/process-group.ts';
+import type { BankMode } from './bank.ts';
 
 export interface TransferSystem {
   readonly name: string;
@@ -25,7 +26,7 @@ export interface BankVariant {
 
 export function coxswainBank(
   name: string,
-  mode: 'transactional' | 'constraints' | 'commands',
+  mode: BankMode,
   { nodeFlags = [], options: more }: BankVariant = {},
 ): TransferSystem {
   const start: TransferSystem['start'] = async (group, root) => {
