@@ -1,10 +1,12 @@
 // Everybody who uses the wallet: callers, readers, consumers and an operator. They record what
 // they observe for the judge, and report each failure that the faults do not explain.
+
 import { isDeepStrictEqual } from 'node:util';
 import { CoxswainError, type ErrorCode, MachineError, type WaitOptions } from 'coxswain';
 import type { HandlerContext } from 'coxswain/cluster';
 import { isUp, type OpenProcess, unlessKilled } from '../sim-swarm/story-run.ts';
 import type { HandlerRun, History, Observation, Outcome } from './judge.ts';
+import { LOST_WRITE } from './lost-writes.ts';
 import type { Mail, WalletCalls } from './wallet.ts';
 import type { WalletRun } from './wallet-run.ts';
 import type { Step, View } from './wallet-state.ts';
@@ -147,6 +149,12 @@ export class Callers implements History {
     const { id, kind } = observation;
     if (error instanceof MachineError) {
       observation.outcome = 'threw';
+      if (error.data !== undefined) {
+        this.#run.count('errors with data');
+        if (error.data !== id || !this.#run.plan.isStrict)
+          this.#run.alarm(`'${id}' gets wrong data`);
+      }
+      if (LOST_WRITE.test(error.message)) return this.#run.count('refused for a lost write');
       if (error.message.startsWith('{')) return this.#saw(observation, JSON.parse(error.message));
       if (error.uniqueIndex !== undefined) return;
       if (error.constraint !== undefined && error.message.endsWith('has returned false')) {

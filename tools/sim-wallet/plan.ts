@@ -44,6 +44,8 @@ export interface WalletPlan {
   readonly hasArchive: boolean;
   /** True if every transactional release has constraints, which the edited releases often break. */
   readonly hasRules: boolean;
+  /** True for odd seeds, whose transactional releases are strict, and sometimes lose writes. */
+  readonly isStrict: boolean;
 }
 
 const SEARCHED: readonly Story[] = ['new', 'new', 'migrate', 'migrate', 'move', 'move-and-migrate'];
@@ -81,5 +83,6 @@ export function drawPlan(seed: number, wanted?: Story): WalletPlan {
     padding,
     hasArchive: happens(0.08) && padding === 'none',
     hasRules: happens(0.6),
+    isStrict: seed % 2 === 1,
   };
 }

@@ -6,6 +6,7 @@ import { StoryRun } from '../sim-swarm/story-run.ts';
 import type { LogLine } from '../sim-swarm/world/environment.ts';
 import { DATA } from '../sim-swarm/world/host-disk.ts';
 import type { HostProcess } from '../sim-swarm/world/host-process.ts';
+import { LOST_WRITE } from './lost-writes.ts';
 import type { WalletPlan } from './plan.ts';
 import { walletOf } from './wallet.ts';
 
@@ -17,6 +18,7 @@ const HARMLESS = [
   /^version \d of the machine 'wallet' (waits for|has not started)/,
   /the timer 'sooner' is due, but/,
   /the (constraint|invariant) "\w+" refuses .*: the rule has returned false/,
+  LOST_WRITE,
 ];
 const DAMAGED = 'the data directory is damaged';
 const HEALTHY = ['sound', undefined];

@@ -97,7 +97,7 @@ export const PARTS: readonly ((state: WalletState, step: Step) => unknown)[] = [
   takeSeat,
   doChore,
   (state, { cents, to }) => (accountOf(state, to).cents += cents),
-  (state, step) => state.steps.set(String(step.before.number + 1).padStart(5, '0'), step),
+  (state, step) => state.steps.set(keyOfStep(step), step),
   (state, { before, tag }) => (state.last = { number: before.number + 1, tag }),
 ];
 
@@ -148,4 +148,8 @@ function doChore(state: WalletState, { chore }: Step): void {
       ? !(steps.dropIndex('from') && archive.dropIndex('from'))
       : steps.addIndex('from', 'from') && archive.addIndex('from', 'from');
   }
+}
+
+export function keyOfStep({ before }: Step): string {
+  return String(before.number + 1).padStart(5, '0');
 }

@@ -9,6 +9,7 @@ import {
   type ReadOptions,
   type WaitOptions,
 } from 'coxswain';
+import { loseWrite } from './lost-writes.ts';
 import type { Version, WalletPlan } from './plan.ts';
 import { constraints, FLAWS, invariants } from './wallet-rules.ts';
 import {
@@ -80,6 +81,7 @@ interface Manner extends Pick<WalletCode, 'edition'> {
   readonly version: Version;
   readonly hasArchive: boolean;
   readonly hasRules: boolean;
+  readonly isStrict: boolean;
 }
 
 /** The ID of an effect has that of its cause, so this ends each chain of effects. */
@@ -95,7 +97,8 @@ export function walletOf(plan: WalletPlan, code: WalletCode): AnyDefinedMachine 
     const isBroken = isTransactional && at < code.begun;
     const edition = isTransactional ? code.edition : 0;
     const hasRules = isTransactional && plan.hasRules;
-    const manner = { version, edition, hasRules, hasArchive: plan.hasArchive };
+    const isStrict = isTransactional && plan.isStrict;
+    const manner = { version, edition, hasRules, isStrict, hasArchive: plan.hasArchive };
     const tag = isBroken ? -1 : isTransactional ? code.tag : 0;
     const migrate = (state: WalletState, _from: number, context: GivenContext) => {
       code.migrating(isBroken);
@@ -105,6 +108,7 @@ export function walletOf(plan: WalletPlan, code: WalletCode): AnyDefinedMachine 
     previous = defineMachine({
       ...partsFor(manner),
       transactional: isTransactional,
+      strict: isStrict,
       ...(hasRules && { constraints, invariants }),
       state: () => firstState(tag, plan.padding),
       ...(previous !== undefined && { previous: code.deletesPrevious ? at : previous }),
@@ -189,9 +193,11 @@ function takeStep(manner: Manner, state: WalletState, order: Order, context: Giv
     ...causeEffects(manner, state, { of: id, view: before }, { context, random }),
   };
   if (throwsAt !== undefined && manner.hasRules && edition > 0) return breakRule(state, step);
+  if (throwsAt !== undefined && manner.isStrict && edition > 0)
+    return loseWrite(state, step, context);
   for (const part of PARTS.slice(0, throwsAt)) part(state, step);
-  if (throwsAt !== undefined) throw new Error(JSON.stringify(before));
-  return step;
+  if (throwsAt === undefined) return step;
+  throw Object.assign(new Error(JSON.stringify(before)), { data: id });
 }
 
 /** Where the first edition throws, a faulty release finishes the step and breaks a rule. */
