@@ -1,7 +1,12 @@
 // What the state machine of `openCluster` tells and asks the supervision of its custom machines.
 import type { ApplyContext } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
-import type { GuardReason, MachineGuard, WaitingVersion } from '../../machines/abilities/index.ts';
+import type {
+  BlockedAddition,
+  GuardReason,
+  MachineGuard,
+  WaitingVersion,
+} from '../../machines/abilities/index.ts';
 import type { MachineCall } from '../../machines/defined/index.ts';
 import type { KeepLease, SupervisionCommand } from './commands.ts';
 import type { MachineObserver } from './machine-observer.ts';
@@ -40,6 +45,7 @@ export interface ClusterObserver extends MachineObserver<SupervisedMachine> {
   started(machine: string, index: number): void;
   apply(command: SupervisionCommand, context: ApplyContext): void;
   readonly guards: EntryGuards | undefined;
+  readonly additions: { readonly blocked: readonly BlockedAddition[] };
   readonly startGate: CallGate;
   readonly requests: RequestAmender;
   readonly states: Pick<MachineGuard, 'removalObstacle'>;

@@ -17,6 +17,8 @@ export interface MachineObserver<M> {
   threw(supervised: M, kind: 'command' | 'query', name: string, error: unknown): void;
   /** A step has made a mistake that throws nothing. Each `kind` is logged once. */
   warned(supervised: M, kind: string, message: string): void;
+  /** A strict machine has gained the field or index with this title. */
+  added(machine: string, title: string, entry: ApplyContext): void;
   suspended(supervised: M, error: CoxswainError): void;
   /** The error for the calls of a suspended machine, if no other member can repair it. */
   failureOf(supervised: M): CoxswainError | undefined;

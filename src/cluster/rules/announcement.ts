@@ -41,6 +41,8 @@ export interface Announcement {
    * force. Earlier releases do not announce it.
    */
   readonly serves?: readonly string[];
+  /** The strict machines for which it is building an index that the leader is going to add. */
+  readonly indexing?: readonly string[];
   /** Why the sender, as the leader, does not admit the receiver. Earlier releases do not say. */
   readonly refusal?: string | undefined;
   /** True if its store is damaged. It runs no node, and waits until it is removed. */

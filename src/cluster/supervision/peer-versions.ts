@@ -188,6 +188,7 @@ export class PeerVersions {
     this.#heard.set(from, announcement);
     this.#heardMs.set(from, this.#deps.clock.now());
     if (String(before?.serves) !== String(announcement.serves)) wake();
+    if (String(before?.indexing) !== String(announcement.indexing)) wake();
     if (JSON.stringify(before?.code) === JSON.stringify(announcement.code)) return;
     this.onCode?.(from);
     wake();

@@ -232,6 +232,17 @@ const RELEASE_RULES: readonly ReadyRule[] = [
     },
     query: 'min by (cluster_name, machine) (coxswain_custom_machine_timer_overdue_seconds)',
   },
+  {
+    rule: {
+      name: 'addition-blocked',
+      metric: 'blocked_additions',
+      when: '>',
+      threshold: 0,
+      severity: 'warning',
+      advice: 'A new field or unique index cannot be added: the log output says what to do.',
+    },
+    query: 'max by (cluster_name, machine) (coxswain_custom_machine_blocked_additions)',
+  },
 ];
 
 function slownessRules(timeoutMs: number): readonly ReadyRule[] {

@@ -1,7 +1,11 @@
 // The health of a node, and of its cluster as far as the node can tell.
 import type { Quota } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
-import type { MachineGuard, WaitingVersion } from '../../machines/abilities/index.ts';
+import type {
+  BlockedAddition,
+  MachineGuard,
+  WaitingVersion,
+} from '../../machines/abilities/index.ts';
 import type { RaftState, Voters } from '../../raft/index.ts';
 import { bytesOf, isEstablished, voteResult } from '../../raft/internal.ts';
 import type { Disk } from '../log/disk.ts';
@@ -94,6 +98,8 @@ export interface Health {
   readonly cluster: ClusterHealth;
   /** Is present while a new version of a state machine waits for other members. */
   readonly waitingVersions?: readonly WaitingVersion[];
+  /** Is present while a strict machine cannot get a field or an index that this build declares. */
+  readonly blockedAdditions?: readonly BlockedAddition[];
 }
 
 export interface HealthInputs {
@@ -107,7 +113,9 @@ export interface HealthInputs {
   readonly absentVoters?: readonly string[];
   /** The quota of which the largest share is used. */
   readonly quota?: Quota | undefined;
-  readonly guard?: Pick<MachineGuard, 'reasons' | 'waitingVersions'> | undefined;
+  readonly guard?:
+    | Pick<MachineGuard, 'blockedAdditions' | 'reasons' | 'waitingVersions'>
+    | undefined;
   /** Those of the node's own state machine. */
   readonly waitingVersions?: readonly WaitingVersion[];
   readonly running: boolean;
@@ -127,7 +135,14 @@ export function healthOf(state: RaftState, inputs: HealthInputs): Health {
     ...(inputs.guard?.waitingVersions() ?? []),
   ];
   const node = reasons.length === 0 ? 'ok' : 'degraded';
-  return { node, reasons, cluster, ...(waitingVersions.length > 0 && { waitingVersions }) };
+  const blockedAdditions = inputs.guard?.blockedAdditions?.() ?? [];
+  return {
+    node,
+    reasons,
+    cluster,
+    ...(waitingVersions.length > 0 && { waitingVersions }),
+    ...(blockedAdditions.length > 0 && { blockedAdditions }),
+  };
 }
 
 function reasonsOf(
