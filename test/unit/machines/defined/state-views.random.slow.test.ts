@@ -27,7 +27,7 @@ test.each(['fields', 'map', 'set', 'list'])(
       return supervised.apply(call, viewed.entry());
     };
     const patch = (change) =>
-      both(patchCallOf({ by: 'ann', reason: 'why', version: 1, ...change }, true));
+      both(patchCallOf({ type: 'patch', by: 'ann', reason: 'why', version: 1, ...change }, true));
     let [during, patched] = [0, 0];
     for (let round = 0; round < howMany(4, 40); round++) {
       const purpose = ['snapshot', 'changes', 'digest', 'copy'][round % 4];
