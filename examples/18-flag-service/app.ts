@@ -1,16 +1,23 @@
 // A service with feature flags, a stock of its own and a nightly report.
-import { defineMachine, MachineError } from 'coxswain';
+import { defineMachine } from 'coxswain';
 import { type ClusterOptions, openCluster } from 'coxswain/cluster';
-import Fastify from 'fastify';
+import Fastify, { type FastifyError } from 'fastify';
+import { responseTo } from './error-response.ts';
+
+const refusal = (code: string, message: string, data?: object) =>
+  Object.assign(new Error(message), { code, data });
 
 const Stock = defineMachine({
-  transactional: true,
+  strict: true,
   state: () => new Map<string, number>(),
+  constraints: (count) => Number.isSafeInteger(count),
   commands: {
     add(stock, { count, item }: { item: string; count: number }) {
-      const left = (stock.get(item) ?? 0) + count;
-      if (!Number.isSafeInteger(left) || left < 0) throw new Error(`cannot add ${count} ${item}`);
-      return stock.set(item, left).get(item);
+      const left = stock.get(item) ?? 0;
+      if (!Number.isSafeInteger(count)) throw refusal('ERR_INVALID_INPUT', 'send a whole number');
+      if (count < 0 && !stock.has(item)) throw refusal('NOT_FOUND', `there is no ${item}`);
+      if (left + count < 0) throw refusal('OUT_OF_STOCK', `not enough ${item}`, { left });
+      return stock.set(item, left + count).get(item);
     },
     discontinue: (stock, item: string) => stock.delete(item),
   },
@@ -47,9 +54,12 @@ export async function openApp(options: ClusterOptions = {}, nightly = '0 2 * * *
   app.get<Named>('/reports/:name', async ({ params }, reply) => {
     return (await cluster.keys('reports').get(params.name)) ?? reply.callNotFound();
   });
-  app.setErrorHandler((error: Error & { retryable?: boolean }, _request, reply) => {
-    if (error instanceof MachineError) return reply.code(409).send(error);
-    return error.retryable ? reply.code(503).send(error) : reply.send(error);
+  app.setErrorHandler((error: FastifyError, _request, reply) => {
+    // Fastify's own errors, such as that for malformed JSON, have a status already.
+    if (error.statusCode !== undefined) return reply.send(error);
+    const { body, status } = responseTo(error);
+    if (status === 500) console.error(error);
+    return reply.code(status).send(body);
   });
   return { app, close: () => cluster.close(() => app.close()) };
 }

@@ -19,7 +19,7 @@ function end(queue: State, { id, receipt, error }: Job, context: CommandContext)
 }
 
 export const Queue = defineMachine({
-  transactional: true,
+  strict: true,
   state,
   commands: {
     add(queue, { task, delayMs = 0 }: { task: string; delayMs?: number }, context) {

@@ -68,7 +68,7 @@ const queries = {
 
 // Each command, timer, done and failed is all or nothing.
 export const First = defineMachine({
-  transactional: true,
+  strict: true,
   state,
   // No command can store a booking without a valid price, not even in a later release.
   constraints: { bookings: ({ cents }) => Number.isSafeInteger(cents) && cents >= 0 },
@@ -88,7 +88,7 @@ const normalized = <T extends Order>(order: T): T => ({
 export const Second = defineMachine({
   ...partsOf(First),
   previous: First,
-  transactional: true,
+  strict: true,
   migrate({ bookings }) {
     for (const [id, booking] of bookings) bookings.set(id, normalized(booking));
   },

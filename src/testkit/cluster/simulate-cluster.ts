@@ -84,7 +84,7 @@ const RULES = {
  * import { simulateCluster } from 'coxswain/testkit';
  *
  * const Guests = defineMachine({
- *   transactional: true,
+ *   strict: true,
  *   state: () => new Set<number>(),
  *   commands: { add: (guests, id: number) => guests.add(id).size },
  *   queries: { has: (guests, id: number) => guests.has(id) },

@@ -109,7 +109,7 @@ const RULES: Rules = {
  * import { createTestCluster } from 'coxswain/testkit';
  *
  * const Counter = defineMachine({
- *   transactional: true,
+ *   strict: true,
  *   state: () => ({ count: 0 }),
  *   commands: { add: (counter) => ++counter.count },
  * });
