@@ -20,6 +20,7 @@ import { monitor } from './monitor.ts';
 import { onDisk } from './on-disk.ts';
 import { type BenchOptions, parseOptions, USAGE } from './options.ts';
 import { overload } from './overload.ts';
+import { pauses } from './pauses.ts';
 import { reads } from './reads.ts';
 import { reconcile } from './reconcile.ts';
 import { registry } from './registry.ts';
@@ -114,6 +115,7 @@ function chooseBenches(names: readonly string[]): readonly Bench[] | undefined {
     outbox,
     queries,
     migration,
+    pauses,
     onDisk,
     syncMirror,
   ];

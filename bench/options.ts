@@ -11,7 +11,7 @@ export interface BenchOptions {
    * Measures each row only for a moment. The tables look as usual, but the numbers mean nothing.
    */
   readonly smoke: boolean;
-  /** The benches transfers, queries and migration measure less, to compare builds quickly. */
+  /** The benches transfers, queries, migration and pauses measure less, to save time. */
   readonly brief: boolean;
   /** How often each row is measured. */
   readonly rounds: number;
@@ -21,6 +21,8 @@ export interface BenchOptions {
   readonly megabytes: number | undefined;
   /** The rows of the bench clients. Undefined means all. */
   readonly rows: readonly RowName[] | undefined;
+  /** The sizes of the table in the bench pauses, for which --rows has numbers. */
+  readonly tableRows: readonly number[] | undefined;
   /** How many leaders the bench failover kills in its first row, and in each other row. */
   readonly kills: number;
   readonly otherKills: number;
@@ -36,8 +38,8 @@ export const USAGE =
   'npm run bench -- [keys] [clients] [memory] [reads] [snapshots] [core] [idle] [store] ' +
   '[versions] [sync] [reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] ' +
   '[transfers] [service] [archive] [archive-names] [restore] [outbox] [queries] [migration] ' +
-  '[sync-mirror] [cluster] [failover] [overload] [restart] [shared] [on-disk] [--smoke] ' +
-  '[--brief] [--rounds N] [--megabytes N] [--keys N,…] [--rows NAME,…] [--kills N] ' +
+  '[sync-mirror] [cluster] [failover] [overload] [restart] [shared] [on-disk] [pauses] [--smoke] ' +
+  '[--brief] [--rounds N] [--megabytes N] [--keys N,…] [--rows NAME,…|N,…] [--kills N] ' +
   '[--other-kills N] [--checkout PATH] [--negentropy PATH] [--json FILE]';
 
 const MIN_KEYS = 10;
@@ -69,7 +71,9 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     const accepted = `whole numbers from ${MIN_KEYS}, with commas between them`;
     throw new RangeError(`--keys is ${values.keys}; accepted: ${accepted}`);
   }
-  const rows = values.rows?.split(',').map(toRowName);
+  const given = values.rows?.split(',');
+  const hasSizes = positionals.includes('pauses');
+  const rows = hasSizes ? undefined : given?.map(toRowName);
   const { brief, checkout, json, negentropy, smoke } = values;
   if (checkout !== undefined && !existsSync(join(checkout, 'dist/cli/main.js'))) {
     throw new RangeError(`--checkout is ${checkout}, which has no dist; run npm run build there`);
@@ -82,6 +86,7 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     keys,
     megabytes: values.megabytes === undefined ? undefined : toCount('megabytes', values.megabytes),
     rows,
+    tableRows: hasSizes ? given?.map((text) => toCount('rows', text)) : undefined,
     kills,
     otherKills,
     checkout,
