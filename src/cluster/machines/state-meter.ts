@@ -68,6 +68,13 @@ export class StateMeter {
     return Math.max(0, this.writtenBytes - (this.#owner.measured?.writtenBytes ?? 0));
   }
 
+  /** The state has tables from an earlier version, which was last measured with this size. */
+  inherit(earlier: StateMeter, size: MemorySize | undefined): void {
+    this.firstSize = size ?? earlier.firstSize;
+    this.rowBytes += earlier.unmeasuredBytes / MEMORY_PER_BYTE;
+    this.views?.keepOpen(earlier.views?.closed);
+  }
+
   /** Without `views`, the state must not change until the result is there. */
   encode(what: CapturePurpose | 'whole'): CapturedState | Promise<CapturedState> {
     const { commands, machine, measured, queries } = this.#owner;

@@ -53,8 +53,11 @@ export function compareStates(
   isWanted: PathFilter,
 ): readonly ChangedRow[] {
   const rows = new RowComparison(isWanted);
-  for (const [path, row] of rowsOfState(old)) rows.remove(path, () => ({ old: row }));
-  for (const [path, row] of rowsOfState(state)) rows.put(path, ABSENT, () => row);
+  // The rows of a renamed table live on, and a patch may change them in place.
+  for (const [path, row] of rowsOfState(old, state)) {
+    rows.remove(path, () => ({ old: copyOf(row, 'row') }));
+  }
+  for (const [path, row] of rowsOfState(state, old)) rows.put(path, ABSENT, () => row);
   return rows.changed;
 }
 
@@ -140,11 +143,14 @@ function rowIn(table: unknown, key: unknown): Pick<ComparedRow, 'old'> {
   return { old: shape === 'set' ? key : (table as AnyTable).get(key) };
 }
 
-function* rowsOfState(state: unknown): Generator<readonly [string, unknown]> {
+/** It leaves out the tables that `other` has kept in the same field. */
+function* rowsOfState(state: unknown, other: unknown): Generator<readonly [string, unknown]> {
   if (tableShapeOf(state) !== undefined) return yield* rowsOfTable('', state);
   for (const [field, value] of Object.entries(state ?? {})) {
     if (tableShapeOf(value) === undefined) yield [stepOf(field), value];
-    else yield* rowsOfTable(`${stepOf(field)}/`, value);
+    else if (value !== (other as Fields | undefined)?.[field]) {
+      yield* rowsOfTable(`${stepOf(field)}/`, value);
+    }
   }
 }
 
