@@ -46,6 +46,8 @@ export interface WalletPlan {
   readonly hasRules: boolean;
   /** True for odd seeds, whose transactional releases are strict, and sometimes lose writes. */
   readonly isStrict: boolean;
+  /** True if the cluster also runs `wishlist.ts`, whose editions add fields and indexes. */
+  readonly hasAdditions: boolean;
 }
 
 const SEARCHED: readonly Story[] = ['new', 'new', 'migrate', 'migrate', 'move', 'move-and-migrate'];
@@ -84,5 +86,6 @@ export function drawPlan(seed: number, wanted?: Story): WalletPlan {
     hasArchive: happens(0.08) && padding === 'none',
     hasRules: happens(0.6),
     isStrict: seed % 2 === 1,
+    hasAdditions: seed % 3 === 0 && SEARCHED.includes(story),
   };
 }

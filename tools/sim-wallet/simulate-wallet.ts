@@ -1,4 +1,5 @@
 // Takes the wallet through the releases and faults of one plan, and judges what was observed.
+
 import { isDeepStrictEqual } from 'node:util';
 import type { ClusterMember } from '../../src/cluster/member/cluster-member.ts';
 import type { StoryReport } from '../sim/story-command.ts';
@@ -9,6 +10,7 @@ import { findingsIn } from './judge.ts';
 import type { WalletPlan } from './plan.ts';
 import type { WalletCalls } from './wallet.ts';
 import { WalletRun } from './wallet-run.ts';
+import { Wishers } from './wishers.ts';
 
 /** How long the wallet is used in its first version, and at the end. */
 const USE_MS = 400;
@@ -32,9 +34,10 @@ async function play(run: WalletRun): Promise<void> {
   const { plan, world } = run;
   const callers = new Callers(run);
   const faults = new Faults(run);
+  const wishers = plan.hasAdditions ? new Wishers(run) : undefined;
   run.onStart = (process) => callers.started(process);
   for (const host of world.everyone) {
-    host.build = { ...host.build, edit: run.pick([0, 1]) };
+    host.build = { ...host.build, edit: run.pick(plan.hasAdditions ? [0, 0, 0, 1] : [0, 1]) };
     host.start();
   }
   // With faults before the first election, a cluster may never begin.
@@ -47,6 +50,7 @@ async function play(run: WalletRun): Promise<void> {
   run.provoke = (id) => {
     const process = run.processOn(id);
     if (isReleasing && process !== undefined) callers.burst(process, true);
+    if (process !== undefined) wishers?.burst(process);
   };
   const releasing = releaseAll(run, faults).finally(() => {
     isReleasing = false;
@@ -55,6 +59,7 @@ async function play(run: WalletRun): Promise<void> {
   while (isReleasing && run.alarms.length === 0) {
     const process = run.pick(run.running);
     if (process !== undefined) callers.burst(process);
+    if (process !== undefined) wishers?.burst(process);
     await run.wait(faults.isQuiet ? QUIET_PAUSE_MS * run.random() : PAUSE_MS * run.random() ** 3);
     if (!faults.isQuiet && run.random() < FAULTS_PER_BURST) faults.strike();
     run.look();
@@ -63,6 +68,9 @@ async function play(run: WalletRun): Promise<void> {
   await releasing;
   await faults.finish();
   await callers.finish();
+  await wishers?.alternate();
+  run.provoke = () => undefined;
+  await wishers?.judge();
   await settle(run, callers);
   await judge(run, callers);
 }

@@ -1,5 +1,6 @@
 // The cluster of one seed: its settings, the code of its processes, and the alarms that it raises.
 // Comparisons and repairs could hide a bug, so it is an alarm if they ever have something to do.
+
 import type { OwnMachines } from 'coxswain/cluster';
 import { ManualClock } from 'coxswain/testkit';
 import { StoryRun } from '../sim-swarm/story-run.ts';
@@ -9,6 +10,7 @@ import type { HostProcess } from '../sim-swarm/world/host-process.ts';
 import { LOST_WRITE } from './lost-writes.ts';
 import type { WalletPlan } from './plan.ts';
 import { walletOf } from './wallet.ts';
+import { EXPECTED_OF_WISHLIST, wishlistOf } from './wishlist.ts';
 
 /** What the log may say about the wallet. */
 const HARMLESS = [
@@ -19,6 +21,7 @@ const HARMLESS = [
   /the timer 'sooner' is due, but/,
   /the (constraint|invariant) "\w+" refuses .*: the rule has returned false/,
   LOST_WRITE,
+  /the index "from" on state.\w+ is stored, but not declared/,
 ];
 const DAMAGED = 'the data directory is damaged';
 const HEALTHY = ['sound', undefined];
@@ -87,11 +90,14 @@ export class WalletRun extends StoryRun {
     };
     const code = { ...given, begun, deletesPrevious, tag: this.random(), migrating };
     this.world.note(`${id} has ${JSON.stringify({ begun, deletesPrevious })}`);
-    return { wallet: walletOf(plan, code) };
+    const wallet = walletOf(plan, code);
+    return plan.hasAdditions ? { wallet, wishlist: wishlistOf(build.edit) } : { wallet };
   }
 
   protected logged({ fields: { machine, role }, host, level, message }: LogLine): void {
     if (role === 'leader') this.world.clock.soon(() => this.provoke(host));
+    if (message.includes("'wishlist' has gained")) this.count('wishlist: additions applied');
+    if (machine === 'wishlist' && EXPECTED_OF_WISHLIST.test(message)) return;
     if (level === 'info' || (level === 'warn' && machine === undefined)) return;
     if (this.plan.story === 'careless' && message.includes('transactional: true')) return;
     if (this.world.hosts.get(host)?.isDamaged && message.startsWith(DAMAGED)) return;
