@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { StandardSchema } from '../contracts/index.ts';
 import { isObject } from '../lib/check-arguments.ts';
 
-type Fields = Readonly<Record<string, unknown>>;
+type SchemaFields = Readonly<Record<string, unknown>>;
 
 const DESCRIBED: readonly string[] = ['valibot', 'zod'];
 /** These fields word an issue, or follow from the other fields. */
@@ -46,10 +46,10 @@ function haveSameParts(first: object, second: object): boolean {
   return true;
 }
 
-function fieldsOf(part: object): Fields {
-  const { _def, _zod } = part as { _def?: Fields; _zod?: { def: Fields } };
-  const definition = _zod?.def ?? _def ?? ('~run' in part ? (part as Fields) : undefined);
-  if (definition === undefined) return part as Fields;
+function fieldsOf(part: object): SchemaFields {
+  const { _def, _zod } = part as { _def?: SchemaFields; _zod?: { def: SchemaFields } };
+  const definition = _zod?.def ?? _def ?? ('~run' in part ? (part as SchemaFields) : undefined);
+  if (definition === undefined) return part as SchemaFields;
   const fields = Object.entries(definition).filter(([key]) => !IGNORED.includes(key));
   // Zod 3 keeps the fields of an object in a function.
   const { shape } = definition;

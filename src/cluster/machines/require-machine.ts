@@ -17,7 +17,8 @@ function lacksVersion(name: string, version: number, supported: number | undefin
   const has = supported === undefined ? 'lacks it' : `has version ${supported}`;
   const message =
     `the cluster uses version ${version} of the machine '${name}', but the option machines ` +
-    `${has}. Start this member with the build that the others run`;
+    `${has}. Start this member with the build that the others run, or with the last build ` +
+    'that has run here. An active machine or version cannot be rolled back';
   return new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
 }
 

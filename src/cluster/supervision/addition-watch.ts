@@ -57,6 +57,7 @@ export class AdditionWatch {
     additions.waitsForPeers = this.#isBuildingElsewhere(name);
     if (supervised.isBusy) return false;
     if (!this.#building.has(name) && additions.isBuilding) void this.#build(part);
+    if (additions.isDue) this.#deps.node.owner.askMachine();
     this.#report(name, additions);
     return false;
   }

@@ -1,7 +1,6 @@
 // The built-in alerts. Each has one row, from which the rules for both `AlertManager` and
 // Prometheus are derived, so that they cannot differ.
 import { checkOptions, type Rule, type Rules, wholeNumber } from '../../lib/check-arguments.ts';
-import { OVERDUE_MS } from '../machine-metrics.ts';
 import type { AlertRule } from './alert-rule.ts';
 import { HEARD_MS, SPARE_FROM, WINDOW_MS } from './node-readings.ts';
 
@@ -225,7 +224,7 @@ const RELEASE_RULES: readonly ReadyRule[] = [
       name: 'timers-overdue',
       metric: 'timer_overdue_ms',
       when: '>',
-      threshold: OVERDUE_MS,
+      threshold: MINUTE_MS,
       holdMs: MINUTE_MS,
       severity: 'warning',
       advice: "A due timer does not fire: see whether the leader's build has that timer.",

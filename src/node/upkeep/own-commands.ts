@@ -42,6 +42,10 @@ export class OwnCommands {
     this.#isDeferred = false;
   }
 
+  checkSoon(): void {
+    this.#isDeferred = true;
+  }
+
   stepDown(): void {
     this.#isDeferred = false;
     this.#parts.entries.stepDown();

@@ -146,17 +146,23 @@ export class DrivenMachine implements AppliedPosition {
     return this.#options.isAligned ? this.#inSandbox(ask) : ask();
   }
 
-  /** Brings a defined machine to its newest version, as the trial of a leader does. */
+  /** Brings a defined machine to its newest version, as a trial does. A blocked addition throws. */
   async migrate(): Promise<void> {
     const { machine } = this as {
       machine: Machine & Partial<Pick<FunctionMachine, 'tryMigration'>>;
     };
     this.version = machine.version ?? 1;
     const context = this.#context();
+    const transactional = isTransactionalMachine(machine) ? machine : undefined;
     await this.#run('migrate', () => {
+      // A machine from 0.5.0 lacks this method.
+      transactional?.addDeclared?.(context);
       machine.tryMigration?.(context);
-      if (isTransactionalMachine(machine)) Array.from(machine.startVersion(context.index));
+      if (transactional?.additions?.obstacles().length) return;
+      if (transactional !== undefined) Array.from(transactional.startVersion(context.index));
     });
+    const [obstacle] = transactional?.additions?.obstacles() ?? [];
+    if (obstacle !== undefined) throw new Error(`at index ${this.index}, ${obstacle.message}`);
   }
 
   /** The snapshot, whose bytes have not been read yet. */

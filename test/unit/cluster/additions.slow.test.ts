@@ -43,7 +43,7 @@ test('the first new leader creates additions, and a rollback loses none of them'
   expect(said(/diverged|suspended/)).toEqual([]);
 });
 
-test('over duplicates, an index refuses new ones, and becomes unique after their repair', async () => {
+test('an index over duplicates refuses new ones, and is unique after their repair', async () => {
   const { box, clock, deploy, failureOf, lead, member, run, said } = await openShop();
   await deploy('b', shopWith(EMAIL));
   await lead('b');

@@ -151,6 +151,25 @@ const cases: readonly RulesTest[] = [
     alert_rule_test: expecting('messages-stuck', { '1m': { member: 'b' } }),
   },
   {
+    name: 'timers-overdue fires only if the timer is overdue on all members',
+    interval: '15s',
+    input_series: [
+      series('custom_machine_timer_overdue_seconds', 'member="a",machine="shop"', '70x9'),
+      series('custom_machine_timer_overdue_seconds', 'member="a",machine="bank"', '70x9'),
+      series('custom_machine_timer_overdue_seconds', 'member="b",machine="bank"', '1x9'),
+    ],
+    alert_rule_test: expecting('timers-overdue', { '30s': undefined, '2m': { machine: 'shop' } }),
+  },
+  {
+    name: 'addition-blocked fires if one member reports a blocked addition',
+    interval: '15s',
+    input_series: [
+      series('custom_machine_blocked_additions', 'member="a",machine="shop"', '0x9'),
+      series('custom_machine_blocked_additions', 'member="b",machine="shop"', '1x9'),
+    ],
+    alert_rule_test: expecting('addition-blocked', { '1m': { machine: 'shop' } }),
+  },
+  {
     name: 'store-slow fires when one write in fifty takes too long',
     interval: '15s',
     input_series: [
