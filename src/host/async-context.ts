@@ -10,8 +10,8 @@ import { AsyncResource } from 'node:async_hooks';
 const EMPTY = new AsyncResource('coxswain', { triggerAsyncId: 0, requireManualDestroy: true });
 const SLOTS = Object.getOwnPropertySymbols(EMPTY);
 
-// This module may be imported inside a request, and no public API leaves all contexts. Node.js keeps
-// what a resource has inherited under these symbols. Bun and Deno keep it in private fields.
+// This module may be imported inside a request, and no public API leaves all contexts. Node.js
+// keeps what a resource has inherited under these symbols. Bun and Deno keep it in private fields.
 for (const slot of SLOTS) {
   const isContext = slot.description === 'kResourceStore' || slot.description === 'context_frame';
   if (isContext) Reflect.set(EMPTY, slot, undefined);

@@ -12,23 +12,20 @@ interface Listener {
   readonly context: unknown;
   readonly once: boolean;
   /** Our addition: runs a function in the asynchronous context that has added the listener. */
-  inContext?: Scope;
+  inContext?: RunWithin;
 }
 
-type Scope = (run: () => unknown) => unknown;
+type RunWithin = (run: () => unknown) => unknown;
 
-const AT_ONCE: Scope = (run) => run();
+const AT_ONCE: RunWithin = (run) => run();
 
 export class HostEmitter<Events extends EventEmitter.ValidEventTypes> extends EventEmitter<Events> {
   readonly #mistakes: HostMistakes;
 
-  static {
-    keepListenerContexts(HostEmitter.prototype);
-  }
-
   /** Errors of listeners go to `logger.error`. Without it, they become warnings of the process. */
   constructor(logger?: Partial<Logger>) {
     super();
+    keepListenerContexts(this);
     const canLog = typeof logger?.error === 'function';
     this.#mistakes = new HostMistakes(canLog ? (logger as Logger) : silentLogger);
   }
@@ -45,15 +42,17 @@ export class HostEmitter<Events extends EventEmitter.ValidEventTypes> extends Ev
   }
 }
 
-/** Lets a subclass of `EventEmitter` note the context of each listener, for `callListeners`. */
-export function keepListenerContexts(prototype: object): void {
+/** Lets an `EventEmitter` note the context of each listener, for `callListeners`. */
+export function keepListenerContexts(emitter: object): void {
   for (const method of ['addListener', 'on', 'once'] as const) {
+    const add: EventEmitter['on'] = Reflect.get(emitter, method);
     function value(this: EventEmitter, ...args: Parameters<EventEmitter['on']>): EventEmitter {
-      EventEmitter.prototype[method].apply(this, args);
-      (listenersOf(this, args[0]).at(-1) as Listener).inContext = bindContext(AT_ONCE);
+      add.apply(this, args);
+      const added = listenersOf(this, args[0]).at(-1);
+      if (added !== undefined) added.inContext ??= bindContext(AT_ONCE);
       return this;
     }
-    Object.defineProperty(prototype, method, { value, writable: true, configurable: true });
+    Object.defineProperty(emitter, method, { value, writable: true, configurable: true });
   }
 }
 
@@ -68,7 +67,7 @@ export function callListeners<Events extends EventEmitter.ValidEventTypes>(
   event: EventEmitter.EventNames<Events>,
   args: readonly unknown[],
   failed: (error: unknown) => void,
-  around: Scope = AT_ONCE,
+  around: RunWithin = AT_ONCE,
 ): boolean {
   const listeners = listenersOf(emitter, event);
   for (const { context, fn, inContext = AT_ONCE, once } of listeners) {

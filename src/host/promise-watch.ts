@@ -1,7 +1,7 @@
 // Finds the promises that a synchronous function creates, even if the function drops them.
 //
-// V8's promise hook slows down every promise in the process while it is set, and setting it has a
-// cost too. So one watch serves many calls, and its owner then stops it.
+// V8's promise hook slows down every promise in the process, most of all while the hook is set.
+// Setting the hook has a cost too. So one watch serves many calls, and its owner then stops it.
 
 interface Watching {
   /** The promises that the running function has created. Undefined if no function is watched. */

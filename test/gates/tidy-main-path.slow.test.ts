@@ -16,9 +16,10 @@ function findingsFor(options: string) {
 
 test.each([
   'state',
-  'transactional: false',
-  'state: () => ({ transactional: true })',
-  'transactional: true, version: 2',
+  'strict: false',
+  'previous: 1',
+  'state: () => ({ strict: true })',
+  'strict: true, version: 2',
 ])('tidy refuses a machine with { %s } in code that people copy', (options) => {
   expect(findingsFor(options)).toEqual([
     'docs/guide/a.md:2 main-path',
@@ -27,6 +28,7 @@ test.each([
   ]);
 });
 
-test('tidy accepts a transactional machine that names its previous version', () => {
-  expect(findingsFor('transactional: true, version: 2, previous: 1')).toEqual([]);
+test('tidy accepts a strict machine that names its previous version', () => {
+  expect(findingsFor('strict: true, version: 2, previous: 1')).toEqual([]);
+  expect(findingsFor('previous: First')).toEqual([]);
 });

@@ -1,4 +1,4 @@
-// People copy examples, so a machine in an example, a doc comment or a page must be transactional.
+// People copy examples, so a machine in an example, a doc comment or a page must be strict.
 // A later version must also name its `previous`.
 import ts from 'typescript';
 import type { Finding } from './finding.ts';
@@ -36,9 +36,11 @@ function checkProgram(path: string, code: string, firstLine: number): readonly F
 }
 
 function judgeDefinition({ properties }: ts.ObjectLiteralExpression): string | undefined {
-  if (!properties.some((property) => property.getText() === 'transactional: true')) {
-    return 'give this machine `transactional: true`';
-  }
+  // A later version inherits the option from the definition that it names.
+  const isStrict = properties.some((it) =>
+    /^(strict: true$|previous: [A-Za-z])/.test(it.getText()),
+  );
+  if (!isStrict) return 'give this machine `strict: true`';
   const names = properties.map(({ name }) => name?.getText());
   const lacksPrevious = names.includes('version') && !names.includes('previous');
   return lacksPrevious ? 'use `previous` in place of `version`' : undefined;

@@ -13,7 +13,7 @@ import { partsIn, WatchedValue } from './watched-value.ts';
 
 export interface LossReporter {
   readonly isStrict: boolean;
-  /** Throws or warns. With `failsWithRules`, a machine with constraints or invariants throws too. */
+  /** Throws or warns. With `failsWithRules`, it throws for a machine that has any rules. */
   report(kind: string, message: string, failsWithRules?: boolean): void;
 }
 

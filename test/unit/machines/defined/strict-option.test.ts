@@ -27,7 +27,7 @@ test('a strict machine cannot log commands', () => {
 
 const rules = { constraints: { rows: () => true }, invariants: { balanced: () => true } };
 
-test('a version that loses its rules is refused if it is strict, and gets a warning otherwise', () => {
+test('a version that loses its rules gets a warning, or is refused if it is strict', () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
   onTestFinished(() => warn.mockRestore());
   const previous = defineMachine({ ...parts, ...rules, transactional: true });
@@ -37,7 +37,7 @@ test('a version that loses its rules is refused if it is strict, and gets a warn
   expect(warn.mock.calls.map(([message]) => message)).toEqual([expect.stringContaining(text)]);
 });
 
-test('a strict version may inherit its rules, and may drop the constraint of a removed field', () => {
+test('a strict version may inherit its rules, and drop the constraint of a removed field', () => {
   const previous = defineMachine({ ...parts, ...rules, strict: true });
   const smaller = { commands: {}, state: () => ({}), invariants: rules.invariants };
   for (const next of [partsOf(previous), smaller]) {
