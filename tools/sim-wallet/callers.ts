@@ -157,7 +157,7 @@ export class Callers implements History {
       if (LOST_WRITE.test(error.message)) return this.#run.count('refused for a lost write');
       if (error.message.startsWith('{')) return this.#saw(observation, JSON.parse(error.message));
       if (error.uniqueIndex !== undefined) return;
-      if (error.constraint !== undefined && error.message.endsWith('has returned false')) {
+      if (error.constraint !== undefined && error.message.includes('has returned false')) {
         return this.#run.count(`refused by the rule ${error.constraint}`);
       }
     } else if (error instanceof CoxswainError) {

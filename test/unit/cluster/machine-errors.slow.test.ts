@@ -91,6 +91,6 @@ test('a refusal says which rule in a list has failed', async () => {
   const { cluster, settled } = await onManualClock(0, { machines: { box } });
   await expect(settled(cluster.machines.box.go())).rejects.toMatchObject({
     constraint: 'n',
-    message: expect.stringContaining('state.n: rule 2 of 2 (isSmall): the rule has returned false'),
+    message: expect.stringContaining('state.n: the rule has returned false (rule 2 of 2: isSmall)'),
   });
 });

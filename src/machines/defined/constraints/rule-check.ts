@@ -80,7 +80,7 @@ export class RuleCheck implements ChangeCheck {
           : functionRefusal(rule, value, { state, kind, name, key, old });
       const reason = this.#given.end() ?? refusal;
       if (reason === undefined) continue;
-      return rules.length === 1 ? reason : `${titleOf(rule, rules)}: ${reason}`;
+      return rules.length === 1 ? reason : `${reason} (${titleOf(rule, rules)})`;
     }
     return undefined;
   }
@@ -140,7 +140,7 @@ export function textOfRefusal(
 /** Names one rule in a list. */
 function titleOf(rule: object, rules: readonly object[]): string {
   const name = '~standard' in rule ? '' : (rule as RuleFunction).name;
-  return `rule ${rules.indexOf(rule) + 1} of ${rules.length}${name ? ` (${name})` : ''}`;
+  return `rule ${rules.indexOf(rule) + 1} of ${rules.length}${name ? `: ${name}` : ''}`;
 }
 
 /** Anything but true refuses, so a forgotten `return` lets nothing pass. */
