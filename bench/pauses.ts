@@ -1,5 +1,5 @@
 // Measures how long calls and key writes wait while a cluster looks after a large transactional
-// machine: during a snapshot, a comparison, and the start of a version.
+// machine: during a snapshot, a comparison, the start of a version, and the addition of an index.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -38,6 +38,7 @@ const EVENTS: readonly TimedEvent[] = [
   { title: 'a comparison', containers: BOTH, isBrief: true, run: (it) => it.comparison() },
   { title: 'a version with a field', containers: BOTH, isBrief: true, run: (it) => it.release(2) },
   { title: 'a version with an index', containers: ['LargeMap'], run: (it) => it.release(3) },
+  { title: 'an added index', containers: ['LargeMap'], run: (it) => it.addIndex() },
   { title: 'a comparison, saturated', containers: ['Map'], run: (it) => it.saturatedComparison() },
 ];
 /** A larger `Map` does not fit into the quota of the default heap. */
@@ -132,6 +133,7 @@ function tableOf(
       'call, key: the longest wait, from the planned time; saturated: 192 more callers never rest',
       'peak: the largest member since its start; CPU: all members; elections: all rounds',
       'a version lasts from the restart of two members until the new states have been compared',
+      'an added index is timed once all members are ready; before 0.6.0, it takes a version',
     ],
   };
 }

@@ -1,6 +1,7 @@
 // Three members with a large bank, and the events during which their calls are timed.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ADDED_INDEX } from './bank.ts';
 import {
   type MemberFigures,
   MemberProcess,
@@ -84,6 +85,20 @@ export class BankCluster {
       await this.#compare();
     });
     return { ...figures, restartSeconds };
+  }
+
+  /** Members begin their builds when they start, so all three start together. */
+  async addIndex(): Promise<EventFigures> {
+    await this.audit();
+    await this.#all('close');
+    await this.end();
+    for (const _ of IDS) this.#start(ADDED_INDEX);
+    await this.#all('ready');
+    return this.#measure(async () => {
+      await this.#all('load');
+      await until('the index', async () => !(await this.#all('hasAddedIndex')).includes(false));
+      await this.#compare();
+    });
   }
 
   /** Ends the load. Throws unless every member has all rows, and each confirmed deposit. */

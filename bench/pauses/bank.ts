@@ -1,4 +1,5 @@
 // The machine of the bench `pauses`. Version 2 adds a small field, and version 3 an index.
+// Release 4 adds another index without a version.
 
 import type { AnyDefinedMachine } from 'coxswain';
 import { defineMachine, LargeMap, type WaitOptions } from 'coxswain';
@@ -25,6 +26,7 @@ export interface BankCalls {
   fill(range: readonly [first: number, end: number], options: WaitOptions): Promise<void>;
   deposit(at: number, options: WaitOptions): Promise<void>;
   summary(input: undefined, options: WaitOptions): Promise<BankSummary>;
+  firstOwner(input: undefined, options: WaitOptions): Promise<unknown>;
 }
 
 const PARTS = {
@@ -53,20 +55,39 @@ const PARTS = {
   },
 };
 
+export const ADDED_INDEX = 4;
+
+// The types of `defineMachine` describe a fixed chain of versions.
+const define = defineMachine as (definition: object) => AnyDefinedMachine;
 const addField = (bank: Bank) => ({ ...bank, settings: { fee: 1 } });
 const addIndex = ({ accounts }: Bank) =>
   void (accounts as LargeMap<Account>).addIndex('owner', 'owner');
 
 export function bankOf(container: Container, version: number): AnyDefinedMachine {
+  if (version === ADDED_INDEX) return withAddedIndex();
   const options = version >= 3 ? ({ indexes: { owner: 'owner' } } as const) : {};
   const state = () => ({
     accounts: container === 'Map' ? new Map() : new LargeMap<Account>([], options),
     deposits: 0,
     ...(version >= 2 && { settings: { fee: 1 } }),
   });
-  // The types of `defineMachine` describe a fixed chain of versions.
-  const define = defineMachine as (definition: object) => AnyDefinedMachine;
   if (version === 1) return define({ ...PARTS, state });
   const previous = bankOf(container, version - 1);
   return define({ ...PARTS, state, previous, migrate: version === 2 ? addField : addIndex });
+}
+
+/** A build of coxswain without `strict` needs a version for the same index. */
+function withAddedIndex(): AnyDefinedMachine {
+  const indexes = { owner: 'owner', added: 'owner' } as const;
+  const state = () => addField({ accounts: new LargeMap<Account>([], { indexes }), deposits: 0 });
+  const large = ({ accounts }: Bank) => accounts as LargeMap<Account, string>;
+  const firstOwner = (bank: Bank) => [...large(bank).range({ index: 'added', limit: 1 })];
+  const parts = { ...PARTS, state, queries: { ...PARTS.queries, firstOwner } };
+  try {
+    return define({ ...parts, strict: true, previous: bankOf('LargeMap', 2), migrate: addIndex });
+  } catch (error) {
+    if (!String(error).includes('strict')) throw error;
+    const migrate = (bank: Bank) => void large(bank).addIndex('added', 'owner');
+    return define({ ...parts, previous: bankOf('LargeMap', 3), migrate });
+  }
 }

@@ -27,6 +27,7 @@ interface StepResults
   readonly take: MemberFigures;
   /** True while the member walks over its state, or builds an index. */
   readonly isBusy: boolean;
+  readonly hasAddedIndex: boolean;
   readonly status: NodeStatus;
   readonly summary: BankSummary;
   /** The entry that begins the comparison. */

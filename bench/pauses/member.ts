@@ -90,6 +90,11 @@ const steps: MemberSteps = {
   },
   status: async () => node.status(),
   summary: () => bank.summary(undefined, PATIENT),
+  hasAddedIndex: () =>
+    bank.firstOwner(undefined, PATIENT).then(
+      () => true,
+      (error) => (error.code === 'ERR_VERSION_UNSUPPORTED' ? false : Promise.reject(error)),
+    ),
   snapshot: async () => void (await node.takeSnapshot(PATIENT)),
   async compare() {
     // The leader logs this entry by itself, but for a large state only once in a minute or so.

@@ -3,6 +3,7 @@
 // the leader logs them. For any machine, it also warns once of how `state` differs from the data.
 import type { BlockedAddition } from '../../machines/abilities/index.ts';
 import { type Additions, shapeWarnings } from '../../machines/defined/index.ts';
+import { inBackground } from '../machines/background-steps.ts';
 import type { DefinedPart } from '../machines/defined-part.ts';
 import type { SupervisedMachine } from '../machines/supervised-machine.ts';
 import { NEVER, type SupervisionDeps } from './dependencies.ts';
@@ -71,16 +72,21 @@ export class AdditionWatch {
   /** A snapshot or a repair may replace the state between two slices. It never rejects. */
   async #build(part: DefinedPart): Promise<void> {
     const { clock, node, signal, wake } = this.#deps;
-    const slice = () => part.additions?.build() ?? true;
     let announceMs = Number.NEGATIVE_INFINITY;
+    // Returns undefined to go on.
+    const slice = () => {
+      if (signal.aborted) return 'ended';
+      if (clock.now() >= announceMs) {
+        announceMs = clock.now() + ANNOUNCE_MS;
+        this.#peers.announce();
+      }
+      if (part.supervised?.isBusy) return 'busy';
+      return part.additions?.build() === false ? undefined : 'ended';
+    };
     this.#building.add(part.name);
     try {
-      while (!signal.aborted && (await part.supervised?.betweenSteps(slice)) === false) {
-        if (clock.now() >= announceMs) {
-          announceMs = clock.now() + ANNOUNCE_MS;
-          this.#peers.announce();
-        }
-        await new Promise<void>((resolve) => clock.soon(resolve));
+      while ((await inBackground(clock, slice)) === 'busy') {
+        await part.supervised?.betweenSteps(() => undefined);
       }
     } catch (cause) {
       part.supervised?.suspend(cause, node.status().applied);

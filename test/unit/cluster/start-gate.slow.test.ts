@@ -86,3 +86,18 @@ test('a member of a rolling upgrade is ready and serves before the new version',
   await deploy('cba', next);
   expect(await run(box('a').all())).toEqual([4]);
 });
+
+test('a burst of first calls shares one wait, and so fills no queue of reads', async () => {
+  const [first, next] = prices();
+  const node = { limits: { maxQueuedReads: 10 } };
+  const { box, run, start, stop } = await releasing(first, { size: 1, node });
+  await stop('a');
+  await start('a', { machines: { box: next } });
+  const all = Array.from({ length: 50 }, (_, at) => at + 1);
+  expect(await run(Promise.all(all.map((price) => box('a').add(price))))).toEqual(all);
+});
+
+test.each([1, 3])('a new cluster of %i is ready only with its first version', async (size) => {
+  const { members } = await releasing(prices()[0], { size, workers: 0 });
+  for (const { node } of members) expect(node.metrics().health.waitingVersions).toBeUndefined();
+});
