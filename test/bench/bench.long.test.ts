@@ -355,3 +355,13 @@ it.skipIf(findSqlite() === undefined)(
   },
   300_000,
 );
+
+it('npm run bench -- pauses times each event, with as many rows as --rows says', async () => {
+  const args = ['bench/main.ts', 'pauses', '--smoke', '--rows', '300', '--json', 'pauses.json'];
+  expect(await run('npx', ['tsx', ...args], folder)).toMatchObject({ code: 0 });
+  const { reports }: Output = JSON.parse(readFileSync(join(folder, 'pauses.json'), 'utf8'));
+  expect(reports.pauses.tables.map(({ rows, title }) => [title, rows.length])).toEqual([
+    ['pauses: 300 flat rows in a Map', 4],
+    ['pauses: 300 flat rows in a LargeMap', 4],
+  ]);
+}, 300_000);

@@ -124,6 +124,7 @@ const CASES: [string, Change, Change?][] = [
   ['members-agree (final state)', (h) => h.final.states.set('b', withKeys(h))],
   ['members-agree (logged)', (h) => h.warnings.push({ message: 'the machine has diverged' })],
   ['index (unlike a scan)', (h) => shopOf(h).indexed.pop()],
+  ['index (of a kept table)', (h) => Object.assign(shopOf(h), { recent: [] })],
   ['live-query (goes back)', (h) => h.watches.push({ host: 'a', counts: [1, 0, 1] })],
   ['live-query (stale)', (h) => h.watches.push({ host: 'a', counts: [0] })],
   ['version-waits (a sound member)', (h) => set(h.samples[9], { activeVersion: 2 })],

@@ -4,6 +4,7 @@
 // error, query and message names the view that it saw, and that must be one of these.
 import { isDeepStrictEqual } from 'node:util';
 import type { PatchRecord } from '../../src/machines/defined/index.ts';
+import { firstTables, textOfTables } from './large-tables.ts';
 import type { WalletPlan } from './plan.ts';
 import { endIdOf, type FinalState, type Mail, timerIdOf } from './wallet.ts';
 import { firstState, PARTS, type Step, type View, viewOf } from './wallet-state.ts';
@@ -51,6 +52,7 @@ export function* findingsIn(
 ): Findings {
   const { steps } = final;
   const state = firstState((steps[0]?.before ?? final.view).tag, plan.padding);
+  Object.assign(state, firstTables(plan, plan.versions.length));
   const views = [viewOf(state)];
   if (state.last.tag < 0) yield 'the first state is from a replay of state()';
   for (const step of steps) {
@@ -61,6 +63,7 @@ export function* findingsIn(
   }
   yield* compare('the final state', final.view, views.at(-1));
   if (!isDeepStrictEqual(final.padding, state.padding)) yield 'the padding has changed';
+  if (final.largeTables !== textOfTables(state)) yield 'a large table or its index is wrong';
   const byId = new Map(steps.map((step) => [step.id, step]));
   yield* judgeSteps(plan, steps, byId);
   yield* judgeTimers(steps, byId);

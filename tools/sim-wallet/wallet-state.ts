@@ -1,6 +1,7 @@
 // The state of the wallet, and what one step does to it. The machine draws a step at random, and
 // stores it in the state. So the judge can repeat all steps on a plain state of its own.
 import { CoxswainError, LargeMap } from 'coxswain';
+import { changeTables, type LargeTables } from './large-tables.ts';
 import type { Padding } from './plan.ts';
 
 export type StepKind = 'command' | 'timer' | 'done' | 'failed' | 'migrate';
@@ -45,7 +46,7 @@ export interface Step {
   readonly message: { readonly id: string; readonly key: string | undefined } | undefined;
 }
 
-export interface WalletState {
+export interface WalletState extends LargeTables {
   last: { number: number; tag: number };
   accounts: Map<string, { cents: number; note: number }>;
   marks: Map<string, number>;
@@ -95,7 +96,10 @@ export const PARTS: readonly ((state: WalletState, step: Step) => unknown)[] = [
   moveMarks,
   moveQueue,
   takeSeat,
-  doChore,
+  (state, step) => {
+    doChore(state, step);
+    if (step.kind !== 'migrate') changeTables(state, step.before.number, step.cents);
+  },
   (state, { cents, to }) => (accountOf(state, to).cents += cents),
   (state, step) => state.steps.set(keyOfStep(step), step),
   (state, { before, tag }) => (state.last = { number: before.number + 1, tag }),

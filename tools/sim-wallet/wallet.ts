@@ -9,6 +9,7 @@ import {
   type ReadOptions,
   type WaitOptions,
 } from 'coxswain';
+import { firstTables, textOfTables } from './large-tables.ts';
 import { loseWrite } from './lost-writes.ts';
 import type { Version, WalletPlan } from './plan.ts';
 import { constraints, FLAWS, invariants } from './wallet-rules.ts';
@@ -64,6 +65,7 @@ export interface FinalState {
   readonly steps: readonly Step[];
   readonly note: number;
   readonly padding: readonly string[];
+  readonly largeTables: string;
 }
 
 interface Order extends Pick<Step, 'id' | 'kind'> {
@@ -103,6 +105,7 @@ export function walletOf(plan: WalletPlan, code: WalletCode): AnyDefinedMachine 
     const migrate = (state: WalletState, _from: number, context: GivenContext) => {
       code.migrating(isBroken);
       if (isBroken) throw new Error('migrate has run in a replay');
+      if (at + 1 === plan.versions.length) state.tallies?.addIndex('n', 'n');
       takeStep(manner, state, { id: `v${at + 1}`, kind: 'migrate', throws: 0 }, context);
     };
     previous = defineMachine({
@@ -110,7 +113,7 @@ export function walletOf(plan: WalletPlan, code: WalletCode): AnyDefinedMachine 
       transactional: isTransactional,
       strict: isStrict,
       ...(hasRules && { constraints, invariants }),
-      state: () => firstState(tag, plan.padding),
+      state: () => ({ ...firstState(tag, plan.padding), ...firstTables(plan, at + 1) }),
       ...(previous !== undefined && { previous: code.deletesPrevious ? at : previous }),
       ...(plan.migrations.includes(at + 1) && { migrate }),
     } as never) as AnyDefinedMachine;
@@ -152,6 +155,7 @@ function partsFor(manner: Manner): object {
     steps: [...state.steps.values()],
     note: accountOf(state, 0).note,
     padding: [...state.padding],
+    largeTables: textOfTables(state),
   });
   const isEdited = manner.edition > 0;
   return {

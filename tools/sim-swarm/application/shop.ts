@@ -42,6 +42,8 @@ export interface ShopContents {
   readonly orders: readonly Order[];
   /** The IDs that the index has for group 0. Undefined without an index. */
   readonly indexed: readonly string[] | undefined;
+  /** The places in `recent`, by the index of the active version. Only a shop with an index has it. */
+  readonly recent?: readonly number[] | undefined;
 }
 
 export interface ShopCalls {
@@ -68,47 +70,63 @@ interface Shop {
   /** Each order changes the one row, whose old and new values the history must list. */
   readonly totals: LargeMap<number>;
   readonly secrets: Set<string>;
+  /** The places of the latest orders. Each version keeps this table, and replaces its index. */
+  readonly recent?: LargeMap<{ place: number }, string>;
 }
 
+export const RECENT_ROWS = 256;
 export const REFUSAL = 'the shop refuses this order';
 
 export function defineShop(parts: ShopParts): AnyDefinedMachine {
-  const definition = { transactional: true, ...stepsOf(parts), ...dataOf(parts) } as const;
-  const migrate = ({ count }: Shop) => {
+  const definition = { transactional: true, ...stepsOf(parts), ...dataOf(parts, 1) } as const;
+  const migrate = ({ count, recent }: Shop, from: number) => {
+    recent?.dropIndex(`v${from}`);
+    recent?.addIndex(`v${from + 1}`, 'place');
     if (count > 0) parts.onMigration();
   };
-  return defineVersions(definition, parts.build, migrate);
+  return defineVersions(definition, parts.build, migrate, (version) => dataOf(parts, version));
 }
 
-/** Defines each version up to that of the build, all with the same code. */
+/** Defines each version up to that of the build, with the same code apart from `changesIn`. */
 export function defineVersions<S>(
   definition: object,
   build: Build,
-  migrate: (state: S) => void,
+  migrate: (state: S, from: number) => void,
+  changesIn?: (version: number) => object,
 ): AnyDefinedMachine {
   // The types of `defineMachine` describe a fixed chain of versions, and this one has any length.
   const define = defineMachine as (definition: object) => AnyDefinedMachine;
   let previous = define(definition);
   for (let version = 2; version <= build.version; version++) {
-    previous = define({ ...definition, previous, migrate });
+    previous = define({ ...definition, ...changesIn?.(version), previous, migrate });
   }
   return previous;
 }
 
-function dataOf({ hasIndex }: ShopParts): object {
+function dataOf({ hasIndex }: ShopParts, version: number): object {
+  const index = `v${version}`;
+  const rows = Array.from({ length: RECENT_ROWS }, (_, at) => [`${at}`, { place: 0 }] as const);
   const state = (): Shop => ({
     count: 0,
     orders: new LargeMap<Order>([], hasIndex ? { sorted: true, indexes: { group: 'group' } } : {}),
     totals: new LargeMap([['orders', 0]]),
     secrets: new Set(),
+    ...(hasIndex && {
+      recent: new LargeMap<{ place: number }, string>(rows, { indexes: { [index]: 'place' } }),
+    }),
   });
-  const contents = ({ count, orders }: Shop, _: unknown, context: GivenContext): ShopContents => ({
+  const contents = (
+    { count, orders, recent }: Shop,
+    _: unknown,
+    context: GivenContext,
+  ): ShopContents => ({
     version: context.machineVersion,
     count,
     orders: [...orders.values()].sort((one, other) => one.place - other.place),
     indexed: hasIndex
       ? [...orders.range({ index: 'group', equals: 0 })].map(([id]) => id)
       : undefined,
+    recent: recent && Array.from(recent.range({ index, gt: 0 }), ([, { place }]) => place),
   });
   return { state, queries: { contents, count: ({ count }: Shop) => count } };
 }
@@ -120,6 +138,7 @@ function stepsOf({ build, onStep, trueMs }: ShopParts): object {
     const { index } = context;
     const place = ++shop.count;
     shop.totals.set('orders', place);
+    shop.recent?.set(`${place % RECENT_ROWS}`, { place });
     const placed = { place, group: place % 3, index, atMs: trueMs() };
     shop.orders.set(id, { ...input, ...placed, firedAtMs: [], doneCount: 0 });
     if (delayMs !== undefined) context.after(delayMs, 'remind', id);

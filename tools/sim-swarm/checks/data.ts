@@ -1,5 +1,6 @@
 // The promises about the data of a running cluster.
 import { isDeepStrictEqual } from 'node:util';
+import { RECENT_ROWS } from '../application/shop.ts';
 import { type Call, type History, NEVER, type State } from '../history.ts';
 import { type Finding, seconds } from './check.ts';
 import { isRolledBack, mayBeLost } from './excuses.ts';
@@ -51,10 +52,14 @@ export function* membersAgree({ final, finalState, warnings }: History): Iterabl
 }
 
 export function* indexIsRight({ finalState }: History): Iterable<Finding> {
-  const { indexed, orders = [] } = finalState?.shop ?? {};
+  const { indexed, orders = [], recent } = finalState?.shop ?? {};
   const scanned = orders.filter(({ group }) => group === 0).map(({ id }) => id);
   if (indexed !== undefined && !isDeepStrictEqual(indexed.toSorted(), scanned.sort())) {
     yield ['unlike a scan', `the index has ${indexed}, and a scan finds ${scanned}`];
+  }
+  const latest = orders.slice(-RECENT_ROWS).map(({ place }) => place);
+  if (recent !== undefined && !isDeepStrictEqual(recent, latest)) {
+    yield ['of a kept table', `the index has ${recent}, and the latest orders are ${latest}`];
   }
 }
 
