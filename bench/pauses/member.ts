@@ -12,7 +12,7 @@ const [FILLED_AT_ONCE, PRIME, SATURATING_CALLERS] = [5000, 611_953, 64];
 process.on('disconnect', () => process.exit());
 const { container, rows, version, ...options }: MemberSetting = JSON.parse(process.argv[2] ?? '');
 const cluster = await openCluster({ ...options, machines: { bank: bankOf(container, version) } });
-const node = cluster.node as NonNullable<typeof cluster.node>;
+const node = () => cluster.node as NonNullable<typeof cluster.node>;
 const bank = cluster.machines.bank as unknown as BankCalls;
 const keys = cluster.keys('flags');
 const open = new Set<Promise<unknown>>();
@@ -88,19 +88,19 @@ const steps: MemberSteps = {
     await sleep(700);
     return performance.eventLoopUtilization(before).utilization > 0.8;
   },
-  status: async () => node.status(),
+  status: async () => node().status(),
   summary: () => bank.summary(undefined, PATIENT),
   hasAddedIndex: () =>
     bank.firstOwner(undefined, PATIENT).then(
       () => true,
       (error) => (error.code === 'ERR_VERSION_UNSUPPORTED' ? false : Promise.reject(error)),
     ),
-  snapshot: async () => void (await node.takeSnapshot(PATIENT)),
+  snapshot: async () => void (await node().takeSnapshot(PATIENT)),
   async compare() {
     // The leader logs this entry by itself, but for a large state only once in a minute or so.
-    const { leader, voters } = node.status();
+    const { leader, voters } = node().status();
     const check = { type: 'check-machines', voters, leader, digests: ['bank'] };
-    return (await node.propose(check as never, PATIENT)).index;
+    return (await node().propose(check as never, PATIENT)).index;
   },
   close: () => cluster.close(),
 };
