@@ -13,7 +13,7 @@ const machines = { wallet: defineMachine({ ...SECOND, previous: 1 }) };
 const read = (member) => member.machines.wallet.all();
 const paid = (cents) => ({ fee: 3, sizes: [ROWS, ROWS], paid: [['k7', { cents }]] });
 
-test('kept tables replay without the earlier code, and a purge erases a dropped table', async () => {
+test('kept tables replay without earlier code, and a purge erases a dropped table', async () => {
   const data = join(unpack('kept-tables-0.6'), 'a');
   const options = { data, members: `a=${await freeAddress()}`, machines };
   const member = await open(options);

@@ -1,5 +1,5 @@
-// Writes a data directory and a log archive: a snapshot that notes its size, and then a version that
-// keeps tables.
+// Writes a data directory and a log archive: a snapshot that notes its size, and then a version
+// that keeps tables.
 // tsx --tsconfig tsconfig.dev.json test/released/make-kept-tables.ts DIRECTORY
 // kept-tables-0.6.tar.gz has it without the files `spare`, `lock` and `lock-in-process`.
 import { mkdirSync, readdirSync } from 'node:fs';

@@ -34,7 +34,7 @@ export interface NextState extends Pick<CapturedState, 'chunks'> {
   readonly outline?: VersionOutline;
 }
 
-/** What one run of `migrate` on an outline has shown. Its result counts only if it needs no rows. */
+/** One run of `migrate` on an outline. Its result counts only if it needs no rows. */
 interface OutlineAttempt {
   readonly needed: ReadonlySet<string>;
   readonly result: PromiseSettledResult<NextState | undefined>;

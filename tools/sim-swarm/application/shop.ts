@@ -42,7 +42,7 @@ export interface ShopContents {
   readonly orders: readonly Order[];
   /** The IDs that the index has for group 0. Undefined without an index. */
   readonly indexed: readonly string[] | undefined;
-  /** The places in `recent`, by the index of the active version. Only a shop with an index has it. */
+  /** The places in `recent`, by the index of the active version. Undefined without an index. */
   readonly recent?: readonly number[] | undefined;
 }
 

@@ -46,7 +46,8 @@ export function unbuiltIndexOf(state: unknown, declared: DeclaredMaps): Prepared
 /**
  * Moves the kept tables from `earlier` into the migrated outline, and gives each the indexes of the
  * empty table that it replaces. The open `IndexScope` gets the builds of those that were not
- * prepared. Both states may be from another copy of this library. Throws ERR_FRAME or ERR_CONDITION.
+ * prepared. Both states may be from another copy of this library.
+ * Throws ERR_FRAME or ERR_CONDITION.
  */
 export function moveTables(earlier: unknown, outline: unknown, kept: KeptTables): void {
   const typeOf = (value: unknown) => (storeIn(value) ? 'largeMap' : tableShapeOf(value));

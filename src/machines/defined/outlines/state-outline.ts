@@ -78,6 +78,13 @@ export class StateOutline {
     return { ...captured, digest: hash.digest('hex') };
   }
 
+  /** The copy before its migration, with the real tables, which must only be read. */
+  withTables(copy: unknown): unknown {
+    const whole = { ...(copy as Fields) };
+    for (const [field, { table }] of this.#tables) setField(whole, field, table);
+    return whole;
+  }
+
   /** Runs one `migrate` on the copy of the outline. Only the user's code ever meets a seal. */
   sealedDuring(copy: unknown, migrate: () => unknown): unknown {
     if (this.#seals.size === 0) {
