@@ -26,6 +26,7 @@ export function machinesOf(process: HostProcess): OwnMachines {
   const parts = {
     build,
     hasIndex: world.has('index'),
+    hasReleases: world.plan.events.some(({ kind }) => kind === 'release'),
     trueMs: () => loop.now(),
     onStep: () => world.has('slow-steps') && process.block('steps', STEP_MS),
     onMigration: () => world.has('slow-migration') && process.block('migration', migrationMs),

@@ -42,7 +42,7 @@ export interface ShopContents {
   readonly orders: readonly Order[];
   /** The IDs that the index has for group 0. Undefined without an index. */
   readonly indexed: readonly string[] | undefined;
-  /** The places in `recent`, by the index of the active version. Undefined without an index. */
+  /** The places in `recent`, by the index of the active version. */
   readonly recent?: readonly number[] | undefined;
 }
 
@@ -58,6 +58,8 @@ export interface ShopCalls {
 export interface ShopParts {
   readonly build: Build;
   readonly hasIndex: boolean;
+  /** Adds the table `recent`. */
+  readonly hasReleases: boolean;
   readonly trueMs: () => number;
   /** These let the code take time. */
   readonly onStep: () => void;
@@ -103,7 +105,7 @@ export function defineVersions<S>(
   return previous;
 }
 
-function dataOf({ hasIndex }: ShopParts, version: number): object {
+function dataOf({ hasIndex, hasReleases }: ShopParts, version: number): object {
   const index = `v${version}`;
   const rows = Array.from({ length: RECENT_ROWS }, (_, at) => [`${at}`, { place: 0 }] as const);
   const state = (): Shop => ({
@@ -111,7 +113,7 @@ function dataOf({ hasIndex }: ShopParts, version: number): object {
     orders: new LargeMap<Order>([], hasIndex ? { sorted: true, indexes: { group: 'group' } } : {}),
     totals: new LargeMap([['orders', 0]]),
     secrets: new Set(),
-    ...(hasIndex && {
+    ...(hasReleases && {
       recent: new LargeMap<{ place: number }, string>(rows, { indexes: { [index]: 'place' } }),
     }),
   });
