@@ -98,6 +98,8 @@ test('a patch changes nothing else on a member whose additions are still missing
 
 test('migrate gets the additions of a release that was skipped', async () => {
   const { box, deploy, run } = await openShop({ size: 1 });
+  // `migrate` first gets a table of this size without its rows.
+  await run(Promise.all(Array.from({ length: 300 }, (_, at) => box('a').put([`${at}`]))));
   const next = defineMachine({
     previous: shopWith(CITY, NEWS),
     state: () => ({ sum: 0 }),
