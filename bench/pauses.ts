@@ -133,7 +133,7 @@ function tableOf(
       'call, key: the longest wait, from the planned time; saturated: 192 more callers never rest',
       'peak: the largest member since its start; CPU: all members; elections: all rounds',
       'a version lasts from the restart of two members until the new states have been compared',
-      'an added index is timed once all members are ready; before 0.6.0, it takes a version',
+      'an added index is timed from 1 s after all are ready; before 0.6.0, it takes a version',
     ],
   };
 }

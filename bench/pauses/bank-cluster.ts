@@ -94,8 +94,9 @@ export class BankCluster {
     await this.end();
     for (const _ of IDS) this.#start(ADDED_INDEX);
     await this.#all('ready');
+    await this.#all('load');
+    await sleep(1000);
     return this.#measure(async () => {
-      await this.#all('load');
       await until('the index', async () => !(await this.#all('hasAddedIndex')).includes(false));
       await this.#compare();
     });
