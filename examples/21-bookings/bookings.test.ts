@@ -4,7 +4,7 @@ import { createTestCluster, ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { First, type Mail, report, Second } from './bookings.ts';
 
-const ANN = { id: 'b1', seat: '1A', email: 'Ann@example.com', cents: 4500 };
+const ANN = { id: 'b1', user: 'ann', seat: '1A', email: 'Ann@example.com', cents: 4500 };
 const quiet = { debug() {}, info() {}, warn() {}, error() {} };
 
 async function openShop() {
@@ -21,7 +21,7 @@ test('a hold keeps its seat for ten minutes', async () => {
   const { clock, shop } = await openShop();
   const other = { ...ANN, id: 'b2' };
   await clock.advance(599_000);
-  await expect(clock.run(shop.hold(other))).rejects.toMatchObject({ code: 'ERR_CONDITION' });
+  await expect(clock.run(shop.hold(other))).rejects.toMatchObject({ code: 'SEAT_TAKEN' });
   await clock.advance(2000);
   await clock.run(shop.hold(other));
   expect(await clock.run(shop.page())).toEqual([['b2', { ...other, status: 'held' }]]);
@@ -36,7 +36,7 @@ test('a payment is tried again with the same key, and then a mail goes out', asy
     if (keys.push(id) === 1) throw new Error('no answer');
     return 'receipt';
   });
-  await clock.run(shop.buy('b1'));
+  await clock.run(shop.buy(ANN));
   await clock.advance(2000);
   expect(keys).toEqual([keys[0], keys[0]]);
   expect(mails).toEqual([{ to: ANN.email, text: 'Seat 1A is yours.' }]);
@@ -46,14 +46,14 @@ test('a payment is tried again with the same key, and then a mail goes out', asy
 test('a declined card frees its seat', async () => {
   const { clock, cluster, shop } = await openShop();
   cluster.consume('shop', 'charge', () => Promise.reject(new FinalError('declined')));
-  await clock.run(shop.buy('b1'));
+  await clock.run(shop.buy(ANN));
   await clock.advance(100);
   expect(await clock.run(shop.page())).toEqual([]);
 });
 
 test('the second release finds a booking that was being paid in the first', async () => {
   const { all, clock, shop } = await openShop();
-  await clock.run(shop.buy('b1'));
+  await clock.run(shop.buy(ANN));
   await all.stop('a');
   const next = await all.start('a', { machines: { shop: Second } });
   await clock.advance(5000);

@@ -1,7 +1,6 @@
 // A booking service: holds that expire, a payment and a mail, a search, pages, and a report.
 import {
   defineMachine,
-  FinalError,
   type GivenContext,
   LargeMap,
   type MessageDone,
@@ -11,8 +10,10 @@ import {
 } from 'coxswain';
 import type { Cluster } from 'coxswain/cluster';
 
-export type Order = { id: string; seat: string; email: string; cents: number };
+export type Order = { id: string; user: string; seat: string; email: string; cents: number };
 export type Booking = Order & { status: 'held' | 'paying' | 'paid'; receipt?: string };
+type Purchase = { id: string; user: string; traceparent?: string | undefined };
+export type Charge = Order & Purchase;
 export type Mail = { to: string; text: string };
 
 const HOLD_MS = 600_000;
@@ -22,17 +23,33 @@ const indexes = { email: 'email', seat: { fields: ['seat'], unique: true } } as 
 const state = () => ({ bookings: new LargeMap<Booking>([], { sorted: true, indexes }) });
 type State = ReturnType<typeof state>;
 
+const refusal = (code: string, message: string) => Object.assign(new Error(message), { code });
+
+const isTaken = ({ bookings }: State, seat: string) =>
+  [...bookings.range({ index: 'seat', equals: [seat] })].length > 0;
+
+// All commands are idempotent, so a client may retry a request that got no answer.
 function hold({ bookings }: State, order: Order, { after }: GivenContext) {
-  if (bookings.has(order.id)) throw new Error(`${order.id} exists`);
+  const known = bookings.get(order.id);
+  if (known?.user === order.user && known.seat === order.seat) return;
+  if (known !== undefined) throw refusal('ID_TAKEN', `another booking has the id ${order.id}`);
+  if (isTaken({ bookings }, order.seat)) throw refusal('SEAT_TAKEN', `seat ${order.seat} is taken`);
   bookings.set(order.id, { ...order, status: 'held' });
   after(HOLD_MS, 'expire', order.id);
 }
 
-function buy({ bookings }: State, id: string, { enqueue }: GivenContext) {
+function buy({ bookings }: State, { id, traceparent, user }: Purchase, { enqueue }: GivenContext) {
   const booking = bookings.get(id);
-  if (booking?.status !== 'held') throw new Error(`${id} is not held`);
+  if (booking?.user !== user) throw refusal('NOT_FOUND', `you have no booking ${id}`);
+  if (booking.status !== 'held') return;
   bookings.set(id, { ...booking, status: 'paying' });
-  enqueue('charge', booking);
+  enqueue('charge', { ...booking, traceparent });
+}
+
+function importSold({ bookings }: State, orders: Order[]) {
+  for (const order of orders) {
+    if (!bookings.has(order.id)) bookings.set(order.id, { ...order, status: 'paid' });
+  }
 }
 
 const timers = {
@@ -44,14 +61,17 @@ const outbox = {
   charge: {
     done(
       { bookings }: State,
-      { input, result }: MessageDone<Order, string>,
+      { input, result }: MessageDone<Charge, string>,
       context: GivenContext,
     ) {
-      bookings.set(input.id, { ...input, status: 'paid', receipt: result });
+      bookings.update(input.id, (booking) => {
+        booking.status = 'paid';
+        booking.receipt = result;
+      });
       context.enqueue('mail', { to: input.email, text: `Seat ${input.seat} is yours.` });
     },
     // After any other error the card may have been charged, so the seat stays taken.
-    failed({ bookings }: State, { error, input }: MessageFailed<Order>, context: GivenContext) {
+    failed({ bookings }: State, { error, input }: MessageFailed<Charge>, context: GivenContext) {
       if (error.name === 'FinalError') bookings.delete(input.id);
       else context.enqueue('mail', { to: 'office@example.com', text: `Check ${input.id}.` });
     },
@@ -60,6 +80,7 @@ const outbox = {
 };
 
 const queries = {
+  isTaken,
   booking: ({ bookings }: State, id: string) => bookings.get(id),
   search: ({ bookings }: State, email: string) =>
     [...bookings.range({ index: 'email', equals: email })].map(([, booking]) => booking),
@@ -72,7 +93,7 @@ export const First = defineMachine({
   state,
   // No command can store a booking without a valid price, not even in a later release.
   constraints: { bookings: ({ cents }) => Number.isSafeInteger(cents) && cents >= 0 },
-  commands: { hold, buy },
+  commands: { hold, buy, importSold },
   timers,
   outbox,
   queries,
@@ -92,36 +113,15 @@ export const Second = defineMachine({
   migrate({ bookings }) {
     for (const [id, booking] of bookings) bookings.set(id, normalized(booking));
   },
-  commands: { hold: (it, order: Order, context) => hold(it, normalized(order), context), buy },
-  outbox: {
-    ...outbox,
-    charge: {
-      ...outbox.charge,
-      // A message from before the migration still has the old address.
-      done: (it, message: MessageDone<Order, string>, context) =>
-        outbox.charge.done(it, { ...message, input: normalized(message.input) }, context),
-    },
+  commands: {
+    hold: (it, order: Order, context) => hold(it, normalized(order), context),
+    buy,
+    importSold: (it, orders: Order[]) => importSold(it, orders.map(normalized)),
   },
   queries: { ...queries, search: (it, email: string) => queries.search(it, email.toLowerCase()) },
 });
 
-type Shop = Cluster<{ shop: typeof First | typeof Second }>;
-
-/** Charges and mails in this process. Any members and workers may call it. */
-export function serve(cluster: Shop, paymentsUrl: string, send: (mail: Mail) => unknown): void {
-  cluster.consume('shop', 'mail', send);
-  cluster.consume('shop', 'charge', charge, { timeoutMs: 30_000 });
-
-  async function charge(order: Order, { id, signal }: { id: string; signal: AbortSignal }) {
-    const body = JSON.stringify({ order: order.id, cents: order.cents });
-    const headers = { 'content-type': 'application/json', 'idempotency-key': id };
-    const response = await fetch(paymentsUrl, { method: 'POST', headers, body, signal });
-    const text = await response.text();
-    if (response.status === 402) throw new FinalError(text);
-    if (!response.ok) throw new Error(`the payment service answered ${response.status}`);
-    return text;
-  }
-}
+export type Shop = Cluster<{ shop: typeof First | typeof Second }>;
 
 /** Reads all bookings as they were at one moment, while sales go on. */
 export async function report(cluster: Shop): Promise<{ sold: number; cents: number }> {

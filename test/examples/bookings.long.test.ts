@@ -52,8 +52,8 @@ async function selling() {
     while (isSelling) {
       const id = `b${count++}`;
       const cents = count % 7 === 0 ? 20_000 : 100;
-      await shop.hold({ id, seat: id, email: 'Ann@example.com', cents }, WAIT);
-      await shop.buy(id, WAIT);
+      await shop.hold({ id, user: 'ann', seat: id, email: 'Ann@example.com', cents }, WAIT);
+      await shop.buy({ id, user: 'ann' }, WAIT);
       if (cents === 100) accepted.push(id);
       await work(20);
     }

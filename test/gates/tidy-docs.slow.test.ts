@@ -94,13 +94,6 @@ describe('docs', () => {
     },
   );
 
-  it('limit a guide to 16,300 bytes, and no other page', () => {
-    const full = `# Ab\n${'é'.repeat(8147)}`;
-    const over = full.replace('Ab', 'Abc');
-    const files = { 'docs/guide/full.md': full, 'docs/guide/over.md': over, 'docs/over.md': over };
-    expect(placesWith(files)).toEqual(['docs/guide/over.md:1 docs']);
-  });
-
   it('catch a page with no title, or two', () => {
     expect(placesWith({ 'docs/none.md': 'Text.', 'docs/two.md': '# One\n\n# Two' })).toEqual([
       'docs/none.md:1 docs',

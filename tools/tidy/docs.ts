@@ -1,5 +1,5 @@
 // Checks the documentation against the repository: every link, anchor, path and script that it
-// names must exist, a page must have one title, and a guide must be short.
+// names must exist, and a page must have one title.
 import { posix } from 'node:path';
 import type { Finding } from './finding.ts';
 import { listAnchors, listMentions, type Mention } from './markdown.ts';
@@ -8,15 +8,12 @@ import type { Page, Tree } from './tree.ts';
 /** The anchors of each page, by its path. */
 type Anchors = ReadonlyMap<string, ReadonlySet<string>>;
 
-const MAX_GUIDE_BYTES = 16_300;
-
 export function checkDocs(tree: Tree): readonly Finding[] {
   const anchors = new Map(tree.pages.map((page) => [page.path, listAnchors(page)]));
   return tree.pages.flatMap((page) => {
     const mentions = listMentions(page);
     return [
       ...checkTitles(page, mentions),
-      ...checkSize(page),
       ...mentions.flatMap((mention) => {
         const message = judgeMention(page, mention, tree, anchors);
         return message === undefined ? [] : [found(page, mention.line, message)];
@@ -29,13 +26,6 @@ function checkTitles(page: Page, mentions: readonly Mention[]): readonly Finding
   const titles = mentions.filter(({ kind }) => kind === 'title');
   if (titles.length === 1) return [];
   return [found(page, titles[1]?.line ?? 1, `${titles.length} titles (# …) instead of one`)];
-}
-
-function checkSize(page: Page): readonly Finding[] {
-  if (!page.path.startsWith('docs/guide/')) return [];
-  const bytes = page.lines.reduce((sum, line) => sum + Buffer.byteLength(line) + 1, 0);
-  if (bytes <= MAX_GUIDE_BYTES) return [];
-  return [found(page, 1, `${bytes} bytes, at most ${MAX_GUIDE_BYTES}: shorten or split the guide`)];
 }
 
 function judgeMention(

@@ -2,7 +2,8 @@
 // mail to a journal.
 import { appendFileSync } from 'node:fs';
 import { openCluster } from 'coxswain/cluster';
-import { First, Second, serve } from '../../../examples/21-bookings/bookings.ts';
+import { First, Second } from '../../../examples/21-bookings/bookings.ts';
+import { serve } from '../../../examples/21-bookings/consumers.ts';
 
 const { JOURNAL, PAYMENTS, RELEASE } = process.env;
 const cluster = await openCluster({ machines: { shop: RELEASE === '2' ? Second : First } });
