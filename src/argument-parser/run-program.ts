@@ -62,13 +62,16 @@ async function explain<T extends Output>(
   args: readonly string[],
   { complain, print }: Output,
 ): Promise<CommandExit> {
-  const isGroup = [...commands.keys()].some((name) => name.startsWith(`${args[0]} `));
+  const group = [...commands].filter(([name]) => name.startsWith(`${args[0]} `));
+  const isGroup = group.length > 0;
+  const help =
+    isGroup && group.length < commands.size ? groupHelp(`${args[0]}`, group) : overview();
   const word = args[isGroup ? 1 : 0] ?? '';
   if (
     HELP.includes(word) ||
     (isGroup && args.some((arg) => arg !== 'help' && HELP.includes(arg)))
   ) {
-    await print(overview());
+    await print(help);
     return 0;
   }
   const meant = otherNames.get(word) ?? [...commands.keys()].find((it) => it.endsWith(` ${word}`));
@@ -76,8 +79,20 @@ async function explain<T extends Output>(
   let message = `there is no command '${shown}'${meant ? `: use '${meant}'` : ''}`;
   // A flag may hold a token.
   if (word === '' || word.startsWith('-')) message = 'the command is missing: it comes first';
-  await complain(`${message}\n\n${overview()}`);
+  await complain(`${message}\n\n${help}`);
   return 2;
+}
+
+function groupHelp(
+  word: string,
+  group: readonly (readonly [string, { readonly summary: string }])[],
+): string {
+  return `npx coxswain ${word} COMMAND [ARGUMENTS] [OPTIONS]
+
+${table(group.map(([name, { summary }]) => ['', name, summary]))}
+
+${word} COMMAND --help explains a command.
+`;
 }
 
 function parse<T extends Output>(

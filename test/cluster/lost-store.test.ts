@@ -44,7 +44,7 @@ describe('a first member whose disk was lost, opened with its unchanged bootstra
     await world.clock.advance(5000);
     const early = await world.settled(again.read(undefined, { timeoutMs: 500 }));
     expect(early).toMatchObject({
-      reason: { message: expect.stringContaining('waits to be added: on the leader, ') },
+      reason: { message: expect.stringContaining('With a bare RaftNode: on the leader, ') },
     });
     // It is no voter of the old id: b and the empty c are no majority.
     await stop('b');

@@ -40,12 +40,13 @@ const PAGING = {
 const SEARCH = {
   prefix: { value: 'TEXT', help: 'keys that begin with this; with --index, values' },
   index: { value: 'NAME', help: 'in the order of this index of a LargeMap' },
-  equals: { value: 'JSON', help: 'entries with this value in the index' },
+  equals: { value: 'JSON', help: 'entries with this value in the index; a word needs no quotes' },
   gte: { value: 'JSON', help: 'from this value on' },
   lte: { value: 'JSON', help: 'up to this value' },
   reverse: { help: 'from the last entry of an index, or of a sorted map' },
   ...PAGING,
 } as const;
+const BOUNDS: readonly string[] = ['equals', 'gte', 'lte'];
 const REASON = {
   value: 'TEXT',
   help: 'why; it is listed with the patch',
@@ -225,8 +226,17 @@ function pathOf({ args: [machine = ''] }: Invocation, part: string): string {
 
 function readPage<T>(call: Invocation, part: string, flags: readonly string[], path?: string) {
   const query = new URLSearchParams(path === undefined ? {} : { path });
-  for (const flag of flags.filter((each) => call.has(each))) query.set(flag, `${call.text(flag)}`);
+  for (const flag of flags.filter((each) => call.has(each))) {
+    const text = `${call.text(flag)}`;
+    query.set(flag, BOUNDS.includes(flag) ? boundAsJson(text) : text);
+  }
   return requestJson<T>(call, `${pathOf(call, part)}?${query}`);
+}
+
+/** As for `set`, text that is not JSON is a string, unless it begins like JSON. */
+function boundAsJson(text: string): string {
+  const isJson = /^\s*["[{]/.test(text) || checkJson(text).fault === undefined;
+  return isJson ? text : JSON.stringify(text);
 }
 
 /** A member of an earlier release refuses the field `unshare`, even if it is false. */

@@ -17,8 +17,8 @@ function lacksVersion(name: string, version: number, supported: number | undefin
   const has = supported === undefined ? 'lacks it' : `has version ${supported}`;
   const message =
     `the cluster uses version ${version} of the machine '${name}', but the option machines ` +
-    `${has}. Start this member with the build that the others run, or with the last build ` +
-    'that has run here. An active machine or version cannot be rolled back';
+    `${has}. An active machine or version cannot be rolled back, so start a build that has it. ` +
+    'In development, use a separate data directory for each branch';
   return new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
 }
 

@@ -9,7 +9,7 @@ export interface CodePrints {
   readonly timers?: readonly (readonly [name: string, fingerprint: string])[];
   /** Earlier releases have none of the rest. */
   readonly outbox?: readonly (readonly [name: string, fingerprint: string])[];
-  /** The fields of the first state, if they are few. */
+  /** The fields of the initial state, if they are few. */
   readonly fields?: readonly string[];
   readonly migration?: string;
   readonly transactional?: true;
@@ -88,10 +88,10 @@ export function findLostMigration(
     next.version > inForce && next.migration && typeof next.previous === 'object';
   const dropped = hadMigration ? `the version ${next.version} that had a migration` : undefined;
   if (fields === undefined || after.fields === undefined) {
-    return before.state === after.state ? dropped : 'another first state';
+    return before.state === after.state ? dropped : 'another initial state';
   }
   const added = after.fields.filter((field) => !fields.includes(field));
-  return added.length === 0 ? dropped : `a first state with ${added.join(', ')}`;
+  return added.length === 0 ? dropped : `an initial state with ${added.join(', ')}`;
 }
 
 export function findCodeChanges(first: CodePrints, second: CodePrints): CodeChanges {
@@ -114,7 +114,7 @@ export function findCodeChanges(first: CodePrints, second: CodePrints): CodeChan
     ...messages.map(([name]) => callLabel('message', name)),
   ].filter((label) => !(ones.has(label) && others.has(label)));
   const phrases = [
-    ...(one.state === other.state ? [] : ['its first state differs']),
+    ...(one.state === other.state ? [] : ['its initial state differs']),
     ...edited.map((label) => `its ${label} differs`),
     ...unmatched.map((label) => `its ${label} was added or removed`),
   ];

@@ -77,8 +77,10 @@ export class Reach {
     if (isPassive(state)) {
       const call = `changeMembers({ add: [{ id: '${state.id}', … }] })`;
       const first = isVoter(state.config, state.id) ? `remove the old ${state.id}, then ` : '';
-      const advice = `on the leader, ${first}call ${call}. With openCluster, the leader does that`;
-      return `this store is new and waits to be added: ${advice} for every member on its list`;
+      return (
+        'this store is new and waits to be added. With openCluster, the leader adds each member ' +
+        `on its list. With a bare RaftNode: on the leader, ${first}call ${call}`
+      );
     }
     if (state.leader !== undefined) return '';
     if (!isMember(state.config, state.id)) return 'this member was removed from the cluster';

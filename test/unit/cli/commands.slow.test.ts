@@ -367,6 +367,13 @@ describe('rights', () => {
 });
 
 describe('usage', () => {
+  it('lists only the commands for machines after machine --help', async () => {
+    const { code, out } = await start(['machine', '--help']).ended;
+    expect(code).toBe(0);
+    expect(out).toMatch(/^npx coxswain machine COMMAND.*machine export/s);
+    expect(out).not.toContain('members add');
+  });
+
   it.each([...COMMANDS.keys()])('is printed by %s --help and by help', async (name) => {
     const said = await start([...name.split(' '), '--help']).ended;
     expect(said).toMatchObject({ code: 0, out: expect.stringMatching(`^npx coxswain ${name} `) });

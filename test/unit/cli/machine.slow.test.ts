@@ -37,6 +37,9 @@ test('an operator finds a booking, patches it, lists the patch and undoes it', a
   expect((await cli('get')).out).toMatch(/bookings +LargeMap +\(size 1\)/);
   const found = await cli('get', 'bookings', '--index', 'email', '--equals', '"ann"');
   expect(found.out).toMatch(/bookings\/4711 +object +\{"email":"ann"/);
+  const search = (value) => cli('get', 'bookings', '--index', 'email', '--equals', value);
+  expect((await search('ann')).out).toBe(found.out);
+  expect((await search('"ann')).code).toBe(2);
   const { out: old } = await cli('get', 'bookings/4711/cents');
   const patch = (value) =>
     cli('patch', 'bookings/4711/cents', value, '--old', old, '--reason', 'a\u001bb');

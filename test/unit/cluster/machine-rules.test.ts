@@ -130,7 +130,7 @@ test.each([
   [{ commands: { add, more: add } }, ["its command 'more' was added or removed"]],
   [{ version: 2, commands: { add, more: add } }, ["its command 'more' was added or removed"]],
   [{ version: 2, commands: { add: (state) => state.n--, more: { since: 2, run: add } } }, []],
-  [{ version: 2, state: () => ({ n: 0, vat: 19 }) }, ['its first state differs']],
+  [{ version: 2, state: () => ({ n: 0, vat: 19 }) }, ['its initial state differs']],
 ])('a change of code is named unless a version covers it: %#', (more, phrases) => {
   expect(findCodeChanges(codeOf({}), codeOf(more)).phrases).toEqual(phrases);
 });

@@ -33,7 +33,7 @@ test('a new cluster begins with the newest state, and does not migrate', async (
 
 test.each([
   [Deleted, 'Put it back as previous'],
-  [Stripped, 'a first state with byName, but neither previous nor migrate'],
+  [Stripped, 'an initial state with byName, but neither previous nor migrate'],
 ])('a folder whose migration is gone is refused, and opens with previous', async (Box, words) => {
   const { box, run, startWith, stop } = await releasing(First, { size: 1 });
   await run(box('a').book(['1A', 'Zoe']));

@@ -32,7 +32,7 @@ describe('the reason why a call gets no answer', () => {
   it('says of a new store that it waits to be added', () => {
     const { reach } = reachOf(new TestMember({ configs: [] }));
     expect(reach.trouble).toContain(
-      'waits to be added: on the leader, call changeMembers({ add: [{',
+      'With a bare RaftNode: on the leader, call changeMembers({ add: [{',
     );
   });
 
