@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
 import { bundle } from '../support/bundle.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -41,9 +41,12 @@ test('the README starts with the two commands', async () => {
   expect(tests?.text).toMatch(/^npm ci && npm test #/);
 });
 
-/** The pages about databases need servers, so the tests in `test/databases` run theirs. */
+// The pages about databases need servers, so the tests in `test/databases` run theirs. The page of
+// types only repeats doc comments.
 const PAGES = (await readdir(join(root, 'docs'), { recursive: true }))
-  .filter((path) => path.endsWith('.md') && !/^api|database|growing-data/.test(path))
+  .filter(
+    (path) => path.endsWith('.md') && !/^api|^reference.types|database|growing-data/.test(path),
+  )
   .map((path) => `docs/${path}`)
   .concat('README.md');
 
@@ -69,12 +72,49 @@ const programs = await bundleSnippets();
 
 const pages = snippets.filter(({ texts }) => texts.length > 0);
 
-test('most guides have snippets', () => expect(pages.length).toBeGreaterThan(25));
+test('every guide of the main API opens with a program', async () => {
+  const index = await readFile(join(root, 'docs/README.md'), 'utf8');
+  const guides = /## Main API\n[^#]*/.exec(index)?.[0].match(/guide\/[\w-]+\.md/g) ?? [];
+  expect(guides).toContain('guide/state-machines.md');
+  // The tests of `serve` run the shell commands with which that page opens.
+  for (const guide of guides.filter((each) => each !== 'guide/commands.md')) {
+    const [opening] = (await readFile(join(root, 'docs', guide), 'utf8')).split('\n## ');
+    expect.soft(opening, guide).toContain('```ts\n');
+  }
+});
+
+// Loading the library costs more than most snippets do, so one process runs them all in turn.
+// `beforeExit` shows that a snippet has left nothing open, and would have ended by itself.
+const RUNNER = `
+  import { once } from 'node:events';
+  import { mkdtempSync } from 'node:fs';
+  const folder = process.cwd();
+  for (const name of process.argv.slice(1)) {
+    process.chdir(mkdtempSync(folder + '/cwd-'));
+    await import(folder + '/' + name + '.mjs');
+    setImmediate(() => {});
+    await once(process, 'beforeExit');
+    process.stdout.write('\\0');
+  }`;
+
+/** What each snippet has printed, or why it has failed. */
+const outputs = new Map<string, string>();
+
+beforeAll(async () => {
+  const names = pages.flatMap(({ texts }) => texts.map(({ name }) => name));
+  while (outputs.size < names.length) {
+    const left = names.slice(outputs.size);
+    const args = ['--input-type=module', '--eval', RUNNER, ...left];
+    const { stdout } = await run('node', args, { cwd: programs, timeout: 180_000 }).catch(
+      (error) => ({ stdout: `${error.stdout}failed or never ended: ${error.stderr}` }),
+    );
+    for (const [at, text] of stdout.split('\0', left.length).entries()) outputs.set(left[at], text);
+  }
+}, 400_000);
 
 describe.each(pages)('$page', ({ texts }) => {
-  test.concurrent.each(texts)('snippet $at runs', async ({ name, text }) => {
-    const cwd = await mkdtemp(join(programs, 'cwd-'));
-    const { stdout } = await run('node', [join(programs, `${name}.mjs`)], { cwd });
+  test.each(texts)('snippet $at runs', ({ name, text }) => {
+    const stdout = outputs.get(name) ?? '';
     const comments = [...text.matchAll(/console\.log\(.*;\s*\/\/ (.*)$/gm)].map(([, said]) => said);
     const lines = stdout.trimEnd().split('\n');
     expect(comments).not.toEqual([]);

@@ -15,7 +15,7 @@ interface Declared {
 }
 
 /** The interface with that name. Throws when src has none, or more than one. */
-export function findInterface(sources: readonly Source[], name: string): Declared {
+function findInterface(sources: readonly Source[], name: string): Declared {
   const found = sources
     .filter(({ path, text }) => path.startsWith('src/') && text.includes(`interface ${name}`))
     .flatMap((source) =>
@@ -35,6 +35,7 @@ export function readInterface(sources: readonly Source[], name: string): readonl
   const only = findInterface(sources, name);
   return only.statement.members.flatMap((member) => {
     if (!ts.isPropertySignature(member) || member.type === undefined) return [];
+    if (commentOf(only.source, member).includes('@internal')) return [];
     const { ast } = only.source;
     const type = member.type.getText(ast).replace(/\s+/g, ' ');
     const isOptional = member.questionToken !== undefined;
@@ -63,7 +64,7 @@ export function readUnion(source: Source, name: string): readonly (readonly [str
 }
 
 /** The last doc comment before a node: one line for each paragraph and each item of a list. */
-function commentOf(source: Source, node: ts.Node): string {
+export function commentOf(source: Source, node: ts.Node): string {
   const ranges = ts.getLeadingCommentRanges(source.text, node.getFullStart()) ?? [];
   return plain(ranges.map(({ pos, end }) => source.text.slice(pos, end)).at(-1));
 }
@@ -76,8 +77,17 @@ function plain(comment: string | undefined): string {
     .map((line) => line.replace(/^\s*\*? ?/, '').trimEnd());
   return lines
     .join('\n')
+    .replace(/^@(category .*|example)/gm, '')
+    .trim()
+    .split(/(```[\s\S]*?```)/)
+    .flatMap((part) => (part.startsWith('```') ? [part] : paragraphsOf(part)))
+    .join('\n');
+}
+
+function paragraphsOf(text: string): readonly string[] {
+  return text
     .trim()
     .split(/\n\s*\n|\n(?=- )/)
-    .map((paragraph) => paragraph.replace(/\s*\n\s*/g, ' '))
-    .join('\n');
+    .filter(Boolean)
+    .map((paragraph) => paragraph.replace(/\s*\n\s*/g, ' '));
 }

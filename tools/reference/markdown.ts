@@ -10,3 +10,12 @@ export function cell(text: string): string {
 export function code(text: string): string {
   return `\`${text.replaceAll('|', '\\|')}\``;
 }
+
+/** A link to a heading on the same page. */
+export function linkTo(heading: string): string {
+  const anchor = heading
+    .toLowerCase()
+    .replace(/[^\w -]/g, '')
+    .replaceAll(' ', '-');
+  return `[${heading}](#${anchor})`;
+}

@@ -1,9 +1,8 @@
-// Writes docs/reference/options.md: the options that configure a cluster or a stream of tables, as
-// their doc comments explain them, and links to the options of the other building blocks.
+// Writes docs/reference/options.md: the options of each call, as their doc comments explain them.
 import type { Source } from '../tidy/tree.ts';
-import { type Documented, findInterface, readInterface } from './comments.ts';
-import { cell, code, GENERATED } from './markdown.ts';
-import { LINKED_OPTIONS, OPTIONS_TABLES, type OptionsTable } from './pages.ts';
+import { type Documented, readInterface } from './comments.ts';
+import { cell, code, GENERATED, linkTo } from './markdown.ts';
+import { OPTIONS_TABLES, type OptionsTable } from './pages.ts';
 
 const INTRODUCTION =
   'An unknown option, or a value that is not accepted, is refused with `ERR_INVALID_OPTION`. The ' +
@@ -15,20 +14,16 @@ export function writeOptions(sources: readonly Source[]): string {
     '# Options',
     GENERATED,
     INTRODUCTION,
-    ...OPTIONS_TABLES.flatMap((table) => writeTable(table, readInterface(sources, table.type))),
-    '## Other building blocks',
-    'These interfaces explain each option and its default. Your editor and the ' +
-      '[API reference](../README.md#api-reference) show the same comments.',
-    writeLinks(sources),
+    Object.entries(OPTIONS_TABLES)
+      .map(
+        ([area, tables]) =>
+          `- **${area}:** ${tables.map(({ title }) => linkTo(title)).join(' · ')}`,
+      )
+      .join('\n'),
+    ...Object.values(OPTIONS_TABLES)
+      .flat()
+      .flatMap((table) => writeTable(table, readInterface(sources, table.type))),
   ].join('\n\n');
-}
-
-function writeLinks(sources: readonly Source[]): string {
-  const link = (name: string): string =>
-    `[${code(name)}](../../${findInterface(sources, name).source.path})`;
-  return Object.entries(LINKED_OPTIONS)
-    .map(([area, names]) => `- **${area}:** ${names.map(link).join(', ')}`)
-    .join('\n');
 }
 
 function writeTable(

@@ -150,7 +150,8 @@ export const restore: CliCommand = {
       `  npx coxswain serve ${serve.map(shellWord).join(' ')}`,
       'If the cluster had machines of its own, add --machines with the module that exports them.',
       'If your own program calls openCluster, start that program with these variables instead:',
-      `  COXSWAIN_DATA=${shellWord(data)} COXSWAIN_NAME=${shellWord(cluster)} COXSWAIN_MEMBERS=${shellWord(`${id}=${address}`)}`,
+      `  COXSWAIN_DATA=${shellWord(data)} COXSWAIN_NAME=${shellWord(cluster)} ` +
+        `COXSWAIN_MEMBERS=${shellWord(`${id}=${address}`)}`,
       'Outbox messages that were pending will be sent again. On a test copy, start no consumers.',
     ];
     if (found.isDiverged) lines.push('The source had diverged: use another backup if you can.');
