@@ -17,19 +17,19 @@ import type { CallsOf, DeadMessages } from '../machines/defined/index.ts';
 import type { RaftNode } from '../node/index.ts';
 import type { Locks, ServiceRegistry } from '../services/index.ts';
 import type { SyncEngine } from '../sync/index.ts';
-import type { LiveKeys, LiveOptions, LiveSchemaOptions } from './data/live-keys.ts';
-import type { HandWrittenCalls } from './hand-written/machine-factory.ts';
 import type { JobWork } from './jobs/job.ts';
 import type { EveryOptions, JobHandle } from './jobs/jobs.ts';
-import type { OwnMachines } from './options/options.ts';
+import type { LiveKeys, LiveOptions, LiveSchemaOptions } from './keys/live-keys.ts';
+import type { TransactionOptions, TransactionWork } from './keys/transactions/transaction.ts';
+import type { HandWrittenCalls } from './machines/hand-written/machine-factory.ts';
 import type {
   ConsumeOptions,
   ConsumerHandle,
   HandlerOf,
   MessagesOf,
-} from './outbox/consume-options.ts';
-import type { ScannedField, ScannedValue, StateOfMachine } from './scans/read-scan.ts';
-import type { TransactionOptions, TransactionWork } from './transactions/transaction.ts';
+} from './machines/outbox/consume-options.ts';
+import type { ScannedField, ScannedValue, StateOfMachine } from './machines/scans/read-scan.ts';
+import type { OwnMachines } from './options/options.ts';
 
 /** The options of `Cluster.keys`: the author of all writes, and a codec instead of JSON. */
 export type KeysOptions<V> = Pick<KvClientOptions<V>, 'by' | 'codec'>;

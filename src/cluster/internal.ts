@@ -2,8 +2,8 @@
 
 export { stderrLogger } from '../host/index.ts';
 export { memberCluster, workerCluster } from './assemble.ts';
-export { exchangeIn, purgeInSnapshot } from './machines/archived-facts.ts';
-export { HistoryReplay } from './machines/history-replay.ts';
+export { exchangeIn, purgeInSnapshot } from './machines/history/archived-facts.ts';
+export { HistoryReplay } from './machines/history/history-replay.ts';
 export { MemberBackend } from './member/member-backend.ts';
 export type { MemberHost } from './member/member-host.ts';
 export { checkClusterOptions, checkWorkerOptions } from './options/check-options.ts';

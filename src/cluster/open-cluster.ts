@@ -7,7 +7,7 @@ import { MemberBackend } from './member/member-backend.ts';
 import { systemHost } from './member/system-host.ts';
 import { checkClusterOptions, checkWorkerOptions } from './options/check-options.ts';
 import type { ClusterOptions, OwnMachines } from './options/options.ts';
-import { SharedBackend } from './shared/shared-backend.ts';
+import { SharedBackend } from './shared-directory/shared-backend.ts';
 import { WorkerBackend } from './worker/worker-backend.ts';
 
 /**

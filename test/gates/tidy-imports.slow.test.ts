@@ -68,10 +68,11 @@ describe('the import table', () => {
 
   it('lets hand-written machines import the machine of a cluster, but not the reverse', () => {
     const files = {
-      'src/cluster/hand-written/part.ts': "import '../machines/machine.ts';",
-      'src/cluster/machines/machine.ts': "import type { Part } from '../hand-written/part.ts';",
+      'src/cluster/machines/hand-written/part.ts': "import '../core/machine.ts';",
+      'src/cluster/machines/core/machine.ts':
+        "import type { Part } from '../hand-written/part.ts';",
     };
-    expect(placesWith(files)).toEqual(['src/cluster/machines/machine.ts:1 import-table']);
+    expect(placesWith(files)).toEqual(['src/cluster/machines/core/machine.ts:1 import-table']);
   });
 
   it('lets contracts take types of raft, and nothing else of it', () => {

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { combineMachines, MemoryNetwork, partOf, RaftNode, systemClock } from 'coxswain';
 import { FileStorage } from 'coxswain/file';
 import { KvClient, KvMachine } from 'coxswain/kv';
-import { ClusterMachine } from '../../src/cluster/machines/cluster-machine.ts';
-import { CustomProposer } from '../../src/cluster/machines/custom-proposer.ts';
+import { CustomProposer } from '../../src/cluster/machines/calls/custom-proposer.ts';
+import { ClusterMachine } from '../../src/cluster/machines/core/cluster-machine.ts';
 import { ledgerOf } from './cluster.ts';
 
 export const KINDS = ['cluster', 'combined'] as const;

@@ -104,16 +104,16 @@ const SWARM_SEEDS = 60;
 
 const STORE_FOLDERS: readonly string[] = ['src/disk/', 'src/file-storage/', 'src/level/'];
 const OF_MACHINES =
-  /^src\/(machines\/defined\/|cluster\/(machines\/|supervision\/|member\/member-|rules\/(co|rep)))/;
+  /^src\/(machines\/defined\/|cluster\/(machines\/|member\/member-|rules\/(co|rep)))/;
 const OF_TRANSACTIONAL =
   /^src\/(node\/requests\/(evaluation|session-forecast)|machines\/defined\/transactions\/)/;
-const OF_CHANGE_SETS = /^src\/cluster\/machines\/(call-evaluator|change-entries)/;
+const OF_CHANGE_SETS = /^src\/cluster\/machines\/(calls\/call-evaluator|core\/change-entries)/;
 const OF_CONSTRAINTS = /^src\/machines\/defined\/(constraints\/|recorder\/written-rows)/;
-const OF_HAND_WRITTEN = /^src\/(cluster\/hand-written\/|http\/(gateway|checked-)|host\/send-order)/;
+const OF_HAND_WRITTEN = /^src\/(http\/(gateway|checked-)|host\/send-order)/;
 const OF_LIVE_QUERIES =
-  /^src\/(machines\/live-queries\/|http\/calls\/query-|cluster\/data\/value-schema)/;
-const OF_APPLICATIONS = /^src\/cluster\/(outbox\/|scans\/|backed-cluster)/;
-const OF_SHARING = /^src\/cluster\/(shared\/|rules\/succession)/;
+  /^src\/(machines\/live-queries\/|http\/calls\/query-|cluster\/keys\/value-schema)/;
+const OF_APPLICATIONS = /^src\/cluster\/backed-cluster/;
+const OF_SHARING = /^src\/cluster\/(shared-directory\/|rules\/succession)/;
 const SYNC_FOLDERS: readonly string[] = ['src/sync/', 'src/versions/', 'src/conflicts/'];
 
 /**
@@ -132,7 +132,7 @@ export function layersFor({ edits, profile }: Mutant): readonly Layer[] {
   if (edits.some(({ file }) => OF_LIVE_QUERIES.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_APPLICATIONS.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_SHARING.test(file))) return ['shared'];
-  if (isIn('src/cluster/transactions/')) return ['transactions'];
+  if (isIn('src/cluster/keys/transactions/')) return ['transactions'];
   if (edits.some(({ file }) => file.startsWith('src/cluster/'))) return ['listed'];
   if (isIn('src/client/') || isIn('src/http/')) return ['http'];
   if (isIn('src/databases/')) return ['databases'];

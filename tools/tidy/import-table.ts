@@ -23,7 +23,10 @@ export const IMPLICIT_PACKAGES: readonly string[] = ['tslib'];
 
 /** Folders within one part that must not import each other: the first may not import the second. */
 export const FORBIDDEN_IMPORTS: readonly (readonly [from: string, to: string])[] = [
-  ['cluster/machines', 'cluster/hand-written'],
+  ['cluster/machines/calls', 'cluster/machines/hand-written'],
+  ['cluster/machines/core', 'cluster/machines/hand-written'],
+  ['cluster/machines/history', 'cluster/machines/hand-written'],
+  ['cluster/machines/state', 'cluster/machines/hand-written'],
 ];
 
 const LEAVES = ['lib', 'errors.ts'] as const;

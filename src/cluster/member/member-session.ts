@@ -13,7 +13,7 @@ import { isOutOfOrder } from '../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { isWithheld } from '../../machines/defined/index.ts';
 import type { RaftNode } from '../../node/index.ts';
-import type { ClusterCommand } from '../machines/commands.ts';
+import type { ClusterCommand } from '../machines/core/commands.ts';
 
 type SessionNode = Pick<RaftNode<ClusterCommand, unknown>, 'relay' | 'status'>;
 type SessionResult = Promise<Proposed<unknown>>;

@@ -7,12 +7,12 @@ import {
   type MachineDescription,
   valueOfReply,
 } from '../../machines/defined/index.ts';
-import { type CallerParts, handWrittenCalls } from '../hand-written/calls.ts';
-import { PROPOSE, READ } from '../hand-written/envelopes.ts';
-import type { HandWrittenPart } from '../hand-written/hand-written-part.ts';
-import { signCall } from '../machines/change-entries.ts';
-import type { ClusterProposer, CustomCall } from '../machines/commands.ts';
-import { CustomProposer } from '../machines/custom-proposer.ts';
+import { CustomProposer } from '../machines/calls/custom-proposer.ts';
+import { signCall } from '../machines/core/change-entries.ts';
+import type { ClusterProposer, CustomCall } from '../machines/core/commands.ts';
+import { type CallerParts, handWrittenCalls } from '../machines/hand-written/calls.ts';
+import { PROPOSE, READ } from '../machines/hand-written/envelopes.ts';
+import type { HandWrittenPart } from '../machines/hand-written/hand-written-part.ts';
 
 type ServedCall = (input: unknown, options: ReadOptions) => Promise<unknown>;
 

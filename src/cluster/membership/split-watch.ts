@@ -10,7 +10,11 @@
 import { pause, Wakeup } from '../../host/index.ts';
 import type { RaftNode } from '../../node/index.ts';
 import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';
-import { type ClusterCommand, type ClusterQuery, isSupervision } from '../machines/commands.ts';
+import {
+  type ClusterCommand,
+  type ClusterQuery,
+  isSupervision,
+} from '../machines/core/commands.ts';
 import type { AnnouncingTransport } from './announcing-transport.ts';
 import type { MemberList } from './member-list.ts';
 import { RECORDS_PREFIX } from './member-records.ts';

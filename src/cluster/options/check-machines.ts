@@ -4,7 +4,7 @@ import { checkText, invalidOption, isThenable } from '../../host/index.ts';
 import { withMethods } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { AnyDefinedMachine } from '../../machines/defined/index.ts';
-import type { MachineFactory } from '../hand-written/machine-factory.ts';
+import type { MachineFactory } from '../machines/hand-written/machine-factory.ts';
 import type { OwnMachines } from './options.ts';
 
 export interface MachineSettings {

@@ -3,7 +3,7 @@ import { MemoryNetwork, MemoryStorage, type RaftNode } from 'coxswain';
 import { KvClient } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
 import { onTestFinished } from 'vitest';
-import { processGauge } from '../../../src/cluster/machines/process-gauge.ts';
+import { processGauge } from '../../../src/cluster/machines/state/process-gauge.ts';
 import { ClusterMember } from '../../../src/cluster/member/cluster-member.ts';
 import type { KvAnswer, KvCommand, KvQuery, KvResult } from '../../../src/kv/index.ts';
 

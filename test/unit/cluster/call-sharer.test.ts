@@ -1,7 +1,7 @@
 // Which commands share a call, with a leader whose answers the test gives.
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
-import { CallSharer } from '../../../src/cluster/machines/call-sharer.ts';
+import { CallSharer } from '../../../src/cluster/machines/calls/call-sharer.ts';
 import { callsIn } from '../../../src/machines/defined/index.ts';
 
 const upTo = (count) => Array.from({ length: count }, (_, n) => n);

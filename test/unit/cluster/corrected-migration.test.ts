@@ -1,7 +1,7 @@
 // A release whose `migrate` is corrected while its version waits. The version can rise while the
 // members have different migrations, and the faulty one is then a majority.
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { VersionTrials } from '../../../src/cluster/supervision/version-trials.ts';
+import { VersionTrials } from '../../../src/cluster/machines/supervision/version-trials.ts';
 import { releasing } from '../../support/cluster/releasing.ts';
 import { First, Second, secondWith } from '../../support/cluster/seats.ts';
 

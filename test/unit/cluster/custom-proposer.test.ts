@@ -1,6 +1,6 @@
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
-import { CustomProposer } from '../../../src/cluster/machines/custom-proposer.ts';
+import { CustomProposer } from '../../../src/cluster/machines/calls/custom-proposer.ts';
 import { pause } from '../../../src/host/index.ts';
 
 function awaitActivation(afterMs: number, readMs: number, options?: { timeoutMs: number }) {

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { CoxswainError } from 'coxswain';
 import { byteValues, jsonValues, KvMachine, proposeWrites } from 'coxswain/kv';
 import { expect, test } from 'vitest';
-import { CacheFile } from '../../../src/cluster/data/cache-file.ts';
+import { CacheFile } from '../../../src/cluster/keys/cache-file.ts';
 import { pause } from '../../../src/host/index.ts';
 import { backedWorld } from '../../support/front-door/backends.ts';
 import { open, tempFolder } from '../../support/front-door/members.ts';

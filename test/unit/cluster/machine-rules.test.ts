@@ -1,7 +1,8 @@
 // The pure rules for a custom machines: whose state holds, and which changes of code are named.
 import { defineMachine } from 'coxswain';
 import { expect, test, vi } from 'vitest';
-import { Outcomes } from '../../../src/cluster/rerun/outcomes.ts';
+import { Outcomes } from '../../../src/cluster/machines/legacy/outcomes.ts';
+import { Comparisons } from '../../../src/cluster/machines/supervision/comparisons.ts';
 import {
   compareStates,
   findCodeChanges,
@@ -12,7 +13,6 @@ import {
   hasFailedAlone,
   withThrows,
 } from '../../../src/cluster/rules/provenance.ts';
-import { Comparisons } from '../../../src/cluster/supervision/comparisons.ts';
 
 /**
  * One report for each of a to d. `-`: none yet; `!`: suspended; `x?`: unsaved; `x~`: outvoted;

@@ -1,6 +1,6 @@
 // Changes of the members that meet a member which is down, sick or healing.
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { Supervisor } from '../../../src/cluster/supervision/supervisor.ts';
+import { Supervisor } from '../../../src/cluster/machines/supervision/supervisor.ts';
 import { DEFINITION, defineMachine } from '../../../src/machines/defined/index.ts';
 import { machinesOf } from '../../../tools/sim-swarm/application/machines.ts';
 import { AMPLE_BYTES } from '../../../tools/sim-swarm/world/host-disk.ts';

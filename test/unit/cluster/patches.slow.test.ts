@@ -1,11 +1,11 @@
 // Patches in a cluster: releases, repairs, snapshots and live queries.
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { MachineData } from '../../../src/cluster/inspection/machine-data.ts';
-import { CustomProposer } from '../../../src/cluster/machines/custom-proposer.ts';
+import { CustomProposer } from '../../../src/cluster/machines/calls/custom-proposer.ts';
+import type { MachineData } from '../../../src/cluster/machines/inspection/machine-data.ts';
+import { Comparisons } from '../../../src/cluster/machines/supervision/comparisons.ts';
+import { patchRefusal } from '../../../src/cluster/machines/supervision/patch-refusal.ts';
+import { PeerVersions } from '../../../src/cluster/machines/supervision/peer-versions.ts';
 import { MemberBackend } from '../../../src/cluster/member/member-backend.ts';
-import { Comparisons } from '../../../src/cluster/supervision/comparisons.ts';
-import { patchRefusal } from '../../../src/cluster/supervision/patch-refusal.ts';
-import { PeerVersions } from '../../../src/cluster/supervision/peer-versions.ts';
 import { Office, officeParts } from '../../support/cluster/office.ts';
 import { releasing } from '../../support/cluster/releasing.ts';
 import { defineInMode, legacyTest } from '../../support/machine-mode.ts';

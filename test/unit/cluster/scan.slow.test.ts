@@ -1,7 +1,7 @@
 // `cluster.scan` on members and workers in memory.
 import { LargeMap } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { IDLE_MS, MAX_SCANS } from '../../../src/cluster/scans/scan-views.ts';
+import { IDLE_MS, MAX_SCANS } from '../../../src/cluster/machines/scans/scan-views.ts';
 import { badRequest } from '../../../src/http/common/index.ts';
 import { Gateway } from '../../../src/http/gateway.ts';
 import { PageLoan } from '../../../src/machines/defined/large-map/page.ts';

@@ -15,8 +15,8 @@ import { openCluster } from 'coxswain/cluster';
 import { changeSettings } from 'coxswain/kv';
 import { expect, onTestFinished, test } from 'vitest';
 import { checkShared } from '../../../src/cluster/options/check-shared.ts';
-import { ShortLog } from '../../../src/cluster/shared/short-log.ts';
-import { SocketFolder } from '../../../src/cluster/shared/socket-folder.ts';
+import { ShortLog } from '../../../src/cluster/shared-directory/short-log.ts';
+import { SocketFolder } from '../../../src/cluster/shared-directory/socket-folder.ts';
 import { Bank, NewBank } from '../../support/front-door/bank.ts';
 import { CheckedTotal, totalWith } from '../../support/front-door/hand-written.ts';
 import {

@@ -1,7 +1,7 @@
 // Transactions that want the same keys: how many entries they take, and who gets the commits.
 import type { Cluster, KeyTransaction } from 'coxswain/cluster';
 import { expect, test } from 'vitest';
-import { KeyQueue } from '../../../src/cluster/transactions/key-queue.ts';
+import { KeyQueue } from '../../../src/cluster/keys/transactions/key-queue.ts';
 import { pause } from '../../../src/host/index.ts';
 import { backedWorld } from '../../support/front-door/backends.ts';
 

@@ -2,7 +2,7 @@
 import { defineMachine } from 'coxswain';
 import { dump } from 'coxswain/maintenance';
 import { expect, test } from 'vitest';
-import { checksumOfCall, signCall } from '../../../src/cluster/machines/change-entries.ts';
+import { checksumOfCall, signCall } from '../../../src/cluster/machines/core/change-entries.ts';
 import { msgpack } from '../../../src/formats/index.ts';
 import { fingerprint } from '../../../src/lib/fingerprint.ts';
 import { freeAddress, open, tempFolder } from '../../support/front-door/members.ts';

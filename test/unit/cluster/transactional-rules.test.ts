@@ -1,9 +1,9 @@
 // Rules of transactional machines that a simulation rarely needs, since other rules cover them.
 import { defineMachine, RaftNode } from 'coxswain';
 import { afterEach, expect, test, vi } from 'vitest';
-import { ReceivedState } from '../../../src/cluster/machines/received-state.ts';
-import { SupervisedMachine } from '../../../src/cluster/machines/supervised-machine.ts';
-import { VersionStage } from '../../../src/cluster/machines/version-stages.ts';
+import { SupervisedMachine } from '../../../src/cluster/machines/core/supervised-machine.ts';
+import { VersionStage } from '../../../src/cluster/machines/core/version-stages.ts';
+import { ReceivedState } from '../../../src/cluster/machines/state/received-state.ts';
 import { RETURNED, STALE } from '../../../src/machines/defined/index.ts';
 import { MessageStore } from '../../../src/machines/defined/outbox/message-store.ts';
 import { addMessage } from '../../../src/machines/defined/outbox/outbox.ts';

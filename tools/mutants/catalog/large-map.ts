@@ -56,7 +56,7 @@ const ROWS: readonly Row[] = [
   [
     'scan-begins-in-the-past',
     'a scan on a member that lags behind lacks confirmed entries',
-    'src/cluster/machines/look-at-machine.ts',
+    'src/cluster/machines/core/look-at-machine.ts',
     "consistency: 'linearizable'",
     "consistency: 'local'",
   ],

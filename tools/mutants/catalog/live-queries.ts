@@ -34,7 +34,7 @@ export const LIVE_QUERIES: readonly Mutant[] = [
     source: 'docs/guide/kv.md',
     edits: [
       {
-        file: 'src/cluster/data/value-schema.ts',
+        file: 'src/cluster/keys/value-schema.ts',
         find: 'isDeepStrictEqual(again.output, output)',
         replace: 'again.output !== undefined',
       },

@@ -1,10 +1,10 @@
 // Bugs in how `openCluster` supervises the custom machines.
 import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
-const OWN = 'src/cluster/machines/supervised-machine.ts';
-const SUPERVISOR = 'src/cluster/supervision/supervisor.ts';
-const SNAPSHOTS = 'src/cluster/rerun/early-snapshots.ts';
-const QUOTA = 'src/cluster/machines/machine-quota.ts';
+const OWN = 'src/cluster/machines/core/supervised-machine.ts';
+const SUPERVISOR = 'src/cluster/machines/supervision/supervisor.ts';
+const SNAPSHOTS = 'src/cluster/machines/legacy/early-snapshots.ts';
+const QUOTA = 'src/cluster/machines/state/machine-quota.ts';
 const GUIDE = 'docs/guide/machine-faults.md';
 
 const ROWS: readonly Row[] = [
@@ -25,7 +25,7 @@ const ROWS: readonly Row[] = [
   [
     'replay-is-not-compared',
     'a replay to another state passes in silence',
-    'src/cluster/supervision/comparisons.ts',
+    'src/cluster/machines/supervision/comparisons.ts',
     'member === self && isHistory(check)',
     'false',
   ],
@@ -39,14 +39,14 @@ const ROWS: readonly Row[] = [
   [
     'other-program-takes-the-folder',
     'a machine with none of the recorded commands is started on their state',
-    'src/cluster/supervision/machine-files.ts',
+    'src/cluster/machines/supervision/machine-files.ts',
     'if (isOtherMachine(before, later))',
     'if (false)',
   ],
   [
     'lacking-command-is-logged',
     'the leader logs a command that a running member lacks',
-    'src/cluster/rerun/member-guards.ts',
+    'src/cluster/machines/legacy/member-guards.ts',
     'return refusal ?? this.#code.refusalOf(call);',
     'return refusal;',
   ],
@@ -67,7 +67,7 @@ const ROWS: readonly Row[] = [
   [
     'outcomes-cover-messages',
     'members with different versions of Node.js are said to have different outcomes',
-    'src/cluster/rerun/outcomes.ts',
+    'src/cluster/machines/legacy/outcomes.ts',
     'foldValue(foldValue(THREW, thrown.name), thrown.code)',
     'foldValue(THREW, reply)',
   ],
@@ -81,7 +81,7 @@ const ROWS: readonly Row[] = [
   [
     'unfit-leader-stays',
     'a leader whose machine is suspended does not hand over',
-    'src/cluster/supervision/leader-transfers.ts',
+    'src/cluster/machines/supervision/leader-transfers.ts',
     'this.isClosing ? [] : machine.inForce.filter(this.#isUnfit)',
     '[] as SupervisedMachine[]',
   ],
@@ -137,7 +137,7 @@ const ROWS: readonly Row[] = [
   [
     'slices-before-all-can-read-them',
     'a member of the last release is sent a snapshot that it cannot read',
-    'src/cluster/machines/defined-part.ts',
+    'src/cluster/machines/core/defined-part.ts',
     "keysVersion >= KV_SINCE.supervision ? purpose : 'whole'",
     'purpose',
   ],

@@ -3,7 +3,7 @@ import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
 const RULES = 'src/machines/defined/outbox/outbox.ts';
 const ENDS = 'src/machines/defined/outbox/attempt-ends.ts';
-const CONSUMER = 'src/cluster/outbox/consumer.ts';
+const CONSUMER = 'src/cluster/machines/outbox/consumer.ts';
 
 const ROWS: readonly Row[] = [
   [
@@ -44,7 +44,7 @@ const ROWS: readonly Row[] = [
   [
     'twins-share-the-ids-of-messages',
     'a twin of the cluster gives out the same idempotency key',
-    'src/cluster/machines/machine-context.ts',
+    'src/cluster/machines/core/machine-context.ts',
     'this.#birth = birth;',
     '',
   ],
@@ -94,7 +94,7 @@ export const OUTBOX: readonly Mutant[] = [
     profile: 'releases',
     edits: [
       {
-        file: 'src/cluster/outbox/own-lease.ts',
+        file: 'src/cluster/machines/outbox/own-lease.ts',
         find: 'if (!this.#isKeeping) void this.#keep(nowMs);',
         replace: '',
       },

@@ -35,7 +35,7 @@ const ROWS: readonly Row[] = [
   [
     'patch-during-a-release',
     'a patch for the earlier shape is taken while a migration waits',
-    'src/cluster/supervision/patch-refusal.ts',
+    'src/cluster/machines/supervision/patch-refusal.ts',
     'ahead.length > 0',
     'ahead.length < 0',
   ],

@@ -20,7 +20,7 @@ export const RESUMPTION: readonly Mutant[] = [
       [
         'logged-version-never-starts',
         'a new version of a machine that is not transactional never becomes active',
-        'src/cluster/supervision/version-trials.ts',
+        'src/cluster/machines/supervision/version-trials.ts',
         'supervised === undefined || (await this.#passes(supervised, to))',
         'supervised === undefined',
       ],

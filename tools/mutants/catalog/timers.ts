@@ -29,7 +29,7 @@ const ROWS: readonly Row[] = [
   [
     'repair-misses-a-tick',
     'a member that is being repaired leaves out a tick at which its own timers were not due',
-    'src/cluster/machines/supervised-machine.ts',
+    'src/cluster/machines/core/supervised-machine.ts',
     'isIdle && this.#missed === undefined',
     'isIdle',
   ],

@@ -3,13 +3,13 @@ import { type Edit, fromRows, type Mutant, type Row } from '../mutant.ts';
 
 const SOURCE = 'docs/guide/transactional.md';
 const EVALUATION = 'src/node/requests/evaluation.ts';
-const EVALUATOR = 'src/cluster/machines/call-evaluator.ts';
+const EVALUATOR = 'src/cluster/machines/calls/call-evaluator.ts';
 const MACHINE = 'src/machines/defined/transactions/transactional-machine.ts';
 const TURN = 'src/machines/defined/transactions/turn.ts';
-const STAGES = 'src/cluster/machines/version-stages.ts';
-const CLUSTER = 'src/cluster/machines/cluster-machine.ts';
-const SHARER = 'src/cluster/machines/call-sharer.ts';
-const PART = 'src/cluster/machines/defined-part.ts';
+const STAGES = 'src/cluster/machines/core/version-stages.ts';
+const CLUSTER = 'src/cluster/machines/core/cluster-machine.ts';
+const SHARER = 'src/cluster/machines/calls/call-sharer.ts';
+const PART = 'src/cluster/machines/core/defined-part.ts';
 const RULE_CHECK = 'src/machines/defined/constraints/rule-check.ts';
 const WRITTEN = 'src/machines/defined/recorder/written-rows.ts';
 
@@ -111,7 +111,7 @@ const TURNS: readonly Row[] = [
   [
     'session-hashes-the-changes',
     'the retry of a call is refused as another command',
-    'src/cluster/machines/change-entries.ts',
+    'src/cluster/machines/core/change-entries.ts',
     '!begins(bytes, at, CHANGES_START) && ',
     '',
   ],
@@ -199,7 +199,7 @@ const STARTS: readonly Row[] = [
   [
     'call-follows-a-logged-pause',
     'calls fail, since they have run before a logged pause was applied',
-    'src/cluster/machines/change-entries.ts',
+    'src/cluster/machines/core/change-entries.ts',
     "if (begins(bytes, at, PAUSE_START)) return 'barrier';",
     '',
   ],
@@ -213,14 +213,14 @@ const STARTS: readonly Row[] = [
   [
     'move-skips-the-comparison',
     'a member that has diverged gives its state to all members',
-    'src/cluster/supervision/version-starts.ts',
+    'src/cluster/machines/supervision/version-starts.ts',
     'isCurrent() && !this.#areEqual(part.supervised, entry.index)',
     'false',
   ],
   [
     'lost-chunk-ends-a-start',
     'a chunk that is lost is sent again only after the other members have given up',
-    'src/cluster/supervision/send-state.ts',
+    'src/cluster/machines/supervision/send-state.ts',
     '{ signal, timeoutMs }',
     '{ signal }',
   ],

@@ -1,7 +1,7 @@
 // Bugs in transactions on keys.
 import type { Mutant } from '../mutant.ts';
 
-const READS = 'src/cluster/transactions/snapshot-reads.ts';
+const READS = 'src/cluster/keys/transactions/snapshot-reads.ts';
 
 export const TRANSACTIONS: readonly Mutant[] = [
   {
@@ -24,7 +24,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     source: 'docs/guide/key-transactions.md',
     edits: [
       {
-        file: 'src/cluster/transactions/contention-lock.ts',
+        file: 'src/cluster/keys/transactions/contention-lock.ts',
         find: 'about?.includes(quoted(key)) === true',
         replace: 'about === key',
       },

@@ -1,5 +1,5 @@
 // One process of a member, as `openCluster` runs it, on a simulated disk.
-import type { ClusterMachine } from '../../../src/cluster/machines/cluster-machine.ts';
+import type { ClusterMachine } from '../../../src/cluster/machines/core/cluster-machine.ts';
 import { ClusterMember } from '../../../src/cluster/member/cluster-member.ts';
 import type { MemberNode, MemberProposer } from '../../../src/cluster/member/member-proposer.ts';
 import type { Logger, Transport } from '../../../src/contracts/index.ts';

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import {
   changesEntry,
   projectionOfCommand,
-} from '../../../../src/cluster/machines/change-entries.ts';
+} from '../../../../src/cluster/machines/core/change-entries.ts';
 import { MsgpackReader, MsgpackWriter } from '../../../../src/encoding/msgpack/index.ts';
 import { readOnlyView } from '../../../../src/encoding/msgpackr/index.ts';
 import { copyEntry, encodeEntry } from '../../../../src/machines/defined/large-map/entry-codec.ts';

@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { defineMachine, LargeMap } from 'coxswain';
 import { ManualClock } from 'coxswain/testkit';
 import { test } from 'vitest';
-import { ReceivedState } from '../../../../src/cluster/machines/received-state.ts';
+import { ReceivedState } from '../../../../src/cluster/machines/state/received-state.ts';
 import { createPrng, nextFloat } from '../../../../src/lib/prng.ts';
 import type { Untyped } from '../../../support/defined/bank.ts';
 import { fieldOf, IndexModel } from '../../../support/defined/index-model.ts';

@@ -1,0 +1,61 @@
+// Tells the node what it has to know about custom machines, which can fail one by one. Until the
+// member has an observer, the guard lets everything pass.
+import type { Quota } from '../../../contracts/index.ts';
+import type { BlockedAddition, MachineGuard } from '../../../machines/abilities/index.ts';
+import { kindOfCall } from '../../../machines/defined/index.ts';
+import { checksumOfCall, projectionOfCommand } from './change-entries.ts';
+import type { CallGate } from './cluster-observer.ts';
+import { beginsCustomCall, headBytesOfCall, isCustomCall } from './commands.ts';
+import { commonKeysVersion, type MachineFromCopy } from './older-copies.ts';
+import type { SupervisedMachine } from './supervised-machine.ts';
+
+type Answers = 'reasons' | 'refusalOf';
+
+export interface GuardDeps extends Pick<MachineGuard, 'progressMs' | 'snapshotObstacle'> {
+  readonly defined: readonly MachineFromCopy[];
+  readonly isComparable: boolean;
+  readonly observer:
+    | (Pick<MachineGuard, Answers> & {
+        waiting: MachineGuard['waitingVersions'];
+        readonly guards: Pick<MachineGuard, 'recalled'> | undefined;
+        readonly additions: { readonly blocked: readonly BlockedAddition[] };
+        readonly startGate: CallGate;
+        readonly states: Pick<MachineGuard, 'removalObstacle'>;
+      })
+    | undefined;
+  find(name: string): SupervisedMachine | undefined;
+  reachedQuota(name: string | undefined): Quota | undefined;
+  maxUnapplied(name: string | undefined): number;
+}
+
+export function guardOf(machine: GuardDeps, evaluator: MachineGuard['evaluator']): MachineGuard {
+  const nameIn = (command: unknown) => (isCustomCall(command) ? command.machine : undefined);
+  return {
+    evaluator,
+    maxAnnouncedVersion: commonKeysVersion(machine.defined),
+    checksumOfCall,
+    projectionOf: projectionOfCommand,
+    get progressMs() {
+      return machine.progressMs;
+    },
+    reasons: () => machine.observer?.reasons() ?? [],
+    isComparable: () => machine.isComparable,
+    waitingVersions: () => machine.observer?.waiting() ?? [],
+    blockedAdditions: () => machine.observer?.additions.blocked ?? [],
+    snapshotObstacle: () => machine.snapshotObstacle(),
+    isGuarded: beginsCustomCall,
+    headBytes: headBytesOfCall,
+    quotaOf: (command) => machine.reachedQuota(nameIn(command)),
+    refusalOf: (command) => machine.observer?.refusalOf(command),
+    recalled: (kept, term) => machine.observer?.guards?.recalled(kept, term),
+    removalObstacle: (departure) => machine.observer?.states.removalObstacle(departure),
+    maxUnapplied: (command) => machine.maxUnapplied(nameIn(command)),
+    untilAnswerable(query) {
+      if (!isCustomCall(query)) return undefined;
+      const starting = machine.observer?.startGate.untilOpen(query.machine);
+      if (kindOfCall(query.call) === 'describe') return starting;
+      const untilIdle = () => machine.find(query.machine)?.betweenSteps(() => undefined);
+      return starting === undefined ? untilIdle() : starting.then(untilIdle);
+    },
+  };
+}

@@ -1,0 +1,438 @@
+// A defined machine, as a part of `ClusterMachine`. It creates a `SupervisedMachine` when it comes
+// into force, and another one for each snapshot or transactional version that replaces the state.
+import type { ApplyContext, OwnCommandContext, Quota } from '../../../contracts/index.ts';
+import { CoxswainError } from '../../../errors.ts';
+import { andThen, type Eventually } from '../../../host/index.ts';
+import { KV_SINCE } from '../../../kv/internal.ts';
+import { invalidArgument } from '../../../lib/error-helpers.ts';
+import { SnapshotDeferred } from '../../../machines/abilities/index.ts';
+import {
+  ADDITION,
+  type Additions,
+  type AnyDefinedMachine,
+  type ChangeSet,
+  callsIn,
+  DEFINITION,
+  type DeclaredMaps,
+  declaredMapsOf,
+  deletedTooEarly,
+  isBuiltIn,
+  isQuery,
+  kindOfCall,
+  type LoggedChanges,
+  type MachineCall,
+  type MachineReply,
+  MIGRATE,
+  nameOfCall,
+  otherMode,
+  repliesIn,
+  replyOfStep,
+  STALE,
+  type TransactionalMachine,
+  titleOfChanges,
+  unpackChanges,
+} from '../../../machines/defined/index.ts';
+import type { MachineStats } from '../../../monitor/internal.ts';
+import {
+  type CodePrints,
+  FIRST_PROVENANCE,
+  isDeletedIn,
+  isTransactionalIn,
+  type MachineVersion,
+  printsFor,
+} from '../../rules/index.ts';
+import { CallCounts } from '../calls/call-counts.ts';
+import type { Instance } from '../state/capture-state.ts';
+import { sizeOf } from '../state/machine-quota.ts';
+import type {
+  CapturedPart,
+  CaptureRequest,
+  MachineNotes,
+  MachinePart,
+  RestoredPart,
+} from './cluster-part.ts';
+import type { CustomCall } from './commands.ts';
+import { beginState } from './index-builds.ts';
+import { MachineContext } from './machine-context.ts';
+import { factoryOf, type OlderCopy, olderCopyOf } from './older-copies.ts';
+import { SupervisedMachine, type SupervisedMachineDeps } from './supervised-machine.ts';
+import { takeOver } from './take-over.ts';
+import type { VersionStage, VersionStages } from './version-stages.ts';
+
+export interface DefinedPartDeps
+  extends Omit<SupervisedMachineDeps, 'code' | 'counts' | 'rerunsCommands'> {
+  /** The id of this member. */
+  readonly self: string;
+  readonly stages: VersionStages;
+  readonly quotasOf: (supervised: SupervisedMachine) => readonly Quota[];
+}
+
+export class DefinedPart implements MachinePart {
+  readonly name: string;
+  readonly supported: MachineVersion;
+  readonly code: CodePrints | undefined;
+  readonly returnsCopies: boolean;
+  readonly olderCopy: OlderCopy | undefined;
+  /** Creates another instance, which the cluster does not run. */
+  readonly createCopy: () => Instance;
+  readonly inner = undefined;
+  /** The node does not compare it: `../supervision` does. */
+  readonly isComparable = true;
+  /** Undefined until it is in force. */
+  supervised: SupervisedMachine | undefined;
+  /** The log time of the last tick. */
+  #tickedMs = 0;
+  /** The indexes of the newest version, if that is transactional. */
+  readonly #declared: DeclaredMaps = [];
+  readonly #definition: AnyDefinedMachine;
+  readonly #deps: DefinedPartDeps & Pick<SupervisedMachineDeps, 'code' | 'counts'>;
+
+  /** Throws ERR_INVALID_OPTION for a machine whose first state is not accepted. */
+  constructor(name: string, definition: AnyDefinedMachine, deps: DefinedPartDeps) {
+    const sample = definition.create() as Instance;
+    this.name = name;
+    this.supported = [name, definition.version];
+    this.code = sample.code;
+    this.returnsCopies = sample.returnsCopies === true;
+    this.olderCopy = olderCopyOf(definition, sample);
+    this.createCopy = factoryOf(definition, sample);
+    this.#definition = definition;
+    this.#deps = { ...deps, code: this.code, counts: new CallCounts(deps.clock) };
+    if (Reflect.get(definition, DEFINITION)?.transactional !== true) return;
+    if (!('beginTurn' in sample)) {
+      throw invalidArgument(`machines.${name} is transactional, so create must not be wrapped`);
+    }
+    sample.beginAt?.(definition.version);
+    this.#declared = declaredMapsOf(sample.state);
+  }
+
+  /** False if even the oldest definition in this code is transactional. */
+  get rerunsCommands(): boolean {
+    return this.#rerunsCommandsAt(1);
+  }
+
+  /** True while this code has a transactional version that is not active yet. */
+  get waitsForTransactional(): boolean {
+    const { version } = this.#definition;
+    return this.isTransactionalAt(version) && (this.supervised?.version ?? 0) < version;
+  }
+
+  /** An index that the waiting version declares, and that this member has yet to build ahead. */
+  get unbuiltIndex(): { build(): boolean } | undefined {
+    const { machine, meter } = this.supervised ?? {};
+    if (!this.waitsForTransactional || meter?.views === undefined) return undefined;
+    return (machine as TransactionalMachine).unbuiltIndex(this.#declared);
+  }
+
+  /** True if a tick has passed the deadline of a transactional machine. */
+  get hasDueTimers(): boolean {
+    if (this.supervised?.isTransactional !== true) return false;
+    return (this.nextDeadlineMs() ?? Number.POSITIVE_INFINITY) <= this.#tickedMs;
+  }
+
+  /** Exists while a strict version is active. */
+  get additions(): Additions | undefined {
+    return (this.supervised?.machine as Partial<TransactionalMachine> | undefined)?.additions;
+  }
+
+  isTransactionalAt(version: number): boolean {
+    return this.code !== undefined && isTransactionalIn(this.code, version);
+  }
+
+  get inForce(): MachineVersion | undefined {
+    return this.supervised && [this.name, this.supervised.version];
+  }
+
+  get bytes(): number {
+    return sizeOf(this.supervised?.measured).totalBytes;
+  }
+
+  apply({ call }: CustomCall, context: ApplyContext): unknown {
+    const running = this.#running;
+    if (isQuery(call) && context.machineVersion >= KV_SINCE.standIns) return running.answer(call);
+    // The leader holds the calls of a paused machine, and logs changes for a transactional one.
+    if (this.#isPaused) return STALE;
+    const isRefused = running.isTransactional && kindOfCall(call) !== 'patch';
+    return running.apply(
+      call,
+      new MachineContext(context, running),
+      isRefused ? refuse : undefined,
+    );
+  }
+
+  /** Applies a change set. */
+  commit(logged: LoggedChanges, context: ApplyContext): unknown {
+    const running = this.supervised;
+    if (running?.isTransactional !== true || this.#isPaused) return STALE;
+    const set = unpackChanges(logged);
+    const step = (entry: ApplyContext) => {
+      for (const { rows } of set.steps) running.meter.rowBytes += rows?.length ?? 0;
+      return (running.machine as TransactionalMachine).commit(logged, entry);
+    };
+    const reply = running.apply(titleOfChanges(set), new MachineContext(context, running), step);
+    if (set.steps[0]?.name === ADDITION) {
+      void andThen(reply, (given) => given !== STALE && this.#reportAdditions(set, context));
+    }
+    return set.isShared ? andThen(reply, (given) => countShared(running, set, given)) : reply;
+  }
+
+  /** Throws ERR_VERSION_UNSUPPORTED, which stops the member, if this code has the other mode. */
+  startVersion(stage: VersionStage, index: number): void {
+    const { version } = stage.pause;
+    const earlier = this.supervised;
+    if (this.#rerunsCommandsAt(version))
+      throw otherMode(`the machine '${this.name}'`, version, true);
+    const running = this.#create(index, version, stage.machine);
+    this.supervised = running;
+    this.#deps.changed(this.name);
+    running.activate(version);
+    void running.betweenSteps(() =>
+      takeOver(running, earlier, stage, this.#deps).then(
+        () => running.restored(),
+        (cause) => running.suspend(cause, index),
+      ),
+    );
+  }
+
+  query({ call }: CustomCall): unknown {
+    return this.#running.query(call);
+  }
+
+  nextDeadlineMs(): number | undefined {
+    const { condition, machine, may } = this.#running;
+    const mayTick = may.fireTimers && !condition.refusesTicks && !this.#isPaused;
+    return mayTick ? machine.nextDeadlineMs?.() : undefined;
+  }
+
+  tick(context: ApplyContext): void {
+    const running = this.#running;
+    this.#tickedMs = context.timeMs;
+    if (this.hasDueTimers) this.#deps.observer()?.wake();
+    if (!running.isTransactional && !this.#isPaused)
+      running.tick(new MachineContext(context, running));
+  }
+
+  ownCommand({ members }: OwnCommandContext): CustomCall | undefined {
+    const { isBusy, isTransactional, machine, may, version } = this.#running;
+    if (isBusy || !may.answer) return undefined;
+    if (isTransactional) {
+      // Unlike a proposal, this command gets past a queue that is full of calls which wait for it.
+      const isDue = !this.#isPaused && this.additions?.isDue === true;
+      return isDue ? { type: 'machine', machine: this.name, call: MIGRATE } : undefined;
+    }
+    const call = machine.ownCommand?.({ machineVersion: version, members }) as MachineCall;
+    return call === undefined ? undefined : { type: 'machine', machine: this.name, call };
+  }
+
+  quotas(): readonly Quota[] {
+    const { machine } = this.#running;
+    const quotas = this.#deps.quotasOf(this.#running);
+    return machine.quotas === undefined ? quotas : [...quotas, ...machine.quotas()];
+  }
+
+  isAllowedOverQuota({ call }: CustomCall): boolean {
+    const { machine } = this.#running;
+    // The commands of a shared call are then sent singly.
+    if (isQuery(call) || isBuiltIn(call)) return callsIn(call) === undefined;
+    if (machine.whenFull?.includes(nameOfCall(call)) === true) return true;
+    return machine.isAllowedOverQuota?.(call) === true;
+  }
+
+  /** True for a command that the definition lists in `whenFull`. */
+  frees({ call }: CustomCall): boolean {
+    return (
+      !isBuiltIn(call) && this.supervised?.machine.whenFull?.includes(nameOfCall(call)) === true
+    );
+  }
+
+  /** A node stops if its digest differs too often, which no mistake in this machine may cause. */
+  digest(): undefined {
+    return undefined;
+  }
+
+  snapshotObstacle(): CoxswainError | undefined {
+    const { fault, may, measured, name } = this.#running;
+    const unsaved = measured?.fault && `the machine '${name}' cannot be saved: ${measured.fault}`;
+    const why = fault?.message ?? unsaved;
+    if (!why && may.snapshot) return undefined;
+    const message = `no snapshot can be taken, because ${why || `the machine '${name}' differs`}`;
+    const details = { outcome: 'not-applied', retryable: !why } as const;
+    return new CoxswainError('ERR_STATE_MACHINE', message, details);
+  }
+
+  capture({ keysVersion, since }: CaptureRequest): CapturedPart {
+    const purpose = since === undefined ? 'snapshot' : 'changes';
+    const format = keysVersion >= KV_SINCE.supervision ? purpose : 'whole';
+    const capture = this.#running.capture(format);
+    const { isTransactional } = this.#running;
+    let size: MachineNotes['size'];
+    const notes = {
+      member: this.#deps.self,
+      provenance: FIRST_PROVENANCE,
+      timerTerm: this.#running.condition.timerTerm,
+    };
+    async function* source(): AsyncIterable<Uint8Array> {
+      const captured = await capture;
+      if (captured === undefined || captured.fault !== undefined) throw new SnapshotDeferred();
+      notes.provenance = captured.provenance ?? FIRST_PROVENANCE;
+      if (isTransactional) size = sizeOf(captured);
+      yield* captured.chunks;
+    }
+    return { source: source(), notes: () => ({ ...notes, size }) };
+  }
+
+  restoreNotes({ member, provenance, size, timerTerm }: MachineNotes): void {
+    this.#running.meter.firstSize = size;
+    const { self } = this.#deps;
+    const copyOf = provenance.copyOf ?? (member === self ? undefined : member);
+    this.#running.record?.provenance.update(() => ({ ...provenance, copyOf }));
+    this.#running.note({ type: 'timers-restored', term: timerTerm });
+  }
+
+  beginRestore(restored: MachineVersion | undefined, isIncremental: boolean): void {
+    const [, version = 0] = restored ?? [];
+    const isSameMode = this.supervised?.isTransactional === !this.#rerunsCommandsAt(version);
+    const canAdd = isIncremental && isSameMode && this.supervised?.machine.capture !== undefined;
+    // The old state is dropped first, so that it need not fit beside the new one.
+    if (version === 0) this.supervised = undefined;
+    else if (!canAdd) this.supervised = this.#create(0, version);
+    this.supervised?.activate(version);
+  }
+
+  restore({ chunks, isIncremental, meta }: RestoredPart): unknown {
+    const running = this.#running;
+    const { machine, version: machineVersion } = running;
+    const hasSlices = machine.capture !== undefined;
+    // An incremental snapshot may begin in a version that its later parts have left behind.
+    const isDeleted = meta.hasMore !== true && this.#isDeleted(machineVersion);
+    const suspend = () => {
+      if (running.status === 'suspended') return;
+      running.suspend(deletedTooEarly('the snapshot', machineVersion), meta.index);
+    };
+    if (isDeleted && !running.isTransactional) return suspend();
+    // Each part of a snapshot has the whole state of a machine without slices.
+    if (!hasSlices && meta.hasMore === true) return undefined;
+    const method = isIncremental && hasSlices ? 'restoreChanges' : 'restore';
+    const restoring = machine[method]?.(chunks, { ...meta, machineVersion });
+    if (!isDeleted) return andThen(restoring, () => running.restored());
+    // The changes of a deleted version can still be applied, but its commands cannot.
+    return Promise.resolve(restoring).then(
+      () => running.restored(),
+      (error) => (error?.code === 'ERR_VERSION_UNSUPPORTED' ? suspend() : Promise.reject(error)),
+    );
+  }
+
+  raise([, version]: MachineVersion, context: ApplyContext): void {
+    if (version <= (this.supervised?.version ?? 0)) return;
+    if (this.isTransactionalAt(version))
+      throw otherMode(`the machine '${this.name}'`, version, false);
+    const isNew = this.supervised === undefined;
+    this.#deps.stages.end(this.name);
+    this.supervised ??= this.#create(context.index, version);
+    const running = this.supervised;
+    running.activate(version);
+    running.note({ type: 'timers-held', isHeld: false });
+    const begin = () => {
+      running.machine.beginAt?.(version);
+      return running.machine.state;
+    };
+    // It migrates by its own command. Applied here, no query can precede that.
+    const migrate = (entry: ApplyContext) => {
+      if (isNew) beginState(context.machineVersion, begin);
+      const migration = running.machine.ownCommand?.({ machineVersion: version, members: 1 });
+      if (migration) running.machine.apply(migration as MachineCall, entry);
+    };
+    running.change(migrate, new MachineContext(context, running));
+  }
+
+  stats(): MachineStats {
+    const { name, supervised } = this;
+    const { fault, machine, measured, version = 0 } = supervised ?? {};
+    const isMeasured = measured !== undefined && measured.digest !== 'failed';
+    return {
+      name,
+      isHandWritten: false,
+      state: stateOf(supervised),
+      fault: fault?.message ?? measured?.fault,
+      version,
+      codeVersion: this.#definition.version,
+      bytes: isMeasured ? this.bytes : undefined,
+      pendingTimers: machine?.pendingTimers,
+      outbox: machine?.outbox,
+      calls: this.#deps.counts.read(),
+    };
+  }
+
+  started(): void {
+    this.supervised = undefined;
+  }
+
+  closing(): Eventually<void> {
+    return this.supervised?.machine.memberClosing?.();
+  }
+
+  ended(fault: Error | undefined): void {
+    this.supervised?.machine.memberEnded?.(fault);
+    this.#deps.changed(this.name);
+  }
+
+  get #running(): SupervisedMachine {
+    return this.supervised as SupervisedMachine;
+  }
+
+  #reportAdditions({ steps }: ChangeSet, entry: ApplyContext): void {
+    for (const { input } of steps) this.#deps.observer()?.added(this.name, String(input), entry);
+  }
+
+  #isDeleted(version: number): boolean {
+    return this.code !== undefined && isDeletedIn(this.code, version);
+  }
+
+  get #isPaused(): boolean {
+    return this.#deps.stages.of(this.name) !== undefined;
+  }
+
+  /** A deleted version counts with the mode of the oldest definition, since it runs no command. */
+  #rerunsCommandsAt(version: number): boolean {
+    return this.code === undefined || printsFor(this.code, version).transactional !== true;
+  }
+
+  /** `from` is the entry that brings it into force, or 0 if it will be restored. */
+  #create(from: number, version: number, machine: Instance = this.createCopy()): SupervisedMachine {
+    const rerunsCommands = this.#rerunsCommandsAt(version);
+    machine.memberStarted?.();
+    (machine as Partial<TransactionalMachine>).buildAdditionsAhead?.();
+    return new SupervisedMachine(this.name, machine, from, {
+      ...this.#deps,
+      rerunsCommands,
+    });
+  }
+}
+
+/** The statistics and the memory quota count commands, however many share an entry. */
+function countShared(
+  running: SupervisedMachine,
+  set: ChangeSet,
+  reply: MachineReply,
+): MachineReply {
+  const count = repliesIn(reply)?.length ?? 0;
+  if (count === 0) return reply;
+  running.commands += count - 1;
+  if (!running.isNews) return reply;
+  for (const [at, { name }] of set.steps.entries()) {
+    const own = replyOfStep(set, at);
+    if (own !== undefined) running.counts.add('command', name, own);
+  }
+  return reply;
+}
+
+function refuse(): MachineReply {
+  return STALE;
+}
+
+function stateOf(supervised: SupervisedMachine | undefined): MachineStats['state'] {
+  if (supervised === undefined) return 'waiting';
+  if (supervised.fault !== undefined) return 'suspended';
+  if (!supervised.may.answer) return 'outvoted';
+  return supervised.measured?.fault === undefined ? 'ok' : 'unsaved';
+}

@@ -1,0 +1,195 @@
+// The files about the custom machines in a member's folder. Earlier releases ignore them.
+//
+//   machines.json                  the code that ran last, and the versions in force
+//   lost/NAME.first, NAME.last     states that a repair has replaced
+//   before-replay/first, last      copies of the store, each a whole folder of a member
+import { createHash } from 'node:crypto';
+import type { Logger } from '../../../contracts/index.ts';
+import { jsonFileText } from '../../../disk/index.ts';
+import { CoxswainError } from '../../../errors.ts';
+import { deletedTooEarly, otherMode } from '../../../machines/defined/index.ts';
+import type { NodeStatus } from '../../../node/index.ts';
+import {
+  areCodePrints,
+  type CodePrints,
+  findLostMigration,
+  isDeletedIn,
+  isOtherMachine,
+  printsFor,
+} from '../../rules/index.ts';
+import type { SideFiles } from '../../side-files.ts';
+import type { ClusterMachine } from '../core/cluster-machine.ts';
+import { Mutex } from '../core/mutex.ts';
+import { requireMachines } from '../core/require-machine.ts';
+import { type CodeHistory, findEdits } from '../legacy/code-history.ts';
+import type { MachineArchive } from './dependencies.ts';
+
+interface MachineRecord {
+  readonly name: string;
+  readonly inForce: number;
+  readonly isHandWritten?: true | undefined;
+  readonly code?: CodePrints | undefined;
+  readonly otherCodeUpTo?: number | undefined;
+}
+
+interface RecordFile {
+  readonly machines: readonly MachineRecord[];
+}
+
+const RECORDS = 'machines.json';
+const FORMAT = 1;
+const MAX_NAME_LENGTH = 100;
+
+export class MachineFiles implements MachineArchive {
+  readonly #files: SideFiles;
+  readonly #machine: ClusterMachine;
+  readonly #logger: Logger;
+  readonly #writes = new Mutex();
+  #records: readonly MachineRecord[] = [];
+  /** By machine: the edited commands. It has only the machines whose code has changed. */
+  readonly #changed = new Map<string, readonly string[]>();
+  #history: ReadonlyMap<string, CodeHistory> = new Map();
+
+  constructor(files: SideFiles, machine: ClusterMachine, logger: Logger) {
+    this.#files = files;
+    this.#machine = machine;
+    this.#logger = logger;
+  }
+
+  /**
+   * Compares this code with that of the last start. It writes nothing. Rejects with
+   * ERR_VERSION_UNSUPPORTED or ERR_STORE_CORRUPT.
+   */
+  async checkCode(): Promise<void> {
+    const files = this.#files;
+    const path = files.pathOf(RECORDS);
+    const stored = files.hasStore ? await files.readJson(RECORDS, FORMAT, isRecordFile) : undefined;
+    this.#records = stored?.machines ?? [];
+    this.#changed.clear();
+    for (const { code: earlier, inForce, isHandWritten, name } of this.#records) {
+      requireMachines(this.#machine.supported, [
+        isHandWritten ? [name, inForce, { hasDigest: false }] : [name, inForce],
+      ]);
+      const later = this.#codeOf(name);
+      if (later !== undefined && isDeletedIn(later, inForce)) {
+        throw deletedTooEarly(`the machine '${name}' in this data directory`, inForce);
+      }
+      if (earlier === undefined || later === undefined) continue;
+      const lost = findLostMigration(earlier, later, inForce);
+      if (lost !== undefined) throw lostMigration(name, inForce, lost);
+      // A definition that is not active yet may be corrected or taken back.
+      const [before, after] = [printsFor(earlier, inForce), printsFor(later, inForce)];
+      if (isOtherMachine(before, later)) throw otherMachine(name, before, path);
+      const wasTransactional = before.transactional === true;
+      if (wasTransactional !== (after.transactional === true) && !isDeletedIn(earlier, inForce)) {
+        throw otherMode(`the machine '${name}'`, inForce, wasTransactional);
+      }
+      if (after.transactional || this.#machine.definedPart(name)?.rerunsCommands !== true) continue;
+      const edited = findEdits(name, { before, after, inForce }, this.#logger);
+      if (edited !== undefined) this.#changed.set(name, edited);
+    }
+  }
+
+  /**
+   * Call it when the node is open. The result is recorded too, because a member that
+   * crashes again replays the same log, and then finds its own code in the record.
+   */
+  historyAt({ role, term: current }: NodeStatus): ReadonlyMap<string, CodeHistory> {
+    // A single voter has begun a term of its own by now.
+    const term = role === 'follower' ? current : current - 1;
+    const historyOf = ({ name, otherCodeUpTo = 0 }: MachineRecord): CodeHistory => {
+      const edited = this.#changed.get(name);
+      return edited === undefined ? { edited: [], otherCodeUpTo } : { edited, otherCodeUpTo: term };
+    };
+    this.#history = new Map(this.#records.map((record) => [record.name, historyOf(record)]));
+    return this.#history;
+  }
+
+  /** Records the machines in force, with this code. A replay passes through earlier versions. */
+  record(): void {
+    const names = [
+      ...this.#records.map(({ name }) => name),
+      ...this.#machine.versions.map(([n]) => n),
+    ];
+    const records = [...new Set(names)].sort().map((name) => {
+      const recorded = this.#records.find((each) => each.name === name)?.inForce ?? 0;
+      const inForce = Math.max(
+        recorded,
+        this.#machine.versions.find(([n]) => n === name)?.[1] ?? 0,
+      );
+      const isHandWritten =
+        this.#machine.supported.some(([each, , kind]) => each === name && kind !== undefined) ||
+        undefined;
+      const otherCodeUpTo = this.#history.get(name)?.otherCodeUpTo || undefined;
+      return { name, inForce, isHandWritten, code: this.#codeOf(name), otherCodeUpTo };
+    });
+    if (JSON.stringify(records) === JSON.stringify(this.#records)) return;
+    this.#records = records;
+    const text = jsonFileText({ format: FORMAT, machines: records });
+    void this.#writes.run(() =>
+      this.#files.write(RECORDS, text).catch((err: unknown) => {
+        this.#logger.warn(
+          { err },
+          `${RECORDS} could not be written, so a changed build may go unnoticed`,
+        );
+      }),
+    );
+  }
+
+  keepLostState(machine: string, chunks: Iterable<Uint8Array>): Promise<string> {
+    return this.#keep(`lost/${fileNameOf(machine)}.`, (name) => this.#files.write(name, chunks));
+  }
+
+  keepStore(): Promise<string> {
+    return this.#keep('before-replay/', (name) => this.#files.copyStore(name));
+  }
+
+  /** Resolves when nothing is being written. */
+  async settled(): Promise<void> {
+    await this.#writes.run(() => undefined);
+  }
+
+  /** The first copy stays, and each later one replaces the last. */
+  async #keep(prefix: string, write: (name: string) => Promise<void>): Promise<string> {
+    return this.#writes.run(async () => {
+      const name = prefix + (this.#files.has(`${prefix}first`) ? 'last' : 'first');
+      await write(name);
+      return this.#files.pathOf(name);
+    });
+  }
+
+  #codeOf(name: string): CodePrints | undefined {
+    return this.#machine.code.find(([each]) => each === name)?.[1];
+  }
+}
+
+function isRecordFile({ machines }: Partial<RecordFile>): boolean {
+  const isRecord = ({ code, inForce, name }: MachineRecord) =>
+    typeof name === 'string' && inForce > 0 && (code === undefined || areCodePrints(code));
+  return Array.isArray(machines) && machines.every(isRecord);
+}
+
+function lostMigration(name: string, inForce: number, lost: string): CoxswainError {
+  const message =
+    `the machine '${name}' in this data directory has version ${inForce}. This build has ` +
+    `${lost}, but neither previous nor migrate, so the stored state would keep its shape. Put ` +
+    "the earlier definition back as previous, or write previous: 'self' if this build is written " +
+    'for both';
+  return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { outcome: 'not-applied' });
+}
+
+function otherMachine(name: string, { commands }: CodePrints, path: string): CoxswainError {
+  const names = commands.map(([each]) => each).join(', ');
+  const message =
+    `the machine '${name}' in this data directory has the commands ${names}, and this build has ` +
+    'none of them. Is it the data directory of another program? If you have renamed them all, ' +
+    `keep the old ones, or delete ${path}`;
+  return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { outcome: 'not-applied' });
+}
+
+/** A name may be long, and may hold any character. Some file systems ignore the case. */
+function fileNameOf(machine: string): string {
+  if (/^[a-z\d_-]+$/.test(machine) && machine.length <= MAX_NAME_LENGTH) return machine;
+  const hash = createHash('sha256').update(machine).digest('hex').slice(0, 8);
+  return `${machine.replace(/[^\w-]/g, '_').slice(0, MAX_NAME_LENGTH)}-${hash}`;
+}

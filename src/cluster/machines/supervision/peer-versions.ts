@@ -1,0 +1,196 @@
+// Knows from their announcements which versions the other members have, and who lacks one.
+import { pause } from '../../../host/index.ts';
+import type { WaitingVersion } from '../../../machines/abilities/index.ts';
+import type { NodeStatus } from '../../../node/index.ts';
+import type { AnnouncingTransport } from '../../membership/announcing-transport.ts';
+import {
+  type Announcement,
+  type CodePrints,
+  isTransactionalIn,
+  versionIn,
+} from '../../rules/index.ts';
+import type { SupervisedMachine } from '../core/supervised-machine.ts';
+import { NEVER, type SupervisionDeps } from './dependencies.ts';
+
+const ASK_MS = 1000;
+/** A member that has been asked twice without an answer counts as stopped. */
+const SILENT_MS = 2.5 * ASK_MS;
+const POLL_MS = 5;
+
+export class PeerVersions {
+  /** Is called when a member has announced other code than before. */
+  onCode: ((member: string) => void) | undefined;
+  readonly #deps: SupervisionDeps;
+  readonly #transport: Pick<AnnouncingTransport, 'ask' | 'onHeard'>;
+  readonly #heard = new Map<string, Announcement>();
+  readonly #heardMs = new Map<string, number>();
+  #askedMs = Number.NEGATIVE_INFINITY;
+  /** The versions that were waiting at the last step. */
+  #waited = '';
+
+  constructor(deps: SupervisionDeps, transport: Pick<AnnouncingTransport, 'ask' | 'onHeard'>) {
+    this.#deps = deps;
+    this.#transport = transport;
+    transport.onHeard = (from, announcement) => this.#hear(from, announcement);
+  }
+
+  /** The versions of this member's code that are not in force, with the members that lack them. */
+  waiting(): readonly WaitingVersion[] {
+    const { machine } = this.#deps;
+    return machine.supported.flatMap((supported) => {
+      const [name, version] = supported;
+      if (version <= versionIn(machine.versions, supported)) return [];
+      return [{ machine: name, version, lacking: this.lacking(name, version) }];
+    });
+  }
+
+  whoLacks(machine: string, version: number): string {
+    const lacking = this.lacking(machine, version);
+    return lacking.length === 0 ? '' : `. It waits for ${lacking.join(', ')}`;
+  }
+
+  /** The highest version of a defined machine that all members have. 0 if one has been silent. */
+  commonVersion(machine: string, withinMs: number = SILENT_MS): number {
+    const { self } = this.#deps;
+    const versionOf = (id: string) =>
+      id === self || this.silentMs(id) <= withinMs ? (this.codeOf(id, machine)?.version ?? 0) : 0;
+    return Math.min(...this.members.map(versionOf));
+  }
+
+  /** Asks all members again. Resolves with true if each of them answers that it has the version. */
+  async confirm(machine: string, version: number): Promise<boolean> {
+    const { clock, signal } = this.#deps;
+    const askedMs = clock.now();
+    this.announce();
+    while (this.commonVersion(machine, clock.now() - askedMs) < version) {
+      if (signal.aborted || clock.now() >= askedMs + ASK_MS) return false;
+      await pause(clock, POLL_MS, signal);
+    }
+    return true;
+  }
+
+  /** False, with a warning, if the version is transactional in the code of only some members. */
+  agreeOnMode(machine: string, version: number): boolean {
+    const having = this.members.filter((id) => {
+      const code = this.codeOf(id, machine);
+      return code !== undefined && isTransactionalIn(code, version);
+    });
+    if (having.length === 0 || having.length === this.members.length) return true;
+    const message =
+      `version ${version} of the machine '${machine}' waits, because only the definition on ` +
+      `${having.join(', ')} has transactional: true. Give all members the same definition`;
+    this.#deps.notices.once('warn', { machine, version, members: having }, message);
+    return false;
+  }
+
+  /** The latest announcement of each member that has been heard. */
+  get heard(): ReadonlyMap<string, Announcement> {
+    return this.#heard;
+  }
+
+  /** All members, this one included. */
+  get members(): readonly string[] {
+    return [this.#deps.self, ...this.#others()];
+  }
+
+  codeOf(id: string, machine: string): CodePrints | undefined {
+    const code = id === this.#deps.self ? this.#deps.machine.code : this.#heard.get(id)?.code;
+    return code?.find(([name]) => name === machine)?.[1];
+  }
+
+  /** How long ago the member has last announced itself. */
+  silentMs(id: string): number {
+    return this.#deps.clock.now() - (this.#heardMs.get(id) ?? Number.NEGATIVE_INFINITY);
+  }
+
+  /** The machines whose calls the member could answer with the code of their version. */
+  servedBy(id: string): readonly string[] {
+    const { code = [], phase, serves } = this.#heard.get(id) ?? {};
+    const { machine } = this.#deps;
+    const isInForce = ([name, { version }]: (typeof code)[number]) =>
+      phase === 'member' && version === machine.find(name)?.version;
+    return serves ?? code.filter(isInForce).map(([name]) => name);
+  }
+
+  /** True if all other members have lately announced a later version than the one in force. */
+  haveLaterVersion({ name, version }: SupervisedMachine, withinMs: number): boolean {
+    const hasIt = (id: string) =>
+      this.silentMs(id) < withinMs && (this.codeOf(id, name)?.version ?? 0) > version;
+    return this.#others().every(hasIt);
+  }
+
+  /** The members, this one included, whose code has a later version than the one in force. */
+  aheadOf({ name, version }: SupervisedMachine): readonly string[] {
+    return this.members.filter((id) => (this.codeOf(id, name)?.version ?? 0) > version);
+  }
+
+  /** The other members that have announced themselves with an earlier release of this library. */
+  earlierReleases(): readonly string[] {
+    const isEarlier = (id: string) => this.#heard.has(id) && !this.#heard.get(id)?.serves;
+    return this.#others().filter(isEarlier);
+  }
+
+  /** Tells all members which code this one runs, and asks for theirs. */
+  announce(): void {
+    for (const id of this.#others()) this.#transport.ask(id);
+  }
+
+  /** Asks the members whose code is not known, or may be about to change. */
+  step(status: NodeStatus, isUneven: boolean): number {
+    const { clock, notices } = this.#deps;
+    const waiting = this.waiting();
+    const others = this.#others();
+    const isMoving = waiting.length > 0 || isUneven;
+    const asked = isMoving ? others : others.filter((id) => !this.#heard.has(id));
+    if (asked.length === 0) return NEVER;
+    if (clock.now() < this.#askedMs + ASK_MS) return this.#askedMs + ASK_MS;
+    this.#askedMs = clock.now();
+    for (const id of asked) this.#transport.ask(id);
+    // The members of a new cluster need a moment to hear each other.
+    const waited = status.leader === undefined ? '' : JSON.stringify(waiting);
+    for (const { lacking, machine, version } of waited !== '' && waited === this.#waited
+      ? waiting
+      : []) {
+      if (lacking.length === 0) continue;
+      const members = lacking.join(', ');
+      const message = `version ${version} of the machine '${machine}' waits for ${members}`;
+      notices.once('warn', { machine, version, members: lacking }, message);
+    }
+    this.#waited = waited;
+    return this.#askedMs + ASK_MS;
+  }
+
+  /** The members that have not announced the version, or that the leader does not hear. */
+  lacking(machine: string, version: number): readonly string[] {
+    const { machine: cluster, node, self } = this.#deps;
+    const status = node.status();
+    const wanted = cluster.supported.find(([name]) => name === machine) ?? [machine, version];
+    const has = (versions: Announcement['machines'] = []) => versionIn(versions, wanted) >= version;
+    const isDown = (id: string) =>
+      node.owner.absent.ids.includes(id) ||
+      status.followers.some(
+        (each) => each.id === id && each.silentMs > status.electionTimeoutMs[1],
+      );
+    const others = this.#others().filter((id) => !has(this.#heard.get(id)?.machines) || isDown(id));
+    return has(cluster.supported) ? others : [self, ...others];
+  }
+
+  #others(): readonly string[] {
+    const { node, self } = this.#deps;
+    return node.owner.absent.neededForVersions.filter((id) => id !== self);
+  }
+
+  #hear(from: string, announcement: Announcement): void {
+    // A process that has no node yet does not say which code it has.
+    if (announcement.phase === 'empty') return;
+    const { wake } = this.#deps;
+    const before = this.#heard.get(from);
+    this.#heard.set(from, announcement);
+    this.#heardMs.set(from, this.#deps.clock.now());
+    if (String(before?.serves) !== String(announcement.serves)) wake();
+    if (String(before?.indexing) !== String(announcement.indexing)) wake();
+    if (JSON.stringify(before?.code) === JSON.stringify(announcement.code)) return;
+    this.onCode?.(from);
+    wake();
+  }
+}

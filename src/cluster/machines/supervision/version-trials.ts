@@ -1,0 +1,223 @@
+// Decides whether the leader may raise the version of a defined machine. That cannot be undone, so
+// its own state must be one that holds, and `migrate` must have worked on a copy of it.
+import type { ApplyContext } from '../../../contracts/index.ts';
+import { CoxswainError } from '../../../errors.ts';
+import { KV_SINCE } from '../../../kv/internal.ts';
+import { messageOf } from '../../../lib/error-helpers.ts';
+import { createPrng, nextFloat } from '../../../lib/prng.ts';
+import type { MachineVersion } from '../../rules/index.ts';
+import type { MachineVersions } from '../core/commands.ts';
+import {
+  hasIndexes,
+  hasNestedIndexes,
+  IndexBuilds,
+  NEEDS_UPGRADE,
+  NESTED_NEEDS_UPGRADE,
+} from '../core/index-builds.ts';
+import type { SupervisedMachine } from '../core/supervised-machine.ts';
+import type { CapturedState, Instance } from '../state/capture-state.ts';
+import { ReceivedState } from '../state/received-state.ts';
+import type { MachineChecks } from './checks.ts';
+import type { Comparisons } from './comparisons.ts';
+import { PAUSE_FACTOR, type SupervisionDeps } from './dependencies.ts';
+import type { PeerVersions } from './peer-versions.ts';
+
+interface FailedTrial {
+  readonly message: string;
+  /** Another trial needs another state, and a pause. */
+  readonly commands: number;
+  readonly notBeforeMs: number;
+  /** For another target version, or under another version of the keys, it is repeated at once. */
+  readonly to: number;
+  readonly keysVersion: number;
+}
+
+interface WantedComparison {
+  readonly after: number;
+  readonly askedMs: number;
+  readonly asks: number;
+}
+
+const RETRY_MS = 5000;
+const ASK_AGAIN_MS = 1000;
+
+export class VersionTrials {
+  readonly #deps: SupervisionDeps;
+  readonly #checks: MachineChecks;
+  readonly #comparisons: Comparisons;
+  readonly #peers: PeerVersions;
+  readonly #running = new Set<string>();
+  readonly #failed = new Map<string, FailedTrial & { readonly from: number }>();
+  readonly #wanted = new Map<string, WantedComparison>();
+
+  constructor(
+    deps: SupervisionDeps,
+    checks: MachineChecks,
+    comparisons: Comparisons,
+    peers: PeerVersions,
+  ) {
+    this.#deps = deps;
+    this.#peers = peers;
+    this.#checks = checks;
+    this.#comparisons = comparisons;
+  }
+
+  isRunning(machine: string): boolean {
+    return this.#running.has(machine);
+  }
+
+  /** Why the migration from the version in force has failed. */
+  failureOf(machine: string): string | undefined {
+    const failed = this.#failed.get(machine);
+    const { version = 0 } = this.#deps.machine.find(machine) ?? {};
+    return failed?.from === version ? failed.message : undefined;
+  }
+
+  /**
+   * Resolves with those of the versions that may come into force now. It never rejects. A
+   * transactional version is left to `version-starts.ts`.
+   */
+  async vet(versions: MachineVersions): Promise<MachineVersions> {
+    const passed: MachineVersion[] = [];
+    for (const version of versions) {
+      const [name, to] = version;
+      const supervised = this.#deps.machine.find(name);
+      if (this.#deps.machine.definedPart(name)?.isTransactionalAt(to) === true) {
+        this.#deps.wake();
+        continue;
+      }
+      if (this.#waitsForKeys(name, to) || !this.#peers.agreeOnMode(name, to)) continue;
+      if (supervised === undefined || (await this.#passes(supervised, to))) passed.push(version);
+    }
+    return passed.filter(([name]) => this.#deps.machine.find(name)?.may.answer !== false);
+  }
+
+  /** True while this version has indexes or an outbox, and some member cannot read them. */
+  #waitsForKeys(machine: string, version: number): boolean {
+    const { machineUpgrade, machineVersion } = this.#deps.node.status();
+    if (machineVersion >= KV_SINCE.indexLists) return false;
+    const copy = this.#deps.machine.definedPart(machine)?.createCopy();
+    copy?.beginAt?.(version);
+    const hasOutbox = version === copy?.version && (copy.outbox?.length ?? 0) > 0;
+    const why = reasonToWait(machineVersion, copy?.state, hasOutbox);
+    if (why === undefined) return false;
+    const message = `version ${version} of the machine '${machine}' waits, because ${why}`;
+    if (machineUpgrade !== 'pending')
+      this.#deps.notices.once('warn', { machine, version }, message);
+    return true;
+  }
+
+  async #passes(supervised: SupervisedMachine, to: number): Promise<boolean> {
+    if (!supervised.may.answer) return false;
+    // A member that has just come back may have the only proven state.
+    if (!supervised.condition.isProven && !this.isCompared(supervised.name)) return false;
+    return this.attempt(supervised.name, to, () => this.#migrateCopy(supervised, to));
+  }
+
+  /** Resolves with true if the trial has passed. One that has failed lately is not run again. */
+  async attempt(machine: string, to: number, trial: () => Promise<unknown>): Promise<boolean> {
+    const { clock, notices } = this.#deps;
+    const { commands = 0, version: from = 0 } = this.#deps.machine.find(machine) ?? {};
+    const failed = this.#failed.get(machine);
+    const isSame = failed?.commands === commands || clock.now() < (failed?.notBeforeMs ?? 0);
+    const { machineVersion: keysVersion } = this.#deps.node.status();
+    const isSameStep = failed?.from === from && failed.to === to;
+    if (isSameStep && failed.keysVersion === keysVersion && isSame) return false;
+    const startMs = clock.now();
+    this.#running.add(machine);
+    try {
+      await trial();
+      this.#failed.delete(machine);
+      this.#wanted.delete(machine);
+      return true;
+    } catch (err) {
+      const message = describeFailure(machine, from, to, err);
+      const notBeforeMs = clock.now() + Math.max(RETRY_MS, PAUSE_FACTOR * (clock.now() - startMs));
+      this.#failed.set(machine, { from, to, message, commands, notBeforeMs, keysVersion });
+      this.#deps.wake();
+      notices.tell('error', `trial ${machine}`, { err, machine, version: to }, message);
+      return false;
+    } finally {
+      this.#running.delete(machine);
+    }
+  }
+
+  /**
+   * Asks for a comparison. True once all voters have reported, and have built the indexes of the
+   * next version, until a trial has passed.
+   */
+  isCompared(name: string): boolean {
+    const { clock, node } = this.#deps;
+    const { applied } = node.status();
+    const wanted = this.#wanted.get(name);
+    const { index = 0, reports = [], verdict } = this.#comparisons.verdictOn(name) ?? {};
+    const isReady = verdict?.isWhole && ![...reports].some(([, { isPreparing }]) => isPreparing);
+    if (wanted !== undefined && index > wanted.after && isReady) return true;
+    // Calls go on during a walk, so a slower member would never catch up with frequent checks.
+    const { isTransactional, isWalking, measured } = this.#deps.machine.find(name) ?? {};
+    const { after = applied, asks = 0 } = wanted ?? {};
+    const walkMs = isTransactional ? (measured?.tookMs ?? 0) : 0;
+    const againMs = ASK_AGAIN_MS + Math.min(2 ** (asks + 1), PAUSE_FACTOR) * walkMs;
+    if (wanted === undefined || (!isWalking && clock.now() >= wanted.askedMs + againMs)) {
+      this.#wanted.set(name, { after, askedMs: clock.now(), asks: asks + 1 });
+      this.#checks.hurry(name);
+    }
+    return false;
+  }
+
+  /** Does nothing if the state cannot be copied, or is full: the release may be the remedy. */
+  async #migrateCopy(supervised: SupervisedMachine, to: number): Promise<void> {
+    const { machine } = this.#deps;
+    const copy = machine.definedPart(supervised.name)?.createCopy();
+    if (copy?.tryMigration === undefined || machine.reachedQuota(supervised.name)) return;
+    const captured = await supervised.capture('copy');
+    if (captured === undefined || captured.fault !== undefined) return;
+    const obstacle = machine.migrationObstacle(captured);
+    if (obstacle !== undefined) throw obstacle;
+    await migrateCopy(this.#deps, copy, captured, trialEntry(this.#deps, to));
+  }
+}
+
+/** The context in which a migration to this version is tried. */
+export function trialEntry({ clock, node }: SupervisionDeps, machineVersion: number): ApplyContext {
+  const { applied: index, term } = node.status();
+  const timeMs = clock.wallMs();
+  const prng = createPrng(index);
+  const random = () => nextFloat(prng);
+  return { index, term, timeMs, wallMs: timeMs, machineVersion, session: undefined, random };
+}
+
+/** Gives the state to a machine that the cluster does not run, and migrates it there. */
+export async function migrateCopy(
+  { clock, node }: SupervisionDeps,
+  copy: Instance,
+  { chunks }: CapturedState,
+  entry: ApplyContext,
+  builds: IndexBuilds = new IndexBuilds(),
+): Promise<void> {
+  const { machineVersion: keysVersion } = node.status();
+  await ReceivedState.load(copy, chunks, entry, clock);
+  builds.run(keysVersion, () => copy.tryMigration?.(entry), undefined);
+  const [failure] = await builds.finish(() => new Promise((resolve) => clock.soon(resolve)));
+  if (failure !== undefined) throw failure.error;
+}
+
+function describeFailure(machine: string, from: number, to: number, error: unknown): string {
+  const why = messageOf(error);
+  if (from === 0) return `the machine '${machine}' cannot start: ${why}. Correct state()`;
+  const start =
+    `version ${from} of the machine '${machine}' stays active, because its migration ` +
+    `to version ${to}`;
+  return error instanceof CoxswainError && error.code === 'ERR_QUOTA_EXCEEDED'
+    ? `${start} lacks memory: ${why}`
+    : `${start} has failed on a copy: ${why}. Correct migrate, or roll back`;
+}
+
+function reasonToWait(keysVersion: number, state: unknown, hasOutbox: boolean): string | undefined {
+  if (hasNestedIndexes(state)) {
+    return `a LargeMap in its state has an index on a nested field. That ${NESTED_NEEDS_UPGRADE}`;
+  }
+  if (hasOutbox && keysVersion < KV_SINCE.outbox) return `it has an outbox. That ${NEEDS_UPGRADE}`;
+  if (keysVersion >= KV_SINCE.indexes || !hasIndexes(state)) return undefined;
+  return `a LargeMap in its state is sorted or has an index. That ${NEEDS_UPGRADE}`;
+}

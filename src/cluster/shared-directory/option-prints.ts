@@ -1,0 +1,90 @@
+// Compares the options of a process with those of the one that runs the member.
+//
+// A reload is how options change, so a difference is no error: the new ones take effect at the
+// takeover. But a process that means another member, or that could never run this one, is refused.
+import { CoxswainError } from '../../errors.ts';
+import { secretDigest } from '../../http/common/index.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
+import type { MachineVersions } from '../machines/core/commands.ts';
+import { requireMachines } from '../machines/core/require-machine.ts';
+import type { ClusterSettings } from '../options/check-options.ts';
+
+export interface OptionPrints {
+  readonly name: string;
+  readonly id: string;
+  /** By option. Functions and objects with methods cannot be compared, and are left out. */
+  readonly digests: Readonly<Record<string, string>>;
+}
+
+export function printOptions(settings: ClusterSettings): OptionPrints {
+  const { api, backups, sites, tcp } = settings;
+  const values = {
+    members: settings.listed,
+    listen: tcp.listen,
+    secret: tcp.secret,
+    tls: tcp.tls !== undefined,
+    compression: settings.compression,
+    insecure: api.insecure,
+    http: settings.http,
+    https: settings.https !== undefined,
+    showValues: settings.showValues,
+    edit: settings.edit,
+    token: api.token,
+    tokens: api.tokens,
+    httpUrls: api.urls,
+    machines: supportedBy(settings)
+      .map(([name, version]) => `${name} ${version}`)
+      .sort(),
+    settings: settings.kv,
+    memoryBytes: settings.memoryBytes,
+    backups: backups && [backups.everyMs, backups.keep, backups.timeoutMs],
+    ...(backups?.logEveryMs !== undefined && { 'backups.logEveryMs': backups.logEveryMs }),
+    node: settings.node,
+    transport: settings.transport,
+    site: sites.site,
+    peers: sites.peers,
+    peerSecret: sites.secrets,
+    replicate: sites.namespaces,
+    replaceAfterMs: settings.replaceAfterMs,
+    // Earlier releases do not know the option, so its default must look absent.
+    ...(!settings.healFromPeers && { healFromPeers: false }),
+  };
+  const digests = Object.entries(values).map(([option, value]) => {
+    return [option, secretDigest(JSON.stringify([value]))] as const;
+  });
+  return { name: settings.name, id: settings.self.id, digests: Object.fromEntries(digests) };
+}
+
+/** Returns the options that differ. Throws ERR_WRONG_CLUSTER or ERR_INVALID_OPTION. */
+export function compareOptions(given: OptionPrints, held: OptionPrints, pid: number): string[] {
+  const where = `the process ${pid} runs this data directory as`;
+  if (given.name !== held.name) {
+    const message =
+      `${where} the cluster '${held.name}', but this one has the name '${given.name}'. ` +
+      'Give both the same name, or each its own data directory';
+    throw new CoxswainError('ERR_WRONG_CLUSTER', message);
+  }
+  if (given.id !== held.id) {
+    throw invalidArgument(
+      `${where} the member '${held.id}', but this one has the id '${given.id}'. ` +
+        'The processes that share a data directory are one member: give them the same id',
+    );
+  }
+  return Object.keys(given.digests).filter(
+    (option) => option in held.digests && given.digests[option] !== held.digests[option],
+  );
+}
+
+/** Throws ERR_VERSION_UNSUPPORTED, as the start of a member would. */
+export function requireVersions(settings: ClusterSettings, inForce: MachineVersions): void {
+  requireMachines(supportedBy(settings), inForce);
+}
+
+/** A machine that is written by hand shows its version only at a takeover, when it is created. */
+function supportedBy({ factories, machines }: ClusterSettings): MachineVersions {
+  const defined = [...machines].map(([name, { version }]) => [name, version] as const);
+  const byHand = [...factories.keys()].map(
+    (name) => [name, Number.POSITIVE_INFINITY, { hasDigest: false }] as const,
+  );
+  return [...defined, ...byHand];
+}
