@@ -1,6 +1,6 @@
 // The client's side of a session in the log (thesis §6.3). A command keeps its sequence number
 // through all attempts, whichever members they reach, so the cluster applies it once. The
-// leader logs the commands in the order of their numbers: see `node/requests/session-order.ts`.
+// leader logs the commands in the order of their numbers: see `node/sessions/session-order.ts`.
 import type { OpenedSession } from '../http/protocol/index.ts';
 import { ORDERED_FLOOR, SESSION_WINDOW } from '../raft/internal.ts';
 

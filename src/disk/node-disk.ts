@@ -5,7 +5,7 @@ import { performance } from 'node:perf_hooks';
 import type { FileTree, TreeSystem } from './file-tree.ts';
 import { lockFolder } from './folder-lock.ts';
 import { freeBytesReader, makeFolder, syncFolder } from './folders.ts';
-import { openLogFiles } from './log-thread.ts';
+import { openLogFiles } from './log/log-thread.ts';
 import type { DiskSystem, Files, OpenFile } from './system.ts';
 
 const FLAGS = { read: 'r', write: 'r+', create: 'w+' } as const;

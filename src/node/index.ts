@@ -46,6 +46,7 @@ export {
   type TraceMessageName,
   traceMessage,
 } from './observe/trace-messages.ts';
+export type { Successor } from './operations/handover-call.ts';
 export { checkMachine } from './options/check-machine.ts';
 export type { OptionChanges } from './options/configuring.ts';
 export type { LeaseOptions } from './options/lease-options.ts';
@@ -68,6 +69,5 @@ export {
   type CloseOptions,
   RaftNode,
 } from './raft-node.ts';
-export type { Successor } from './requests/handover-call.ts';
 export type { Leadership, LeaderWork } from './requests/leaderships.ts';
 export type { WaitCondition } from './requests/wait-condition.ts';

@@ -1,7 +1,7 @@
 // A leader refuses a membership change after which it could commit nothing.
 import { expect, onTestFinished, test } from 'vitest';
+import { hazardOf } from '../../src/node/operations/change-hazards.ts';
 import { lowMajority } from '../../src/node/peers/voter-faults.ts';
-import { hazardOf } from '../../src/node/requests/change-hazards.ts';
 import { World } from '../support/cluster/nodes.ts';
 import { CALM_METER } from '../support/node/operations-bench.ts';
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { snapshotStoreSuite } from 'coxswain/testkit';
 import { describe, test } from 'vitest';
-import { FileSnapshotStore } from '../../src/disk/file-snapshot-store.ts';
+import { FileSnapshotStore } from '../../src/disk/snapshots/file-snapshot-store.ts';
 import { nodeSystem } from '../../src/level/node-system.ts';
 
 async function makeStore() {

@@ -4,7 +4,7 @@
 // and read only the first four. So no version is needed.
 import { isObject } from '../../lib/check-arguments.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
-import { type MachineReply, withErrorData, wrap } from './envelopes.ts';
+import { type MachineReply, withErrorData, wrap } from './calls/envelopes.ts';
 import { copyOf } from './recorder/index.ts';
 import { encodedBytesOf } from './transactions/change-set.ts';
 

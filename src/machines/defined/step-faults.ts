@@ -1,7 +1,7 @@
 // What keeps a step of a defined machine from running, or from counting.
 import { CoxswainError } from '../../errors.ts';
 import { isThenable } from '../../host/index.ts';
-import { type MachineReply, REFUSED } from './envelopes.ts';
+import { type MachineReply, REFUSED } from './calls/envelopes.ts';
 
 export function isPromised(result: unknown): boolean {
   if (!isThenable(result)) return false;

@@ -1,13 +1,13 @@
 // Hands the core the proposals that wait, as one event a turn.
 import type { Clock } from '../../contracts/index.ts';
 import type { Propose, RaftState } from '../../raft/index.ts';
+import { RepeatedCommands, type RepeatedCommandsParts } from '../sessions/repeated-commands.ts';
+import { SessionOrder, type SessionOrderParts } from '../sessions/session-order.ts';
 import type { LowDisk } from '../upkeep/low-disk.ts';
 import type { MachineUpkeep } from '../upkeep/machine-upkeep.ts';
 import type { Admission } from './admission.ts';
 import { bodyOf, Evaluation, type EvaluationParts } from './evaluation.ts';
 import type { Proposals } from './proposals.ts';
-import { RepeatedCommands, type RepeatedCommandsParts } from './repeated-commands.ts';
-import { SessionOrder, type SessionOrderParts } from './session-order.ts';
 
 export type NextProposalsParts<C> = EvaluationParts<C> & RepeatedCommandsParts & QueueParts;
 

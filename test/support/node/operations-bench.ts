@@ -2,11 +2,11 @@
 import type { Membership, MembershipChange } from '../../../src/contracts/index.ts';
 import { CoxswainError, type ErrorCode } from '../../../src/errors.ts';
 import { membershipOf } from '../../../src/node/observe/known-members.ts';
+import type { Successor } from '../../../src/node/operations/handover-call.ts';
+import { Operations } from '../../../src/node/operations/operations.ts';
 import { AbsentMembers } from '../../../src/node/peers/absent-members.ts';
 import { Roster } from '../../../src/node/peers/roster.ts';
 import type { PendingCall } from '../../../src/node/requests/call.ts';
-import type { Successor } from '../../../src/node/requests/handover-call.ts';
-import { Operations } from '../../../src/node/requests/operations.ts';
 import { Waiter, Waiters } from '../../../src/node/requests/waiters.ts';
 import type { RaftEvent } from '../../../src/raft/index.ts';
 import { ManualClock } from '../../../src/testkit/index.ts';

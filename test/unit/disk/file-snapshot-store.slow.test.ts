@@ -1,8 +1,8 @@
 // What a damaged folder comes to, and what a store does with its own files.
 import { ManualClock, SimulatedDisk } from 'coxswain/testkit';
 import { describe, expect, test } from 'vitest';
-import { FileSnapshotStore } from '../../../src/disk/file-snapshot-store.ts';
-import { headBytes } from '../../../src/disk/snapshot-file.ts';
+import { FileSnapshotStore } from '../../../src/disk/snapshots/file-snapshot-store.ts';
+import { headBytes } from '../../../src/disk/snapshots/snapshot-file.ts';
 import { loadChecksum } from '../../../src/lib/checksum.ts';
 import { FragileFiles, systemError } from '../../support/disk/fragile-files.ts';
 import { collect, contentOf, save, snapshotOf } from '../../support/disk/snapshots.ts';

@@ -1,6 +1,6 @@
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
-import { LogUpkeep } from '../../../src/disk/log-upkeep.ts';
+import { LogUpkeep } from '../../../src/disk/log/log-upkeep.ts';
 
 function startWith(freeBytes: () => Promise<number>) {
   const clock = new ManualClock();

@@ -1,7 +1,7 @@
 // The life of a snapshot store, ended or disturbed at every call that it makes to the system.
 import { describe, expect, test } from 'vitest';
 import type { SnapshotStore, StoredSnapshot } from '../../../src/contracts/index.ts';
-import { FileSnapshotStore } from '../../../src/disk/file-snapshot-store.ts';
+import { FileSnapshotStore } from '../../../src/disk/snapshots/file-snapshot-store.ts';
 import { CoxswainError } from '../../../src/errors.ts';
 import { FragileFiles, type Survival, systemError } from '../../support/disk/fragile-files.ts';
 import { collect, contentOf, save, snapshotOf } from '../../support/disk/snapshots.ts';

@@ -1,7 +1,7 @@
 // After a snapshot that found no room, the log must not take what the next one needs.
 import { CoxswainError, MemoryStorage } from 'coxswain';
 import { expect, test } from 'vitest';
-import { tellingRoom } from '../../../src/disk/snapshot-room.ts';
+import { tellingRoom } from '../../../src/disk/snapshots/snapshot-room.ts';
 import { save, snapshotOf } from '../../support/disk/snapshots.ts';
 
 test('a snapshot without room says how much the next one needs, until one is written', async () => {

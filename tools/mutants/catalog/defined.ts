@@ -64,7 +64,7 @@ export const DEFINED: readonly Mutant[] = fromRows('docs/guide/state-machines.md
   [
     'result-shares-the-state',
     'a nested object in a result is the one in the state, so a caller changes one member',
-    'src/machines/defined/plain-copy.ts',
+    'src/machines/defined/calls/plain-copy.ts',
     'copy[key] = item;',
     'copy[key] = property.value;',
   ],

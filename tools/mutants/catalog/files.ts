@@ -12,7 +12,7 @@ export const FILES: readonly Mutant[] = [
     bug: 'a record is confirmed when the system has it, and not when the disk has it',
     source: 'NATS 2.12.1',
     edits: [
-      { file: 'src/disk/plain-log-files.ts', find: '      await file.sync();\n', replace: '' },
+      { file: 'src/disk/log/plain-log-files.ts', find: '      await file.sync();\n', replace: '' },
     ],
   },
   {
@@ -129,7 +129,7 @@ export const FILES: readonly Mutant[] = [
     source: 'futex(2), man-pages 6.03: a wait can end although nothing has changed',
     edits: [
       {
-        file: 'src/disk/log-thread.ts',
+        file: 'src/disk/log/log-thread.ts',
         find: 'while (Atomics.load(words, 0) === calls) Atomics.wait',
         replace: 'Atomics.wait',
       },

@@ -9,7 +9,7 @@ export const HEALING: readonly Mutant[] = [
     profile: 'snapshots',
     edits: [
       {
-        file: 'src/disk/whole-snapshots.ts',
+        file: 'src/disk/snapshots/whole-snapshots.ts',
         find: 'readError(`read snapshot',
         replace: 'diskError(`read snapshot',
       },

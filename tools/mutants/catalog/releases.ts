@@ -47,7 +47,7 @@ const ROWS: readonly Row[] = [
   [
     'old-commands-wait-in-later-releases',
     'from the second release on, old commands wait behind a new one',
-    'src/machines/defined/calls.ts',
+    'src/machines/defined/calls/calls.ts',
     'since > this.#blockedAbove &&',
     'since > 1 &&',
   ],
@@ -61,7 +61,7 @@ const ROWS: readonly Row[] = [
   [
     'previous-is-ignored',
     'the newest definition runs on the state of an earlier version',
-    'src/machines/defined/definition-chain.ts',
+    'src/machines/defined/definition/definition-chain.ts',
     'return isEarlier ? definitionFor(previous, version) : newest;',
     'return newest;',
   ],

@@ -3,8 +3,8 @@ import type { Mutant } from '../mutant.ts';
 
 const TABLE = 'src/raft/sessions.ts';
 const APPLIER = 'src/node/machine/session-applier.ts';
-const CALL = 'src/node/requests/session-call.ts';
-const SESSION = 'src/node/requests/node-session.ts';
+const CALL = 'src/node/sessions/session-call.ts';
+const SESSION = 'src/node/sessions/node-session.ts';
 
 export const SESSIONS: readonly Mutant[] = [
   {
@@ -114,7 +114,7 @@ export const SESSIONS: readonly Mutant[] = [
     source: 'Raft thesis §6.3',
     edits: [
       {
-        file: 'src/node/requests/sequences.ts',
+        file: 'src/node/sessions/sequences.ts',
         find: "    while (this.#fates.get(this.#floor + 1) === 'settled')",
         replace: "    while ((this.#fates.get(this.#floor + 1) ?? 'open') !== 'open')",
       },
@@ -255,7 +255,7 @@ export const SESSIONS: readonly Mutant[] = [
     source: 'Aerospike 3.99',
     edits: [
       {
-        file: 'src/node/requests/node-session.ts',
+        file: 'src/node/sessions/node-session.ts',
         find: 'return Promise.reject(undecided(error, sequence));',
         replace: 'return Promise.reject(error);',
       },

@@ -3,9 +3,9 @@ import type { Mutant } from '../mutant.ts';
 
 const LOG = 'src/level/level-log-store.ts';
 const LOAD = 'src/level/load-log.ts';
-const MAP = 'src/disk/log-map.ts';
-const REPLAY = 'src/disk/log-replay.ts';
-const PART = 'src/disk/part-file.ts';
+const MAP = 'src/disk/log/log-map.ts';
+const REPLAY = 'src/disk/log/log-replay.ts';
+const PART = 'src/disk/snapshots/part-file.ts';
 
 export const STORAGE: readonly Mutant[] = [
   {
@@ -37,7 +37,9 @@ export const STORAGE: readonly Mutant[] = [
     name: 'write-after-a-failed-one',
     bug: 'after an fsync that failed the store goes on as if nothing had been lost',
     source: "Can Applications Recover from fsync Failures?, ATC'20, 2020",
-    edits: [{ file: 'src/disk/log-guard.ts', find: '    this.#fault ??= error;\n', replace: '' }],
+    edits: [
+      { file: 'src/disk/log/log-guard.ts', find: '    this.#fault ??= error;\n', replace: '' },
+    ],
   },
   {
     name: 'gap-in-the-log-unseen',

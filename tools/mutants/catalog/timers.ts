@@ -36,7 +36,7 @@ const ROWS: readonly Row[] = [
   [
     'command-overtakes-a-schema',
     'a command is sent before an earlier one whose asynchronous schema still runs',
-    'src/machines/defined/input-checks.ts',
+    'src/machines/defined/calls/input-checks.ts',
     '!isThenable(call) && !this.#order.isBusy',
     '!isThenable(call)',
   ],

@@ -147,7 +147,7 @@ const TURNS: readonly Row[] = [
   [
     'forecast-expires-a-used-session',
     'calls fail, since the leader expects their session to have expired before a logged call',
-    'src/node/requests/session-forecast.ts',
+    'src/node/sessions/session-forecast.ts',
     'ticket.index, ticket.timeMs)',
     'ticket.index)',
   ],

@@ -1,6 +1,6 @@
 // The refusal of a call that needs a declared field or index before a leader has created it.
 // Callers recognise the refusal by the end of its message, so that wording must not change.
-import { type MachineReply, REFUSED, refusalIn } from '../envelopes.ts';
+import { type MachineReply, REFUSED, refusalIn } from '../calls/envelopes.ts';
 
 const BUILDING = ' is still being built';
 const WAITING = ' is not created yet; that happens once a member with this build leads';

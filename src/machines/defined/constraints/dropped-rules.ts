@@ -1,6 +1,6 @@
 // Only `partsOf` carries rules into the next version, so a definition can lose them by accident.
 import { isPlainObject } from '../../../lib/check-arguments.ts';
-import type { CheckedDefinition } from '../check-definition.ts';
+import type { CheckedDefinition } from '../definition/check-definition.ts';
 
 /** Describes the rules that only `previous` has. The constraint of a removed field may go. */
 export function findDroppedRules(definition: CheckedDefinition): string | undefined {

@@ -1,10 +1,11 @@
 // Members apply a patch without the user's code. So the leader first tries the patch on a draft,
 // and checks the changes by the machine's rules.
-import type { CheckedRules } from '../check-definition.ts';
-import type { MachineReply } from '../envelopes.ts';
+
+import type { MachineReply } from '../calls/envelopes.ts';
+import { replyToError } from '../calls/machine-error.ts';
+import type { CheckedRules } from '../definition/check-definition.ts';
 import { changeState } from '../inspection/apply-patch.ts';
 import { isPatchRequest } from '../inspection/patch-calls.ts';
-import { replyToError } from '../machine-error.ts';
 import type { MachineContents } from '../machine-snapshot.ts';
 import { type PendingState, StateDamaged } from '../recorder/index.ts';
 import { RuleCheck } from './rule-check.ts';

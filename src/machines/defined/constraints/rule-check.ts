@@ -2,7 +2,7 @@
 // that makes the changes runs these rules, so editing a rule needs no version.
 import { isObject } from '../../../lib/check-arguments.ts';
 import { messageOf } from '../../../lib/error-helpers.ts';
-import type { CheckedRules, RuleFunction } from '../check-definition.ts';
+import type { CheckedRules, RuleFunction } from '../definition/check-definition.ts';
 import type { ChangeCheck } from '../recorder/pending-state.ts';
 import { pathOfRow, pathOfTable, type Shape } from '../recorder/shapes.ts';
 import { WatchedValue } from '../recorder/watched-value.ts';

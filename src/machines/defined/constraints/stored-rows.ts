@@ -4,7 +4,7 @@ import { inEmptyContext } from '../../../host/index.ts';
 import { isObject } from '../../../lib/check-arguments.ts';
 import { clip } from '../../../lib/clip.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
-import type { CheckedRules } from '../check-definition.ts';
+import type { CheckedRules } from '../definition/check-definition.ts';
 import { type DataListPage, type ListRequest, numbersIn } from '../inspection/effect-pages.ts';
 import { valueAt } from '../inspection/follow-path.ts';
 import { textOfPath } from '../inspection/state-path.ts';

@@ -1,7 +1,7 @@
 // Pages of a machine's timers and messages. Both search all of them, and yield to let others run.
 import { invalidArgument } from '../../../lib/error-helpers.ts';
-import { unwrap } from '../envelopes.ts';
-import { bytesOf } from '../fold-value.ts';
+import { unwrap } from '../calls/envelopes.ts';
+import { bytesOf } from '../calls/fold-value.ts';
 import { timerOf } from '../outbox/dead-timers.ts';
 import type { StoredMessage } from '../outbox/message-blocks.ts';
 import type { MessageStore } from '../outbox/message-store.ts';

@@ -3,7 +3,7 @@
 import { CoxswainError } from '../../../errors.ts';
 import { isPlainObject } from '../../../lib/check-arguments.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
-import { libraryCommand, type MachineCall } from '../envelopes.ts';
+import { libraryCommand, type MachineCall } from '../calls/envelopes.ts';
 import { isWellFormed } from '../slices/slice-writer.ts';
 import { findTypeChange } from './compare-values.ts';
 import { emptyStep, requireSteps, stepsOf, titleOfPath } from './state-path.ts';

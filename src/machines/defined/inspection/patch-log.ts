@@ -1,7 +1,7 @@
 // The latest patches of one machine, which are a part of its replicated state. In a snapshot, each
 // is a block of JSON.
 import { frameError } from '../../../lib/bytes.ts';
-import { foldValue } from '../fold-value.ts';
+import { foldValue } from '../calls/fold-value.ts';
 
 /** @internal */
 export interface PatchRecord {

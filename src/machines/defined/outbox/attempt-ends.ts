@@ -1,8 +1,8 @@
 // What happens to a message when an attempt ends, or when its consumer is gone.
 import { retryDelayMs } from '../../../lib/retry-delay.ts';
-import { errorIn } from '../envelopes.ts';
-import { foldValue } from '../fold-value.ts';
-import { isBuiltInError, replyToError } from '../machine-error.ts';
+import { errorIn } from '../calls/envelopes.ts';
+import { foldValue } from '../calls/fold-value.ts';
+import { isBuiltInError, replyToError } from '../calls/machine-error.ts';
 import { errorToStore, outcomeToStore } from './memory-limits.ts';
 import type { MessageOutcome, StoredMessage } from './message-blocks.ts';
 import type { MessageStore } from './message-store.ts';

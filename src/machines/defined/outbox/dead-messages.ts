@@ -2,7 +2,7 @@
 // a caller who may write sees the inputs.
 import type { WaitOptions } from '../../../contracts/index.ts';
 import { checkArgument, checkOptions, TEXT, WAIT } from '../../../lib/check-arguments.ts';
-import { unwrap } from '../envelopes.ts';
+import { unwrap } from '../calls/envelopes.ts';
 import {
   callOutbox,
   type ListedMessage,

@@ -6,7 +6,7 @@
 // - A message that was running in several crashes is a suspect. It runs alone in its consumer, so
 //   its further crashes count against no other message. While a suspect is next, busy consumers get
 //   nothing, so that one of them becomes idle.
-import { bytesOf, foldValue } from '../fold-value.ts';
+import { bytesOf, foldValue } from '../calls/fold-value.ts';
 import { isPaused } from './memory-limits.ts';
 import type { StoredMessage } from './message-blocks.ts';
 import { type Exchange, type HandedMessage, REPLY_BYTES } from './outbox-calls.ts';

@@ -6,7 +6,7 @@
 // The rule: each kind has a fixed budget, which is the same on every member. Errors get shorter as
 // their budget runs out. Results are worth more, so no further handler starts until an operator
 // has dealt with the dead letters that hold them.
-import { bytesOf } from '../fold-value.ts';
+import { bytesOf } from '../calls/fold-value.ts';
 import type { MessageOutcome } from './message-blocks.ts';
 import type { MessageStore } from './message-store.ts';
 import type { OutboxStep } from './outbox-step.ts';

@@ -6,7 +6,7 @@
 // the first rules have touched omits `REVISED_FIELDS`, so that 0.3.0 can read it.
 import { MsgpackReader, MsgpackWriter } from '../../../encoding/msgpack/index.ts';
 import { frameError } from '../../../lib/bytes.ts';
-import { bytesOf } from '../fold-value.ts';
+import { bytesOf } from '../calls/fold-value.ts';
 import type { MessageError } from './outbox-types.ts';
 
 /** The function that ends a message, with the wrapped result or the error that it is given. */

@@ -1,5 +1,5 @@
 // What the requests of an operator do: list dead letters, and retry or cancel messages.
-import { bytesOf } from '../fold-value.ts';
+import { bytesOf } from '../calls/fold-value.ts';
 import { conclude } from './attempt-ends.ts';
 import { retryDeadTimer, timerOf } from './dead-timers.ts';
 import type { StoredMessage } from './message-blocks.ts';

@@ -5,8 +5,8 @@
 // fields, which `isOutboxRequest` does not check: the rules ignore one that is malformed.
 import type { Proposer, WaitOptions } from '../../../contracts/index.ts';
 import { isPlainObject } from '../../../lib/check-arguments.ts';
-import { libraryCommand, type MachineCall, type MachineReply } from '../envelopes.ts';
-import { openReply } from '../open-reply.ts';
+import { libraryCommand, type MachineCall, type MachineReply } from '../calls/envelopes.ts';
+import { openReply } from '../calls/open-reply.ts';
 import type { MessageOutcome } from './message-blocks.ts';
 import type { MessageError } from './outbox-types.ts';
 

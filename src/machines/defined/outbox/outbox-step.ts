@@ -1,6 +1,6 @@
 // What the rules of an outbox work with while they apply one entry.
 import type { ApplyContext } from '../../../contracts/index.ts';
-import type { CheckedMessage } from '../check-definition.ts';
+import type { CheckedMessage } from '../definition/check-definition.ts';
 import type { MessageOutcome, StoredMessage } from './message-blocks.ts';
 import type { MessageStore } from './message-store.ts';
 

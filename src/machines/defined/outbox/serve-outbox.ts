@@ -1,7 +1,7 @@
 // Connects the rules of an outbox with the definition of its machine, for one logged request.
 import type { ApplyContext } from '../../../contracts/index.ts';
-import type { CheckedMessage, NamedFunction } from '../check-definition.ts';
-import { unwrap } from '../envelopes.ts';
+import { unwrap } from '../calls/envelopes.ts';
+import type { CheckedMessage, NamedFunction } from '../definition/check-definition.ts';
 import { indexScope, type StepRule } from '../large-map/index-scope.ts';
 import type { StoredMessage } from './message-blocks.ts';
 import type { MessageStore } from './message-store.ts';

@@ -5,7 +5,7 @@
 // the caller tries again with a real copy of that table. Only the migrated outline is logged, and
 // each member moves its own tables into it (`kept-tables.ts`).
 import { createHash } from 'node:crypto';
-import type { CheckedRules } from '../check-definition.ts';
+import type { CheckedRules } from '../definition/check-definition.ts';
 import type { IndexDefinition } from '../large-map/index-options.ts';
 import { type CaptureSteps, type MachineContents, MachineSnapshots } from '../machine-snapshot.ts';
 import { emptyTable } from '../recorder/apply-rows.ts';

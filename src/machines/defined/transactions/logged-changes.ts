@@ -3,7 +3,7 @@
 // A member and its machine may come from two releases of this library, so change sets also pass
 // between those two in this form.
 import type { Projection } from '../../../lib/projection.ts';
-import type { MachineReply } from '../envelopes.ts';
+import type { MachineReply } from '../calls/envelopes.ts';
 import type { OutboxRequest } from '../outbox/outbox-calls.ts';
 import type {
   ChangeSet,

@@ -14,7 +14,7 @@ import {
   type MachineReply,
   RETURNED,
   valueOfReply,
-} from '../envelopes.ts';
+} from '../calls/envelopes.ts';
 
 export const MAX_SHARED_CALLS = 1024;
 

@@ -2,10 +2,10 @@
 import { promiseHooks } from 'node:v8';
 import { defineMachine, LargeMap, partsOf } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { DEFINITION } from '../../../../src/machines/defined/check-definition.ts';
+import { openReply } from '../../../../src/machines/defined/calls/open-reply.ts';
+import { DEFINITION } from '../../../../src/machines/defined/definition/check-definition.ts';
 import { withIndexScope } from '../../../../src/machines/defined/large-map/index-scope.ts';
 import { migrateOnce } from '../../../../src/machines/defined/migration.ts';
-import { openReply } from '../../../../src/machines/defined/open-reply.ts';
 import { bareScope } from '../../../../src/machines/defined/own-scopes.ts';
 import { onManualClock, recordingLogger } from '../../../support/front-door/members.ts';
 

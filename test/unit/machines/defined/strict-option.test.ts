@@ -3,7 +3,7 @@
 import { defineMachine, partsOf } from 'coxswain';
 import { releaseSuite } from 'coxswain/testkit';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { DEFINITION } from '../../../../src/machines/defined/check-definition.ts';
+import { DEFINITION } from '../../../../src/machines/defined/definition/check-definition.ts';
 
 const parts = { state: () => ({ rows: new Map() }), commands: {} };
 const Strict = defineMachine({ ...parts, strict: true });
