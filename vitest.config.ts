@@ -17,11 +17,11 @@ const DATABASES = 'test/databases/**/*.test.ts';
 /** The tests of rules that depend on the version of the keys. */
 const VERSIONED_RULES = [
   'test/released/{first-rules.slow,kept-tables.slow,outbox,transactional.slow}.test.ts',
-  'test/unit/cluster/{declared-shape,large-map-indexes,outbox-control}.slow.test.ts',
+  'test/cluster/{declared-shape,large-map-indexes,outbox-control}.slow.test.ts',
   'test/unit/machines/defined/{large-map-{indexes,ranges},nested-updates,outbox-revised}.test.ts',
 ];
 
-const SECOND_COPY = 'test/unit/cluster/second-copy.test.ts';
+const SECOND_COPY = 'test/cluster/second-copy.test.ts';
 
 /** These files run with transactional machines in their usual projects, and again in this mode. */
 const BOTH_MODES = testsImporting('test/support/machine-mode.ts');
@@ -32,8 +32,8 @@ const bothModes = (suffix: string) => BOTH_MODES.filter((it) => it.endsWith(`.${
 const SERVERS = { globalSetup: 'test/databases/server.ts' };
 
 /**
- * Short tests keep all cores busy, and repeat little code. With its defaults, V8 would spend a third
- * of the CPU time on optimizing and on collecting garbage in other threads.
+ * Short tests keep all cores busy, and repeat little code. With its defaults, V8 would spend a
+ * third of the CPU time on optimizing and on collecting garbage in other threads.
  */
 const SHORT_RUNS = [
   '--no-turbo-inlining',

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { compiledPathOf } from '../../tools/compile/compile-sources.ts';
 import { filesOf, flipText } from '../support/disk/flip.ts';
-import { allReady, listOf, open, PATIENTLY } from '../support/front-door/members.ts';
 import { REPOSITORY } from '../support/gates/temp-package.ts';
+import { allReady, listOf, open, PATIENTLY } from '../support/open-cluster/members.ts';
 
 test('a member that is killed at any step still heals, and keeps its damaged data', async () => {
-  const program = compiledPathOf(join(REPOSITORY, 'test/support/front-door/killed-process.ts'));
+  const program = compiledPathOf(join(REPOSITORY, 'test/support/open-cluster/killed-process.ts'));
   const listed = await listOf('abc');
   const optionsOf = (id) => ({ ...listed(id), replaceAfterMs: 1000 });
   const { data } = optionsOf('c');

@@ -6,10 +6,10 @@ import { Worker } from 'node:worker_threads';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { bundle } from '../support/bundle.ts';
 import { ChaosRuns, TIMEOUT_MS } from '../support/chaos-runs.ts';
-import { PATIENTLY } from '../support/front-door/members.ts';
-import { answerOf, holders, mounted, sharedFolder } from '../support/front-door/shared.ts';
+import { PATIENTLY } from '../support/open-cluster/members.ts';
+import { answerOf, holders, mounted, sharedFolder } from '../support/open-cluster/shared.ts';
 
-const SOURCE = 'test/support/front-door/sharing-process';
+const SOURCE = 'test/support/open-cluster/sharing-process';
 const program = joinPath(await bundle([`${SOURCE}.ts`]), `${SOURCE}.mjs`);
 const argumentOf = ({ data, id, members }) => [JSON.stringify({ data, id, members })];
 

@@ -4,7 +4,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { OutcomeLog } from '../../src/node/machine/outcome-log.ts';
 import { Checked, Diverging } from '../support/cluster/diverging.ts';
 import { Recorder } from '../support/cluster/recorder.ts';
-import { recordingLogger } from '../support/front-door/members.ts';
+import { recordingLogger } from '../support/open-cluster/members.ts';
 
 const OFF = { verifyEveryEntries: 10_000, heartbeatMs: 70 };
 const ON = { ...OFF, verifyContinuously: true };

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { valuesOf } from '../support/defined/seats.ts';
+import { defineInMode, legacyTest } from '../support/machine-mode.ts';
 import {
   allReady,
   freeAddress,
@@ -10,8 +11,7 @@ import {
   open,
   PATIENTLY,
   tempFolder,
-} from '../support/front-door/members.ts';
-import { defineInMode, legacyTest } from '../support/machine-mode.ts';
+} from '../support/open-cluster/members.ts';
 
 const counterOf = (step: () => number, more = {}) =>
   defineInMode({

@@ -8,12 +8,12 @@ import { previewRestore } from 'coxswain/maintenance';
 import { expect, onTestFinished, test } from 'vitest';
 import { bundle } from '../support/bundle.ts';
 import { filesWith } from '../support/disk/files-with.ts';
-import { Fleet } from '../support/front-door/fleet.ts';
-import { open } from '../support/front-door/members.ts';
-import { Prepaid } from '../support/front-door/prepaid.ts';
 import { historyOf, restored } from '../support/maintenance/archive.ts';
+import { Fleet } from '../support/open-cluster/fleet.ts';
+import { open } from '../support/open-cluster/members.ts';
+import { Prepaid } from '../support/open-cluster/prepaid.ts';
 
-const SOURCE = 'test/support/front-door/prepaid-process';
+const SOURCE = 'test/support/open-cluster/prepaid-process';
 const program = join(await bundle([`${SOURCE}.ts`]), `${SOURCE}.mjs`);
 const LONG = { timeout: 60_000, interval: 100 };
 const WAIT = { timeoutMs: 60_000 };

@@ -4,8 +4,8 @@ import { FileStorage } from 'coxswain/file';
 import { KvClient, KvMachine } from 'coxswain/kv';
 import { TcpTransport } from 'coxswain/tcp';
 import { expect, onTestFinished, test } from 'vitest';
-import { Bank, NewBank } from '../support/front-door/bank.ts';
-import { listOf, open, PATIENTLY } from '../support/front-door/members.ts';
+import { Bank, NewBank } from '../support/open-cluster/bank.ts';
+import { listOf, open, PATIENTLY } from '../support/open-cluster/members.ts';
 
 test('rolling upgrades add a machine to plain KvMachines, and then a command', async () => {
   const member = await listOf('abc');

@@ -1,8 +1,8 @@
 // The option `snapshotParts` of `openCluster`, on a real folder.
 import { stat } from 'coxswain/maintenance';
 import { expect, test } from 'vitest';
-import { Bank } from '../support/front-door/bank.ts';
-import { listOf, open } from '../support/front-door/members.ts';
+import { Bank } from '../support/open-cluster/bank.ts';
+import { listOf, open } from '../support/open-cluster/members.ts';
 
 test('openCluster writes incremental snapshots, and starts from them', async () => {
   const options = { ...(await listOf('a'))('a'), machines: { bank: Bank }, snapshotParts: 8 };

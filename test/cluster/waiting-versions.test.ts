@@ -5,7 +5,7 @@ import { ManualClock } from 'coxswain/testkit';
 import { afterEach, expect, test } from 'vitest';
 import { ClusterMachine } from '../../src/cluster/machines/core/cluster-machine.ts';
 import { Checked, Diverging } from '../support/cluster/diverging.ts';
-import { recordingLogger } from '../support/front-door/members.ts';
+import { recordingLogger } from '../support/open-cluster/members.ts';
 
 class Upgraded extends Checked {
   readonly version = 2;

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { bundle } from '../support/bundle.ts';
 import { openPair, server } from '../support/databases/pair.ts';
-import { Fleet } from '../support/front-door/fleet.ts';
-import { tempFolder } from '../support/front-door/members.ts';
+import { Fleet } from '../support/open-cluster/fleet.ts';
+import { tempFolder } from '../support/open-cluster/members.ts';
 
 const LONG = { timeout: 60_000, interval: 20 };
 const guide = readFileSync('docs/guide/growing-data.md', 'utf8');

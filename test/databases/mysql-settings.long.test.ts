@@ -7,7 +7,7 @@ import {
   type MysqlKind,
   startMysql,
 } from '../support/databases/mysql-process.ts';
-import { recordingLogger } from '../support/front-door/members.ts';
+import { recordingLogger } from '../support/open-cluster/members.ts';
 
 const programs = { mariadb: findMysqlProgram('mariadb'), mysql: findMysqlProgram('mysql') };
 for (const [kind, program] of Object.entries(programs)) {

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
-import { CheckedTotal, served as servedWith } from '../support/front-door/hand-written.ts';
 import { served } from '../support/http/served.ts';
 import { defineInMode } from '../support/machine-mode.ts';
+import { CheckedTotal, served as servedWith } from '../support/open-cluster/hand-written.ts';
 
 const read = (name) => readFile(new URL(`../../docs/guide/${name}`, import.meta.url), 'utf8');
 const guide = await read('http.md');

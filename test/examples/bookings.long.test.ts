@@ -8,10 +8,10 @@ import { expect, onTestFinished, test } from 'vitest';
 import { First, report } from '../../examples/21-bookings/bookings.ts';
 import { startPayments } from '../../examples/21-bookings/payments.ts';
 import { bundle } from '../support/bundle.ts';
-import { Fleet } from '../support/front-door/fleet.ts';
-import { open } from '../support/front-door/members.ts';
+import { Fleet } from '../support/open-cluster/fleet.ts';
+import { open } from '../support/open-cluster/members.ts';
 
-const SOURCE = 'test/support/front-door/bookings-process';
+const SOURCE = 'test/support/open-cluster/bookings-process';
 const program = join(await bundle([`${SOURCE}.ts`]), `${SOURCE}.mjs`);
 const LONG = { timeout: 90_000, interval: 50 };
 const WAIT = { timeoutMs: 90_000 };

@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 import { ChannelTransport } from '../../examples/19-custom-parts/channel-transport.ts';
 import { openStorage } from '../../examples/19-custom-parts/site.ts';
 import { Recorder } from '../support/cluster/recorder.ts';
-import { tempFolder } from '../support/front-door/members.ts';
+import { tempFolder } from '../support/open-cluster/members.ts';
 import { prepareExample } from '../support/run-example.ts';
 
 const runExample = await prepareExample('19-custom-parts');

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, expect, test } from 'vitest';
 import { bundle } from '../support/bundle.ts';
-import { Fleet, Load } from '../support/front-door/fleet.ts';
-import { PATIENTLY } from '../support/front-door/members.ts';
+import { Fleet, Load } from '../support/open-cluster/fleet.ts';
+import { PATIENTLY } from '../support/open-cluster/members.ts';
 import { prepareExample } from '../support/run-example.ts';
 
 const EXAMPLE = 'examples/18-flag-service';

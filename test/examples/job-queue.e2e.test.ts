@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Queue } from '../../examples/20-job-queue/queue.ts';
 import { bundle } from '../support/bundle.ts';
-import { Fleet } from '../support/front-door/fleet.ts';
-import { open } from '../support/front-door/members.ts';
+import { Fleet } from '../support/open-cluster/fleet.ts';
+import { open } from '../support/open-cluster/members.ts';
 import { prepareExample } from '../support/run-example.ts';
 
-const SOURCE = 'test/support/front-door/queue-process';
+const SOURCE = 'test/support/open-cluster/queue-process';
 const program = join(await bundle([`${SOURCE}.ts`]), `${SOURCE}.mjs`);
 const runExample = await prepareExample('20-job-queue');
 const LONG = { timeout: 60_000, interval: 50 };

@@ -6,7 +6,7 @@ import type { Identity } from 'coxswain';
 import { transportSuite } from 'coxswain/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocketTransport } from '../../examples/23-websocket-cluster/websocket-transport.ts';
-import { PATIENTLY } from '../support/front-door/members.ts';
+import { PATIENTLY } from '../support/open-cluster/members.ts';
 
 const SECRET = 'a-secret-of-the-members';
 

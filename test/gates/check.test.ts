@@ -9,7 +9,7 @@ const FILES = [
   'test/unit/raft/leases.test.ts',
   'test/unit/raft/log.test.ts',
   'test/unit/raft/reading.ts',
-  'test/cluster/reads.test.ts',
+  'test/node/reads.test.ts',
 ];
 
 test('npm run check picks the tests that are named after a changed file', () => {
@@ -30,8 +30,8 @@ test('npm run check looks in the folder above for the tests of a room that has n
 });
 
 test('npm run check picks a changed test, but not one that was removed', () => {
-  const changed = ['test/cluster/reads.test.ts', 'test/cluster/gone.test.ts', 'README.md'];
-  expect(testsFor(changed, FILES)).toEqual(['test/cluster/reads.test.ts']);
+  const changed = ['test/node/reads.test.ts', 'test/node/gone.test.ts', 'README.md'];
+  expect(testsFor(changed, FILES)).toEqual(['test/node/reads.test.ts']);
 });
 
 test('npm run check asks whether the playground is up to date after any change in src', () => {

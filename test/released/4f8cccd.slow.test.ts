@@ -8,7 +8,7 @@ import { KvClient } from 'coxswain/kv';
 import { recover } from 'coxswain/maintenance';
 import { VersionReceiver } from 'coxswain/sync';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { allReady, freeAddress, listOf, open } from '../support/front-door/members.ts';
+import { allReady, freeAddress, listOf, open } from '../support/open-cluster/members.ts';
 import { MEMBERS } from './contents.ts';
 import { clockAt, openMembers, openSites } from './services.ts';
 import { unpack } from './unpack.ts';

@@ -2,7 +2,7 @@
 import { readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { freeAddress, open } from '../support/front-door/members.ts';
+import { freeAddress, open } from '../support/open-cluster/members.ts';
 import { machines } from './birth.ts';
 import { unpack } from './unpack.ts';
 

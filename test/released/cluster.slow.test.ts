@@ -7,7 +7,7 @@ import { KvClient, KvMachine } from 'coxswain/kv';
 import { expect, onTestFinished, test } from 'vitest';
 import { CustomProposer } from '../../src/cluster/machines/calls/custom-proposer.ts';
 import { ClusterMachine } from '../../src/cluster/machines/core/cluster-machine.ts';
-import { allReady, listOf, open } from '../support/front-door/members.ts';
+import { allReady, listOf, open } from '../support/open-cluster/members.ts';
 import { ledgerOf } from './cluster.ts';
 import { MADE_MS, MEMBERS, readContents, SITE } from './contents.ts';
 import { unpack } from './unpack.ts';

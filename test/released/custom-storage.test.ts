@@ -4,7 +4,7 @@ import { MemoryNetwork } from 'coxswain';
 import { purge } from 'coxswain/cluster';
 import { LevelStorage } from 'coxswain/level';
 import { expect, test } from 'vitest';
-import { open } from '../support/front-door/members.ts';
+import { open } from '../support/open-cluster/members.ts';
 import { unpack } from './unpack.ts';
 
 test('a data directory with a custom storage from 0.6 opens only as it was written', async () => {

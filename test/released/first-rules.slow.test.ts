@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { freeAddress, open } from '../support/front-door/members.ts';
+import { freeAddress, open } from '../support/open-cluster/members.ts';
 import { bank, machines } from './first-rules.ts';
 import { unpack } from './unpack.ts';
 

@@ -1,8 +1,8 @@
 // The folder from make-hand-written.ts.
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { banksOf } from '../support/front-door/bank.ts';
-import { listOf, open } from '../support/front-door/members.ts';
+import { banksOf } from '../support/open-cluster/bank.ts';
+import { listOf, open } from '../support/open-cluster/members.ts';
 import { Notes } from './hand-written.ts';
 import { unpack } from './unpack.ts';
 

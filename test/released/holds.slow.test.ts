@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { recover } from 'coxswain/maintenance';
 import { expect, test } from 'vitest';
-import { freeAddress, open, PATIENTLY } from '../support/front-door/members.ts';
+import { freeAddress, open, PATIENTLY } from '../support/open-cluster/members.ts';
 import { deadLettersOf, holdsOf } from './dead-timers.ts';
 import { siteOptions } from './theatre.ts';
 import { clockAfter, unpack } from './unpack.ts';

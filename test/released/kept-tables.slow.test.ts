@@ -4,8 +4,8 @@ import { defineMachine } from 'coxswain';
 import { purge } from 'coxswain/cluster';
 import { expect, test } from 'vitest';
 import { filesWith } from '../support/disk/files-with.ts';
-import { freeAddress, open } from '../support/front-door/members.ts';
 import { historyOf, restored } from '../support/maintenance/archive.ts';
+import { freeAddress, open } from '../support/open-cluster/members.ts';
 import { DROPPED, ROWS, SECOND } from './kept-tables.ts';
 import { unpack } from './unpack.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { openCluster, purge } from 'coxswain/cluster';
 import { findAddresses } from '../../bench/processes/addresses.ts';
-import { Prepaid } from '../support/front-door/prepaid.ts';
+import { Prepaid } from '../support/open-cluster/prepaid.ts';
 
 const [, , target = ''] = process.argv;
 const [address] = await findAddresses(1);

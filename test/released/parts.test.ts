@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stat } from 'coxswain/maintenance';
 import { expect, onTestFinished, test } from 'vitest';
-import { tempFolder } from '../support/front-door/members.ts';
+import { tempFolder } from '../support/open-cluster/members.ts';
 import { KINDS, openMember } from './parts.ts';
 
 test.each(KINDS)('an incremental snapshot of a %s machine opens from 0.2', async (kind) => {

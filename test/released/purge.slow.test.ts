@@ -1,8 +1,8 @@
 // A purge as release 0.4.0 wrote it: in a snapshot, and as an entry of a log archive.
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Prepaid } from '../support/front-door/prepaid.ts';
 import { restored } from '../support/maintenance/archive.ts';
+import { Prepaid } from '../support/open-cluster/prepaid.ts';
 import { unpack } from './unpack.ts';
 
 test.each(['a', 'backups'])('in %s, the patch has had its effect, and is blank', async (name) => {

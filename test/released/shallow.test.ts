@@ -7,7 +7,7 @@ import { stat } from 'coxswain/maintenance';
 import { expect, onTestFinished, test } from 'vitest';
 import { lastEffectOf } from '../../src/formats/index.ts';
 import { TestDatabase } from '../support/cluster/stored-replica.ts';
-import { tempFolder } from '../support/front-door/members.ts';
+import { tempFolder } from '../support/open-cluster/members.ts';
 import { openMember } from './shallow.ts';
 
 test('a shallow snapshot from 0.3 opens with its database, and not without', async () => {

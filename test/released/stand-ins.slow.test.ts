@@ -1,7 +1,7 @@
 // The folders from make-stand-ins.ts: the provenance in snapshots and reports, and `hold-timers`.
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { freeAddress, open } from '../support/front-door/members.ts';
+import { freeAddress, open } from '../support/open-cluster/members.ts';
 import { Cents } from './stand-ins.ts';
 import { unpack } from './unpack.ts';
 

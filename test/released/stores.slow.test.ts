@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { defineMachine, LargeMap } from 'coxswain';
 import { recover } from 'coxswain/maintenance';
 import { describe, expect, test } from 'vitest';
-import { allReady, freeAddress, listOf, open } from '../support/front-door/members.ts';
+import { allReady, freeAddress, listOf, open } from '../support/open-cluster/members.ts';
 import { contentsOf, machinesOf, type StoredCluster } from './stores.ts';
 import { clockAfter, unpack } from './unpack.ts';
 

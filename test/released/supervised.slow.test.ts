@@ -6,7 +6,7 @@ import { defineMachine } from 'coxswain';
 import { dump, stat } from 'coxswain/maintenance';
 import { expect, test } from 'vitest';
 import { readFolderLabel } from '../../src/disk/index.ts';
-import { allReady, listOf, open, PATIENTLY } from '../support/front-door/members.ts';
+import { allReady, listOf, open, PATIENTLY } from '../support/open-cluster/members.ts';
 import { everyKind, storeOf } from './supervised.ts';
 import { unpack } from './unpack.ts';
 

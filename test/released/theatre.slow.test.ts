@@ -5,7 +5,7 @@ import { defineMachine, LargeMap } from 'coxswain';
 import { recover, stat } from 'coxswain/maintenance';
 import { expect, test } from 'vitest';
 import { TestDatabase } from '../support/cluster/stored-replica.ts';
-import { allReady, freeAddress, listOf, open, PATIENTLY } from '../support/front-door/members.ts';
+import { allReady, freeAddress, listOf, open, PATIENTLY } from '../support/open-cluster/members.ts';
 import { openMember } from './shallow.ts';
 import {
   contentsOf,

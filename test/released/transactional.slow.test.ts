@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { start as cli } from '../support/cli.ts';
-import { freeAddress, open } from '../support/front-door/members.ts';
+import { freeAddress, open } from '../support/open-cluster/members.ts';
 import { walletsOf } from './transactional.ts';
 import { unpack } from './unpack.ts';
 

@@ -1,7 +1,7 @@
 // The data directory from make-unfinished-restore.ts.
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { open } from '../support/front-door/members.ts';
+import { open } from '../support/open-cluster/members.ts';
 import { unpack } from './unpack.ts';
 
 test('a restore that 0.5 has left unfinished does not start as an empty cluster', async () => {

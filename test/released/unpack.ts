@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { type Clock, systemClock } from 'coxswain';
-import { tempFolder } from '../support/front-door/members.ts';
+import { tempFolder } from '../support/open-cluster/members.ts';
 
 /** Returns a folder that is removed after the test. Without `paths`, it has the whole archive. */
 export function unpack(name: string, ...paths: readonly string[]): string {

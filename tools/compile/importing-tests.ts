@@ -7,7 +7,7 @@ const RELATIVE_IMPORT = /^import (?!type )[^';]*'(\.[^']+)';/gm;
 
 /** Follows imports through other helpers. All paths are relative to the repository. */
 export function testsImporting(helper: string): string[] {
-  const files = ['test/support', 'test/unit', 'test/cluster', 'test/docs']
+  const files = ['test/support', 'test/unit', 'test/node', 'test/docs']
     .flatMap((folder) =>
       readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map(
         (name) => `${folder}/${name.replaceAll(sep, '/')}`,

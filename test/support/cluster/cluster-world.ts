@@ -5,7 +5,7 @@ import { ManualClock } from 'coxswain/testkit';
 import { onTestFinished } from 'vitest';
 import { loadChecksum } from '../../../src/lib/checksum.ts';
 import { ClusterWorld, type WorldOptions } from '../../../src/testkit/cluster/cluster-world.ts';
-import { recordingLogger } from '../front-door/members.ts';
+import { recordingLogger } from '../open-cluster/members.ts';
 
 export async function clusterWorld(member: WorldOptions['member'] = {}) {
   await loadChecksum();

@@ -2,7 +2,7 @@
 import type { OwnMachines } from 'coxswain/cluster';
 import { createTestCluster, ManualClock, type TestClusterOptions } from 'coxswain/testkit';
 import { onTestFinished } from 'vitest';
-import { recordingLogger } from '../front-door/members.ts';
+import { recordingLogger } from '../open-cluster/members.ts';
 
 export async function testCluster<M extends OwnMachines>(options: TestClusterOptions<M> = {}) {
   const clock = options.clock ?? new ManualClock();

@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { join } from 'node:path';
-import { open, tempFolder } from '../front-door/members.ts';
 import { ask, listen } from '../http/served.ts';
+import { open, tempFolder } from '../open-cluster/members.ts';
 
 export const secret = (name: string) => `${name}-0123456789abcdef`;
 const TOKENS = [

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { Browser } from '../browser/browser.ts';
-import { tempFolder } from '../front-door/members.ts';
+import { tempFolder } from '../open-cluster/members.ts';
 import { editable } from './editing.ts';
 import { confirm, look, MARKUP, PHONE, signIn } from './visits.ts';
 

@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { defineMachine, LargeMap } from 'coxswain';
 import { machineHistory, recover } from 'coxswain/maintenance';
-import { listOf, open, tempFolder } from '../front-door/members.ts';
+import { listOf, open, tempFolder } from '../open-cluster/members.ts';
 
 export const WALLET = {
   transactional: true,

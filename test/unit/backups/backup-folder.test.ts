@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { backupFolder } from 'coxswain/maintenance';
 import { expect, test } from 'vitest';
-import { tempFolder } from '../../support/front-door/members.ts';
+import { tempFolder } from '../../support/open-cluster/members.ts';
 
 const { signal } = new AbortController();
 const onDay = (day: number, prefix = 'shop') => `${prefix}_2020010${day}T000000.000Z.backup`;

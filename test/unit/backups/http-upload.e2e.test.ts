@@ -11,7 +11,7 @@ import { KvClient } from 'coxswain/kv';
 import { type BackupStore, recover, scheduleBackups, verify } from 'coxswain/maintenance';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { listOf, open, PATIENTLY, tempFolder } from '../../support/front-door/members.ts';
+import { listOf, open, PATIENTLY, tempFolder } from '../../support/open-cluster/members.ts';
 
 const OLD = 'shop_20190101T000000.000Z.backup';
 

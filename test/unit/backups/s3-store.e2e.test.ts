@@ -7,6 +7,8 @@ import { buffer } from 'node:stream/consumers';
 import { backupFolder, verify } from 'coxswain/maintenance';
 import { beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { start as cli } from '../../support/cli.ts';
+import { restored } from '../../support/maintenance/archive.ts';
+import { BUCKET, hasS3Server, startS3Server } from '../../support/maintenance/s3-server.ts';
 import {
   freeAddress,
   listOf,
@@ -14,9 +16,7 @@ import {
   PATIENTLY,
   recordingLogger,
   tempFolder,
-} from '../../support/front-door/members.ts';
-import { restored } from '../../support/maintenance/archive.ts';
-import { BUCKET, hasS3Server, startS3Server } from '../../support/maintenance/s3-server.ts';
+} from '../../support/open-cluster/members.ts';
 
 const { signal } = new AbortController();
 const SCHEDULE = { everyMs: 2 ** 40, keep: 3, logEveryMs: 1000 };

@@ -8,9 +8,9 @@ import { patchOf } from '../../released/patches.ts';
 import { start } from '../../support/cli.ts';
 import { Office } from '../../support/cluster/office.ts';
 import type { Untyped } from '../../support/defined/bank.ts';
-import { open, PATIENTLY, tempFolder } from '../../support/front-door/members.ts';
-import { mounted } from '../../support/front-door/shared.ts';
 import { defineInMode, legacyTest } from '../../support/machine-mode.ts';
+import { open, PATIENTLY, tempFolder } from '../../support/open-cluster/members.ts';
+import { mounted } from '../../support/open-cluster/shared.ts';
 
 const tokens = (['admin', 'write', 'read'] as const).map((may) => {
   return { name: `${may}-user`, token: may.repeat(4), may };

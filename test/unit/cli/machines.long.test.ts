@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { bundle } from '../../support/bundle.ts';
-import { freeAddress, tempFolder } from '../../support/front-door/members.ts';
+import { freeAddress, tempFolder } from '../../support/open-cluster/members.ts';
 
 const cli = join(await bundle(['src/cli/main.ts']), 'src/cli/main.mjs');
 const library = join(await bundle(['src/index.ts']), 'src/index.mjs');

@@ -4,8 +4,8 @@ import { expect, test } from 'vitest';
 import { start } from '../../support/cli.ts';
 import { First, Shouting } from '../../support/cluster/seats.ts';
 import { testCluster } from '../../support/cluster/test-cluster.ts';
-import { open } from '../../support/front-door/members.ts';
 import { ask, listen } from '../../support/http/served.ts';
+import { open } from '../../support/open-cluster/members.ts';
 
 /** The code of c has booked 1A, and that of a and b has booked 2A. */
 async function disputed(name = 'box') {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { bundle } from '../../support/bundle.ts';
-import { freeAddress, tempFolder } from '../../support/front-door/members.ts';
+import { freeAddress, tempFolder } from '../../support/open-cluster/members.ts';
 
 const cli = join(await bundle(['src/cli/main.ts']), 'src/cli/main.mjs');
 const run = async (...args: string[]) =>

@@ -7,8 +7,8 @@ import { connect } from 'coxswain/client';
 import { openCluster } from 'coxswain/cluster';
 import { expect, onTestFinished, test } from 'vitest';
 import { start } from '../../support/cli.ts';
-import { freeAddress, listOf, open, tempFolder } from '../../support/front-door/members.ts';
 import { until } from '../../support/http/served.ts';
+import { freeAddress, listOf, open, tempFolder } from '../../support/open-cluster/members.ts';
 import { Authority } from '../../support/tcp/authority.ts';
 
 const [authority, other] = [new Authority(), new Authority()];

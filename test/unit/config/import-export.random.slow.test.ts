@@ -10,7 +10,7 @@ import {
   orderedJsonValues,
   proposeWrites,
 } from '../../../src/kv/index.ts';
-import { open } from '../../support/front-door/members.ts';
+import { open } from '../../support/open-cluster/members.ts';
 
 const cluster = await openCluster({ data: ':memory:' });
 const { proposer } = cluster;

@@ -5,7 +5,7 @@ import { FileStorage } from '../../../src/file-storage/index.ts';
 import { salvageLog } from '../../../src/file-storage/internal.ts';
 import { planSalvage } from '../../../src/maintenance/salvage-plan.ts';
 import { flipText } from '../../support/disk/flip.ts';
-import { tempFolder } from '../../support/front-door/members.ts';
+import { tempFolder } from '../../support/open-cluster/members.ts';
 
 const system = { clock: diskSystem.clock, files: diskSystem.files };
 const entry = (index, term) => {

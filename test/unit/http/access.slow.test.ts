@@ -7,7 +7,6 @@ import { KvClient } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { CLOSE, COMMAND, OPEN, POLL } from '../../../src/http/protocol/index.ts';
-import { open as openMember } from '../../support/front-door/members.ts';
 import {
   ask,
   connected,
@@ -18,6 +17,7 @@ import {
   stream,
   until,
 } from '../../support/http/served.ts';
+import { open as openMember } from '../../support/open-cluster/members.ts';
 
 const secret = (name) => `${name}-0123456789abcdef`;
 const tokens = [

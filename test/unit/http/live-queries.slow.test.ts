@@ -10,7 +10,6 @@ import {
   WATCH,
 } from '../../../src/http/protocol/index.ts';
 import { seatsMachine, valuesOf } from '../../support/defined/seats.ts';
-import { open, tempFolder } from '../../support/front-door/members.ts';
 import {
   ask,
   connected,
@@ -20,6 +19,7 @@ import {
   stop,
   until,
 } from '../../support/http/served.ts';
+import { open, tempFolder } from '../../support/open-cluster/members.ts';
 
 const secret = (name: string) => `${name}-0123456789abcdef`;
 const lastOf = ({ values }, value) => until(() => expect(values.at(-1)).toEqual(value));

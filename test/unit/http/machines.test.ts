@@ -3,8 +3,8 @@ import { LargeMap } from 'coxswain';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { exactJson, findInexactNumber } from '../../../src/http/paths/exact-json.ts';
-import { CheckedTotal, served, totalWith } from '../../support/front-door/hand-written.ts';
 import { defineInMode } from '../../support/machine-mode.ts';
+import { CheckedTotal, served, totalWith } from '../../support/open-cluster/hand-written.ts';
 
 const Shop = defineInMode({
   state: () => ({ orders: [] as unknown[] }),

@@ -17,9 +17,9 @@ import {
 } from '../../../src/http/protocol/index.ts';
 import { createPrng } from '../../../src/lib/prng.ts';
 import { mutate } from '../../../tools/fuzz/mutate.ts';
-import { freeAddress, listOf, open, tempFolder } from '../../support/front-door/members.ts';
 import { ask, connected, listen, served, until } from '../../support/http/served.ts';
 import { callsMessage, headerOf, POLLING, upgraded } from '../../support/http/upgraded.ts';
+import { freeAddress, listOf, open, tempFolder } from '../../support/open-cluster/members.ts';
 import { Authority } from '../../support/tcp/authority.ts';
 import { FakeSocket } from '../../support/tcp/fake-socket.ts';
 

@@ -7,7 +7,6 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { Browser, findBrowser } from '../../support/browser/browser.ts';
 import { Visitor } from '../../support/browser/visitor.ts';
 import { Office, officeParts } from '../../support/cluster/office.ts';
-import { tempFolder } from '../../support/front-door/members.ts';
 import { listen } from '../../support/http/served.ts';
 import { loseRequest, loseResponse, secret } from '../../support/inspector/editing.ts';
 import { tourKeys } from '../../support/inspector/key-tour.ts';
@@ -15,6 +14,7 @@ import { tourMachines } from '../../support/inspector/machine-tour.ts';
 import { editableOffice } from '../../support/inspector/office.ts';
 import { confirm, DESK, look, MARKUP, PHONE, signIn } from '../../support/inspector/visits.ts';
 import { defineInMode, legacyTest } from '../../support/machine-mode.ts';
+import { tempFolder } from '../../support/open-cluster/members.ts';
 
 const path = findBrowser();
 let browser: Browser;

@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { Browser, findBrowser } from '../../support/browser/browser.ts';
-import { open } from '../../support/front-door/members.ts';
 import { listen } from '../../support/http/served.ts';
+import { open } from '../../support/open-cluster/members.ts';
 
 const MARKUP = '<img src=x onerror=alert(1)>';
 

@@ -3,11 +3,11 @@ import { execFileSync } from 'node:child_process';
 import { defineMachine, LargeMap } from 'coxswain';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { Browser, findBrowser } from '../../support/browser/browser.ts';
-import { open } from '../../support/front-door/members.ts';
 import { listen } from '../../support/http/served.ts';
 import { secret } from '../../support/inspector/editing.ts';
 import { editableOffice } from '../../support/inspector/office.ts';
 import { DESK, look, MARKUP, PHONE, signIn } from '../../support/inspector/visits.ts';
+import { open } from '../../support/open-cluster/members.ts';
 
 const path = findBrowser();
 let browser: Browser;

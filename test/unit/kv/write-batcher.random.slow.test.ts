@@ -4,10 +4,10 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CoxswainError } from '../../../src/errors.ts';
 import { WriteBatcher } from '../../../src/kv/internal.ts';
-import { open } from '../../support/front-door/members.ts';
 import { howMany } from '../../support/how-many.ts';
 import { connected, served } from '../../support/http/served.ts';
 import { TestMachine } from '../../support/kv/machine.ts';
+import { open } from '../../support/open-cluster/members.ts';
 
 const setOf = (key, content = Buffer.from('1')) => ({
   type: 'write',

@@ -9,19 +9,19 @@ import { start as cli } from '../../support/cli.ts';
 import { clusterWorld } from '../../support/cluster/cluster-world.ts';
 import { flipAt } from '../../support/disk/flip.ts';
 import {
-  listOf,
-  open,
-  PATIENTLY,
-  recordingLogger,
-  tempFolder,
-} from '../../support/front-door/members.ts';
-import {
   historyOf,
   MemoryBackups,
   restored,
   WALLET,
   Wallet,
 } from '../../support/maintenance/archive.ts';
+import {
+  listOf,
+  open,
+  PATIENTLY,
+  recordingLogger,
+  tempFolder,
+} from '../../support/open-cluster/members.ts';
 
 const machines = { wallet: Wallet };
 const idsIn = async (cluster) => (await cluster.machines.wallet.all()).ids;

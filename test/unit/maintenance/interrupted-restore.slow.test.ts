@@ -7,7 +7,7 @@ import { diskSystem } from '../../../src/disk/index.ts';
 import { FileStorage } from '../../../src/file-storage/index.ts';
 import { LevelStorage } from '../../../src/level/index.ts';
 import { recover, verify } from '../../../src/maintenance/index.ts';
-import { listOf, open, recordingLogger, tempFolder } from '../../support/front-door/members.ts';
+import { listOf, open, recordingLogger, tempFolder } from '../../support/open-cluster/members.ts';
 
 const REFUSAL = { code: 'ERR_STORE_CORRUPT', message: expect.stringContaining('unfinished') };
 

@@ -2,7 +2,7 @@
 import { type LogEntry, type LogStore, MemoryNetwork, MemoryStorage, RaftNode } from 'coxswain';
 import { expect, onTestFinished, test } from 'vitest';
 import { Recorder } from '../../support/cluster/recorder.ts';
-import { recordingLogger } from '../../support/front-door/members.ts';
+import { recordingLogger } from '../../support/open-cluster/members.ts';
 
 const WORDS = ['one', 'two', 'three', 'four'];
 const SELF = { id: 'a', address: 'a' };

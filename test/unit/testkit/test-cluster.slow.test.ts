@@ -1,8 +1,8 @@
 import { createTestCluster, ManualClock } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
 import { testCluster } from '../../support/cluster/test-cluster.ts';
-import { Bank, NewBank } from '../../support/front-door/bank.ts';
 import { defineInMode, legacyTest } from '../../support/machine-mode.ts';
+import { Bank, NewBank } from '../../support/open-cluster/bank.ts';
 
 const pay = { to: 'shop', cents: 5n };
 

@@ -3,8 +3,8 @@ import * as v from 'valibot';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { startCluster, type Untyped } from '../../../support/defined/bank.ts';
-import { open } from '../../../support/front-door/members.ts';
 import { defineInMode, legacyTest } from '../../../support/machine-mode.ts';
+import { open } from '../../../support/open-cluster/members.ts';
 
 const listOf = (input): Untyped =>
   defineInMode({

@@ -7,7 +7,7 @@ import { DEFINITION } from '../../../../src/machines/defined/definition/check-de
 import { withIndexScope } from '../../../../src/machines/defined/large-map/index-scope.ts';
 import { migrateOnce } from '../../../../src/machines/defined/migration.ts';
 import { bareScope } from '../../../../src/machines/defined/own-scopes.ts';
-import { onManualClock, recordingLogger } from '../../../support/front-door/members.ts';
+import { onManualClock, recordingLogger } from '../../../support/open-cluster/members.ts';
 
 const ENTRY = { index: 1, term: 1, timeMs: 0, machineVersion: 1, random: () => 0 };
 const rows = { k: { n: 1, list: [{}] }, one: { n: 1 }, empty: {}, list: [1], set: new Set() };

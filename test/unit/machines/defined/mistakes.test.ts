@@ -2,8 +2,8 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { stderrLogger } from '../../../../src/host/stderr-logger.ts';
 import type { Untyped } from '../../../support/defined/bank.ts';
-import { onManualClock } from '../../../support/front-door/members.ts';
 import { defineInMode, IS_LEGACY } from '../../../support/machine-mode.ts';
+import { onManualClock } from '../../../support/open-cluster/members.ts';
 
 const shopOf = (more): Untyped =>
   defineInMode({

@@ -2,7 +2,7 @@
 import { createMemoryCluster, defineMachine } from 'coxswain';
 import { expect, test } from 'vitest';
 import { Deleted, First, Hasty, Second, secondWith } from '../../../support/cluster/seats.ts';
-import { recordingLogger } from '../../../support/front-door/members.ts';
+import { recordingLogger } from '../../../support/open-cluster/members.ts';
 
 const entry = (machineVersion) => ({
   index: 1,

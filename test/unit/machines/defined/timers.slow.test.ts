@@ -5,6 +5,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { createPrng, nextFloat } from '../../../../src/lib/prng.ts';
 import { PendingTimers } from '../../../../src/machines/defined/timers.ts';
 import type { Untyped } from '../../../support/defined/bank.ts';
+import { IS_LEGACY, legacyTest } from '../../../support/machine-mode.ts';
 import {
   freeAddress,
   onManualClock,
@@ -12,8 +13,7 @@ import {
   PATIENTLY,
   recordingLogger,
   tempFolder,
-} from '../../../support/front-door/members.ts';
-import { IS_LEGACY, legacyTest } from '../../../support/machine-mode.ts';
+} from '../../../support/open-cluster/members.ts';
 
 const alarmOf = (timers = {}, more = {}): Untyped =>
   defineMachine({

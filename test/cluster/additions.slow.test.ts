@@ -1,0 +1,132 @@
+// A strict machine gets the fields and indexes that a release adds to `state`.
+import { defineMachine, LargeMap } from 'coxswain';
+import { nodeReadings } from 'coxswain/monitor';
+import { expect, test } from 'vitest';
+import { CITY, EMAIL, openShop, shopWith } from '../support/cluster/growing-shop.ts';
+
+const blockedOn = ({ node }) => node.metrics().health.blockedAdditions;
+const NEWS = { invoice: 1000, reviews: new Map() };
+
+test('the first new leader creates additions, and a rollback loses none of them', async () => {
+  const { box, clock, deploy, failureOf, lead, run, said } = await openShop();
+  await deploy(
+    'b',
+    shopWith(CITY, {
+      ...NEWS,
+      get seed() {
+        return Math.random();
+      },
+    }),
+  );
+  await lead('a');
+  expect(await run(box('b').field('invoice'))).toBe(1000);
+  expect(await run(box('c').field('invoice'))).toBeUndefined();
+  const watch = box('b').inCity.watch('Oslo');
+  const watched = watch.next();
+  const refusal = { code: 'ERR_VERSION_UNSUPPORTED', retryable: true };
+  const early = await run(Promise.allSettled([box('b').inCity('Oslo'), box('b').field('seed')]));
+  expect(early).toMatchObject([{ reason: refusal }, { reason: refusal }]);
+  await lead('b');
+  expect(await run(Promise.all([box('w1').bill(), box('w1').bill()]))).toEqual([1001, 1002]);
+  expect((await run(watched)).value).toBe(2);
+  await watch.return();
+  await lead('a');
+  await run(box('a').put(['di', 'd@x', 'Oslo']));
+  await deploy('c', shopWith());
+  expect(said(/state.invoice is stored, but not declared/)).toHaveLength(1);
+  await lead('b');
+  expect(await run(Promise.all([box('b').bill(), box('c').inCity('Oslo')]))).toEqual([1003, 3]);
+  for (const call of [box('b').forget, box('b').unindex, box('b').replace]) {
+    expect((await failureOf(call())).message).toMatch(/is declared, so/);
+  }
+  await clock.advance(1500);
+  expect(said(/diverged|suspended/)).toEqual([]);
+});
+
+test('an index over duplicates refuses new ones, and is unique after their repair', async () => {
+  const { box, clock, deploy, failureOf, lead, member, run, said } = await openShop();
+  await deploy('b', shopWith(EMAIL));
+  await lead('b');
+  expect(await failureOf(box('w1').put(['eve', 'b@x']))).toMatchObject({ uniqueIndex: 'email' });
+  await run(box('w1').put(['cy', 'a@x', 'Paris']));
+  expect(blockedOn(member('b'))).toMatchObject([{ machine: 'box', reason: 'duplicates' }]);
+  expect(nodeReadings(member('b').node).read()).toContainEqual(['blocked_additions', 1, 'box']);
+  expect(said(/email.*duplicates.*cy.*ann/)).toHaveLength(1);
+  await run(box('w1').put(['cy', 'c@x']));
+  await clock.advance(600);
+  expect(blockedOn(member('b'))).toBeUndefined();
+  await lead('a');
+  expect(await failureOf(box('w1').put(['eve', 'c@x']))).toMatchObject({ uniqueIndex: 'email' });
+});
+
+test('a renamed table never looks empty, until its former name is declared', async () => {
+  const first = shopWith({}, { reviews: new Map([['r1', 5]]) });
+  const { box, deploy, failureOf, member, run } = await openShop({ size: 1 }, first);
+  await deploy('a', shopWith({}, { ratings: new Map() }));
+  expect((await failureOf(box('a').field('ratings'))).message).toMatch(/ratings.*state.reviews/);
+  expect(blockedOn(member('a'))).toMatchObject([{ subject: 'state.ratings', reason: 'rename' }]);
+  await run(box('a').put(['di']));
+  await deploy('a', shopWith({}, { ratings: new Map(), reviews: undefined }));
+  expect(await run(box('a').fields())).toEqual(['users', 'seen', 'reviews', 'ratings']);
+});
+
+test('a field that is too large is reported, and fields with odd names are created', async () => {
+  const node = { limits: { maxCommandBytes: 8192 } };
+  const { box, clock, deploy, failureOf, member, run } = await openShop({ size: 1, node });
+  const half = 'x'.repeat(5000);
+  const table = new LargeMap([['k', { city: 'Rome' }]], { indexes: CITY });
+  const added = { '': half, constructor: half, ['__proto__']: 1, table };
+  await deploy('a', shopWith({}, { huge: half + half, ...added }));
+  expect(await run(box('a').fields())).toEqual(['users', 'seen', ...Object.keys(added)]);
+  expect((await failureOf(box('a').field('huge'))).message).toMatch(/huge cannot be created/);
+  await clock.advance(1500);
+  const { last } = member('a').node.status();
+  await clock.advance(2000);
+  expect(member('a').node.status().last).toBeLessThan(last + 5);
+  expect(blockedOn(member('a'))).toMatchObject([{ reason: 'failed' }]);
+});
+
+test('a patch changes nothing else on a member whose additions are still missing', async () => {
+  const { clock, deploy, lead, member, run, said } = await openShop();
+  await deploy('b', shopWith(CITY, NEWS));
+  await lead('a');
+  const call = ['', 1, { type: 'patch' }];
+  await run(member('a').node.propose({ type: 'machine', machine: 'box', call }));
+  await clock.advance(2000);
+  expect(said(/diverged|suspended/)).toEqual([]);
+});
+
+test('migrate gets the additions of a release that was skipped', async () => {
+  const { box, deploy, run } = await openShop({ size: 1 });
+  // `migrate` first gets a table of this size without its rows.
+  await run(Promise.all(Array.from({ length: 300 }, (_, at) => box('a').put([`${at}`]))));
+  const next = defineMachine({
+    previous: shopWith(CITY, NEWS),
+    state: () => ({ sum: 0 }),
+    migrate: ({ invoice, users }) => ({
+      sum: invoice + [...users.range({ index: 'city', equals: 'Oslo' })].length,
+    }),
+    commands: {},
+    timers: { count() {} },
+    outbox: { mail: {} },
+    queries: { sum: ({ sum }) => sum },
+  });
+  await deploy('a', next);
+  expect(await run(box('a').sum())).toBe(1002);
+});
+
+test('without strict, each start warns of a missing field and index', async () => {
+  const mode = { transactional: true };
+  const { box, deploy, run, said } = await openShop({ size: 1 }, shopWith({}, {}, mode));
+  await deploy('aa', shopWith(EMAIL, NEWS, mode));
+  expect(await run(box('a').fields())).toEqual(['users', 'seen']);
+  expect(said(/state.invoice is declared, but not stored/)).toHaveLength(2);
+  expect(said(/email.* on state.users is declared, but not stored/)).toHaveLength(2);
+});
+
+test('an index with other fields under its old name causes a warning', async () => {
+  const { deploy, said } = await openShop({ size: 1 }, shopWith(CITY));
+  await deploy('a', shopWith({ city: 'email' }, { seen: new Set() }));
+  expect(said(/city.* is stored with other options/)).toHaveLength(1);
+  expect(said(/state.seen is declared as set, but stored as array/)).toHaveLength(1);
+});

@@ -1,0 +1,87 @@
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { systemClock } from 'coxswain';
+import { openCluster } from 'coxswain/cluster';
+import { backupFolder, recover } from 'coxswain/maintenance';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import {
+  freeAddress,
+  listOf,
+  open,
+  PATIENTLY,
+  recordingLogger,
+  tempFolder,
+} from '../support/open-cluster/members.ts';
+
+const DAY_MS = 86_400_000;
+const onDay = (day: number) => ({
+  ...systemClock,
+  wallMs: () => day * DAY_MS + (systemClock.now() % 1e7),
+});
+
+test('old backups are removed, but those from before a lost disk can be recovered', async () => {
+  const [member, folder] = [(await listOf('a'))('a'), tempFolder()];
+  const backups = { folder, everyMs: DAY_MS, keep: 2 };
+  const names = () =>
+    readdirSync(folder)
+      .map((name) => name.replace(/^a_.*_|T[\d.]+Z\.backup$/g, ''))
+      .sort();
+  const run = async (day: number, expected: string[]) => {
+    const cluster = await open({ ...member, backups, clock: onDay(day) });
+    await expect.poll(names, PATIENTLY).toEqual([...expected, 'notes']);
+    await cluster.keys('flags').set('day', day);
+    await cluster.close();
+  };
+  mkdirSync(join(folder, 'notes'));
+  await run(1, ['19700102']);
+  await run(2, ['19700102', '19700103']);
+  await run(3, ['19700103', '19700104']);
+  rmSync(member.data, { recursive: true });
+  await run(4, ['19700103', '19700104', '19700105']);
+
+  const last = join(folder, readdirSync(folder).find((name) => name.includes('19700104')) ?? '');
+  const data = join(tempFolder(), 'a');
+  await recover(last, data, { cluster: 'again', ...member.members[0] });
+  const again = await open({ ...member, data, name: 'again' });
+  expect((await again.keys('flags').get('day'))?.content).toBe(2);
+});
+
+test('a backup that fails is logged and shows in /metrics, and writes go on', async () => {
+  const folder = join(tempFolder(), 'file');
+  writeFileSync(folder, '');
+  const { lines, logger } = recordingLogger();
+  const backups = { folder, everyMs: DAY_MS, keep: 1 };
+  const http = await freeAddress();
+  const cluster = await open({ ...(await listOf('a'))('a'), backups, logger, http });
+  await expect.poll(() => lines.join(), PATIENTLY).toContain('a backup failed');
+  await expect(cluster.keys('flags').set('beta', true)).resolves.toBeDefined();
+  const metrics = await (await fetch(`http://${http}/metrics`)).text();
+  expect(metrics).toMatch(/^coxswain_backup_age_seconds\{.*member="a"\} \d{10}/m);
+  expect(metrics).toMatch(/^coxswain_backup_period_seconds\{.*\} 86400$/m);
+});
+
+test('openCluster refuses wrong backups, and creates nothing', async () => {
+  const data = join(tempFolder(), 'a');
+  const good = { folder: `${data}-backups`, everyMs: DAY_MS, keep: 7 };
+  const wrong = [{ keep: 0 }, { keep: undefined }, { everyMs: '1d' }, { every: 1 }, { folder: '' }];
+  for (const change of [...wrong, { folder: join(data, 'backups') }, { to: backupFolder('x') }]) {
+    const backups = { ...good, ...change };
+    await expect(openCluster({ data, backups })).rejects.toThrow(/^backups/);
+  }
+  await expect(openCluster({ data: ':memory:', backups: good })).rejects.toThrow('none, without');
+  expect(existsSync(data)).toBe(false);
+});
+
+test('variables complete the option backups, and an error names a wrong one', async () => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const [member, ignored, folder] = [(await listOf('a'))('a'), tempFolder(), tempFolder()];
+  vi.stubEnv('COXSWAIN_BACKUP_FOLDER', ignored);
+  await expect(openCluster(member)).rejects.toThrow('set COXSWAIN_BACKUP_EVERY_MS');
+  vi.stubEnv('COXSWAIN_BACKUP_EVERY_MS', '1d');
+  await expect(openCluster(member)).rejects.toThrow('COXSWAIN_BACKUP_EVERY_MS is "1d"');
+  vi.stubEnv('COXSWAIN_BACKUP_EVERY_MS', `${DAY_MS}`);
+  vi.stubEnv('COXSWAIN_BACKUP_KEEP', '7');
+  await open({ ...member, backups: { to: backupFolder(folder) } });
+  await expect.poll(() => readdirSync(folder).join(), PATIENTLY).toMatch(/\.backup$/);
+  expect(readdirSync(ignored)).toEqual([]);
+});

@@ -1,0 +1,28 @@
+import { ManualClock } from 'coxswain/testkit';
+import { expect, test } from 'vitest';
+import { CustomProposer } from '../../src/cluster/machines/calls/custom-proposer.ts';
+import { pause } from '../../src/host/index.ts';
+
+function awaitActivation(afterMs: number, readMs: number, options?: { timeoutMs: number }) {
+  const clock = new ManualClock();
+  const activeMs = clock.now() + afterMs;
+  const read = async () => {
+    await pause(clock, readMs, undefined);
+    return clock.now() >= activeMs ? [['bank', 1]] : [];
+  };
+  return clock.run(new CustomProposer('bank', { read } as never, clock).awaitMachine(options));
+}
+
+test.each([1, 30])('a call waits two seconds for its machine, with reads of %i ms', async (ms) => {
+  await expect(awaitActivation(1990, ms)).resolves.toBeUndefined();
+});
+
+test.each([
+  [2100, undefined],
+  [500, { timeoutMs: 400 }],
+])('a call does not wait %i ms for its machine, with the options %j', async (afterMs, options) => {
+  await expect(awaitActivation(afterMs, 1, options)).rejects.toMatchObject({
+    code: 'ERR_VERSION_UNSUPPORTED',
+    outcome: 'not-applied',
+  });
+});

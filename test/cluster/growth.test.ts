@@ -1,0 +1,103 @@
+import { expect, test } from 'vitest';
+import { type LeaderView, planMembers } from '../../src/cluster/rules/index.ts';
+
+const members = [...'abcde'].map((id) => ({ id, address: id }));
+
+/** The leader a, with a lost e, and with the given silences of b, c and d. */
+function view(...silences: number[]): LeaderView {
+  const followers = [...'bcde'].map((id, at) => {
+    return { id, match: 5, silentMs: silences[at] ?? 10_000, stranger: id === 'e' };
+  });
+  const e = { phase: 'member', address: 'e', founders: [], store: '1', isJoiner: true } as const;
+  return {
+    self: 'a',
+    listed: members,
+    voters: members,
+    learners: [],
+    followers,
+    records: members.map(({ id }) => ({ id, isJoining: false, stores: [] })),
+    heard: new Map([['e', e]]),
+    replaceAfterMs: 10_000,
+    faultOf: (id) => (silences['bcd'.indexOf(id)] >= 1000 ? 'is silent' : undefined),
+  };
+}
+
+test('a lost store is replaced only while the other voters are a live majority', () => {
+  expect(planMembers(view(0, 1000, 1000)).step).toBeUndefined();
+  const { change, records } = planMembers(view(0, 999, 1000)).step ?? {};
+  expect(change).toEqual({ remove: ['e'] });
+  const returns = { address: 'e', isLearner: false };
+  expect(records).toContainEqual({ id: 'e', isJoining: true, stores: ['1'], returns });
+});
+
+test('a removed id is added again although its new store answers the leader already', () => {
+  const before = view(0, 0, 0);
+  const { step } = planMembers({
+    ...before,
+    voters: members.slice(0, 4),
+    followers: before.followers.map((one) => ({ ...one, silentMs: 0, stranger: false })),
+    records: planMembers(before).step?.records ?? [],
+  });
+  expect(step?.change).toEqual({ add: [members[4]] });
+});
+
+test('a replaced store does not return, although another one had announced itself for it', () => {
+  const before = view(0, 0, 0);
+  const bearing = (incarnation) => before.followers.map((one) => ({ ...one, incarnation }));
+  const others = before.records.slice(0, 4);
+  const { step } = planMembers({
+    ...before,
+    followers: bearing('5'),
+    records: [...others, { id: 'e', isJoining: false, stores: ['3'] }],
+  });
+  expect(step?.change).toEqual({ remove: ['e'] });
+  const later = planMembers({
+    ...before,
+    followers: bearing('1'),
+    records: step?.records.map((one) => ({ ...one, isJoining: false })),
+    heard: new Map([['e', { ...before.heard.get('e'), store: '5' }]]),
+  });
+  expect(later.step).toBeUndefined();
+  expect(later.refusals.get('e')).toContain('a store that this cluster does not');
+});
+
+/** The leader a, where the given members announce damaged stores. */
+function damagedView(ids: string): LeaderView {
+  const before = view(0, 0, 0);
+  const said = (id) => ({ phase: 'empty', address: id, founders: [], isDamaged: true });
+  return {
+    ...before,
+    followers: before.followers.map((one) => {
+      return { ...one, stranger: false, silentMs: ids.includes(one.id) ? 10_000 : 0 };
+    }),
+    heard: new Map([...ids].map((id) => [id, said(id)])),
+  };
+}
+
+test('damaged members are removed while a majority works, and hear of it only afterwards', () => {
+  const both = damagedView('de');
+  const first = planMembers(both);
+  expect([first.step.change, first.removed]).toEqual([{ remove: ['d'] }, []]);
+  const voters = members.filter(({ id }) => id !== 'd');
+  const second = planMembers({ ...both, voters, records: first.step.records });
+  expect([second.step.change, second.removed]).toEqual([{ remove: ['e'] }, ['d']]);
+  const faultOf = (id) => (id === 'c' ? 'is silent' : undefined);
+  const third = planMembers({ ...both, voters, records: first.step.records, faultOf });
+  expect(third.refusals.get('e')).toContain('no working majority');
+});
+
+test('a healing does not wait for a member that was added and never came up', () => {
+  const view = damagedView('e');
+  const learners = [{ id: 'f', address: 'f:7400' }];
+  const records = [...view.records, { id: 'f', isJoining: true, stores: [] }];
+  const { step } = planMembers({ ...view, learners, records, joining: ['f'] });
+  expect(step.change).toEqual({ remove: ['e'] });
+});
+
+test('a damaged member stays while it may have the last sound state, or its store answers', () => {
+  const before = damagedView('e');
+  const plan = planMembers({ ...before, stateObstacle: () => 'it has the last state' });
+  expect([plan.step, plan.refusals.get('e')]).toEqual([undefined, expect.stringContaining('last')]);
+  const followers = before.followers.map((one) => ({ ...one, silentMs: 0 }));
+  expect(planMembers({ ...before, followers }).step).toBeUndefined();
+});

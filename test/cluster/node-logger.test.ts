@@ -1,0 +1,69 @@
+import { MemoryNetwork, MemoryStorage, RaftNode } from 'coxswain';
+import { KvMachine } from 'coxswain/kv';
+import { createTestCluster, ManualClock } from 'coxswain/testkit';
+import { expect, onTestFinished, test } from 'vitest';
+import { NOT_ADDED, nodeLogger } from '../../src/cluster/member/node-logger.ts';
+
+/** Returns what a real node logs through the adapter in its first minute alone. */
+async function logOf(listed: number, options: object) {
+  const clock = new ManualClock();
+  const lines: { level: string; count?: number; reason?: string }[] = [];
+  const at = (level: string) => (fields: object) => void lines.push({ level, ...fields });
+  const logger = { debug() {}, info: at('info'), warn: at('warn'), error: at('error') };
+  const node = await RaftNode.open({
+    cluster: 'shop',
+    id: 'a',
+    address: 'a',
+    stateMachine: await KvMachine.create(),
+    storage: new MemoryStorage(),
+    transport: new MemoryNetwork({ clock }).transport('a'),
+    logger: nodeLogger(logger, listed),
+    clock,
+    ...options,
+  });
+  onTestFinished(() => clock.run(node.close()));
+  await clock.advance(60_000);
+  return { lines, status: node.status() };
+}
+
+const bootstrap = [...'ab'].map((id) => ({ id, address: id }));
+
+test.each([
+  [3, 'info'],
+  [2, 'warn'],
+])('two voters of %i listed members are logged as %s', async (listed, level) => {
+  const { lines, status } = await logOf(listed, { bootstrap });
+  expect(lines.filter(({ count }) => count === 2)).toMatchObject([{ level }]);
+  expect(lines.map(({ reason }) => reason)).not.toContain(NOT_ADDED);
+  expect(status.waitsToBeAdded).toBe(false);
+});
+
+test('a member that waits to be added is not advised to call changeMembers', async () => {
+  const { lines, status } = await logOf(3, { join: true });
+  expect(lines).toContainEqual({ level: 'warn', reason: NOT_ADDED });
+  expect(JSON.stringify(lines)).not.toContain('changeMembers({');
+  expect(status.waitsToBeAdded).toBe(true);
+});
+
+test('a member that receives its first snapshot says so, and advises no recovery', async () => {
+  const clock = new ManualClock();
+  const lines: string[] = [];
+  const warn = (...line: unknown[]) => void lines.push(JSON.stringify(line));
+  const logger = { debug() {}, info() {}, warn, error: warn };
+  const node = { snapshot: { keepEntries: 0, chunkBytes: 1000, maxBytesPerSec: 1000 } };
+  const cluster = await createTestCluster({ size: 3, clock, logger, node, replaceAfterMs: 1000 });
+  onTestFinished(() => cluster.close());
+  const leader = await cluster.leader();
+  await clock.run(leader.keys('files').set('large', 'x'.repeat(40_000)));
+  await clock.run(Promise.all(cluster.members.map(async (each) => each.node?.takeSnapshot())));
+  await cluster.stop('c');
+  const joiner = await cluster.start('c', { emptyDisk: true });
+  await expect(clock.run(joiner.ready({ timeoutMs: 25_000 }))).rejects.toThrow(
+    /it has received [1-9]\d % of a snapshot from the leader/,
+  );
+  expect(lines.join()).not.toMatch(/log recover|follows no leader/);
+  await cluster.crash('a');
+  await cluster.crash('b');
+  await clock.advance(15_000);
+  expect(lines.join()).toContain('follows no leader');
+});

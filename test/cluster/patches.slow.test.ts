@@ -1,0 +1,198 @@
+// Patches in a cluster: releases, repairs, snapshots and live queries.
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { CustomProposer } from '../../src/cluster/machines/calls/custom-proposer.ts';
+import type { MachineData } from '../../src/cluster/machines/inspection/machine-data.ts';
+import { Comparisons } from '../../src/cluster/machines/supervision/comparisons.ts';
+import { patchRefusal } from '../../src/cluster/machines/supervision/patch-refusal.ts';
+import { PeerVersions } from '../../src/cluster/machines/supervision/peer-versions.ts';
+import { MemberBackend } from '../../src/cluster/member/member-backend.ts';
+import { Office, officeParts } from '../support/cluster/office.ts';
+import { releasing } from '../support/cluster/releasing.ts';
+import { defineInMode, legacyTest } from '../support/machine-mode.ts';
+
+const COUNT = { by: 'ann', reason: 'why', path: 'count', old: '1', value: '2' };
+
+async function offices() {
+  const opened = vi.spyOn(MemberBackend, 'open');
+  onTestFinished(() => opened.mockRestore());
+  const cluster = await releasing(Office);
+  const data = (id: string): MachineData =>
+    opened.mock.settledResults.findLast(({ value }) => value.node.id === id).value.data.get('box');
+  await cluster.run(cluster.box('a').get('count'));
+  return { ...cluster, data };
+}
+
+test('a patch reaches all members, indexes and live queries, and outlasts a snapshot', async () => {
+  const { box, data, deploy, member, run } = await offices();
+  const seen = box('w1').find.watch('anna')[Symbol.asyncIterator]();
+  expect((await run(seen.next())).value).toEqual([]);
+  const email = { path: 'bookings/4711/email', old: '"ann"', value: '"anna"' };
+  const { id } = await run(data('b').patch({ ...COUNT, ...email }));
+  expect((await run(seen.next())).value).toMatchObject([['4711', { email: 'anna' }]]);
+  await run(member('c').node.takeSnapshot());
+  await deploy('c', Office);
+  const { entries } = await run(data('c').patches({ limit: 9 }));
+  expect(entries).toMatchObject([{ id, by: 'ann', reason: 'why', ...email }]);
+  await run(data('c').patch({ by: 'ben', reason: 'back', undo: id }));
+  for (const each of 'abc') expect(await run(box(each).find('ann'))).toHaveLength(1);
+});
+
+test('no patch is taken while a release waits, and none from before it is undone', async () => {
+  const { box, data, deploy, failureOf, run, clock } = await offices();
+  const Next = defineInMode({ ...officeParts(), previous: Office, migrate() {} });
+  await run(data('a').patch(COUNT));
+  await deploy('c', Next);
+  for (const id of 'abc') {
+    expect(await failureOf(data(id).patch({ ...COUNT, old: '2', value: '3' }))).toMatchObject({
+      message: expect.stringContaining('while a release waits: a later version is on c'),
+      outcome: 'not-applied',
+    });
+  }
+  await deploy('ab', Next);
+  await clock.advance(3000);
+  const refusal = await failureOf(data('a').patch({ by: 'ann', reason: 'back', undo: 1 }));
+  expect(refusal).toMatchObject({
+    code: 'ERR_CONDITION',
+    message: expect.stringContaining('from version 1'),
+  });
+  await run(data('a').patch({ ...COUNT, old: '2', value: '4' }));
+  expect(await run(box('w1').get('count'))).toBe(4);
+});
+
+test('no patch is taken while members differ', async () => {
+  const { box, data, failureOf, lead, run } = await offices();
+  await lead('a');
+  const unequal = vi.spyOn(Comparisons.prototype, 'isUnequal');
+  onTestFinished(() => unequal.mockRestore());
+  const refused = failureOf(data('b').patch(COUNT));
+  unequal.mockReturnValue(true);
+  expect(await refused).toMatchObject({
+    message: expect.stringContaining('members have diverged'),
+  });
+  unequal.mockRestore();
+  expect(await run(box('b').get('count'))).toBe(1);
+});
+
+legacyTest('a repair brings the list of patches along', async () => {
+  const { box, clock, data, deploy, run, said } = await offices();
+  await deploy('c', defineInMode(officeParts('c')));
+  await run(data('a').patch(COUNT));
+  await run(box('a').differ());
+  await clock.advance(5000);
+  expect(said(/has taken the state/)).toHaveLength(1);
+  expect((await run(data('c').patches({ limit: 9 }))).entries).toHaveLength(1);
+});
+
+legacyTest('an export ends with an error if its member has differed meanwhile', async () => {
+  const { box, clock, data, deploy, failureOf, run } = await offices();
+  await deploy('c', defineInMode(officeParts('c')));
+  await run(box('a').fill(3000));
+  const [one, other, third] = [1, 2, 3].map(() => data('c').export());
+  for (const chunks of [one, other]) await run(chunks.next());
+  expect(await failureOf(third.next())).toMatchObject({ code: 'ERR_QUEUE_FULL' });
+  await run(box('a').differ());
+  await clock.advance(5000);
+  expect(await failureOf(one.next())).toMatchObject({ code: 'ERR_DIVERGED' });
+  expect(await failureOf(data('c').export().next())).toBeUndefined();
+});
+
+legacyTest(
+  'members stay equal after a patch of a frozen object that only one has restored',
+  async () => {
+    const { box, clock, data, deploy, member, run, said } = await offices();
+    await run(box('a').freeze());
+    await run(box('c').get('count'));
+    await run(member('c').node.takeSnapshot());
+    await deploy('c', Office);
+    await run(data('a').patch({ ...COUNT, path: 'rules/limits/0' }));
+    await clock.advance(5000);
+    expect(said(/differs/)).toEqual([]);
+    for (const id of 'abc') expect(await run(box(id).get('sameRules'))).toEqual({ limits: [2, 2] });
+  },
+);
+
+test('a patch of an object with too many keys is refused before it is logged', async () => {
+  const { box, data, failureOf, member, run } = await offices();
+  const wide = Object.fromEntries(Array.from({ length: 30_001 }, (_, at) => [`k${at}`, 1]));
+  await run(box('a').put(['wide', wide]));
+  await run(member('a').node.takeSnapshot());
+  const refusal = await failureOf(
+    data('a').patch({ ...COUNT, path: 'wide', old: '{}', value: '{}' }),
+  );
+  expect(refusal.message).toContain('wide has too many keys');
+  await run(data('a').patch({ ...COUNT, path: 'wide/k1' }));
+});
+
+test('an export has the due time of each message, as the list has', async () => {
+  const { box, data, run } = await offices();
+  await run(box('a').send('hello'));
+  const [{ dueMs }] = (await run(data('a').messages({ limit: 1 }, undefined))).entries;
+  const read = async () => {
+    let text = '';
+    for await (const chunk of data('a').export()) text += chunk;
+    return text;
+  };
+  expect(JSON.parse((await run(read())).split('\n').at(-3))).toMatchObject({ name: 'mail', dueMs });
+});
+
+test('a patch is refused if a command moves its item just before it is logged', async () => {
+  const { box, data, failureOf, run } = await offices();
+  const orders = (...ids) => ['orders', ids.map((id) => ({ id, status: 'open' }))];
+  await run(box('a').put(orders(1, 2, 3)));
+  const { guard } = await run(data('b').read({ path: 'orders/1', limit: 1 }));
+  const { propose } = CustomProposer.prototype;
+  const spy = vi.spyOn(CustomProposer.prototype, 'propose');
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementationOnce(async function (this: CustomProposer, ...given) {
+    await box('a').put(orders(2, 3));
+    return propose.apply(this, given);
+  });
+  const refund = { ...COUNT, path: 'orders/1/status', old: '"open"', value: '"refunded"', guard };
+  expect((await failureOf(data('b').patch(refund))).message).toContain('orders/1 has moved');
+  expect(await run(box('c').get('orders'))).toEqual(orders(2, 3)[1]);
+});
+
+test('the refusal of a patch in a rolling upgrade names the members to upgrade', () => {
+  const heard = { onHeard: (_from, _announcement) => {} };
+  const node = {
+    status: () => ({ machineVersion: 1, voters: [...'abcd'], learners: [] }),
+    owner: { absent: { ids: [], neededForVersions: [...'abcd'] } },
+  };
+  const machine = { supported: [], code: [] };
+  const peers = new PeerVersions(
+    { node, machine, self: 'a', clock: { now: () => 0 }, wake() {} },
+    heard,
+  );
+  heard.onHeard('b', { phase: 'member', serves: [] });
+  heard.onHeard('c', { phase: 'member' });
+  expect(patchRefusal({ node, peers }, { name: 'box' })).toMatchObject({
+    code: 'ERR_VERSION_UNSUPPORTED',
+    message: expect.stringMatching(/; upgrade c$/),
+    retryable: true,
+  });
+});
+
+test('a transactional machine takes a patch between calls, unless it breaks a rule', async () => {
+  const opened = vi.spyOn(MemberBackend, 'open');
+  onTestFinished(() => opened.mockRestore());
+  const Till = defineInMode({
+    transactional: true,
+    state: () => ({ count: 1, calls: 0, rows: [] }),
+    commands: { read: (till) => [++till.calls, till.count] },
+  });
+  const { box, clock, failureOf, run } = await releasing(Till);
+  const data = opened.mock.settledResults[0].value.data.get('box');
+  let isPatched = false;
+  const reading = Array.from({ length: 4 }, async (_, at) => {
+    while (!isPatched) {
+      await box('abca'[at]).read();
+      await new Promise((resolve) => clock.after(at, resolve));
+    }
+  });
+  await run(data.patch(COUNT).finally(() => (isPatched = true)));
+  await run(Promise.all(reading));
+  expect(await run(box('w1').read())).toEqual([expect.any(Number), 2]);
+  const shared = { path: 'rows', old: '[]', value: '[{},{"$same":"0"}]' };
+  const failure = await failureOf(data.patch({ ...COUNT, ...shared }));
+  expect(failure.message).toMatch(/breaks a rule for rows.*same object/);
+});

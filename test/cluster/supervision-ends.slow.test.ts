@@ -1,0 +1,70 @@
+// Comparisons and repairs come to an end, and then the cluster logs nothing by itself.
+import { defineMachine } from 'coxswain';
+import { KvClient } from 'coxswain/kv';
+import { expect, test } from 'vitest';
+import { clusterWorld } from '../support/cluster/cluster-world.ts';
+import { testCluster } from '../support/cluster/test-cluster.ts';
+
+/** The command `count` goes wrong on the member that it names. */
+const shopOf = (id: string) =>
+  defineMachine({
+    state: () => ({ text: '', count: 0 }),
+    commands: {
+      fill(shop, length: number) {
+        shop.text = 'x'.repeat(length);
+      },
+      count(shop, wrong: string) {
+        shop.count += id === wrong ? 2 : 1;
+      },
+    },
+    queries: { counted: ({ count }) => count },
+  });
+
+test('a repair that outlasts many comparisons ends, and loses no command', async () => {
+  const { clock, lines, run, startAll, world } = await clusterWorld({
+    node: { limits: { maxCommandBytes: 8192 } },
+  });
+  const members = await startAll((id) => ({ shop: shopOf(id) }));
+  const leader = world.leader().cluster;
+  const wrong = members.find((member) => member !== leader);
+  const { shop } = leader.machines;
+  await run(shop.fill(400_000));
+  // Each chunk takes a round trip.
+  world.network.delayMs = [5, 80];
+  await run(shop.count(wrong.node.id));
+  const isRepaired = () => lines.some((line) => line.includes('has taken the state'));
+  let count = 1;
+  for (; !isRepaired() && count < 100; count++) {
+    await run(shop.count('nobody'));
+    await clock.advance(200);
+  }
+  expect(isRepaired()).toBe(true);
+  await clock.advance(500);
+  expect(await run(wrong.machines.shop.counted(undefined, { consistency: 'local' }))).toBe(count);
+});
+
+test('a former leader whose entries were replaced lets an idle cluster log nothing', async () => {
+  const { clock, crash, members, run, start } = await testCluster({
+    workers: 0,
+    machines: { shop: shopOf('any') },
+  });
+  await run(members[0].machines.shop.count('nobody'));
+  await clock.advance(3000);
+  for (const id of 'bc') await crash(id);
+  const keys = new KvClient({ proposer: members[0].node, namespace: 'app' });
+  for (let count = 0; count < 300; count++) {
+    keys.set('lost', count).catch(() => undefined);
+    await clock.settle();
+  }
+  const { last: formerLast } = members[0].node.status();
+  await crash('a');
+
+  for (const id of 'bc') await start(id);
+  await run(members[1].machines.shop.count('nobody'));
+  await run((await start('a')).ready());
+  await clock.advance(3000);
+  const { last } = members[1].node.status();
+  expect(last).toBeLessThan(formerLast);
+  await clock.advance(5000);
+  expect(members[1].node.status().last).toBe(last);
+});

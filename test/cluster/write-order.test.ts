@@ -1,0 +1,64 @@
+// The writes of one process are applied in the order of their calls, although it awaits none.
+import { describe, expect, test } from 'vitest';
+import { testCluster } from '../support/cluster/test-cluster.ts';
+import { defineInMode } from '../support/machine-mode.ts';
+
+const List = defineInMode({
+  state: () => ({ items: [] as number[] }),
+  commands: {
+    add({ items }, item: number) {
+      if (item < 0) throw new RangeError('negative');
+      return items.push(item);
+    },
+  },
+});
+
+/** Each resolves with the place of its write among all that were applied. A negative one fails. */
+const WRITES = {
+  keys: async (cluster, item: number) => {
+    const options = item < 0 ? { ifRevision: 1_000_000 } : {};
+    return (await cluster.keys('app').set('item', item, options)).version;
+  },
+  machine: (cluster, item: number) => cluster.machines.list.add(item),
+};
+
+const upTo = (count: number) => Array.from({ length: count }, (_, at) => at + 1);
+
+describe.each([
+  ['member', 'keys'],
+  ['member', 'machine'],
+  ['worker', 'keys'],
+  ['worker', 'machine'],
+] as const)('the writes of a %s (%s)', (role, target) => {
+  async function begin() {
+    const cluster = await testCluster({ machines: { list: List } });
+    const caller = role === 'member' ? cluster.members[1] : cluster.workers[0];
+    return { ...cluster, write: (item: number) => WRITES[target](caller, item) };
+  }
+
+  test.each(['crash', 'isolate'] as const)(
+    'keep their order when the leader is lost (%s)',
+    async (how) => {
+      const cluster = await begin();
+      const { clock, run, write } = cluster;
+      const places = [await run(write(1))];
+      // Some writes are lost with the leader, some wait for the election, and some follow it.
+      for (let item = 2; item <= 40; item++) {
+        places.push(write(item));
+        if (item === 10) await cluster[how]('a');
+        await clock.advance(item < 15 ? 1 : 100);
+      }
+      expect(await run(Promise.all(places))).toEqual(upTo(40));
+      expect(await cluster.leader()).not.toBe(cluster.members[0]);
+    },
+  );
+
+  test('keep their order around one that fails, also during an election', async () => {
+    const { crash, run, write } = await begin();
+    const send = (items: number[]) => items.map((item) => write(item).catch(() => 'failed'));
+    const before = send([1, -1, 2]);
+    await crash('a');
+    const places = await run(Promise.all([...before, ...send([3, -1, 4])]));
+    expect(places).toEqual([1, 'failed', 2, 3, 'failed', 4]);
+  });
+});
