@@ -2,9 +2,9 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Supervisor } from '../../src/cluster/machines/supervision/supervisor.ts';
 import { DEFINITION, defineMachine } from '../../src/machines/defined/index.ts';
-import { machinesOf } from '../../tools/sim-swarm/application/machines.ts';
-import { AMPLE_BYTES } from '../../tools/sim-swarm/world/host-disk.ts';
-import { memberOf } from '../../tools/sim-swarm/world/member-options.ts';
+import { machinesOf } from '../../tools/sim/swarm/application/machines.ts';
+import { AMPLE_BYTES } from '../../tools/sim/swarm/world/host-disk.ts';
+import { memberOf } from '../../tools/sim/swarm/world/member-options.ts';
 import {
   codeOf,
   interruptHealing,

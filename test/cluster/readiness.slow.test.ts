@@ -1,6 +1,6 @@
 // A member that is far behind is not ready. What slows all members down leaves them ready.
 import { describe, expect, test } from 'vitest';
-import { callsOf } from '../../tools/sim-swarm/application/machines.ts';
+import { callsOf } from '../../tools/sim/swarm/application/machines.ts';
 import { codeOf, keysOf, withHosts } from '../support/cluster/hosts.ts';
 
 const SLOW_SNAPSHOTS = {

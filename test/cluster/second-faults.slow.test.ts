@@ -1,8 +1,8 @@
 // Damage and healing, each with one more ordinary fault.
 import { purge } from 'coxswain/cluster';
 import { describe, expect, test } from 'vitest';
-import { AMPLE_BYTES, DATA } from '../../tools/sim-swarm/world/host-disk.ts';
-import { memberOf } from '../../tools/sim-swarm/world/member-options.ts';
+import { AMPLE_BYTES, DATA } from '../../tools/sim/swarm/world/host-disk.ts';
+import { memberOf } from '../../tools/sim/swarm/world/member-options.ts';
 import {
   codeOf,
   countKeys,

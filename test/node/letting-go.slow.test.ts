@@ -1,7 +1,7 @@
 // A leader whose store, machine or event loop stands still makes room for another, once.
 import { MemoryStorage, type StallEvent, type Storage } from 'coxswain';
 import { afterEach, describe, expect, test } from 'vitest';
-import { OwnClock } from '../../tools/sim-disk/nodes/index.ts';
+import { OwnClock } from '../../tools/sim/disk/nodes/index.ts';
 import { type Node, type Options, storageWith, World } from '../support/cluster/nodes.ts';
 import { Recorder } from '../support/cluster/recorder.ts';
 

@@ -1,6 +1,6 @@
 // A process that stands still, sleeps, or has its wall clock set, among others that do not.
 import { afterEach, describe, expect, test } from 'vitest';
-import { OwnClock } from '../../tools/sim-disk/nodes/index.ts';
+import { OwnClock } from '../../tools/sim/disk/nodes/index.ts';
 import { isInstant, World } from '../support/cluster/nodes.ts';
 
 const ELECTION_MAX_MS = 300;

@@ -1,6 +1,10 @@
 // The mistakes of a machine's author, on whole members in simulation.
 import { expect, test } from 'vitest';
-import { drawAuthorsPlan, MISTAKES, simulateAuthors } from '../../tools/sim-disk/authors/index.ts';
+import {
+  drawAuthorsPlan,
+  MISTAKES,
+  simulateAuthors,
+} from '../../tools/sim/machine-mistakes/index.ts';
 import { howMany } from '../support/how-many.ts';
 
 const QUIET = {

@@ -1,6 +1,6 @@
 // Machines on a database, with shallow snapshots, on whole nodes in simulation.
 import { expect, test } from 'vitest';
-import { drawShallowPlan, simulateShallow } from '../../tools/sim-disk/shallow/index.ts';
+import { drawShallowPlan, simulateShallow } from '../../tools/sim/shallow-snapshots/index.ts';
 
 test('members with shallow snapshots keep everything that callers were told', async () => {
   const happened = new Set<string>();

@@ -1,6 +1,6 @@
 // Whole nodes on simulated disks: nothing confirmed is lost, and a disk that lies is found.
 import { expect, test } from 'vitest';
-import { drawNodesPlan, simulateNodes, tryEndPoints } from '../../tools/sim-disk/nodes/index.ts';
+import { drawNodesPlan, simulateNodes, tryEndPoints } from '../../tools/sim/disk/nodes/index.ts';
 import { howMany } from '../support/how-many.ts';
 
 const SEEDS = howMany(3, 15);

@@ -1,6 +1,6 @@
 // Members that are started from a list: growth, lost stores and duplicate ids, in simulation.
 import { expect, test } from 'vitest';
-import { drawListedPlan, simulateListed } from '../../tools/sim-disk/listed/index.ts';
+import { drawListedPlan, simulateListed } from '../../tools/sim/bootstrap/index.ts';
 import { howMany } from '../support/how-many.ts';
 
 const SEEDS = howMany(3, 12);

@@ -1,7 +1,7 @@
-// The search of releases (`tools/sim-releases`), with the seeds that have found a fault.
+// The search of releases (`tools/sim/releases`), with the seeds that have found a fault.
 import { expect, test } from 'vitest';
-import { drawPlan } from '../../tools/sim-releases/plan.ts';
-import { simulateReleases } from '../../tools/sim-releases/simulate-releases.ts';
+import { drawPlan } from '../../tools/sim/releases/plan.ts';
+import { simulateReleases } from '../../tools/sim/releases/simulate-releases.ts';
 
 test.each([
   [15, 'only timers differ between two codes'],

@@ -14,7 +14,7 @@ import {
 } from 'coxswain/testkit';
 import { describe, expect, test } from 'vitest';
 import { DISAGREEING, HOPELESS } from '../../src/testkit/simulator/marks/mark-labels.ts';
-import { scriptOf } from '../../tools/sim/script.ts';
+import { scriptOf } from '../../tools/sim/core/script.ts';
 import { runScript } from '../scenarios/runner/script.ts';
 import { bundle } from '../support/bundle.ts';
 import { howMany } from '../support/how-many.ts';
@@ -26,7 +26,7 @@ const SEEDS = Number(process.env['SEEDS'] ?? howMany(15, SEEDS_FOR_ALL));
 const fixed: FaultFamily[] = ['network', 'partition', 'disk', 'clock', 'process', 'aimed'];
 const run = promisify(execFile);
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const program = join(await bundle(['tools/sim/main.ts']), 'tools/sim/main.mjs');
+const program = join(await bundle(['tools/sim/core/main.ts']), 'tools/sim/main.mjs');
 
 function sim(...words: string[]): Promise<{ stdout: string; stderr: string; code?: number }> {
   return run('node', [program, ...words], { cwd: root, maxBuffer: 1 << 26 });

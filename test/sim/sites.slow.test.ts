@@ -1,8 +1,8 @@
 // Whole sites that replicate to each other, in virtual time. `npm run sim:sites` runs more of them.
 import { describe, expect, it } from 'vitest';
-import { drawPlan } from '../../tools/sim-sites/draw-plan.ts';
-import { simulateMerges } from '../../tools/sim-sites/simulate-merges.ts';
-import { simulateSites } from '../../tools/sim-sites/simulate-sites.ts';
+import { drawPlan } from '../../tools/sim/sites/draw-plan.ts';
+import { simulateMerges } from '../../tools/sim/sites/simulate-merges.ts';
+import { simulateSites } from '../../tools/sim/sites/simulate-sites.ts';
 
 /** `npm run search` runs hundreds of others. */
 const SEEDS = 5;

@@ -1,7 +1,7 @@
 // The checks of `npm run sim:swarm` on histories that are made by hand. `test:sim` runs the seeds.
 import { expect, test } from 'vitest';
-import { PROMISES, violationsIn } from '../../tools/sim-swarm/checks/promises.ts';
-import { History } from '../../tools/sim-swarm/history.ts';
+import { PROMISES, violationsIn } from '../../tools/sim/swarm/checks/promises.ts';
+import { History } from '../../tools/sim/swarm/history.ts';
 
 const SECONDS = Array.from({ length: 60 }, (_, second) => 1000 * second);
 const span = (startMs: number, endMs = startMs + 10) => ({ startMs, endMs });

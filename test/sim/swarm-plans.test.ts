@@ -5,10 +5,10 @@ import {
   FEATURES,
   type Plan,
   VARIANTS,
-} from '../../tools/sim-swarm/plans/plan.ts';
-import { describePlan, parsePlan } from '../../tools/sim-swarm/plans/plan-text.ts';
-import { drawPlan } from '../../tools/sim-swarm/plans/profiles.ts';
-import { shrink } from '../../tools/sim-swarm/plans/shrink.ts';
+} from '../../tools/sim/swarm/plans/plan.ts';
+import { describePlan, parsePlan } from '../../tools/sim/swarm/plans/plan-text.ts';
+import { drawPlan } from '../../tools/sim/swarm/plans/profiles.ts';
+import { shrink } from '../../tools/sim/swarm/plans/shrink.ts';
 
 const large: Plan = {
   seed: 0,

@@ -3,9 +3,9 @@ import { expect, test } from 'vitest';
 import { finishSettingAside, setStoreAside } from '../../src/cluster/member/set-aside.ts';
 import { ManualClock } from '../../src/testkit/manual-clock.ts';
 import { Random } from '../../src/testkit/simulator/plan/random.ts';
-import { drawPlan } from '../../tools/sim-swarm/plans/profiles.ts';
-import { simulateSwarm } from '../../tools/sim-swarm/simulate-swarm.ts';
-import { DATA, HostDisk } from '../../tools/sim-swarm/world/host-disk.ts';
+import { drawPlan } from '../../tools/sim/swarm/plans/profiles.ts';
+import { simulateSwarm } from '../../tools/sim/swarm/simulate-swarm.ts';
+import { DATA, HostDisk } from '../../tools/sim/swarm/world/host-disk.ts';
 
 test('a plan gives the same run again in the same process', { timeout: 120_000 }, async () => {
   const first = await simulateSwarm(drawPlan(0, 'archive'));

@@ -1,12 +1,12 @@
 // Random tables between real databases. `npm run sim:tables` runs more of them.
 import * as databases from 'coxswain/databases';
 import { afterAll, describe, expect, it } from 'vitest';
-import { canonical } from '../../tools/sim-tables/canonical.ts';
-import type { Library } from '../../tools/sim-tables/database.ts';
-import { drawPlan } from '../../tools/sim-tables/draw-plan.ts';
-import type { Plan, Step } from '../../tools/sim-tables/plan.ts';
-import { shrink } from '../../tools/sim-tables/shrink.ts';
-import { Workshop } from '../../tools/sim-tables/workshop.ts';
+import { canonical } from '../../tools/sim/tables/canonical.ts';
+import type { Library } from '../../tools/sim/tables/database.ts';
+import { drawPlan } from '../../tools/sim/tables/draw-plan.ts';
+import type { Plan, Step } from '../../tools/sim/tables/plan.ts';
+import { shrink } from '../../tools/sim/tables/shrink.ts';
+import { Workshop } from '../../tools/sim/tables/workshop.ts';
 
 /** Each of PostgreSQL, MariaDB and SQLite is a source and a target. 16 has two-way tables. */
 const SEEDS = [0, 1, 4, 7, 12, 15, 16];

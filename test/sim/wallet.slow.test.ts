@@ -1,8 +1,8 @@
-// The search of transactional machines (`tools/sim-wallet`): its judge, and seeds that are known
+// The search of transactional machines (`tools/sim/wallet`): its judge, and seeds that are known
 // to find a planted bug.
 import { expect, test } from 'vitest';
-import { drawPlan } from '../../tools/sim-wallet/plan.ts';
-import { simulateWallet } from '../../tools/sim-wallet/simulate-wallet.ts';
+import { drawPlan } from '../../tools/sim/wallet/plan.ts';
+import { simulateWallet } from '../../tools/sim/wallet/simulate-wallet.ts';
 
 test('a machine that checks first passes, and a seed repeats its run exactly', async () => {
   const report = await simulateWallet(drawPlan(1, 'logged'));

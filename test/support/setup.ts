@@ -1,7 +1,7 @@
 // Runs before each test file.
 import fc from 'fast-check';
 import { afterAll, beforeEach } from 'vitest';
-import { trackAsyncContexts } from '../../tools/sim-swarm/world/leftovers.ts';
+import { trackAsyncContexts } from '../../tools/sim/swarm/world/leftovers.ts';
 import { TEST_SEED } from './seed.ts';
 
 // By default, fast-check takes its seed from the time of day.

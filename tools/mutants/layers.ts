@@ -253,15 +253,15 @@ async function runWorker(
 }
 
 function runSites(root: string, from: number, count: number): Promise<Verdict> {
-  return runSeeds('sites', root, ['tools/sim-sites/main.ts', '--failures', '1'], from, count);
+  return runSeeds('sites', root, ['tools/sim/sites/main.ts', '--failures', '1'], from, count);
 }
 
 function runListed(root: string, from: number, count: number): Promise<Verdict> {
-  return runSeeds('listed', root, ['tools/sim-disk/main.ts', '--listed'], from, count);
+  return runSeeds('listed', root, ['tools/sim/disk/main.ts', '--listed'], from, count);
 }
 
 function runWallet(root: string, from: number, count: number): Promise<Verdict> {
-  return runSeeds('wallet', root, ['tools/sim-wallet/main.ts', '--failures', '1'], from, count);
+  return runSeeds('wallet', root, ['tools/sim/wallet/main.ts', '--failures', '1'], from, count);
 }
 
 function runSwarm(
@@ -270,7 +270,7 @@ function runSwarm(
   from: number,
   count: number,
 ): Promise<Verdict> {
-  const command = ['tools/sim-swarm/main.ts', '--failures', '1'];
+  const command = ['tools/sim/swarm/main.ts', '--failures', '1'];
   return runSeeds(
     'swarm',
     root,

@@ -3,7 +3,7 @@
 //
 // A simulation is synchronous, and uses only `apply`, `digest` and `query` of a machine. So a seed
 // takes milliseconds, and a search is a plain loop. Machines with promises, codecs and stores are
-// tested by the simulation of whole nodes in tools/sim-disk.
+// tested by the simulation of whole nodes in tools/sim/disk.
 
 import { drawPlan } from './plan/draw-plan.ts';
 import { type Minimized, minimizePlan } from './plan/minimize.ts';

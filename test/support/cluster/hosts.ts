@@ -1,10 +1,10 @@
 // Members of `openCluster` on simulated hosts, whose disks and clocks a test can break.
 import { expect } from 'vitest';
-import { machinesOf } from '../../../tools/sim-swarm/application/machines.ts';
-import { Host } from '../../../tools/sim-swarm/world/host.ts';
-import { DATA } from '../../../tools/sim-swarm/world/host-disk.ts';
-import { MIN_FREE_BYTES } from '../../../tools/sim-swarm/world/member-options.ts';
-import { World } from '../../../tools/sim-swarm/world/world.ts';
+import { machinesOf } from '../../../tools/sim/swarm/application/machines.ts';
+import { Host } from '../../../tools/sim/swarm/world/host.ts';
+import { DATA } from '../../../tools/sim/swarm/world/host-disk.ts';
+import { MIN_FREE_BYTES } from '../../../tools/sim/swarm/world/member-options.ts';
+import { World } from '../../../tools/sim/swarm/world/world.ts';
 
 export const SICKNESSES = {
   'has a hung disk': ({ disk }) => disk.delays.add(() => new Promise(() => {})),

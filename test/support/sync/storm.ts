@@ -2,9 +2,9 @@
 import { TransportCarrier } from 'coxswain/carriers';
 import { SyncObserver } from 'coxswain/sync';
 import { ManualClock, Random } from 'coxswain/testkit';
-import { readFinalState } from '../../../tools/sim-sites/final-state.ts';
-import { Ledger } from '../../../tools/sim-sites/ledger.ts';
-import { NAMESPACE } from '../../../tools/sim-sites/plan.ts';
+import { readFinalState } from '../../../tools/sim/sites/final-state.ts';
+import { Ledger } from '../../../tools/sim/sites/ledger.ts';
+import { NAMESPACE } from '../../../tools/sim/sites/plan.ts';
 import {
   ADDRESSES,
   type Backup,

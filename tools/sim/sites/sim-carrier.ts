@@ -1,0 +1,77 @@
+// Carries requests between the simulated sites. It drops, delays and duplicates them.
+import type { AskOptions, SyncAnswer, SyncCarrier } from '../../../src/contracts/index.ts';
+import { CoxswainError } from '../../../src/errors.ts';
+import type { World } from './world.ts';
+
+export class SimCarrier implements SyncCarrier {
+  readonly supports = { maxMessageBytes: 8 * 1024 * 1024 };
+  readonly #world: World;
+  readonly #site: string;
+  #handler: SyncAnswer | undefined;
+  #isClosed = false;
+
+  constructor(world: World, site: string) {
+    this.#world = world;
+    this.#site = site;
+  }
+
+  async open(_site: string, handler: SyncAnswer): Promise<void> {
+    this.#handler = handler;
+  }
+
+  async ask(
+    site: string,
+    address: string,
+    request: Uint8Array,
+    { signal, timeoutMs }: AskOptions,
+  ): Promise<Uint8Array> {
+    const world = this.#world;
+    world.count('request');
+    this.#checkLength(request);
+    return new Promise((resolve, reject) => {
+      const fail = (message: string) => {
+        reject(new CoxswainError('ERR_TRANSPORT', message, { retryable: true }));
+      };
+      const cancel = world.clock.after(timeoutMs, () => fail('the request timed out'));
+      signal.addEventListener('abort', () => fail('the request was aborted'), { once: true });
+      const deliver = async (isRepeated: boolean) => {
+        await world.travel();
+        if (world.isLucky(world.plan.loss)) return world.count('request lost');
+        if (world.offline === site || world.offline === this.#site) return fail('no network');
+        const handler = world.sites.get(site)?.carrierAt(address);
+        if (handler === undefined) return fail(`${site} is down`);
+        const response = await handler.receive(this.#site, request, signal);
+        this.#checkLength(response);
+        await world.travel();
+        if (isRepeated) return;
+        if (world.isLucky(world.plan.loss)) return world.count('response lost');
+        cancel();
+        resolve(response);
+      };
+      const settled = (error: unknown) => {
+        cancel();
+        reject(error);
+      };
+      deliver(false).catch(settled);
+      if (!world.isLucky(0.1)) return;
+      world.count('request repeated');
+      deliver(true).catch(() => undefined);
+    });
+  }
+
+  async receive(from: string, request: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+    if (this.#handler === undefined || this.#isClosed) {
+      throw new CoxswainError('ERR_CLOSED', 'it is closed', { retryable: true });
+    }
+    return this.#handler(from, request, signal);
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+  }
+
+  #checkLength({ length }: Uint8Array): void {
+    if (length <= this.supports.maxMessageBytes) return;
+    throw new CoxswainError('ERR_COMMAND_TOO_LARGE', `a message has ${length} bytes`);
+  }
+}

@@ -1,0 +1,240 @@
+// A simulated site: the log that its members share, and the writes of its users.
+import type { Clock } from '../../../src/contracts/index.ts';
+import {
+  DEFAULT_SITE,
+  type KvCommand,
+  type KvProposer,
+  type KvResult,
+} from '../../../src/kv/index.ts';
+import { NEWEST_KV_VERSION } from '../../../src/kv/internal.ts';
+import { encodeUtf8 } from '../../../src/lib/encodings.ts';
+import { skipLostRevisions } from '../../../src/sync/index.ts';
+import { SyncMetadata } from '../../../src/sync/stream/index.ts';
+import type { Vector, Version } from '../../../src/versions/index.ts';
+import { eventsIn } from './events-in.ts';
+import type { FieldChange, FieldLedger } from './field-ledger.ts';
+import type { JudgedSite, Ledger } from './ledger.ts';
+import { CommandOpener } from './opened-commands.ts';
+import { KEYS, NAMESPACE, type Plan } from './plan.ts';
+import type { SimCarrier } from './sim-carrier.ts';
+import { type SharedLog, SimMember } from './sim-member.ts';
+import type { World } from './world.ts';
+
+interface Entry {
+  readonly command: KvCommand;
+  /** The transaction inside the command. */
+  readonly opened: KvCommand;
+  readonly timeMs: number;
+  readonly machineVersion: number;
+}
+
+/** How a user's write differs from the usual one. */
+interface Unusual {
+  /** Builds the value from its unique string. `command` would write the plain strings. */
+  readonly shape?: (text: string, command: KvCommand) => unknown;
+  readonly labels?: Readonly<Record<string, string>>;
+}
+
+export interface Ledgers {
+  readonly ledger: Ledger;
+  readonly fields: FieldLedger;
+}
+
+export class SimSite implements SharedLog, JudgedSite {
+  readonly name: string;
+  readonly peers: readonly string[];
+  readonly clock: Clock;
+  readonly #world: World;
+  readonly #ledger: Ledger;
+  readonly #fields: FieldLedger;
+  entries: Entry[] = [];
+  members: readonly SimMember[] = [];
+  leader: SimMember | undefined;
+  /** How far this site's wall clock is ahead, in ms. */
+  skewMs = 0;
+  cluster = 'first';
+  machineVersion: number;
+  /** The leases that users have not revoked yet. */
+  readonly leases: number[] = [];
+  readonly #opener = new CommandOpener();
+
+  constructor(world: World, { fields, ledger }: Ledgers, name: string, peers: readonly string[]) {
+    this.#fields = fields;
+    this.#world = world;
+    this.#ledger = ledger;
+    this.name = name;
+    this.peers = peers;
+    this.machineVersion = world.plan.extremes?.machineVersion ?? NEWEST_KV_VERSION;
+    const { clock } = world;
+    this.clock = {
+      now: () => clock.now(),
+      wallMs: () => clock.wallMs() + this.skewMs,
+      after: (ms, callback) => clock.after(ms, callback),
+      soon: (callback) => clock.soon(callback),
+    };
+  }
+
+  /**
+   * Starts the site's processes from its log, followed by `unconfirmed` writes that a majority
+   * never committed.
+   */
+  async start(unconfirmed = 0, skips = false): Promise<void> {
+    const ids = ['a', 'b'].slice(0, 1 + this.#world.below(2));
+    const opened = ids.map((id) => SimMember.open(this.#world, this, id));
+    this.members = await Promise.all(opened);
+    this.leader = this.members[0];
+    for (const member of this.members) member.catchUp();
+    this.#fields.restored(this.name, this.leader?.machine.revision ?? 0);
+    if (this.entries.length === 0 && this.#world.plan.extremes?.isNamedLater === true) {
+      this.append({ type: 'configure', settings: { site: DEFAULT_SITE }, adopts: 0 });
+      for (let count = 0; count < 3; count++) this.write([this.#world.pick(KEYS)], false);
+    }
+    for (let count = 0; count < unconfirmed; count++) this.write([this.#world.pick(KEYS)], false);
+    if (skips) await this.#skipLostRevisions();
+    for (const member of this.members) {
+      member.engine.start().catch((error: unknown) => {
+        if (!member.isDown) this.#ledger.fault(`${this.name} cannot start: ${String(error)}`);
+      });
+    }
+  }
+
+  /** A recovered cluster has one member, whose commands do not fail. */
+  async #skipLostRevisions(): Promise<void> {
+    const { machine } = this.leader as SimMember;
+    const proposer: KvProposer = {
+      propose: async (command) => {
+        // The simulation must repeat, so it draws the epoch itself.
+        const epoch = `skipped-${this.entries.length}`;
+        return {
+          ...this.append(command.type === 'epoch' ? { ...command, epoch } : command),
+          term: 1,
+        };
+      },
+      read: async (query) => machine.query(query),
+    };
+    // The simulated clock begins before the day from which skipped revisions are counted.
+    const clock = { ...this.clock, wallMs: () => Date.UTC(2027, 0) };
+    await skipLostRevisions(proposer, machine, { clock });
+    for (const member of this.members) member.catchUp();
+  }
+
+  async crash(): Promise<void> {
+    for (const member of this.members) member.crash();
+    await this.start();
+  }
+
+  /** Restarts the site with the newest version of the machine. */
+  async upgrade(): Promise<void> {
+    if (this.machineVersion === NEWEST_KV_VERSION) return;
+    this.machineVersion = NEWEST_KV_VERSION;
+    await this.crash();
+  }
+
+  revokeLeases(): void {
+    for (const lease of this.leases.splice(0)) this.append({ type: 'revoke', lease });
+  }
+
+  /** Restores the site's disks to an earlier state. */
+  async restore(count: number, how: Plan['restore']): Promise<void> {
+    const isAnnounced = how !== 'unannounced';
+    for (const member of this.members) member.crash();
+    this.#ledger.restored(this.entries.slice(count).map(({ opened }) => opened));
+    this.entries = this.entries.slice(0, count);
+    if (isAnnounced) this.cluster = `recovered ${this.cluster}`;
+    await this.start(isAnnounced ? this.#world.below(3) : 0, how === 'skipping');
+  }
+
+  elect(): void {
+    const deposed = this.#world.plan.hasTwoSenders === true ? this.leader : undefined;
+    for (const member of this.members) if (member !== deposed) member.follow();
+    this.leader = this.#world.pick(this.members);
+    this.leader.lead();
+    if (deposed !== undefined && deposed !== this.leader) this.#world.count('two senders');
+  }
+
+  carrierAt(address: string): SimCarrier | undefined {
+    const member = this.members.find(({ id }) => id === address) ?? this.members[0];
+    return member?.isDown === false ? member.carrier : undefined;
+  }
+
+  append(command: KvCommand): { readonly index: number; readonly result: KvResult } {
+    const timeMs = Math.floor(this.clock.wallMs());
+    const opened = this.#opener.open(command, timeMs);
+    this.entries.push({ command, opened, timeMs, machineVersion: this.machineVersion });
+    const { leader } = this;
+    if (leader === undefined) throw new Error('no leader');
+    while (leader.applied < this.entries.length - 1) this.applyNext(leader);
+    return { index: this.entries.length, result: this.applyNext(leader) };
+  }
+
+  applyNext(member: SimMember): KvResult {
+    const entry = this.entries[member.applied];
+    if (entry === undefined) throw new Error('nothing to apply');
+    const { command: closed, machineVersion, opened: command, timeMs } = entry;
+    const index = ++member.applied;
+    const context = { index, term: 1, timeMs, machineVersion, random: () => 0 };
+    const { siteLog } = member.machine;
+    const isFirst = member === this.leader;
+    if (isFirst) {
+      this.#ledger.applying(command, (key) => siteLog.latest(NAMESPACE, key));
+    }
+    const epoch = siteLog.site;
+    const result = member.machine.apply(closed, context);
+    if (command.type === 'epoch' && siteLog.site !== epoch && index === this.entries.length) {
+      this.#fields.renamed(epoch, siteLog.site, command.since);
+    }
+    if (result.ok && isFirst) {
+      this.#ledger.applied(command, siteLog);
+      for (const { key, namespace, received } of command.type === 'write' ? command.writes : []) {
+        const version = namespace === NAMESPACE ? siteLog.latest(namespace, key) : undefined;
+        if (version !== undefined) this.#fields.stored(version, received?.version);
+      }
+      if (closed.type === 'chunk' && command !== closed) this.#world.count('transaction in chunks');
+      for (const event of eventsIn(command)) this.#world.count(event);
+    }
+    return result;
+  }
+
+  latest(key: string): Version | undefined {
+    this.leader?.catchUp();
+    return this.leader?.machine.siteLog.latest(NAMESPACE, key);
+  }
+
+  knownWrites(): Vector {
+    const log = this.leader?.machine.siteLog;
+    return log === undefined ? {} : new SyncMetadata(log, [NAMESPACE]).versionVector();
+  }
+
+  edit(key: string, value: object, changes: readonly FieldChange[]): void {
+    const content = encodeUtf8(JSON.stringify(value));
+    const writes = [{ namespace: NAMESPACE, key, content, contentType: 'application/json' }];
+    const { result } = this.append({ type: 'write', by: this.name, writes });
+    const written = this.latest(key);
+    if (!result.ok || written === undefined) throw new Error(`refused: ${JSON.stringify(result)}`);
+    this.#fields.edited(this.name, written, changes);
+  }
+
+  /** A user writes a unique string to some keys in one transaction, or deletes them. */
+  write(keys: readonly string[], isDeletion: boolean, unusual: Unusual = {}): void {
+    const ledger = this.#ledger;
+    const before = new Map(keys.map((key) => [key, this.latest(key)]));
+    const written = keys.filter((key) => !isDeletion || before.get(key)?.deleted === false);
+    if (written.length === 0) return;
+    const text = ledger.nextText(this.name);
+    const { labels, shape } = unusual;
+    const commandOf = (toValue: (text: string) => unknown): KvCommand => {
+      const writes = written.map((key) => {
+        const content = encodeUtf8(JSON.stringify(toValue(`${text}${key.slice(-9)}`)));
+        const value = isDeletion ? { delete: true } : { content, contentType: 'application/json' };
+        return { namespace: NAMESPACE, key, ...value };
+      });
+      return { type: 'write', by: this.name, writes, ...(labels && { labels }) };
+    };
+    const usual = commandOf((each) => each);
+    const { result } = this.append(shape ? commandOf((each) => shape(each, usual)) : usual);
+    if (!result.ok) throw new Error(`refused: ${JSON.stringify(result)}`);
+    for (const key of written) ledger.wrote(this, before.get(key), this.latest(key));
+    const names = written.slice(0, 3).map((key) => key.slice(-9));
+    this.#world.note(this.name, `${isDeletion ? 'deletes' : 'writes'} ${names} ${text}`);
+  }
+}

@@ -1,0 +1,71 @@
+// The world of one run: its random numbers, its time, and its sites.
+import type { SyncAnswer } from '../../../src/contracts/index.ts';
+
+import { createPrng, nextFloat, type Prng } from '../../../src/lib/prng.ts';
+import { ManualClock } from '../../../src/testkit/index.ts';
+import type { Plan } from './plan.ts';
+import { resolverOf } from './resolvers.ts';
+
+/** A site, as the network sees it. */
+export interface Reachable {
+  /** Undefined while the process at that address is down. */
+  carrierAt(address: string): { readonly receive: SyncAnswer } | undefined;
+}
+
+export class World {
+  readonly clock: ManualClock = new ManualClock();
+  readonly sites: Map<string, Reachable> = new Map();
+  readonly plan: Plan;
+  /** The number of times that each event occurred. */
+  readonly events: Record<string, number> = {};
+  readonly #prng: Prng;
+  #ticks = 0;
+  /** While it is false, no message is lost and no process crashes. */
+  isStormy = true;
+  /** The site that no request reaches or leaves. */
+  offline: string | undefined;
+  trace: ((line: string) => void) | undefined;
+
+  constructor(plan: Plan) {
+    this.plan = plan;
+    this.#prng = createPrng(plan.seed * 7919 + 1);
+  }
+
+  random = (): number => nextFloat(this.#prng);
+
+  /** A time of day for runs that do not move the clock. */
+  nextMs(): number {
+    return this.clock.wallMs() + ++this.#ticks;
+  }
+
+  below(max: number): number {
+    return Math.floor(this.random() * max);
+  }
+
+  isLucky(chance: number): boolean {
+    return this.isStormy && this.random() < chance;
+  }
+
+  pick<T>(items: readonly T[]): T {
+    return items[this.below(items.length)] as T;
+  }
+
+  /** True if this site has the default resolver. */
+  mergesFields(site: string): boolean {
+    return resolverOf(this.plan, site) === undefined;
+  }
+
+  count(event: string): void {
+    this.events[event] = (this.events[event] ?? 0) + 1;
+  }
+
+  note(site: string, what: string): void {
+    this.trace?.(`${String(this.clock.now()).padStart(8)} ${site.padEnd(4)} ${what}`);
+  }
+
+  /** Resolves after a random network delay. */
+  travel(): Promise<void> {
+    const ms = this.isStormy && this.random() < 0.1 ? this.below(3000) : this.below(30);
+    return new Promise((resolve) => void this.clock.after(ms, resolve));
+  }
+}

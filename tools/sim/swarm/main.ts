@@ -1,0 +1,144 @@
+// npm run sim:swarm: takes whole clusters with a random subset of all features through a random
+// subset of all faults, and checks the promises of the guides. `usage` lists the options.
+import { parseArgs } from 'node:util';
+import { runCommand, UsageError, wholeNumber } from '../command.ts';
+import type { Violation } from './checks/promises.ts';
+import type { Plan } from './plans/plan.ts';
+import { describePlan, parsePlan } from './plans/plan-text.ts';
+import { drawPlan, PROFILES, type Profile, profileOf } from './plans/profiles.ts';
+import { shrink } from './plans/shrink.ts';
+import { simulateSwarm } from './simulate-swarm.ts';
+
+const BUDGET_SECONDS = 180;
+
+const usage = `npm run sim:swarm -- OPTIONS
+  --seeds N [--from F]   searches N seeds (100), from F on (the time of day)
+  --failures N           with --seeds: stops after N seeds have failed
+  --only S,S,…           searches these seeds
+  --profile NAME         one of ${PROFILES.join(', ')}
+                         (all but replacements and elections, in turn)
+  --seed S               replays one seed with its trace
+  --plan JSON            replays a plan with its trace
+  --shrink TEXT          with --seed or --plan: prints a small plan for the violation with this text
+  --budget SECONDS       with --shrink: the time limit (${BUDGET_SECONDS})`;
+
+const TEXT = { type: 'string' } as const;
+const options = {
+  seeds: TEXT,
+  from: TEXT,
+  failures: TEXT,
+  only: TEXT,
+  profile: TEXT,
+  seed: TEXT,
+  plan: TEXT,
+  shrink: TEXT,
+  budget: TEXT,
+};
+
+/** The options that can be given together. */
+const MODES = {
+  plan: ['plan', 'shrink', 'budget'],
+  seed: ['seed', 'profile', 'shrink', 'budget'],
+  only: ['only', 'profile'],
+  seeds: ['seeds', 'from', 'failures', 'profile'],
+};
+
+async function main(): Promise<number> {
+  const { values } = parseArgs({ options });
+  const mode = (['plan', 'seed', 'only'] as const).find((name) => name in values) ?? 'seeds';
+  const stray = Object.keys(values).find((name) => !MODES[mode].includes(name));
+  if (stray !== undefined) throw new UsageError(`--${stray} does not go with --${mode}`);
+  const profile = PROFILES.find((name) => name === values.profile);
+  if (profile !== values.profile) {
+    throw new UsageError(`--profile takes one of ${PROFILES.join(', ')}`);
+  }
+  if (values.only !== undefined) {
+    return search(
+      values.only.split(',').flatMap((text) => wholeNumber('only', text) ?? []),
+      profile,
+    );
+  }
+  if (mode === 'seeds') {
+    const from = wholeNumber('from', values.from) ?? Math.floor(Date.now() / 1000) * 1000;
+    const length = wholeNumber('seeds', values.seeds) ?? 100;
+    if (length === 0) throw new UsageError('--seeds is 0: that searches nothing');
+    const failures = wholeNumber('failures', values.failures);
+    if (failures === 0) throw new UsageError('--failures is 0: that searches nothing');
+    return search(seedsFrom(from, length), profile, failures);
+  }
+  const seed = wholeNumber('seed', values.seed);
+  const plan =
+    seed === undefined ? parsePlan(values.plan ?? '') : drawPlan(seed, profile ?? profileOf(seed));
+  const budget = wholeNumber('budget', values.budget);
+  if (values.shrink !== undefined) return minimize(plan, values.shrink, budget ?? BUDGET_SECONDS);
+  if (budget !== undefined) throw new UsageError('--budget needs --shrink');
+  const { trace, violations } = await simulateSwarm(plan);
+  const verdict = violations.map(describe).join('\n') || 'passed';
+  console.log([describePlan(plan), ...trace, verdict].join('\n'));
+  return violations.length === 0 ? 0 : 1;
+}
+
+function* seedsFrom(from: number, length: number): Iterable<number> {
+  for (let at = 0; at < length; at++) yield from + at;
+}
+
+async function search(
+  seeds: Iterable<number>,
+  chosen: Profile | undefined,
+  maxFailures: number = Number.POSITIVE_INFINITY,
+): Promise<number> {
+  const startedMs = performance.now();
+  const seedsByName = new Map<string, number[]>();
+  let [runs, failures] = [0, 0];
+  for (const seed of seeds) {
+    runs++;
+    const profile = chosen ?? profileOf(seed);
+    const { violations } = await simulateSwarm(drawPlan(seed, profile));
+    if (violations.length === 0) continue;
+    failures++;
+    for (const violation of violations) {
+      console.log(`seed ${seed}: ${describe(violation)}`);
+      seedsByName.set(violation.name, [...(seedsByName.get(violation.name) ?? []), seed]);
+    }
+    console.log(`  npm run sim:swarm -- --profile ${profile} --seed ${seed}`);
+    if (failures >= maxFailures) break;
+  }
+  console.log(`${runs} seeds in ${secondsSince(startedMs)} s: ${failures} failed`);
+  for (const [name, failed] of [...seedsByName].sort()) console.log(`  ${name}: ${failed}`);
+  return failures === 0 ? 0 : 1;
+}
+
+async function minimize(plan: Plan, text: string, budgetSeconds: number): Promise<number> {
+  const startedMs = performance.now();
+  const { violations } = await simulateSwarm(plan);
+  const first = violations.find((violation) => describe(violation).includes(text));
+  if (first === undefined) {
+    const names = violations.map(({ name }) => name).join(', ') || 'none';
+    throw new UsageError(`--shrink matches no violation. This plan has ${names}`);
+  }
+  let [latest, runs] = [first, 1];
+  const fails = async (candidate: Plan) => {
+    const report = await simulateSwarm(candidate, first.name);
+    const found = report.violations.find(({ name }) => name === first.name);
+    [latest, runs] = [found ?? latest, runs + 1];
+    return found !== undefined;
+  };
+  const isOutOfTime = () => secondsSince(startedMs) >= budgetSeconds;
+  const small = await shrink(plan, fails, isOutOfTime);
+  console.log(
+    `${runs} runs in ${secondsSince(startedMs)} s${isOutOfTime() ? ', the whole budget' : ''}`,
+  );
+  console.log(`${describePlan(small)}\n${describe(latest)}`);
+  console.log(`  npm run sim:swarm -- --plan '${JSON.stringify(small)}'`);
+  return 1;
+}
+
+function describe({ name, text }: Violation): string {
+  return `${name}: ${text}`;
+}
+
+function secondsSince(startedMs: number): number {
+  return Math.round((performance.now() - startedMs) / 1000);
+}
+
+await runCommand(usage, main);
