@@ -35,7 +35,7 @@ function writeBuild() {
 
 const failure = (text: RegExp) => ({ code: 1, output: expect.stringMatching(text) });
 
-test('verify:signatures fails once an unexported type in a signature has changed', async () => {
+test('verify -- signatures fails once an unexported type in a signature has changed', async () => {
   const { changeKey, root, run } = writeBuild();
   await run('signatures/main.ts');
   expect(await run('signatures/main.ts', '--check')).toEqual({ code: 0, output: '' });
@@ -46,7 +46,7 @@ test('verify:signatures fails once an unexported type in a signature has changed
   expect(readFileSync(join(root, REPORT), 'utf8')).toContain('type Key = string');
 });
 
-test('verify:released finds a broken example and type test without git history', async () => {
+test('verify -- released finds a broken example and type test without git history', async () => {
   const { archive, changeKey, run } = writeBuild();
   archive('examples', 'test/types');
   expect(await run('verify/released-programs.ts')).toMatchObject({ code: 0 });
@@ -56,7 +56,7 @@ test('verify:released finds a broken example and type test without git history',
   );
 });
 
-test('verify:released fails if its archive has no programs', async () => {
+test('verify -- released fails if its archive has no programs', async () => {
   const { archive, run } = writeBuild();
   archive();
   expect(await run('verify/released-programs.ts')).toEqual(failure(/has no examples/));

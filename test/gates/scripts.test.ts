@@ -24,12 +24,6 @@ describe('the scripts', () => {
     expect(writers).toEqual(['fix']);
   });
 
-  it('give every simulation in test:sim fixed seeds, and no time budget', () => {
-    for (const command of listCommands('test:sim')) {
-      expect(command).toMatch(/^npm run -s sim\S* -- (--from 0 --seeds \d+|--only [\d,]+)$/);
-    }
-  });
-
   it('build whatever is packed or installed from git', () => {
     expect(listCommands('prepack')).toEqual(listCommands('build'));
   });
@@ -58,7 +52,8 @@ describe('CI', () => {
     const stages = (read('.ci/run') + read('.ci/search')).match(
       /(?<=^ *stage npm (run )?)(?!run )\S+/gm,
     );
-    const projects = stages
+    const searched = read('tools/search/main.ts').match(/test:\w+/g);
+    const projects = [...stages, ...searched]
       .flatMap(listCommands)
       .join(' ')
       .match(/(?<=--project=)[\w-]+/g);

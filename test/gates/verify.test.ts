@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { checksOf } from '../../tools/verify/checks-of.ts';
 import { runAll, type Script } from '../../tools/verify/run-all.ts';
+import { scriptsOf } from '../../tools/verify/scripts-of.ts';
 
 const script = (name: string, code: number): Script => ({
   name,
@@ -24,19 +24,17 @@ test('npm run verify passes when every check passes', async () => {
 });
 
 test.each([
-  [0, ['preverify:a', 'built', 'verify:a', 'verify:b']],
-  [1, ['preverify:a', 'built']],
+  [0, ['npm run -s build', 'built', 'a', 'b && c']],
+  [1, ['npm run -s build', 'built']],
 ])('checks that read dist wait for one shared build, which ends with %i', async (code, order) => {
-  const scripts = {
-    'preverify:a': 'build',
-    'verify:a': 'a',
-    'preverify:b': 'build',
-    'verify:b': 'b',
+  const table = {
+    a: { commands: ['a'], readsDist: true },
+    b: { commands: ['b', 'c'], readsDist: true },
   };
   const events: string[] = [];
-  const checks = checksOf(scripts, async (name) => {
+  const checks = scriptsOf(Object.entries(table), async (name) => {
     events.push(name);
-    if (!name.startsWith('pre')) return { code: 0, output: '' };
+    if (!name.endsWith('build')) return { code: 0, output: '' };
     await setImmediate();
     events.push('built');
     return { code, output: '' };

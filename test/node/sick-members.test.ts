@@ -1,4 +1,4 @@
-// Members that run, but whose disks are low, slow or hung. `sim:swarm` checks whole clusters.
+// Members that run, but whose disks are low, slow or hung. `sim -- swarm` checks whole clusters.
 import { combineMachines, MemoryStorage, partOf } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { afterEach, describe, expect, test } from 'vitest';

@@ -1,4 +1,4 @@
-// Archives the examples and type tests of the last release for `npm run verify:released`.
+// Archives the examples and type tests of the last release for `npm run verify -- released`.
 // tsx test/released/make-programs.ts
 import { execFileSync } from 'node:child_process';
 import { LAST_RELEASE, REPOSITORY } from '../../tools/upgrade/builds.ts';

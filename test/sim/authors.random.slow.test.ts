@@ -97,7 +97,7 @@ const SEEDS = howMany(MISTAKES.length, 2 * MISTAKES.length);
 test(`in ${SEEDS} seeds, no mistake stays silent or reaches the keys`, async () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     const { broken } = await simulateAuthors(drawAuthorsPlan(seed));
-    expect(broken, `npm run sim:disk -- --authors --seed ${seed}`).toBeUndefined();
+    expect(broken, `npm run sim -- machine-mistakes --seed ${seed}`).toBeUndefined();
   }
 }, 300_000);
 

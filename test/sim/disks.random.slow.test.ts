@@ -12,7 +12,7 @@ test(`${SEEDS} seeds of whole nodes lose nothing that was acknowledged, and reco
   let fewest = Number.POSITIVE_INFINITY;
   for (let seed = 1; seed <= SEEDS; seed++) {
     const report = await simulateNodes({ plan: drawNodesPlan(seed) });
-    expect(report.broken, `npm run sim:disk -- --seed ${seed}`).toBeUndefined();
+    expect(report.broken, `npm run sim -- disk --seed ${seed}`).toBeUndefined();
     settled += report.settled;
     fewest = Math.min(fewest, report.settled, report.events);
     for (const [what, count] of report.counts) counts.set(what, (counts.get(what) ?? 0) + count);

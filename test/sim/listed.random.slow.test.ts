@@ -10,7 +10,7 @@ test(`${SEEDS} seeds of listed members remain one cluster, and lose no write`, a
   let checked = 0;
   for (let seed = 1; seed <= SEEDS; seed++) {
     const report = await simulateListed(drawListedPlan(seed));
-    expect(report.broken, `npm run sim:disk -- --listed --seed ${seed}`).toBeUndefined();
+    expect(report.broken, `npm run sim -- bootstrap --seed ${seed}`).toBeUndefined();
     checked += report.checked;
     for (const what of report.counts.keys()) seen.add(what);
   }

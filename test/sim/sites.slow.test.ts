@@ -1,4 +1,5 @@
-// Whole sites that replicate to each other, in virtual time. `npm run sim:sites` runs more of them.
+// Whole sites that replicate to each other, in virtual time. `npm run sim -- sites` runs more of
+// them.
 import { describe, expect, it } from 'vitest';
 import { drawPlan } from '../../tools/sim/sites/draw-plan.ts';
 import { simulateMerges } from '../../tools/sim/sites/simulate-merges.ts';
@@ -31,14 +32,14 @@ describe('sites that replicate to each other', () => {
     const named = [LATE_BATCH, EXTREMES, MERGED_DELETION, LOSING_DELETION];
     for (const seed of [...Array(SEEDS).keys(), ...named, ...FOUND]) {
       const { broken } = await simulateSites(drawPlan(seed));
-      expect(broken, `npm run sim:sites -- --seed ${seed}`).toBeUndefined();
+      expect(broken, `npm run sim -- sites --seed ${seed}`).toBeUndefined();
     }
   });
 
   it('lose no field of an object, whichever versions cross or never arrive', async () => {
     for (let seed = 0; seed < 20; seed++) {
       const { broken } = await simulateMerges(drawPlan(seed, true));
-      expect(broken, `npm run sim:sites -- --merges --seed ${seed}`).toBeUndefined();
+      expect(broken, `npm run sim -- sites --story merges --seed ${seed}`).toBeUndefined();
     }
   });
 

@@ -1,4 +1,5 @@
-// The checks of `npm run sim:swarm` on histories that are made by hand. `test:sim` runs the seeds.
+// The checks of `npm run sim -- swarm` on histories that are made by hand. `sim -- --smoke` runs
+// the seeds.
 import { expect, test } from 'vitest';
 import { PROMISES, violationsIn } from '../../tools/sim/swarm/checks/promises.ts';
 import { History } from '../../tools/sim/swarm/history.ts';

@@ -1,4 +1,4 @@
-// How `npm run sim:swarm` draws, shrinks and reads its plans.
+// How `npm run sim -- swarm` draws, shrinks and reads its plans.
 import { expect, test } from 'vitest';
 import {
   BY_PROFILE_ONLY,

@@ -1,4 +1,4 @@
-// The world of `npm run sim:swarm`: its runs replay, and its disk behaves like a real one.
+// The world of `npm run sim -- swarm`: its runs replay, and its disk behaves like a real one.
 import { expect, test } from 'vitest';
 import { finishSettingAside, setStoreAside } from '../../src/cluster/member/set-aside.ts';
 import { ManualClock } from '../../src/testkit/manual-clock.ts';

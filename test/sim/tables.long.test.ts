@@ -1,4 +1,4 @@
-// Random tables between real databases. `npm run sim:tables` runs more of them.
+// Random tables between real databases. `npm run sim -- tables` runs more of them.
 import * as databases from 'coxswain/databases';
 import { afterAll, describe, expect, it } from 'vitest';
 import { canonical } from '../../tools/sim/tables/canonical.ts';
@@ -23,7 +23,7 @@ describe('random tables between real databases', () => {
     const way = plan.twoWay ? 'in both directions' : `from ${plan.from} to ${plan.to}`;
     it.skipIf(!workshop.canRun(plan))(`become equal ${way}`, async () => {
       const { failure } = await workshop.run(plan);
-      expect(failure, `npm run sim:tables -- --minimize ${seed}`).toBeUndefined();
+      expect(failure, `npm run sim -- tables --minimize ${seed}`).toBeUndefined();
     });
   }
 });

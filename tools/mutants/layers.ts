@@ -257,7 +257,7 @@ function runSites(root: string, from: number, count: number): Promise<Verdict> {
 }
 
 function runListed(root: string, from: number, count: number): Promise<Verdict> {
-  return runSeeds('listed', root, ['tools/sim/disk/main.ts', '--listed'], from, count);
+  return runSeeds('listed', root, ['tools/sim/bootstrap/main.ts', '--failures', '1'], from, count);
 }
 
 function runWallet(root: string, from: number, count: number): Promise<Verdict> {

@@ -16,7 +16,7 @@ export interface Mutant {
    */
   readonly source: string;
   readonly edits: readonly Edit[];
-  /** The profile of `sim:swarm` that must find the bug, instead of the usual layers. */
+  /** The profile of `sim -- swarm` that must find the bug, instead of the usual layers. */
   readonly profile?: string;
 }
 
@@ -41,7 +41,7 @@ export function fromRows(source: string, rows: readonly Row[]): readonly Mutant[
   });
 }
 
-/** Bugs that this profile of `sim:swarm` must find. */
+/** Bugs that this profile of `sim -- swarm` must find. */
 export function forProfile(profile: string, mutants: readonly Mutant[]): readonly Mutant[] {
   return mutants.map((mutant) => ({ ...mutant, profile }));
 }

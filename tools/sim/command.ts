@@ -10,6 +10,13 @@ export function wholeNumber(name: string, text: string | undefined): number | un
   throw new UsageError(`--${name} is ${text}; accepted: a whole number from 0`);
 }
 
+/** The variable SLOWDOWN, by which a slow host divides the work of the nightly search. */
+export function slowdown(): number {
+  const text = process.env['SLOWDOWN'] || '1';
+  if (/^[1-9]\d*$/.test(text)) return Number(text);
+  throw new UsageError(`SLOWDOWN is ${text}; accepted: a whole number from 1`);
+}
+
 /**
  * Ends the process with the exit code that `main` returns, or with 2 when the command was used
  * incorrectly.

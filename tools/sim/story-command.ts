@@ -1,5 +1,4 @@
-// The command line of the searches that take whole clusters through a story: one seed after
-// another, or one seed with its trace.
+// The command line that most simulators share: one seed after another, or one seed with its trace.
 import { parseArgs } from 'node:util';
 import { runCommand, UsageError, wholeNumber } from './command.ts';
 
@@ -7,17 +6,26 @@ export interface StoryReport {
   readonly broken: string | undefined;
   /** What has happened, for the totals of a search. */
   readonly counts: Readonly<Record<string, number>>;
-  readonly trace: readonly string[];
+  /** The whole trace, from a simulation that does not print its lines as they happen. */
+  readonly trace?: readonly string[];
 }
 
 export interface StorySearch<Story extends string, Plan> {
-  /** Its name in package.json. */
-  readonly script: string;
-  readonly stories: readonly Story[];
+  /** The name in simulators.ts. */
+  readonly name: string;
+  /** The variants among which `--story` chooses. */
+  readonly stories?: readonly Story[];
   /** Without a story, the seed chooses one. */
   planOf(seed: number, story: Story | undefined): Plan;
-  simulate(plan: Plan, story: Story | undefined): Promise<StoryReport>;
+  /** Only a replay gets `print`, for its trace. */
+  simulate(
+    plan: Plan,
+    story: Story | undefined,
+    print?: (line: string) => void,
+  ): Promise<StoryReport>;
 }
+
+const PROGRESS_EVERY_SEEDS = 100;
 
 const options = {
   seeds: { type: 'string' },
@@ -30,10 +38,11 @@ const options = {
 export function runStories<Story extends string, Plan>(
   search: StorySearch<Story, Plan>,
 ): Promise<void> {
-  const usage = `npm run ${search.script} -- OPTIONS
+  const { name, stories } = search;
+  const story = stories ? `\n  --story NAME           one of ${stories.join(', ')}` : '';
+  const usage = `npm run sim -- ${name} OPTIONS
   --seeds N [--from F]   searches N seeds (100), from F on (the time of day)
-  --failures N           with --seeds: stops after N failures (5)
-  --story NAME           one of ${search.stories.join(', ')}
+  --failures N           with --seeds: stops after N failures (5)${story}
   --seed S               replays one seed with its trace`;
   return runCommand(usage, () => main(search));
 }
@@ -43,7 +52,8 @@ async function main<Story extends string, Plan>(search: StorySearch<Story, Plan>
   const numberOf = (name: Exclude<keyof typeof options, 'story'>) =>
     wholeNumber(name, values[name]);
   const story = values.story as Story | undefined;
-  if (story !== undefined && !search.stories.includes(story)) {
+  if (story !== undefined && !search.stories?.includes(story)) {
+    if (search.stories === undefined) throw new UsageError(`${search.name} has no stories`);
     throw new UsageError(`--story takes one of ${search.stories.join(', ')}`);
   }
   const [seed, seeds] = [numberOf('seed'), numberOf('seeds')];
@@ -57,13 +67,14 @@ async function main<Story extends string, Plan>(search: StorySearch<Story, Plan>
   const stray = ['seeds', 'from', 'failures'].find((name) => name in values);
   if (stray !== undefined) throw new UsageError(`--seed and --${stray} exclude each other`);
   const plan = search.planOf(seed, story);
-  const { broken, trace } = await search.simulate(plan, story);
-  console.log([JSON.stringify(plan), ...trace, `seed ${seed}: ${broken ?? 'passed'}`].join('\n'));
+  console.log(JSON.stringify(plan));
+  const { broken, trace = [] } = await search.simulate(plan, story, console.log);
+  console.log([...trace, `seed ${seed}: ${broken ?? 'passed'}`].join('\n'));
   return broken === undefined ? 0 : 1;
 }
 
 async function searchSeeds<Story extends string, Plan>(
-  { planOf, script, simulate }: StorySearch<Story, Plan>,
+  { name, planOf, simulate }: StorySearch<Story, Plan>,
   story: Story | undefined,
   { from, maxFailures, seeds }: Readonly<Record<'from' | 'maxFailures' | 'seeds', number>>,
 ): Promise<number> {
@@ -71,11 +82,13 @@ async function searchSeeds<Story extends string, Plan>(
   const started = performance.now();
   let [failures, seed] = [0, from];
   for (; seed < from + seeds && failures < maxFailures; seed++) {
+    const done = seed - from;
+    if (done > 0 && done % PROGRESS_EVERY_SEEDS === 0) console.log(`${done} of ${seeds} seeds`);
     const { broken, counts } = await simulate(planOf(seed, story), story);
     for (const [what, count] of Object.entries(counts)) totals[what] = (totals[what] ?? 0) + count;
     if (broken === undefined) continue;
     failures++;
-    const again = `npm run ${script} -- --seed ${seed}${story ? ` --story ${story}` : ''}`;
+    const again = `npm run sim -- ${name} --seed ${seed}${story ? ` --story ${story}` : ''}`;
     console.log(`seed ${seed}: ${broken}\n  ${again}`);
   }
   const seconds = ((performance.now() - started) / 1000).toFixed(1);

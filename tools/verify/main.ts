@@ -1,14 +1,17 @@
-// npm run verify: every script of package.json that is named verify:…, two at a time. Prints what
-// each one says when it is over, and fails if any of them fails.
+// npm run verify: runs the checks in checks.ts, two at a time. Prints the output of each check that
+// fails, and then fails too.
 import { spawn } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { checksOf } from './checks-of.ts';
+import { runCommand, UsageError } from '../sim/command.ts';
+import { CHECKS } from './checks.ts';
 import { runAll } from './run-all.ts';
+import { scriptsOf } from './scripts-of.ts';
 
-function run(name: string): Promise<{ readonly code: number; readonly output: string }> {
+const usage = `npm run verify -- [CHECK …]
+  The checks are ${Object.keys(CHECKS).join(', ')}. By default, all of them run.`;
+
+function run(command: string): Promise<{ readonly code: number; readonly output: string }> {
   return new Promise((resolve, reject) => {
-    const args = ['run', '--silent', '--ignore-scripts', name];
-    const child = spawn('npm', args, { stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = spawn(command, { shell: true, stdio: ['ignore', 'pipe', 'pipe'] });
     let output = '';
     const add = (text: Buffer) => {
       output += String(text);
@@ -20,8 +23,12 @@ function run(name: string): Promise<{ readonly code: number; readonly output: st
   });
 }
 
-const { scripts }: { readonly scripts: Readonly<Record<string, string>> } = JSON.parse(
-  readFileSync('package.json', 'utf8'),
-);
-const all = checksOf(scripts, run);
-process.exitCode = (await runAll(all, 2, (text) => process.stdout.write(text))) ? 0 : 1;
+await runCommand(usage, async () => {
+  const names = process.argv.slice(2);
+  const unknown = names.find((name) => !Object.hasOwn(CHECKS, name));
+  if (unknown !== undefined) throw new UsageError(`there is no check ${unknown}`);
+  const checks = Object.entries(CHECKS).filter(
+    ([name]) => names.length === 0 || names.includes(name),
+  );
+  return (await runAll(scriptsOf(checks, run), 2, (text) => process.stdout.write(text))) ? 0 : 1;
+});

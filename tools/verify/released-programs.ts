@@ -1,8 +1,8 @@
-// npm run verify:released: type-checks the examples and type tests of the last release against the
-// declarations in dist. They come from a checked-in archive, so a clone needs no history.
+// npm run verify -- released: type-checks the examples and type tests of the last release against
+// the declarations in dist. They come from a checked-in archive, so a clone needs no history.
 // test/released/make-programs.ts writes that archive.
 //
-// This check uses TypeScript 6, and `verify:types` uses 7. So today's type tests run here too.
+// This check uses TypeScript 6, and `verify -- types` uses 7. So today's type tests run here too.
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
   cpSync,

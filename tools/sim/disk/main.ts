@@ -1,11 +1,8 @@
-// npm run sim:disk: runs whole nodes on simulated disks, one seed after another, or one seed with
-// its trace. `usage` lists the options.
+// npm run sim -- disk: runs whole nodes on simulated disks, one seed after another, or one seed
+// with its trace. `usage` lists the options.
 import { parseArgs } from 'node:util';
-import { drawListedPlan, simulateListed } from '../bootstrap/index.ts';
 import { runCommand, UsageError, wholeNumber } from '../command.ts';
 import { commit } from '../commit.ts';
-import { drawAuthorsPlan, simulateAuthors } from '../machine-mistakes/index.ts';
-import { drawShallowPlan, simulateShallow } from '../shallow-snapshots/index.ts';
 import {
   drawNodesPlan,
   type NodesLine,
@@ -13,16 +10,12 @@ import {
   simulateNodes,
   tryEndPoints,
 } from './nodes/index.ts';
-import { type FlaggedSimulation, replaySeed, searchSeeds } from './seed-search.ts';
 
-const usage = `npm run sim:disk -- OPTIONS
+const usage = `npm run sim -- disk OPTIONS
   --seeds N [--from F]   searches N seeds (100), from F on (the time of day)
   --seed S               replays one seed with its trace, a line of JSON an event
   --ends N [--from F]    lets processes end at N pairs of calls of the disk, and opens what is left
-  --canary               with any of these: disks that confirm before they have stored
-  --listed               with --seeds or --seed: growth by a list, lost stores, twins, duplicate ids
-  --authors              with --seeds or --seed: mistakes in the code of a custom machine
-  --shallow              with --seeds or --seed: a machine on a database, with shallow snapshots`;
+  --canary               with any of these: disks that confirm before they have stored`;
 
 const options = {
   seeds: { type: 'string' },
@@ -30,24 +23,7 @@ const options = {
   seed: { type: 'string' },
   ends: { type: 'string' },
   canary: { type: 'boolean' },
-  listed: { type: 'boolean' },
-  authors: { type: 'boolean' },
-  shallow: { type: 'boolean' },
 } as const;
-
-const FLAGS = ['listed', 'authors', 'shallow'] as const;
-
-const FLAGGED: Readonly<Record<(typeof FLAGS)[number], FlaggedSimulation>> = {
-  listed: { flag: '--listed', run: (seed, trace) => simulateListed(drawListedPlan(seed), trace) },
-  authors: {
-    flag: '--authors',
-    run: (seed, trace) => simulateAuthors(drawAuthorsPlan(seed), trace),
-  },
-  shallow: {
-    flag: '--shallow',
-    run: (seed, trace) => simulateShallow(drawShallowPlan(seed), trace),
-  },
-};
 
 const PROGRESS_EVERY_MS = 5000;
 const MAX_FAILURES = 5;
@@ -66,15 +42,6 @@ async function main(): Promise<number> {
     throw new UsageError('--seed, --seeds and --ends exclude each other');
   }
   const first = from ?? Math.floor(Date.now() / 1000) * 1000;
-  const [flagged, other] = FLAGS.filter((name) => values[name]);
-  if (flagged !== undefined) {
-    if (canary || ends !== undefined || other !== undefined) {
-      throw new UsageError(`--${flagged} excludes --canary, --ends and another simulation`);
-    }
-    const simulation = FLAGGED[flagged];
-    if (seed !== undefined) return replaySeed(simulation, seed);
-    return searchSeeds(simulation, first, seeds ?? 100);
-  }
   if (ends !== undefined) return endProcesses(first, ends);
   if (seed === undefined) return search(first, seeds ?? 100, canary);
   return replay(seed, canary);
@@ -95,7 +62,7 @@ async function endProcesses(from: number, count: number): Promise<number> {
     const points = await tryEndPoints(seed);
     tried += points.tried;
     if (points.fault === undefined) continue;
-    console.log(`npm run sim:disk -- --ends 1 --from ${seed}\n  ${points.fault}`);
+    console.log(`npm run sim -- disk --ends 1 --from ${seed}\n  ${points.fault}`);
     return 1;
   }
   console.log(`${tried} pairs of crashes: nothing that was confirmed was lost or refused`);
@@ -147,7 +114,7 @@ function printFailure({ broken, plan }: NodesReport, lines: readonly NodesLine[]
   if (lines.length > 0) console.log(`  the last ${lines.length} lines of its trace:`);
   for (const line of lines) printLine(line);
   const flag = plan.disk.confirmsEarly ? ' --canary' : '';
-  console.log(`  replay: npm run sim:disk -- --seed ${plan.seed}${flag}\n`);
+  console.log(`  replay: npm run sim -- disk --seed ${plan.seed}${flag}\n`);
 }
 
 function printLine(line: NodesLine): void {

@@ -1,4 +1,4 @@
-// npm run sim:swarm: takes whole clusters with a random subset of all features through a random
+// npm run sim -- swarm: takes whole clusters with a random subset of all features through a random
 // subset of all faults, and checks the promises of the guides. `usage` lists the options.
 import { parseArgs } from 'node:util';
 import { runCommand, UsageError, wholeNumber } from '../command.ts';
@@ -11,7 +11,7 @@ import { simulateSwarm } from './simulate-swarm.ts';
 
 const BUDGET_SECONDS = 180;
 
-const usage = `npm run sim:swarm -- OPTIONS
+const usage = `npm run sim -- swarm OPTIONS
   --seeds N [--from F]   searches N seeds (100), from F on (the time of day)
   --failures N           with --seeds: stops after N seeds have failed
   --only S,S,…           searches these seeds
@@ -100,7 +100,7 @@ async function search(
       console.log(`seed ${seed}: ${describe(violation)}`);
       seedsByName.set(violation.name, [...(seedsByName.get(violation.name) ?? []), seed]);
     }
-    console.log(`  npm run sim:swarm -- --profile ${profile} --seed ${seed}`);
+    console.log(`  npm run sim -- swarm --profile ${profile} --seed ${seed}`);
     if (failures >= maxFailures) break;
   }
   console.log(`${runs} seeds in ${secondsSince(startedMs)} s: ${failures} failed`);
@@ -129,7 +129,7 @@ async function minimize(plan: Plan, text: string, budgetSeconds: number): Promis
     `${runs} runs in ${secondsSince(startedMs)} s${isOutOfTime() ? ', the whole budget' : ''}`,
   );
   console.log(`${describePlan(small)}\n${describe(latest)}`);
-  console.log(`  npm run sim:swarm -- --plan '${JSON.stringify(small)}'`);
+  console.log(`  npm run sim -- swarm --plan '${JSON.stringify(small)}'`);
   return 1;
 }
 

@@ -1,5 +1,5 @@
-// npm run sim:tables: replicates random tables between real databases, many seeds or one seed with
-// its trace. `usage` lists the options.
+// npm run sim -- tables: replicates random tables between real databases, many seeds or one seed
+// with its trace. `usage` lists the options.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -15,7 +15,7 @@ import type { ServerChoice } from './servers.ts';
 import { shrink } from './shrink.ts';
 import { Workshop } from './workshop.ts';
 
-const usage = `npm run sim:tables -- OPTIONS
+const usage = `npm run sim -- tables OPTIONS
   --seeds N [--from F]   searches N seeds (200), from F on (the time of day)
   --failures N           with --seeds: stops after N failures (5)
   --budget SECONDS       with --seeds: begins no seed after that time

@@ -43,7 +43,7 @@ export async function search(workshop: Workshop, limits: SearchLimits): Promise<
         failures++;
         const { fault, message } = report.failure;
         console.log(`seed ${seed} (${describePlan(plan)}): ${fault}: ${shorten(message, 500)}`);
-        console.log(`  npm run sim:tables -- --minimize ${seed}${replayOptions}`);
+        console.log(`  npm run sim -- tables --minimize ${seed}${replayOptions}`);
       }
       if (performance.now() - shown < PROGRESS_EVERY_MS) continue;
       shown = performance.now();

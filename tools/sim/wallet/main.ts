@@ -1,11 +1,11 @@
-// npm run sim:wallet: takes a transactional machine through edits, releases and faults, one seed
+// npm run sim -- wallet: takes a transactional machine through edits, releases and faults, one seed
 // after another, or one seed with its trace.
 import { runStories } from '../story-command.ts';
 import { drawPlan, STORIES, type Story } from './plan.ts';
 import { simulateWallet } from './simulate-wallet.ts';
 
 await runStories({
-  script: 'sim:wallet',
+  name: 'wallet',
   stories: Object.keys(STORIES) as Story[],
   planOf: drawPlan,
   simulate: simulateWallet,

@@ -1,0 +1,11 @@
+// npm run sim -- outbox: takes a shop with an outbox, indexes and scans through a release and
+// faults.
+import { drawPlan } from '../releases/plan.ts';
+import { runStories } from '../story-command.ts';
+import { simulateShop } from './simulate-shop.ts';
+
+await runStories({
+  name: 'outbox',
+  planOf: (seed) => drawPlan(seed),
+  simulate: (plan) => simulateShop(plan),
+});

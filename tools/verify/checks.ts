@@ -1,0 +1,31 @@
+// The table of static checks. Each command runs in a shell, in the root of the repository.
+
+export interface Check {
+  readonly commands: readonly string[];
+  /** True if the package has to be built first. */
+  readonly readsDist?: true;
+}
+
+const PROJECTS = ['tsconfig.json', 'tsconfig.dev.json', 'tsconfig.pure.json', 'src/inspector/page'];
+const ATTW =
+  'node --max-semi-space-size=64 --import ./tools/verify/cache-directories.js ' +
+  'node_modules/.bin/attw';
+
+export const CHECKS: Readonly<Record<string, Check>> = {
+  types: { commands: PROJECTS.map((project) => `npm run -s tsc -- -p ${project}`) },
+  package: {
+    commands: [
+      `npm_config_ignore_scripts=true ${ATTW} --pack . --profile esm-only`,
+      'publint --strict',
+    ],
+    readsDist: true,
+  },
+  structure: { commands: ['tsx tools/tidy/main.ts', 'knip'] },
+  released: { commands: ['tsx tools/verify/released-programs.ts'], readsDist: true },
+  signatures: {
+    commands: ['tsx --max-semi-space-size=64 tools/signatures/main.ts --check'],
+    readsDist: true,
+  },
+  docs: { commands: ['typedoc --emit none'] },
+  style: { commands: ['biome ci .'] },
+};
