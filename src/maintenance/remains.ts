@@ -12,8 +12,8 @@ import {
   type StoreIdentity,
   verifySnapshot,
 } from '../formats/index.ts';
+import { areTwins } from './recreated-clusters.ts';
 import type { Remains } from './salvage-plan.ts';
-import { areTwins } from './twins.ts';
 
 /** A storage that can also read a damaged log. */
 export interface SalvageableStorage extends Storage {

@@ -46,7 +46,7 @@ export {
   type TraceMessageName,
   traceMessage,
 } from './observe/trace-messages.ts';
-export type { Successor } from './operations/handover-call.ts';
+export type { Successor } from './operations/transfer-call.ts';
 export { checkMachine } from './options/check-machine.ts';
 export type { OptionChanges } from './options/configuring.ts';
 export type { LeaseOptions } from './options/lease-options.ts';

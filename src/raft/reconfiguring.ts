@@ -3,6 +3,7 @@
 // one is committed. What a change makes of a configuration is in changes.ts.
 import { CoxswainError } from '../errors.ts';
 import { assert } from '../lib/assert.ts';
+import { adoptConfiguration } from './active-configuration.ts';
 import { changed, follows, joined, left, type MembersChange } from './changes.ts';
 import {
   type Configuration,
@@ -13,7 +14,6 @@ import {
   versionOf,
 } from './configuration.ts';
 import type { ChangeMembers } from './events.ts';
-import { adoptConfiguration } from './in-force.ts';
 import { nextStamp } from './log-time.ts';
 import { promotable } from './promotion.ts';
 import { incarnationOf, isProven } from './recognition.ts';

@@ -16,6 +16,8 @@
 // While the bytes arrive, b may get the same entries from the log, or the leader may change. So a
 // snapshot never replaces anything newer; it has a name, by which b knows that c offers the same
 // one as a did, and b says how much of it is there already.
+
+import { commitConfigurations, installConfiguration } from './active-configuration.ts';
 import type {
   Repair,
   Restored,
@@ -24,7 +26,6 @@ import type {
   SnapshotRefused,
 } from './events.ts';
 import { acknowledgeLeader, acknowledgeUpTo, followLeader } from './following.ts';
-import { commitConfigurations, installConfiguration } from './in-force.ts';
 import { resetLog, termAt } from './log.ts';
 import type { MemberId } from './member-id.ts';
 import type { SnapshotAck, SnapshotChunk } from './messages.ts';

@@ -10,7 +10,7 @@ import { CoxswainError } from '../../errors.ts';
 import type { LatestPurge } from '../../formats/index.ts';
 import { systemClock } from '../../host/index.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
-import { areTwins } from '../twins.ts';
+import { areTwins } from '../recreated-clusters.ts';
 import { type ArchivedBackup, openBackup, readLogFile } from './archive-files.ts';
 import type { ArchiveSource } from './archive-source.ts';
 import { checkOneHistory } from './one-history.ts';

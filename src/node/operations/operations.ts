@@ -30,10 +30,10 @@ import { faultOfVoter } from '../peers/voter-faults.ts';
 import type { CallInit } from '../requests/call.ts';
 import type { Requests, Wait } from '../requests/requests.ts';
 import { type HazardParts, hazardOf } from './change-hazards.ts';
-import { type AskNext, HandoverCall, type Successor } from './handover-call.ts';
 import { LeavingCall } from './leaving.ts';
 import { MembersCall } from './members-call.ts';
 import type { PendingOperation } from './operation.ts';
+import { type AskNext, HandoverCall, type Successor } from './transfer-call.ts';
 
 export interface OperationsParts extends HazardParts {
   readonly state: RaftState;

@@ -2,8 +2,8 @@
 import type { Membership, MembershipChange } from '../../../src/contracts/index.ts';
 import { CoxswainError, type ErrorCode } from '../../../src/errors.ts';
 import { membershipOf } from '../../../src/node/observe/known-members.ts';
-import type { Successor } from '../../../src/node/operations/handover-call.ts';
 import { Operations } from '../../../src/node/operations/operations.ts';
+import type { Successor } from '../../../src/node/operations/transfer-call.ts';
 import { AbsentMembers } from '../../../src/node/peers/absent-members.ts';
 import { Roster } from '../../../src/node/peers/roster.ts';
 import type { PendingCall } from '../../../src/node/requests/call.ts';

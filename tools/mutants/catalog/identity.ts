@@ -74,7 +74,11 @@ export const IDENTITY: readonly Mutant[] = [
     source: 'RethinkDB 2.2.3',
     edits: [
       { file: RECOGNITION, find: '    recognition.pins.delete(id);\n', replace: '' },
-      { file: 'src/raft/in-force.ts', find: '  unpinAdded(state, config);\n', replace: '' },
+      {
+        file: 'src/raft/active-configuration.ts',
+        find: '  unpinAdded(state, config);\n',
+        replace: '',
+      },
     ],
   },
   {

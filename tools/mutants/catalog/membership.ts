@@ -5,7 +5,7 @@ const CHANGES = 'src/raft/changes.ts';
 const RECONFIGURING = 'src/raft/reconfiguring.ts';
 const ELECTION = 'src/raft/election.ts';
 const FOLLOWERS = 'src/raft/tracked-members.ts';
-const IN_FORCE = 'src/raft/in-force.ts';
+const IN_FORCE = 'src/raft/active-configuration.ts';
 const QUORUM = 'src/raft/quorum.ts';
 
 export const MEMBERSHIP: readonly Mutant[] = [

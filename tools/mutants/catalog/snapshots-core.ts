@@ -36,7 +36,7 @@ export const SNAPSHOTS_CORE: readonly Mutant[] = [
     source: 'openraft#1808',
     edits: [
       {
-        file: 'src/raft/in-force.ts',
+        file: 'src/raft/active-configuration.ts',
         find: '  state.configs = [installed];\n',
         replace: '  state.configs = [installed, ...state.configs.slice(1)];\n',
       },
