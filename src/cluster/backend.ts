@@ -16,7 +16,7 @@ export interface Backend {
   readonly requestTimeoutMs: number | undefined;
   /** No longer command is accepted. A client knows that once a member has answered. */
   readonly maxCommandBytes?: number | undefined;
-  /** `birth` is the birth id of the cluster, as far as this process knows it. */
+  /** `birth` is the instance ID of the cluster, as far as this process knows it. */
   readonly feed: ChangeFeed & { readonly birth: string | undefined };
   readonly clock: Clock;
   readonly logger: Logger;

@@ -56,7 +56,7 @@ export class Gateway {
   readonly #checked: CheckedCommands;
   /**
    * The commands in the code of each defined machine, which cannot change while it runs, with the
-   * lowest `since` that a call may name. For a command that is in force, any will do.
+   * lowest `since` that a call may name. For a command that is active, any will do.
    */
   readonly #commands = new Map<string | undefined, ReadonlyMap<string, number>>();
 
@@ -218,7 +218,7 @@ export class Gateway {
   }
 
   /**
-   * Every member would stop at a command that its code lacks, or that is not in force although the
+   * Every member would stop at a command that its code lacks, or that is not active although the
    * call says so. Neither may enter the log.
    */
   #isSafe({ call, machine }: DefinedCall): boolean {

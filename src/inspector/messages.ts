@@ -190,7 +190,7 @@ export type MachineDataAccess = 'shown' | 'hidden' | 'no-tokens';
 export interface MachineSample extends Pick<CardSample, 'level' | 'text' | 'todo'> {
   readonly name: string;
   readonly member: string;
-  /** The version in force, or 0. */
+  /** The active version, or 0. */
   readonly version: number;
   readonly bytes?: number | undefined;
   readonly pendingTimers?: number | undefined;

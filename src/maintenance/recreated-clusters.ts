@@ -2,7 +2,7 @@
 import type { StoreIdentity } from '../formats/index.ts';
 
 /** Such a cluster has the same id. But a member has only one first store, whose number is even. */
-export function areTwins(identities: readonly StoreIdentity[]): boolean {
+export function isRecreated(identities: readonly StoreIdentity[]): boolean {
   const firstStores = new Map<string, number>();
   for (const { id: own, incarnation, pins } of identities) {
     for (const [id, store] of [[own, incarnation] as const, ...pins]) {

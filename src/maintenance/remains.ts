@@ -12,7 +12,7 @@ import {
   type StoreIdentity,
   verifySnapshot,
 } from '../formats/index.ts';
-import { areTwins } from './recreated-clusters.ts';
+import { isRecreated } from './recreated-clusters.ts';
 import type { Remains } from './salvage-plan.ts';
 
 /** A storage that can also read a damaged log. */
@@ -80,7 +80,7 @@ export function checkOneCluster(sources: readonly MemberRemains[]): void {
   const identities = sources.flatMap(({ identity }) => identity ?? []);
   const ids = identities.map(({ clusterId }) => clusterId);
   const isOne = ids.every((one) => ids.every((other) => isSameCluster(one, other)));
-  if (isOne && !areTwins(identities)) return;
+  if (isOne && !isRecreated(identities)) return;
   const owners = identities.map(({ clusterId, id }) => `${id} of cluster ${clusterId}`).join(', ');
   const why = isOne ? ', one of which was created again with the same name' : '';
   const message = `the data directories are from different clusters${why}: ${owners}`;

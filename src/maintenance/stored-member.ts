@@ -24,7 +24,7 @@ export interface StoredMember {
   readonly identity: StoreIdentity | undefined;
   readonly log: StoredLog;
   readonly snapshot: StoredSnapshot | undefined;
-  /** The configurations that can be in force, by version. */
+  /** The configurations that can be active, by version. */
   readonly members: readonly Members[];
 }
 

@@ -1,4 +1,4 @@
-// Which configuration is in force on this member: the latest in its log, committed or not (§6).
+// Which configuration is active on this member: the latest in its log, committed or not (§6).
 // When that entry is truncated, it is the one before again.
 import {
   type Configuration,
@@ -14,14 +14,14 @@ import type { RaftState } from './state.ts';
 export function adoptConfiguration(state: RaftState, index: number, config: Configuration): void {
   unpinAdded(state, config);
   state.configs.push({ index, config });
-  putInForce(state);
+  activateLatest(state);
 }
 
 /** The entries from `from` on were removed from the log. */
 export function dropConfigurations(state: RaftState, from: number): void {
   if (versionOf(state) < from) return;
   state.configs = state.configs.filter(({ index }) => index < from);
-  putInForce(state);
+  activateLatest(state);
 }
 
 /**
@@ -33,7 +33,7 @@ export function installConfiguration(state: RaftState, installed: ConfigurationA
   if (installed.index !== versionOf(state)) unpinNonVoters(state, installed.config);
   state.configs = [installed];
   unpinRemoved(state);
-  putInForce(state);
+  activateLatest(state);
 }
 
 /**
@@ -47,7 +47,7 @@ export function commitConfigurations(state: RaftState): void {
   }
 }
 
-function putInForce(state: RaftState): void {
+function activateLatest(state: RaftState): void {
   state.config = (state.configs.at(-1) ?? NO_CONFIGURATION).config;
   state.unwritten.configs = true;
 }

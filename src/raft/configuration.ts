@@ -1,4 +1,4 @@
-// Configurations: who is a member, and whether it votes. A configuration is in force from the
+// Configurations: who is a member, and whether it votes. A configuration is active from the
 // moment its entry is appended (thesis §4.1).
 //
 // The first entry of every log is the first configuration, at index 1 in term 1. All first members

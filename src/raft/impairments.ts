@@ -15,7 +15,7 @@
 // an election, an impaired member lets one timeout pass, which is enough for any healthy one.
 import type { MemberId } from './member-id.ts';
 import type { Impairment, Leading, RaftState } from './state.ts';
-import { heirOf, startHandover } from './transfer.ts';
+import { beginTransfer, heirOf } from './transfer.ts';
 
 /** How long an offer lasts, as a share of the shortest election timeout. */
 const OFFER_SHARE: Readonly<Record<Impairment, number>> = { 'slow-disk': 0.2, 'low-disk': 0.5 };
@@ -36,7 +36,7 @@ export function offerIfImpaired(state: RaftState): void {
   leading.offeredTo = to === undefined ? undefined : [...offeredTo, to];
   if (to === undefined) return;
   if (isNewRound) stalling.nextRoundMs = now + ROUND_TIMEOUTS * options.electionMaxMs;
-  startHandover(state, { type: 'transfer', to }, OFFER_SHARE[impairment] * options.electionMinMs);
+  beginTransfer(state, { type: 'transfer', to }, OFFER_SHARE[impairment] * options.electionMinMs);
 }
 
 /** Notes a `timeout-now`, which a leader repeats with each heartbeat. Is it too early to accept? */

@@ -103,7 +103,7 @@ export function isUnknownStore(state: RaftState, { from, incarnation }: Receive)
  * log. A member has only one first store, so any other under its id belongs to no cluster of ours.
  * A store that has joined later cannot be told from a successor that this member has not heard of.
  */
-export function isFromTwinCluster(state: RaftState, event: Receive): boolean {
+export function isFromRecreatedCluster(state: RaftState, event: Receive): boolean {
   const { incarnation, message } = event;
   return REQUESTS.has(message.type) && isFirstStore(incarnation) && isUnknownStore(state, event);
 }
@@ -147,7 +147,7 @@ export function unpinAdded(state: RaftState, next: Configuration): void {
  */
 export function unpinNonVoters(state: RaftState, config: Configuration): void {
   const { pins } = state.recognition;
-  // The configuration in force may never be committed, and then it does not show who was removed.
+  // The active configuration may never be committed, and then it does not show who was removed.
   const before = state.configs[0]?.config ?? state.config;
   for (const id of pins.keys()) {
     if (isVoter(config, id) && isVoter(before, id)) continue;
@@ -156,7 +156,7 @@ export function unpinNonVoters(state: RaftState, config: Configuration): void {
   }
 }
 
-/** Forgets the pins of ids that no configuration in force names any more. */
+/** Forgets the pins of ids that no active configuration names any more. */
 export function unpinRemoved(state: RaftState): void {
   const { configs, recognition } = state;
   for (const id of recognition.pins.keys()) {

@@ -1,5 +1,5 @@
 // How the leader changes the members of the cluster (§6; thesis §4). There is one change at a time.
-// Each configuration is in force as soon as it is appended, and the next is appended only when that
+// Each configuration is active as soon as it is appended, and the next is appended only when that
 // one is committed. What a change makes of a configuration is in changes.ts.
 import { CoxswainError } from '../errors.ts';
 import { assert } from '../lib/assert.ts';
@@ -103,7 +103,7 @@ function appendConfiguration(state: RaftState, config: Configuration): void {
 }
 
 /**
- * Is the configuration in force committed, and has this leader committed an entry of its own term?
+ * Is the active configuration committed, and has this leader committed an entry of its own term?
  */
 function isSettled(state: RaftState): boolean {
   return isEstablished(state) && versionOf(state) <= state.commit;

@@ -33,7 +33,7 @@ import { send } from './outbox.ts';
 import { keepSnapshot, pruneSnapshots, requestSnapshot } from './snapshot-keeping.ts';
 import type { Incoming, SnapshotHead } from './snapshots.ts';
 import type { RaftState } from './state.ts';
-import { handOverIfDiverged } from './transfer.ts';
+import { transferIfDiverged } from './transfer.ts';
 
 export function receiveSnapshotChunk(state: RaftState, from: MemberId, chunk: SnapshotChunk): void {
   if (!followLeader(state, from, chunk.term)) return;
@@ -132,7 +132,7 @@ export function repairMachine(state: RaftState, { index }: Repair): void {
   snapshots.repairFrom = Math.max(snapshots.repairFrom, index, own + 1, log.base.index);
   // The next write makes it durable, before any message leaves.
   state.unwritten.hard = true;
-  handOverIfDiverged(state);
+  transferIfDiverged(state);
   requestSnapshot(state);
 }
 

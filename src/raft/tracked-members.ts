@@ -1,4 +1,4 @@
-// Which members a leader replicates to: every member of a configuration that may be in force, and
+// Which members a leader replicates to: every member of a configuration that may be active, and
 // members that were removed a moment ago.
 
 import { isMember, membersOf } from './configuration.ts';

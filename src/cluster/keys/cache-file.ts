@@ -18,7 +18,7 @@ export interface CachedKeys<V> {
   readonly revision: number;
   /** When the cluster confirmed these values, in ms since 1970. */
   readonly confirmedAt: number;
-  /** The birth id of that cluster, if it had one. */
+  /** The instance ID of that cluster, if it had one. */
   readonly birth?: string | undefined;
   readonly values: Map<string, V>;
 }

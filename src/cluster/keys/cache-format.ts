@@ -19,7 +19,7 @@ export interface CacheHeader {
   readonly revision: number;
   /** When the cluster confirmed the values, in ms since 1970. */
   readonly confirmedAt: number;
-  /** The birth id of that cluster. Earlier releases ignore it. */
+  /** The instance ID of that cluster. Earlier releases ignore it. */
   readonly birth?: string | undefined;
 }
 

@@ -17,7 +17,7 @@ import { KvClient, type KvVersion, orderedJsonValues, type ValueCodec } from '..
 import { FailureLog, isRefusal, KeyFollower } from '../../kv/internal.ts';
 import { isPlainObject, type Rules, TEXT, WAIT, withMethods } from '../../lib/check-arguments.ts';
 import type { Backend } from '../backend.ts';
-import { areTwins } from '../origin.ts';
+import { isRecreated } from '../origin.ts';
 import { type CachedKeys, CacheFile } from './cache-file.ts';
 import { CacheWriter } from './cache-writer.ts';
 import { changedKeys, LiveEvents, observe } from './live-events.ts';
@@ -141,8 +141,8 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
   #lastResort: LiveValues<V, Out> | undefined;
   #values: LiveValues<V, Out>;
   #revision = 0;
-  /** The birth id of the cluster that the values are from. */
-  #birth: string | undefined;
+  /** The instance ID of the cluster that the values are from. */
+  #instanceId: string | undefined;
   /** Undefined until there are values. */
   #source: LiveState['source'] | undefined;
   #confirmedMs = Number.NEGATIVE_INFINITY;
@@ -275,7 +275,7 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
     this.#source = source;
     this.#values = values;
     this.#revision = (stored ?? cached)?.revision ?? 0;
-    this.#birth = cached?.birth;
+    this.#instanceId = cached?.birth;
     if (cached) this.#confirmedMs = clock.now() - Math.max(0, clock.wallMs() - cached.confirmedAt);
     this.#log.report('fallback', `starts from ${SOURCES[source]}`, failure);
   }
@@ -327,7 +327,7 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
     const former = await this.#lostKeys(values.stored, revision);
     const changed = this.isObserved ? await changedKeys(this.#values.shown, values.shown) : [];
     this.#follower.ended.throwIfAborted();
-    if (areTwins(birth, this.#context.backend.feed.birth)) {
+    if (isRecreated(birth, this.#context.backend.feed.birth)) {
       throw new CoxswainError('ERR_COMPACTED', 'the cluster was recreated while it was listed');
     }
     if (former !== undefined) {
@@ -339,7 +339,7 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
     }
     this.#values = values;
     this.#revision = revision;
-    this.#birth = birth;
+    this.#instanceId = birth;
     this.#loss = undefined;
     this.#source = 'cluster';
     this.#writer?.changed(revision);
@@ -356,8 +356,8 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
     const last = isInMemory ? this.#current() : await this.#cache?.read(1).catch(() => undefined);
     const [key] = last?.values.keys() ?? [];
     if (last === undefined || key === undefined) return undefined;
-    const isTwin = areTwins(last.birth, this.#context.backend.feed.birth);
-    const isLost = this.#loss !== undefined || revision < last.revision || isTwin;
+    const isOtherInstance = isRecreated(last.birth, this.#context.backend.feed.birth);
+    const isLost = this.#loss !== undefined || revision < last.revision || isOtherInstance;
     const existed = !isLost && (await this.#existed(key, last.revision));
     // Without that history, an empty namespace is no proof of a loss, but is worth a copy.
     if (existed ?? values.size > 0) return undefined;
@@ -435,7 +435,7 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
 
   #confirmed(revision: number, atMs: number): void {
     this.#revision = Math.max(this.#revision, revision);
-    this.#birth ??= this.#context.backend.feed.birth;
+    this.#instanceId ??= this.#context.backend.feed.birth;
     this.#confirmedMs = atMs;
     this.#context.failing.delete(this);
     this.#log.recovered();
@@ -462,7 +462,7 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
     return {
       revision: this.#revision,
       confirmedAt,
-      birth: this.#birth,
+      birth: this.#instanceId,
       values: this.#values.stored,
     };
   }

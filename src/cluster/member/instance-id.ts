@@ -1,5 +1,6 @@
-// The birth id tells a cluster from a twin: one that was created again from empty folders, with the
-// same name and members. It is the random incarnation of the first store that proposes it.
+// The instance ID tells a cluster from a recreated cluster: one that was created again from empty
+// folders, with the same name and members. It is the random incarnation of the first store that
+// proposes it.
 //
 // The id is replicated state. But a member needs it before it takes the first frame, and while it
 // catches up, its state may have the id of an ancestor. So it trusts its state only once it has
@@ -14,12 +15,12 @@ import type { NodeStatus } from '../../node/index.ts';
 import type { SideFiles } from '../side-files.ts';
 
 /** `store` shows whether the record was left behind by a store that is gone. */
-interface BirthRecord {
+interface InstanceIdRecord {
   readonly store: string;
   readonly birth: string;
 }
 
-export interface BirthParts {
+export interface InstanceIdParts {
   readonly keys: Pick<KvMachine, 'birth'>;
   readonly files: SideFiles | undefined;
   readonly clock: Clock;
@@ -33,19 +34,19 @@ const FILE = 'birth.json';
 const FORMAT = 1;
 const LOOK_MS = 1000;
 
-export class Birth {
-  readonly #parts: BirthParts;
-  #known: BirthRecord | undefined;
+export class InstanceId {
+  readonly #parts: InstanceIdParts;
+  #known: InstanceIdRecord | undefined;
   #isWaiting = false;
   #writing: Promise<void> | undefined;
 
-  constructor(parts: BirthParts) {
+  constructor(parts: InstanceIdParts) {
     this.#parts = parts;
   }
 
   /** Reads the file from an earlier start. Rejects with ERR_STORE_CORRUPT. */
   async load(): Promise<void> {
-    const isRecord = ({ birth, store }: Partial<BirthRecord>) =>
+    const isRecord = ({ birth, store }: Partial<InstanceIdRecord>) =>
       typeof birth === 'string' && typeof store === 'string';
     this.#known = await this.#parts.files?.readJson(FILE, FORMAT, isRecord);
   }
@@ -55,7 +56,7 @@ export class Birth {
     await this.#writing;
   }
 
-  /** The birth id in the file, whichever store has written it. */
+  /** The instance ID in the file, whichever store has written it. */
   get stored(): string | undefined {
     return this.#known?.birth;
   }

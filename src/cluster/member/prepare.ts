@@ -1,6 +1,6 @@
 // Prepares a member for its first write: it has caught up with a leader, a new cluster has agreed
 // on the settings of its keys, a restored one has skipped its lost revisions, the cluster has its
-// birth id, and the site has its epoch.
+// instance ID, and the site has its epoch.
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import type { Lineage } from '../../http/internal.ts';
@@ -10,8 +10,8 @@ import { type LineageParts, settleLineage } from './lineage.ts';
 
 export interface PrepareParts extends LineageParts {
   readonly engine: SyncEngine | undefined;
-  /** Stores or learns the birth id. */
-  readonly settleBirth: () => Promise<void>;
+  /** Stores or learns the instance ID. */
+  readonly settleInstanceId: () => Promise<void>;
   /** Is called when only the site is not ready yet, which the repair of members need not await. */
   readonly caughtUp: (lineage: Lineage | undefined) => void;
   /** Resolves when the member has looked for other clusters on its list. */
@@ -37,7 +37,7 @@ export async function prepare(parts: PrepareParts): Promise<boolean> {
       await node.read({ type: 'machine-versions' }, { signal, timeoutMs: ATTEMPT_MS });
       await awaitSettings(parts);
       const lineage = await settleLineage(parts);
-      await parts.settleBirth();
+      await parts.settleInstanceId();
       parts.caughtUp(lineage);
       await parts.lookForSplit();
       await engine?.start();

@@ -7,7 +7,7 @@ import { joinerClusterId, PROTOCOL_VERSION } from '../../formats/index.ts';
 import { Wakeup } from '../../host/index.ts';
 import { decideBootstrap } from '../rules/index.ts';
 import { AnnouncingTransport } from './announcing-transport.ts';
-import { describeStranger } from './join-gate.ts';
+import { describeOutsider } from './join-gate.ts';
 import { ANNOUNCEMENT_POLLS, type MemberList } from './member-list.ts';
 
 /** The first warning comes after this many times `pollMs`. Each later pause is twice as long. */
@@ -88,7 +88,7 @@ export class Discovery {
     const disagrees = ({ address, id }: Member) => {
       const { address: announced, founders = [], isDamaged, phase } = heard.get(id) ?? {};
       if (isDamaged) return `${id} has a damaged data directory, so a cluster exists already`;
-      if (phase === 'member') return describeStranger(id, announced as string);
+      if (phase === 'member') return describeOutsider(id, announced as string);
       if (announced !== address)
         return `${id} is at ${announced} in its own list, and at ${address} here`;
       if (founders.length === 0) return `${id} has lost its storage, so a cluster exists already`;

@@ -14,7 +14,7 @@ import type { ListedNode } from './reconciler.ts';
 import { type StartedMember, type StartOptions, startMember } from './start-member.ts';
 
 export interface Healing {
-  /** The birth id of the cluster that the damaged store belongs to, if a file still says it. */
+  /** The instance ID of the cluster that the damaged store belongs to, if a file still says it. */
   readonly birth: string | undefined;
   /** Moves the store out of the way, and resolves with its new path. */
   setAside(): Promise<string>;
@@ -55,7 +55,7 @@ class RemovalWait {
   readonly #damage: CoxswainError;
   readonly #transport: AnnouncingTransport;
   readonly #wakeup: Wakeup;
-  readonly #birth: string | undefined;
+  readonly #instanceId: string | undefined;
   /** The senders of frames since the last poll. The leader is among them, even if not listed. */
   readonly #callers = new Set<string>();
 
@@ -65,7 +65,7 @@ class RemovalWait {
     const state = { phase: 'empty', founders: [], isJoiner: false, isDamaged: true } as const;
     this.#options = options;
     this.#damage = damage;
-    this.#birth = birth;
+    this.#instanceId = birth;
     this.#wakeup = new Wakeup(clock);
     this.#transport = new AnnouncingTransport({
       transport: createTransport(),
@@ -120,10 +120,10 @@ class RemovalWait {
   }
 
   explain(): string {
-    const [twin] = this.#transport.inTwinClusters();
+    const [other] = this.#transport.inTwinClusters();
     const obstacle =
       this.#transport.refusal ??
-      (twin && `${twin} is in another cluster of the same name, which was created again`) ??
+      (other && `${other} is in another cluster of the same name, which was created again`) ??
       'Start the other members. If their leader runs release 0.3 or earlier, transfer leadership ' +
         'to an upgraded member. If a majority of the members is lost, stop all members, and run ' +
         '`coxswain log recover` with all their data directories';
@@ -143,7 +143,8 @@ class RemovalWait {
     const { listed, pollMs } = this.#options;
     const heard = [...this.#transport.heard(ANNOUNCEMENT_POLLS * pollMs)];
     const asListed = heard.filter(([id, said]) => isAsListed(listed, id, said));
-    const ours = this.#birth ?? asListed.find(([, { birth }]) => birth !== undefined)?.[1].birth;
+    const ours =
+      this.#instanceId ?? asListed.find(([, { birth }]) => birth !== undefined)?.[1].birth;
     return heard.filter((each) => asListed.includes(each) || (ours && each[1].birth === ours));
   }
 

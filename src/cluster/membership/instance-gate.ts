@@ -1,26 +1,26 @@
-// Keeps the frames of a twin cluster away from a node.
+// Keeps the frames of a recreated cluster away from a node.
 //
 // The problem: all members start without their volumes, and create their cluster again. It has the
 // same name and members, and so the same id. When the old folders come back one by one, two
-// clusters with look-alike logs share the addresses. The core refuses a twin's first members, but
-// cannot tell one that has joined later from a member of its own.
+// clusters with look-alike logs share the addresses. The core refuses a recreated cluster's first
+// members, but cannot tell one that has joined later from a member of its own.
 //
-// The rule: a member that knows its birth id passes on the frames of a store only after that store
-// has announced itself, and drops them if it names another birth id. A bare `RaftNode` announces
-// nothing, so a store that goes on sending, and never answers, is let through in the end.
+// The rule: a member that knows its instance ID passes on the frames of a store only after that
+// store has announced itself, and drops them if it names another instance ID. A bare `RaftNode`
+// announces nothing, so a store that goes on sending, and never answers, is let through in the end.
 //
-// A member that has started empty has no birth id yet. Until then, `join-gate.ts` decides.
+// A member that has started empty has no instance ID yet. Until then, `join-gate.ts` decides.
 import type { Clock, MemberId } from '../../contracts/index.ts';
 import { incarnationInFrame } from '../../formats/index.ts';
 import type { Announcement } from '../rules/index.ts';
 import { ANNOUNCEMENT_POLLS } from './member-list.ts';
 
-export interface BirthGateParts {
+export interface InstanceGateParts {
   readonly clock: Pick<Clock, 'now'>;
   readonly pollMs: number;
-  /** This member's birth id, once it is sure of it. */
+  /** This member's instance ID, once it is sure of it. */
   readonly birth: () => string | undefined;
-  /** True while this member has started empty, and has no birth id yet. */
+  /** True while this member has started empty, and has no instance ID yet. */
   readonly isJoining: () => boolean;
   readonly ask: (id: MemberId) => void;
   readonly pass: (from: MemberId, frame: Uint8Array) => void;
@@ -43,25 +43,25 @@ const MIN_ASKS = 3;
 const MAX_HELD = 16;
 const MAX_PEERS = 256;
 
-export class BirthGate {
-  readonly #parts: BirthGateParts;
+export class InstanceGate {
+  readonly #parts: InstanceGateParts;
   readonly #stores = new Map<MemberId, PeerStore>();
 
-  constructor(parts: BirthGateParts) {
+  constructor(parts: InstanceGateParts) {
     this.#parts = parts;
   }
 
-  /** True if both this member and the other have a birth id, and they differ. */
-  isTwin(birth: string | undefined): boolean {
+  /** True if both this member and the other have an instance ID, and they differ. */
+  isOtherInstance(birth: string | undefined): boolean {
     return birth !== undefined && birth !== (this.#parts.birth() ?? birth);
   }
 
   receive(from: MemberId, frame: Uint8Array): void {
     const { birth, isJoining, pass } = this.#parts;
-    const localBirth = birth();
-    if (localBirth === undefined && !isJoining()) return pass(from, frame);
+    const localId = birth();
+    if (localId === undefined && !isJoining()) return pass(from, frame);
     const store = this.#storeOf(from, incarnationInFrame(frame));
-    const isOurs = localBirth === undefined ? store.isAdmitted : store.birth === localBirth;
+    const isOurs = localId === undefined ? store.isAdmitted : store.birth === localId;
     if (isOurs === true) return pass(from, frame);
     if (store.held !== undefined) {
       // The transport may use the bytes again.
@@ -79,7 +79,7 @@ export class BirthGate {
     this.#release(from, store);
   }
 
-  /** A store without a birth id is asked again now and then, since it may get one. */
+  /** A store without an instance ID is asked again now and then, since it may get one. */
   #askIfDue(from: MemberId, store: PeerStore): void {
     const { ask, clock, pollMs } = this.#parts;
     const nowMs = clock.now();
@@ -95,7 +95,7 @@ export class BirthGate {
   #release(from: MemberId, store: PeerStore): void {
     const { birth, held = [] } = store;
     store.held = undefined;
-    if (this.isTwin(birth) || store.isAdmitted === false) return;
+    if (this.isOtherInstance(birth) || store.isAdmitted === false) return;
     for (const frame of held) this.#parts.pass(from, frame);
   }
 

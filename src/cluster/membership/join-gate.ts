@@ -10,14 +10,14 @@
 import type { MemberId } from '../../contracts/index.ts';
 import { type Announcement, isAsListed, type ListedMember } from '../rules/index.ts';
 
-const MAX_STRANGERS = 256;
+const MAX_OUTSIDERS = 256;
 
 export class JoinGate {
   readonly #listed: readonly ListedMember[];
   /** The cluster instance ID that a listed member has announced. */
-  #birth: string | undefined;
+  #instanceId: string | undefined;
   /** The addresses that the refused members have announced, by id. */
-  readonly #strangers = new Map<MemberId, string>();
+  readonly #outsiders = new Map<MemberId, string>();
 
   constructor(listed: readonly ListedMember[]) {
     this.#listed = listed;
@@ -25,31 +25,33 @@ export class JoinGate {
 
   /** True while a member is refused. A listed member may still show that it is in our cluster. */
   get hasDoubts(): boolean {
-    return this.#strangers.size > 0;
+    return this.#outsiders.size > 0;
   }
 
   /** Says which member is refused, if any. */
   get refusal(): string | undefined {
-    const [id, address] = [...this.#strangers][0] ?? [];
-    return id && describeStranger(id, address as string);
+    const [id, address] = [...this.#outsiders][0] ?? [];
+    return id && describeOutsider(id, address as string);
   }
 
   /** Notes an announcement. Returns true if its sender belongs to the cluster of the list. */
   admits(from: MemberId, announcement: Announcement): boolean {
     const { address, birth, phase } = announcement;
     const isListed = isAsListed(this.#listed, from, announcement);
-    if (isListed) this.#birth = birth ?? this.#birth;
+    if (isListed) this.#instanceId = birth ?? this.#instanceId;
     // A cluster with members on 0.2.0 has no ID, so only a wrong address speaks against a member.
     const isOurs =
-      birth === undefined ? !this.#listed.some(({ id }) => id === from) : birth === this.#birth;
+      birth === undefined
+        ? !this.#listed.some(({ id }) => id === from)
+        : birth === this.#instanceId;
     const isAdmitted = isListed || isOurs || phase === 'empty';
-    if (isAdmitted) this.#strangers.delete(from);
-    else if (this.#strangers.size < MAX_STRANGERS) this.#strangers.set(from, address);
+    if (isAdmitted) this.#outsiders.delete(from);
+    else if (this.#outsiders.size < MAX_OUTSIDERS) this.#outsiders.set(from, address);
     return isAdmitted;
   }
 }
 
-export function describeStranger(id: MemberId, address: string): string {
+export function describeOutsider(id: MemberId, address: string): string {
   return (
     `${id} at ${address} has called, but this member's list does not have ${id} at that address. ` +
     'The caller may belong to another cluster, so this member does not join it. If the caller is ' +

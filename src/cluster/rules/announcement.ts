@@ -30,7 +30,7 @@ export interface Announcement {
   readonly store?: string | undefined;
   /** True if its store was created to join a cluster, and not together with one. */
   readonly isJoiner: boolean;
-  /** The birth id of its cluster, once it is sure of it. Earlier releases do not announce it. */
+  /** The instance ID of its cluster, once it is sure of it. Earlier releases do not announce it. */
   readonly birth?: string | undefined;
   /** The versions of the custom machines that its code has. */
   readonly machines?: readonly MachineVersion[];

@@ -71,21 +71,22 @@ export function commandsIn({ commands, previous }: CodePrints): readonly string[
 }
 
 /**
- * Says why the later code needs a migration from the version in force, if nothing in that code
+ * Says why the later code needs a migration from the active version, if nothing in that code
  * could bring an old state along.
  */
 export function findLostMigration(
   earlier: CodePrints,
   later: CodePrints,
-  inForce: number,
+  activeVersion: number,
 ): string | undefined {
-  const [before, after] = [printsFor(earlier, inForce), printsFor(later, inForce)];
-  if (after.version <= inForce || after.previous !== undefined || after.migration) return undefined;
+  const [before, after] = [printsFor(earlier, activeVersion), printsFor(later, activeVersion)];
+  if (after.version <= activeVersion || after.previous !== undefined || after.migration)
+    return undefined;
   const { fields } = before;
   // A migration that changes a unit adds no field.
-  const next = printsFor(earlier, inForce + 1);
+  const next = printsFor(earlier, activeVersion + 1);
   const hadMigration =
-    next.version > inForce && next.migration && typeof next.previous === 'object';
+    next.version > activeVersion && next.migration && typeof next.previous === 'object';
   const dropped = hadMigration ? `the version ${next.version} that had a migration` : undefined;
   if (fields === undefined || after.fields === undefined) {
     return before.state === after.state ? dropped : 'another initial state';

@@ -1,5 +1,5 @@
 // Decides to which member a stand-in leader hands over. The leader answers all calls, so it should
-// be a member whose code was written for the version in force.
+// be a member whose code was written for the active version.
 
 /** A voter, and the machines for which it has that code and a state that it trusts. */
 export interface ServingVoter {

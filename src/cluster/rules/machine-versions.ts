@@ -1,4 +1,4 @@
-// Decides which versions of the custom machines come into force: the highest ones that the code
+// Decides which versions of the custom machines become active: the highest ones that the code
 // of every member has. A member that is silent may run older code, so it defers the upgrade.
 //
 // The digest of a machine that is written by hand counts while the code of every member has one. A
@@ -10,7 +10,7 @@ type VersionPairs = readonly MachineVersion[];
 export interface VersionsView {
   /** The versions that the leader's code has. */
   readonly supported: VersionPairs;
-  readonly inForce: VersionPairs;
+  readonly active: VersionPairs;
   /** The ids of all other members, including learners. */
   readonly others: readonly string[];
   readonly heard: ReadonlyMap<string, Announcement>;
@@ -18,15 +18,15 @@ export interface VersionsView {
 
 /** Undefined if the leader's code has nothing newer. Empty if others have not announced it. */
 export function planVersions(view: VersionsView): VersionPairs | undefined {
-  const { heard, inForce, others, supported } = view;
-  const newer = supported.filter((own) => isNews(own, inForce));
+  const { heard, active, others, supported } = view;
+  const newer = supported.filter((own) => isNews(own, active));
   if (newer.length === 0) return undefined;
   return newer.flatMap((own): VersionPairs => {
     const all = [own, ...others.map((id) => find(heard.get(id)?.machines ?? [], own))];
     const version = Math.min(...all.map((each) => each?.[1] ?? 0));
     const hasDigest = all.every((each) => each?.[2]?.hasDigest === true);
     const common: MachineVersion = own[2] ? [own[0], version, { hasDigest }] : [own[0], version];
-    return version > 0 && isNews(common, inForce) ? [common] : [];
+    return version > 0 && isNews(common, active) ? [common] : [];
   });
 }
 
@@ -47,8 +47,8 @@ export function versionIn(versions: VersionPairs, machine: MachineVersion): numb
   return find(versions, machine)?.[1] ?? 0;
 }
 
-function isNews(machine: MachineVersion, inForce: VersionPairs): boolean {
-  const [, version = 0, handWritten] = find(inForce, machine) ?? [];
+function isNews(machine: MachineVersion, active: VersionPairs): boolean {
+  const [, version = 0, handWritten] = find(active, machine) ?? [];
   return machine[1] > version || machine[2]?.hasDigest !== handWritten?.hasDigest;
 }
 

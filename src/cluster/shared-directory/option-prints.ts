@@ -76,8 +76,8 @@ export function compareOptions(given: OptionPrints, held: OptionPrints, pid: num
 }
 
 /** Throws ERR_VERSION_UNSUPPORTED, as the start of a member would. */
-export function requireVersions(settings: ClusterSettings, inForce: MachineVersions): void {
-  requireMachines(supportedBy(settings), inForce);
+export function requireVersions(settings: ClusterSettings, active: MachineVersions): void {
+  requireMachines(supportedBy(settings), active);
 }
 
 /** A machine that is written by hand shows its version only at a takeover, when it is created. */

@@ -28,7 +28,7 @@ export interface Holding {
   /** Why `ready` waits although the member takes writes. Earlier releases do not say. */
   readonly stateObstacle?: string | undefined;
   readonly hasStoredState: boolean;
-  /** The versions in force, as far as the member has applied its log. */
+  /** The active versions, as far as the member has applied its log. */
   readonly versions: MachineVersions;
   readonly options: OptionPrints;
 }

@@ -30,16 +30,16 @@ function isCapture({ name }: Trigger): boolean {
 }
 
 /** Whether the source has the same trigger, perhaps under another name. */
-function isTwin({ from }: TargetTable, trigger: Trigger): boolean {
+function isCopiedTrigger({ from }: TargetTable, trigger: Trigger): boolean {
   const words = ({ body }: Trigger) => body.replace(/\s+/g, ' ').trim();
   const isSame = (other: Trigger) => other.name === trigger.name || words(other) === words(trigger);
-  const twins = from.native?.triggers.filter(isSame) ?? [];
-  return !isCapture(trigger) && twins.some(({ runsAs }) => runsAs.includes('origin'));
+  const copies = from.native?.triggers.filter(isSame) ?? [];
+  return !isCapture(trigger) && copies.some(({ runsAs }) => runsAs.includes('origin'));
 }
 
 function ownTriggers(table: TargetTable): readonly Trigger[] {
   return table.stored.triggers.filter((trigger) =>
-    isCapture(trigger) ? !trigger.runsAs.includes('replica') : !isTwin(table, trigger),
+    isCapture(trigger) ? !trigger.runsAs.includes('replica') : !isCopiedTrigger(table, trigger),
   );
 }
 
@@ -111,8 +111,8 @@ function checkTriggers(
   mode: WriteMode,
   { replicaRemedy, tables, wanted }: ModeFacts,
 ): string[] {
-  const twins = runningTriggers(table, mode).filter((trigger) => isTwin(table, trigger));
-  const refused = twins.filter((each) => wanted !== 'origin' || changesRows(each, tables));
+  const copies = runningTriggers(table, mode).filter((trigger) => isCopiedTrigger(table, trigger));
+  const refused = copies.filter((each) => wanted !== 'origin' || changesRows(each, tables));
   if (refused.length === 0) return [];
   const ways: string[] = [];
   if (refused.every(({ runsAs }) => !runsAs.includes('replica'))) {

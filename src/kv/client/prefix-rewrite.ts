@@ -261,7 +261,7 @@ export class PrefixRewrite {
     });
     if (result.ok) return { count: result.versions?.length ?? 0, revision: result.revision };
     const error = refusalError(result);
-    // The command was valid for this code, so an earlier machine version is in force.
+    // The command was valid for this code, so an earlier machine version is active.
     throw result.reason === 'invalid' ? needsUpgrade(error) : error;
   }
 

@@ -16,7 +16,7 @@ import {
 import { KV_SINCE, NEWEST_KV_VERSION } from './machine-versions.ts';
 import { faultOfSettings } from './settings.ts';
 
-const BIRTH_ID = /^[\w.]{1,64}$/;
+const INSTANCE_ID = /^[\w.]{1,64}$/;
 /** 1 KiB, plus room for a site name: a conflict record is stored under a key and a site. */
 /** @internal */
 export const MAX_KEY_BYTES = 1400;
@@ -112,7 +112,7 @@ function faultOfKnown(command: KvCommand, machineVersion: number): string | unde
     return isCount(command.to, MAX_SKIPPED_TO) ? undefined : `to is 1 to ${MAX_SKIPPED_TO}`;
   }
   if (machineVersion >= KV_SINCE.birth && command?.type === 'birth') {
-    return isText(command.id) && BIRTH_ID.test(command.id) ? undefined : 'id is a birth id';
+    return isText(command.id) && INSTANCE_ID.test(command.id) ? undefined : 'id is a birth id';
   }
   if (machineVersion >= KV_SINCE.leaseLists && command?.type === 'renew' && 'leases' in command) {
     const isValid =

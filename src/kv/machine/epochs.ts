@@ -33,7 +33,7 @@ export function beginEpoch(state: KvState, command: EpochCommand): void {
 
 type Relabel = typeof withOtherWrites;
 
-/** The function that renames the writes behind a merge, under the machine version in force. */
+/** The function that renames the writes behind a merge, under the active machine version. */
 export function relabelIn({ machineVersion }: KvState): Relabel {
   return machineVersion < KV_SINCE.longMergeLabels ? withOtherWrites : withOtherWritesInFull;
 }

@@ -50,17 +50,17 @@ const IDLE_TICK_MS = 10_000;
 
 /** The settings that members have proposed from their start options. */
 export interface Adopted {
-  /** How often the start settings of a member were put in force. */
+  /** How often the start settings of a member were activated. */
   readonly count: number;
   /** The latest of them. A member that is started with the same settings proposes nothing. */
   readonly settings: Partial<KvSettings>;
 }
 
 export class KvState implements StateParts {
-  /** The settings in force. */
+  /** The active settings. */
   settings: KvSettings;
   adopted: Adopted = { count: 0, settings: {} };
-  /** The version of the machine that was in force at the last change. */
+  /** The version of the machine that was active at the last change. */
   machineVersion = 1;
   /** The term of the leader that logged the last command. 0 before machine version 2. */
   term = 0;

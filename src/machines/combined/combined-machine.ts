@@ -56,7 +56,10 @@ export class CombinedMachine<P extends Parts>
   readonly #versions: readonly PartVersions<P>[];
   /** In the order of their names, so that every member calls them in the same order. */
   readonly #parts: ReadonlyMap<string, UntypedPart>;
-  /** The version of the last entry that was applied. The digest covers the parts in force there. */
+  /**
+   * The version of the last entry that was applied. The digest covers the parts that are active
+   * there.
+   */
   #machineVersion = 1;
 
   /** Throws ERR_INVALID_OPTION. */
@@ -216,8 +219,8 @@ export class CombinedMachine<P extends Parts>
   async #digest(): Promise<string> {
     const digests: string[] = [];
     for (const [name, part] of this.#parts) {
-      const isInForce = this.#versionOf(name, this.#machineVersion) !== undefined;
-      if (isInForce && part.digest !== undefined) digests.push(`${name} ${await part.digest()}`);
+      const isActive = this.#versionOf(name, this.#machineVersion) !== undefined;
+      if (isActive && part.digest !== undefined) digests.push(`${name} ${await part.digest()}`);
     }
     return digests.join(', ');
   }

@@ -1,4 +1,4 @@
-// Which version each part has while a version of the combined machine is in force.
+// Which version each part has while a version of the combined machine is active.
 //
 // The log has one number for the machine. Two parts may get new versions independently, so no rule
 // could tell from that number which part has which version. The host lists it, and adds a row for

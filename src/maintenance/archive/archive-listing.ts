@@ -10,7 +10,7 @@ import { CoxswainError } from '../../errors.ts';
 import type { LatestPurge } from '../../formats/index.ts';
 import { systemClock } from '../../host/index.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
-import { areTwins } from '../recreated-clusters.ts';
+import { isRecreated } from '../recreated-clusters.ts';
 import { type ArchivedBackup, openBackup, readLogFile } from './archive-files.ts';
 import type { ArchiveSource } from './archive-source.ts';
 import { checkOneHistory } from './one-history.ts';
@@ -132,7 +132,7 @@ function areOneCluster(members: readonly MemberFiles[]): boolean {
     const incarnation = storeOf(prefix);
     return backups.map(({ identity }) => ({ ...identity, incarnation }));
   });
-  return !differ('clusterId') && !differ('birth') && !areTwins(identities);
+  return !differ('clusterId') && !differ('birth') && !isRecreated(identities);
 }
 
 function choose(

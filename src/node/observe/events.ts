@@ -103,7 +103,7 @@ export interface NodeEvents {
   role: (event: RoleEvent) => void;
   /** Another leader is known, or none any more. */
   leader: (event: LeaderEvent) => void;
-  /** A membership change has come into force on this member, or was committed. */
+  /** A membership change has become active on this member, or was committed. */
   members: (event: Membership) => void;
   /** The commit index has risen. Emitted at most once per turn of the event loop. */
   committed: (event: CommittedEvent) => void;

@@ -6,12 +6,12 @@ import type { Roster } from '../peers/roster.ts';
 
 export function membershipOf({ config, configs }: RaftState, roster: Roster): Membership {
   const committed = configs[0] ?? { index: 0, config };
-  const inForce = configs.at(-1) ?? committed;
-  const effective = nameMembers(inForce, roster.membersAt(inForce.index));
+  const active = configs.at(-1) ?? committed;
+  const effective = nameMembers(active, roster.membersAt(active.index));
   return {
     effective,
     committed:
-      inForce === committed ? effective : nameMembers(committed, roster.membersAt(committed.index)),
-    version: inForce.index,
+      active === committed ? effective : nameMembers(committed, roster.membersAt(committed.index)),
+    version: active.index,
   };
 }

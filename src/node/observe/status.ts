@@ -53,7 +53,7 @@ export interface NodeStatus {
   readonly machineVersion: number;
   /**
    * Set while this member's state machine has a newer version than the active one. `pending`: it
-   * comes into force once all members are running. `blocked`: a member runs older code.
+   * becomes active once all members are running. `blocked`: a member runs older code.
    */
   readonly machineUpgrade?: 'pending' | 'blocked' | undefined;
   /**

@@ -33,7 +33,7 @@ import { type HazardParts, hazardOf } from './change-hazards.ts';
 import { LeavingCall } from './leaving.ts';
 import { MembersCall } from './members-call.ts';
 import type { PendingOperation } from './operation.ts';
-import { type AskNext, HandoverCall, type Successor } from './transfer-call.ts';
+import { type AskNext, type Successor, TransferCall } from './transfer-call.ts';
 
 export interface OperationsParts extends HazardParts {
   readonly state: RaftState;
@@ -142,7 +142,7 @@ export class Operations {
     return this.#start(wait, (init) => {
       const chosen = planTransfer(state, to);
       const askNext = to === undefined ? this.#successors(chosen) : undefined;
-      return [{ type: 'transfer', to: chosen }, new HandoverCall(init, state, chosen, askNext)];
+      return [{ type: 'transfer', to: chosen }, new TransferCall(init, state, chosen, askNext)];
     });
   }
 

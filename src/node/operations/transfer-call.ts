@@ -21,7 +21,7 @@ export interface Successor {
  */
 export type AskNext = (to: MemberId, isUnderWay: boolean) => MemberId | undefined;
 
-export class HandoverCall extends PendingOperation<Successor> {
+export class TransferCall extends PendingOperation<Successor> {
   readonly #state: RaftState;
   readonly #askNext: AskNext | undefined;
   readonly #term: number;

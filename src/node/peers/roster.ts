@@ -16,7 +16,7 @@ export class Roster {
   /** The new members of configurations that may be appended. */
   readonly #coming = new WeakMap<Configuration, readonly Member[]>();
   /**
-   * The members in the snapshot that was received last. They may come into force later, or never.
+   * The members in the snapshot that was received last. They may become active later, or never.
    */
   #received: RosterEntry | undefined;
 
@@ -24,7 +24,7 @@ export class Roster {
     this.#entries = new Map(entries.map(({ index, members }) => [index, members]));
   }
 
-  /** All members of all configurations that can be in force, each with its latest address. */
+  /** All members of all configurations that can be active, each with its latest address. */
   get members(): readonly Member[] {
     const byId = new Map<MemberId, Member>();
     for (const members of this.#entries.values()) {
@@ -67,7 +67,7 @@ export class Roster {
     this.#received = { index: config.index, members };
   }
 
-  /** Forgets the configurations that can no longer be in force. */
+  /** Forgets the configurations that can no longer be active. */
   keep(configs: readonly ConfigurationAt[]): void {
     const indexes = new Set(configs.map(({ index }) => index));
     const received = this.#received;

@@ -1,5 +1,5 @@
 // Tells the transport which peers there are and where to find them: all members of each
-// configuration that can be in force. Also warns about numbers of voters that are a bad choice.
+// configuration that can be active. Also warns about numbers of voters that are a bad choice.
 import type { Logger, Member, MemberId, Peer, Transport } from '../../contracts/index.ts';
 import type { ConfigurationAt, RaftState } from '../../raft/index.ts';
 import type { Roster } from './roster.ts';

@@ -12,9 +12,9 @@
 // loop has no such moment: it is noticed afterwards, as the next turn comes late. The host is told
 // at once, and the core, which then offers its leadership to b and c (see raft/stalls.ts).
 //
-// A handover is useless if an entry is slow on every member. A follower begins it a little later
-// than the leader, so it is not stalled yet when the offer comes. It therefore declines from half
-// of its limit on.
+// A leadership transfer is useless if an entry is slow on every member. A follower begins it a
+// little later than the leader, so it is not stalled yet when the offer comes. It therefore
+// declines from half of its limit on.
 //
 // Overload is not a stall. The load would follow the leadership, and each election would add to it.
 // So a late turn is no reason to hand over while entries come faster than they can be applied. And

@@ -5,7 +5,7 @@ import { assert } from '../../lib/assert.ts';
 import type { Configuration, MemberId } from '../../raft/index.ts';
 import { isSame } from '../simulator/member/sim-disk.ts';
 import type { SimEntry } from '../simulator/member/sim-entry.ts';
-import { entryText, inForce, type Local } from './local.ts';
+import { activeConfiguration, entryText, type Local } from './local.ts';
 import { idOf, placeOf } from './scope.ts';
 import type { Counted } from './transition.ts';
 
@@ -57,7 +57,7 @@ export function checkCounted(counted: readonly Counted[], members: readonly Loca
 export function checkElected(before: Local, after: Local, members: readonly Local[]): void {
   const { role, term } = after.state;
   if (before.state.role === 'leader' || role !== 'leader') return;
-  const config = inForce(before.log);
+  const config = activeConfiguration(before.log);
   const isEnough = isQuorum(config, members, ({ hardState }) => {
     if (hardState.term !== term) return hardState.term > term;
     return hardState.votedFor === idOf(after.at);

@@ -3,7 +3,7 @@
 import { assert } from '../../lib/assert.ts';
 import { isSame } from '../simulator/member/sim-disk.ts';
 import type { Envelope } from '../simulator/member/sim-member.ts';
-import { type Draft, inForce } from './local.ts';
+import { activeConfiguration, type Draft } from './local.ts';
 import { idOf } from './scope.ts';
 
 /** When a message leaves, the term, vote and log that it shows must be durable on its sender. */
@@ -36,6 +36,6 @@ export function checkDurable({ disk, log, state }: Draft): void {
   for (let place = 0; place < state.log.durable; place++) {
     assert(isSame(disk[place], log[place]), `entry ${place + 1} is durable, as the core says`);
   }
-  const config = inForce(log);
+  const config = activeConfiguration(log);
   assert(config === undefined || state.config === config, 'the last configuration is in force');
 }

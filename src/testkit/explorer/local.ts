@@ -113,8 +113,8 @@ export function loadState(durable: Durable, restarted: boolean): RaftState {
   });
 }
 
-/** The last configuration in the log, whatever the core considers to be in force. */
-export function inForce(log: readonly SimEntry[]): Configuration | undefined {
+/** The last configuration in the log, whatever the core considers to be active. */
+export function activeConfiguration(log: readonly SimEntry[]): Configuration | undefined {
   return log.findLast(({ config }) => config !== undefined)?.config;
 }
 

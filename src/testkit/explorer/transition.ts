@@ -27,11 +27,11 @@ import { isSame } from '../simulator/member/sim-disk.ts';
 import type { SimEntry } from '../simulator/member/sim-entry.ts';
 import type { Envelope } from '../simulator/member/sim-member.ts';
 import {
+  activeConfiguration,
   type Draft,
   draftOf,
   envelopeKey,
   INCARNATION,
-  inForce,
   type Local,
   loadState,
 } from './local.ts';
@@ -155,7 +155,7 @@ class Transition {
   #step(event: RaftEvent, now: number, serial: number): void {
     const { log, promisedUntilMs, state } = this.#draft;
     const before = summarize(state);
-    const config = inForce(log);
+    const config = activeConfiguration(log);
     const effects = this.#run(state, event, now);
     checkState(state);
     checkStep(before, state, effects);

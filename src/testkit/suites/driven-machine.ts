@@ -72,7 +72,7 @@ export class DrivenMachine implements AppliedPosition {
   readonly machine: Machine;
   index = 0;
   timeMs: number = START_MS;
-  /** The version in force. */
+  /** The active version. */
   version: number;
   /** The commands that it was given, and may have changed. */
   readonly given: unknown[] = [];

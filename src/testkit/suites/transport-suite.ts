@@ -69,10 +69,10 @@ const cases: readonly (readonly [string, (pair: TransportPair) => Promise<void>]
   ['frames of every size up to the limit arrive', deliversSizes],
   ['a received frame keeps its bytes', keepsFrames],
   ['receive is never called inside send', neverReenters],
-  ['a frame to an unknown member is dropped at once', dropsStrangers],
+  ['a frame to an unknown member is dropped at once', dropsUnknownMembers],
   ['a frame over the limit is dropped at once, and does not harm others', dropsOversized],
   ['no frame is sent to a peer that setPeers no longer names', followsPeers],
-  ['a member that has sent a frame can be answered, even if it is no peer', answersStrangers],
+  ['a member that has sent a frame can be answered, even if it is no peer', answersUnknownMembers],
   ['a closed transport neither sends nor receives', staysClosed],
   [
     'a reconnects after b has restarted, if the fixture has reopen',
@@ -216,7 +216,7 @@ async function neverReenters({ a, atB, settle }: TransportPair): Promise<void> {
   expectEqual(atB.length, 10, 'calls of receive() after ten of send()');
 }
 
-async function dropsStrangers({ a, settle }: TransportPair): Promise<void> {
+async function dropsUnknownMembers({ a, settle }: TransportPair): Promise<void> {
   expectEqual(a.send('nobody', [bytes(1)], 'control'), false, 'the result of send()');
   await settle();
 }
@@ -243,7 +243,7 @@ async function followsPeers({ a, addresses, atB, settle }: TransportPair): Promi
 }
 
 /** A member that has just been added hears from its peers before it is told about them. */
-async function answersStrangers({ a, atA, b, settle }: TransportPair): Promise<void> {
+async function answersUnknownMembers({ a, atA, b, settle }: TransportPair): Promise<void> {
   b.setPeers([]);
   expectEqual(
     b.send('a', [bytes(1)], 'control'),

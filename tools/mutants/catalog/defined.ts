@@ -9,7 +9,7 @@ export const DEFINED: readonly Mutant[] = fromRows('docs/guide/state-machines.md
     'command-runs-before-its-version',
     'a new command runs although its version is not in force, so members differ',
     MACHINE,
-    'if (since > this.#stateVersion) return notInForce(since, this.#stateVersion);',
+    'if (since > this.#stateVersion) return notActive(since, this.#stateVersion);',
     'Object.assign(this.#definition.commands.get(name) ?? {}, { since: 1 });',
   ],
   [

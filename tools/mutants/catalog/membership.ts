@@ -143,7 +143,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
       {
         file: IN_FORCE,
         find: '    unpinRemoved(state);\n    state.unwritten.configs = true;',
-        replace: '    unpinRemoved(state);\n    putInForce(state);',
+        replace: '    unpinRemoved(state);\n    activateLatest(state);',
       },
     ],
   },

@@ -45,7 +45,7 @@ const ROWS: readonly Row[] = [
     'twins-share-the-ids-of-messages',
     'a twin of the cluster gives out the same idempotency key',
     'src/cluster/machines/core/machine-context.ts',
-    'this.#birth = birth;',
+    'this.#instanceId = birth;',
     '',
   ],
   [

@@ -13,8 +13,8 @@ export const STALLS_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: STALLS,
-        find: "  startHandover(state, { type: 'transfer', to }, options.electionMinMs);\n",
-        replace: `  startHandover(state, { type: 'transfer', to }, options.electionMinMs);
+        find: "  beginTransfer(state, { type: 'transfer', to }, options.electionMinMs);\n",
+        replace: `  beginTransfer(state, { type: 'transfer', to }, options.electionMinMs);
   becomeFollower(state, state.term, undefined);
 `,
       },

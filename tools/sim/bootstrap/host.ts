@@ -77,7 +77,7 @@ export class Host {
   }
 
   /** True while its own disk is missing. */
-  get isTwin(): boolean {
+  get isOtherInstance(): boolean {
     return this.#unmounted !== undefined;
   }
 

@@ -77,16 +77,16 @@ class ListedRun {
   #write(): void {
     const { clock, draw, hosts, judge } = this.#site;
     if (!this.#isWriting) return;
-    const { isTwin, node: proposer } = draw.pick(hosts);
-    const key = `${isTwin ? 'twin' : 'key'}-${this.#writes++}`;
+    const { isOtherInstance, node: proposer } = draw.pick(hosts);
+    const key = `${isOtherInstance ? 'twin' : 'key'}-${this.#writes++}`;
     if (proposer !== undefined) {
       const written = new KvClient<number>({ proposer, namespace: NAMESPACE }).set(key, 1);
       written.then(
-        () => isTwin || judge.confirmed.push(key),
+        () => isOtherInstance || judge.confirmed.push(key),
         () => undefined,
       );
     }
-    clock.after(draw.exponential(isTwin ? TWIN_WRITE_EVERY_MS : WRITE_EVERY_MS), () =>
+    clock.after(draw.exponential(isOtherInstance ? TWIN_WRITE_EVERY_MS : WRITE_EVERY_MS), () =>
       this.#write(),
     );
   }

@@ -43,7 +43,7 @@ export class ListedSite implements HostSite {
   }
 
   statuses(): ReadonlyMap<Host, NodeStatus> {
-    const own = this.hosts.filter(({ isTwin }) => !isTwin);
+    const own = this.hosts.filter(({ isOtherInstance }) => !isOtherInstance);
     return new Map(own.flatMap((host) => (host.node ? [[host, host.node.status()]] : [])));
   }
 
@@ -74,11 +74,11 @@ export class ListedSite implements HostSite {
   }
 
   applied(host: Host, index: number, command: unknown): void {
-    if (!host.isTwin) this.judge.applied(host, index, command);
+    if (!host.isOtherInstance) this.judge.applied(host, index, command);
   }
 
   wrote(host: Host, batch: LogWrite): void {
-    if (!host.isTwin) this.judge.wrote(host, batch);
+    if (!host.isOtherInstance) this.judge.wrote(host, batch);
   }
 
   /** A first member whose id has another store stops once. After a restart it waits. */

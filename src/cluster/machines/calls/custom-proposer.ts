@@ -1,4 +1,4 @@
-// The proposer behind the calls of one custom machine. A machine comes into force a moment after
+// The proposer behind the calls of one custom machine. A machine becomes active a moment after
 // its cluster has begun, or after the last member was upgraded, so the first calls wait for that.
 // A member answers no query of a machine that it is starting, so those calls need not poll.
 // The calls themselves wait for later versions.
@@ -33,8 +33,8 @@ export class CustomProposer
   readonly #proposer: ClusterProposer & { readonly isWithinMachine?: boolean };
   readonly #clock: Clock;
   readonly #isHandWritten: boolean;
-  /** A machine that is in force stays in force. */
-  #isInForce = false;
+  /** A machine that is active stays active. */
+  #isActive = false;
   #sharer: CallSharer | undefined;
 
   constructor(machine: string, proposer: ClusterProposer, clock: Clock, isHandWritten = false) {
@@ -52,8 +52,8 @@ export class CustomProposer
     return this.#clock;
   }
 
-  get isInForce(): boolean {
-    return this.#isInForce;
+  get isActive(): boolean {
+    return this.#isActive;
   }
 
   /** Only for a proposer that sends nothing but the commands of a transactional machine. */
@@ -66,8 +66,7 @@ export class CustomProposer
   }
 
   propose(call: MachineCall, options?: WaitOptions): Promise<Proposed<MachineReply>> {
-    if (!this.#isInForce)
-      return this.awaitMachine(options).then((left) => this.propose(call, left));
+    if (!this.#isActive) return this.awaitMachine(options).then((left) => this.propose(call, left));
     // The guard against self-calls must meet a call in the context of its caller.
     if (this.#sharer === undefined || this.#proposer.isWithinMachine)
       return this.#send(call, options);
@@ -86,7 +85,7 @@ export class CustomProposer
   };
 
   read(call: MachineCall, options?: ReadOptions): Promise<MachineReply> {
-    if (!this.#isInForce) return this.awaitMachine(options).then((left) => this.read(call, left));
+    if (!this.#isActive) return this.awaitMachine(options).then((left) => this.read(call, left));
     const query = { type: 'machine', machine: this.#machine, call } as const;
     const startMs = this.#clock.now();
     const attempt = (): Promise<unknown> => this.#proposer.read(query, options).catch(awaitRepair);
@@ -116,11 +115,11 @@ export class CustomProposer
       if (await this.#look({ ...left(), consistency: 'linearizable' })) return left();
       const refusal = await this.#refusal(left());
       const local = { ...left(), consistency: 'local' } as const;
-      if (this.#isInForce || (refusal === undefined && (await this.#look(local)))) return left();
+      if (this.#isActive || (refusal === undefined && (await this.#look(local)))) return left();
       untilMs ??= clock.now() + MACHINE_WAIT_MS;
       const waitMs = Math.min(pauseMs, Math.ceil(untilMs - clock.now()));
       // The last read needs some time of its own.
-      if (waitMs <= 0 || clock.now() + 2 * waitMs > dueMs) throw this.#notInForce(refusal);
+      if (waitMs <= 0 || clock.now() + 2 * waitMs > dueMs) throw this.#notActive(refusal);
       await pause(clock, waitMs, signal);
     }
   }
@@ -128,10 +127,10 @@ export class CustomProposer
   async #look(options: ReadOptions): Promise<boolean> {
     const versions = await this.#proposer.read({ type: 'machine-versions' }, options);
     const listed = (versions as MachineVersions).find(([name]) => name === this.#machine);
-    if (listed === undefined) return this.#isInForce;
+    if (listed === undefined) return this.#isActive;
     const isHandWritten = listed[2] !== undefined;
     if (isHandWritten !== this.#isHandWritten) throw otherKind(this.#machine, isHandWritten);
-    this.#isInForce = true;
+    this.#isActive = true;
     return true;
   }
 
@@ -148,7 +147,7 @@ export class CustomProposer
     return undefined;
   }
 
-  #notInForce(refusal: CoxswainError | undefined): CoxswainError {
+  #notActive(refusal: CoxswainError | undefined): CoxswainError {
     const start = refusal?.message ?? `the machine '${this.#machine}' is not active yet`;
     const message = `${start}. Every member must be running, with that name in its option machines`;
     const details = { outcome: 'not-applied', retryable: true } as const;

@@ -5,9 +5,9 @@
 // at a time. Meanwhile old and new members must agree on every result, digest and snapshot.
 // `combineMachines` cannot do that, because it wraps every command and has another snapshot format.
 //
-// The rule: until a custom machine is in force, this is a `KvMachine` in every byte. The machines
-// in force and their versions are replicated state, which a command changes. The leader logs that
-// command once every member has announced that its code has those versions.
+// The rule: until a custom machine is active, this is a `KvMachine` in every byte. The machines
+// that are active and their versions are replicated state, which a command changes. The leader logs
+// that command once every member has announced that its code has those versions.
 
 import type {
   ApplyContext,
@@ -114,12 +114,12 @@ export class ClusterMachine
   progressMs: number = Number.NEGATIVE_INFINITY;
   /** How far the time of day was ahead of log time at the last command. */
   wallOffsetMs = 0;
-  /** The defined machines in force. */
+  /** The active defined machines. */
   inForce: readonly SupervisedMachine[] = [];
   readonly #clock: Clock;
   readonly #keys: KeysPart;
   readonly #quota: MachineQuota;
-  /** The keys, and the machines in force. Every member calls them in this order. */
+  /** The keys, and the active machines. Every member calls them in this order. */
   #parts: readonly ClusterPart[];
   #byName: ReadonlyMap<string, MachinePart> = new Map();
   /** The highest version of the keys that an entry or a snapshot has shown. */
@@ -166,7 +166,7 @@ export class ClusterMachine
     if (this.machines.some(({ batching }) => batching)) this.applyBatch = this.#applyBatch;
   }
 
-  /** The versions in force at the last entry that was applied on this member. */
+  /** The active versions at the last entry that was applied on this member. */
   get versions(): MachineVersions {
     return this.machines.flatMap(({ inForce }) => (inForce === undefined ? [] : [inForce]));
   }
@@ -184,7 +184,7 @@ export class ClusterMachine
     return this.#parts.every(({ isComparable }) => isComparable);
   }
 
-  /** A defined machine in force. */
+  /** An active defined machine. */
   find(name: string): SupervisedMachine | undefined {
     return this.inForce.find((supervised) => supervised.name === name);
   }

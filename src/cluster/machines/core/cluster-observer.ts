@@ -39,7 +39,7 @@ export interface CallGate {
 }
 
 export interface ClusterObserver extends MachineObserver<SupervisedMachine> {
-  /** Machines have come into force, were raised, or were restored from a snapshot. */
+  /** Machines have become active, were raised, or were restored from a snapshot. */
   changed(how: 'raised' | 'restored', index: number): void;
   /** A transactional version has replaced the state of a machine. */
   started(machine: string, index: number): void;

@@ -20,7 +20,7 @@ import type { ClusterCommand, ClusterQuery, CustomCall } from './commands.ts';
 export interface CaptureRequest {
   /** The entry of the last snapshot, if the changes since then are enough. */
   readonly since: number | undefined;
-  /** The version of the keys in force, which decides about formats. */
+  /** The active version of the keys, which decides about formats. */
   readonly keysVersion: number;
 }
 
@@ -72,13 +72,13 @@ export interface ClusterPart<C = ClusterCommand, Q = ClusterQuery> {
   /** Undefined if the snapshot has to be a whole one. */
   capture(request: CaptureRequest): Eventually<CapturedPart | undefined>;
   restore(part: RestoredPart): unknown;
-  /** These three are called whether or not it is in force. */
+  /** These three are called whether or not it is active. */
   started(member: StartedMemberInfo | undefined): void;
   closing(): Eventually<void>;
   ended(fault: Error | undefined): void;
 }
 
-/** A custom machine. Until it is in force, only its life cycle is called. */
+/** A custom machine. Until it is active, only its life cycle is called. */
 export interface MachinePart extends ClusterPart<CustomCall, CustomCall> {
   readonly name: string;
   /** The newest version in this code. */

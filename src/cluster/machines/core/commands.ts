@@ -148,7 +148,7 @@ export interface PurgeCommand {
 /** Only members log these. They change no replicated state, and have no result. */
 export type SupervisionCommand = CheckMachines | ReportMachines | RepairMachine | MachineChunk;
 
-/** Its answer is the `MachineVersions` in force. */
+/** Its answer is the active `MachineVersions`. */
 export interface VersionsQuery {
   readonly type: 'machine-versions';
 }

@@ -78,7 +78,7 @@ export class DefinedPart implements MachinePart {
   readonly inner = undefined;
   /** The node does not compare it: `../supervision` does. */
   readonly isComparable = true;
-  /** Undefined until it is in force. */
+  /** Undefined until it is active. */
   supervised: SupervisedMachine | undefined;
   /** The log time of the last tick. */
   #tickedMs = 0;

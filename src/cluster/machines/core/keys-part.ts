@@ -16,7 +16,7 @@ export class KeysPart implements ClusterPart {
     return this.quotas().find(({ name }) => name === 'rows')?.usedBytes ?? 0;
   }
 
-  /** This also refuses a call of a machine that is not in force, as a plain `KvMachine` does. */
+  /** This also refuses a call of a machine that is not active, as a plain `KvMachine` does. */
   apply(command: ClusterCommand, context: ApplyContext): unknown {
     return this.inner.apply(command as KvCommand, context);
   }

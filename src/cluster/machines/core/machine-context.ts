@@ -28,7 +28,7 @@ export class MachineContext implements ApplyContext {
   readonly #entry: ApplyContext;
   readonly #name: string;
   /** It is read when the entry arrives, because the step may be taken after later entries. */
-  readonly #birth: string | undefined;
+  readonly #instanceId: string | undefined;
   #prng: Prng | undefined;
 
   /** `entry` has the version of the keys. */
@@ -41,12 +41,12 @@ export class MachineContext implements ApplyContext {
     this.machineVersion = version;
     this.#entry = entry;
     this.#name = name;
-    this.#birth = birth;
+    this.#instanceId = birth;
   }
 
   /** Tells the ids of its messages from those of other clusters and machines. */
   get origin(): string {
-    return `${this.#birth ?? ''} ${this.#name}`;
+    return `${this.#instanceId ?? ''} ${this.#name}`;
   }
 
   get keysVersion(): number {
@@ -64,7 +64,7 @@ export class MachineContext implements ApplyContext {
   rewound(): MachineContext {
     const again = new MachineContext(this.#entry, {
       name: this.#name,
-      birth: this.#birth,
+      birth: this.#instanceId,
       version: this.machineVersion,
     });
     again.#prng = this.#newGenerator();

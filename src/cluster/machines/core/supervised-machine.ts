@@ -58,7 +58,7 @@ import { Mutex } from './mutex.ts';
 export interface SupervisedMachineDeps {
   readonly clock: Pick<Clock, 'now' | 'soon'>;
   readonly observer: () => MachineObserver<SupervisedMachine> | undefined;
-  /** The birth id of the cluster at the entry that is being applied. */
+  /** The instance ID of the cluster at the entry that is being applied. */
   readonly birth: () => string | undefined;
   readonly progressed: () => void;
   /** Is called when a query of this machine may give another result, or none. */

@@ -82,10 +82,10 @@ class HandWrittenCaller {
   };
 
   get #mustWait(): boolean {
-    return this.#order.isBusy || !this.#target.isInForce;
+    return this.#order.isBusy || !this.#target.isActive;
   }
 
-  /** Waits for the schema, for the machine to come into force, and for all earlier commands. */
+  /** Waits for the schema, for the machine to become active, and for all earlier commands. */
   #sendInOrder(
     subject: string,
     checking: MachineCall | PromiseLike<MachineCall>,
@@ -105,7 +105,7 @@ class HandWrittenCaller {
     checked.catch(() => undefined);
     const leftMs = () => Math.max(1, Math.ceil(dueMs - clock.now()));
     const prepare = async (earlier: Promise<unknown>) => {
-      if (!this.#target.isInForce) await this.#target.awaitMachine({ signal, timeoutMs });
+      if (!this.#target.isActive) await this.#target.awaitMachine({ signal, timeoutMs });
       const deadline = { aborted, clock, late, ms: leftMs(), signal };
       return (await withDeadline(deadline, () => Promise.all([checked, earlier])))[0];
     };

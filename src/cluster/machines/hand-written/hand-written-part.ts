@@ -61,7 +61,7 @@ export class HandWrittenPart implements MachinePart {
   readonly batching: BatchingPart | undefined;
   /** Is called with the entry of each command or tick. */
   onChange: (index: number) => void = () => undefined;
-  /** The version in force, or 0 if the machine is not in force. */
+  /** The active version, or 0 if the machine is not active. */
   version = 0;
   /** True while the code of every member has `digest`. This is replicated, like `version`. */
   isCompared = false;

@@ -1,5 +1,5 @@
 // The queries of a stand-in. They go through the log, so the leader answers them: a member with the
-// code of the version in force, if one runs.
+// code of the active version, if one runs.
 import type { ReadOptions } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
 import { pause } from '../../../host/index.ts';

@@ -44,8 +44,8 @@ export class PeerCode {
     const known = this.#known.get(machine) ?? [];
     if (this.#havers.get(machine)?.get(name) === known.length) return undefined;
     // Such a call is a query or a migration, or is refused by every member alike.
-    const inForce = this.#deps.machine.find(machine)?.version ?? 0;
-    if (kindOfCall(call) !== 'command' || sinceOfCall(call) > inForce) return undefined;
+    const activeVersion = this.#deps.machine.find(machine)?.version ?? 0;
+    if (kindOfCall(call) !== 'command' || sinceOfCall(call) > activeVersion) return undefined;
     const { electionTimeoutMs, followers } = this.#deps.node.status();
     const isRunning = (id: string) =>
       id === this.#deps.self ||
@@ -59,7 +59,7 @@ export class PeerCode {
     return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { retryable: true });
   }
 
-  /** True if another member runs the version in force with other text than this one. */
+  /** True if another member runs the active version with other text than this one. */
   runOtherCode({ name, record, version }: SupervisedMachine): boolean {
     if (record === undefined) return false;
     const codes = this.#peers.members.flatMap((id) => this.#peers.codeOf(id, name) ?? []);

@@ -4,7 +4,7 @@
 // until every member has it. Nobody can tell whether that code is right.
 //
 // The rules:
-// - A stand-in that leads hands over to a member with the code of the version in force, and logs no
+// - A stand-in that leads hands over to a member with the code of the active version, and logs no
 //   call meanwhile.
 // - While no such member runs, it answers, so that a correct program does not wait.
 // - Once a stand-in has differed, it never answers, and the machine's timers are held.
@@ -20,7 +20,7 @@ import type { PeerVersions } from '../supervision/peer-versions.ts';
 import type { VersionTrials } from '../supervision/version-trials.ts';
 
 const RESEND_MS = 100;
-/** Calls wait at most this long for a version that is about to be in force, besides its trial. */
+/** Calls wait at most this long for a version that is about to be active, besides its trial. */
 const RISING_MS = 2000;
 /** A member that is gone looks so before its successor is elected. In election timeouts. */
 const ASK_SHARE = 0.25;

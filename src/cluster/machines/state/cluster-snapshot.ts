@@ -1,4 +1,4 @@
-// The snapshot of a cluster in which custom machines are in force: a prefix, and then named parts
+// The snapshot of a cluster in which custom machines are active: a prefix, and then named parts
 // in the format of combined machines. The parts are `versions` as JSON, `keys`, and `machine/NAME`.
 // An incremental snapshot may have `changes/NAME` in place of the whole state of a machine. The
 // last part is `notes`, as JSON. Earlier releases skip it as a machine without a name.

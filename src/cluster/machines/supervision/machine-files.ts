@@ -1,6 +1,6 @@
 // The files about the custom machines in a member's folder. Earlier releases ignore them.
 //
-//   machines.json                  the code that ran last, and the versions in force
+//   machines.json                  the code that ran last, and the active versions
 //   lost/NAME.first, NAME.last     states that a repair has replaced
 //   before-replay/first, last      copies of the store, each a whole folder of a member
 import { createHash } from 'node:crypto';
@@ -105,7 +105,7 @@ export class MachineFiles implements MachineArchive {
     return this.#history;
   }
 
-  /** Records the machines in force, with this code. A replay passes through earlier versions. */
+  /** Records the active machines, with this code. A replay passes through earlier versions. */
   record(): void {
     const names = [
       ...this.#records.map(({ name }) => name),

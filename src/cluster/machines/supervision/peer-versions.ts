@@ -34,7 +34,7 @@ export class PeerVersions {
     transport.onHeard = (from, announcement) => this.#hear(from, announcement);
   }
 
-  /** The versions of this member's code that are not in force, with the members that lack them. */
+  /** The versions of this member's code that are not active, with the members that lack them. */
   waiting(): readonly WaitingVersion[] {
     const { machine } = this.#deps;
     return machine.supported.flatMap((supported) => {
@@ -107,19 +107,19 @@ export class PeerVersions {
   servedBy(id: string): readonly string[] {
     const { code = [], phase, serves } = this.#heard.get(id) ?? {};
     const { machine } = this.#deps;
-    const isInForce = ([name, { version }]: (typeof code)[number]) =>
+    const isActive = ([name, { version }]: (typeof code)[number]) =>
       phase === 'member' && version === machine.find(name)?.version;
-    return serves ?? code.filter(isInForce).map(([name]) => name);
+    return serves ?? code.filter(isActive).map(([name]) => name);
   }
 
-  /** True if all other members have lately announced a later version than the one in force. */
+  /** True if all other members have lately announced a later version than the active one. */
   haveLaterVersion({ name, version }: SupervisedMachine, withinMs: number): boolean {
     const hasIt = (id: string) =>
       this.silentMs(id) < withinMs && (this.codeOf(id, name)?.version ?? 0) > version;
     return this.#others().every(hasIt);
   }
 
-  /** The members, this one included, whose code has a later version than the one in force. */
+  /** The members, this one included, whose code has a later version than the active one. */
   aheadOf({ name, version }: SupervisedMachine): readonly string[] {
     return this.members.filter((id) => (this.codeOf(id, name)?.version ?? 0) > version);
   }

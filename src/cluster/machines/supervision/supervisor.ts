@@ -52,7 +52,7 @@ export interface SupervisorOptions {
   readonly archive: MachineArchive | undefined;
   /** By machine: how this code differs from that which has run on this store before. */
   readonly history: ReadonlyMap<string, CodeHistory>;
-  /** Is called when the versions in force may have changed. */
+  /** Is called when the active versions may have changed. */
   readonly versionsChanged: () => void;
   /** True if this process has found no entries in its store. */
   readonly isNewMember: () => boolean;
@@ -165,7 +165,7 @@ export class Supervisor implements ClusterObserver {
     return { ...stats, blocked, comparison, overdueMs: this.#timers.overdueMs(stats.name) };
   }
 
-  /** The versions that are not in force yet, with the members for which they wait. */
+  /** The versions that are not active yet, with the members for which they wait. */
   waiting(): readonly WaitingVersion[] {
     return this.#peers.waiting();
   }

@@ -66,7 +66,7 @@ export class VersionTrials {
     return this.#running.has(machine);
   }
 
-  /** Why the migration from the version in force has failed. */
+  /** Why the migration from the active version has failed. */
   failureOf(machine: string): string | undefined {
     const failed = this.#failed.get(machine);
     const { version = 0 } = this.#deps.machine.find(machine) ?? {};
@@ -74,7 +74,7 @@ export class VersionTrials {
   }
 
   /**
-   * Resolves with those of the versions that may come into force now. It never rejects. A
+   * Resolves with those of the versions that may become active now. It never rejects. A
    * transactional version is left to `version-starts.ts`.
    */
   async vet(versions: MachineVersions): Promise<MachineVersions> {

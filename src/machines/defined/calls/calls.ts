@@ -19,7 +19,7 @@ import {
   type MachineDescription,
   type MachineReply,
   nameOfCall,
-  notInForce,
+  notActive,
   QUERY,
   REFUSED,
   refusalIn,
@@ -40,7 +40,7 @@ type CallTarget = Proposer<MachineCall, MachineReply, MachineCall, MachineReply>
 };
 
 const PROPOSER = withMethods('propose');
-/** How long a call waits for a version that may be about to be in force, as in a new cluster. */
+/** How long a call waits for a version that may be about to be active, as in a new cluster. */
 const UPGRADE_WAIT_MS = 2000;
 const POLL_MS = 10;
 const MAX_POLL_MS = 250;
@@ -81,7 +81,7 @@ class MachineCaller {
   readonly #clock: Clock;
   readonly #order = new SendOrder();
   readonly #blocked = new SendOrder();
-  /** The commands and the version in force, as the member last described them. */
+  /** The commands and the active version, as the member last described them. */
   #commands: ReadonlySet<string> = new Set();
   #version = 1;
   #hasWaitedInVain = false;
@@ -137,7 +137,7 @@ class MachineCaller {
       const hasWaitedLong = clock.now() - startMs > (given?.timeoutMs ?? Infinity) / 2;
       if (since <= this.#version || !hasWaitedLong) return this.#send(call, left());
       // The same refusal from the cluster might come too late, and leave the outcome unknown.
-      return openReply(name, this.#withLacking(notInForce(since, this.#version)));
+      return openReply(name, this.#withLacking(notActive(since, this.#version)));
     };
     const isLate = () => isBlocked || this.#isBehindBlocked(since);
     return this.#order.send(prepare, () =>
@@ -257,7 +257,7 @@ class MachineCaller {
   }
 }
 
-/** True if the call was refused because its version is not in force. */
+/** True if the call was refused because its version is not active. */
 function isEarly(reply: MachineReply): boolean {
   return refusalIn(reply)?.reason === 'version';
 }

@@ -92,7 +92,7 @@ export interface CallRefusal {
 export interface MachineDescription {
   /** The version to which the member's state has been migrated. */
   readonly version: number;
-  /** The commands in the member's code, in force or not. */
+  /** The commands in the member's code, active or not. */
   readonly commands: readonly string[];
   /** The version that each of those commands needs. */
   readonly since: readonly number[];
@@ -222,10 +222,10 @@ export function subjectOf(machine: string | undefined, call: string): string {
   return machine === undefined ? call : `${machine}.${call}`;
 }
 
-/** Refuses a call whose version is not in force. A member that lacks the call says the same. */
-export function notInForce(since: number, inForce: number): MachineReply {
+/** Refuses a call whose version is not active. A member that lacks the call says the same. */
+export function notActive(since: number, activeVersion: number): MachineReply {
   const message =
-    `it needs version ${since} of the state machine, and version ${inForce} is in force; ` +
+    `it needs version ${since} of the state machine, and version ${activeVersion} is in force; ` +
     'the version rises once every member runs code that has it';
   return [REFUSED, 'version', message];
 }

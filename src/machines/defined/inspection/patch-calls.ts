@@ -71,8 +71,8 @@ export function needsConsent(what: string, options: string): CoxswainError {
 }
 
 /** Checks all that does not depend on the state. Throws ERR_INVALID_OPTION, or a like error. */
-export function patchRequestOf(order: PatchOrder, inForce: number): PatchRequest {
-  const { after, by, reason, version = inForce } = order;
+export function patchRequestOf(order: PatchOrder, activeVersion: number): PatchRequest {
+  const { after, by, reason, version = activeVersion } = order;
   if (!isText(reason, MAX_REASON_LENGTH) || reason.trim() === '') {
     throw invalidArgument(`a patch needs a reason of up to ${MAX_REASON_LENGTH} characters`);
   }

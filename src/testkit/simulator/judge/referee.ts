@@ -40,8 +40,8 @@ export class Referee {
   readonly #lettingGo = new LettingGo();
   /** How far each member's committed entries were compared in its present life. */
   readonly #compared: number[];
-  /** The configuration in force on each member. */
-  readonly #inForce: (Configuration | undefined)[] = [];
+  /** The active configuration on each member. */
+  readonly #activeConfigs: (Configuration | undefined)[] = [];
 
   constructor(members: readonly SimMember[], standing: ClusterView) {
     this.#members = members;
@@ -54,7 +54,7 @@ export class Referee {
   stored({ at, disk, incarnation, versions }: SimMember): void {
     this.#stores.set(incarnation, disk);
     this.#votes.set(incarnation, new Map());
-    this.#inForce[at] = versions.at(-1)?.config;
+    this.#activeConfigs[at] = versions.at(-1)?.config;
     this.#compared[at] = 0;
   }
 
@@ -79,14 +79,14 @@ export class Referee {
     for (; compared < state.commit; compared++) this.#checkCommitted(compared, member, nowUs);
     this.#compared[at] = compared;
     // A step commits before it changes the configuration.
-    const isChanged = latest?.config !== this.#inForce[at];
+    const isChanged = latest?.config !== this.#activeConfigs[at];
     if (isChanged && state.role === 'leader') this.#checkChange(member);
-    this.#inForce[at] = latest?.config;
+    this.#activeConfigs[at] = latest?.config;
   }
 
   restarted({ at, versions }: SimMember): void {
     this.#compared[at] = 0;
-    this.#inForce[at] = versions.at(-1)?.config;
+    this.#activeConfigs[at] = versions.at(-1)?.config;
   }
 
   /** A state machine is never ahead of its own member's disk. */
@@ -164,7 +164,7 @@ export class Referee {
     const { term, votedFor } = disk.hardState;
     const isOwn = term > state.term || votedFor === id;
     assert(isOwn, `the vote of the leader of term ${state.term} for itself is durable`);
-    const config = this.#inForce[member.at] ?? state.config;
+    const config = this.#activeConfigs[member.at] ?? state.config;
     const isElected = this.#isQuorum(member, config, (voter) => {
       return voter === incarnation || this.#votes.get(voter)?.get(state.term) === id;
     });
@@ -239,7 +239,7 @@ export class Referee {
       assert(isSame(known, entry), `State Machine Safety: entry ${place + 1} is committed once`);
       return;
     }
-    const config = this.#inForce[at] ?? state.config;
+    const config = this.#activeConfigs[at] ?? state.config;
     // The first entry is the first configuration, which all first members have.
     const isSafe =
       place === 0 ||

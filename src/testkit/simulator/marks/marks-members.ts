@@ -25,7 +25,7 @@ export class MembersWatch {
     isRemoved: boolean,
   ): void {
     const { state } = member;
-    this.#observeHandover(before, event, member);
+    this.#observeTransfer(before, event, member);
     this.#observeRecognition(before, event, member);
     if (isRemoved && state.role === 'pre-candidate' && before.role === 'follower') {
       this.#say('a removed member campaigns');
@@ -61,7 +61,7 @@ export class MembersWatch {
     }
   }
 
-  #observeHandover(before: Summary, event: RaftEvent, { at, state }: SimMember): void {
+  #observeTransfer(before: Summary, event: RaftEvent, { at, state }: SimMember): void {
     const { role, term } = state;
     if (event.type === 'receive' && event.message.type === 'timeout-now') {
       if (role === 'candidate') this.#asked.set(at, term);
