@@ -13,12 +13,12 @@ import {
 
 describe('an exploration', () => {
   it('of two members and two elections finds nothing', () => {
-    const figures = { states: 40_105, transitions: 104_824, depth: 31, complete: true };
+    const figures = { states: 38_839, transitions: 101_161, depth: 31, complete: true };
     expect(explore({ ...small, maxTerm: 3 })).toEqual(figures);
   });
 
   it('of three members, an election and a crash finds nothing', () => {
-    const figures = { states: 25_726, transitions: 121_908, depth: 22, complete: true };
+    const figures = { states: 20_101, transitions: 69_228, depth: 22, complete: true };
     expect(explore(elections)).toEqual(figures);
   });
 
@@ -31,13 +31,13 @@ describe('an exploration', () => {
   });
 
   it.each([
-    ['removes either of two', removals, { states: 43_309, transitions: 105_410, depth: 29 }],
+    ['removes either of two', removals, { states: 41_217, transitions: 97_870, depth: 29 }],
     [
       'replaces one of two, jointly',
       replacement,
-      { states: 21_219, transitions: 63_839, depth: 52 },
+      { states: 20_904, transitions: 62_979, depth: 52 },
     ],
-    ['hands over', handover, { states: 21_196, transitions: 58_375, depth: 30 }],
+    ['hands over', handover, { states: 21_093, transitions: 58_115, depth: 30 }],
   ])('of changes %s, and finds nothing', (_, scope, figures) => {
     expect(explore(scope)).toEqual({ ...figures, complete: true });
   });
