@@ -5,11 +5,11 @@ import { invalidArgument } from '../../../lib/error-helpers.ts';
 import { createBinder } from '../calls/calls.ts';
 import { callOf, QUERY } from '../calls/envelopes.ts';
 import { checkAtOnce } from '../calls/input-checks.ts';
-import { findChangedInputs } from '../changed-inputs.ts';
 import { findDroppedRules } from '../constraints/dropped-rules.ts';
 import { FunctionMachine } from '../function-machine.ts';
 import type { MessageTypes } from '../outbox/outbox-types.ts';
 import { TransactionalMachine } from '../transactions/transactional-machine.ts';
+import { findChangedInputs } from './changed-inputs.ts';
 import { checkDefinition, DEFINITION } from './check-definition.ts';
 import type {
   CommandHandlers,

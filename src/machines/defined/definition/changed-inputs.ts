@@ -2,8 +2,8 @@
 //
 // A caller checks an input by the schema in its own build. Until the new version is active, the
 // function of the previous version gets that input, and may ignore or misread a new field.
-import { isSameSchema } from '../../host/index.ts';
-import type { CheckedDefinition } from './definition/check-definition.ts';
+import { isSameSchema } from '../../../host/index.ts';
+import type { CheckedDefinition } from './check-definition.ts';
 
 /** Returns a warning for each such call. `given` is the argument of `defineMachine`. */
 export function* findChangedInputs(checked: CheckedDefinition, given: unknown): Generator<string> {

@@ -2,11 +2,11 @@
 //
 // The wrapped data is a fifth item in the reply. Releases up to 0.5.0 store and forward that item,
 // and read only the first four. So no version is needed.
-import { isObject } from '../../lib/check-arguments.ts';
-import { messageOf } from '../../lib/error-helpers.ts';
-import { type MachineReply, withErrorData, wrap } from './calls/envelopes.ts';
-import { copyOf } from './recorder/index.ts';
-import { encodedBytesOf } from './transactions/change-set.ts';
+import { isObject } from '../../../lib/check-arguments.ts';
+import { messageOf } from '../../../lib/error-helpers.ts';
+import { copyOf } from '../recorder/index.ts';
+import { encodedBytesOf } from '../transactions/change-set.ts';
+import { type MachineReply, withErrorData, wrap } from './envelopes.ts';
 
 /** The log and the caller's session store the reply. */
 const MAX_DATA_BYTES = 16 * 1024;
