@@ -2,10 +2,11 @@
 // To keep it running for curl: npm run example -- config-centre --stay
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { createServer } from 'node:http';
-import { createMemoryCluster } from 'coxswain';
-import { createHandler } from 'coxswain/http';
-import { KvClient, KvMachine } from 'coxswain/kv';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { MemoryNetwork, presets } from 'coxswain';
+import { openCluster } from 'coxswain/cluster';
 import { Output, wantsColour } from '../01-memory-cluster/output.ts';
 
 interface Limits {
@@ -13,24 +14,32 @@ interface Limits {
 }
 
 const out = new Output(process.stdout, wantsColour(process.stdout, process.env));
-const machines = await Promise.all([1, 2, 3].map(() => KvMachine.create()));
-const left = [...machines];
-await using cluster = await createMemoryCluster({
-  size: 3,
-  stateMachine: () => left.shift() as KvMachine,
-});
-const leader = await cluster.leader();
+const stays = process.argv.includes('--stay');
+const token = randomUUID();
+const root = await mkdtemp(join(tmpdir(), 'coxswain-config-'));
+await using _files = { [Symbol.asyncDispose]: () => rm(root, { recursive: true }) };
+
+// In production, each member is a process that calls `openCluster()`, and variables set the rest.
+const network = new MemoryNetwork();
+const openMember = (id: string, port: number) =>
+  openCluster({
+    id,
+    data: join(root, id),
+    members: 'a=a,b=b,c=c',
+    createTransport: () => network.transport(id),
+    node: presets.lan,
+    token,
+    http: stays ? `127.0.0.1:${port}` : undefined,
+  });
+await using a = await openMember('a', 8101);
+await using b = await openMember('b', 8102);
+await using c = await openMember('c', 8103);
+await Promise.all([a.ready(), b.ready(), c.ready()]);
 
 out.title('A configuration centre', 'Two people change the limits of one service.');
-const namespace = 'payments';
-const anna = new KvClient<Limits>({ proposer: leader, namespace, by: 'anna' });
-const ben = new KvClient<Limits>({ proposer: leader, namespace, by: 'ben' });
-const follower = cluster.nodes.findIndex((node) => node !== leader);
-const service = new KvClient<Limits>({
-  proposer: cluster.nodes[follower] as typeof leader,
-  machine: machines[follower] as KvMachine,
-  namespace,
-});
+const anna = a.keys<Limits>('payments', { by: 'anna' });
+const ben = b.keys<Limits>('payments', { by: 'ben' });
+const service = c.keys<Limits>('payments');
 
 out.section('Watch', 'The service watches its namespace on another member.');
 const changes = service.watch({ prefix: '' });
@@ -63,18 +72,12 @@ for (const { content, createdBy, kind, reason = '–', version } of await anna.h
 if ((await service.get('limits'))?.content?.perMinute !== 100) throw new Error('it is not back');
 out.proved('the first limits are back, and nothing is forgotten');
 
-if (process.argv.includes('--stay')) {
+if (stays) {
   out.section('Try it', 'Ctrl-C ends it.');
-  const token = randomUUID();
-  for (const [at, node] of cluster.nodes.entries()) {
-    const handler = createHandler({ node, machine: machines[at] as KvMachine, token });
-    await once(createServer(handler).listen(8101 + at, '127.0.0.1'), 'listening');
-  }
   out.say(`AUTH='authorization: Bearer ${token}'`);
   out.say('curl -H "$AUTH" localhost:8101/v1/keys/payments/limits');
   out.say('curl -H "$AUTH" -X PUT -d \'{"perMinute":50}\' localhost:8102/v1/keys/payments/limits');
   out.say('curl -H "$AUTH" localhost:8103/v1/history/payments/limits');
   out.say('curl -H "$AUTH" -N localhost:8101/v1/watch/payments');
   await once(process, 'SIGINT');
-  process.exit(0);
 }

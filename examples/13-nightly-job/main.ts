@@ -18,9 +18,11 @@ const tell = (who: string, text: string) => out.event(performance.now() - starte
 
 async function start(root: string): Promise<readonly Worker[]> {
   const ports = await Promise.all(IDS.map(freePort));
-  const MEMBERS = IDS.map((id, at) => `${id}=127.0.0.1:${ports[at]}`).join();
-  const SECRET = randomBytes(24).toString('hex');
-  return IDS.map((id) => new Worker(id, { MEMBERS, SECRET, DATA: join(root, id) }));
+  const COXSWAIN_MEMBERS = IDS.map((id, at) => `${id}=127.0.0.1:${ports[at]}`).join();
+  const COXSWAIN_SECRET = randomBytes(24).toString('hex');
+  return IDS.map(
+    (id) => new Worker(id, { COXSWAIN_MEMBERS, COXSWAIN_SECRET, COXSWAIN_DATA: join(root, id) }),
+  );
 }
 
 /** All processes start the job at the same time, as their schedules say. */
@@ -42,6 +44,7 @@ async function pauseTheHolder(first: Worker, second: Worker): Promise<void> {
   first.pause();
   tell(first.id, `holds the lock under token ${token}, and is paused with SIGSTOP`);
   second.order({ type: 'report' });
+  tell(second.id, 'waits until that lock expires, which takes ten seconds');
   const later = await second.told('holds');
   tell(second.id, `has the lock now, under token ${later.token}`);
   const written = await second.told('wrote');

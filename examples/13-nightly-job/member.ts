@@ -1,10 +1,9 @@
 // One process of a service: a member of the cluster that does jobs when it is told to.
+// To run a job on a cron schedule instead, call `cluster.every`, as the flag service does.
 import { setTimeout } from 'node:timers/promises';
-import { CoxswainError, RaftNode } from 'coxswain';
-import { FileStorage } from 'coxswain/file';
-import { KvMachine, proposeWrites } from 'coxswain/kv';
-import { type HeldLock, Locks } from 'coxswain/services';
-import { TcpTransport } from 'coxswain/tcp';
+import { CoxswainError } from 'coxswain';
+import { openCluster } from 'coxswain/cluster';
+import type { HeldLock } from 'coxswain/services';
 
 /** What the main process asks for. */
 export type Order =
@@ -18,40 +17,26 @@ export type News =
   | { readonly type: 'holds'; readonly token: number }
   | { readonly type: 'wrote'; readonly remainingMs: number; readonly refused?: string };
 
-const { DATA = '', MEMBER_ID: id = '', MEMBERS = '', SECRET: secret = '' } = process.env;
-const members = MEMBERS.split(',').map((text) => {
-  const [id = '', address = ''] = text.split('=');
-  return { id, address };
-});
-
-const machine = await KvMachine.create();
-const node = await RaftNode.open({
-  cluster: 'nightly',
-  id,
-  bootstrap: members,
-  address: members.find((member) => member.id === id)?.address ?? '',
-  stateMachine: machine,
-  storage: await FileStorage.open(DATA),
-  transport: new TcpTransport({ secret }),
-});
-const locks = new Locks({ proposer: node, grants: machine });
-/** These outlive a process that has stopped by two seconds only. */
-const shortLocks = new Locks({ proposer: node, grants: machine, ttlMs: 2000 });
+const id = process.env['COXSWAIN_ID'] ?? '';
+// The example blocks and pauses processes on purpose, so it hides the warnings about that.
+const cluster = await openCluster({ logger: { ...console, debug() {}, info() {}, warn() {} } });
 
 const tell = (news: News) => void process.send?.(news);
 
 async function writeInvoices({ blockMs, night }: Order & { type: 'invoices' }): Promise<void> {
-  const { ran } = await locks.once(`invoices ${night}`, async () => {
+  const { ran } = await cluster.locks.once(`invoices ${night}`, async () => {
     tell({ type: 'works' });
     // A long calculation: meanwhile this process answers nobody and renews nothing.
     for (const endMs = performance.now() + blockMs; performance.now() < endMs; );
-    return [{ namespace: 'invoices', key: night, content: Buffer.from(`written by ${id}`) }];
+    return [
+      { namespace: 'invoices', key: night, content: Buffer.from(JSON.stringify({ by: id })) },
+    ];
   });
   tell({ type: 'done', ran });
 }
 
 async function writeReport(): Promise<void> {
-  await using held = await shortLocks.acquire('report', { about: id });
+  await using held = await cluster.locks.acquire('report', { about: id });
   tell({ type: 'holds', token: held.token });
   await setTimeout(500);
   // A careful process looks at held.remainingMs() first. This one relies on the condition.
@@ -59,20 +44,14 @@ async function writeReport(): Promise<void> {
   tell({ type: 'wrote', remainingMs: held.remainingMs(), ...(refused && { refused }) });
 }
 
-/**
- * Returns the code of the error if the write was refused. Without an answer it writes again, which
- * does no harm: the condition holds only while nobody else has had the lock.
- */
+/** Returns the code of the error if the write was refused. */
 async function write({ condition }: HeldLock): Promise<string | undefined> {
-  const writes = [{ namespace: 'reports', key: 'today', content: Buffer.from(`written by ${id}`) }];
-  for (;;) {
-    try {
-      await proposeWrites(node, { writes, conditions: [condition] });
-      return undefined;
-    } catch (error) {
-      if (!(error instanceof CoxswainError)) throw error;
-      if (!error.retryable) return error.code;
-    }
+  try {
+    await cluster.keys('reports').set('today', { by: id }, { condition, timeoutMs: 60_000 });
+    return undefined;
+  } catch (error) {
+    if (error instanceof CoxswainError) return error.code;
+    throw error;
   }
 }
 
@@ -80,6 +59,6 @@ process.on('message', (order: Order) => {
   void (order.type === 'report' ? writeReport() : writeInvoices(order));
 });
 process.once('disconnect', () => process.exit(1));
-process.once('SIGTERM', () => void node.close().then(() => process.exit(0)));
-await node.read({ type: 'lock', lock: 'report' });
+process.once('SIGTERM', () => void cluster.close().then(() => process.exit(0)));
+await cluster.ready();
 tell({ type: 'ready' });

@@ -14,7 +14,7 @@ export class Worker {
 
   constructor(id: string, env: NodeJS.ProcessEnv) {
     this.id = id;
-    const own = { ...process.env, ...env, MEMBER_ID: id };
+    const own = { ...process.env, ...env, COXSWAIN_ID: id };
     this.#child = fork(program, { env: own, stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
     this.#child.on('message', (news: News) => void this.#news.push(news));
   }

@@ -1,33 +1,24 @@
 // Clients that write all the time, more at some times than at others.
-import type { RaftNode } from 'coxswain';
-import type {
-  ConfigAnswer,
-  ConfigCommand,
-  ConfigQuery,
-  ConfigResult,
-} from '../01-memory-cluster/config-machine.ts';
+import type { Member } from './members.ts';
 
-type Node = RaftNode<ConfigCommand, ConfigResult, ConfigQuery, ConfigAnswer>;
-
-const CLIENTS = 12;
-const KEYS = ['limits', 'banner', 'tax', 'currency', 'opening-hours'];
+const CUSTOMERS = ['ann', 'ben', 'eva', 'ole', 'zoe'];
+const ITEMS = ['oar', 'rope', 'lamp', 'compass'];
 
 export class Writers implements AsyncDisposable {
   written = 0;
   #isOver = false;
   readonly #clients: readonly Promise<void>[];
 
-  constructor(nodes: () => readonly Node[]) {
-    this.#clients = Array.from({ length: CLIENTS }, (_, client) => this.#write(nodes, client));
+  constructor(members: () => readonly Member[]) {
+    this.#clients = CUSTOMERS.map((customer, at) => this.#write(members, customer, at));
   }
 
-  async #write(nodes: () => readonly Node[], client: number): Promise<void> {
-    for (let turn = client; !this.#isOver; turn++) {
-      const all = nodes();
-      const key = KEYS[turn % KEYS.length] as string;
-      const command: ConfigCommand = { type: 'set', key, value: turn };
+  async #write(members: () => readonly Member[], customer: string, first: number): Promise<void> {
+    for (let turn = first; !this.#isOver; turn++) {
+      const all = members();
+      const order = { customer, item: ITEMS[turn % ITEMS.length] as string, count: 1 + (turn % 3) };
       // Without a majority, a write fails after a while. The next one may succeed.
-      await all[turn % all.length]?.propose(command).then(
+      await all[first % all.length]?.machines.shop.order(order, { timeoutMs: 3000 }).then(
         () => void this.written++,
         () => undefined,
       );

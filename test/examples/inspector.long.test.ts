@@ -7,7 +7,7 @@ import { readEvents } from '../../src/inspector/page/data/read-events.ts';
 
 const ARGS = ['--import', 'tsx', 'examples/16-inspector/main.ts'];
 
-test('the page shows a cluster, a site and alerts, and a member can be stopped there', async () => {
+test('the page shows keys, a machine, a site and alerts, and a member can be stopped there', async () => {
   execFileSync('node', ['tools/page/main.js'], { stdio: 'inherit' });
   const env = { ...process.env, PORT: '0', TSX_TSCONFIG_PATH: 'tsconfig.dev.json' };
   const child = spawn('node', ARGS, { env, stdio: ['ignore', 'pipe', 'inherit'] });
@@ -17,8 +17,8 @@ test('the page shows a cluster, a site and alerts, and a member can be stopped t
   });
   const ended = once(child, 'exit');
   try {
-    while (!/token\s+\S{36}/.test(output)) await once(child.stdout, 'data');
-    const url = /http:\S+/.exec(output)?.[0] ?? '';
+    while (!output.includes('Ctrl+C')) await once(child.stdout, 'data');
+    const url = /http:\S+\d\//.exec(output)?.[0] ?? '';
     expect(await (await fetch(url)).text()).toContain('<script type="module" src="page.js">');
     const authorization = `Bearer ${/token\s+(\S{36})/.exec(output)?.[1]}`;
     const { body } = await fetch(`${url}events`, { headers: { authorization } });
@@ -33,6 +33,11 @@ test('the page shows a cluster, a site and alerts, and a member can be stopped t
       expect(alerts?.rules.shown.map((rule) => rule.name)).toContain('sync-lag');
       break;
     }
+    const read = async (path: string) =>
+      (await fetch(url + path, { headers: { authorization } })).text();
+    expect(await read('inspector/')).toContain('page.js');
+    expect(await read('v1/keys/flags/new-checkout')).toBe('true');
+    expect(await read('v1/machine-data/shop/state?path=orders')).toContain('"customer"');
     const headers = { authorization, origin: new URL(url).origin };
     const press = (action: string) => {
       return fetch(`${url}act?action=${action}&member=a`, { method: 'POST', headers });
