@@ -7,7 +7,7 @@ import { readEvents } from '../../src/inspector/page/data/read-events.ts';
 
 const ARGS = ['--import', 'tsx', 'examples/16-inspector/main.ts'];
 
-test('the page shows keys, a machine, a site and alerts, and a member can be stopped there', async () => {
+test('the page shows keys, a machine, a site and alerts, and stops a member', async () => {
   execFileSync('node', ['tools/page/main.js'], { stdio: 'inherit' });
   const env = { ...process.env, PORT: '0', TSX_TSCONFIG_PATH: 'tsconfig.dev.json' };
   const child = spawn('node', ARGS, { env, stdio: ['ignore', 'pipe', 'inherit'] });
