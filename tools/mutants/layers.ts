@@ -106,7 +106,7 @@ const STORE_FOLDERS: readonly string[] = ['src/disk/', 'src/file-storage/', 'src
 const OF_MACHINES =
   /^src\/(machines\/defined\/|cluster\/(machines\/|member\/member-|rules\/(co|rep)))/;
 const OF_TRANSACTIONAL =
-  /^src\/(node\/(requests\/evaluation|sessions\/session-forecast)|machines\/defined\/transactions\/)/;
+  /^src\/(node\/\w+\/(evaluation|session-forecast)|machines\/defined\/transactions\/)/;
 const OF_CHANGE_SETS = /^src\/cluster\/machines\/(calls\/call-evaluator|core\/change-entries)/;
 const OF_CONSTRAINTS = /^src\/machines\/defined\/(constraints\/|recorder\/written-rows)/;
 const OF_HAND_WRITTEN = /^src\/(http\/(gateway|checked-)|host\/send-order)/;
