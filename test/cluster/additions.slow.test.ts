@@ -3,6 +3,7 @@ import { defineMachine, LargeMap } from 'coxswain';
 import { nodeReadings } from 'coxswain/monitor';
 import { expect, test } from 'vitest';
 import { CITY, EMAIL, openShop, shopWith } from '../support/cluster/growing-shop.ts';
+import { releasing } from '../support/cluster/releasing.ts';
 
 const blockedOn = ({ node }) => node.metrics().health.blockedAdditions;
 const NEWS = { invoice: 1000, reviews: new Map() };
@@ -129,4 +130,36 @@ test('an index with other fields under its old name causes a warning', async () 
   await deploy('a', shopWith({ city: 'email' }, { seen: new Set() }));
   expect(said(/city.* is stored with other options/)).toHaveLength(1);
   expect(said(/state.seen is declared as set, but stored as array/)).toHaveLength(1);
+});
+
+const machineWith = (fields, more = {}) =>
+  defineMachine({
+    strict: true,
+    state: () => structuredClone(fields),
+    commands: { set: (state, [name, value]) => Reflect.set(state, name, value) },
+    queries: { field: (state, name) => state[name] },
+    ...more,
+  });
+
+test.each([
+  ['was stored as undefined', { reviews: undefined }],
+  ['follows a counter that was rolled back', { hits: 0 }],
+])('a table that %s is created', async (_, fields) => {
+  const { box, deploy, run } = await releasing(machineWith(fields), { size: 1 });
+  await run(box('a').field('hits'));
+  await deploy('a', machineWith({ reviews: new Map() }));
+  expect(await run(box('a').field('reviews'))).toEqual(new Map());
+  await expect(run(box('a').set(['reviews', undefined]))).rejects.toThrow(/cannot be deleted/);
+});
+
+test('neither a write nor a version hides a suspected rename', async () => {
+  const { box, deploy, run } = await releasing(machineWith({ fee: 0 }), { size: 1 });
+  await run(box('a').set(['fee', 5]));
+  const previous = machineWith({ price: 0 });
+  const from = (name) =>
+    machineWith({ cost: 0 }, { previous, migrate: (state) => ({ cost: state[name] }) });
+  await deploy('a', from('price'));
+  await expect(run(box('a').set(['price', 7]))).rejects.toThrow(/price.*state.fee/);
+  await deploy('a', from('fee'));
+  expect(await run(box('a').field('cost'))).toBe(5);
 });

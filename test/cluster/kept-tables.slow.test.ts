@@ -10,6 +10,7 @@ import { Notices } from '../../src/cluster/machines/supervision/notices.ts';
 import { VersionTrials } from '../../src/cluster/machines/supervision/version-trials.ts';
 import { DEFINITION } from '../../src/machines/defined/index.ts';
 import { MapIndex } from '../../src/machines/defined/large-map/map-index.ts';
+import { TransactionalMachine } from '../../src/machines/defined/transactions/transactional-machine.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 
 const ROWS = 260;
@@ -166,6 +167,35 @@ test.each([
   );
   expect(kept).toBeDefined();
   expect([(await all('sizes'))[0], await all('row', 'k7')]).toEqual([0, { n: 7 }]);
+});
+
+test.each([
+  ['passes', 0, 'map,set,list,large'],
+  ['still fails if migrate breaks the older rows', -1, undefined],
+])('a trial during which rows and their counter grow %s', async (_, change, wanted) => {
+  const rule = (row, { state }) => (row.n ?? row) < state.sum;
+  function add(state) {
+    const n = state.sum++;
+    for (const table of [state.map, state.large]) table.set(`k${n}`, { n });
+    state.set.add(n);
+    state.list.unshift({ n });
+  }
+  const fill = (state) => void Array.from({ length: ROWS }, () => add(state));
+  const constraints = { map: rule, set: rule, list: rule, large: rule };
+  const { outlineWithout } = TransactionalMachine.prototype;
+  vi.spyOn(TransactionalMachine.prototype, 'outlineWithout').mockImplementationOnce(function (
+    ...given
+  ) {
+    const outline = outlineWithout.apply(this, given);
+    const entry = { index: this.position.head, timeMs: 0, machineVersion: 1 };
+    for (const _ of [1, 2]) this.commit(this.record(['add', 1], entry), entry);
+    return outline;
+  });
+  const { kept } = await release(
+    { migrate: (state) => ({ ...state, sum: state.sum + change }) },
+    { ids: 'a', earlier: { commands: { add, fill }, constraints } },
+  );
+  expect(kept).toBe(wanted);
 });
 
 test('a migration may change tables in place', async () => {

@@ -160,6 +160,7 @@ export class NextStates {
       return { chunks, outline: logged };
     };
     const [result] = await Promise.allSettled([create()]);
+    outline.laterWrites.isOpen = false;
     return { needed: outline.needed, result };
   }
 

@@ -63,13 +63,14 @@ export function* describeViolations(
   rules: CheckedRules,
   state: unknown,
   kind: 'migrate' | 'stored',
+  isExempt?: (field: string | null, key: unknown) => boolean,
 ): Generator<undefined, string | undefined, undefined> {
   const check = new RuleCheck(rules, { kind, name: kind });
   const texts: string[] = [];
   let [checked, count] = [0, 0];
   for (const row of constrainedRows(rules, state, 0, 0)) {
     const reason = refusalOfStored(check, row, state);
-    if (reason !== undefined && ++count <= MAX_NAMED) {
+    if (reason !== undefined && !isExempt?.(row.field, row.key) && ++count <= MAX_NAMED) {
       texts.push(textOfRefusal(row.field, row.shape, row.key, reason));
     }
     if (++checked % ROWS_PER_SLICE === 0) yield;

@@ -11,6 +11,7 @@ import { type CaptureSteps, type MachineContents, MachineSnapshots } from '../ma
 import { emptyTable } from '../recorder/apply-rows.ts';
 import { type Fields, pathOfTable, setField, tableShapeOf } from '../recorder/shapes.ts';
 import { fieldsIn, indexesOf, type KeptTables, rowCountOf, storeIn } from './kept-tables.ts';
+import { LaterWrites } from './later-writes.ts';
 import { decoyOf, sealOf } from './table-seals.ts';
 
 /** A `trial` also checks the kept rows by their constraints. A `probe` only looks for reads. */
@@ -27,12 +28,15 @@ interface RealTable {
 interface CheckedState {
   readonly rules: CheckedRules | undefined;
   readonly state: unknown;
+  /** True for a row that is newer than the rest of `state`. */
+  readonly isLater?: (field: string | null, key: unknown) => boolean;
 }
 
 /** One attempt to migrate an outline. */
 export class StateOutline {
   /** The omitted fields whose rows the migration needs. */
   readonly needed: Set<string> = new Set();
+  readonly laterWrites: LaterWrites = new LaterWrites();
   readonly #contents: MachineContents;
   readonly #rules: CheckedRules | undefined;
   readonly #use: OutlineUse;
@@ -128,7 +132,9 @@ export class StateOutline {
         if (error !== undefined) throw error;
       }
     }
-    return { rules: rules && { ...rules, constraints }, state };
+    const isLater = (field: string | null, key: unknown) =>
+      kept.some(([now, earlier]) => now === field && this.laterWrites.has(earlier, key));
+    return { rules: rules && { ...rules, constraints }, state, isLater };
   }
 
   #seal(empty: object, field: string, { indexes, rows }: RealTable): void {
