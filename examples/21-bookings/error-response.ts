@@ -16,7 +16,9 @@ export function responseTo(error: unknown): { status: number; body: object } {
   if (error instanceof CoxswainError || error instanceof MachineError) {
     const status = STATUSES.get(error.code);
     const data = error instanceof MachineError ? error.data : undefined;
-    if (status) return { status, body: { code: error.code, message: error.message, data } };
+    // The message of a refusal can name another customer's row.
+    const message = error.code === 'ERR_CONDITION' ? 'conflict' : error.message;
+    if (status) return { status, body: { code: error.code, message, data } };
   }
   return { status: 500, body: { message: 'internal error' } };
 }

@@ -17,6 +17,27 @@ export interface ThrowingCall {
   readonly warn: (kind: string, message: string) => void;
 }
 
+const copies = new WeakMap<object, unknown>();
+
+/**
+ * Copies the data for `addErrorData`, and returns the error. The data may contain a table, which
+ * can only be read until the command or query has ended.
+ */
+export function keepErrorData(error: unknown): unknown {
+  if (!isObject(error)) return error;
+  try {
+    copies.set(error, copyOfData(error));
+  } catch {
+    // `addErrorData` tries again, and warns of the failure.
+    copies.delete(error);
+  }
+  return error;
+}
+
+function copyOfData(error: object): unknown {
+  return copyOf(Reflect.get(error, 'data'), 'data');
+}
+
 /** Returns the same reply if the error has no data, or if that data has to be dropped. */
 export function addErrorData(
   reply: MachineReply,
@@ -25,9 +46,9 @@ export function addErrorData(
 ): MachineReply {
   let reason: string;
   try {
-    const data: unknown = isObject(error) ? Reflect.get(error, 'data') : undefined;
+    const data: unknown = isObject(error) ? (copies.get(error) ?? copyOfData(error)) : undefined;
     if (data === undefined) return reply;
-    const wrapped = wrap(copyOf(data, 'data'), 'data');
+    const wrapped = wrap(data, 'data');
     const maxBytes = Math.max(0, Math.min(roomBytes, MAX_DATA_BYTES));
     if (encodedBytesOf(wrapped) <= maxBytes) return withErrorData(reply, wrapped);
     reason = `the data takes more than ${maxBytes} bytes`;

@@ -117,7 +117,7 @@ export class GivenRows implements WriteObserver {
   #reportChange(field: string | null, key: string, method: 'set' | 'update'): void {
     const advice =
       method === 'set'
-        ? 'Call set after the last change, or give set a copy'
+        ? 'Call set after the last change, or give set a copy that shares no array, date or object'
         : 'Make the change inside the callback, or change a copy';
     const message =
       `the object for ${pathOfRow(field, 'largeMap', key)} was changed after ${method}, and a ` +
