@@ -127,7 +127,7 @@ export interface LogStore {
    *   vote may be there without the rest.
    * - It must remove the entries that `truncateFrom` names in this same write.
    * - It rejects with ERR_STORE_FAILED or ERR_DISK_FULL. From then on every call must reject. A
-   *   store must never try a failed write again and confirm it: the system may have dropped the
+   *   store must never try a failed sync again and confirm it: the system may have dropped the
    *   data.
    * - It must reject with ERR_STORE_FAILED, and change nothing, if `entries` would leave a gap, if
    *   `compactTo` is beyond the last entry, or if the store is closed.

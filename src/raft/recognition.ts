@@ -156,7 +156,7 @@ export function unpinNonVoters(state: RaftState, config: Configuration): void {
   }
 }
 
-/** Forgets the pins of ids that no active configuration names any more. */
+/** Forgets the pins of ids that are in no configuration that may still be active. */
 export function unpinRemoved(state: RaftState): void {
   const { configs, recognition } = state;
   for (const id of recognition.pins.keys()) {

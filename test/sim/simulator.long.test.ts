@@ -26,7 +26,7 @@ const SEEDS = Number(process.env['SEEDS'] ?? howMany(15, SEEDS_FOR_ALL));
 const fixed: FaultFamily[] = ['network', 'partition', 'disk', 'clock', 'process', 'aimed'];
 const run = promisify(execFile);
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const program = join(await bundle(['tools/sim/core/main.ts']), 'tools/sim/main.mjs');
+const program = join(await bundle(['tools/sim/core/main.ts']), 'tools/sim/core/main.mjs');
 
 function sim(...words: string[]): Promise<{ stdout: string; stderr: string; code?: number }> {
   return run('node', [program, ...words], { cwd: root, maxBuffer: 1 << 26 });

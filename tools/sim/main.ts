@@ -13,8 +13,8 @@ const names = Object.entries(SIMULATORS).map(
 
 const usage = `npm run sim -- [NAME] OPTIONS   runs one simulator, by default core
 npm run sim -- NAME --help      lists the options of that simulator
-npm run sim -- --smoke         runs all simulators briefly, with fixed seeds
-npm run sim -- --nightly       runs all simulators with fresh seeds; SLOWDOWN=2 halves the seeds
+npm run sim -- --smoke          runs all simulators briefly, with fixed seeds
+npm run sim -- --nightly        runs all simulators with fresh seeds; SLOWDOWN=2 halves the seeds
 
 ${names.join('\n')}`;
 

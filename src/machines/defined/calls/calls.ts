@@ -40,7 +40,7 @@ type CallTarget = Proposer<MachineCall, MachineReply, MachineCall, MachineReply>
 };
 
 const PROPOSER = withMethods('propose');
-/** How long a call waits for a version that may be about to be active, as in a new cluster. */
+/** How long a call waits for a version that may soon be activated, as in a new cluster. */
 const UPGRADE_WAIT_MS = 2000;
 const POLL_MS = 10;
 const MAX_POLL_MS = 250;

@@ -29,7 +29,7 @@ export interface WatchedQuery {
   readonly schema: StandardSchema | undefined;
 }
 
-/** How long a watch waits for a version that may be about to be active, as in a new cluster. */
+/** How long a watch waits for a version that may soon be activated, as in a new cluster. */
 const UPGRADE_WAIT_MS = 2000;
 const UPGRADE_PAUSE_MS = 10;
 /** Watches that get no answers are logged after the first time, and then once in the second. */
