@@ -123,7 +123,13 @@ test('after a restore, a worker leaves alone the leases that have the ids of its
   const revoking = released.revoke();
   const writing = worker.keys('shop').set('leased', 1, { lease: kept.id });
   const failure = writing.catch((error) => error);
-  const member = await open({ name: 'green', data, members: `a=${world.address}`, token });
+  const member = await open({
+    name: 'green',
+    data,
+    members: `a=${world.address}`,
+    machines,
+    token,
+  });
   const leases = [];
   while (!(leases.at(-1) > released.id)) {
     leases.push((await member.proposer.propose({ type: 'grant', ttlMs: 60_000 })).result.lease);
