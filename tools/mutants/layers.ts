@@ -176,7 +176,7 @@ const TESTS = {
     'test/released/outbox',
     'test/unit/machines/defined/',
     'test/unit/encoding/msgpackr/values',
-    'test/sim/authors',
+    'test/sim/machine-mistakes',
     'test/sim/releases',
     'test/sim/wallet',
   ],
