@@ -8,9 +8,8 @@ import { DefinedPart } from '../../src/cluster/machines/core/defined-part.ts';
 import { NextStates } from '../../src/cluster/machines/supervision/next-states.ts';
 import { Notices } from '../../src/cluster/machines/supervision/notices.ts';
 import { VersionTrials } from '../../src/cluster/machines/supervision/version-trials.ts';
-import { DEFINITION } from '../../src/machines/defined/index.ts';
+import { DEFINITION, TransactionalMachine } from '../../src/machines/defined/index.ts';
 import { MapIndex } from '../../src/machines/defined/large-map/map-index.ts';
-import { TransactionalMachine } from '../../src/machines/defined/transactions/transactional-machine.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 
 const ROWS = 260;
