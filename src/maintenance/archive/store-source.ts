@@ -134,9 +134,8 @@ export class StoreSource implements ArchiveSource {
       const { signal } = this.#releasing;
       if (found === undefined || pauseMs === undefined || signal.aborted) throw error;
       if (this.#clock.now() - heardMs >= RETRY_MS && isRetryable(error)) {
-        // After a long silence, only a store that answers again gets the immediate retries.
-        const failure = await this.#giveUp(name, error);
-        if (this.#outage !== undefined || pauseMs > 0) throw failure;
+        // The pauses are for quick failures, and a store that is still silent gets no retry.
+        if (pauseMs > 0 || (await this.#isSilent())) throw await this.#giveUp(name, error);
       }
       if (pauseMs > 0) await pause(this.#clock, pauseMs, signal);
       return this.#download(name, keep, maxBytes, attempt + 1);
@@ -170,6 +169,12 @@ export class StoreSource implements ArchiveSource {
     const error = new CoxswainError(code, text, { cause, retryable: true });
     if (name !== '' && !(await this.#isUp())) this.#outage = error;
     return error;
+  }
+
+  /** A store that refuses connections may be restarting, and does not count as silent. */
+  async #isSilent(): Promise<boolean> {
+    const askedMs = this.#clock.now();
+    return !(await this.#isUp()) && this.#clock.now() - askedMs > PROBE_MS / 2;
   }
 
   async #isUp(): Promise<boolean> {

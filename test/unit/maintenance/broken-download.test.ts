@@ -16,9 +16,10 @@ test('a restore outlasts three seconds in which every download breaks off', asyn
 });
 
 test.each([
-  ['stays silent is not asked for the file again', true, 1, /Try again when the store/],
-  ['answers again is asked for the file again', false, 2, /^ab$/],
-])('after a stalled download, a server that %s', async (_, isSilent, downloads, outcome) => {
+  ['stays silent is not asked for the file again', 'silent', 1, /Try again when the store/],
+  ['answers again is asked for the file again', 'up', 2, /^ab$/],
+  ['refuses one connection is asked for the file again', 'restarting', 2, /^ab$/],
+])('after a stalled download, a server that %s', async (_, server, downloads, outcome) => {
   const clock = new ManualClock();
   const timeOut = () => new Promise((_, reject) => clock.after(30_000, () => reject('timeout')));
   const asked = [];
@@ -27,8 +28,10 @@ test.each([
     if (asked.length === 1) await timeOut();
     yield Buffer.from('b');
   }
-  const openObject = async (name) =>
-    asked.push(name) > 1 && isSilent ? timeOut() : { bytes: 2, content: content() };
+  const openObject = async (name) => {
+    if (asked.push(name) === 2 && server === 'restarting') throw new Error('ECONNREFUSED');
+    return asked.length > 1 && server === 'silent' ? timeOut() : { bytes: 2, content: content() };
+  };
   const reading = new StoreSource({ openObject }, 'store', undefined, clock).readStart('file', 9);
   expect(await clock.run(reading.then(({ start }) => String(start), String))).toMatch(outcome);
   expect(asked.filter((name) => name === 'file')).toHaveLength(downloads);
