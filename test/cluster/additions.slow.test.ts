@@ -155,11 +155,13 @@ test.each([
 test('neither a write nor a version hides a suspected rename', async () => {
   const { box, deploy, run } = await releasing(machineWith({ fee: 0 }), { size: 1 });
   await run(box('a').set(['fee', 5]));
-  const previous = machineWith({ price: 0 });
   const from = (name) =>
-    machineWith({ cost: 0 }, { previous, migrate: (state) => ({ cost: state[name] }) });
+    machineWith(
+      { cost: 0 },
+      { previous: machineWith({ [name]: 0 }), migrate: (state) => ({ cost: state[name] * 100 }) },
+    );
   await deploy('a', from('price'));
   await expect(run(box('a').set(['price', 7]))).rejects.toThrow(/price.*state.fee/);
   await deploy('a', from('fee'));
-  expect(await run(box('a').field('cost'))).toBe(5);
+  expect(await run(box('a').field('cost'))).toBe(500);
 });
