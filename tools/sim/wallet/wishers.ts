@@ -28,7 +28,7 @@ const ALTERNATIONS = 3;
 export class Wishers {
   readonly #run: WalletRun;
   readonly #sent: SentWish[] = [];
-  #pending = 0;
+  readonly #pending = new Set<SentWish>();
 
   constructor(run: WalletRun) {
     this.#run = run;
@@ -37,19 +37,19 @@ export class Wishers {
   burst(process: OpenProcess): void {
     const run = this.#run;
     const below = (limit: number) => Math.floor(run.random() * limit);
-    for (let left = this.#pending < 8 ? 1 + below(3) : 0; left > 0; left--) {
+    for (let left = this.#pending.size < 8 ? 1 + below(3) : 0; left > 0; left--) {
       const id = `${this.#sent.length}`;
       const order = { id, item: below(ITEMS), shop: below(SHOPS), setsTimer: below(4) === 0 };
       const sent: SentWish = { ...order, process, outcome: 'unknown' };
       this.#sent.push(sent);
-      this.#pending++;
+      this.#pending.add(sent);
       const answered = callsOf(process)
         .wish(order, { timeoutMs: 4000 })
         .then(
           (outcome) => Object.assign(sent, { outcome }),
           (error) => this.#failed(sent, error),
         );
-      void unlessKilled(process, answered).finally(() => this.#pending--);
+      void unlessKilled(process, answered).finally(() => this.#pending.delete(sent));
     }
   }
 
@@ -72,8 +72,9 @@ export class Wishers {
     const run = this.#run;
     const machines = () =>
       run.world.members.map(({ process }) => process?.backend?.member.machine.find('wishlist'));
+    // A process that has ended runs no timers, so a call that was waiting there stays unknown.
     const isSettled = () =>
-      this.#pending === 0 &&
+      [...this.#pending].every(({ process }) => process.ended.aborted) &&
       machines().every((each) => each?.machine.pendingTimers === 0) &&
       new Set(machines().map((each) => each?.machine.digest?.())).size === 1;
     await run.until('the wishlists are equal, and their timers have fired', isSettled);
