@@ -24,6 +24,8 @@ const DOWNLOAD_PAUSES_MS = [0, 0, 1000, 3000];
 const ABSENT = 'absent.probe';
 const PROBE_MS = 3000;
 
+class NoAnswer extends Error {}
+
 export class StoreSource implements ArchiveSource {
   readonly isRemote = true;
   readonly title: string;
@@ -167,26 +169,26 @@ export class StoreSource implements ArchiveSource {
   async #giveUp(name: string, { cause, code, message }: CoxswainError): Promise<CoxswainError> {
     const text = `${message}. Try again when the store is available`;
     const error = new CoxswainError(code, text, { cause, retryable: true });
-    if (name !== '' && !(await this.#isUp())) this.#outage = error;
+    if (name !== '' && (await this.#probe())?.retryable) this.#outage = error;
     return error;
   }
 
   /** A store that refuses connections may be restarting, and does not count as silent. */
   async #isSilent(): Promise<boolean> {
-    const askedMs = this.#clock.now();
-    return !(await this.#isUp()) && this.#clock.now() - askedMs > PROBE_MS / 2;
+    return (await this.#probe())?.cause instanceof NoAnswer;
   }
 
-  async #isUp(): Promise<boolean> {
+  /** Resolves with the error, if there is one. */
+  #probe(): Promise<CoxswainError | undefined> {
     const open = async (signal: AbortSignal) => this.#store.openObject?.(ABSENT, signal, 1);
     return this.#ask(ABSENT, PROBE_MS, open).then(
-      () => true,
-      (error: CoxswainError) => !error.retryable,
+      () => undefined,
+      (error: CoxswainError) => error,
     );
   }
 
   #ask<T>(name: string, ms: number, work: (signal: AbortSignal) => PromiseLike<T>): Promise<T> {
-    const late = () => new Error(`the store has not answered for ${ms} ms`);
+    const late = () => new NoAnswer(`the store has not answered for ${ms} ms`);
     const { signal } = this.#releasing;
     return withDeadline({ clock: this.#clock, ms, late, signal }, work).catch((cause: unknown) => {
       if (cause instanceof CoxswainError) throw cause;

@@ -18,7 +18,7 @@ test('a restore outlasts three seconds in which every download breaks off', asyn
 test.each([
   ['stays silent is not asked for the file again', 'silent', 1, /Try again when the store/],
   ['answers again is asked for the file again', 'up', 2, /^ab$/],
-  ['refuses one connection is asked for the file again', 'restarting', 2, /^ab$/],
+  ['refuses one request slowly is asked for the file again', 'restarting', 2, /^ab$/],
 ])('after a stalled download, a server that %s', async (_, server, downloads, outcome) => {
   const clock = new ManualClock();
   const timeOut = () => new Promise((_, reject) => clock.after(30_000, () => reject('timeout')));
@@ -29,7 +29,9 @@ test.each([
     yield Buffer.from('b');
   }
   const openObject = async (name) => {
-    if (asked.push(name) === 2 && server === 'restarting') throw new Error('ECONNREFUSED');
+    if (asked.push(name) === 2 && server === 'restarting') {
+      await new Promise((_, reject) => clock.after(2000, () => reject(new Error('Bad Gateway'))));
+    }
     return asked.length > 1 && server === 'silent' ? timeOut() : { bytes: 2, content: content() };
   };
   const reading = new StoreSource({ openObject }, 'store', undefined, clock).readStart('file', 9);
