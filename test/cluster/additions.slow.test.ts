@@ -165,3 +165,27 @@ test('neither a write nor a version hides a suspected rename', async () => {
   await deploy('a', from('fee'));
   expect(await run(box('a').field('cost'))).toBe(500);
 });
+
+test.each([3, 300])('no version erases a rolled-back table of %i rows', async (rows) => {
+  const { box, deploy, run, said } = await releasing(machineWith({ fee: 1 }), { size: 1 });
+  await run(box('a').set(['reviews', new Set(Array(rows).keys())]));
+  const previous = machineWith({ fee: 1 });
+  const next = (migrate) => machineWith({ fee: 1, reviews: new Set() }, { previous, migrate });
+  await deploy(
+    'a',
+    machineWith({ fee: 1 }, { previous, migrate: ({ fee }) => ({ fee: 2 * fee }) }),
+  );
+  expect(await run(box('a').field('fee'))).toBe(1);
+  await deploy(
+    'a',
+    next((state) => ({ ...state, fee: 2, reviews: new Set() })),
+  );
+  expect(await run(box('a').field('fee'))).toBe(1);
+  expect(said(/would erase the data in state.reviews/)).toHaveLength(2);
+  await deploy(
+    'a',
+    next((state) => ({ reviews: new Set(), ...state, fee: 2 })),
+  );
+  expect(await run(box('a').field('fee'))).toBe(2);
+  expect((await run(box('a').field('reviews'))).size).toBe(rows);
+});

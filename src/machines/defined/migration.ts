@@ -3,11 +3,13 @@ import { propertyStep } from '../../encoding/msgpackr/index.ts';
 import { inEmptyContext, PromiseWatch } from '../../host/index.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
+import { keepingUndeclared } from './additions/undeclared-data.ts';
 import { shapeCheck } from './declared-shape.ts';
 import type { CheckedDefinition } from './definition/check-definition.ts';
 import { definitionFor, hasItsOwnShape, isDeleted } from './definition/definition-chain.ts';
 import { checkState, fieldsOf } from './first-state.ts';
 import { withIndexScope } from './large-map/index-scope.ts';
+import type { StateOutline } from './outlines/state-outline.ts';
 import { LostWrites } from './recorder/index.ts';
 
 /** Returns the next state. Throws what `migrate` throws, or ERR_INVALID_OPTION for its result. */
@@ -16,8 +18,9 @@ export function migrateOnce(
   state: unknown,
   from: number,
   context: unknown,
+  outline?: StateOutline,
 ): unknown {
-  const run = () => runMigrate(definition, state, from, context);
+  const run = () => runMigrate(definition, state, from, context, outline);
   // A replay runs the migration of a machine that logs commands, and must get the same result.
   if (!definition.transactional) return run();
   const promises = definition.strict ? new PromiseWatch() : undefined;
@@ -33,14 +36,17 @@ export function migrateOnce(
 }
 
 function runMigrate(
-  { migrate }: CheckedDefinition,
+  definition: CheckedDefinition,
   state: unknown,
   from: number,
   context: unknown,
+  outline: StateOutline | undefined,
 ): unknown {
+  const { migrate } = definition;
   if (migrate === undefined) return state;
   const fields = isPlainObject(state) ? Object.values(state) : [];
-  const next = inEmptyContext(migrate, state, from, context);
+  const run = () => inEmptyContext(migrate, state, from, context);
+  const next = keepingUndeclared(definition, state, outline, run);
   if (next === undefined) return state;
   checkState('the result of migrate', next);
   if (next !== state && !fields.includes(next)) refuseNewField(state, next);

@@ -210,7 +210,7 @@ function describeFailure(machine: string, from: number, to: number, error: unkno
     `to version ${to}`;
   return error instanceof CoxswainError && error.code === 'ERR_QUOTA_EXCEEDED'
     ? `${start} lacks memory: ${why}`
-    : `${start} has failed on a copy: ${why}. Correct migrate, or roll back`;
+    : `${start} has failed on a copy: ${why}. Correct the release, or roll back`;
 }
 
 function reasonToWait(keysVersion: number, state: unknown, hasOutbox: boolean): string | undefined {

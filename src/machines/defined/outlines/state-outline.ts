@@ -101,6 +101,11 @@ export class StateOutline {
     return next;
   }
 
+  /** True for what `migrate` gets in place of an omitted table. */
+  isSeal(value: unknown): boolean {
+    return [...this.#seals.values()].includes(value);
+  }
+
   keptIn(migrated: unknown): KeptTables {
     return fieldsIn(migrated).flatMap(([field, value]) => {
       const earlierField = this.#fields.get(value);

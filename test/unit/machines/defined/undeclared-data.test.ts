@@ -1,0 +1,43 @@
+// What the migration of a strict machine may do with a field that `previous` does not declare.
+import { defineMachine } from 'coxswain';
+import { expect, test } from 'vitest';
+import { DEFINITION } from '../../../../src/machines/defined/definition/check-definition.ts';
+import { migrateOnce } from '../../../../src/machines/defined/migration.ts';
+
+/** The stored field is `users`, but both versions share a state that calls it `customers`. */
+function migrated(migrate, { declared = {}, strict = true, users = ['ada'] } = {}) {
+  const state = () => ({ customers: [], ...declared });
+  const parts = { transactional: true, state, commands: { rest() {} } };
+  const next = defineMachine({ ...parts, strict, previous: defineMachine(parts), migrate });
+  return migrateOnce(next[DEFINITION], { users }, 1, {});
+}
+
+const overlook = ({ customers = [] }) => ({ customers });
+
+test('a migration that overlooks the field fails', () => {
+  expect(() => migrated(overlook)).toThrow(/erase the data in state.users/);
+});
+
+test.each([
+  ['is declared as undefined', { declared: { users: undefined } }],
+  ['is empty', { users: [] }],
+  ['belongs to a machine that is not strict', { strict: false }],
+])('a field that %s may be overlooked', (_, options) => {
+  expect(migrated(overlook, options)).toEqual({ customers: [] });
+});
+
+test.each([
+  ['renames', ({ users }) => ({ customers: [...users] }), { customers: ['ada'] }],
+  ['clones', (state) => structuredClone(state), { users: ['ada'] }],
+  ['nests', (state) => ({ old: state }), { old: { users: ['ada'] } }],
+  ['deletes', (state) => delete state.users && { ...state }, {}],
+  ['assigns', (state) => Object.assign(state, { users: ['bo'] }), { users: ['bo'] }],
+])('a migration that %s the field passes', (_, migrate, expected) => {
+  expect(migrated(migrate)).toEqual(expected);
+});
+
+test('a field that stays in place is an ordinary property afterwards', () => {
+  expect(Object.getOwnPropertyDescriptors(migrated(() => undefined))).toEqual(
+    Object.getOwnPropertyDescriptors({ users: ['ada'] }),
+  );
+});
