@@ -32,13 +32,16 @@ export function planVersions(view: VersionsView): VersionPairs | undefined {
 
 /**
  * The member that creates the state of a transactional version. A migration blocks its event loop,
- * so that member is a follower if the leader keeps its majority without the follower.
+ * so that member is a follower if the leader keeps its majority without the follower. If that will
+ * be so once the `coming` members vote, nobody is chosen yet: a blocked leader would delay them.
  */
 export function chooseSource(
   { leader, voters }: { readonly leader: string | undefined; readonly voters: readonly string[] },
   hasMigration: boolean,
+  coming: number,
 ): string | undefined {
-  if (leader === undefined || !hasMigration || voters.length < 3) return leader;
+  if (leader === undefined || !hasMigration) return leader;
+  if (voters.length < 3) return voters.length + coming < 3 ? leader : undefined;
   return [...voters].sort().find((id) => id !== leader);
 }
 

@@ -40,6 +40,12 @@ export class AbsentMembers {
     return this.ids.filter((id) => !this.expected?.learners().includes(id));
   }
 
+  /** The absent voters, and the learners that will be further voters once they have caught up. */
+  get comingVoters(): readonly MemberId[] {
+    const added = this.#state.config.joining.filter(({ replaces }) => replaces === undefined);
+    return [...this.voters, ...added.map(({ id }) => id)];
+  }
+
   /** For each absent member, the time at which this method first found it absent. */
   since(nowMs: number): ReadonlyMap<MemberId, number> {
     this.#sinceMs = new Map(this.ids.map((id) => [id, this.#sinceMs.get(id) ?? nowMs]));

@@ -117,11 +117,12 @@ export class VersionStarts {
   }
 
   #consider(part: DefinedPart, status: NodeStatus): void {
-    const { clock, machine, peers, self, wake } = this.#deps;
+    const { clock, machine, node, peers, self, wake } = this.#deps;
     const { name, supervised } = part;
     if (status.machineVersion < KV_SINCE.transactions) return;
     if (this.#running.has(name) || machine.stages.of(name) !== undefined) return;
-    if (chooseSource(status, supervised !== undefined) !== self) return;
+    const coming = node.owner.absent.comingVoters.length;
+    if (chooseSource(status, supervised !== undefined, coming) !== self) return;
     const version = peers.commonVersion(name);
     if (version <= (supervised?.version ?? 0) || !part.isTransactionalAt(version)) return;
     // `migrate` must get the indexes that its `previous` declares.
