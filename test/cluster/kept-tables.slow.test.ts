@@ -240,7 +240,7 @@ test('a member that is suspended in the pause is repaired, and keeps no stale ta
 test('a table that a skipped release has renamed does not look empty to migrate', async () => {
   const state = () => ({ renamed: new Map() });
   const previous = box({ strict: true, state });
-  const migrate = ({ map, renamed = map }) => ({ renamed });
+  const migrate = ({ map, renamed = map, ..._others }) => ({ renamed });
   const { all, kept } = await release(
     { previous, state, migrate },
     { ids: 'a', earlier: { strict: true } },

@@ -3,14 +3,22 @@
 // The problem: after a rollback or a rename, the stored state has a field that `previous` does not
 // declare. A `migrate` that returns the fields which it knows would erase that field.
 //
-// The rule: `migrate` may drop an undeclared field only after reading or deleting it, and may not
-// create an empty one in its place. A look at the result alone would also refuse a correct rename.
+// The rule: `migrate` may drop an undeclared field only after reading or deleting it, and may put
+// an empty table in its place only after deleting it. A look at the result alone would also refuse
+// a correct rename.
 import { isObject, isPlainObject } from '../../../lib/check-arguments.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
 import type { CheckedDefinition } from '../definition/check-definition.ts';
 import { withIndexScope } from '../large-map/index-scope.ts';
 import type { StateOutline } from '../outlines/state-outline.ts';
 import { fieldsOnlyIn, hasData, pathsOf, valueIn } from './state-gaps.ts';
+
+interface WatchedRun {
+  readonly result: unknown;
+  /** The fields that were not read, assigned or deleted. */
+  readonly unused: readonly string[];
+  readonly deleted: readonly string[];
+}
 
 /** Returns the result of `migrate`. Throws ERR_INVALID_OPTION if that result breaks the rule. */
 export function keepingUndeclared(
@@ -25,13 +33,14 @@ export function keepingUndeclared(
   const undeclared = fieldsOnlyIn(state, withIndexScope(undefined, previous.state, undefined));
   const fields = undeclared.filter((field) => isFilled(state[field]));
   if (fields.length === 0) return migrate();
-  const { result, unused } = watchFields(state, fields, migrate);
+  const { deleted, result, unused } = watchFields(state, fields, migrate);
   const next = result ?? state;
   if (outline?.isSeal(next) || !isPlainObject(next)) return refuseLoss(unused) ?? result;
   if (next !== state && !Object.values(next).includes(state)) refuseLoss(unused);
   const declared = withIndexScope(undefined, firstState, undefined);
   const isNew = (field: string) => isPlainObject(declared) && isObject(valueIn(declared, field));
-  refuseLoss(fields.filter((field) => isNew(field) && !isFilled(valueIn(next, field))));
+  const emptied = fields.filter((field) => isNew(field) && !isFilled(valueIn(next, field)));
+  refuseLoss(emptied.filter((field) => !deleted.includes(field)));
   return result;
 }
 
@@ -40,24 +49,29 @@ function watchFields(
   state: Readonly<Record<string, unknown>>,
   fields: readonly string[],
   run: () => unknown,
-): { readonly result: unknown; readonly unused: readonly string[] } {
-  const unused = new Map(fields.map((field) => [field, state[field]]));
-  const release = (field: string, value: unknown) => {
+): WatchedRun {
+  const values = new Map(fields.map((field) => [field, state[field]]));
+  const unused = new Set(fields);
+  const use = (field: string, value: unknown) => {
     unused.delete(field);
-    Reflect.defineProperty(state, field, { value, writable: true });
+    values.set(field, value);
     return value;
   };
-  for (const [field, value] of unused) {
+  for (const field of fields) {
     Reflect.defineProperty(state, field, {
-      get: () => release(field, value),
-      set: (given: unknown) => release(field, given),
+      get: () => use(field, values.get(field)),
+      set: (given: unknown) => use(field, given),
     });
   }
   const isWatched = (field: string) => Object.getOwnPropertyDescriptor(state, field)?.get;
   try {
-    return { result: run(), unused: [...unused.keys()].filter(isWatched) };
+    const result = run();
+    const deleted = fields.filter((field) => !isWatched(field));
+    return { result, unused: [...unused].filter(isWatched), deleted };
   } finally {
-    for (const [field, value] of unused) if (isWatched(field)) release(field, value);
+    for (const [field, value] of values) {
+      if (isWatched(field)) Reflect.defineProperty(state, field, { value, writable: true });
+    }
   }
 }
 
@@ -66,6 +80,6 @@ function refuseLoss(fields: readonly string[]): undefined {
   throw invalidArgument(
     `migrate would erase the data in ${pathsOf(fields)}, which previous does not declare, ` +
       'perhaps after a rollback or a rename. To keep that data, let migrate pass it on. To ' +
-      'abandon it, declare the field as undefined in previous',
+      'abandon it, let migrate delete the field from the state that it gets',
   );
 }

@@ -5,10 +5,10 @@ import { DEFINITION } from '../../../../src/machines/defined/definition/check-de
 import { migrateOnce } from '../../../../src/machines/defined/migration.ts';
 
 /** The stored field is `users`, but both versions share a state that calls it `customers`. */
-function migrated(migrate, { declared = {}, strict = true, users = ['ada'] } = {}) {
+function migrated(migrate, { declared = {}, strict = true, users = ['ada'], ...own } = {}) {
   const state = () => ({ customers: [], ...declared });
   const parts = { transactional: true, state, commands: { rest() {} } };
-  const next = defineMachine({ ...parts, strict, previous: defineMachine(parts), migrate });
+  const next = defineMachine({ ...parts, strict, previous: defineMachine(parts), migrate, ...own });
   return migrateOnce(next[DEFINITION], { users }, 1, {});
 }
 
@@ -40,4 +40,11 @@ test('a field that stays in place is an ordinary property afterwards', () => {
   expect(Object.getOwnPropertyDescriptors(migrated(() => undefined))).toEqual(
     Object.getOwnPropertyDescriptors({ users: ['ada'] }),
   );
+});
+
+test('an empty table takes the place of the field only after its deletion', () => {
+  const options = { state: () => ({ users: [] }) };
+  const create = (state) => Object.assign(state, { users: [] });
+  expect(() => migrated(create, options)).toThrow(/erase the data in state.users/);
+  expect(migrated((state) => delete state.users && create(state), options)).toEqual({ users: [] });
 });
