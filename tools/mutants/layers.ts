@@ -157,6 +157,13 @@ const TESTS = {
   disks: ['test/sim/disks'],
   machines: [
     'test/cluster/machine-',
+    'test/cluster/added-indexes',
+    'test/cluster/additions',
+    'test/cluster/async-context',
+    'test/cluster/kept-tables',
+    'test/cluster/start-gate',
+    'test/cluster/state-views',
+    'test/cluster/unknown-timers',
     'test/cluster/cluster-machine',
     'test/cluster/forgotten-version',
     'test/cluster/previous',

@@ -1,6 +1,7 @@
 // Every mutant, in the order in which they are planted.
 import type { Mutant } from '../mutant.ts';
 import { ARCHIVE } from './archive.ts';
+import { CHANGING_MACHINES } from './changing-machines.ts';
 import { CLIENT } from './client.ts';
 import { COMMIT } from './commit.ts';
 import { DATABASE_STATE } from './database-state.ts';
@@ -68,6 +69,7 @@ export const CATALOG: readonly Mutant[] = [
   ...OUTBOX,
   ...PATCHES,
   ...TRANSACTIONAL,
+  ...CHANGING_MACHINES,
   ...DRIVER,
   ...READS_MUTANTS,
   ...REQUESTS_MUTANTS,

@@ -1,0 +1,101 @@
+// Bugs in strict machines, and in what lets a transactional machine change while calls go on.
+import { fromRows, type Mutant, type Row } from '../mutant.ts';
+
+const STRICT: readonly Row[] = [
+  [
+    'dropped-promise-passes',
+    'a strict step is confirmed, although its write after an await is lost',
+    'src/machines/defined/recorder/lost-writes.ts',
+    'if (promises?.hasFound) throw new RowError(CREATED_PROMISE);',
+    '',
+  ],
+  [
+    'change-after-set-passes',
+    'a change to an object that a LargeMap has copied is lost in silence',
+    'src/machines/defined/recorder/given-rows.ts',
+    'if (watched.isChanged && map.has(key))',
+    'if (false)',
+  ],
+  [
+    'caught-refusal-passes',
+    'a strict step catches a refused write, and is confirmed',
+    'src/machines/defined/recorder/lost-writes.ts',
+    'this.#refusal ??= error;',
+    '',
+  ],
+  [
+    'step-keeps-a-context',
+    'a command sees the asynchronous context of another caller',
+    'src/machines/defined/recorder/pending-state.ts',
+    'inEmptyContext(() => this.#record(run, room, check))',
+    'this.#record(run, room, check)',
+  ],
+];
+
+const LARGE: readonly Row[] = [
+  [
+    'view-shares-an-array',
+    'a snapshot has array items that were written after its index',
+    'src/machines/defined/slices/state-view.ts',
+    'rows: value.slice()',
+    'rows: value',
+  ],
+  [
+    'prepared-index-runs-ahead',
+    'a row that is written during the build is in the index twice',
+    'src/machines/defined/large-map/prepared-index.ts',
+    'if (sequence >= this.#next) return;\n    if (',
+    'if (',
+  ],
+  [
+    'caught-seal-is-forgotten',
+    'a migrate that catches errors sees a large table as empty',
+    'src/machines/defined/outlines/state-outline.ts',
+    'this.needed.add(field);',
+    '',
+  ],
+  [
+    'kept-table-skips-a-new-rule',
+    'rows that are written during a trial escape a new constraint',
+    'src/machines/defined/outlines/state-outline.ts',
+    '!before.includes(rule)',
+    'false',
+  ],
+];
+
+const ADDITIONS: readonly Row[] = [
+  [
+    'renamed-table-is-created',
+    'a renamed table looks empty',
+    'src/machines/defined/additions/state-gaps.ts',
+    'isSuspect(valueIn(stored, each))',
+    'false',
+  ],
+  [
+    'pending-index-takes-duplicates',
+    'new duplicates are confirmed while stored ones block a unique index',
+    'src/machines/defined/additions/additions.ts',
+    'if (this.isComplete) return NONE;',
+    'return NONE;',
+  ],
+  [
+    'migrate-drops-undeclared-data',
+    'a version erases the table of a rolled-back release',
+    'src/machines/defined/additions/undeclared-data.ts',
+    'outline?.isSeal(value) || (',
+    '!outline?.isSeal(value) && (',
+  ],
+  [
+    'unknown-timer-blocks-others',
+    'after a rollback, a timer that the leader lacks stops all later timers',
+    'src/machines/defined/transactions/transactional-machine.ts',
+    'this.#lacked.get(name) !== version',
+    'true',
+  ],
+];
+
+export const CHANGING_MACHINES: readonly Mutant[] = [
+  ...fromRows('docs/guide/transactional.md', STRICT),
+  ...fromRows('docs/guide/changing-large-machines.md', LARGE),
+  ...fromRows('docs/guide/changing-machines.md', ADDITIONS),
+];
