@@ -82,8 +82,8 @@ const ADDITIONS: readonly Row[] = [
     'migrate-drops-undeclared-data',
     'a version erases the table of a rolled-back release',
     'src/machines/defined/additions/undeclared-data.ts',
-    'outline?.isSeal(value) || (',
-    '!outline?.isSeal(value) && (',
+    'isSeal(state[field]) ||',
+    '!isSeal(state[field]) &&',
   ],
   [
     'unknown-timer-blocks-others',

@@ -3,15 +3,15 @@
 // The problem: after a rollback or a rename, the stored state has a field that `previous` does not
 // declare. A `migrate` that returns the fields which it knows would erase that field.
 //
-// The rule: `migrate` may drop an undeclared field only after reading or deleting it, and may put
-// an empty table in its place only after deleting it. A look at the result alone would also refuse
-// a correct rename.
+// The rule: `migrate` may drop an undeclared field only after reading or deleting it, and may reset
+// it to an empty or first value only after deleting it. A look at the result alone would also
+// refuse a correct rename.
 import { isObject, isPlainObject } from '../../../lib/check-arguments.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
 import type { CheckedDefinition } from '../definition/check-definition.ts';
 import { withIndexScope } from '../large-map/index-scope.ts';
 import type { StateOutline } from '../outlines/state-outline.ts';
-import { fieldsOnlyIn, hasData, pathsOf, valueIn } from './state-gaps.ts';
+import { fieldsOnlyIn, hasData, isSameField, pathsOf, valueIn } from './state-gaps.ts';
 
 interface WatchedRun {
   readonly result: unknown;
@@ -28,19 +28,28 @@ export function keepingUndeclared(
   migrate: () => unknown,
 ): unknown {
   if (!strict || typeof previous !== 'object' || !isPlainObject(state)) return migrate();
-  const isFilled = (value: unknown) =>
-    outline?.isSeal(value) || (value !== undefined && hasData(value));
-  const undeclared = fieldsOnlyIn(state, withIndexScope(undefined, previous.state, undefined));
-  const fields = undeclared.filter((field) => isFilled(state[field]));
+  const declared = withIndexScope(undefined, previous.state, undefined);
+  // A state that begins without fields is a dictionary, whose keys nobody declares.
+  if (Object.keys(declared as object).length === 0) return migrate();
+  const isSeal = (value: unknown) => outline?.isSeal(value) === true;
+  const fields = fieldsOnlyIn(state, declared).filter(
+    (field) => isSeal(state[field]) || hasData(state[field]),
+  );
   if (fields.length === 0) return migrate();
+  const before = { ...state };
   const { deleted, result, unused } = watchFields(state, fields, migrate);
   const next = result ?? state;
-  if (outline?.isSeal(next) || !isPlainObject(next)) return refuseLoss(unused) ?? result;
-  if (next !== state && !Object.values(next).includes(state)) refuseLoss(unused);
-  const declared = withIndexScope(undefined, firstState, undefined);
-  const isNew = (field: string) => isPlainObject(declared) && isObject(valueIn(declared, field));
-  const emptied = fields.filter((field) => isNew(field) && !isFilled(valueIn(next, field)));
-  refuseLoss(emptied.filter((field) => !deleted.includes(field)));
+  if (isSeal(next) || !isPlainObject(next)) return refuseLoss(unused) ?? result;
+  const values = new Set(Object.values(next));
+  if (next !== state && !values.has(state)) refuseLoss(unused);
+  const first = withIndexScope(undefined, firstState, undefined);
+  const isReset = (field: string) => {
+    const [old, value] = [before[field], valueIn(next, field)];
+    if (value === undefined || isSeal(value) || (isObject(old) && values.has(old))) return false;
+    if (hasData(value) && !isSameField(next, first, field)) return false;
+    return !deleted.includes(field) && (isSeal(old) || !isSameField(next, before, field));
+  };
+  refuseLoss(fields.filter(isReset));
   return result;
 }
 
@@ -78,8 +87,8 @@ function watchFields(
 function refuseLoss(fields: readonly string[]): undefined {
   if (fields.length === 0) return;
   throw invalidArgument(
-    `migrate would erase the data in ${pathsOf(fields)}, which previous does not declare, ` +
-      'perhaps after a rollback or a rename. To keep that data, let migrate pass it on. To ' +
-      'abandon it, let migrate delete the field from the state that it gets',
+    `migrate would erase the data in ${pathsOf(fields)}, which previous does not declare. Such a ` +
+      'field is optional, or was rolled back or renamed. To keep the data, let migrate pass it ' +
+      'on. To abandon it, let migrate delete the field from the state that it gets',
   );
 }

@@ -28,6 +28,7 @@ test.each([
 
 test.each([
   ['renames', ({ users }) => ({ customers: [...users] }), { customers: ['ada'] }],
+  ['archives', ({ users }) => ({ old: users, users: [] }), { old: ['ada'], users: [] }],
   ['clones', (state) => structuredClone(state), { users: ['ada'] }],
   ['nests', (state) => ({ old: state }), { old: { users: ['ada'] } }],
   ['deletes', (state) => delete state.users && { ...state }, {}],
@@ -42,9 +43,22 @@ test('a field that stays in place is an ordinary property afterwards', () => {
   );
 });
 
-test('an empty table takes the place of the field only after its deletion', () => {
-  const options = { state: () => ({ users: [] }) };
-  const create = (state) => Object.assign(state, { users: [] });
+test.each([
+  ['an empty table', ['ada'], [], undefined],
+  ['a seeded table', ['root', 'ada'], ['root'], ['root']],
+  ['a first number', 1300, 1000, 1000],
+  ['an empty object', { ada: 1 }, {}, {}],
+])('%s takes the place of the field only after its deletion', (_, users, reset, first) => {
+  const options = { users, state: () => ({ users: structuredClone(first) }) };
+  const create = (state) => ({ ...state, users: reset });
   expect(() => migrated(create, options)).toThrow(/erase the data in state.users/);
-  expect(migrated((state) => delete state.users && create(state), options)).toEqual({ users: [] });
+  expect(migrated((state) => delete state.users && create(state), options)).toEqual({
+    users: reset,
+  });
+  expect(migrated(create, { ...options, users: structuredClone(reset) })).toEqual({ users: reset });
+});
+
+test('the keys of a state that is a dictionary may be dropped', () => {
+  const previous = defineMachine({ strict: true, state: () => ({}), commands: { rest() {} } });
+  expect(migrated(overlook, { previous })).toEqual({ customers: [] });
 });
