@@ -22,6 +22,7 @@ export interface CallsParts extends Pick<CallParts, 'linkOf' | 'lost' | 'receive
  * number.
  */
 const FIRST_LOGGED = 10;
+const CLOSED = 'this member was closed';
 
 /** A call from its first packet until both sides may send frames, or until one side gives up. */
 interface ConnectAttempt {
@@ -56,6 +57,7 @@ export class Calls {
       return;
     }
     const attempt = this.#begin((reason) => {
+      if (reason === CLOSED) return;
       const count = this.#gate.countRefusal(address);
       if (count <= FIRST_LOGGED) logger?.warn({ address, reason }, 'refused an incoming call');
       else if (isPowerOfTwo(count)) {
@@ -75,7 +77,7 @@ export class Calls {
 
   /** Ends all attempts that are still under way. */
   close(): void {
-    for (const attempt of this.#attempts) attempt.failed('this member was closed');
+    for (const attempt of this.#attempts) attempt.failed(CLOSED);
   }
 
   /** Tries the addresses of the member in turn, and then all of them again with the next secret. */

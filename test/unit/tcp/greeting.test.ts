@@ -52,3 +52,13 @@ test('a member that has not joined yet is accepted by the name of its cluster', 
   await a.reaches(b, 'welcome');
   await b.reaches(a, 'thanks');
 });
+
+test('a member that closes during a handshake logs no refusal', async () => {
+  const a = await openParty('a');
+  const silent = new Stranger(a.address);
+  // Connections are accepted in order, so the silent one is in its handshake by then.
+  await (await openParty('b')).knows(a).reaches(a, 'hello');
+  await a.transport.close();
+  await until(() => silent.isClosed);
+  expect(a.logged.filter((line) => line.includes('refused'))).toEqual([]);
+});
