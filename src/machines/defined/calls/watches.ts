@@ -1,7 +1,7 @@
 // `query.watch()`: the live queries of a defined machine, through one proposer.
 
 import type { Proposer, WaitOptions } from '../../../contracts/index.ts';
-import type { CoxswainError } from '../../../errors.ts';
+import { CoxswainError } from '../../../errors.ts';
 import { checkBySchema, isThenable, pause, type StandardSchema } from '../../../host/index.ts';
 import { checkOptions, WAIT } from '../../../lib/check-arguments.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
@@ -68,9 +68,12 @@ export class MachineWatches {
         feed,
         query,
         barrier: this.#barrierFor(since, feed),
-        open: (reply: unknown) => openReply(name, reply as MachineReply),
+        open: (reply: unknown) => {
+          this.#delay = undefined;
+          return openReply(name, reply as MachineReply);
+        },
         obstacleIn,
-        delayed: (error: Error) => this.#delayed(subject, error, feed),
+        delayed: (error: Error) => this.#delayed(name === '', subject, error, feed),
       };
       return new QueryWatch(() => start);
     } catch (error) {
@@ -95,7 +98,9 @@ export class MachineWatches {
     return barrier;
   }
 
-  #delayed(query: string, { message }: Error, { clock, logger }: QueryFeed): void {
+  #delayed(isOutbox: boolean, query: string, error: Error, { clock, logger }: QueryFeed): void {
+    // A rolling upgrade closes one member after the other, and the next one takes the watch.
+    if (error instanceof CoxswainError && error.code === 'ERR_CLOSED') return;
     const nowMs = clock.now();
     if (this.#delay === undefined || nowMs - this.#delay.lastMs > 3 * PATIENCE_MS) {
       this.#delay = { warnMs: nowMs + PATIENCE_MS, lastMs: nowMs };
@@ -103,7 +108,8 @@ export class MachineWatches {
     this.#delay.lastMs = nowMs;
     if (nowMs < this.#delay.warnMs) return;
     this.#delay.warnMs = nowMs + REPEAT_MS;
-    logger?.warn({ query }, `live queries get no results, and go on waiting: ${message}`);
+    const what = isOutbox ? 'consumers hear of no new messages' : 'live queries get no results';
+    logger?.warn({ query }, `${what}, and go on waiting: ${error.message}`);
   }
 }
 

@@ -1,0 +1,26 @@
+// A live query warns of an outage that lasts, and not of several short interruptions.
+import { CoxswainError } from 'coxswain';
+import { ManualClock } from 'coxswain/testkit';
+import { expect, test, vi } from 'vitest';
+import { replyOf } from '../../../../src/machines/defined/calls/envelopes.ts';
+import { MachineWatches } from '../../../../src/machines/defined/calls/watches.ts';
+import { answerOf } from '../../../../src/machines/live-queries/answer.ts';
+
+test.each([
+  ['without a leader', 'ERR_NO_LEADER', false, 1],
+  ['with a result in between', 'ERR_NO_LEADER', true, 0],
+  ['by members that close', 'ERR_CLOSED', false, 0],
+])('the warnings for two interruptions %s', async (_, code, isAnswered, warnings) => {
+  const clock = new ManualClock();
+  const [warn, wait] = [vi.fn(), vi.fn(() => () => undefined)];
+  const queryFeed = { clock, logger: { warn }, open: () => wait };
+  const watches = new MachineWatches({ queryFeed, read: async () => replyOf({ version: 1 }) });
+  void watches.watch({ name: 'count', since: 1 }).next();
+  await clock.advance(10);
+  const [, waiter] = wait.mock.lastCall;
+  waiter.delayed(new CoxswainError(code, 'first'));
+  if (isAnswered) waiter.answered(answerOf(replyOf(1)));
+  await clock.advance(6000);
+  waiter.delayed(new CoxswainError(code, 'second'));
+  expect(warn).toHaveBeenCalledTimes(warnings);
+});
