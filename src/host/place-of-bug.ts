@@ -1,9 +1,13 @@
 // Finds the line of the host's code that has thrown an error which may come from a bug.
 import { isLikelyBug } from '../lib/error-helpers.ts';
 
+/** The codes with which the library refuses an argument or a write inside the host's function. */
+const MISUSES: readonly unknown[] = ['ERR_INVALID_OPTION', 'ERR_COMMAND_ENCODING'];
+
 /** Also true for errors that some programs throw on purpose, so use it only for log output. */
 export function mayBeBug(thrown: unknown): thrown is Error {
-  const name = (thrown as Partial<Error> | null | undefined)?.name;
+  const { code, name } = Object(thrown);
+  if (name === 'CoxswainError') return MISUSES.includes(code);
   return (
     isLikelyBug(thrown) || name === 'RangeError' || name === 'SyntaxError' || name === 'URIError'
   );

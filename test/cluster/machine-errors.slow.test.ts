@@ -1,5 +1,5 @@
 // What callers and the log output learn about an error that a machine throws.
-import { defineMachine } from 'coxswain';
+import { defineMachine, LargeMap } from 'coxswain';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { served, totalWith } from '../support/open-cluster/hand-written.ts';
@@ -77,6 +77,23 @@ test('each place of a bug is logged once', async () => {
   const { cluster, lines, settled } = await onManualClock(0, { machines: { box } });
   for (let n = 0; n < 8; n++) await settled(thrownBy(cluster.machines.box.go(n % 4)));
   expect(lines.filter((line) => line.includes('looks like a bug'))).toHaveLength(4);
+});
+
+test('a misuse of a table is logged as a bug, and a duplicate is not', async () => {
+  const box = defineMachine({
+    strict: true,
+    state: () => ({ rows: new LargeMap([], { indexes: { n: { fields: ['n'], unique: true } } }) }),
+    commands: { put: ({ rows }, key) => void rows.set(key, { n: 1 }) },
+    queries: { find: ({ rows }) => [...rows.range({ index: 'typo' })] },
+  });
+  const { cluster, lines, settled } = await onManualClock(0, { machines: { box } });
+  const bugs = () => lines.filter((line) => line.includes('looks like a bug'));
+  await settled(cluster.machines.box.put('a'));
+  await settled(thrownBy(cluster.machines.box.put('b')));
+  expect(bugs()).toHaveLength(0);
+  await settled(thrownBy(cluster.machines.box.put(5)));
+  await expect(settled(cluster.machines.box.find())).rejects.toThrow(/from state if .* strict/);
+  expect(bugs()).toHaveLength(2);
 });
 
 test('a refusal says which rule in a list has failed', async () => {
