@@ -99,10 +99,11 @@ export class MachineWatches {
   }
 
   #delayed(isOutbox: boolean, query: string, error: Error, { clock, logger }: QueryFeed): void {
-    // A rolling upgrade closes one member after the other, and the next one takes the watch.
-    if (error instanceof CoxswainError && error.code === 'ERR_CLOSED') return;
+    // A closed member refuses at once, so after a longer gap the watch had a working member.
+    const isClosed = error instanceof CoxswainError && error.code === 'ERR_CLOSED';
+    const maxGapMs = isClosed ? PATIENCE_MS / 2 : 3 * PATIENCE_MS;
     const nowMs = clock.now();
-    if (this.#delay === undefined || nowMs - this.#delay.lastMs > 3 * PATIENCE_MS) {
+    if (this.#delay === undefined || nowMs - this.#delay.lastMs > maxGapMs) {
       this.#delay = { warnMs: nowMs + PATIENCE_MS, lastMs: nowMs };
     }
     this.#delay.lastMs = nowMs;

@@ -7,10 +7,11 @@ import { MachineWatches } from '../../../../src/machines/defined/calls/watches.t
 import { answerOf } from '../../../../src/machines/live-queries/answer.ts';
 
 test.each([
-  ['without a leader', 'ERR_NO_LEADER', false, 1],
-  ['with a result in between', 'ERR_NO_LEADER', true, 0],
-  ['by members that close', 'ERR_CLOSED', false, 0],
-])('the warnings for two interruptions %s', async (_, code, isAnswered, warnings) => {
+  ['without a leader', 'ERR_NO_LEADER', false, 1, 6000],
+  ['with a result in between', 'ERR_NO_LEADER', true, 0, 6000],
+  ['by members that close', 'ERR_CLOSED', false, 0, 6000],
+  ['by a member that stays closed', 'ERR_CLOSED', false, 1, 1000],
+])('the warnings for interruptions %s', async (_, code, isAnswered, warnings, gapMs) => {
   const clock = new ManualClock();
   const [warn, wait] = [vi.fn(), vi.fn(() => () => undefined)];
   const queryFeed = { clock, logger: { warn }, open: () => wait };
@@ -20,7 +21,9 @@ test.each([
   const [, waiter] = wait.mock.lastCall;
   waiter.delayed(new CoxswainError(code, 'first'));
   if (isAnswered) waiter.answered(answerOf(replyOf(1)));
-  await clock.advance(6000);
-  waiter.delayed(new CoxswainError(code, 'second'));
+  for (let ms = 0; ms < 6000; ms += gapMs) {
+    await clock.advance(gapMs);
+    waiter.delayed(new CoxswainError(code, 'again'));
+  }
   expect(warn).toHaveBeenCalledTimes(warnings);
 });
