@@ -29,12 +29,14 @@ export function keepingUndeclared(
 ): unknown {
   if (!strict || typeof previous !== 'object' || !isPlainObject(state)) return migrate();
   const declared = withIndexScope(undefined, previous.state, undefined);
+  const first = withIndexScope(undefined, firstState, undefined);
   // A state that begins without fields is a dictionary, whose keys nobody declares.
-  if (Object.keys(declared as object).length === 0) return migrate();
+  const isField = (key: string) =>
+    Object.keys(declared as object).length > 0 || Object.hasOwn(first as object, key);
   const isSeal = (value: unknown) => outline?.isSeal(value) === true;
-  const fields = fieldsOnlyIn(state, declared).filter(
-    (field) => isSeal(state[field]) || hasData(state[field]),
-  );
+  const fields = fieldsOnlyIn(state, declared)
+    .filter(isField)
+    .filter((field) => isSeal(state[field]) || hasData(state[field]));
   if (fields.length === 0) return migrate();
   const before = { ...state };
   const { deleted, result, unused } = watchFields(state, fields, migrate);
@@ -42,7 +44,6 @@ export function keepingUndeclared(
   if (isSeal(next) || !isPlainObject(next)) return refuseLoss(unused) ?? result;
   const values = new Set(Object.values(next));
   if (next !== state && !values.has(state)) refuseLoss(unused);
-  const first = withIndexScope(undefined, firstState, undefined);
   const isReset = (field: string) => {
     const [old, value] = [before[field], valueIn(next, field)];
     if (value === undefined || isSeal(value) || (isObject(old) && values.has(old))) return false;
@@ -89,6 +90,7 @@ function refuseLoss(fields: readonly string[]): undefined {
   throw invalidArgument(
     `migrate would erase the data in ${pathsOf(fields)}, which previous does not declare. Such a ` +
       'field is optional, or was rolled back or renamed. To keep the data, let migrate pass it ' +
-      'on. To abandon it, let migrate delete the field from the state that it gets',
+      'on. To abandon it, let migrate delete the field from the state that it gets. If ' +
+      'migrate converts the field, declare it as undefined in previous',
   );
 }

@@ -58,7 +58,18 @@ test.each([
   expect(migrated(create, { ...options, users: structuredClone(reset) })).toEqual({ users: reset });
 });
 
-test('the keys of a state that is a dictionary may be dropped', () => {
+test('the keys of a state that is a dictionary may be dropped, unless they become fields', () => {
   const previous = defineMachine({ strict: true, state: () => ({}), commands: { rest() {} } });
   expect(migrated(overlook, { previous })).toEqual({ customers: [] });
+  const state = () => ({ users: [] });
+  expect(() => migrated(state, { previous, state })).toThrow(/erase/);
+});
+
+test('a conversion that arrives at the first value passes once the field is declared', () => {
+  const options = { users: 'ada', state: () => ({ users: 'ADA' }) };
+  const convert = ({ users }) => ({ users: users.toUpperCase() });
+  expect(() => migrated(convert, options)).toThrow(/declare it as undefined in previous/);
+  expect(migrated(convert, { ...options, declared: { users: undefined } })).toEqual({
+    users: 'ADA',
+  });
 });
