@@ -24,7 +24,7 @@ const DOWNLOAD_PAUSES_MS = [0, 0, 1000, 3000];
 const ABSENT = 'absent.probe';
 const PROBE_MS = 3000;
 
-class NoAnswer extends Error {}
+class StoreTimeout extends Error {}
 
 export class StoreSource implements ArchiveSource {
   readonly isRemote = true;
@@ -175,7 +175,7 @@ export class StoreSource implements ArchiveSource {
 
   /** A store that refuses connections may be restarting, and does not count as silent. */
   async #isSilent(): Promise<boolean> {
-    return (await this.#probe())?.cause instanceof NoAnswer;
+    return (await this.#probe())?.cause instanceof StoreTimeout;
   }
 
   /** Resolves with the error, if there is one. */
@@ -188,7 +188,7 @@ export class StoreSource implements ArchiveSource {
   }
 
   #ask<T>(name: string, ms: number, work: (signal: AbortSignal) => PromiseLike<T>): Promise<T> {
-    const late = () => new NoAnswer(`the store has not answered for ${ms} ms`);
+    const late = () => new StoreTimeout(`the store has not answered for ${ms} ms`);
     const { signal } = this.#releasing;
     return withDeadline({ clock: this.#clock, ms, late, signal }, work).catch((cause: unknown) => {
       if (cause instanceof CoxswainError) throw cause;

@@ -13,7 +13,7 @@ import { withIndexScope } from '../large-map/index-scope.ts';
 import type { StateOutline } from '../outlines/state-outline.ts';
 import { fieldsOnlyIn, hasData, isSameField, pathsOf, valueIn } from './state-gaps.ts';
 
-interface WatchedRun {
+interface FieldUses {
   readonly result: unknown;
   /** The fields that were not read, assigned or deleted. */
   readonly unused: readonly string[];
@@ -59,7 +59,7 @@ function watchFields(
   state: Readonly<Record<string, unknown>>,
   fields: readonly string[],
   run: () => unknown,
-): WatchedRun {
+): FieldUses {
   const values = new Map(fields.map((field) => [field, state[field]]));
   const unused = new Set(fields);
   const use = (field: string, value: unknown) => {

@@ -21,7 +21,7 @@ interface Deployment {
 export interface LogLine {
   readonly host: string;
   readonly level: keyof Logger;
-  readonly fields: { readonly machine?: string; readonly role?: string };
+  readonly fields: { readonly err?: unknown; readonly machine?: string; readonly role?: string };
   readonly message: string;
 }
 
