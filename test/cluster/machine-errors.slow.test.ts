@@ -92,7 +92,7 @@ test('a misuse of a table is logged as a bug, and a duplicate is not', async () 
   await settled(thrownBy(cluster.machines.box.put('b')));
   expect(bugs()).toHaveLength(0);
   await settled(thrownBy(cluster.machines.box.put(5)));
-  await expect(settled(cluster.machines.box.find())).rejects.toThrow(/from state if .* strict/);
+  await expect(settled(cluster.machines.box.find())).rejects.toThrow(/is unknown/);
   expect(bugs()).toHaveLength(2);
 });
 
