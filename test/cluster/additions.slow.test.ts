@@ -181,7 +181,7 @@ test.each([3, 300])('no version erases a rolled-back table of %i rows', async (r
     next((state) => ({ ...state, fee: 2, reviews: new Set() })),
   );
   expect(await run(box('a').field('fee'))).toBe(1);
-  expect(said(/would erase the data in state.reviews/)).toHaveLength(2);
+  expect(said(/replaces the data in state.reviews/)).toHaveLength(2);
   await deploy(
     'a',
     next((state) => ({ reviews: new Set(), ...state, fee: 2 })),

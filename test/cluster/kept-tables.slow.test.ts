@@ -240,7 +240,10 @@ test('a member that is suspended in the pause is repaired, and keeps no stale ta
 test('a table that a skipped release has renamed does not look empty to migrate', async () => {
   const state = () => ({ renamed: new Map() });
   const previous = box({ strict: true, state });
-  const migrate = ({ map, renamed = map, ..._others }) => ({ renamed });
+  const migrate = (stored) => {
+    for (const field of ['sum', 'set', 'list', 'large']) delete stored[field];
+    return { renamed: stored.renamed ?? stored.map };
+  };
   const { all, kept } = await release(
     { previous, state, migrate },
     { ids: 'a', earlier: { strict: true } },

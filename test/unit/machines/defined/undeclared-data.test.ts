@@ -14,33 +14,35 @@ function migrated(migrate, { declared = {}, strict = true, users = ['ada'], ...o
 
 const overlook = ({ customers = [] }) => ({ customers });
 
-test('a migration that overlooks the field fails', () => {
-  expect(() => migrated(overlook)).toThrow(/erase the data in state.users/);
+test.each([
+  ['overlooks the field', overlook],
+  ['copies the state, and then overlooks the field', (state) => overlook(structuredClone(state))],
+  ['fills the field with new rows', (state) => ({ ...state, users: ['bo'] })],
+  ['overwrites the field in place', (state) => Object.assign(state, { users: ['bo'] })],
+])('a migration that %s fails', (_, migrate) => {
+  expect(() => migrated(migrate)).toThrow(/replaces the data in state.users/);
 });
 
 test.each([
   ['is declared as undefined', { declared: { users: undefined } }],
   ['is empty', { users: [] }],
   ['belongs to a machine that is not strict', { strict: false }],
+  [
+    'comes from a legacy version',
+    { previous: defineMachine({ state: () => ({ customers: [] }), commands: { rest() {} } }) },
+  ],
 ])('a field that %s may be overlooked', (_, options) => {
   expect(migrated(overlook, options)).toEqual({ customers: [] });
 });
 
 test.each([
-  ['renames', ({ users }) => ({ customers: [...users] }), { customers: ['ada'] }],
+  ['renames', ({ users }) => ({ customers: users }), { customers: ['ada'] }],
   ['archives', ({ users }) => ({ old: users, users: [] }), { old: ['ada'], users: [] }],
   ['clones', (state) => structuredClone(state), { users: ['ada'] }],
   ['nests', (state) => ({ old: state }), { old: { users: ['ada'] } }],
   ['deletes', (state) => delete state.users && { ...state }, {}],
-  ['assigns', (state) => Object.assign(state, { users: ['bo'] }), { users: ['bo'] }],
 ])('a migration that %s the field passes', (_, migrate, expected) => {
   expect(migrated(migrate)).toEqual(expected);
-});
-
-test('a field that stays in place is an ordinary property afterwards', () => {
-  expect(Object.getOwnPropertyDescriptors(migrated(() => undefined))).toEqual(
-    Object.getOwnPropertyDescriptors({ users: ['ada'] }),
-  );
 });
 
 test.each([
@@ -51,7 +53,7 @@ test.each([
 ])('%s takes the place of the field only after its deletion', (_, users, reset, first) => {
   const options = { users, state: () => ({ users: structuredClone(first) }) };
   const create = (state) => ({ ...state, users: reset });
-  expect(() => migrated(create, options)).toThrow(/erase the data in state.users/);
+  expect(() => migrated(create, options)).toThrow(/replaces the data in state.users/);
   expect(migrated((state) => delete state.users && create(state), options)).toEqual({
     users: reset,
   });
@@ -62,13 +64,15 @@ test('the keys of a state that is a dictionary may be dropped, unless they becom
   const previous = defineMachine({ strict: true, state: () => ({}), commands: { rest() {} } });
   expect(migrated(overlook, { previous })).toEqual({ customers: [] });
   const state = () => ({ users: [] });
-  expect(() => migrated(state, { previous, state })).toThrow(/erase/);
+  expect(() => migrated(state, { previous, state })).toThrow(/replaces/);
 });
 
-test('a conversion that arrives at the first value passes once the field is declared', () => {
+test('a conversion passes once the field is declared', () => {
   const options = { users: 'ada', state: () => ({ users: 'ADA' }) };
   const convert = ({ users }) => ({ users: users.toUpperCase() });
-  expect(() => migrated(convert, options)).toThrow(/declare it as undefined in previous/);
+  expect(() => migrated(convert, options)).toThrow(
+    /declare it as undefined in the state of previous/,
+  );
   expect(migrated(convert, { ...options, declared: { users: undefined } })).toEqual({
     users: 'ADA',
   });
