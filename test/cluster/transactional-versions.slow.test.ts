@@ -130,6 +130,25 @@ test.each([
   ]);
 });
 
+test('a source that becomes leader during its trial leaves the migration to a follower', async () => {
+  const Old = first();
+  const cluster = await releasing(Old);
+  const { box, clock, deploy, lead, leaderId, member, run } = cluster;
+  await run(box('a').pay());
+  await deploy('ab', next(Old));
+  await lead('a');
+  const source = atChunk(0, (id) => id);
+  const { attempt } = VersionTrials.prototype;
+  vi.spyOn(VersionTrials.prototype, 'attempt').mockImplementationOnce(async function (...given) {
+    await member('a').node.transferLeadership('b');
+    return attempt.apply(this, given);
+  });
+  await deploy('c', next(Old));
+  expect([await run(source), await leaderId()]).toEqual(['a', 'b']);
+  await clock.advance(2000);
+  expect(await versionsOf(cluster)).toEqual([2, 2, 2]);
+});
+
 test('a chunk that is lost on its way to the leader is sent again in time', async () => {
   const Old = first();
   const cluster = await releasing(Old, SMALL_ENTRIES);

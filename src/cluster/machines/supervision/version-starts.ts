@@ -117,12 +117,11 @@ export class VersionStarts {
   }
 
   #consider(part: DefinedPart, status: NodeStatus): void {
-    const { clock, machine, node, peers, self, wake } = this.#deps;
+    const { clock, machine, peers, wake } = this.#deps;
     const { name, supervised } = part;
     if (status.machineVersion < KV_SINCE.transactions) return;
     if (this.#running.has(name) || machine.stages.of(name) !== undefined) return;
-    const coming = node.owner.absent.comingVoters.length;
-    if (chooseSource(status, supervised !== undefined, coming) !== self) return;
+    if (!this.#isSource(name, status)) return;
     const version = peers.commonVersion(name);
     if (version <= (supervised?.version ?? 0) || !part.isTransactionalAt(version)) return;
     // `migrate` must get the indexes that its `previous` declares.
@@ -135,6 +134,12 @@ export class VersionStarts {
       this.#running.delete(name);
       if (hasPaused) wake();
     });
+  }
+
+  #isSource(name: string, status: NodeStatus): boolean {
+    const { machine, node, self } = this.#deps;
+    const coming = node.owner.absent.comingVoters.length;
+    return chooseSource(status, machine.find(name) !== undefined, coming) === self;
   }
 
   /**
@@ -193,8 +198,9 @@ export class VersionStarts {
     waitMs: number,
   ): Promise<VersionStage | undefined> {
     const { machine, node, peers, self: source, signal } = this.#deps;
-    // A trial takes time, in which a member may have stopped or gone back to earlier code.
+    // A trial takes time, in which a member may stop, go back to earlier code, or become leader.
     if (!(await peers.confirm(name, version))) return undefined;
+    if (!this.#isSource(name, node.status())) return undefined;
     try {
       const command = {
         type: 'pause-machine',
