@@ -7,6 +7,7 @@
  */
 export interface Logger {
   debug(fields: object, message: string): void;
+  /** A line with the field `recovered: true` says that the cause of a warning or error is gone. */
   info(fields: object, message: string): void;
   warn(fields: object, message: string): void;
   error(fields: object, message: string): void;

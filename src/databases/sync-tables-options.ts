@@ -125,7 +125,7 @@ export interface SyncTablesOptions {
    * 86 400 000, that is at midnight UTC. It is skipped while a copy is under way. Default: never.
    */
   readonly copyEveryMs?: number | undefined;
-  /** Default: warnings and errors are printed to stderr. */
+  /** Default: warnings, errors and recoveries are printed to stderr. */
   readonly logger?: Logger | undefined;
   /** Default: the system's. */
   readonly clock?: Clock | undefined;

@@ -1,11 +1,13 @@
-// The default logger: one line on stderr for each warning and each error.
+// The default logger: one line on stderr for each warning, each error and each recovery.
 import type { Logger } from '../contracts/index.ts';
 import { printable } from '../errors.ts';
 import { mayBeBug, placeOfBug } from './place-of-bug.ts';
 
 export const stderrLogger: Logger = {
   debug: () => undefined,
-  info: () => undefined,
+  info(fields: { readonly recovered?: unknown } | undefined, message: string): void {
+    if (fields?.recovered === true) writeLine({ ...fields, recovered: undefined }, message);
+  },
   warn: writeLine,
   error: writeLine,
 };

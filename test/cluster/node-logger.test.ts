@@ -1,7 +1,7 @@
 import { MemoryNetwork, MemoryStorage, RaftNode } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { createTestCluster, ManualClock } from 'coxswain/testkit';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { NOT_ADDED, nodeLogger } from '../../src/cluster/member/node-logger.ts';
 
 /** Returns what a real node logs through the adapter in its first minute alone. */
@@ -66,4 +66,21 @@ test('a member that receives its first snapshot says so, and advises no recovery
   await cluster.crash('b');
   await clock.advance(15_000);
   expect(lines.join()).toContain('follows no leader');
+});
+
+test('the default logger prints the end of an outage once, and no routine lines', async () => {
+  const clock = new ManualClock();
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  onTestFinished(() => write.mockRestore());
+  const cluster = await createTestCluster({ size: 3, clock });
+  onTestFinished(() => cluster.close());
+  await cluster.leader();
+  for (const id of 'ab') await cluster.crash(id);
+  await clock.advance(15_000);
+  await cluster.start('a');
+  await clock.advance(15_000);
+  expect(write.mock.calls.flat().filter((line) => /process: c/.test(line))).toEqual([
+    expect.stringContaining('this member follows no leader'),
+    expect.stringMatching(/a leader is known .*leader: [ac]/),
+  ]);
 });

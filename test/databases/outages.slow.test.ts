@@ -38,6 +38,8 @@ describe.skipIf(server === undefined)('the replication', () => {
     await sync.caughtUp();
     await pair.same('select * from patient order by id');
     expect(sync.status()).toMatchObject({ state: 'running', lagMs: 0 });
+    await sync.caughtUp();
+    expect(warnings.indexOf('replication has caught up')).toBe(warnings.length - 1);
     // Otherwise the source would keep its changes for a week, in case that it comes back.
     await sync.uninstall();
     await pool.end();

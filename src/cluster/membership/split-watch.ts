@@ -83,7 +83,8 @@ export class SplitWatch {
     const reason = other === undefined ? undefined : splitBrain(other);
     if (reason === this.reason) return isMinority;
     node.fence.rule = reason === undefined ? undefined : { reason, allows: isUpkeep };
-    if (reason === undefined) logger.info({}, 'the split brain is over, and calls are served');
+    if (reason === undefined)
+      logger.info({ recovered: true }, 'the split brain is over, and calls are served');
     else logger.error({ member: other }, reason);
     return isMinority;
   }

@@ -148,7 +148,8 @@ export class Succession {
       if (differing !== '') logger.warn({ holder: pid }, message);
       this.#checked = name;
     }
-    if (this.#trouble !== undefined) logger.info({ holder: pid }, 'the member answers again');
+    if (this.#trouble !== undefined)
+      logger.info({ holder: pid, recovered: true }, 'the member answers again');
     this.#followed = holding;
     this.#changed();
   }

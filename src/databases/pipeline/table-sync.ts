@@ -71,6 +71,8 @@ export class TableSync implements AsyncDisposable {
   /** The error that has stopped the stream for good. */
   #stopped: CoxswainError | undefined;
   #lastReason = '';
+  /** True from a failure until the stream has caught up. */
+  #hasFailed = false;
   /** How many attempts in a row have failed. */
   #failures = 0;
   #isPaused = false;
@@ -169,7 +171,7 @@ export class TableSync implements AsyncDisposable {
       session ??= await this.#open(watchdog.signal, fencingToken);
       fencingToken = session.fencingToken;
       const isComplete = await this.#requests.serve(session, watchdog.signal);
-      if (isComplete) this.#reopening.count = 0;
+      if (isComplete) this.#completed();
       return isComplete || session.isWaiting;
     };
     while (!signal.aborted && this.#stopped === undefined) {
@@ -206,6 +208,13 @@ export class TableSync implements AsyncDisposable {
     if (this.#stopped === undefined) this.#status.enter('idle');
   }
 
+  #completed(): void {
+    const { logger, stream } = this.#parts;
+    if (this.#hasFailed) logger.info({ stream, recovered: true }, 'replication has caught up');
+    this.#hasFailed = false;
+    this.#reopening.count = 0;
+  }
+
   #reportRetained(): void {
     const { logger, source, stream } = this.#parts;
     const before = this.#status.read().retainedBytes ?? 0;
@@ -234,6 +243,7 @@ export class TableSync implements AsyncDisposable {
     }
     this.#requests.fail(known);
     this.#lastReason = message;
+    this.#hasFailed = true;
     return code;
   }
 

@@ -54,7 +54,7 @@ export class DamageRepair {
     const { logger, state } = this.#parts;
     if (this.#snapshot !== undefined && firstPartOf(state)?.id !== this.#snapshot) {
       this.#snapshot = undefined;
-      logger.info({}, 'the damaged snapshot has been replaced');
+      logger.info({ recovered: true }, 'the damaged snapshot has been replaced');
     }
     if (this.#log !== undefined) this.#replaceLog(this.#log);
   }
@@ -63,7 +63,10 @@ export class DamageRepair {
     if (!replacement.isTrimmed) return replacement.advance();
     this.#log = undefined;
     const { upTo: index } = replacement;
-    this.#parts.logger.info({ index }, 'the damaged part of the log has been replaced');
+    this.#parts.logger.info(
+      { index, recovered: true },
+      'the damaged part of the log has been replaced',
+    );
   }
 
   #report(problem: string, consequence: string): void {

@@ -51,6 +51,8 @@ export class Reach {
   expire(nowMs: number): void {
     const { logger, state } = this.#parts;
     if (state.leader !== undefined && (state.config === this.#activeIn || !isPassive(state))) {
+      const hasWarned = this.#pauseMs > FIRST_PAUSE_MS;
+      if (hasWarned) logger.info({ leader: state.leader, recovered: true }, 'a leader is known');
       this.#activeIn = state.config;
       this.#dueMs = Number.POSITIVE_INFINITY;
       this.#pauseMs = FIRST_PAUSE_MS;

@@ -133,7 +133,10 @@ export class Admission<C> {
     if (quota === undefined) return;
     if (share < CLEAR_SHARE && this.#warned !== undefined) {
       this.#warned = undefined;
-      logger.info(fieldsOf(quota), 'the state is well below its quotas again');
+      logger.info(
+        { ...fieldsOf(quota), recovered: true },
+        'the state is well below its quotas again',
+      );
     }
     const level = share >= 1 ? 'reached' : 'near';
     if (share < WARNING_SHARE || this.#warned === level || this.#warned === 'reached') return;

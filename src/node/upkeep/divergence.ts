@@ -146,7 +146,7 @@ export class Divergence {
     };
     this.#repairFrom = 0;
     record.repair(0);
-    options.logger.info({ index }, 'the machine is repaired');
+    options.logger.info({ index, recovered: true }, 'the machine is repaired');
     announcer.divergence({ ...(this.#found ?? unknown), repaired: true });
   }
 

@@ -116,7 +116,8 @@ export class LowDisk {
     const { logger, options, stalls } = this.#parts;
     const fields = { freeBytes, minFreeBytes: options.minFreeBytes };
     stalls.setImpaired('low-disk', isLow);
-    if (!isLow) return logger.info(fields, 'the disk has enough free space again');
+    if (!isLow)
+      return logger.info({ ...fields, recovered: true }, 'the disk has enough free space again');
     logger.warn(
       fields,
       'the disk has less free space than minFreeBytes, so this member avoids leading, and ' +

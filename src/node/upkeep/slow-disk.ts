@@ -105,6 +105,6 @@ export class SlowDisk {
     this.#samples = 0;
     this.#slowUntilMs = undefined;
     stalls.setImpaired('slow-disk', false);
-    logger.info({}, 'the disk no longer counts as slow');
+    logger.info({ recovered: true }, 'the disk no longer counts as slow');
   }
 }

@@ -211,7 +211,7 @@ export class SyncObserver<V = unknown>
     this.#isLost = isLost;
     const { source } = this.#options;
     if (isLost) this.#logger.warn({ source, reason }, 'the source of an observer is lost');
-    else this.#logger.info({ source }, 'the source of an observer is back');
+    else this.#logger.info({ source, recovered: true }, 'the source of an observer is back');
     this.emit(isLost ? 'lost' : 'back', this.status());
   }
 

@@ -41,3 +41,23 @@ test('a lost peer is probed at once, and only that probe can report it as gone',
   link.opened(connection, true);
   expect(link.failed('a call that crossed one from the other side')).toBe(false);
 });
+
+test('a member is logged as reachable only after a warning, once its connection lasts', async () => {
+  const clock = new ManualClock();
+  const levels = [];
+  const logger = { info: () => levels.push('info'), warn: () => levels.push('warn') };
+  const parts = { call() {}, clock, logger, random: () => 0, reconnectMs: [50, 2000] };
+  const link = new TcpLink('a', 'm', parts);
+  const { connection } = new Talk('a', true).become('open');
+  const linesOfConnection = async (lastsMs) => {
+    link.opened(connection, true);
+    await clock.advance(lastsMs);
+    link.closed(connection);
+    await clock.advance(5000);
+    return levels.splice(0);
+  };
+  link.name({ id: 'a', address: 'a:1' });
+  expect(await linesOfConnection(5000)).toEqual(['warn']);
+  expect(await linesOfConnection(100)).toEqual([]);
+  expect(await linesOfConnection(5000)).toEqual(['info', 'warn']);
+});

@@ -336,7 +336,7 @@ export class Supervisor implements ClusterObserver {
       notices.tell('error', `unsaved ${machine}`, { machine }, message);
     } else if (before?.fault !== undefined) {
       const message = `the state of the machine '${machine}' can be saved again`;
-      notices.tell('info', message, { machine }, message);
+      notices.tell('info', message, { machine, recovered: true }, message);
     }
     if (measured?.hugeObject !== undefined) {
       const message =

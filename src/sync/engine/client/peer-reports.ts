@@ -36,7 +36,7 @@ export class PeerReports {
     }
     if (isLost !== (before?.isLost ?? false)) {
       if (isLost) this.#logger.warn({ peer, reason }, 'a peer is lost');
-      else this.#logger.info({ peer }, 'a peer is back');
+      else this.#logger.info({ peer, recovered: true }, 'a peer is back');
       this.#emit(isLost ? 'lost' : 'back', status);
     }
     // A listener may have changed the state, and the nested call has already reported that.

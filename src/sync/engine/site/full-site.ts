@@ -23,7 +23,10 @@ export function pauseReceiving(
 export function resumeReceiving(site: LocalSite, peer: PeerSession): void {
   if (peer.overQuota === undefined) return;
   peer.overQuota = undefined;
-  site.logger.info({ peer: peer.site }, 'this site has room again, and resumes receiving');
+  site.logger.info(
+    { peer: peer.site, recovered: true },
+    'this site has room again, and resumes receiving',
+  );
 }
 
 /** Why receiving is paused. Undefined if it is not, or another member has stored a batch since. */
