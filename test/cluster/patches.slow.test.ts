@@ -12,10 +12,10 @@ import { defineInMode, legacyTest } from '../support/machine-mode.ts';
 
 const COUNT = { by: 'ann', reason: 'why', path: 'count', old: '1', value: '2' };
 
-async function offices() {
+async function offices(machine = Office) {
   const opened = vi.spyOn(MemberBackend, 'open');
   onTestFinished(() => opened.mockRestore());
-  const cluster = await releasing(Office);
+  const cluster = await releasing(machine);
   const data = (id: string): MachineData =>
     opened.mock.settledResults.findLast(({ value }) => value.node.id === id).value.data.get('box');
   await cluster.run(cluster.box('a').get('count'));
@@ -195,4 +195,33 @@ test('a transactional machine takes a patch between calls, unless it breaks a ru
   const shared = { path: 'rows', old: '[]', value: '[{},{"$same":"0"}]' };
   const failure = await failureOf(data.patch({ ...COUNT, ...shared }));
   expect(failure.message).toMatch(/breaks a rule for rows.*same object/);
+});
+
+test('a call that follows an uncommitted patch runs on the patched state', async () => {
+  const Till = defineInMode({
+    state: () => ({ count: 1 }),
+    commands: { add: (till, more) => (till.count += more) },
+    queries: { get: (till, field) => till[field] },
+  });
+  const { box, clock, data, heal, isolate, member, run } = await offices(Till);
+  // This call opens the session, which needs a majority.
+  await run(box('a').add(0));
+  await clock.advance(1000);
+  const { propose } = CustomProposer.prototype;
+  const spy = vi.spyOn(CustomProposer.prototype, 'propose');
+  onTestFinished(() => spy.mockRestore());
+  // A patch reads the state first, so the leader cannot be isolated any earlier.
+  spy.mockImplementationOnce(function (this: CustomProposer, ...given) {
+    isolate('a');
+    return propose.apply(this, given);
+  });
+  const { node } = member('a');
+  const { last } = node.status();
+  const patched = data('a').patch(COUNT);
+  await clock.until(() => node.status().last > last);
+  const added = box('a').add(10);
+  await clock.advance(100);
+  expect(node.status().applied).toBe(last);
+  heal();
+  expect(await run(Promise.all([patched, added]))).toEqual([{ id: 1, index: last + 1 }, 12]);
 });

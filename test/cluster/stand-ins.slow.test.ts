@@ -7,8 +7,8 @@ import { Careful, First, Hasty, Second } from '../support/cluster/seats.ts';
 const WAITS = { outcome: 'not-applied', message: expect.stringContaining('as previous') };
 
 /** a and b have the wrong release, and c has confirmed a booking at which they have differed. */
-async function differed() {
-  const cluster = await releasing(First);
+async function differed(options = {}) {
+  const cluster = await releasing(First, options);
   await cluster.deploy('ab', Hasty);
   await cluster.clock.advance(1000);
   // The members compare at once after the first call, and then pause.
@@ -77,6 +77,26 @@ test('after a crash of the old member, the machine waits until it has previous',
   await deploy('c', Second);
   await clock.advance(5000);
   expect(await run(box('a').seatOf('Zoe'))).toBe('2A');
+});
+
+test('a wrong release loses no booking if the last old member loses its disk', async () => {
+  const cluster = await differed({ replaceAfterMs: 1000 });
+  const { box, clock, crash, deploy, failureOf, member, run, said, start } = cluster;
+  await clock.until(() => said(/has taken the state of c/).length > 0);
+  await run(box('c').book(['2A', 'Zoe']));
+  // The next check proves c's state after 500 ms, but the next repair has to wait for 1000 ms.
+  await clock.advance(700);
+  const { last } = member('c').node.status();
+  await crash('c');
+  await start('c', { machines: { box: Hasty }, emptyDisk: true });
+  await clock.advance(5000);
+  // The new c has replayed the booking wrongly, and has met its predecessor's report in the log.
+  expect(member('c').node.status().applied).toBeGreaterThan(last);
+  expect(await failureOf(box('c').book(['2A', 'Ben']))).toMatchObject(WAITS);
+
+  await deploy('c', Second);
+  await clock.advance(5000);
+  expect(await run(box('a').owner('2A'))).toBe('Zoe');
 });
 
 test('a step back ends the waiting, so a correct release goes through afterwards', async () => {

@@ -8,6 +8,7 @@ import { RETURNED, STALE } from '../../src/machines/defined/index.ts';
 import { MessageStore } from '../../src/machines/defined/outbox/message-store.ts';
 import { addMessage } from '../../src/machines/defined/outbox/outbox.ts';
 import { UndoLog } from '../../src/machines/defined/transactions/undo-log.ts';
+import { clusterWorld } from '../support/cluster/cluster-world.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 
 const tillWith = (more) =>
@@ -89,6 +90,54 @@ test('a call runs if only a call that is not committed yet has kept its session 
   await clock.advance(10);
   heal();
   expect(await run(Promise.all([first, second]))).toEqual([3, 7]);
+});
+
+test('a new leader runs a call only after it has applied the calls of the old leader', async () => {
+  const { clock, run, startAll, world } = await clusterWorld();
+  await startAll(() => ({ till: tillWith({ transactional: true }) }));
+  const pay = (id, cents) => world.running.get(id).cluster.machines.till.pay(cents);
+  const statusOf = (id) => world.running.get(id).cluster.node.status();
+  // Opening a session later would make the calls wait for a commit.
+  for (const id of 'abc') await run(pay(id, 1));
+  await clock.advance(1000);
+  const leader = world.leader().id;
+  const followers = [...'abc'].filter((id) => id !== leader);
+  const { last } = statusOf(leader);
+  world.network.delayMs = [10, 10];
+  pay(leader, 10).catch(() => undefined);
+  await clock.until(() => followers.every((id) => statusOf(id).last > last));
+  world.crash(leader);
+  expect(followers.map(statusOf)).toMatchObject([{ applied: last }, { applied: last }]);
+  await clock.until(() => world.leader() !== undefined);
+  expect(await run(pay(world.leader().id, 100))).toBe(113);
+});
+
+test('a caller gets no error that was caused by changes that are never committed', async () => {
+  const claim = (till, owner) => {
+    if (till.owner !== '') throw new Error(`taken by ${till.owner}`);
+    till.owner = owner;
+  };
+  const Till = defineMachine({
+    transactional: true,
+    state: () => ({ owner: '' }),
+    commands: { claim },
+  });
+  const { box, clock, heal, isolate, leaderId, run } = await releasing(Till);
+  // This call opens the session, which needs a majority.
+  await run(box('a').claim(''));
+  isolate('a');
+  const errors = [];
+  for (const owner of ['Ann', 'Ben']) {
+    errors.push(
+      box('a')
+        .claim(owner)
+        .catch(({ message }) => message),
+    );
+    await clock.advance(100);
+  }
+  await run(box(await leaderId()).claim('Zoe'));
+  heal();
+  expect(await run(Promise.all(errors))).toEqual(['taken by Zoe', 'taken by Zoe']);
 });
 
 /** Lets `intercept` propose the commands of this type. */

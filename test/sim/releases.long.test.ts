@@ -8,7 +8,6 @@ test.each([
   [89, 'a leader closes during a repair'],
   [120, 'a verdict comes after the next check'],
   [263, 'a single member has a timer due at its start'],
-  [343, 'a stand-in with a new disk meets the reports of its predecessor'],
   [373, 'a stand-in is queried before it has heard of the others'],
   [824, 'the only proven state is lost with its disk'],
   [965, 'a snapshot from edited code replaces the state of a leader that was cut off'],
