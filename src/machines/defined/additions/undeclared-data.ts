@@ -49,7 +49,8 @@ export function keepingUndeclared(
   throw invalidArgument(
     `migrate drops or replaces the data in ${pathsOf(lost)}, which previous does not declare. ` +
       'Such a field is optional, or was rolled back or renamed. To keep the data, let migrate ' +
-      'pass the field on. To drop the field, let migrate delete it from the state that it gets. ' +
-      'To give it another value, declare it as undefined in the state of previous',
+      'pass the field on at the top level. To drop or move the field, let migrate delete it ' +
+      'from the state that it gets. To give it another value, declare it as undefined in the ' +
+      'state of previous',
   );
 }
