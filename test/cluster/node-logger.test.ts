@@ -84,3 +84,20 @@ test('the default logger prints the end of an outage once, and no routine lines'
     expect.stringMatching(/a leader is known .*leader: [ac]/),
   ]);
 });
+
+test('an empty member logs a recovery only if it has warned of its wait', async () => {
+  const clock = new ManualClock();
+  const lines = [];
+  const info = ({ recovered }, message) => recovered && lines.push(message);
+  const logger = { debug() {}, info, warn() {}, error() {} };
+  const cluster = await createTestCluster({ size: 3, clock, logger });
+  onTestFinished(() => cluster.close());
+  await cluster.leader();
+  expect(lines).toEqual([]);
+  for (const id of 'abc') await cluster.crash(id);
+  await cluster.start('c', { emptyDisk: true });
+  await clock.advance(5000);
+  for (const id of 'ab') await cluster.start(id);
+  await clock.advance(1000);
+  expect(lines).toEqual(['this member will join the cluster']);
+});

@@ -57,6 +57,7 @@ export class Discovery {
     const { clock, listed, logger, pollMs, self } = this.#list;
     let pauseMs = FIRST_WARNING_POLLS * pollMs;
     let warnAtMs = clock.now() + pauseMs;
+    let hasWarned = false;
     try {
       for (; !signal.aborted; await this.#wakeup.pause(pollMs, signal)) {
         // Asking also tells the others that this store is empty, so it comes before the decision.
@@ -64,10 +65,12 @@ export class Discovery {
         const decision = this.#decision();
         this.#checkMayContinue(decision);
         if (decision.type !== 'wait') {
-          logger.info(decision, `this member will ${decision.type} the cluster`);
+          const fields = { ...decision, ...(hasWarned && { recovered: true }) };
+          logger.info(fields, `this member will ${decision.type} the cluster`);
           return decision.type;
         }
         if (clock.now() < warnAtMs) continue;
+        hasWarned = true;
         pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
         warnAtMs = clock.now() + pauseMs;
         logger.warn({ silent: decision.silent.map(({ id }) => id) }, this.explain());

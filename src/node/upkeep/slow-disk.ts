@@ -56,7 +56,7 @@ export class SlowDisk {
 
   endTurn(): void {
     const { log, now, role } = this.#parts.state;
-    if (this.#slowUntilMs !== undefined && now >= this.#slowUntilMs) this.#clear();
+    if (this.#slowUntilMs !== undefined && now >= this.#slowUntilMs) this.#clear({});
     if (role !== 'leader') {
       this.#index = 0;
       this.#samples = 0;
@@ -90,7 +90,7 @@ export class SlowDisk {
     const hasLasted =
       state.now - this.#samplesSinceMs >= MIN_TIMEOUTS * state.options.electionMaxMs;
     if (this.#samples < MIN_SAMPLES || !hasLasted) return;
-    if (!isSlow) return this.#clear();
+    if (!isSlow) return this.#clear({ recovered: true });
     this.#samples = 0;
     this.#slowUntilMs = state.now + MEMORY_MS;
     stalls.setImpaired('slow-disk', true);
@@ -100,11 +100,11 @@ export class SlowDisk {
     );
   }
 
-  #clear(): void {
+  #clear(fields: object): void {
     const { logger, stalls } = this.#parts;
     this.#samples = 0;
     this.#slowUntilMs = undefined;
     stalls.setImpaired('slow-disk', false);
-    logger.info({ recovered: true }, 'the disk no longer counts as slow');
+    logger.info(fields, 'the disk no longer counts as slow');
   }
 }

@@ -200,7 +200,7 @@ export class Stalls {
     const { announcer, logger } = this.#parts;
     const name = names[event.what];
     const message = event.ended ? `${name} works again after a stall` : `${name} has stalled`;
-    logger.warn({ ...event }, message);
+    logger.warn({ ...event, ...(event.ended && { recovered: true }) }, message);
     announcer.stall(event);
   }
 
