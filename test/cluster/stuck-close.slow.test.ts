@@ -1,35 +1,32 @@
 // A member closes although a method of its machine never ends.
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
-import { listOf, open, PATIENTLY, recordingLogger } from '../support/open-cluster/members.ts';
+import { testCluster } from '../support/cluster/test-cluster.ts';
 
 const never = () => new Promise<never>(() => undefined);
 
 /** Applies one command, runs `use`, and closes. Returns the time that the close took. */
 async function close(methods: (clock: ManualClock) => object, use?: (calls) => Promise<unknown>) {
   const clock = new ManualClock();
-  const { lines, logger } = recordingLogger();
   const own = () => ({
     apply: (command: unknown) => (command === 'stuck' ? never() : 0),
     snapshot: () => Buffer.of(),
     restore() {},
     ...methods(clock),
   });
-  const cluster = await open({ ...(await listOf('a'))('a'), machines: { own }, clock, logger });
-  const run = async (promise: Promise<unknown>, stepMs: number) => {
-    let isDone = false;
-    void promise.finally(() => (isDone = true));
-    const step = () => clock.advance(stepMs).then(() => isDone);
-    await expect.poll(step, { ...PATIENTLY, interval: 1 }).toBe(true);
-  };
-  await run(cluster.machines.own.propose('first'), 1);
+  const { leader, lines, run } = await testCluster({
+    size: 1,
+    workers: 0,
+    machines: { own },
+    clock,
+  });
+  const cluster = await leader();
+  await run(cluster.machines.own.propose('first'));
   const { last = 0 } = cluster.node?.status() ?? {};
   void use?.(cluster.machines.own).catch(() => undefined);
-  if (use !== undefined) {
-    await run(new Promise<void>((done) => clock.after(100, done)), 2);
-  }
+  await clock.advance(100);
   const startMs = clock.now();
-  await run(cluster.close(), 50);
+  await run(cluster.close());
   const isSaved = (cluster.node?.status().snapshot?.index ?? 0) >= last;
   return { tookMs: clock.now() - startMs, log: lines.join('\n'), isSaved };
 }
