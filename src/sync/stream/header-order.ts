@@ -4,9 +4,20 @@ import type { SiteLog } from '../../versions/index.ts';
 import { detectRestore } from './detect-restore.ts';
 import type { SiteHeader } from './messages.ts';
 
-/** True if `received` can be ignored, because the peer sent `latest` after it. */
-export function isStaleHeader(received: SiteHeader, latest: SiteHeader | undefined): boolean {
-  return received.cursorHistory === undefined && latest !== undefined && isLater(latest, received);
+/**
+ * True if `received` can be ignored, because the peer sent `latest` after it.
+ *
+ * A batch that changes nothing advances the checkpoint only in memory, within one revision. Such a
+ * checkpoint can also be given up, as after a preview. So checkpoints order headers only during a
+ * long poll, and the header of the next poll counts in any case.
+ */
+export function isStaleHeader(
+  received: SiteHeader,
+  latest: SiteHeader | undefined,
+  isPolling: boolean,
+): boolean {
+  if (received.cursorHistory !== undefined || latest === undefined) return false;
+  return isLater(latest, received) || (isPolling && hasReadFurther(latest, received));
 }
 
 /**
@@ -27,4 +38,11 @@ export function withLatestVector(
 
 function isLater(one: SiteHeader, other: SiteHeader): boolean {
   return one.runId !== undefined && one.runId === other.runId && one.revision > other.revision;
+}
+
+function hasReadFurther(one: SiteHeader, other: SiteHeader): boolean {
+  const [ahead, behind] = [one.checkpoint?.cursor, other.checkpoint?.cursor];
+  if (ahead === undefined || ahead.site !== behind?.site) return false;
+  const isSameRun = one.runId !== undefined && one.runId === other.runId;
+  return isSameRun && one.revision === other.revision && ahead.revision > behind.revision;
 }

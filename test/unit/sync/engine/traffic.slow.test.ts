@@ -67,3 +67,16 @@ test('a message that was overtaken does not make a peer seem to lack what it has
   await world.value(world.lines.carry(carrier, late, new AbortController().signal));
   expect([us.get('a'), eu.status().state]).toEqual([VALUE, 'current']);
 });
+
+test('a late message does not make a peer seem to lack a settled conflict', async () => {
+  const { eu, us } = await start({ site: 'us' });
+  await Promise.all([eu.keys().set('a', { left: 1 }), us.keys().set('a', { right: 2 })]);
+  await world.agree();
+  await world.clock.advance(1000);
+  const states = new Set();
+  for (const { bytes } of world.lines.asked.slice(0, -1)) {
+    await world.value(world.lines.receiveAt('eu', 'us', bytes, AbortSignal.abort()));
+    states.add(eu.status().state);
+  }
+  expect([...states]).toEqual(['current']);
+});
