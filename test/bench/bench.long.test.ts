@@ -33,8 +33,8 @@ let output: Output;
 
 beforeAll(async () => {
   const copied = readdirSync(REPOSITORY).filter((name) => /\.json$|^(src|bench|tools)$/.test(name));
-  // The on-disk bench runs the machine of this example.
-  copied.push('examples/22-sqlite-ledger');
+  // The build bundles one example, and the on-disk bench runs the machine of another.
+  copied.push('examples');
   const drivers = 'test/databases/node_modules';
   for (const name of copied) {
     cpSync(join(REPOSITORY, name), join(folder, name), { recursive: true });

@@ -37,8 +37,7 @@ async function selling() {
       const worker = spawn(process.execPath, [program], {
         env: { ...env, COXSWAIN_URLS: `${urls}` },
       });
-      worker.stderr.on('data', (text) => (fleet.log += `${id} ${text}`));
-      fleet.running.set(id, worker);
+      fleet.adopt(id, worker);
     }
     await expect.poll(readies, LONG).toBeGreaterThan(before);
   };

@@ -20,7 +20,7 @@ const runExample = await prepareExample('18-flag-service');
 async function bundleEarlierRelease() {
   const folder = mkdtempSync(join(tmpdir(), 'coxswain-earlier-'));
   afterAll(() => rmSync(folder, { recursive: true }));
-  for (const name of ['app.ts', 'server.ts']) {
+  for (const name of ['app.ts', 'error-response.ts', 'server.ts']) {
     const source = readFileSync(join(EXAMPLE, name), 'utf8');
     writeFileSync(join(folder, name), source.replace(/^.*discontinue.*\n/gm, ''));
   }

@@ -24,25 +24,15 @@ const CLEAN: Files = {
   'bench/main.ts': '',
   'test/types/a.test-d.ts': '',
   'test/released/make-folders.ts': '',
-  'test/unit/x/x-process.ts': [
-    "import { execFileSync } from 'node:child_process';",
-    "execFileSync('cc');",
-    "execFileSync('diff');",
-    "execFileSync('flock');",
-    "execFileSync('redis-server');",
-    "execFileSync('mkfifo');",
-    "execFileSync('mount');",
-    "execFileSync('umount');",
-    "execFileSync('openssl');",
-    "execFileSync('pg_config');",
-    "execFileSync('unshare');",
-    "execFileSync('weed');",
-  ],
 };
 
 function runKnip(files: Files) {
   const configs = ['knip.json', 'tsconfig.json', 'tsconfig.build.json'];
-  return runTool('knip', ['--no-progress'], writePackage({ ...CLEAN, ...files }, configs));
+  return runTool(
+    'knip',
+    ['--no-progress', '--no-config-hints'],
+    writePackage({ ...CLEAN, ...files }, configs),
+  );
 }
 
 describe.concurrent('knip', () => {

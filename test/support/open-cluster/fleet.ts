@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { expect, onTestFinished } from 'vitest';
 import { freePort } from '../tcp/members.ts';
 import { tempFolder } from './members.ts';
@@ -56,10 +57,14 @@ export class Fleet {
       const { app, http } = this.places.get(id) as Place;
       const own = { COXSWAIN_ID: id, COXSWAIN_DATA: this.folder(id), PORT: `${app}` };
       const env = { ...this.env, ...own, COXSWAIN_HTTP: `127.0.0.1:${http}` };
-      const child = spawn(process.execPath, [this.program], { env });
-      child.stderr.on('data', (text) => (this.log += `${id} ${text}`));
-      this.running.set(id, child);
+      this.adopt(id, spawn(process.execPath, [this.program], { env }));
     }
+  }
+
+  /** Each line in the log begins with the ID, even if several lines arrive together. */
+  adopt(id: string, child: ChildProcess) {
+    createInterface(child.stderr).on('line', (line) => (this.log += `${id} ${line}\n`));
+    this.running.set(id, child);
   }
 
   async ready(ids: string) {
