@@ -1,11 +1,13 @@
 // Real processes under fire for longer: what is planted is found, and no process is left over.
-import { execFile, spawn } from 'node:child_process';
+import { execFile, spawn, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
 import { describe, expect, it, vi } from 'vitest';
 import { ChaosRuns, PROGRAM, TIMEOUT_MS } from '../support/chaos-runs.ts';
 import { REPOSITORY } from '../support/gates/temp-package.ts';
 
 const runs = new ChaosRuns();
+const canIsolate =
+  spawnSync('unshare', ['--net', 'sh', '-c', 'ip link && nft list ruleset']).status === 0;
 
 describe('npm run chaos', { timeout: TIMEOUT_MS }, () => {
   it('keeps what it has acknowledged under some seconds of faults', async () => {
@@ -45,5 +47,32 @@ describe('npm run chaos', { timeout: TIMEOUT_MS }, () => {
       expect(stdout).not.toContain(`${runs.folder}/coxswain-chaos-`);
     }, TIMEOUT_MS);
     expect(runs.left()).toEqual([]);
+  });
+});
+
+describe('npm run chaos -- --shared', { timeout: TIMEOUT_MS }, () => {
+  const storm = ['--shared', '--minutes', '0.01', '--seed', '1', '--faults', 'kill-holder'];
+
+  it('finds nothing when the holder is killed', async () => {
+    const { code, output } = await runs.run(...storm);
+    expect(output).toMatch(/^[2-9] takeovers/m);
+    expect([code, runs.left()]).toEqual([0, []]);
+  });
+
+  it('finds a write that was confirmed and not applied', async () => {
+    const { code, output } = await runs.run(...storm, '--canary', 'lost-write');
+    expect(output).toMatch(/^FOUND \d+ acknowledged commands are lost/m);
+    expect(code).toBe(1);
+  });
+});
+
+describe('clients over HTTP, with real processes', { timeout: TIMEOUT_MS }, () => {
+  it('have their locks checked: two holders are found, and nothing else', async () => {
+    if (!canIsolate) console.warn('--namespaces needs root and nftables; trying --http instead');
+    const mode = canIsolate ? '--namespaces' : '--http';
+    const storm = ['--minutes', '0.01', '--seed', '3', '--faults', 'loss,reset'];
+    const { code, output } = await runs.run(mode, ...storm, '--canary', 'split-lock');
+    expect(output.match(/^FOUND.*/gm)).toEqual([expect.stringMatching(/lock .*no order explains/)]);
+    expect(code).toBe(1);
   });
 });

@@ -1,5 +1,4 @@
 // Clients over HTTP, and members in real processes that are killed and cut off.
-import { spawnSync } from 'node:child_process';
 import { KvClient } from 'coxswain/kv';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Figures } from '../../tools/chaos/figures.ts';
@@ -8,10 +7,9 @@ import { Site } from '../../tools/chaos/site.ts';
 import { ChaosRuns, TIMEOUT_MS } from '../support/chaos-runs.ts';
 import { connected, proxy } from '../support/http/served.ts';
 
-const runs = new ChaosRuns();
+// Removes the members' directories after the test.
+new ChaosRuns();
 const range = (length: number) => Array.from({ length }, (_, at) => at);
-const canIsolate =
-  spawnSync('unshare', ['--net', 'sh', '-c', 'ip link && nft list ruleset']).status === 0;
 
 describe('clients over HTTP, with real processes', { timeout: TIMEOUT_MS }, () => {
   it('apply 1,000 increments once each, despite lost answers and killed leaders', async () => {
@@ -44,14 +42,5 @@ describe('clients over HTTP, with real processes', { timeout: TIMEOUT_MS }, () =
     expect(figures.elections).toBeGreaterThanOrEqual(3);
     expect(site.findings).toEqual([]);
     await client.close();
-  });
-
-  it('have their locks checked: two holders are found, and nothing else', async () => {
-    if (!canIsolate) console.warn('--namespaces needs root and nftables; trying --http instead');
-    const mode = canIsolate ? '--namespaces' : '--http';
-    const storm = ['--minutes', '0.01', '--seed', '3', '--faults', 'loss,reset'];
-    const { code, output } = await runs.run(mode, ...storm, '--canary', 'split-lock');
-    expect(output.match(/^FOUND.*/gm)).toEqual([expect.stringMatching(/lock .*no order explains/)]);
-    expect(code).toBe(1);
   });
 });

@@ -5,7 +5,6 @@ import { join as joinPath } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { bundle } from '../support/bundle.ts';
-import { ChaosRuns, TIMEOUT_MS } from '../support/chaos-runs.ts';
 import { PATIENTLY } from '../support/open-cluster/members.ts';
 import { answerOf, holders, mounted, sharedFolder } from '../support/open-cluster/shared.ts';
 
@@ -47,22 +46,5 @@ describe('a shared folder', () => {
     expect(holders(other)).toEqual([false]);
     await worker.terminate();
     expect((await other.keys('app').set('key', 2)).version).toBe(2);
-  });
-});
-
-describe('npm run chaos -- --shared', { timeout: TIMEOUT_MS }, () => {
-  const runs = new ChaosRuns();
-  const storm = ['--shared', '--minutes', '0.01', '--seed', '1', '--faults', 'kill-holder'];
-
-  it('finds nothing when the holder is killed', async () => {
-    const { code, output } = await runs.run(...storm);
-    expect(output).toMatch(/^[2-9] takeovers/m);
-    expect([code, runs.left()]).toEqual([0, []]);
-  });
-
-  it('finds a write that was confirmed and not applied', async () => {
-    const { code, output } = await runs.run(...storm, '--canary', 'lost-write');
-    expect(output).toMatch(/^FOUND \d+ acknowledged commands are lost/m);
-    expect(code).toBe(1);
   });
 });

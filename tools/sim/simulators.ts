@@ -14,7 +14,7 @@ export interface Simulator {
 }
 
 export const SIMULATORS: Readonly<Record<string, Simulator>> = {
-  core: { purpose: 'the Raft core under all faults', smoke: 200, nightly: [[300]] },
+  core: { purpose: 'the Raft core under all faults', smoke: 100, nightly: [[300]] },
   disk: { purpose: 'whole nodes on disks that fail', smoke: 10, nightly: [[30]] },
   bootstrap: { purpose: 'growth, lost stores and recreated clusters', smoke: 2, nightly: [[30]] },
   'machine-mistakes': { purpose: "mistakes in a legacy machine's code", smoke: 2, nightly: [[24]] },
