@@ -9,7 +9,7 @@ import type { SiteHeader } from './messages.ts';
  *
  * A batch that changes nothing advances the checkpoint only in memory, within one revision. Such a
  * checkpoint can also be given up, as after a preview. So checkpoints order headers only during a
- * long poll, and the header of the next poll counts in any case.
+ * long poll, whose end lets an earlier checkpoint count again.
  */
 export function isStaleHeader(
   received: SiteHeader,

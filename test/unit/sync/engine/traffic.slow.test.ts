@@ -80,3 +80,15 @@ test('a late message does not make a peer seem to lack a settled conflict', asyn
   }
   expect([...states]).toEqual(['current']);
 });
+
+test('a restored site that cannot call its peer is pushed to, although nobody writes', async () => {
+  const { eu, us } = await start({ site: 'us' });
+  const machine = await eu.image();
+  await us.keys().set('a', VALUE);
+  await world.agree();
+  await world.value(eu.engine.close());
+  const engine = { random: () => 0.3 };
+  const restored = await world.site('eu', { machine, engine, peers: [{ site: 'us' }] });
+  await world.clock.advance(60_000);
+  expect([restored.get('a'), us.status().state]).toEqual([VALUE, 'current']);
+});
