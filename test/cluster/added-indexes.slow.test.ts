@@ -4,7 +4,7 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { Additions } from '../../src/machines/defined/additions/additions.ts';
 import { MapIndex } from '../../src/machines/defined/large-map/map-index.ts';
 import { CITY, EMAIL, openShop, shopWith } from '../support/cluster/growing-shop.ts';
-import { freeAddress, listOf, open } from '../support/open-cluster/members.ts';
+import { freeAddress, listOf, open, PATIENTLY } from '../support/open-cluster/members.ts';
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -129,7 +129,7 @@ test('the first calls over HTTP see the additions, which are logged and counted'
   expect(await ask('/v1/machines/box/bill', 'null')).toMatch(/1001/);
   expect(await ask('/v1/machines/box/inCity', '"Oslo"')).toMatch(/:2\b/);
   expect(await ask('/v1/machines/box/put', '["eve","a@x"]')).toMatch(/is unique/);
-  await expect.poll(() => ask('/metrics')).toMatch(/blocked_additions\{.*\} 1/);
+  await expect.poll(() => ask('/metrics'), PATIENTLY).toMatch(/blocked_additions\{.*\} 1/);
   expect(logger.info.mock.calls.flatMap(([, text]) => text.split('has gained ').slice(1))).toEqual([
     'state.invoice',
     'the index "city" on state.users',

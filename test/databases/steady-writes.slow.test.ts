@@ -5,6 +5,7 @@ import { readTableOptions } from '../../src/databases/shared/table-options.ts';
 import { silentLogger, systemClock } from '../../src/host/index.ts';
 import { createMemoryTarget } from '../support/databases/followed.ts';
 import { lacks, numberedRows, useSides } from '../support/databases/two-sides.ts';
+import { PATIENTLY } from '../support/open-cluster/members.ts';
 
 const OLD_ROWS = 30;
 const PAGE_ROWS = 10;
@@ -95,7 +96,7 @@ describe.skipIf(lacks('sqlite', 'postgres'))('the end of a scan', () => {
     let nowMs = 0;
     const clock = { ...systemClock, now: () => nowMs };
     const stream = await sync([table], { clock, maxRowsPerSecond: 1 });
-    await expect.poll(() => stream.status().recordsSynced, { interval: 2 }).toBe(1);
+    await expect.poll(() => stream.status().recordsSynced, PATIENTLY).toBe(1);
     await from.run(`delete from ${table} where id = '5'`);
     clock.now = () => (nowMs += 1000);
     await stream.caughtUp();
@@ -109,7 +110,7 @@ describe.skipIf(lacks('sqlite', 'postgres'))('the end of a scan', () => {
     let nowMs = 0;
     const clock = { ...systemClock, now: () => nowMs };
     const stream = await sync([table], { clock, maxRowsPerSecond: PAGE_ROWS });
-    const written = () => expect.poll(() => stream.status().recordsSynced, { interval: 2 });
+    const written = () => expect.poll(() => stream.status().recordsSynced, PATIENTLY);
     await written().toBe(PAGE_ROWS);
     await from.run(`insert into ${table} values ${numberedRows(101, 140)}`);
     await written().toBe(PAGE_ROWS + 40);

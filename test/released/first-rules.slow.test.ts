@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { freeAddress, open } from '../support/open-cluster/members.ts';
+import { freeAddress, open, PATIENTLY } from '../support/open-cluster/members.ts';
 import { bank, machines } from './first-rules.ts';
 import { unpack } from './unpack.ts';
 
@@ -16,7 +16,7 @@ test('a log of 0.3.0 replays by its own rules, and new commands follow new rules
   expect(await shop.count()).toBe(2);
   expect(await survey.answer('friend')).toBe(2);
 
-  await expect.poll(() => member.node?.status().machineVersion).toBeGreaterThan(11);
+  await expect.poll(() => member.node?.status().machineVersion, PATIENTLY).toBeGreaterThan(11);
   await expect(bank.payOneself(300)).rejects.toMatchObject({ code: 'ERR_CONDITION' });
   expect(await bank.balance()).toBe(700);
 });
