@@ -2,9 +2,11 @@
 import { randomBytes } from 'node:crypto';
 import { inspect } from 'node:util';
 import { CoxswainError } from 'coxswain';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { systemClock } from '../../../src/host/index.ts';
 import { askUs } from '../../support/carriers/sites.ts';
 import { openSite, WAYS } from '../../support/carriers/ways.ts';
+import { PATIENTLY } from '../../support/open-cluster/members.ts';
 
 const MIB = 1024 * 1024;
 
@@ -108,8 +110,16 @@ describe.each(Object.entries(WAYS))('%s', (_name, begin) => {
       return new Promise(() => undefined);
     });
     const late = { code: 'ERR_TIMEOUT', retryable: true };
-    await expect(askUs(carrier, address, 'x', { timeoutMs: 200 })).rejects.toMatchObject(late);
-    await expect.poll(() => signals.map(({ aborted }) => aborted)).toEqual([true]);
+    // The test fires the timer, because a real timeout could end the request before it arrives.
+    const after = vi.spyOn(systemClock, 'after');
+    onTestFinished(() => after.mockRestore());
+    const timeoutMs = 123_456;
+    const asked = askUs(carrier, address, 'x', { timeoutMs });
+    await expect.poll(() => signals.map(({ aborted }) => aborted), PATIENTLY).toEqual([false]);
+    const [, expire] = after.mock.calls.find(([ms]) => ms === timeoutMs) ?? expect.unreachable();
+    expire();
+    await expect(asked).rejects.toMatchObject(late);
+    await expect.poll(() => signals.map(({ aborted }) => aborted), PATIENTLY).toEqual([true]);
     await expect(askUs(carrier, address, 'x', { timeoutMs: 2 ** 31 })).rejects.toThrow('timeoutMs');
   });
 
@@ -126,7 +136,7 @@ describe.each(Object.entries(WAYS))('%s', (_name, begin) => {
     const { signal } = caller;
     const aborted = { code: 'ERR_ABORTED' };
     await expect(askUs(carrier, address, 'x', { signal })).rejects.toMatchObject(aborted);
-    await expect.poll(() => signals.map((each) => each.aborted)).toEqual([true]);
+    await expect.poll(() => signals.map((each) => each.aborted), PATIENTLY).toEqual([true]);
     await expect(askUs(carrier, address, 'x', { signal })).rejects.toMatchObject(aborted);
     expect(signals).toHaveLength(1);
   });
@@ -155,13 +165,13 @@ describe.each(Object.entries(WAYS))('%s', (_name, begin) => {
       us.carrier.ask('eu', eu.address, Buffer.from('x'), options),
     ];
     const ended = asked.map((each) => each.catch(({ code, retryable }) => ({ code, retryable })));
-    await expect.poll(() => signals).toHaveLength(2);
+    await expect.poll(() => signals, PATIENTLY).toHaveLength(2);
     await us.carrier.close();
     expect(await Promise.all(ended)).toEqual([
       { code: expect.stringMatching(/^ERR_(CLOSED|TRANSPORT)$/), retryable: true },
       { code: 'ERR_CLOSED', retryable: false },
     ]);
-    await expect.poll(() => signals.map(({ aborted }) => aborted)).toEqual([true, true]);
+    await expect.poll(() => signals.map(({ aborted }) => aborted), PATIENTLY).toEqual([true, true]);
     await expect(us.carrier.ask('eu', eu.address, Buffer.from('x'), options)).rejects.toMatchObject(
       { code: 'ERR_CLOSED' },
     );
