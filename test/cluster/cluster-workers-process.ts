@@ -22,6 +22,9 @@ if (cluster.isPrimary) {
 } else {
   const data = join(root, which === 'same' ? 'data' : `${process.pid}`);
   const refused = ({ code, message }) => `${code} ${message.includes('shared: true')}`;
-  const opening = openCluster({ data, members: process.env['MEMBERS'], http: process.env['HTTP'] });
+  // The test compares stderr too, where a busy host would cause a stall warning.
+  const node = { stall: { storeMs: 600_000, applyMs: 600_000, loopMs: 600_000 } };
+  const { HTTP: http, MEMBERS: members } = process.env;
+  const opening = openCluster({ data, members, http, node });
   process.send?.(await opening.then((opened) => opened.ready()).then(() => 'open', refused));
 }

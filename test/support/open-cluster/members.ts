@@ -9,6 +9,9 @@ import { freePort } from '../tcp/members.ts';
 
 export const PATIENTLY = { timeout: 30_000, interval: 10 };
 
+/** Node options with which a busy host causes no stall warning. */
+export const NO_STALLS = { stall: { storeMs: 600_000, applyMs: 600_000, loopMs: 600_000 } };
+
 export function tempFolder(): string {
   const root = mkdtempSync(join(tmpdir(), 'coxswain-cluster-'));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));

@@ -8,6 +8,7 @@ import type { Untyped } from '../../../support/defined/bank.ts';
 import { IS_LEGACY, legacyTest } from '../../../support/machine-mode.ts';
 import {
   freeAddress,
+  NO_STALLS,
   onManualClock,
   open,
   PATIENTLY,
@@ -265,7 +266,13 @@ describe('timers in openCluster', () => {
     await first.close();
     const { lines, logger } = recordingLogger();
     const alarm = alarmOf({ fail() {} }, mode);
-    const second: Untyped = await open({ data, members, logger, machines: { alarm } });
+    const second: Untyped = await open({
+      data,
+      members,
+      logger,
+      machines: { alarm },
+      node: NO_STALLS,
+    });
     await expect.poll(() => second.machines.alarm.rung(), PATIENTLY).toEqual(['soon']);
     expect(await second.machines.alarm.cancel(1)).toBe(true);
     expect(lines).toEqual(IS_LEGACY ? [expect.stringMatching(/its timer 'fail' differs/)] : []);
