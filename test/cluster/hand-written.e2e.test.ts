@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { Bank } from '../support/open-cluster/bank.ts';
 import { threeMembers, totalWith } from '../support/open-cluster/hand-written.ts';
-import { PATIENTLY } from '../support/open-cluster/members.ts';
+import { NO_STALLS, PATIENTLY } from '../support/open-cluster/members.ts';
 
 const LONG_MS = 90_000;
 const COMPARED = { verifyEveryEntries: 5 };
@@ -95,7 +95,9 @@ test(
 test(
   'each command is applied once while the leadership moves',
   async () => {
-    const { members } = await threeMembers({ total: totalWith() });
+    // A stall would start another transfer. The longest election timeout limits each transfer.
+    const timing = { ...NO_STALLS, electionTimeoutMs: [1000, 20_000] };
+    const { members } = await threeMembers({ total: totalWith() }, timing);
     let [sent, isOn] = [0, true];
     const writers = Object.values(members).map(async ({ machines }) => {
       for (; isOn; sent++) await machines.total.propose(1);
