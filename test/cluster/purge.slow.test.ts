@@ -25,6 +25,8 @@ const SECRET = 'elm-street-12';
 const ADMIN = 'admin-token-0123456789';
 const WRITER = 'writer-token-0123456789';
 const DAY_MS = 86_400_000;
+/** Backup periods count from 1970, so a daily one would add a backup at midnight UTC. */
+const PERIOD_MS = 36_500 * DAY_MS;
 
 async function members(ids, more = {}) {
   const listed = await listOf(ids);
@@ -227,7 +229,7 @@ describe('a purge and the log archive', () => {
   async function archived() {
     const to = new MemoryBackups();
     const { lines, logger } = recordingLogger();
-    const backups = { to, everyMs: DAY_MS, keep: 2, logEveryMs: DAY_MS };
+    const backups = { to, everyMs: PERIOD_MS, keep: 2, logEveryMs: DAY_MS };
     const started = await members('a', { name: 'shop', backups, logger });
     await expect.poll(() => to.names('.backup'), PATIENTLY).toHaveLength(1);
     return { ...started, to, lines };
@@ -238,7 +240,7 @@ describe('a purge and the log archive', () => {
     expect((await request(PATCHES, PATCH)).status).toBe(200);
     const startMs = Date.now();
     const { backupsUntilMs, index } = await purge(a);
-    expect(backupsUntilMs).toBeGreaterThanOrEqual(startMs + 3 * DAY_MS);
+    expect(backupsUntilMs).toBeGreaterThanOrEqual(startMs + 3 * PERIOD_MS);
     // The member that is asked refuses this undo, but it may have been on its way to the log.
     const undo = { type: 'patch', by: 'anna', reason: 'back', version: 1, undo: 1 };
     await a.proposer.propose({ type: 'machine', machine: 'wallet', call: ['', 1, undo] });
