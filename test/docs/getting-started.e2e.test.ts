@@ -5,13 +5,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { findAddresses } from '../../bench/processes/addresses.ts';
 import { bundle } from '../support/bundle.ts';
 import { start } from '../support/cli.ts';
 import { readPage } from '../support/docs/pages.ts';
+import { freeAddress } from '../support/open-cluster/members.ts';
 
-const free = await findAddresses(6);
 const PORTS = ['7400', '7401', '7402', '7480', '7481', '7482'];
+const free = await Promise.all(PORTS.map(freeAddress));
 const page = (await readPage('docs/guide/getting-started.md')).replace(
   /127\.0\.0\.1:(\d+)/g,
   (_, port) => free[PORTS.indexOf(port)],

@@ -8,9 +8,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
-import { findAddresses } from '../../bench/processes/addresses.ts';
 import { blockWith } from '../../tools/hosts/guides.ts';
 import { bundle } from '../support/bundle.ts';
+import { freeAddress } from '../support/open-cluster/members.ts';
 
 const COUNT = "cluster.keys('visits').set('last', 1).then(() => response.end('counted'))";
 const LISTEN = "Number(process.env.PORT), '127.0.0.1'";
@@ -62,7 +62,7 @@ for (const [name, text] of Object.entries(SOURCES)) writeFileSync(join(root, nam
 const programs = await bundle(Object.keys(SOURCES), root);
 
 async function launch(name: string, more: object = {}) {
-  const [member, http] = await findAddresses(2);
+  const [member, http] = [await freeAddress(), await freeAddress()];
   const cwd = join(root, `${name}-${member.split(':')[1]}`);
   mkdirSync(cwd);
   const env = {
