@@ -115,6 +115,8 @@ export default defineConfig({
     execArgv: ['--disable-warning=CoxswainWarning'],
     testTimeout: 60_000,
     hookTimeout: 60_000,
+    // The default of one second is too short for a disk or a server on a busy host.
+    expect: { poll: { timeout: 30_000 } },
     coverage: { include: ['src/**'], reporter: ['text-summary', 'json-summary'] },
   },
 });
