@@ -64,10 +64,12 @@ const rows: string[][] = [];
 const failed = { balanced: 0, naive: 0 };
 let calls = 0;
 
-/** Goes on until the view has these nodes, and counts. */
+/** Waits until the view has these nodes, lets them answer some calls, and counts. */
 async function phase(what: string, nodes: string): Promise<void> {
   const isOver = () => view.nodes.map(({ id }) => id).join('') === nodes;
-  while (!isOver() || balanced.answers < ANSWERS) await setTimeout(10);
+  while (!isOver()) await setTimeout(10);
+  const wanted = balanced.answers + ANSWERS;
+  while (balanced.answers < wanted) await setTimeout(10);
   const [ours, theirs] = [balanced.take(), naive.take()];
   const answered = ['a', 'b', 'c'].map((id) => ours.answered[id] ?? 0);
   calls += answered.reduce((sum, count) => sum + count, ours.failed);
