@@ -213,10 +213,10 @@ export class Storm implements StormWorld {
     } catch {
       return `the sites do not agree:\n${this.#texts().join('\n--\n')}\n${this.#status()}`;
     }
-    const revisions = () => this.#sites.map(({ leader }) => leader?.machine.revision).join();
-    const before = revisions();
+    const before = this.#sites.map(({ leader }) => leader?.machine.revision);
     await this.#pass(QUIET_MS);
-    if (revisions() !== before) return `the sites write on: ${before}, then ${revisions()}`;
+    const writer = this.#sites.find((site, at) => !isQuietSince(site, before[at]));
+    if (writer !== undefined) return `${writer.name} writes on after the revisions ${before}`;
     const known = new Set(this.#sites.flatMap(({ texts }) => [...texts]));
     const missing = this.#acknowledged.find((text) => !known.has(text));
     if (missing !== undefined) return `${missing} was acknowledged, and never applied`;
@@ -257,6 +257,13 @@ export class Storm implements StormWorld {
     await this.clock.until(() => isSettled, 120_000);
     return promise;
   }
+}
+
+/** After a member's start, the next request or response in each direction may record a contact. */
+function isQuietSince({ leader }: StormSite, revision: number): boolean {
+  const log = leader.machine.siteLog;
+  const isContact = (after: number) => log.after(after)?.versions[0].key.startsWith('contact ');
+  return log.revision === revision + [revision, revision + 1].filter(isContact).length;
 }
 
 function faultOf(observer: SyncObserver<string>, { leader }: StormSite): string | undefined {
