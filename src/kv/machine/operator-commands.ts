@@ -38,16 +38,18 @@ export function configure(state: KvState, { adopts, settings: changes }: Configu
   const given = defined(changes);
   if (adopts !== undefined && adopts !== adopted.count) return;
   // A user's change can overtake the first settings of a new cluster, which must not undo it.
+  const isEarly = adopted.count === 0 && machineVersion >= KV_SINCE.earlySettings;
   const early = adopts === 0 ? adopted.settings : {};
   const merged = { ...adopted.settings, ...given };
   if (adopts !== undefined) {
     state.adopted = { count: adopts + 1, settings: adopts === 0 ? given : merged };
-  } else if (adopted.count === 0 && machineVersion >= KV_SINCE.earlySettings) {
+  } else if (isEarly) {
     state.adopted = { count: 0, settings: merged };
   }
   const next = { ...settings, ...given, ...early };
+  const isFirst = adopts === 0 || (isEarly && state.revision === 0);
   const site =
-    machineVersion < KV_SINCE.epochs ? next.site : configureSite(state, next.site, adopts === 0);
+    machineVersion < KV_SINCE.epochs ? next.site : configureSite(state, next.site, isFirst);
   state.configure({ ...next, site });
 }
 

@@ -94,6 +94,15 @@ test.each([
   expect(all[1].machine.digest()).toBe(first.machine.digest());
 });
 
+test('members that were started with different sites agree after an early rename', async () => {
+  const all = await Promise.all(
+    [{ site: 'a@1' }, { site: 'b@1' }, {}].map((it) => TestMachine.create(it)),
+  );
+  for (const each of all) each.apply({ type: 'configure', settings: { site: 'eu@1' } });
+  settle(all[0], all);
+  expect(new Set(all.map(({ machine }) => machine.digest())).size).toBe(1);
+});
+
 test.each([{ keepVersion: 5 }, { keepVersions: 0 }, { site: 'nobody' }])(
   'the settings %j are refused, and the error names the wrong one',
   async (settings) => {
