@@ -1,5 +1,5 @@
 // Sites replicate the namespaces that both have. The sets can differ, and change.
-import { ConsistencyChecker } from 'coxswain/sync';
+import { ConsistencyChecker, PushStrategy } from 'coxswain/sync';
 import { afterEach, expect, test, vi } from 'vitest';
 import { type EngineSite, type SiteOptions, SyncWorld } from '../../../support/sync/sync-world.ts';
 
@@ -115,4 +115,19 @@ test('namespaces that are unshared on purpose are not reported', async () => {
   await world.clock.until(() => eu.isCurrent);
   const checker = new ConsistencyChecker({ engine: eu.engine, clock: world.clock });
   expect(await world.value(checker.check('us'))).toMatchObject({ equal: true });
+});
+
+test('a site that only pushes copies a newly shared namespace, although nobody writes', async () => {
+  world = new SyncWorld();
+  const [namespaces, peers] = [['shop', 'staff'], [{ site: 'us' }]];
+  const { engine, machine } = await world.site('eu', { peers });
+  const toEu = { site: 'eu', addresses: ['eu'], strategies: [new PushStrategy()] };
+  const us = await world.site('us', { namespaces, peers: [toEu] });
+  await us.keys('staff').set('ann', 1);
+  await us.keys().set('oar', 2);
+  await world.clock.advance(5000);
+  await world.value(engine.close());
+  const eu = await world.site('eu', { machine, namespaces, peers, engine: { random: () => 0.3 } });
+  await world.clock.advance(120_000);
+  expect(eu.get('ann', 'staff')).toBe(1);
 });
