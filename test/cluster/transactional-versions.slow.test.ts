@@ -130,7 +130,7 @@ test.each([
   ]);
 });
 
-test('a source that becomes leader during its trial leaves the migration to a follower', async () => {
+test('a source that becomes leader during its trial leaves migrate to a follower', async () => {
   const Old = first();
   const cluster = await releasing(Old);
   const { box, clock, deploy, lead, leaderId, member, run } = cluster;

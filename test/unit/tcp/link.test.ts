@@ -42,7 +42,7 @@ test('a lost peer is probed at once, and only that probe can report it as gone',
   expect(link.failed('a call that crossed one from the other side')).toBe(false);
 });
 
-test('a member is logged as reachable only after a warning, once its connection lasts', async () => {
+test('a peer is logged as reachable only after a warning, once its connection lasts', async () => {
   const clock = new ManualClock();
   const levels = [];
   const logger = { info: () => levels.push('info'), warn: () => levels.push('warn') };

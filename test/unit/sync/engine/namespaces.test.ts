@@ -117,7 +117,7 @@ test('namespaces that are unshared on purpose are not reported', async () => {
   expect(await world.value(checker.check('us'))).toMatchObject({ equal: true });
 });
 
-test('a site that only pushes copies a newly shared namespace, although nobody writes', async () => {
+test('a site that only pushes copies a new namespace, although nobody writes', async () => {
   world = new SyncWorld();
   const [namespaces, peers] = [['shop', 'staff'], [{ site: 'us' }]];
   const { engine, machine } = await world.site('eu', { peers });
