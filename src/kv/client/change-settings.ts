@@ -42,12 +42,22 @@ export async function changeSettings(
     );
   }
   checkOptions('changeSettings', wait, WAIT);
-  const command = { type: 'configure', settings } as const;
-  checkCommand(command);
+  checkCommand({ type: 'configure', settings });
+  // A new leader proposes its start settings once it has applied its first entry. Waiting for an
+  // empty change puts those settings first in the log, where they cannot overwrite this change.
+  await configure(proposer, {}, wait);
   // A member refuses `site` from a client, and then nothing may have been removed.
   if (settings.site === undefined) await compactAhead(proposer, settings, wait);
+  await configure(proposer, settings, wait);
+}
+
+async function configure(
+  proposer: KvProposer,
+  settings: Partial<KvSettings>,
+  wait: WaitOptions,
+): Promise<void> {
   for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
-    const { result } = await proposer.propose(command, wait);
+    const { result } = await proposer.propose({ type: 'configure', settings }, wait);
     if (result.ok) return;
     if (result.reason !== 'invalid') throw refusalError(result);
   }

@@ -36,20 +36,13 @@ export function skipRevisions(state: KvState, watchers: Watchers, to: number): v
 export function configure(state: KvState, { adopts, settings: changes }: ConfigureCommand): void {
   const { adopted, machineVersion, settings } = state;
   const given = defined(changes);
-  if (adopts !== undefined && adopts !== adopted.count) return;
-  // A user's change can overtake the first settings of a new cluster, which must not undo it.
-  const isEarly = adopted.count === 0 && machineVersion >= KV_SINCE.earlySettings;
-  const early = adopts === 0 ? adopted.settings : {};
-  const merged = { ...adopted.settings, ...given };
   if (adopts !== undefined) {
-    state.adopted = { count: adopts + 1, settings: adopts === 0 ? given : merged };
-  } else if (isEarly) {
-    state.adopted = { count: 0, settings: merged };
+    if (adopts !== adopted.count) return;
+    state.adopted = { count: adopts + 1, settings: { ...adopted.settings, ...given } };
   }
-  const next = { ...settings, ...given, ...early };
-  const isFirst = adopts === 0 || (isEarly && state.revision === 0);
+  const next = { ...settings, ...given };
   const site =
-    machineVersion < KV_SINCE.epochs ? next.site : configureSite(state, next.site, isFirst);
+    machineVersion < KV_SINCE.epochs ? next.site : configureSite(state, next.site, adopts === 0);
   state.configure({ ...next, site });
 }
 

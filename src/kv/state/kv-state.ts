@@ -52,10 +52,7 @@ const IDLE_TICK_MS = 10_000;
 export interface Adopted {
   /** How often the start settings of a member were activated. */
   readonly count: number;
-  /**
-   * The latest of them. A member that is started with the same settings proposes nothing. While
-   * `count` is 0, this has the settings that users have changed so far.
-   */
+  /** The latest of them. A member that is started with the same settings proposes nothing. */
   readonly settings: Partial<KvSettings>;
 }
 

@@ -61,7 +61,7 @@ test('compaction takes short steps, and so does a lower keepRevisions', async ()
     freedBytes: 5000 * 257,
   });
   const steps = propose.mock.calls.map(([{ revision, type }]) => revision ?? type);
-  expect(steps).toEqual([4096, 5000, 'configure', 9096, 10_000]);
+  expect(steps).toEqual(['configure', 4096, 5000, 'configure', 9096, 10_000]);
   expect((await readSettings(proposer)).settings.keepRevisions).toBe(5000);
   await expect(compactHistory(proposer, { revision: 10_001 })).rejects.toThrow('not exist yet');
 });

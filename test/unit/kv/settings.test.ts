@@ -79,30 +79,6 @@ test('settings that two leaders propose at the same time are adopted once', asyn
   expect(machine.machine.settings).toEqual(settings);
 });
 
-test.each([
-  [15, { site: 'eu@1', keepVersions: 7 }],
-  [14, { site: 'local@1', keepVersions: 5 }],
-])('under version %i, a change before the first settings leaves %j', async (version, expected) => {
-  const first = await TestMachine.create(many);
-  first.machineVersion = version;
-  const overtaken = first.machine.ownCommand({ machineVersion: version, members: 1 });
-  first.apply({ type: 'configure', settings: { site: 'eu@1', keepVersions: 7 } });
-  const all = [first, await first.copy(few)];
-  for (const each of all) each.apply(overtaken);
-  settle(first, all);
-  expect(first.machine.settings).toMatchObject({ ...expected, keepRevisions: 1 });
-  expect(all[1].machine.digest()).toBe(first.machine.digest());
-});
-
-test('members that were started with different sites agree after an early rename', async () => {
-  const all = await Promise.all(
-    [{ site: 'a@1' }, { site: 'b@1' }, {}].map((it) => TestMachine.create(it)),
-  );
-  for (const each of all) each.apply({ type: 'configure', settings: { site: 'eu@1' } });
-  settle(all[0], all);
-  expect(new Set(all.map(({ machine }) => machine.digest())).size).toBe(1);
-});
-
 test.each([{ keepVersion: 5 }, { keepVersions: 0 }, { site: 'nobody' }])(
   'the settings %j are refused, and the error names the wrong one',
   async (settings) => {
