@@ -3,6 +3,7 @@ import { KvMachine } from 'coxswain/kv';
 import { createTestCluster, ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { NOT_ADDED, nodeLogger } from '../../src/cluster/member/node-logger.ts';
+import { listOf, open } from '../support/open-cluster/members.ts';
 
 /** Returns what a real node logs through the adapter in its first minute alone. */
 async function logOf(listed: number, options: object) {
@@ -100,4 +101,14 @@ test('an empty member logs a recovery only if it has warned of its wait', async 
   for (const id of 'ab') await cluster.start(id);
   await clock.advance(1000);
   expect(lines).toEqual(['this member will join the cluster']);
+});
+
+test('a connection warning at the first start is followed by a recovery', async () => {
+  const optionsOf = await listOf('ab');
+  const logger = { debug() {}, info: vi.fn(), warn: vi.fn(), error() {} };
+  await open({ ...optionsOf('a'), logger });
+  await expect.poll(() => logger.warn.mock.calls.flat()).toContain('a member cannot be reached');
+  await open(optionsOf('b'));
+  const decision = () => logger.info.mock.calls.find(([, text]) => /member will/.test(text))?.[0];
+  await expect.poll(decision).toMatchObject({ recovered: true });
 });

@@ -26,9 +26,15 @@ export class Discovery {
   readonly #transport: AnnouncingTransport;
   readonly #wakeup: Wakeup;
   readonly #bootstrapRefusal: string | undefined;
+  /** The transport's warnings count too, because it closes before it can log their recovery. */
+  #hasWarned = false;
 
   /** With `bootstrapRefusal`, this process only joins, and fails if nobody has a cluster. */
-  constructor(list: MemberList, transport: Transport, bootstrapRefusal?: string) {
+  constructor(
+    list: MemberList,
+    createTransport: (onWarning: () => void) => Transport,
+    bootstrapRefusal?: string,
+  ) {
     const { clock, listed, pollMs, self } = list;
     // Without founders, no other member bootstraps a cluster with this one either.
     const founders = bootstrapRefusal === undefined ? listed.map(({ id }) => id) : [];
@@ -36,7 +42,9 @@ export class Discovery {
     this.#list = list;
     this.#wakeup = new Wakeup(clock);
     this.#transport = new AnnouncingTransport({
-      transport,
+      transport: createTransport(() => {
+        this.#hasWarned = true;
+      }),
       clock,
       listed,
       pollMs,
@@ -57,7 +65,6 @@ export class Discovery {
     const { clock, listed, logger, pollMs, self } = this.#list;
     let pauseMs = FIRST_WARNING_POLLS * pollMs;
     let warnAtMs = clock.now() + pauseMs;
-    let hasWarned = false;
     try {
       for (; !signal.aborted; await this.#wakeup.pause(pollMs, signal)) {
         // Asking also tells the others that this store is empty, so it comes before the decision.
@@ -65,12 +72,12 @@ export class Discovery {
         const decision = this.#decision();
         this.#checkMayContinue(decision);
         if (decision.type !== 'wait') {
-          const fields = { ...decision, ...(hasWarned && { recovered: true }) };
+          const fields = { ...decision, ...(this.#hasWarned && { recovered: true }) };
           logger.info(fields, `this member will ${decision.type} the cluster`);
           return decision.type;
         }
         if (clock.now() < warnAtMs) continue;
-        hasWarned = true;
+        this.#hasWarned = true;
         pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
         warnAtMs = clock.now() + pauseMs;
         logger.warn({ silent: decision.silent.map(({ id }) => id) }, this.explain());
