@@ -1,5 +1,5 @@
 // Sites that start, possibly from a disk image, and prune their history before they meet a peer.
-import { PullStrategy } from 'coxswain/sync';
+import { ConsistencyChecker, PullStrategy } from 'coxswain/sync';
 import { expect, onTestFinished, test } from 'vitest';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
@@ -21,17 +21,20 @@ async function setUp(others = ['eu'], { isMirrored = false } = {}) {
     ...(!isMirrored && { addresses: [site] }),
   }));
   const epochs = [];
+  const warnings = [];
+  const logger = { debug() {}, info() {}, warn: (_, text) => warnings.push(text), error() {} };
   let starts = 0;
   const scene = {
     world,
     peers,
     epochs,
+    warnings,
     us: await world.site('us', { peers: own, settings: { keepRevisions: KEEP } }),
     pass: () => world.clock.advance(3 * 60_000),
     async restart(machine = scene.us.machine, beforeStart = async () => undefined) {
       await world.value(scene.us.engine.close());
       const chance = ++starts / 100;
-      const engine = { random: () => chance };
+      const engine = { logger, random: () => chance };
       scene.us = await world.unstarted('us', { machine, peers: own, engine });
       scene.us.engine.on('epoch', ({ reason }) => epochs.push(reason));
       await beforeStart();
@@ -88,6 +91,7 @@ test.each(PRUNINGS)('a restore loses no write if %s pruned the history', async (
   await prune(scene);
   await scene.expectEverywhere({ before: 1 });
   expect(scene.epochs).toEqual(['restored']);
+  expect(scene.warnings.join()).not.toContain('restored without a new epoch');
 });
 
 test('a mirror keeps the writes that its restored source has lost', async () => {
@@ -162,4 +166,40 @@ test("a long poll from before another member's start gets no batch without a con
   const { site } = us.machine.siteLog;
   await scene.expectEverywhere({});
   expect(us.machine.siteLog.site).toBe(site);
+});
+
+test('a restore that is noticed too late gives a warning, whose advice works', async () => {
+  const scene = await setUp(['eu', 'ap']);
+  const { peers, world } = scene;
+  const isolate = (name) => {
+    world.lines.heal();
+    world.lines.cut(name);
+    for (const site of [scene.us, ...peers]) site.engine[site.name === name ? 'pause' : 'resume']();
+  };
+  isolate('ap');
+  await scene.pass();
+  const image = await scene.us.image();
+  await scene.us.keys().set('before', 1);
+  await scene.pass();
+  peers[0].engine.pause();
+  world.lines.cut('eu');
+  await scene.restart(image);
+  await scene.edit();
+  for (const name of ['eu', 'nobody']) {
+    isolate(name);
+    await scene.pass();
+  }
+  expect(scene.warnings.join()).toContain('restored without a new epoch');
+
+  const checker = new ConsistencyChecker({ engine: scene.us.engine, clock: world.clock });
+  const reports = await world.value(Promise.all(peers.map(({ name }) => checker.check(name))));
+  const keys = reports.flatMap(({ extra, mismatch, missing }) => [
+    ...extra,
+    ...mismatch,
+    ...missing,
+  ]);
+  expect(keys.map(({ key }) => key)).toEqual(['before']);
+  await peers[0].keys().set('before', 1);
+  await world.agree(scene.us, ...peers);
+  expect([scene.us.get('before'), peers[0].get('after')]).toEqual([1, 2]);
 });
