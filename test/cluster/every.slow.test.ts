@@ -37,6 +37,42 @@ test('a slow run keeps its planned time, and the next one does not overlap it', 
   expect(steps).toEqual(['start 2000', 'end 2000', 'start 6000']);
 });
 
+test("a run does not start if the job's lock was lost while the run waited", async () => {
+  const { clock, clusterOn, leader, settled } = await backedWorld({ size: 1 });
+  const { every, locks } = clusterOn(leader);
+  const firstRun = await settled(locks.acquire('.jobs/report 1970-01-01T00:01:00.000Z'));
+  const holders = [];
+  every('report', 60_000, async () => void holders.push(await locks.holders('.every/report')));
+  await clock.advance(61_000);
+  expect(await settled(locks.evict('.every/report'))).toHaveLength(1);
+  await clock.advance(15_000);
+  await settled(firstRun.release());
+  await clock.advance(5000);
+  expect(holders.map(({ length }) => length)).toEqual([1]);
+});
+
+test.each([
+  ["the job's lock is lost", {}, (locks) => locks.evict('.every/slow')],
+  ['maxHoldMs has passed', { maxHoldMs: 3000 }, async () => undefined],
+])('if %s, a run is told to stop before the next starts', async (_, options, disturb) => {
+  const { clock, clusterOn, leader, settled } = await backedWorld({ size: 1 });
+  const steps = [];
+  const ended = new AbortController();
+  for (const { every } of [clusterOn(leader), clusterOn(leader)]) {
+    const work = async (_dueAt, { signal }) => {
+      steps.push('start');
+      signal.addEventListener('abort', () => steps.push('abort'));
+      if (!ended.signal.aborted) await once(ended.signal, 'abort');
+    };
+    every('slow', 2000, work, options);
+  }
+  await clock.until(() => steps.length === 1, 60_000, 100);
+  await settled(disturb(clusterOn(leader).locks));
+  await clock.until(() => steps.lastIndexOf('start') > 0, 60_000, 100);
+  ended.abort();
+  expect(steps).toEqual(['start', 'abort', 'start']);
+});
+
 test.each([
   [true, ['1970-02-10T02:00:00.000Z']],
   [false, []],

@@ -12,7 +12,7 @@ import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import { jobKeys, type StoredSchedule } from '../../job-status/index.ts';
 import { KvClient } from '../../kv/index.ts';
-import type { HeldLock, Locks } from '../../services/index.ts';
+import { type HeldLock, Locks } from '../../services/index.ts';
 import { JobWritesRefused } from '../../services/internal.ts';
 import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';
 import { ClockCheck } from './clock-check.ts';
@@ -112,18 +112,18 @@ export class Job {
   }
 
   async #runLatest(): Promise<void> {
-    const { backend, locks, maxHoldMs, name, schedule, signal } = this.#parts;
+    const { backend, locks, name, schedule, signal } = this.#parts;
     const latest = () => schedule.latest(backend.clock.wallMs());
     await this.#readCheckpoint();
     if (!this.#isDue(latest())) return;
-    const exclusively = async () => {
+    const exclusively = async (outer: HeldLock) => {
       await this.#readCheckpoint();
       // The wait for the lock may have been long, so the planned time is read only now.
       const dueMs = latest();
       if (!this.#isDue(dueMs) || (await this.#clockCheck.isAhead(() => this.#leaderMs()))) return;
-      await this.#runOnce(dueMs);
+      await this.#runOnce(dueMs, outer);
     };
-    await locks.run(jobKeys(name).lock, exclusively, { signal, maxHoldMs });
+    await locks.run(jobKeys(name).lock, exclusively, { signal });
   }
 
   /** Writes the checkpoint again, unchanged: the date of the new version is the leader's. */
@@ -136,7 +136,7 @@ export class Job {
     return (await read())?.createdAt ?? 0;
   }
 
-  async #runOnce(dueMs: number): Promise<void> {
+  async #runOnce(dueMs: number, outer: HeldLock): Promise<void> {
     const { backend, interrupted, locks, maxHoldMs, name, schedule, signal, work } = this.#parts;
     const { clock } = backend;
     const before = this.#tried;
@@ -154,7 +154,7 @@ export class Job {
     const keepMs = Math.min(MAX_KEEP_MS, HOUR_MS + schedule.next(dueMs) - dueMs);
     const run = `${name} ${new Date(dueMs).toISOString()}`;
     try {
-      const { ran } = await locks.once(run, attempt, { keepMs, maxHoldMs, signal });
+      const ran = await Locks.onceWithin(locks, outer, run, attempt, { keepMs, maxHoldMs, signal });
       if (ran) await this.#recorder.ended(this.#tried, 'succeeded');
     } catch (err) {
       const isRefused = JobWritesRefused.isOf(run, err);

@@ -1,5 +1,6 @@
 // A lock as its holder sees it.
 import type { LockCondition } from '../../kv/index.ts';
+import { assert } from '../../lib/assert.ts';
 import type { Hold } from './hold.ts';
 import type { Tenure } from './tenure.ts';
 
@@ -53,6 +54,11 @@ abstract class Handle {
 
   constructor(tenure: Tenure) {
     this.#tenure = tenure;
+  }
+
+  static holdsOf(held: HeldLock): readonly Hold[] {
+    assert(#tenure in held, 'a lock comes from Locks');
+    return held.#tenure.holds;
   }
 
   get signal(): AbortSignal {

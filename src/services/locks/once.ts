@@ -2,6 +2,7 @@
 import { CoxswainError } from '../../errors.ts';
 import { withDeadline } from '../../host/index.ts';
 import { type HeldLock, OwnLock } from './held-lock.ts';
+import type { Hold } from './hold.ts';
 import { JobRecord } from './job-record.ts';
 import { writesOf } from './job-writes.ts';
 import { DEFAULT_KEEP_MS, type OnceOptions } from './lock-options.ts';
@@ -11,16 +12,17 @@ import { Tenure } from './tenure.ts';
 /** How long the caller waits for the record. After that, the write continues in the background. */
 const RECORD_MS = 60_000;
 
-/** Resolves with false if the job was done before. */
+/** Resolves with false if the job was done before. The work also needs the locks in `outer`. */
 export async function once(
   parts: LockParts,
   job: string,
   work: (held: HeldLock) => unknown,
   { keepMs = DEFAULT_KEEP_MS, maxHoldMs, signal }: OnceOptions,
+  outer: readonly Hold[] = [],
 ): Promise<boolean> {
   const { clock, mistakes, perform } = parts;
   const record = new JobRecord(parts, job, keepMs);
-  const tenure = await acquireIfNotDone(parts, record, signal);
+  const tenure = await acquireIfNotDone(parts, record, outer, signal);
   if (tenure === undefined) return false;
   const held = new OwnLock(tenure);
   let recorded: Promise<void>;
@@ -42,11 +44,18 @@ export async function once(
 async function acquireIfNotDone(
   { acquirer }: LockParts,
   record: JobRecord,
+  outer: readonly Hold[],
   signal: AbortSignal | undefined,
 ): Promise<Tenure | undefined> {
   const isDone = () => acquirer.read(record.lock, signal, (own) => record.exists(own));
   while (!(await isDone())) {
-    const tenure = new Tenure(await acquirer.acquire([record.lock], { signal }));
+    const lost = outer.find(({ holding }) => holding.remainingMs() === 0);
+    if (lost !== undefined) {
+      const message = `the lock '${lost.name}' was lost before the job started`;
+      throw new CoxswainError('ERR_LEASE_LOST', message, { retryable: true });
+    }
+    const own = await acquirer.acquire([record.lock], { signal });
+    const tenure = new Tenure([...own, ...outer.map((hold) => hold.share())]);
     try {
       if (await isDone()) {
         await tenure.release();
