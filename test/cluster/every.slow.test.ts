@@ -74,6 +74,31 @@ test.each([
 });
 
 test.each([
+  ["has lost the job's lock", {}, (locks) => locks.evict('.every/slow')],
+  ['hangs after a release', { maxHoldMs: 3000 }, (_, held) => held.release()],
+])('a run that %s neither blocks nor overwrites later runs', async (_, options, disturb) => {
+  const { clock, clusterOn, leader, settled } = await backedWorld({ size: 1 });
+  const { keys, locks } = clusterOn(leader);
+  let runs = 0;
+  const work = async (_dueAt, held) => {
+    const run = ++runs;
+    if (run === 1) {
+      await disturb(locks, held);
+      await new Promise((resolve) => clock.after(30_000, resolve));
+    }
+    return [{ namespace: 'runs', key: String(run), content: Buffer.from('0') }];
+  };
+  for (const { every } of [clusterOn(leader), clusterOn(leader)])
+    every('slow', 2000, work, options);
+  await clock.advance(25_000);
+  const runsDuringHang = runs;
+  await clock.advance(15_000);
+  expect(runsDuringHang).toBeGreaterThan(1);
+  expect(await settled(keys('runs').get('1'))).toBeUndefined();
+  expect(await settled(keys('runs').get('2'))).toBeDefined();
+});
+
+test.each([
   [true, ['1970-02-10T02:00:00.000Z']],
   [false, []],
 ])('after 40 days without a process, catchUp: %s runs %j', async (catchUp, expected) => {

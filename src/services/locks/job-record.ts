@@ -1,14 +1,9 @@
 // Records that a job was done. A lock alone is not enough: a process with a late clock would
 // acquire it after its release, and run the job again.
 import { CoxswainError, type ErrorCode, type ErrorDetails } from '../../errors.ts';
-import {
-  grantLease,
-  jsonValues,
-  type LockCondition,
-  proposeWrites,
-  type Write,
-} from '../../kv/index.ts';
+import { grantLease, jsonValues, proposeWrites, type Write } from '../../kv/index.ts';
 import { isPermanent } from './background-cleanup.ts';
+import { type HeldLocks, OwnLocks } from './held-lock.ts';
 import type { LockParts } from './lock-parts.ts';
 import type { Tenure } from './tenure.ts';
 
@@ -57,11 +52,12 @@ export class JobRecord {
   }
 
   /**
-   * Writes the record together with `writes`, on the condition that the lock is still held. After
-   * an outage it still is, although its holder could not be sure. If the writes are refused, writes
-   * the record alone, and then rejects.
+   * Writes the record together with `writes`, on the condition that all locks are still held. After
+   * an outage they still are, although their holder could not be sure. If the writes are refused,
+   * writes the record alone, and then rejects.
    */
-  async write(tenure: Tenure, held: LockCondition, writes: readonly Write[]): Promise<void> {
+  async write(tenure: Tenure, writes: readonly Write[]): Promise<void> {
+    const held = new OwnLocks(tenure);
     let refusal: CoxswainError | undefined;
     try {
       await this.#commit(held, writes).catch((error: CoxswainError) => {
@@ -82,7 +78,7 @@ export class JobRecord {
   }
 
   /** Rejects only with a permanent error. */
-  async #commit(held: LockCondition, writes: readonly Write[]): Promise<void> {
+  async #commit(held: HeldLocks, writes: readonly Write[]): Promise<void> {
     try {
       await this.#propose(held, writes, { keepMs: this.#keepMs });
     } catch (error) {
@@ -92,16 +88,15 @@ export class JobRecord {
     }
   }
 
-  async #propose(
-    held: LockCondition,
-    writes: readonly Write[],
-    expiry: RecordExpiry,
-  ): Promise<void> {
+  async #propose(held: HeldLocks, writes: readonly Write[], expiry: RecordExpiry): Promise<void> {
     const { background, proposer } = this.#parts;
     const name = { namespace: NAMESPACE, key: this.#job };
     const content = VALUES.encode(held.token);
     const record = { ...name, content, contentType: 'application/json', ...expiry };
-    const command = { writes: [...writes, record], conditions: [held, { ...name, revision: 0 }] };
+    const command = {
+      writes: [...writes, record],
+      conditions: [...held.conditions, { ...name, revision: 0 }],
+    };
     let attempts = 0;
     // A full cluster still accepts the record alone, so the job does not wait for room.
     const isFinal = (error: unknown) =>

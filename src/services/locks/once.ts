@@ -27,11 +27,13 @@ export async function once(
   const held = new OwnLock(tenure);
   let recorded: Promise<void>;
   try {
-    const result = await perform(tenure, maxHoldMs, () => work(held));
+    const working = perform(tenure, maxHoldMs, () => work(held));
+    // The work can release its own lock, which must not lift the limit of the outer ones.
+    const result = await working.finally(new Tenure(outer).limit(clock, outer[0] && maxHoldMs));
     // Work that was signalled to stop may have returned early. Repeating is safer than skipping.
     if (tenure.wasSignalled) throw tenure.lostError('the job was done');
     const writes = writesOf(result, (message) => mistakes.warn('result', `${job}: ${message}`));
-    recorded = record.write(tenure, held.condition, writes).finally(() => tenure.release());
+    recorded = record.write(tenure, writes).finally(() => tenure.release());
   } catch (error) {
     await tenure.release();
     throw error;
