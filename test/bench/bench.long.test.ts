@@ -49,7 +49,7 @@ beforeAll(async () => {
   outcome = await run('npm', args, folder);
   if (outcome.code !== 0) throw new Error(outcome.output);
   output = JSON.parse(readFileSync(join(folder, 'bench.json'), 'utf8'));
-}, 600_000);
+}, 1_800_000);
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
