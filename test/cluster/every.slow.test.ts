@@ -98,6 +98,40 @@ test.each([
   expect(await settled(keys('runs').get('2'))).toBeDefined();
 });
 
+test.each(['.every/hung', '.jobs/hung 1970-01-01T00:01:00.000Z'])(
+  'after the eviction of %s alone, another process repeats a hung run',
+  async (lock) => {
+    const { clock, clusterOn, leader, settled } = await backedWorld({ size: 1 });
+    const ended = new AbortController();
+    const runs = [];
+    const work = async (dueAt) => {
+      if (runs.push(dueAt.getTime()) === 1) await once(ended.signal, 'abort');
+    };
+    for (const { every } of [clusterOn(leader), clusterOn(leader)]) every('hung', 60_000, work);
+    await clock.advance(61_000);
+    await settled(clusterOn(leader).locks.evict(lock));
+    await clock.advance(25_000);
+    ended.abort();
+    expect(runs).toEqual([60_000, 60_000]);
+  },
+);
+
+test("a run's condition fails as soon as the job's lock has ended", async () => {
+  const { clock, clusterOn, leader, settled } = await backedWorld({ size: 1 });
+  const { every, keys, proposer } = clusterOn(leader);
+  const outcomes = [];
+  every('report', 60_000, async (_dueAt, { condition }) => {
+    const write = () => keys('reports').set('last', 1, { condition });
+    outcomes.push(await write().then(() => 'written'));
+    const { lock } = await proposer.read({ type: 'lock', lock: '.every/report' });
+    await proposer.propose({ type: 'revoke', lease: lock.holders[0].lease });
+    outcomes.push(await write().catch(({ code }) => code));
+  });
+  await clock.until(() => outcomes.length >= 2, 70_000, 100);
+  expect(outcomes).toEqual(['written', 'ERR_CONDITION']);
+  expect((await settled(keys('reports').get('last'))).version).toBe(1);
+});
+
 test.each([
   [true, ['1970-02-10T02:00:00.000Z']],
   [false, []],

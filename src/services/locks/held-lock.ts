@@ -78,17 +78,20 @@ export class OwnLock extends Handle implements HeldLock {
   readonly name: string;
   readonly token: number;
   readonly lease: number;
+  readonly #fence: Hold;
 
-  constructor(tenure: Tenure) {
+  /** With `outer`, the condition names that lock, which is the one that keeps other work out. */
+  constructor(tenure: Tenure, outer?: Hold) {
     super(tenure);
-    const { holding, name, token } = tenure.holds[0] as Hold;
-    this.name = name;
-    this.token = token;
-    this.lease = holding.id;
+    const own = tenure.holds[0] as Hold;
+    this.name = own.name;
+    this.token = own.token;
+    this.lease = own.holding.id;
+    this.#fence = outer ?? own;
   }
 
   get condition(): LockCondition {
-    return { lock: this.name, token: this.token };
+    return { lock: this.#fence.name, token: this.#fence.token };
   }
 }
 

@@ -24,7 +24,8 @@ export async function once(
   const record = new JobRecord(parts, job, keepMs);
   const tenure = await acquireIfNotDone(parts, record, outer, signal);
   if (tenure === undefined) return false;
-  const held = new OwnLock(tenure);
+  if (outer.length > 0) tenure.loseTogether();
+  const held = new OwnLock(tenure, outer[0]);
   let recorded: Promise<void>;
   try {
     const working = perform(tenure, maxHoldMs, () => work(held));

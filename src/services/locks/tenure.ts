@@ -68,6 +68,18 @@ export class Tenure {
     for (const hold of this.holds) hold.isAttended = true;
   }
 
+  /** Abandons all locks once one of them is lost, so that hung work keeps none. */
+  loseTogether(): void {
+    for (const hold of this.holds) {
+      const abandonAll = () => {
+        // A closing member abandons each lock itself, and waits for its release.
+        if (hold.isClosed) return;
+        for (const other of this.holds) other.abandon(hold.holding.signal.reason.message);
+      };
+      this.#cancels.push(whenAborted(hold.holding.signal, abandonAll));
+    }
+  }
+
   /** Abandons the locks after `maxHoldMs`. Returns a function that lifts the limit. */
   limit(clock: Clock, maxHoldMs: number | undefined): Cancel {
     if (maxHoldMs === undefined) return () => undefined;
