@@ -13,6 +13,8 @@ export const LEASE_OWNERS = '.leases';
 const JOBS = '.jobs';
 /** The locks, records and checkpoints of a job belong to the namespace that begins its name. */
 const JOB_NAME = /^(?:\.jobs|\.every|\.cluster\/(?:jobs|runs|schedules))\/(?<namespace>[^/]*)/;
+/** The lock and the record of a recurring job's run have the planned time after the job's name. */
+const RUN_NAME = /^\.jobs\/(?<namespace>[^/]*) \d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/;
 const NO_LEASES: readonly number[] = [];
 
 export function requireRight(principal: Principal, right: Right): void {
@@ -27,11 +29,11 @@ export function requireKey(principal: Principal, namespace: unknown, key: unknow
   }
   if (typeof key !== 'string') throw invalid('a key is a string');
   const isOfJob = namespace === JOBS || namespace === '.cluster';
-  const job = isOfJob ? JOB_NAME.exec(`${namespace}/${key}`) : null;
-  if (job === null && INTERNAL_NAMESPACES.includes(namespace) && !principal.sharesFolder) {
+  const owner = isOfJob ? namespaceOfJob(`${namespace}/${key}`) : undefined;
+  if (owner === undefined && INTERNAL_NAMESPACES.includes(namespace) && !principal.sharesFolder) {
     throw denied(`the namespace '${namespace}' is internal`);
   }
-  requireNamespace(principal, job?.groups?.['namespace'] ?? namespace);
+  requireNamespace(principal, owner ?? namespace);
 }
 
 export function requireNamespace({ name, namespaces }: Principal, namespace: string): void {
@@ -47,7 +49,11 @@ function requireLock(principal: Principal, lock: unknown): void {
 }
 
 export function namespaceOfLock(lock: string): string {
-  return JOB_NAME.exec(lock)?.groups?.['namespace'] ?? firstSegment(lock);
+  return namespaceOfJob(lock) ?? firstSegment(lock);
+}
+
+function namespaceOfJob(name: string): string | undefined {
+  return (RUN_NAME.exec(name) ?? JOB_NAME.exec(name))?.groups?.['namespace'];
 }
 
 /** Returns the leases in the command. The caller must pass each to `requireLease`. */

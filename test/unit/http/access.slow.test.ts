@@ -106,6 +106,7 @@ test('rights are checked on each key, condition, lock and lease in a call', asyn
     writes: [{ ...name, key: 'leased', content, lease: keyLease }],
   });
   const own = { namespace: 'other', key: 'k', content };
+  const run = 'app 2030-01-31T02:00:00.000Z';
   const write = (writes, more) => ({ type: 'write', writes, ...more });
   const calls = [
     ['propose', write([{ ...name, content }]), WRITE],
@@ -119,6 +120,10 @@ test('rights are checked on each key, condition, lock and lease in a call', asyn
       ADMIN,
     ],
     ['propose', write([{ namespace: '.jobs', key: 'app/job', content }]), WRITE],
+    ['propose', write([{ namespace: '.jobs', key: run, content }]), WRITE],
+    ['propose', write([{ namespace: '.jobs', key: `${run}/job`, content }]), ADMIN],
+    ['propose', write([{ namespace: '.jobs', key: 'app store', content }]), ADMIN],
+    ['propose', { type: 'acquire', lock: `.jobs/${run}`, claim: 'r', ttlMs: 60_000 }, WRITE],
     ['propose', write([{ ...name, received: {} }]), ''],
     ['propose', write([], { taken: {} }), ''],
     ['propose', { type: 'grant', ttlMs: 60_000 }, `other ${WRITE}`],
