@@ -23,10 +23,10 @@ export class SiteProcess {
 
   /**
    * Resolves when it answers. `peer` is the address of the other site, if this one is to call it.
-   * After the first time the port stays the same.
+   * Each start takes a free port.
    */
   async start(peer?: string): Promise<void> {
-    const settings = { ...this.#settings, PEER_ADDRESS: peer, PORT: `${this.#port}` };
+    const settings = { ...this.#settings, PEER_ADDRESS: peer, PORT: '0' };
     const env = { ...process.env, ...settings };
     const child = fork(program, { env, stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
     this.#child = child;
