@@ -107,12 +107,16 @@ test.each(['.every/hung', '.jobs/hung 1970-01-01T00:01:00.000Z'])(
     const work = async (dueAt) => {
       if (runs.push(dueAt.getTime()) === 1) await once(ended.signal, 'abort');
     };
-    for (const { every } of [clusterOn(leader), clusterOn(leader)]) every('hung', 60_000, work);
+    const warnings = [];
+    const logger = { ...console, warn: ({ err }) => warnings.push(err.message) };
+    for (const id of [leader, leader]) clusterOn(id, { logger }).every('hung', 60_000, work);
     await clock.advance(61_000);
     await settled(clusterOn(leader).locks.evict(lock));
     await clock.advance(25_000);
     ended.abort();
+    await clock.advance(100);
     expect(runs).toEqual([60_000, 60_000]);
+    expect(warnings).toEqual([expect.stringContaining(`the lock '${lock}' was lost`)]);
   },
 );
 

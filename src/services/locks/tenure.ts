@@ -11,6 +11,7 @@ export class Tenure {
   /** Created when the holder first reads the signal. */
   #controller: AbortController | undefined;
   #hasSeenZero = false;
+  #firstLost: Hold | undefined;
   #cancelLimit: Cancel | undefined;
   #released: Promise<void> | undefined;
 
@@ -74,6 +75,7 @@ export class Tenure {
       const abandonAll = () => {
         // A closing member abandons each lock itself, and waits for its release.
         if (hold.isClosed) return;
+        this.#firstLost ??= hold;
         for (const other of this.holds) other.abandon(hold.holding.signal.reason.message);
       };
       this.#cancels.push(whenAborted(hold.holding.signal, abandonAll));
@@ -93,7 +95,8 @@ export class Tenure {
 
   /** The error for a lock that was lost before `what` happened. */
   lostError(what: string, cause?: unknown): CoxswainError {
-    const hold = this.holds.find(({ holding }) => holding.remainingMs() === 0) ?? this.holds[0];
+    const ended = this.holds.find(({ holding }) => holding.remainingMs() === 0);
+    const hold = this.#firstLost ?? ended ?? this.holds[0];
     const lost = hold?.holding.lost;
     const message = `the lock '${hold?.name}' was lost before ${what}`;
     const text = lost === undefined ? message : `${message}: ${lost.message}`;
