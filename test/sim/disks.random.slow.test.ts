@@ -53,5 +53,4 @@ test.each(STORAGES.slice(0, howMany(0, 2)))(
     expect(fault).toBeUndefined();
     expect(tried).toBeGreaterThan(200);
   },
-  60_000,
 );
