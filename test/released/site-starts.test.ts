@@ -1,6 +1,6 @@
-// The records of starts and contacts in `.sync`, as 0.6 writes them.
+// The records of starts, contacts and forks in `.sync`, as 0.6 writes them.
 import { expect, test } from 'vitest';
-import { startUnseenBy } from '../../src/sync/stream/index.ts';
+import { SyncMetadata, startUnseenBy } from '../../src/sync/stream/index.ts';
 import { SyncWorld } from '../support/sync/sync-world.ts';
 
 const RECORDS = [
@@ -20,3 +20,24 @@ test('the records of 0.6 say which start of a site each peer has not seen', asyn
     { revision: 1, since: 0 },
   ]);
 });
+
+test.each([
+  ['', []],
+  ['"forks":1,', ['shop']],
+])(
+  'a peer record of 0.6 names a fork, and whether a scan has followed: %j',
+  async (forks, copied) => {
+    const { machine, proposer } = await new SyncWorld().unstarted('eu');
+    const site = 'us@59049b7efcf5d95e~169f1e601c152f02~2';
+    const text =
+      `{${forks}"format":1,"known":{"ap@169f1e601c152f02":8,"us@169f1e601c152f02":9,"${site}":12},` +
+      `"marks":[],"namespaces":["shop"],"place":{"cursor":{"mark":7,"revision":12,"site":"${site}"},` +
+      '"namespaces":["shop"]},"tips":{}}';
+    const writes = [{ namespace: '.sync', key: 'from us', content: Buffer.from(text) }];
+    await proposer.propose({ type: 'write', writes });
+    const metadata = new SyncMetadata(machine.siteLog, ['shop']);
+    const known = { 'ap@169f1e601c152f02': 8, 'us@169f1e601c152f02': 2, [site]: 12 };
+    expect(metadata.versionVector()).toMatchObject(known);
+    expect(metadata.checkpointOf(metadata.recordOf('us').record).namespaces).toEqual(copied);
+  },
+);

@@ -1,7 +1,7 @@
 // Whole sites that replicate to each other, in virtual time. `npm run sim -- sites` runs more of
 // them.
 import { describe, expect, it } from 'vitest';
-import { drawPlan } from '../../tools/sim/sites/draw-plan.ts';
+import { drawForkPlan, drawPlan } from '../../tools/sim/sites/draw-plan.ts';
 import { simulateMerges } from '../../tools/sim/sites/simulate-merges.ts';
 import { simulateSites } from '../../tools/sim/sites/simulate-sites.ts';
 
@@ -33,6 +33,12 @@ describe('sites that replicate to each other', () => {
     for (const seed of [...Array(SEEDS).keys(), ...named, ...FOUND]) {
       const { broken } = await simulateSites(drawPlan(seed));
       expect(broken, `npm run sim -- sites --seed ${seed}`).toBeUndefined();
+    }
+  });
+
+  it('recover the writes that they have skipped because a restore was noticed late', async () => {
+    for (const plan of [drawPlan(2920), ...[8, 32, 45, 55, 69, 81, 91].map(drawForkPlan)]) {
+      expect((await simulateSites(plan)).broken, `seed ${plan.seed}`).toBeUndefined();
     }
   });
 

@@ -36,7 +36,7 @@ export function collectBatch(
   }
   const tail = new LogTail(log, after, limits, {
     namespaces: shared,
-    versionVector: isSameSet ? versionVector : {},
+    versionVector: isSameSet ? metadata.trusted(versionVector) : {},
   });
   const cursor = cursorAt(log, tail.revision);
   const isLagging = tail.revision < revision;

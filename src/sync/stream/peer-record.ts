@@ -19,6 +19,8 @@ export interface SyncPeerRecord extends HashedVector {
   readonly namespaces: readonly string[];
   /** Earlier cursors, latest first, exponentially thinned out. */
   readonly cursorHistory: readonly LogCursor[];
+  /** How many forks this site had heard of when it reached the checkpoint. Absent for 0. */
+  readonly forks?: number;
 }
 
 export function keyOfPeer(site: string): string {

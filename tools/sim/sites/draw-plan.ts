@@ -44,6 +44,18 @@ export function drawPlan(seed: number, isObjects: boolean = [2, 5].includes(seed
   return seed % 8 === 6 ? withExtremes(plan, below) : plan;
 }
 
+/** Three sites, in a triangle or around the one that is restored. */
+export function drawForkPlan(seed: number): Plan {
+  const { extremes: _extremes, ...plan } = drawPlan(seed, false);
+  const links = [
+    ['ap', 'eu'],
+    ['ap', 'sa'],
+    ['eu', 'sa'],
+  ] as const;
+  const sites = { names: NAMES.slice(0, 3), links: links.slice(0, 2 + (seed % 2)) };
+  return { ...plan, ...sites, steps: plan.steps % 16, restore: 'none', noticesLate: true };
+}
+
 /** One run in 32 has hundreds of writes, and one in 256 also has objects of 1,000 fields. */
 function withObjects(plan: Plan, below: (max: number) => number): Plan {
   const size = below(256);

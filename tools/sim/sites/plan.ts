@@ -28,6 +28,8 @@ export interface Plan {
   readonly hasTwoSenders?: boolean;
   /** After a restore, and after some crashes, a site prunes its history before it meets a peer. */
   readonly worksOffline?: boolean;
+  /** At the end, a site is restored, and first meets a peer that lacks the lost writes. */
+  readonly noticesLate?: boolean;
   /** Undefined in most runs: users write short values to short keys, and commands have no limit. */
   readonly extremes?: Extremes;
   /** Set if users edit the fields of objects. Otherwise they write strings. */

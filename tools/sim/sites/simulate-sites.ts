@@ -43,6 +43,7 @@ export async function simulateSites(
     for (const site of sites) await site.start();
     await world.clock.advance(plan.extremes?.isNamedLater === true ? 5000 : 10);
     for (let step = 0; step < plan.steps; step++) await act(world, sites);
+    if (plan.noticesLate === true) await restoreUnnoticed(world, sites);
     broken = await settle(world, sites);
     if (plan.extremes !== undefined) broken ??= await settleExtremes(world, sites);
   } catch (error) {
@@ -58,7 +59,10 @@ export async function simulateSites(
     sites.flatMap(({ leader, name }) => (leader ? readFinalState(name, leader.machine) : [])),
   );
   world.events['conflict records'] = states.flatMap(({ records }) => records).length;
-  const rules = { isRestored: plan.restore !== 'none', keepsBoth: plan.resolver === 'both' };
+  const rules = {
+    isRestored: plan.restore !== 'none' || plan.noticesLate === true,
+    keepsBoth: plan.resolver === 'both',
+  };
   broken ??= ledger.judge(states, rules) ?? fields.judge(states);
   return { plan, broken, events: world.events };
 }
@@ -94,6 +98,31 @@ async function act(world: World, sites: readonly SimSite[]): Promise<void> {
     await world.clock.advance(100);
   }
   await world.clock.advance(world.random() < 0.1 ? world.below(5000) : world.below(40));
+}
+
+/** The first of three sites loses writes that only the second has, and then meets the third. */
+async function restoreUnnoticed(world: World, sites: readonly SimSite[]): Promise<void> {
+  const [restored, witness, unaware] = sites as [SimSite, SimSite, SimSite];
+  const work = async (keys: readonly string[]) => {
+    await world.clock.advance(1000);
+    for (let left = 1 + world.below(8); left > 0; left--) {
+      const site = world.pick([restored, ...sites]);
+      site.write([world.pick(site === restored ? keys : KEYS)], world.random() < 0.3);
+      await world.clock.advance(world.below(3000));
+    }
+  };
+  world.count('restore');
+  world.offline = unaware.name;
+  await world.clock.advance(5000);
+  const count = restored.entries.length;
+  // A key that both histories have written is a known fault (trust.md).
+  await work(KEYS.slice(0, 3));
+  world.offline = witness.name;
+  world.note(restored.name, `is restored from ${restored.entries.length} to ${count} entries`);
+  await restored.restore(count, 'unannounced');
+  await work(KEYS.slice(3));
+  world.offline = undefined;
+  if (world.below(3) === 0) await work(KEYS.slice(3));
 }
 
 /** A site that has just started reaches no peer until it has pruned the history of that start. */

@@ -8,6 +8,7 @@ import type { Reception, VersionPlan, VersionPlanner } from '../../receiver/vers
 import {
   addToCursorHistory,
   encodeRecord,
+  forksIn,
   type HashedVector,
   inferDeletions,
   isFromLostHistory,
@@ -113,7 +114,7 @@ export class BatchApplier {
   async preview(peer: PeerSession, batch: VersionBatch): Promise<readonly PlannedVersion[]> {
     const site = this.#site;
     const validated = validateVersions(site, peer.site, batch.versions, true);
-    const versions = [...validated.versions, ...inferDeletions(batch, site.log)];
+    const versions = [...validated.versions, ...this.#deletionsIn(batch)];
     const { receptions } = await this.#plan(versions, site.metadata.versionVector());
     // The receptions are grouped by namespace, in the order of the planners.
     const inOrder = [...site.planners.keys()].flatMap((namespace) => {
@@ -125,6 +126,13 @@ export class BatchApplier {
       ...inOrder.map((version, at) => ({ version, outcome: receptions[at]?.type ?? 'known' })),
       ...refused.map((version) => ({ version, outcome: 'refused' as const })),
     ];
+  }
+
+  #deletionsIn({ page, ...batch }: VersionBatch): readonly Version[] {
+    if (page === undefined) return [];
+    const { log, metadata } = this.#site;
+    const versionVector = metadata.trusted(page.versionVector);
+    return inferDeletions({ ...batch, page: { ...page, versionVector } }, log);
   }
 
   async #apply(peer: PeerSession, batch: VersionBatch, runId: number): Promise<boolean> {
@@ -141,7 +149,7 @@ export class BatchApplier {
       checkDeadLetterLimit(this.#site, peer.site, validated.deadLetters);
       try {
         checkConflictCount(this.#site.log, batch, validated.versions);
-        const versions = [...validated.versions, ...inferDeletions(batch, this.#site.log)];
+        const versions = [...validated.versions, ...this.#deletionsIn(batch)];
         return await this.#write(peer, batch, runId, { ...validated, versions });
       } catch (error) {
         const { code } = error as { code?: ErrorCode };
@@ -178,27 +186,24 @@ export class BatchApplier {
       checkDeadLetterLimit(site, peer.site, validated.deadLetters);
       return (await this.#writeDetached(peer.site, validated, guard)) !== undefined;
     };
-    const isWritten = await writeBisecting(
-      [...batch.versions, ...inferDeletions(batch, site.log)],
-      {
-        write: (versions) => write(validateVersions(site, peer.site, versions, true)),
-        setAside: async (version, cause) => {
-          const refusal = refusalOf(version, cause, site.clock.wallMs());
-          const { deadLetters } = validateVersions(site, peer.site, [version], true, refusal);
-          site.logger.warn(
-            { peer: peer.site },
-            `a version becomes a dead letter: ${refusal.message}`,
+    const isWritten = await writeBisecting([...batch.versions, ...this.#deletionsIn(batch)], {
+      write: (versions) => write(validateVersions(site, peer.site, versions, true)),
+      setAside: async (version, cause) => {
+        const refusal = refusalOf(version, cause, site.clock.wallMs());
+        const { deadLetters } = validateVersions(site, peer.site, [version], true, refusal);
+        site.logger.warn(
+          { peer: peer.site },
+          `a version becomes a dead letter: ${refusal.message}`,
+        );
+        return write({ versions: [], deadLetters }).catch(async (error: unknown) => {
+          if (!isCausedByVersions(error)) throw error;
+          const heads = await Promise.all(
+            deadLetters.map((deadLetter) => storeParts(site, deadLetter)),
           );
-          return write({ versions: [], deadLetters }).catch(async (error: unknown) => {
-            if (!isCausedByVersions(error)) throw error;
-            const heads = await Promise.all(
-              deadLetters.map((deadLetter) => storeParts(site, deadLetter)),
-            );
-            return write({ versions: [], deadLetters: heads });
-          });
-        },
+          return write({ versions: [], deadLetters: heads });
+        });
       },
-    );
+    });
     const rest = { ...batch, block: undefined };
     return isWritten && this.#write(peer, rest, runId, { versions: [], deadLetters: [] }, true);
   }
@@ -247,13 +252,17 @@ export class BatchApplier {
     const { checkpoint, revision } = site.checkpointIn(peer);
     if (runId !== site.runId || !isSameCheckpoint(batch.after, checkpoint)) return false;
     const writes = [...planned.writes, ...validated.deadLetters];
+    const forks = site.metadata.forks().length;
     if (writes.length === 0 && !mustStore && !this.#isWorthStoring(peer, batch)) {
-      peer.unstored = { checkpoint: batch.next, revision };
+      peer.unstored = { checkpoint: batch.next, revision, forks };
       peer.hasMore = batch.isMore;
       return true;
     }
     const key = keyOfPeer(peer.site);
-    const content = encodeRecord(this.#recordAfter(peer, batch));
+    const content = encodeRecord({
+      ...this.#recordAfter(peer, batch),
+      ...(forks > 0 && { forks }),
+    });
     const command = counted({
       type: 'write',
       by: `sync ${peer.site}`,
@@ -266,7 +275,7 @@ export class BatchApplier {
     const { block, versions } = batch;
     const isShort = block !== undefined && site.supportsBlocks;
     const result = await site.propose(isShort ? closeCommand(command, block, versions) : command);
-    peer.unstored = { checkpoint: batch.next, revision: result.revision };
+    peer.unstored = { checkpoint: batch.next, revision: result.revision, forks };
     peer.hasMore = batch.isMore;
     for (const [planner, open] of planned.renewals) await planner.renew(open);
     return true;
@@ -276,8 +285,11 @@ export class BatchApplier {
    * Without changes, the checkpoint advances in memory: storing it would itself be a new revision
    * for every peer to fetch.
    */
-  #isWorthStoring(peer: PeerSession, { after, floor, next }: VersionBatch): boolean {
-    const stored = this.#site.metadata.recordOf(peer.site).record?.checkpoint;
+  #isWorthStoring(peer: PeerSession, batch: VersionBatch): boolean {
+    const { after, floor, next, versionVector = {} } = batch;
+    const { record } = this.#site.metadata.recordOf(peer.site);
+    if (forksIn(versionVector).some((fork) => !record?.versionVector[fork])) return true;
+    const stored = record?.checkpoint;
     if (stored === undefined || after?.scan !== undefined) return next.scan === undefined;
     const window = Math.max(MIN_REVISIONS, (next.cursor.revision - floor) / 4);
     return next.cursor.revision - stored.cursor.revision > window;

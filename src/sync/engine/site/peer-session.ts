@@ -8,6 +8,8 @@ interface UnstoredCheckpoint {
   readonly checkpoint: Checkpoint;
   /** The revision of the stored record that it continues from. A later record overrides it. */
   readonly revision: number;
+  /** See `SyncPeerRecord.forks`. */
+  readonly forks: number;
 }
 
 export class PeerSession {

@@ -1,5 +1,5 @@
 // Sites that start, possibly from a disk image, and prune their history before they meet a peer.
-import { ConsistencyChecker, PullStrategy } from 'coxswain/sync';
+import { PullStrategy } from 'coxswain/sync';
 import { expect, onTestFinished, test } from 'vitest';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
@@ -168,7 +168,7 @@ test("a long poll from before another member's start gets no batch without a con
   expect(us.machine.siteLog.site).toBe(site);
 });
 
-test('a restore that is noticed too late gives a warning, whose advice works', async () => {
+test('a restore loses no write if it is noticed only after an exchange with another peer', async () => {
   const scene = await setUp(['eu', 'ap']);
   const { peers, world } = scene;
   const isolate = (name) => {
@@ -190,16 +190,5 @@ test('a restore that is noticed too late gives a warning, whose advice works', a
     await scene.pass();
   }
   expect(scene.warnings.join()).toContain('restored without a new epoch');
-
-  const checker = new ConsistencyChecker({ engine: scene.us.engine, clock: world.clock });
-  const reports = await world.value(Promise.all(peers.map(({ name }) => checker.check(name))));
-  const keys = reports.flatMap(({ extra, mismatch, missing }) => [
-    ...extra,
-    ...mismatch,
-    ...missing,
-  ]);
-  expect(keys.map(({ key }) => key)).toEqual(['before']);
-  await peers[0].keys().set('before', 1);
-  await world.agree(scene.us, ...peers);
-  expect([scene.us.get('before'), peers[0].get('after')]).toEqual([1, 2]);
+  await scene.expectEverywhere({ before: 1 });
 });

@@ -1,0 +1,39 @@
+// An epoch has forked if a restored site has replicated before it noticed the restore. Two
+// histories then share that epoch's later revisions, and a version vector that covers a write of
+// one history wrongly covers a write of the other.
+//
+// The rule: the name of the next epoch says which epoch has forked, and after which revision. That
+// name travels in the version vectors, even through sites of earlier releases. A site that reads
+// the name stops trusting any vector beyond that revision, and scans each peer's keys once more.
+import { type SiteId, siteNameOf, type Vector } from '../../versions/index.ts';
+
+/** `name@EPOCH~FORKED~REVISION`, where FORKED is the beginning of the epoch that has forked. */
+const AFTER_FORK = /@[0-9a-f]{16}~(.{1,16})~(\d{1,16})$/;
+
+/** Extends a new epoch of 16 hex digits, to say that `forked` has two histories after `since`. */
+export function epochAfterFork(epoch: string, forked: SiteId, since: number): string {
+  return `${epoch}~${beginningOf(forked)}~${since}`;
+}
+
+/** The site ids in the vector that announce a fork. */
+export function forksIn(vector: Vector): readonly SiteId[] {
+  return Object.keys(vector).filter((site) => AFTER_FORK.test(site));
+}
+
+/** The vector without the revisions that these forks have made ambiguous. */
+export function beforeForks(vector: Vector, forks: readonly SiteId[]): Vector {
+  if (forks.length === 0) return vector;
+  const lowered = { ...vector };
+  for (const fork of forks) {
+    const [, forked, since] = AFTER_FORK.exec(fork) ?? [];
+    for (const [site, revision] of Object.entries(lowered)) {
+      const isForked = siteNameOf(site) === siteNameOf(fork) && beginningOf(site) === forked;
+      if (isForked) lowered[site] = Math.min(revision, Number(since));
+    }
+  }
+  return lowered;
+}
+
+function beginningOf(site: SiteId): string {
+  return site.slice(site.indexOf('@') + 1).slice(0, 16);
+}
