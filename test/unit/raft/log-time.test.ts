@@ -2,7 +2,13 @@
 import { describe, expect, it } from 'vitest';
 import { cloneState, hashState, logTimeAt, planChange } from '../../../src/raft/internal.ts';
 import { commitBy, leaderOf } from '../../support/raft/changing.ts';
-import { heartbeatAck, makeLeader, TestMember, testOptions } from '../../support/raft/member.ts';
+import {
+  appendOf,
+  heartbeatAck,
+  makeLeader,
+  TestMember,
+  testOptions,
+} from '../../support/raft/member.ts';
 
 const WALL_MS = Date.UTC(2026, 0, 1);
 const HOUR_MS = 3_600_000;
@@ -140,6 +146,20 @@ describe('log time', () => {
     expect(offer.type).toBe('timeout-now');
     member.step({ type: 'transfer', to: 'b' });
     expect(member.sent('heartbeat')).toEqual([]);
+  });
+
+  it('does not go on from the messages that have waited for a frozen follower', () => {
+    const member = new TestMember({ terms: [1] });
+    tell(member, 0);
+    const timeMs = WALL_MS + member.now;
+    const beat = { type: 'heartbeat', term: 1, stream: 1, round: 1, commit: 0, sent: 0 } as const;
+    member.receive('b', { ...beat, timeMs });
+    member.pass(30_000);
+    const [append] = appendOf({ term: 1, prev: [1, 1] }, [1]);
+    member.receive('b', append, [{ term: 1, size: 0, timeMs: timeMs + 100 }]);
+    member.receive('b', { ...beat, timeMs: timeMs + 200 });
+    makeLeader(member);
+    expect(stamp(member, 0)).toBeCloseTo(member.now, -1);
   });
 
   it.each([0, 1, 3])(

@@ -252,6 +252,20 @@ describe('the successor that a leader picks', () => {
     'needs a snapshot': { mode: 'snapshot' },
   };
 
+  it('has a low disk, if the other voter answers but has stopped storing entries', () => {
+    const member = leaderOf();
+    member.propose(1);
+    ack(member, 'c', member.state.log.last);
+    member.propose(1);
+    ack(member, 'b', member.state.log.last);
+    progress(member, 'b').isDiskLow = true;
+    expect(planTransfer(member.state, undefined)).toBe('c');
+    member.pass(member.state.options.electionMinMs);
+    ack(member, 'b', member.state.log.last);
+    ack(member, 'c', member.state.log.last - 1);
+    expect(planTransfer(member.state, undefined)).toBe('b');
+  });
+
   it.each([
     ['is healthy', 'has a wrong clock'],
     ['is healthy', 'has a low disk'],
