@@ -14,6 +14,8 @@ import { type Extent, Spool } from './spool.ts';
 export type OnFetched = (bytes: number) => void;
 
 const SILENCE_MS = 60_000;
+/** The limit within the first download of a file. With the probes, a restore fails within 50 s. */
+const FIRST_SILENCE_MS = 40_000;
 const LISTING_MS = 3_600_000;
 /** No request is retried after this long. So a silent S3 server, with its 30 s, gets no retry. */
 const RETRY_MS = 15_000;
@@ -118,9 +120,10 @@ export class StoreSource implements ArchiveSource {
       const open = async () => this.#store.openObject?.(name, stop.signal, maxBytes);
       found = await this.#request(name, SILENCE_MS, open);
       if (found === undefined) return undefined;
+      const silenceMs = attempt === 0 ? FIRST_SILENCE_MS : SILENCE_MS;
       const chunks = found.content[Symbol.asyncIterator]();
       for (let left = maxBytes ?? Number.POSITIVE_INFINITY; left >= 0; ) {
-        const { done, value } = await this.#ask(name, SILENCE_MS, () => chunks.next());
+        const { done, value } = await this.#ask(name, silenceMs, () => chunks.next());
         if (done === true) return { bytes: found.bytes, kept };
         kept.push(await keep(value));
         heardMs = this.#clock.now();

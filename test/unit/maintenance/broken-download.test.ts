@@ -38,3 +38,22 @@ test.each([
   expect(await clock.run(reading.then(({ start }) => String(start), String))).toMatch(outcome);
   expect(asked.filter((name) => name === 'file')).toHaveLength(downloads);
 });
+
+test.each([
+  ['answers nothing else fails the restore first', false, /Try again when the store/],
+  ['answers other requests is waited for', true, /^ab$/],
+])('a server that pauses each download for 50 s and %s', async (_, isUp, outcome) => {
+  const clock = new ManualClock();
+  async function* content() {
+    yield Buffer.from('a');
+    await new Promise((resolve) => clock.after(50_000, resolve));
+    yield Buffer.from('b');
+  }
+  const openObject = async (name) => {
+    return isUp || name === 'file' ? { bytes: 2, content: content() } : new Promise(() => {});
+  };
+  const reading = new StoreSource({ openObject }, 'store', undefined, clock).readStart('file', 9);
+  const ended = reading.then(({ start }) => String(start), String);
+  await clock.advance(isUp ? 100_000 : 49_000);
+  expect(await Promise.race([ended, 'pending'])).toMatch(outcome);
+});
