@@ -136,6 +136,29 @@ test("a run's condition fails as soon as the job's lock has ended", async () => 
   expect((await settled(keys('reports').get('last'))).version).toBe(1);
 });
 
+test("a run's condition fails once the run has released its lock", async () => {
+  const { clock, clusterOn, leader } = await backedWorld({ size: 1 });
+  const { every, keys } = clusterOn(leader);
+  const codes = [];
+  every('report', 60_000, async (_dueAt, { condition, release }) => {
+    await release();
+    const written = keys('reports').set('last', 1, { condition });
+    codes.push((await written.catch((error) => error)).code);
+  });
+  await clock.until(() => codes.length > 0, 70_000, 100);
+  expect(codes).toEqual(['ERR_CONDITION']);
+});
+
+test('with maxHoldMs, a run whose own lock stays taken does not hold up the next', async () => {
+  const { clock, clusterOn, leader, settled } = await backedWorld({ size: 1 });
+  const { every, locks } = clusterOn(leader);
+  await settled(locks.acquire('.jobs/report 1970-01-01T00:01:00.000Z'));
+  const runs = [];
+  every('report', 60_000, (dueAt) => void runs.push(dueAt.getTime()), { maxHoldMs: 5000 });
+  await clock.advance(170_000);
+  expect(runs).toEqual([120_000]);
+});
+
 test.each([
   [true, ['1970-02-10T02:00:00.000Z']],
   [false, []],

@@ -78,7 +78,8 @@ export class OwnLock extends Handle implements HeldLock {
   readonly name: string;
   readonly token: number;
   readonly lease: number;
-  readonly #fence: Hold;
+  readonly #own: Hold;
+  readonly #outer: Hold | undefined;
 
   /** With `outer`, the condition names that lock, which is the one that keeps other work out. */
   constructor(tenure: Tenure, outer?: Hold) {
@@ -87,11 +88,23 @@ export class OwnLock extends Handle implements HeldLock {
     this.name = own.name;
     this.token = own.token;
     this.lease = own.holding.id;
-    this.#fence = outer ?? own;
+    this.#own = own;
+    this.#outer = outer;
   }
 
   get condition(): LockCondition {
-    return { lock: this.#fence.name, token: this.#fence.token };
+    const [own, outer] = [this.#own, this.#outer];
+    if (outer === undefined) return { lock: own.name, token: own.token };
+    // The outer lock outlasts `release`, but a condition that was read earlier must not.
+    const fence = () => (own.isRevoked ? own : outer);
+    return {
+      get lock() {
+        return fence().name;
+      },
+      get token() {
+        return fence().token;
+      },
+    };
   }
 }
 

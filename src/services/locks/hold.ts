@@ -20,6 +20,8 @@ export class Hold {
   isAttended = false;
   /** True if it was abandoned only because the member is closing. */
   isClosed = false;
+  /** True once the last user's `release` has ended. */
+  isRevoked = false;
   readonly #keeper: LeaseKeeper;
   readonly #activity: Activity;
   readonly #stopListening: Cancel;
@@ -63,6 +65,7 @@ export class Hold {
     if (--this.#users > 0) return;
     this.#stopListening();
     await this.#keeper.revoke(this.holding);
+    this.isRevoked = true;
     this.#activity.end();
   }
 }

@@ -5,12 +5,14 @@ import { type HeldLock, OwnLock } from './held-lock.ts';
 import type { Hold } from './hold.ts';
 import { JobRecord } from './job-record.ts';
 import { writesOf } from './job-writes.ts';
-import { DEFAULT_KEEP_MS, type OnceOptions } from './lock-options.ts';
+import { type AcquireOptions, DEFAULT_KEEP_MS, type OnceOptions } from './lock-options.ts';
 import type { LockParts } from './lock-parts.ts';
 import { Tenure } from './tenure.ts';
 
 /** How long the caller waits for the record. After that, the write continues in the background. */
 const RECORD_MS = 60_000;
+/** Even a free lock takes time to acquire, however short `maxHoldMs` is. */
+const MIN_WAIT_MS = 30_000;
 
 /** Resolves with false if the job was done before. The work also needs the locks in `outer`. */
 export async function once(
@@ -22,7 +24,9 @@ export async function once(
 ): Promise<boolean> {
   const { clock, mistakes, perform } = parts;
   const record = new JobRecord(parts, job, keepMs);
-  const tenure = await acquireIfNotDone(parts, record, outer, signal);
+  // The outer locks are held during the wait, so their limit applies.
+  const waitMs = outer[0] && maxHoldMs && Math.max(maxHoldMs, MIN_WAIT_MS);
+  const tenure = await acquireIfNotDone(parts, record, outer, { signal, waitMs });
   if (tenure === undefined) return false;
   if (outer.length > 0) tenure.loseTogether();
   const held = new OwnLock(tenure, outer[0]);
@@ -48,7 +52,7 @@ async function acquireIfNotDone(
   { acquirer }: LockParts,
   record: JobRecord,
   outer: readonly Hold[],
-  signal: AbortSignal | undefined,
+  { signal, waitMs }: AcquireOptions,
 ): Promise<Tenure | undefined> {
   const isDone = () => acquirer.read(record.lock, signal, (own) => record.exists(own));
   while (!(await isDone())) {
@@ -57,7 +61,7 @@ async function acquireIfNotDone(
       const message = `the lock '${lost.name}' was lost before the job started`;
       throw new CoxswainError('ERR_LEASE_LOST', message, { retryable: true });
     }
-    const own = await acquirer.acquire([record.lock], { signal });
+    const own = await acquirer.acquire([record.lock], { signal, waitMs });
     const tenure = new Tenure([...own, ...outer.map((hold) => hold.share())]);
     try {
       if (await isDone()) {
