@@ -185,11 +185,15 @@ describe('the data directory', () => {
     for (const _ of [1, 2]) await expect(start('a')).rejects.toThrow('may only rejoin');
   });
 
-  test('that is new adopts a used storage with a warning, but is no storage itself', async () => {
+  test('that is new adopts a used storage only on request, and is no storage itself', async () => {
     const [{ lines, logger }, path] = [recordingLogger(), tempFolder()];
     await world().fill({ openStorage: remote(path), logger });
     await expect(world().start('a', { data: path })).rejects.toThrow('is a LevelStorage itself');
-    expect(await limitIn(await world().start('a', { openStorage: remote(path), logger }))).toBe(7);
+    const [{ data, start }, options] = [world(), { openStorage: remote(path), logger }];
+    const error = refusal('ERR_WRONG_CLUSTER', join(data, 'adopt-storage'));
+    for (const _ of [1, 2]) await expect(start('a', options)).rejects.toMatchObject(error);
+    writeFileSync(join(data, 'adopt-storage'), '');
+    expect(await limitIn(await start('a', options))).toBe(7);
     expect(lines.filter((line) => line.includes('now adopts it'))).toHaveLength(1);
   });
 

@@ -48,6 +48,8 @@ type StorageOpener = NonNullable<ClusterSettings['openStorage']>;
 
 const OF_BUILT_IN_STORAGE = ['vote', 'segments', 'damaged.partial'];
 const SIGNS_OF_USE = [STORAGE_RECORD, 'birth.json', 'cluster.json'];
+/** An operator creates this file to let a new data directory adopt a used storage. */
+const ADOPT = 'adopt-storage';
 /** The ancestor of a store that `recover` has filled without a data directory. */
 const UNKNOWN_CLUSTER = '0'.repeat(16);
 const GUIDE = 'coxswain/docs/guide/custom-parts.md';
@@ -124,7 +126,7 @@ export class CustomDirectory implements DataDirectory {
       // A built-in storage has a vote file even while it is empty, and checks its files itself.
       const isBuiltIn = storage instanceof FolderStorage;
       if (stored.meta === undefined && hadFiles && !isBuiltIn) throw otherKind(folder);
-      this.#warnOfOtherStore(stored);
+      this.#checkOtherStore(stored);
       const watched = this.oldFiles.watch(preloaded(storage, stored), stored, isBuiltIn);
       const write = (batch: LogWrite) => this.#write(watched, batch);
       this.#prepared = { ...watched, log: { ...watched.log, write }, close };
@@ -191,12 +193,13 @@ export class CustomDirectory implements DataDirectory {
     throw new CoxswainError('ERR_WRONG_CLUSTER', message);
   }
 
-  /** Each of these can be right, so none is refused. But a wrong URL or path looks the same. */
-  #warnOfOtherStore({ last }: StoredLog): void {
+  /** Each of these can be right. But a wrong URL or path looks the same. */
+  #checkOtherStore({ last }: StoredLog): void {
     const [identity, latest] = [this.#identity, this.#stores.at(-1)];
     const warn = (text: string) => this.#warn(`the storage from openStorage ${text}`);
     if (latest === undefined) {
       if (identity === undefined || identity.boot === 0 || last.index <= 1) return;
+      if (!hasAny(this.#folder, [...SIGNS_OF_USE, ADOPT])) throw usedElsewhere(this.#folder);
       warn(`has data, but ${this.#folder} has no record of that storage, and now adopts it`);
     } else if (identity === undefined) {
       warn('is empty, but this member had data. Unless that data is lost, check the database URL');
@@ -271,6 +274,14 @@ function otherKind(folder: string): CoxswainError {
     `the storage from openStorage is empty, but ${join(folder, CUSTOM_STORAGE)} has the files of ` +
     `another kind of storage. To change the storage, see ${GUIDE}#changing-the-storage`;
   return new CoxswainError('ERR_STORE_FORMAT', message);
+}
+
+function usedElsewhere(folder: string): CoxswainError {
+  const message =
+    `the storage from openStorage has data, but ${folder} is new, so the storage may belong to ` +
+    'another deployment. Check the option data and the database URL. If the storage does belong ' +
+    `to this member, create the empty file ${join(folder, ADOPT)}, and start again`;
+  return new CoxswainError('ERR_WRONG_CLUSTER', message);
 }
 
 function hasAny(folder: string, names: readonly string[]): boolean {
