@@ -1,6 +1,6 @@
 // The records of starts, contacts and forks in `.sync`, as 0.6 writes them.
 import { expect, test } from 'vitest';
-import { SyncMetadata, startUnseenBy } from '../../src/sync/stream/index.ts';
+import { findFork, SyncMetadata, startUnseenBy } from '../../src/sync/stream/index.ts';
 import { SyncWorld } from '../support/sync/sync-world.ts';
 
 const RECORDS = [
@@ -19,6 +19,12 @@ test('the records of 0.6 say which start of a site each peer has not seen', asyn
     { revision: 3, since: 2 },
     { revision: 1, since: 0 },
   ]);
+  expect(findFork(machine.siteLog, 'us', 0)).toBeUndefined();
+  const writes = [{ namespace: '.sync', key: 'contact ap', content: Buffer.from('{"format":1}') }];
+  await proposer.propose({ type: 'write', writes });
+  const cursor = { site: 'eu@1', revision: 1, historyHash: machine.siteLog.markAt(1) };
+  expect(findFork(machine.siteLog, 'us', 0, cursor)).toBe(0);
+  expect(findFork(machine.siteLog, 'us', 0, { ...cursor, revision: 9 })).toBe(2);
 });
 
 test.each([
@@ -30,9 +36,9 @@ test.each([
     const { machine, proposer } = await new SyncWorld().unstarted('eu');
     const site = 'us@59049b7efcf5d95e~169f1e601c152f02~2';
     const text =
-      `{${forks}"format":1,"known":{"ap@169f1e601c152f02":8,"us@169f1e601c152f02":9,"${site}":12},` +
-      `"marks":[],"namespaces":["shop"],"place":{"cursor":{"mark":7,"revision":12,"site":"${site}"},` +
-      '"namespaces":["shop"]},"tips":{}}';
+      `{${forks}"format":1,"known":{"ap@169f1e601c152f02":8,"us@169f1e601c152f02":9,` +
+      `"${site}":12},"marks":[],"namespaces":["shop"],"place":{"cursor":{"mark":7,` +
+      `"revision":12,"site":"${site}"},"namespaces":["shop"]},"tips":{}}`;
     const writes = [{ namespace: '.sync', key: 'from us', content: Buffer.from(text) }];
     await proposer.propose({ type: 'write', writes });
     const metadata = new SyncMetadata(machine.siteLog, ['shop']);

@@ -168,7 +168,7 @@ test("a long poll from before another member's start gets no batch without a con
   expect(us.machine.siteLog.site).toBe(site);
 });
 
-test('a restore loses no write if it is noticed only after an exchange with another peer', async () => {
+test('a restore loses no write if it is noticed only after another exchange', async () => {
   const scene = await setUp(['eu', 'ap']);
   const { peers, world } = scene;
   const isolate = (name) => {
@@ -191,4 +191,10 @@ test('a restore loses no write if it is noticed only after an exchange with anot
   }
   expect(scene.warnings.join()).toContain('restored without a new epoch');
   await scene.expectEverywhere({ before: 1 });
+
+  peers[0].engine.addPeer({ site: 'mirror' });
+  const source = { site: 'eu', addresses: ['eu'], strategies: [new PullStrategy()] };
+  const mirror = await world.site('mirror', { peers: [source] });
+  await scene.pass();
+  expect([mirror.get('before'), mirror.engine.peers()[0].state]).toEqual([1, 'current']);
 });
