@@ -256,6 +256,8 @@ describe('the successor that a leader picks', () => {
     const member = leaderOf();
     member.propose(1);
     ack(member, 'c', member.state.log.last);
+    member.pass(member.state.options.electionMinMs);
+    ack(member, 'c', member.state.log.last);
     member.propose(1);
     ack(member, 'b', member.state.log.last);
     progress(member, 'b').isDiskLow = true;

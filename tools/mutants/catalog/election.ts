@@ -47,16 +47,10 @@ export const ELECTION: readonly Mutant[] = [
     ],
   },
   {
-    name: 'late-vote-added-to-pre-votes',
-    bug: 'a candidate that has timed out wins by a majority of votes and pre-votes together',
-    source: 'thesis §9.6',
-    edits: [
-      {
-        file: FILE,
-        find: 'const votes = state.candidacy?.keptVotes;',
-        replace: 'const votes = state.candidacy?.votes;',
-      },
-    ],
+    name: 'late-refusal-counted',
+    bug: 'a candidate that has timed out takes a late refusal for a vote',
+    source: 'Raft §5.2',
+    edits: [{ file: FILE, find: 'set(from, reply.granted)', replace: 'set(from, true)' }],
   },
   {
     name: 'election-timer-never-resumed',
