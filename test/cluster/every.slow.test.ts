@@ -141,6 +141,8 @@ test("a run's condition fails once the run has released its lock", async () => {
   const { every, keys } = clusterOn(leader);
   const codes = [];
   every('report', 60_000, async (_dueAt, { condition, release }) => {
+    // The codec of a machine refuses getters.
+    expect(Object.getOwnPropertyDescriptor(condition, 'lock')).toHaveProperty('value');
     await release();
     const written = keys('reports').set('last', 1, { condition });
     codes.push((await written.catch((error) => error)).code);

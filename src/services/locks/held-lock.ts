@@ -78,8 +78,7 @@ export class OwnLock extends Handle implements HeldLock {
   readonly name: string;
   readonly token: number;
   readonly lease: number;
-  readonly #own: Hold;
-  readonly #outer: Hold | undefined;
+  readonly #outerCondition: LockCondition | undefined;
 
   /** With `outer`, the condition names that lock, which is the one that keeps other work out. */
   constructor(tenure: Tenure, outer?: Hold) {
@@ -88,23 +87,19 @@ export class OwnLock extends Handle implements HeldLock {
     this.name = own.name;
     this.token = own.token;
     this.lease = own.holding.id;
-    this.#own = own;
-    this.#outer = outer;
+    if (outer === undefined) return;
+    const condition = { lock: outer.name, token: outer.token };
+    // The outer lock outlasts `release`, but a condition that was read earlier must not.
+    own.onRevoked = () => {
+      // Unlike an assignment, this does not throw if the work has frozen the object.
+      Reflect.set(condition, 'lock', own.name);
+      Reflect.set(condition, 'token', own.token);
+    };
+    this.#outerCondition = condition;
   }
 
   get condition(): LockCondition {
-    const [own, outer] = [this.#own, this.#outer];
-    if (outer === undefined) return { lock: own.name, token: own.token };
-    // The outer lock outlasts `release`, but a condition that was read earlier must not.
-    const fence = () => (own.isRevoked ? own : outer);
-    return {
-      get lock() {
-        return fence().name;
-      },
-      get token() {
-        return fence().token;
-      },
-    };
+    return this.#outerCondition ?? { lock: this.name, token: this.token };
   }
 }
 

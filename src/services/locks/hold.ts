@@ -20,8 +20,8 @@ export class Hold {
   isAttended = false;
   /** True if it was abandoned only because the member is closing. */
   isClosed = false;
-  /** True once the last user's `release` has ended. */
-  isRevoked = false;
+  /** Is called when the last user's `release` ends. */
+  onRevoked: (() => void) | undefined;
   readonly #keeper: LeaseKeeper;
   readonly #activity: Activity;
   readonly #stopListening: Cancel;
@@ -65,7 +65,7 @@ export class Hold {
     if (--this.#users > 0) return;
     this.#stopListening();
     await this.#keeper.revoke(this.holding);
-    this.isRevoked = true;
+    this.onRevoked?.();
     this.#activity.end();
   }
 }
