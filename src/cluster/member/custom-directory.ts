@@ -126,7 +126,7 @@ export class CustomDirectory implements DataDirectory {
       // A built-in storage has a vote file even while it is empty, and checks its files itself.
       const isBuiltIn = storage instanceof FolderStorage;
       if (stored.meta === undefined && hadFiles && !isBuiltIn) throw otherKind(folder);
-      this.#checkOtherStore(stored);
+      this.#warnOfOtherStore(stored);
       const watched = this.oldFiles.watch(preloaded(storage, stored), stored, isBuiltIn);
       const write = (batch: LogWrite) => this.#write(watched, batch);
       this.#prepared = { ...watched, log: { ...watched.log, write }, close };
@@ -174,6 +174,8 @@ export class CustomDirectory implements DataDirectory {
     const identity = ArrayBuffer.isView(stored?.meta) ? decodeIdentity(stored.meta) : undefined;
     // Somebody else's log does not fit this member's snapshots, and would look damaged.
     if (identity !== undefined) this.#checkOwner(identity);
+    const mayBeOwn = hasAny(this.#folder, [...SIGNS_OF_USE, ADOPT]);
+    if (!mayBeOwn && wasUsed(identity, stored)) throw usedElsewhere(this.#folder);
     await loadState(stored, snapshots);
     this.#identity = identity;
     this.#label = identity && (await this.#labelOf(identity));
@@ -194,12 +196,11 @@ export class CustomDirectory implements DataDirectory {
   }
 
   /** Each of these can be right. But a wrong URL or path looks the same. */
-  #checkOtherStore({ last }: StoredLog): void {
+  #warnOfOtherStore(stored: StoredLog): void {
     const [identity, latest] = [this.#identity, this.#stores.at(-1)];
     const warn = (text: string) => this.#warn(`the storage from openStorage ${text}`);
     if (latest === undefined) {
-      if (identity === undefined || identity.boot === 0 || last.index <= 1) return;
-      if (!hasAny(this.#folder, [...SIGNS_OF_USE, ADOPT])) throw usedElsewhere(this.#folder);
+      if (!wasUsed(identity, stored)) return;
       warn(`has data, but ${this.#folder} has no record of that storage, and now adopts it`);
     } else if (identity === undefined) {
       warn('is empty, but this member had data. Unless that data is lost, check the database URL');
@@ -274,6 +275,11 @@ function otherKind(folder: string): CoxswainError {
     `the storage from openStorage is empty, but ${join(folder, CUSTOM_STORAGE)} has the files of ` +
     `another kind of storage. To change the storage, see ${GUIDE}#changing-the-storage`;
   return new CoxswainError('ERR_STORE_FORMAT', message);
+}
+
+/** False for a restored storage, and after a first start that ended before its record. */
+function wasUsed(identity: StoreIdentity | undefined, stored: StoredLog): boolean {
+  return identity !== undefined && identity.boot > 0 && stored.last?.index > 1;
 }
 
 function usedElsewhere(folder: string): CoxswainError {
