@@ -41,7 +41,13 @@ export function clockSlackMs(history: History, untilMs: number): number {
     .filter((start) => leadsBeforeFollowing(history, start))
     .map(({ clockErrorMs }) => clockErrorMs)
     .filter((ms) => Math.abs(ms) <= MAX_CLOCK_OFFSET_MS);
-  const samples = starts.some((start) => start.hasMissedStep) ? history.samplesIn(0, untilMs) : [];
+  // A timer can fire right after a start, before any sample shows the new clock.
+  const lastStartMs = starts.at(-1)?.atMs ?? 0;
+  const endMs = Math.max(
+    untilMs,
+    history.samples.find(({ atMs }) => atMs > lastStartMs)?.atMs ?? 0,
+  );
+  const samples = starts.some((start) => start.hasMissedStep) ? history.samplesIn(0, endMs) : [];
   const medians = samples.map(({ members }) => {
     const offsets = members.map(({ offsetMs }) => offsetMs).sort((one, other) => one - other);
     return offsets[Math.floor(offsets.length / 2)] ?? 0;
