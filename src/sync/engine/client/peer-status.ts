@@ -49,7 +49,8 @@ export interface SyncPeerStatus extends NamespaceGap {
   readonly resolverMismatches: readonly ResolverMismatch[];
   /**
    * The number of the peer's revisions that this site lacks, as far as this member knows. It is 0
-   * at a site that only pushes.
+   * at a site that only pushes. Revisions that hold nothing for this site count too, so the number
+   * can stay above 0 for a `current` peer without an address.
    */
   readonly lag: { readonly revisions: number };
   /** How far the peer's clock is ahead, in ms. */

@@ -19,6 +19,7 @@ import {
   type SyncPeerRecord,
   type VersionBatch,
 } from '../../stream/index.ts';
+import { Confirmations } from './confirmations.ts';
 import { storeParts } from './dead-letter-parts.ts';
 import { isOverQuota, pauseReceiving, resumeReceiving } from './full-site.ts';
 import type { LocalSite } from './local-site.ts';
@@ -59,9 +60,11 @@ interface PlannedWrites {
 
 export class BatchApplier {
   readonly #site: LocalSite;
+  readonly #confirmations: Confirmations;
 
   constructor(site: LocalSite) {
     this.#site = site;
+    this.#confirmations = new Confirmations(site.metadata, site.clock.now());
   }
 
   /**
@@ -292,7 +295,8 @@ export class BatchApplier {
     const stored = record?.checkpoint;
     if (stored === undefined || after?.scan !== undefined) return next.scan === undefined;
     const window = Math.max(MIN_REVISIONS, (next.cursor.revision - floor) / 4);
-    return next.cursor.revision - stored.cursor.revision > window;
+    if (next.cursor.revision - stored.cursor.revision > window) return true;
+    return this.#confirmations.takeDue(versionVector, this.#site.clock.now());
   }
 
   #recordAfter(

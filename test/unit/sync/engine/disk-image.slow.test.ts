@@ -198,3 +198,59 @@ test('a restore loses no write if it is noticed only after another exchange', as
   await scene.pass();
   expect([mirror.get('before'), mirror.engine.peers()[0].state]).toEqual([1, 'current']);
 });
+
+test.each([false, true])(
+  'a restore undoes no later deletion at a peer that never writes (announced: %s)',
+  async (isAnnounced) => {
+    const scene = await setUp();
+    await scene.us.keys().set('closed', 1);
+    await scene.pass();
+    const image = await scene.us.image();
+    await scene.us.keys().delete('closed');
+    // The peer thins out its cursors, so that none of them dates the image.
+    for (let batch = 0; batch < 100; batch++) {
+      await scene.us.keys().set('count', batch);
+      await scene.world.clock.advance(1000);
+    }
+    await scene.pass();
+    scene.world.lines.cut('us');
+    await scene.restart(image);
+    if (isAnnounced) await scene.us.engine.beginEpoch();
+    await scene.edit();
+    await scene.expectEverywhere({});
+    expect([scene.us, ...scene.peers].filter((site) => site.get('closed'))).toEqual([]);
+  },
+);
+
+test('a restore keeps replicated writes from before the engine has started', async () => {
+  const scene = await setUp();
+  await scene.restore(() => scene.edit());
+  await scene.expectEverywhere({ before: 1 });
+});
+
+test.each(
+  Object.entries({
+    'a late beginEpoch': (scene) => scene.us.engine.beginEpoch(),
+    'a restart and a pruned history': async (scene) => {
+      scene.world.lines.cut('us');
+      await scene.restart();
+      await scene.write(2 * KEEP);
+    },
+  }),
+)('%s does not hide a restore from the peer that has the lost writes', async (_, hide) => {
+  const scene = await setUp(['eu', 'ap']);
+  const passWithout = (name) => {
+    scene.world.lines.heal();
+    scene.world.lines.cut(name);
+    return scene.pass();
+  };
+  await passWithout('ap');
+  await scene.restore();
+  await scene.edit();
+  await passWithout('eu');
+  expect(['before', 'after'].map((key) => scene.peers[1].get(key))).toEqual([undefined, 2]);
+  await hide(scene);
+  await passWithout('eu');
+  await passWithout('ap');
+  await scene.expectEverywhere({ before: 1 });
+});

@@ -29,7 +29,8 @@ test('two sites that are current write nothing more, however long they run', asy
   const { eu, us } = await start();
   for (let at = 0; at < 5; at++) await (at % 2 === 0 ? eu : us).keys().set(`key ${at % 3}`, at);
   await world.agree();
-  await world.clock.advance(1000);
+  // Each site still stores the confirmation of its last write.
+  await world.clock.advance(3 * 60_000);
   const before = [eu.machine.revision, us.machine.revision];
   await world.clock.advance(10 * 60_000);
   expect([eu.machine.revision, us.machine.revision]).toEqual(before);
