@@ -1,6 +1,6 @@
 // The records of starts, contacts and forks in `.sync`, as 0.6 writes them.
 import { expect, test } from 'vitest';
-import { findFork, SyncMetadata, startUnseenBy } from '../../src/sync/stream/index.ts';
+import { hasForked, SyncMetadata, startUnseenBy } from '../../src/sync/stream/index.ts';
 import { SyncWorld } from '../support/sync/sync-world.ts';
 
 const RECORDS = [
@@ -19,12 +19,10 @@ test('the records of 0.6 say which start of a site each peer has not seen', asyn
     { revision: 3, since: 2 },
     { revision: 1, since: 0 },
   ]);
-  expect(findFork(machine.siteLog, 'us', 0)).toBeUndefined();
+  expect(hasForked(machine.siteLog, 'us')).toBe(false);
   const writes = [{ namespace: '.sync', key: 'contact ap', content: Buffer.from('{"format":1}') }];
   await proposer.propose({ type: 'write', writes });
-  const cursor = { site: 'eu@1', revision: 1, historyHash: machine.siteLog.markAt(1) };
-  expect(findFork(machine.siteLog, 'us', 0, cursor)).toBe(0);
-  expect(findFork(machine.siteLog, 'us', 0, { ...cursor, revision: 9 })).toBe(2);
+  expect(hasForked(machine.siteLog, 'us')).toBe(true);
 });
 
 test.each([

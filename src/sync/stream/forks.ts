@@ -5,6 +5,7 @@
 // The rule: the name of the next epoch says which epoch has forked, and after which revision. That
 // name travels in the version vectors, even through sites of earlier releases. A site that reads
 // the name stops trusting any vector beyond that revision, and scans each peer's keys once more.
+// The revision must not be later than the image, or that scan takes lost writes for deleted ones.
 import { type SiteId, siteNameOf, type Vector } from '../../versions/index.ts';
 
 /** `name@EPOCH~FORKED~REVISION`, where FORKED is the beginning of the epoch that has forked. */

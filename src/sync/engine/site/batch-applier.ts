@@ -64,7 +64,7 @@ export class BatchApplier {
 
   constructor(site: LocalSite) {
     this.#site = site;
-    this.#confirmations = new Confirmations(site.metadata, site.clock.now());
+    this.#confirmations = new Confirmations(site.metadata);
   }
 
   /**

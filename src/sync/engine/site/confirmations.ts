@@ -9,13 +9,12 @@ const INTERVAL_MS = 60_000;
 
 export class Confirmations {
   readonly #metadata: SyncMetadata;
-  #lastMs: number;
-  /** No retained write up to this revision lacks a stored confirmation. */
+  #lastMs = Number.NEGATIVE_INFINITY;
+  /** No write up to this revision lacks a stored confirmation. */
   #checked = 0;
 
-  constructor(metadata: SyncMetadata, nowMs: number) {
+  constructor(metadata: SyncMetadata) {
     this.#metadata = metadata;
-    this.#lastMs = nowMs;
   }
 
   /** True if a peer's version vector should be stored now. The next interval then begins. */
@@ -31,8 +30,9 @@ export class Confirmations {
     const { log, namespaces } = this.#metadata;
     const isOwnWrite = ({ namespace, stamp }: Version): boolean =>
       stamp.dot.site === log.site && namespaces.includes(namespace);
-    this.#checked = Math.max(this.#checked, log.floor, this.#metadata.confirmed());
+    this.#checked = Math.max(this.#checked, this.#metadata.confirmed());
     while (this.#checked < upTo) {
+      if (this.#checked < log.floor) return true;
       const next = log.after(this.#checked);
       if (next === undefined) break;
       if (next.versions.some(isOwnWrite)) return true;
