@@ -16,6 +16,7 @@ import {
   joinHashedVectors,
   keyOfPeer,
   METADATA_NAMESPACE,
+  type SiteHeader,
   type SyncPeerRecord,
   type VersionBatch,
 } from '../../stream/index.ts';
@@ -111,6 +112,25 @@ export class BatchApplier {
       .map((key) => ({ namespace: METADATA_NAMESPACE, key, delete: true }));
     const validated = { versions: valid, deadLetters: [...gone, ...deadLetters] };
     return (await this.#writeDetached(from, validated, () => [])) ?? [];
+  }
+
+  /**
+   * Stores the confirmation in a verified header, if one is due. A hub gets no batch from a peer
+   * that has no changes.
+   */
+  confirm(peer: PeerSession, header: SiteHeader): Promise<void> {
+    const site = this.#site;
+    const { log, metadata, runId } = site;
+    const versionVector = { [log.site]: header.versionVector[log.site] ?? 0 };
+    return peer.inTurn(async () => {
+      const { checkpoint } = site.checkpointIn(peer);
+      if (checkpoint === undefined || peer.hasMore || !site.maySendTo(peer)) return;
+      if (!metadata.isSameSet(header.namespaces)) return;
+      if (!this.#confirmations.takeDue(versionVector, site.clock.now())) return;
+      const batch = { after: checkpoint, next: checkpoint, versions: [], floor: 0, isMore: false };
+      const nothing = { versions: [], deadLetters: [] };
+      await this.#write(peer, { ...batch, versionVector }, runId, nothing, true);
+    });
   }
 
   /** Returns the outcome that `apply` would have for each version now. Writes nothing. */

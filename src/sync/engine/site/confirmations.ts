@@ -1,4 +1,4 @@
-// Decides when a batch without changes is stored only because it confirms this site's writes.
+// Decides when a peer's version vector is stored only because it confirms this site's writes.
 // After a restore, each write without a stored confirmation counts as new, and can undo a later
 // deletion of its key. A peer that never writes would otherwise leave many such writes.
 import type { Vector, Version } from '../../../versions/index.ts';

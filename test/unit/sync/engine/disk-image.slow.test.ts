@@ -6,7 +6,7 @@ import { SyncWorld } from '../../../support/sync/sync-world.ts';
 const KEEP = 40;
 
 /** `us` has replicated the keys `kept`, `edited` and `deleted` to `others`. */
-async function setUp(others = ['eu'], { isMirrored = false } = {}) {
+async function setUp(others = ['eu'], { isMirrored = false, isHub = isMirrored } = {}) {
   const world = new SyncWorld();
   onTestFinished(async () => void (await world.close()));
   const peers = [];
@@ -18,7 +18,7 @@ async function setUp(others = ['eu'], { isMirrored = false } = {}) {
   const own = others.map((site) => ({
     site,
     expiryMs: 60_000,
-    ...(!isMirrored && { addresses: [site] }),
+    ...(!isHub && { addresses: [site] }),
   }));
   const epochs = [];
   const warnings = [];
@@ -199,12 +199,21 @@ test('a restore loses no write if it is noticed only after another exchange', as
   expect([mirror.get('before'), mirror.engine.peers()[0].state]).toEqual([1, 'current']);
 });
 
-test.each([false, true])(
-  'a restore undoes no later deletion at a peer that never writes (announced: %s)',
-  async (isAnnounced) => {
-    const scene = await setUp();
+test.each(['unannounced', 'announced', 'compacted', 'short runs', 'hub'])(
+  'a restore undoes no later deletion at a peer that never writes: %s',
+  async (how) => {
+    const scene = await setUp(['eu'], { isHub: how === 'hub' });
+    // The confirmation of this write delays the next confirmation.
+    await scene.write(1);
+    await scene.world.clock.advance(30_000);
     await scene.us.keys().set('closed', 1);
-    await scene.pass();
+    await scene.world.clock.advance(1000);
+    const compact = { type: 'compact', revision: scene.us.machine.revision };
+    if (how === 'compacted') await scene.us.proposer.propose(compact);
+    for (let run = 0; run < 4; run++) {
+      if (how === 'short runs') await scene.restart();
+      await scene.world.clock.advance(40_000);
+    }
     const image = await scene.us.image();
     await scene.us.keys().delete('closed');
     // The peer thins out its cursors, so that none of them dates the image.
@@ -215,7 +224,7 @@ test.each([false, true])(
     await scene.pass();
     scene.world.lines.cut('us');
     await scene.restart(image);
-    if (isAnnounced) await scene.us.engine.beginEpoch();
+    if (how !== 'unannounced') await scene.us.engine.beginEpoch();
     await scene.edit();
     await scene.expectEverywhere({});
     expect([scene.us, ...scene.peers].filter((site) => site.get('closed'))).toEqual([]);
@@ -231,13 +240,19 @@ test('a restore keeps replicated writes from before the engine has started', asy
 test.each(
   Object.entries({
     'a late beginEpoch': (scene) => scene.us.engine.beginEpoch(),
+    'a late beginEpoch after a restart': async (scene) => {
+      await scene.restart();
+      await scene.pass();
+      await scene.us.engine.beginEpoch();
+    },
+    'a write before the engine has started': async () => undefined,
     'a restart and a pruned history': async (scene) => {
       scene.world.lines.cut('us');
       await scene.restart();
       await scene.write(2 * KEEP);
     },
   }),
-)('%s does not hide a restore from the peer that has the lost writes', async (_, hide) => {
+)('%s does not hide a restore from the peer that has the lost writes', async (how, hide) => {
   const scene = await setUp(['eu', 'ap']);
   const passWithout = (name) => {
     scene.world.lines.heal();
@@ -245,8 +260,9 @@ test.each(
     return scene.pass();
   };
   await passWithout('ap');
-  await scene.restore();
-  await scene.edit();
+  const isEarly = how.includes('before the engine');
+  await scene.restore(isEarly ? scene.edit : undefined);
+  if (!isEarly) await scene.edit();
   await passWithout('eu');
   expect(['before', 'after'].map((key) => scene.peers[1].get(key))).toEqual([undefined, 2]);
   await hide(scene);
