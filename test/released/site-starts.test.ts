@@ -6,7 +6,10 @@ import { SyncWorld } from '../support/sync/sync-world.ts';
 const RECORDS = [
   ['starts', '{"format":1,"site":"eu@1","since":0,"earlier":[]}'],
   ['contact us', '{"format":1}'],
-  ['starts', '{"format":1,"site":"eu@1","since":2,"earlier":[{"revision":1,"since":0}]}'],
+  [
+    'starts',
+    '{"format":1,"site":"eu@1","since":2,"confirmed":1,"earlier":[{"revision":1,"since":0}]}',
+  ],
 ];
 
 test('the records of 0.6 say which start of a site each peer has not seen', async () => {
@@ -16,7 +19,7 @@ test('the records of 0.6 say which start of a site each peer has not seen', asyn
     await proposer.propose({ type: 'write', writes });
   }
   expect(['us', 'ap'].map((peer) => startUnseenBy(machine.siteLog, peer))).toEqual([
-    { revision: 3, since: 2 },
+    { revision: 3, since: 2, confirmed: 1 },
     { revision: 1, since: 0 },
   ]);
   expect(hasForked(machine.siteLog, 'us')).toBe(false);

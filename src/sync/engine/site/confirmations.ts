@@ -10,33 +10,39 @@ const INTERVAL_MS = 60_000;
 export class Confirmations {
   readonly #metadata: SyncMetadata;
   #lastMs = Number.NEGATIVE_INFINITY;
-  /** No write up to this revision lacks a stored confirmation. */
-  #checked = 0;
+  /** The last result of `SyncMetadata.confirmed`, which reads every peer's record. */
+  #confirmed: number;
+  /** The log has been read up to this revision. */
+  #read: number;
+  /** In what has been read, this site has written no replicated key after this revision. */
+  #written = 0;
 
   constructor(metadata: SyncMetadata) {
     this.#metadata = metadata;
+    this.#confirmed = metadata.confirmed();
+    this.#read = this.#confirmed;
   }
 
   /** True if a peer's version vector should be stored now. The next interval then begins. */
   takeDue(versionVector: Vector, nowMs: number): boolean {
-    const known = versionVector[this.#metadata.log.site] ?? 0;
-    if (nowMs - this.#lastMs < INTERVAL_MS || !this.#hasUnconfirmedWrite(known)) return false;
+    const { log } = this.#metadata;
+    if (this.#mayHaveWrittenAfter(this.#read)) this.#written = log.revision;
+    this.#read = log.revision;
+    const known = Math.min(versionVector[log.site] ?? 0, this.#written);
+    if (nowMs - this.#lastMs < INTERVAL_MS || known <= this.#confirmed) return false;
+    this.#confirmed = this.#metadata.confirmed();
+    if (known <= this.#confirmed) return false;
     this.#lastMs = nowMs;
     return true;
   }
 
-  #hasUnconfirmedWrite(upTo: number): boolean {
-    if (upTo <= this.#checked) return false;
+  #mayHaveWrittenAfter(revision: number): boolean {
     const { log, namespaces } = this.#metadata;
+    if (revision < log.floor) return true;
     const isOwnWrite = ({ namespace, stamp }: Version): boolean =>
       stamp.dot.site === log.site && namespaces.includes(namespace);
-    this.#checked = Math.max(this.#checked, this.#metadata.confirmed());
-    while (this.#checked < upTo) {
-      if (this.#checked < log.floor) return true;
-      const next = log.after(this.#checked);
-      if (next === undefined) break;
+    for (let next = log.after(revision); next !== undefined; next = log.after(next.revision)) {
       if (next.versions.some(isOwnWrite)) return true;
-      this.#checked = next.revision;
     }
     return false;
   }

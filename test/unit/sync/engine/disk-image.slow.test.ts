@@ -270,3 +270,30 @@ test.each(
   await passWithout('ap');
   await scene.expectEverywhere({ before: 1 });
 });
+
+test('the confirmations in the image date a fork, although later ones replace them', async () => {
+  const scene = await setUp(['eu', 'ap'], { isHub: true });
+  const { lines } = scene.world;
+  lines.cut('ap');
+  await scene.pass();
+  const { revision } = await scene.us.keys().set('closed', 1);
+  await scene.pass();
+  await scene.restart(await scene.us.image());
+  await scene.edit();
+  await scene.pass();
+  const epoch = await scene.us.engine.beginEpoch();
+  expect(Number(epoch.split('~')[2])).toBeGreaterThanOrEqual(revision);
+});
+
+test('sites that keep only one revision stop storing confirmations', async () => {
+  const world = new SyncWorld();
+  onTestFinished(async () => void (await world.close()));
+  const settings = { keepRevisions: 1 };
+  const us = await world.site('us', { peers: ['eu'], settings });
+  const eu = await world.site('eu', { peers: ['us'], settings });
+  for (const site of [us, eu]) await site.keys().set(site.name, 1);
+  await world.clock.advance(10 * 60_000);
+  const { revision } = us.machine;
+  await world.clock.advance(5 * 60_000);
+  expect([us.get('eu'), us.machine.revision]).toEqual([1, revision]);
+});
