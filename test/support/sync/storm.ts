@@ -259,11 +259,16 @@ export class Storm implements StormWorld {
   }
 }
 
-/** After a member's start, the next request or response in each direction may record a contact. */
+/**
+ * After a member's start, the next request or response in each direction may record a contact. Each
+ * of the three members may also store one confirmation a minute.
+ */
 function isQuietSince({ leader }: StormSite, revision: number): boolean {
   const log = leader.machine.siteLog;
-  const isContact = (after: number) => log.after(after)?.versions[0].key.startsWith('contact ');
-  return log.revision === revision + [revision, revision + 1].filter(isContact).length;
+  const length = log.revision - revision;
+  const keys = Array.from({ length }, (_, at) => log.after(revision + at)?.versions[0].key);
+  const count = (prefix: string) => keys.filter((key) => key?.startsWith(prefix)).length;
+  return length === Math.min(count('contact '), 2) + Math.min(count('from '), 3);
 }
 
 function faultOf(observer: SyncObserver<string>, { leader }: StormSite): string | undefined {
