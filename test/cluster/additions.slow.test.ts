@@ -189,3 +189,13 @@ test.each([3, 300])('no version erases a rolled-back table of %i rows', async (r
   expect(await run(box('a').field('fee'))).toBe(2);
   expect((await run(box('a').field('reviews'))).size).toBe(rows);
 });
+
+test.each([3, 300])('no version clears a rolled-back table of %i rows', async (rows) => {
+  const previous = machineWith({ fee: 1 });
+  const { box, deploy, run, said } = await releasing(previous, { size: 1 });
+  await run(box('a').set(['reviews', new Set(Array(rows).keys())]));
+  const migrate = ({ reviews }) => reviews?.clear();
+  await deploy('a', machineWith({ fee: 1 }, { previous, migrate }));
+  expect((await run(box('a').field('reviews'))).size).toBe(rows);
+  expect(said(/the data in state.reviews/)).toHaveLength(1);
+});

@@ -1,5 +1,5 @@
 // What the migration of a strict machine may do with a field that `previous` does not declare.
-import { defineMachine } from 'coxswain';
+import { defineMachine, LargeMap } from 'coxswain';
 import { expect, test } from 'vitest';
 import { DEFINITION } from '../../../../src/machines/defined/definition/check-definition.ts';
 import { migrateOnce } from '../../../../src/machines/defined/migration.ts';
@@ -76,4 +76,26 @@ test('a conversion passes once the field is declared', () => {
   expect(migrated(convert, { ...options, declared: { users: undefined } })).toEqual({
     users: 'ADA',
   });
+});
+
+const rows = () => [['ada', { age: 36, key: Buffer.from('k'), seen: [new Date(0)] }]];
+
+test.each([
+  ['clears a Map', () => new Map(rows()), (users) => users.clear()],
+  ['clears a LargeMap', () => new LargeMap(rows()), (users) => users.clear()],
+  ['overwrites a row', () => new LargeMap(rows()), (users) => users.set('ada', {})],
+  ['empties a part of a row', () => new Map(rows()), (users) => users.get('ada').seen.pop()],
+  ['shortens an array', () => ['ada', 'bo'], (users) => users.pop()],
+  ['empties an object', () => ({ ada: 1 }), (users) => delete users.ada],
+])('a migration that %s in place fails, unless the field is declared', (_, create, change) => {
+  const migrate = ({ users }) => void change(users);
+  expect(() => migrated(migrate, { users: create() })).toThrow(/replaces the data in state.users/);
+  const declared = { users: undefined };
+  expect(() => migrated(migrate, { users: create(), declared })).not.toThrow();
+  expect(() => migrated((state) => ({ ...state }), { users: create() })).not.toThrow();
+});
+
+test('a migration may index an undeclared table', () => {
+  const migrate = ({ users }) => void users.addIndex('age', { fields: ['age'] });
+  expect(migrated(migrate, { users: new LargeMap(rows()) }).users.size).toBe(1);
 });
