@@ -16,18 +16,19 @@ const ROWS = 260;
 const UNIQUE = { fields: ['n'], unique: true };
 const isWhole = ({ n }) => Number.isInteger(n);
 const empty = () => ({ sum: 0, map: new Map(), set: new Set(), list: [], large: new LargeMap() });
+function fill({ large, list, map, set }) {
+  for (let n = 0; n < ROWS; n++) {
+    for (const table of [map, large]) table.set(`k${n}`, { n });
+    set.add(n);
+    list.push({ n });
+  }
+}
 const box = (more = {}) =>
   defineMachine({
     transactional: true,
     state: empty,
     commands: {
-      fill({ large, list, map, set }) {
-        for (let n = 0; n < ROWS; n++) {
-          for (const table of [map, large]) table.set(`k${n}`, { n });
-          set.add(n);
-          list.push({ n });
-        }
-      },
+      fill,
       put: ({ large }, [key, n]) => void large.set(key, { n }),
     },
     queries: {
@@ -195,6 +196,74 @@ test.each([
     { ids: 'a', earlier: { commands: { add, fill }, constraints } },
   );
   expect(kept).toBe(wanted);
+});
+
+/** The next version lowers the limit for the rows from 1000 to 500. */
+async function releaseWithLateWrite(write, afterTrial = (_, { machine }) => writeTo(machine)) {
+  const checked = [];
+  const rule = (row, { kind, state }) => {
+    if (kind === 'migrate') checked.push(row);
+    return (row.n ?? row) < 1000 - state.sum;
+  };
+  const constraints = { map: rule, set: rule, list: rule, large: rule };
+  const { kept } = await release(
+    { migrate: (state) => ({ ...state, sum: 500 }) },
+    {
+      ids: 'a',
+      earlier: { constraints, commands: { fill, write: (state) => void write(state) } },
+      afterTrial(cluster, source) {
+        checked.length = 0;
+        return afterTrial(cluster, source);
+      },
+    },
+  );
+  return { checked, kept };
+}
+
+function writeTo(machine) {
+  const entry = { index: machine.position.head, timeMs: 0, machineVersion: 1 };
+  machine.commit(machine.record(['write', 1], entry), entry);
+}
+
+test.each([
+  ['a Map', ({ map }) => map.set('k7', { n: 700 })],
+  ['a Set', ({ set }) => set.add(700)],
+  ['an array', ({ list }) => list.splice(7, 0, { n: 700 })],
+  ['a LargeMap', ({ large }) => large.set('late', { n: 700 })],
+  ['a replaced table', (state) => (state.list = [{ n: 700 }])],
+])('a late row in %s stops a version whose state refuses that row', async (_, write) => {
+  expect((await releaseWithLateWrite(write)).kept).toBeUndefined();
+});
+
+test('a row that is written during the trial is checked against the migrated state', async () => {
+  const { outlineWithout } = TransactionalMachine.prototype;
+  vi.spyOn(TransactionalMachine.prototype, 'outlineWithout').mockImplementationOnce(function (
+    ...given
+  ) {
+    const outline = outlineWithout.apply(this, given);
+    writeTo(this);
+    return outline;
+  });
+  const write = ({ set }) => set.add(700);
+  expect((await releaseWithLateWrite(write, () => undefined)).kept).toBeUndefined();
+});
+
+test('the pause checks only the late rows that still exist', async () => {
+  const write = ({ large, map }) => {
+    if (large.delete('late')) map.set('late', { n: 400 });
+    else large.set('late', { n: 700 });
+  };
+  const twice = (_, { machine }) => [machine, machine].forEach(writeTo);
+  const result = await releaseWithLateWrite(write, twice);
+  expect(result).toEqual({ checked: [{ n: 400 }], kept: 'map,set,list,large' });
+});
+
+test('the pause checks all kept rows if an entry since the trial was no change set', async () => {
+  const patch = (_, { machine }) => {
+    machine.state.set.add(700);
+    machine.position.head++;
+  };
+  expect((await releaseWithLateWrite(() => undefined, patch)).kept).toBeUndefined();
 });
 
 test('a migration may change tables in place', async () => {

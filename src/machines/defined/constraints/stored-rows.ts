@@ -23,6 +23,13 @@ export interface ViolatingRow {
   readonly reason: string;
 }
 
+export interface RowSelection {
+  /** True for a row whose violation does not count. */
+  readonly isExempt?: (field: string | null, key: unknown) => boolean;
+  /** By field: the keys of the rows to check. A table without such keys is checked in full. */
+  readonly onlyKeys?: ReadonlyMap<string | null, Iterable<unknown> | undefined>;
+}
+
 interface ConstrainedRow {
   readonly field: string | null;
   readonly shape: Shape;
@@ -63,12 +70,12 @@ export function* describeViolations(
   rules: CheckedRules,
   state: unknown,
   kind: 'migrate' | 'stored',
-  isExempt?: (field: string | null, key: unknown) => boolean,
+  { isExempt, onlyKeys }: RowSelection = {},
 ): Generator<undefined, string | undefined, undefined> {
   const check = new RuleCheck(rules, { kind, name: kind });
   const texts: string[] = [];
   let [checked, count] = [0, 0];
-  for (const row of constrainedRows(rules, state, 0, 0)) {
+  for (const row of constrainedRows(rules, state, 0, 0, onlyKeys)) {
     const reason = refusalOfStored(check, row, state);
     if (reason !== undefined && !isExempt?.(row.field, row.key) && ++count <= MAX_NAMED) {
       texts.push(textOfRefusal(row.field, row.shape, row.key, reason));
@@ -116,6 +123,7 @@ function* constrainedRows(
   state: unknown,
   firstTable: number,
   from: number,
+  onlyKeys?: RowSelection['onlyKeys'],
 ): Generator<ConstrainedRow, void> {
   for (const [table, field] of [...rules.constraints.keys()].entries()) {
     if (table < firstTable || (field !== null && !Object.hasOwn(state as object, field))) continue;
@@ -124,9 +132,25 @@ function* constrainedRows(
     const rows =
       shape === 'record' ? new Map([[field, stored]]) : (stored as Map<unknown, unknown>);
     const read = shape === 'largeMap' ? entriesFrom : plainRowsFrom;
-    for (const [position, key, value] of read(rows, table === firstTable ? from : 0)) {
+    const keys = onlyKeys?.get(field);
+    const placed = keys ? rowsAt(rows, shape, keys) : read(rows, table === firstTable ? from : 0);
+    for (const [position, key, value] of placed) {
       yield { field, shape, key, value, place: [table, position] };
     }
+  }
+}
+
+/** Skips the keys that the table lacks. No cursor refers to these rows, so all positions are 0. */
+function* rowsAt(
+  table: ReadonlyMap<unknown, unknown>,
+  shape: Shape,
+  keys: Iterable<unknown>,
+): PlacedRows {
+  for (const key of keys) {
+    const isArray = Array.isArray(table);
+    if (isArray ? (key as number) >= table.length : !table.has(key)) continue;
+    const row = isArray ? table[key as number] : shape === 'set' ? key : table.get(key);
+    yield [0, key, isObject(row) && shape !== 'largeMap' ? queryCopy(row) : row];
   }
 }
 

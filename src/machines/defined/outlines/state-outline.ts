@@ -5,6 +5,7 @@
 // the caller tries again with a real copy of that table. Only the migrated outline is logged, and
 // each member moves its own tables into it (`kept-tables.ts`).
 import { createHash } from 'node:crypto';
+import type { RowSelection } from '../constraints/stored-rows.ts';
 import type { CheckedRules } from '../definition/check-definition.ts';
 import type { IndexDefinition } from '../large-map/index-options.ts';
 import { type CaptureSteps, type MachineContents, MachineSnapshots } from '../machine-snapshot.ts';
@@ -25,18 +26,18 @@ interface RealTable {
   readonly indexes: Set<IndexDefinition>;
 }
 
-interface CheckedState {
+interface CheckedState extends RowSelection {
   readonly rules: CheckedRules | undefined;
   readonly state: unknown;
-  /** True for a row that is newer than the rest of `state`. */
-  readonly isLater?: (field: string | null, key: unknown) => boolean;
 }
 
 /** One attempt to migrate an outline. */
 export class StateOutline {
   /** The omitted fields whose rows the migration needs. */
   readonly needed: Set<string> = new Set();
-  readonly laterWrites: LaterWrites = new LaterWrites();
+  readonly laterWrites: LaterWrites;
+  /** The writes since the trial began, if all of them are known. */
+  readonly #sinceTrial: LaterWrites | undefined;
   readonly #contents: MachineContents;
   readonly #rules: CheckedRules | undefined;
   readonly #use: OutlineUse;
@@ -52,6 +53,7 @@ export class StateOutline {
     rules: CheckedRules | undefined,
     fields: readonly string[],
     use: OutlineUse,
+    sinceTrial?: LaterWrites,
   ) {
     const earlier = contents.state as Fields;
     const state: Fields = Object.setPrototypeOf({ ...earlier }, Object.getPrototypeOf(earlier));
@@ -67,6 +69,9 @@ export class StateOutline {
     this.#contents = { ...contents, state };
     this.#rules = rules;
     this.#use = use;
+    const constrained = fields.filter((field) => rules?.constraints.has(field));
+    this.laterWrites = new LaterWrites(constrained, contents.position);
+    this.#sinceTrial = sinceTrial?.isCompleteAt(contents.position) ? sinceTrial : undefined;
   }
 
   /**
@@ -114,18 +119,19 @@ export class StateOutline {
   }
 
   /**
-   * Checks the new indexes, and returns what the constraints have to check. Only the trial checks
-   * kept rows, since the leader checks those that are written later. The leader does that with the
-   * earlier rules, so a table that gets a new rule is needed.
+   * Checks the new indexes, and returns what the constraints have to check. The trial checks the
+   * kept rows, and the start checks those that were written since. Only tables with earlier rules
+   * are watched for such writes, and a table that gets a new rule is needed.
    */
   *check({ rules, state: migrated }: CheckedState): Generator<undefined, CheckedState, undefined> {
     const kept = this.keptIn(migrated);
     const state = kept.length === 0 ? migrated : { ...(migrated as Fields) };
-    const constraints = new Map(rules?.constraints);
+    const onlyKeys = new Map<string | null, Iterable<unknown> | undefined>();
     for (const [field, earlierField] of kept) {
       const before = this.#rules?.constraints.get(earlierField) ?? [];
-      if (constraints.get(field)?.some((rule) => !before.includes(rule))) this.#need(earlierField);
-      if (this.#use !== 'trial') constraints.delete(field);
+      const after = rules?.constraints.get(field) ?? [];
+      if (after.some((rule) => !before.includes(rule))) this.#need(earlierField);
+      if (this.#use !== 'trial') onlyKeys.set(field, this.#sinceTrial?.keysOf(earlierField));
       setField(state as object, field, this.#tables.get(earlierField)?.table);
     }
     for (const { indexes, table } of this.#tables.values()) {
@@ -137,9 +143,9 @@ export class StateOutline {
         if (error !== undefined) throw error;
       }
     }
-    const isLater = (field: string | null, key: unknown) =>
+    const isExempt = (field: string | null, key: unknown) =>
       kept.some(([now, earlier]) => now === field && this.laterWrites.has(earlier, key));
-    return { rules: rules && { ...rules, constraints }, state, isLater };
+    return { rules, state, isExempt, onlyKeys };
   }
 
   #seal(empty: object, field: string, { indexes, rows }: RealTable): void {
