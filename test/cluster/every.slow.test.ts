@@ -394,3 +394,23 @@ test('closing withdraws the claim of a job whose answer has not arrived', async 
   await settled(cluster.close());
   expect(await settled(clusterOn(leader).locks.holders('.every/report'))).toEqual([]);
 });
+
+test('a released run keeps later runs out, and its copied condition ends before them', async () => {
+  const { clock, clusterOn, leader } = await backedWorld({ size: 1 });
+  const { keys } = clusterOn(leader);
+  const steps = [];
+  const copies = [];
+  const work = async (_dueAt, held) => {
+    if (copies.push({ ...held.condition }) === 1) {
+      await held.release();
+      await new Promise((resolve) => clock.after(5000, resolve));
+      steps.push('first run ends');
+    } else {
+      const written = keys('reports').set('last', 1, { condition: copies[0] });
+      steps.push((await written.catch((error) => error)).code);
+    }
+  };
+  for (const id of [leader, leader]) clusterOn(id).every('report', 60_000, work);
+  await clock.until(() => steps.length >= 2, 80_000, 100);
+  expect(steps).toEqual(['first run ends', 'ERR_CONDITION']);
+});
