@@ -44,7 +44,8 @@ export async function changeSettings(
   checkOptions('changeSettings', wait, WAIT);
   checkCommand({ type: 'configure', settings });
   // A new leader proposes its start settings once it has applied its first entry. Waiting for an
-  // empty change puts the current leader's start settings before this change in the log.
+  // empty change puts the current leader's start settings before this change in the log. That
+  // order decides which of the two wins before machine version 15.
   await configure(proposer, {}, wait);
   // A member refuses `site` from a client, and then nothing may have been removed.
   if (settings.site === undefined) await compactAhead(proposer, settings, wait);

@@ -33,16 +33,27 @@ export function skipRevisions(state: KvState, watchers: Watchers, to: number): v
   watchers.notifyAll(to);
 }
 
+/**
+ * A leader was started before every entry of its term. So a user's change in that term is newer
+ * than the leader's start settings, and wins in whichever order the two reach the log.
+ */
 export function configure(state: KvState, { adopts, settings: changes }: ConfigureCommand): void {
-  const { adopted, machineVersion, settings } = state;
-  const given = defined(changes);
+  const { adopted, machineVersion, revision, settings } = state;
+  const { changed = [] } = adopted;
+  const isOrdered = machineVersion >= KV_SINCE.orderedSettings;
+  let given = defined(changes);
   if (adopts !== undefined) {
     if (adopts !== adopted.count) return;
-    state.adopted = { count: adopts + 1, settings: { ...adopted.settings, ...given } };
+    state.adopted = { ...adopted, count: adopts + 1, settings: { ...adopted.settings, ...given } };
+    given = Object.fromEntries(Object.entries(given).filter(([name]) => !changed.includes(name)));
+  } else if (isOrdered) {
+    const names = [...new Set([...changed, ...Object.keys(given)])].sort();
+    if (names.length > 0) state.adopted = { ...adopted, changed: names };
   }
   const next = { ...settings, ...given };
+  const isFirst = adopts === 0 || (isOrdered && adopted.count === 0 && revision === 0);
   const site =
-    machineVersion < KV_SINCE.epochs ? next.site : configureSite(state, next.site, adopts === 0);
+    machineVersion < KV_SINCE.epochs ? next.site : configureSite(state, next.site, isFirst);
   state.configure({ ...next, site });
 }
 

@@ -54,6 +54,11 @@ export interface Adopted {
   readonly count: number;
   /** The latest of them. A member that is started with the same settings proposes nothing. */
   readonly settings: Partial<KvSettings>;
+  /**
+   * The sorted names of the settings that users have changed in this term, or in any term while
+   * `count` is 0. Start settings leave them alone. From machine version 15 on.
+   */
+  readonly changed?: readonly string[];
 }
 
 export class KvState implements StateParts {
@@ -115,6 +120,8 @@ export class KvState implements StateParts {
     if (this.chunks.size > 0) this.chunks.expire(timeMs);
     if (term === this.term) return;
     this.term = term;
+    const { count, settings } = this.adopted;
+    if (count > 0) this.adopted = { count, settings };
     this.leases.extendAll(timeMs, timeMs - lastMs);
   }
 
@@ -157,6 +164,7 @@ export class KvState implements StateParts {
     if (machineVersion >= KV_SINCE.locks) more.push(this.locks.lastToken);
     if (machineVersion >= KV_SINCE.stateTime) more.push(leases.hasLong ? this.timeMs : 0);
     if (this.birth !== undefined) more.push(this.birth);
+    if (adopted.changed !== undefined) more.push(adopted.changed);
     for (const { parts, ...upload } of this.chunks.all()) {
       more.push(
         Object.entries(upload).sort(),

@@ -1,6 +1,7 @@
 // changeSettings on real nodes, while a new leader has yet to log its start settings.
-import { createMemoryCluster } from 'coxswain';
+import { combineMachines, createMemoryCluster, partOf } from 'coxswain';
 import { changeSettings, KvMachine, readSettings } from 'coxswain/kv';
+import { ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 
 async function open(size, settings) {
@@ -32,4 +33,34 @@ test.each(['a', 'abc'])('new start settings of members %s do not undo a change',
   const node = ids === 'a' ? nodes[0] : await cluster.leader();
   await changeSettings(node, { keepVersions: 7 });
   expect(await settled(node)).toMatchObject({ keepVersions: 7, maxPins: 3 });
+});
+
+test.each([
+  [15, 3, 3],
+  [14, 5, 9],
+])('a second part of version %i keeps %i, then %i after changes to 3', async (two, first, next) => {
+  const clock = new ManualClock();
+  const finish = async (promise) => {
+    let isOver = false;
+    void Promise.allSettled([promise]).then(() => (isOver = true));
+    await clock.until(() => isOver);
+    return promise;
+  };
+  const settings = { keepVersions: 5, maxPins: 5 };
+  const stateMachine = async () => {
+    const parts = { one: await KvMachine.create(settings), two: await KvMachine.create(settings) };
+    return combineMachines(parts, [{ one: 15, two }]);
+  };
+  const cluster = await createMemoryCluster({ size: 1, stateMachine, clock });
+  onTestFinished(() => finish(cluster.close()));
+  // The start settings of the second part follow those of the first by a heartbeat.
+  const change = async (node) => {
+    await finish(changeSettings(partOf(node, 'two'), { keepVersions: 3 }));
+    await clock.advance(1000);
+    return finish(settled(partOf(node, 'two')));
+  };
+  expect(await change(cluster.nodes[0])).toMatchObject({ keepVersions: first, maxPins: 5 });
+  await finish(cluster.stop('a'));
+  Object.assign(settings, { keepVersions: 9, maxPins: 9 });
+  expect(await change(await cluster.start('a'))).toMatchObject({ keepVersions: next, maxPins: 9 });
 });

@@ -66,7 +66,7 @@ test('the model is another state than the real one', async () => {
 const VERSIONS = [8, 1, 6, 7, 2, 3, 4, 5];
 const STEPS = howMany(800, 2400);
 const runs = Array.from({ length: howMany(3, 16) }, (_, seed) => [VERSIONS[seed % 8], seed]);
-runs.push([14, 0]);
+runs.push([14, 0], [15, 0]);
 
 test.each(runs)('machine version %i agrees with the model: seed %i', async (version, seed) => {
   const draw = new Random(seed, 'model');

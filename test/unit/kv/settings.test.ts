@@ -79,6 +79,46 @@ test('settings that two leaders propose at the same time are adopted once', asyn
   expect(machine.machine.settings).toEqual(settings);
 });
 
+test.each([
+  [15, 7],
+  [14, 5],
+])('version %i: a change to 7 that overtakes start settings leaves %i', async (version, left) => {
+  const old = await TestMachine.create(few);
+  old.machineVersion = version;
+  settle(old, [old]);
+  const leader = await old.copy({ ...many, keepRevisions: 9 });
+  leader.term++;
+  const overtaken = leader.machine.ownCommand({ machineVersion: version, members: 2 });
+  leader.apply({ type: 'configure', settings: { keepVersions: 7 } });
+  const all = [leader, await leader.copy(few)];
+  for (const each of all) each.apply(overtaken);
+  expect(lead(leader, all)).toBe(false);
+  expect(leader.machine.settings).toMatchObject({ keepVersions: left, keepRevisions: 9 });
+  expect(all[1].machine.digest()).toBe(leader.machine.digest());
+});
+
+test('a new start option of a later leader still raises a changed setting', async () => {
+  const old = await TestMachine.create(few);
+  settle(old, [old]);
+  old.apply({ type: 'configure', settings: { keepVersions: 3 } });
+  const all = [await old.copy(many), old];
+  for (const each of all) each.term++;
+  settle(all[0], all);
+  expect(old.machine.settings.keepVersions).toBe(5);
+});
+
+test('a rename before any write and the first settings leaves all members equal', async () => {
+  const starts = [{ site: 'a@1' }, { site: 'b@1' }, {}];
+  const all = await Promise.all(starts.map((each) => TestMachine.create(each)));
+  for (const each of all) {
+    each.apply({ type: 'configure', settings: { site: 'eu@1' } });
+    each.term++;
+  }
+  settle(all[0], all);
+  expect(new Set(all.map(({ machine }) => machine.digest())).size).toBe(1);
+  expect(all[0].machine.settings.site).toBe('eu@1');
+});
+
 test.each([{ keepVersion: 5 }, { keepVersions: 0 }, { site: 'nobody' }])(
   'the settings %j are refused, and the error names the wrong one',
   async (settings) => {
