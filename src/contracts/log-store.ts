@@ -178,6 +178,14 @@ export interface LogStore {
   checkFiles?(): Promise<string | undefined>;
 
   /**
+   * Reads all records that `load` would, and yields the length of each read in bytes. Throws
+   * ERR_STORE_CORRUPT if a record is damaged. Without it, scrubbing reads the applied entries.
+   *
+   * @internal
+   */
+  checkRecords?(): AsyncIterable<number>;
+
+  /**
    * Closes the store. It must wait for a write that is in progress, and do nothing when called
    * twice.
    */

@@ -39,6 +39,11 @@ export class FolderStorage implements Storage {
       health: () => log().health?.() ?? {},
       close: () => log().close(),
       checkFiles: async () => log().checkFiles?.(),
+      ...(stores.log.checkRecords && {
+        async *checkRecords() {
+          yield* log().checkRecords?.() ?? [];
+        },
+      }),
       ...(stores.log.seal && { seal: async () => (await log().seal?.()) ?? (() => true) }),
     };
     this.snapshots = {

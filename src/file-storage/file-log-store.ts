@@ -133,12 +133,20 @@ export class FileLogStore implements LogStore {
     try {
       await this.#segments.checkHeaders();
     } catch (cause) {
-      const error = this.#readFailed(cause);
-      // An idle member may write nothing else, and the lost file may have had its identity.
-      if (isDamage(error)) await this.write(SEAL);
-      throw error;
+      throw await this.#checkFailed(cause);
     }
     return isReplaced ? `${dirname(folder)}: the vote file is missing or damaged` : undefined;
+  }
+
+  async *checkRecords(): AsyncIterable<number> {
+    // A pending compaction may remove damage that is known already.
+    await this.#writing;
+    this.#guard.check();
+    try {
+      yield* this.#segments.checkRecords();
+    } catch (cause) {
+      throw await this.#checkFailed(cause);
+    }
   }
 
   async seal(): Promise<() => boolean> {
@@ -153,6 +161,13 @@ export class FileLogStore implements LogStore {
 
   close(): Promise<void> {
     return this.#guard.close(() => this.#close());
+  }
+
+  async #checkFailed(cause: unknown): Promise<CoxswainError> {
+    const error = this.#readFailed(cause);
+    // An idle member may write nothing else, and the lost file may have had its identity.
+    if (isDamage(error)) await this.write(SEAL);
+    return error;
   }
 
   #readFailed(cause: unknown): CoxswainError {

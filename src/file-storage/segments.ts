@@ -12,6 +12,7 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { createFile, type Files, type LogFile, type LogFiles, unlessLost } from '../disk/index.ts';
 import { CoxswainError } from '../errors.ts';
+import { checkSegment, type WrittenSegment } from './check-segment.ts';
 import { type LogFolder, segmentName } from './load-log.ts';
 import type { ChainLink } from './record.ts';
 import type { RecordLocation } from './record-location.ts';
@@ -24,12 +25,7 @@ export interface SegmentsParts extends LogFolder {
   readonly begun: () => Promise<void>;
 }
 
-interface Known {
-  readonly number: number;
-  readonly seed: bigint;
-}
-
-interface OpenSegment extends Known {
+interface OpenSegment extends WrittenSegment {
   readonly file: LogFile;
   /** The length up to which it was filled with zeros. */
   readonly room: number;
@@ -37,6 +33,8 @@ interface OpenSegment extends Known {
   end: number;
 }
 
+/** Stands for a segment whose header is lost. */
+const UNREADABLE = { seed: 0n, before: { sequence: 0, checksum: 0n }, end: 0 };
 const SPARE = 'spare';
 /** The next segment is twice as long as the one that was filled before, within these limits. */
 const MIN_BYTES = 1024 * 1024;
@@ -52,7 +50,8 @@ const PIECE_BYTES = 1024 * 1024;
 export class Segments {
   readonly #parts: SegmentsParts;
   #store = 0n;
-  #known: Known[] = [];
+  /** The oldest first. The last one is `#current`, once that exists. */
+  #known: WrittenSegment[] = [];
   /** Segments that are still to be removed, the oldest first. */
   readonly #unneeded: number[] = [];
   #current: OpenSegment | undefined;
@@ -82,9 +81,9 @@ export class Segments {
   async load(segments: readonly RecoveredSegment[], oldest: number): Promise<void> {
     const newest = segments.at(-1);
     this.#store = newest?.header.store ?? randomNumber();
-    const seeds = new Map(segments.map(({ header }) => [header.number, header.seed]));
+    const found = new Map(segments.map(({ end, header }) => [header.number, { ...header, end }]));
     for (let number = oldest; number <= (newest?.header.number ?? 0); number++) {
-      this.#known.push({ number, seed: seeds.get(number) ?? 0n });
+      this.#known.push(found.get(number) ?? { ...UNREADABLE, number });
     }
     this.#before = newest;
     const { files, folder } = this.#parts;
@@ -115,6 +114,18 @@ export class Segments {
         throw new CoxswainError('ERR_STORE_CORRUPT', `${path} was cut short or overwritten`);
       } catch (cause) {
         if (this.seedOf(number) !== undefined) throw cause;
+      }
+    }
+  }
+
+  /** Yields the length of each read, and throws if a segment that is still needed is damaged. */
+  async *checkRecords(): AsyncIterable<number> {
+    // It takes a copy, because the log may grow faster than it is read.
+    for (const segment of [...this.#known]) {
+      try {
+        yield* checkSegment(this.#parts, segment);
+      } catch (cause) {
+        if (this.seedOf(segment.number) !== undefined) throw cause;
       }
     }
   }
@@ -167,9 +178,10 @@ export class Segments {
       return this.#beginNew({ ...last, end: this.#current?.end ?? found?.end ?? 0 });
     }
     const { begun, folder, logFiles } = this.#parts;
-    const { number, seed } = found.header;
+    const { before, number, seed } = found.header;
     const file = await logFiles.open(join(folder, found.name));
-    this.#current = { number, seed, file, room, end: found.end };
+    this.#current = { number, seed, before, file, room, end: found.end };
+    this.#known.splice(-1, 1, this.#current);
     // The process before may have ended before it wrote the seed to the vote file.
     await begun();
     if (this.#spareBytes === undefined) void this.#makeSpare();
@@ -212,8 +224,8 @@ export class Segments {
     const file = await logFiles.open(path);
     await this.#current?.file.close();
     const old = this.#known.at(-1);
-    this.#known.push({ number, seed });
-    this.#current = { number, seed, file, room, end: HEADER_BYTES };
+    this.#current = { number, seed, before, file, room, end: HEADER_BYTES };
+    this.#known.push(this.#current);
     await begun();
     this.#isDone = false;
     this.#failedAt = undefined;
@@ -233,7 +245,7 @@ export class Segments {
   }
 
   /** The segment into which records are written. Call it after `begin`. */
-  get current(): Known & { readonly isEmpty: boolean } {
+  get current(): Pick<WrittenSegment, 'number' | 'seed'> & { readonly isEmpty: boolean } {
     const { end, number, seed } = this.#open();
     return { number, seed, isEmpty: end === HEADER_BYTES };
   }

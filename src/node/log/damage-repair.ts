@@ -31,11 +31,15 @@ export class DamageRepair {
     return this.#log !== undefined || this.#snapshot !== undefined;
   }
 
+  get isReplacingLog(): boolean {
+    return this.#log !== undefined;
+  }
+
   fileWasReplaced(problem: string): void {
     this.#report(problem, 'a file was damaged, so this member has written it again');
   }
 
-  /** The damaged entries must be committed. */
+  /** The log is replaced once its present entries are applied. */
   logIsDamaged(problem: string): void {
     if (this.#log !== undefined) return;
     this.#log = new LogReplacement(this.#parts);
