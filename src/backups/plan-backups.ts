@@ -1,6 +1,7 @@
 // Decides what a schedule uploads and removes. The names give the order of the files
 // (`file-order.ts`), so the rule is short: a backup is due unless the last one is from this period,
-// and the last `keep` backups stay.
+// and the last `keep` backups stay, without counting those that a wrong clock has added
+// (`kept-backups.ts`).
 //
 // Two kinds of backups are doubtful, and do not push out others:
 //
@@ -60,7 +61,7 @@ export function planBackups(
   const timely = backups.filter((backup) => !ahead.has(backup));
   const needed = new Set([
     ...keptBackups(backups, keep, everyMs),
-    ...keptBackups(timely, keep, everyMs),
+    ...keptBackups(timely, keep, everyMs).slice(0, keep),
     ...(last?.name === memory.confirmed ? [] : backToEarlierPeriod(timely, everyMs)),
   ]);
   const oldest = backups.findLast((backup) => needed.has(backup));
