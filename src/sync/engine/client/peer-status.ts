@@ -49,8 +49,8 @@ export interface SyncPeerStatus extends NamespaceGap {
   readonly resolverMismatches: readonly ResolverMismatch[];
   /**
    * The number of the peer's revisions that this site lacks, as far as this member knows. It is 0
-   * at a site that only pushes. Revisions that hold nothing for this site count too, so the number
-   * can stay above 0 for a `current` peer without an address.
+   * at a site that only pushes. For a peer without an address, it is 0 once that peer's last push
+   * is complete: only the peer knows whether it has more to send.
    */
   readonly lag: { readonly revisions: number };
   /** How far the peer's clock is ahead, in ms. */
