@@ -20,6 +20,18 @@ export const SITES: readonly Mutant[] = [
     ],
   },
   {
+    name: 'only-peer-reveals-no-fork',
+    bug: 'no scan follows a restore if the only peer has read both histories',
+    source: 'coxswain 0.5.0',
+    edits: [
+      {
+        file: 'src/sync/stream/first-contact.ts',
+        find: '!isLost(log, cursor)) return true;',
+        replace: '!isLost(log, cursor)) return false;',
+      },
+    ],
+  },
+  {
     name: 'empty-batches-are-written',
     bug: 'a site stores its checkpoint after each pull, which triggers another pull, forever',
     source: 'pouchdb#6597',

@@ -297,3 +297,29 @@ test('sites that keep only one revision stop storing confirmations', async () =>
   await world.clock.advance(5 * 60_000);
   expect([us.get('eu'), us.machine.revision]).toEqual([1, revision]);
 });
+
+test('a restore loses no write if the only peer that the site has met reveals it later', async () => {
+  const scene = await setUp(['ap']);
+  const { peers, world } = scene;
+  peers[0].engine.addPeer({ site: 'eu' });
+  peers.push(await world.site('eu', { peers: ['ap'] }));
+  await scene.pass();
+  world.lines.cut('ap');
+  await scene.pass();
+  const image = await scene.us.image();
+  peers[1].engine.addPeer({ site: 'us' });
+  scene.us.engine.addPeer({ site: 'eu', addresses: ['eu'] });
+  await scene.us.keys().set('before', 1);
+  await scene.write(20);
+  await scene.pass();
+  world.lines.cut('us');
+  await scene.restart(image);
+  await scene.edit();
+  for (const absent of ['eu', 'us', 'eu']) {
+    world.lines.heal();
+    world.lines.cut(absent);
+    await scene.pass();
+  }
+  expect([scene.epochs, peers[0].get('position')]).toEqual([['restored'], 19]);
+  await scene.expectEverywhere({ before: 1 });
+});
