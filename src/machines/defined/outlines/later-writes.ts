@@ -8,13 +8,15 @@ import { decodeKey } from '../large-map/entry-codec.ts';
 import type { RowChange } from '../recorder/change-format.ts';
 import type { ChangePosition } from '../transactions/change-position.ts';
 
-/** A start may never follow, so only this many keys are noted or moved after the trial. */
+/** A start may never follow, so only this many changes are noted after the trial. */
 const MAX_WORK = 200_000;
+/** After the trial, an array is no longer watched if a splice would have to move more keys. */
+const MAX_MOVED = 500;
 
 export class LaterWrites {
   /** False once the trial has ended. */
   isOpen = true;
-  readonly #fields: ReadonlySet<string | null>;
+  readonly #fields: Set<string | null>;
   /** A snapshot or a repair replaces this object. */
   readonly #position: ChangePosition | undefined;
   /** The entry up to which all writes are noted. A patch leaves it behind. */
@@ -51,7 +53,7 @@ export class LaterWrites {
     else if (change.kind === 'putEntry') keys.add(decodeKey(change.entry, 0));
     else if (change.kind === 'splice' && change.inserted !== change.removed) {
       const { at, inserted, removed } = change;
-      if (!this.isOpen) this.#work += keys.size;
+      if (!this.isOpen && keys.size > MAX_MOVED) this.#fields.delete(change.field);
       const left = [...(keys as Set<number>)].filter((key) => key < at || key >= at + removed);
       const moved = left.map((key) => (key < at ? key : key + inserted - removed));
       this.#keys.set(change.field, new Set(moved));

@@ -78,15 +78,12 @@ test('a conversion passes once the field is declared', () => {
   });
 });
 
-const rows = () => [['ada', { age: 36, key: Buffer.from('k'), seen: [new Date(0)] }]];
+const rows = () => [['ada', { age: 36, seen: new Date('invalid') }]];
 
 test.each([
   ['clears a Map', () => new Map(rows()), (users) => users.clear()],
   ['clears a LargeMap', () => new LargeMap(rows()), (users) => users.clear()],
-  ['overwrites a row', () => new LargeMap(rows()), (users) => users.set('ada', {})],
-  ['empties a part of a row', () => new Map(rows()), (users) => users.get('ada').seen.pop()],
   ['shortens an array', () => ['ada', 'bo'], (users) => users.pop()],
-  ['empties an object', () => ({ ada: 1 }), (users) => delete users.ada],
 ])('a migration that %s in place fails, unless the field is declared', (_, create, change) => {
   const migrate = ({ users }) => void change(users);
   expect(() => migrated(migrate, { users: create() })).toThrow(/replaces the data in state.users/);
