@@ -39,7 +39,8 @@ function addedByJumps(visits: readonly Visit[]): ReadonlySet<NamedBackup> {
     const ends = `${before.period} ${after.period}`;
     if (excused.has(ends) || !isDetour(before.period, visit.period, after.period)) continue;
     excused.add(ends);
-    for (const backup of visit.backups) extra.add(backup);
+    // A detour across a whole period stands for that period, or a purge would miss its date.
+    if (after.period <= before.period + 1) for (const backup of visit.backups) extra.add(backup);
     if (before.period === after.period) extra.add(after.first);
     at++;
   }

@@ -11,3 +11,12 @@ test.each([
   const backups = [33, 32, 31, 30, 20, 10].map((atMs) => ({ atMs, name: `${atMs}`, prefix: 'a' }));
   expect(keptBackups(backups, keep, 10).map(({ atMs }) => atMs)).toEqual(kept);
 });
+
+import { expect, test } from 'vitest';
+import { keptBackups } from '../../../src/backups/kept-backups.ts';
+
+test('a wrongly dated backup counts if it stands for a period that has really passed', () => {
+  const days = [1005, 639, 1003, 637, 1001];
+  const backups = days.map((day, at) => ({ atMs: day * 86_400_000, era: 2 - Math.floor(at / 2) }));
+  expect(keptBackups(backups, 3, 86_400_000)).toEqual(backups.slice(0, 3));
+});
