@@ -81,6 +81,7 @@ export class BatchApplier {
     runId: number = this.#site.runId,
   ): Promise<boolean> {
     return peer.inTurn(async () => {
+      peer.isApplying = true;
       try {
         const isApplied = await this.#apply(peer, batch, runId);
         if (isApplied) resumeReceiving(this.#site, peer);
@@ -88,6 +89,8 @@ export class BatchApplier {
       } catch (error) {
         peer.hasMore = true;
         throw isOverQuota(error) ? pauseReceiving(this.#site, peer, error) : error;
+      } finally {
+        peer.isApplying = false;
       }
     });
   }

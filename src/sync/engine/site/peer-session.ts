@@ -41,6 +41,8 @@ export class PeerSession {
   checked = 0;
   /** The last batch from the peer was not all that it had, or could not be applied. */
   hasMore = false;
+  /** A batch from the peer has arrived, and is not stored yet. */
+  isApplying = false;
   /** The last batch exceeded a quota of this site, whose checkpoint was stored at `revision`. */
   overQuota: { readonly reason: string; readonly revision: number } | undefined;
   /** The number of consecutive batches after this checkpoint that were too large. */
