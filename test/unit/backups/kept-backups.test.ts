@@ -12,9 +12,6 @@ test.each([
   expect(keptBackups(backups, keep, 10).map(({ atMs }) => atMs)).toEqual(kept);
 });
 
-import { expect, test } from 'vitest';
-import { keptBackups } from '../../../src/backups/kept-backups.ts';
-
 test('a wrongly dated backup counts if it stands for a period that has really passed', () => {
   const days = [1005, 639, 1003, 637, 1001];
   const backups = days.map((day, at) => ({ atMs: day * 86_400_000, era: 2 - Math.floor(at / 2) }));
