@@ -26,8 +26,8 @@ export const SITES: readonly Mutant[] = [
     edits: [
       {
         file: 'src/sync/stream/first-contact.ts',
-        find: 'cursor.revision))) return true;',
-        replace: 'cursor.revision))) return false;',
+        find: '!isLost(log, cursor)) return true;',
+        replace: '!isLost(log, cursor)) return false;',
       },
     ],
   },

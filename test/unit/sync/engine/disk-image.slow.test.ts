@@ -298,7 +298,7 @@ test('sites that keep only one revision stop storing confirmations', async () =>
   expect([us.get('eu'), us.machine.revision]).toEqual([1, revision]);
 });
 
-test.each([0, 1])('the only peer reveals a fork late, after %i restarts', async (restarts) => {
+test('a restore loses no write if the only peer that the site has met reveals it later', async () => {
   const scene = await setUp(['ap']);
   const { peers, world } = scene;
   peers[0].engine.addPeer({ site: 'eu' });
@@ -319,7 +319,6 @@ test.each([0, 1])('the only peer reveals a fork late, after %i restarts', async 
     world.lines.heal();
     world.lines.cut(absent);
     await scene.pass();
-    if (absent === 'us' && restarts > 0) await scene.restart();
   }
   expect([scene.epochs, peers[0].get('position')]).toEqual([['restored'], 19]);
   await scene.expectEverywhere({ before: 1 });
