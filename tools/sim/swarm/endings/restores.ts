@@ -11,6 +11,8 @@ import { firstLeftOut, listOrders, recoverFrom } from './offline-tools.ts';
 
 /** After faults of the store, the backups get ten minutes in all to become complete again. */
 const GRACES_MS = [70_000, 530_000];
+/** The default of the backups' `timeoutMs`. */
+const UPLOAD_LIMIT_MS = 3_600_000;
 const MARGIN_MS = 100;
 
 export async function tryRestores(world: World, final: State): Promise<void> {
@@ -31,6 +33,11 @@ export async function tryRestores(world: World, final: State): Promise<void> {
     const mayLag = hasArchive && world.has('machine') && history.hasEvent('store-hangs');
     const isLagging = mayLag && 'code' in (await listOrders(store.files));
     if (isLagging || !isDeepStrictEqual(result, final)) result = await restoreAfter(ms);
+  }
+  // An emptied store needs a new backup, and an upload that hangs lasts until its time limit.
+  const mayStillHang = history.hasEvent('store-emptied') && history.hasEvent('store-hangs');
+  if (mayStillHang && ![...store.files.keys()].some((name) => parseBackupName(name))) {
+    result = await restoreAfter(UPLOAD_LIMIT_MS);
   }
   world.note(`the store has ${[...store.files.keys()].join(' ')}`);
   history.restores.push({ source: 'backups', result });
