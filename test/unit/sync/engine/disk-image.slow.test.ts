@@ -298,7 +298,7 @@ test('sites that keep only one revision stop storing confirmations', async () =>
   expect([us.get('eu'), us.machine.revision]).toEqual([1, revision]);
 });
 
-test('a restore loses no write if the only peer that the site has met reveals it later', async () => {
+test('a restore loses no write if the only known peer reveals it later', async () => {
   const scene = await setUp(['ap']);
   const { peers, world } = scene;
   peers[0].engine.addPeer({ site: 'eu' });
