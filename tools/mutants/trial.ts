@@ -111,7 +111,10 @@ async function isDueToBug(
   if (baseline.caught && baseline.limitSeconds === undefined) {
     throw new Error(`${layer} fails without a planted bug: ${baseline.test ?? baseline.reason}`);
   }
-  return !baseline.caught && (file !== undefined || baseline.seconds < quickSeconds);
+  if (baseline.caught || file !== undefined || limitSeconds === undefined) return !baseline.caught;
+  if (baseline.seconds >= quickSeconds) return false;
+  // The first run in a copy also compiles the sources, so on a busy host it can seem to hang.
+  return (await withBug(copy, mutant, () => runAgain(verdict, copy.root, mutant, options))).caught;
 }
 
 /** The first layer that failed, and how many seconds all layers took up to then. */
