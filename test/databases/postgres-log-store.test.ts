@@ -29,7 +29,8 @@ describe.skipIf(server === undefined)('PostgresLogStore', () => {
     await store.load();
     const second = PostgresLogStore.open(url, schema);
     await expect(second).rejects.toMatchObject({ code: 'ERR_STORE_LOCKED' });
-    const admin = new pg.Pool({ connectionString: url });
+    const admin = new pg.Client({ connectionString: url });
+    await admin.connect();
     await admin.query(`select pg_terminate_backend(pid) from pg_stat_activity
       where datname = current_database() and pid <> pg_backend_pid()`);
     await admin.end();
