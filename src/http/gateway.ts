@@ -24,6 +24,7 @@ import { grantResult, ownedGrant, requireLease } from './access/lease-owners.ts'
 import {
   checkCommandRights,
   denied,
+  type KeyRight,
   requireNamespace,
   requireRight,
   setAuthor,
@@ -97,9 +98,8 @@ export class Gateway {
     name?: SequenceName,
   ): Promise<Proposed<unknown>> {
     const { node } = this;
-    const defined = this.#definedCall(principal, sent);
-    if (defined?.handWritten !== undefined)
-      return this.#proposeChecked(principal, defined, wait, name);
+    const defined = this.#definedCall(principal, 'write', sent);
+    if (defined?.handWritten !== undefined) return this.#proposeChecked(defined, wait, name);
     const command = defined?.commandOf?.(defined.call, principal.name) ?? sent;
     const checking = this.#checkCommand(principal, command, defined, wait);
     if (name === undefined) {
@@ -133,7 +133,7 @@ export class Gateway {
     const isVersions = isPlainObject(query) && query['type'] === 'machine-versions';
     const isPurge = isPlainObject(query) && query['type'] === 'purge-status';
     if (isPurge) requireRight(principal, 'admin');
-    const defined = this.#definedCall(principal, query);
+    const defined = this.#definedCall(principal, 'read', query);
     if (!isVersions && !isPurge && defined === undefined) return undefined;
     const answer = this.node.read(query as never, options);
     return defined?.handWritten === undefined ? answer : answer.catch(asReply);
@@ -141,12 +141,10 @@ export class Gateway {
 
   /** Only the output of the schema is logged, in an envelope that nothing else has touched. */
   #proposeChecked(
-    principal: Principal,
     { call, handWritten, machine = '' }: DefinedCall,
     wait: WaitOptions,
     name: SequenceName | undefined,
   ): Promise<Proposed<unknown>> {
-    requireRight(principal, 'write');
     if (nameOfCall(call) !== 'propose' || name === undefined || handWritten === undefined) {
       throw badRequest(`the machine '${machine}' is written by hand: its only command is propose`);
     }
@@ -155,7 +153,7 @@ export class Gateway {
 
   /** Throws unless this is a query of a defined machine that the token may read. */
   requireWatchable(principal: Principal, query: unknown): void {
-    const defined = this.#definedCall(principal, query);
+    const defined = this.#definedCall(principal, 'read', query);
     if (defined === undefined || (defined.machine === undefined) !== (this.#keys === undefined))
       throw badRequest('this member has no defined machine that the query could be for');
   }
@@ -188,7 +186,6 @@ export class Gateway {
     wait: WaitOptions,
   ): Promise<void> | undefined {
     if (defined !== undefined) {
-      requireRight(principal, 'write');
       if (kindOfCall(defined.call) === 'patch') throw denied('a patch goes to /v1/machine-data');
       return this.#isSafe(defined) ? undefined : this.#checkDefined(defined, wait);
     }
@@ -212,7 +209,7 @@ export class Gateway {
       for (const lease of new Set(leases)) {
         // Otherwise it could be granted to somebody else before this command is applied.
         if (lease > applied) throw denied(`lease ${lease} has not been granted`);
-        requireLease(principal, keys, lease);
+        requireLease(principal, 'write', keys, lease);
       }
     });
   }
@@ -241,15 +238,16 @@ export class Gateway {
   }
 
   /** Returns undefined for the commands and queries of keys. Checks the machine's namespace. */
-  #definedCall(principal: Principal, value: unknown): DefinedCall | undefined {
+  #definedCall(principal: Principal, right: KeyRight, value: unknown): DefinedCall | undefined {
     if (isCall(value)) {
+      requireRight(principal, right);
       if (principal.namespaces === undefined) return { machine: undefined, call: value };
       throw denied('a machine without a name needs a token for all namespaces');
     }
     if (!isPlainObject(value) || value['type'] !== 'machine') return undefined;
     const { call, machine } = value;
     if (typeof machine !== 'string' || !isCall(call)) throw badRequest('the call is malformed');
-    requireNamespace(principal, machine);
+    requireNamespace(principal, right, machine);
     const served = this.machines.get(machine);
     if (served !== undefined && !principal.sharesFolder) requireSchema(machine, served);
     return { machine, call, handWritten: served?.handWritten, commandOf: served?.commandOf };

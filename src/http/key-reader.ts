@@ -52,18 +52,20 @@ export class KeyReader {
       if (this.#bytes >= ANSWER_BYTES || !this.#reservation.hasRoom()) return undefined;
       const isLong =
         query.type === 'list' && typeof query.limit === 'number' && query.limit > PAGE_KEYS;
-      const asked = isLong ? { ...query, limit: PAGE_KEYS } : visibleQuery(this.#principal, query);
+      const asked = isLong
+        ? { ...query, limit: PAGE_KEYS }
+        : visibleQuery(this.#principal, query, keys);
       const { answer, bytes } = keys.queryPage(asked, this.#pageBytes);
       this.#bytes += bytes;
       this.#reservation.hold(bytes);
-      for (const lease of leases) requireLease(this.#principal, keys, lease);
+      for (const lease of leases) requireLease(this.#principal, 'read', keys, lease);
       return withoutOwner(answer);
     });
   }
 
-  /** A linearizable read. Rejects with ERR_QUEUE_FULL if there is no room for the answer. */
-  async read(query: KvQuery): Promise<KvAnswer> {
-    const answer = await this.tryRead(query, {});
+  /** Rejects with ERR_QUEUE_FULL if there is no room for the answer. */
+  async read(query: KvQuery, options: ReadOptions = {}): Promise<KvAnswer> {
+    const answer = await this.tryRead(query, options);
     if (answer !== undefined) return answer;
     const message = 'too many long responses are in progress; try again';
     throw new HttpError(429, 'ERR_QUEUE_FULL', message, { 'retry-after': '1' });

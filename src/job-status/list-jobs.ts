@@ -15,7 +15,7 @@ export interface JobRange {
   /** The name of the last job on the page before, or the empty string. */
   readonly after: string;
   /** Undefined: all. A job belongs to the namespace before the first `/` in its name. */
-  readonly namespaces: ReadonlySet<string> | undefined;
+  readonly namespaces: Pick<ReadonlySet<string>, 'has'> | undefined;
   readonly nowMs: number;
 }
 

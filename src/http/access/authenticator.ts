@@ -16,6 +16,7 @@ import type { ApiHandlerOptions } from '../options.ts';
 import {
   type Principal,
   parseTokenFile,
+  patternWarnings,
   readTokenFile,
   type TokenTable,
   tableOf,
@@ -43,7 +44,9 @@ export class Authenticator {
   readonly #admin: TokenTable;
   readonly #mistakes: HostMistakes;
   #hasWarned = false;
-  #table: TokenTable;
+  #table: TokenTable = new Map();
+  /** Why the file of tokens cannot be used at present. */
+  #fileFault: string | undefined;
   #cancel: Cancel | undefined;
 
   /** Throws ERR_INVALID_OPTION. */
@@ -60,12 +63,17 @@ export class Authenticator {
     this.#mistakes = mistakes;
     this.#admin = tableOf(token === undefined ? [] : [{ name: 'admin', token, may: 'admin' }]);
     if (typeof tokens !== 'string') {
-      this.#table = tableOf(tokens === undefined ? [] : tokens);
+      this.#use(tableOf(tokens === undefined ? [] : tokens));
       return;
     }
     const bytes = readTokenFile(tokens);
-    this.#table = parseTokenFile(bytes);
+    this.#use(parseTokenFile(bytes));
     this.#follow(tokens, bytes, clock, mistakes);
+  }
+
+  /** True while the file of tokens cannot be used. Undefined if there is no such file. */
+  get isFileFailing(): boolean | undefined {
+    return this.#cancel && this.#fileFault !== undefined;
   }
 
   /** Throws ERR_ACCESS_DENIED. */
@@ -110,21 +118,26 @@ export class Authenticator {
     this.#cancel?.();
   }
 
+  #use(table: TokenTable): void {
+    this.#table = table;
+    for (const warning of patternWarnings(table)) this.#mistakes.warn(warning, warning);
+  }
+
   /** Polls, because file events miss a swapped symbolic link, which is how Kubernetes updates. */
   #follow(path: string, first: Buffer, clock: Clock, mistakes: HostMistakes): void {
     let known = first;
-    let reported = '';
     const reload = () => {
       this.#cancel = clock.after(RELOAD_MS, reload);
       try {
         const bytes = readTokenFile(path);
-        if (!bytes.equals(known)) this.#table = parseTokenFile(bytes);
+        if (!bytes.equals(known)) this.#use(parseTokenFile(bytes));
         known = bytes;
-        reported = '';
+        this.#fileFault = undefined;
       } catch (error) {
         const { message } = error as Error;
-        if (message !== reported) mistakes.tell('the previous tokens stay active', error, {});
-        reported = message;
+        if (message !== this.#fileFault)
+          mistakes.tell('the previous tokens stay active', error, {});
+        this.#fileFault = message;
       }
     };
     this.#cancel = clock.after(RELOAD_MS, reload);

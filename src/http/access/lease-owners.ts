@@ -7,7 +7,7 @@
 import type { KvAnswer, KvCommand, KvMachine, KvResult } from '../../kv/index.ts';
 import { checkCommand } from '../../kv/internal.ts';
 import type { SequenceName } from '../../raft/internal.ts';
-import { denied, LEASE_OWNERS, namespaceOfLock } from './rights.ts';
+import { denied, isAllowed, type KeyRight, LEASE_OWNERS, namespaceOfLock } from './rights.ts';
 import type { Principal } from './tokens.ts';
 
 /** Each attempt of a call must result in the same command. Throws ERR_INVALID_OPTION. */
@@ -36,7 +36,12 @@ export function withoutOwner(answer: KvAnswer): KvAnswer {
 }
 
 /** Throws ERR_ACCESS_DENIED. A lease that does not exist on this member passes. */
-export function requireLease(principal: Principal, machine: KvMachine, lease: number): void {
+export function requireLease(
+  principal: Principal,
+  right: KeyRight,
+  machine: KvMachine,
+  lease: number,
+): void {
   const { name, namespaces } = principal;
   if (namespaces === undefined) return;
   let isEmpty = true;
@@ -44,7 +49,8 @@ export function requireLease(principal: Principal, machine: KvMachine, lease: nu
   for (const held of machine.namesOfLease(lease)) {
     isEmpty = false;
     const owner = ownerIn(held);
-    if (owner === undefined ? namespaces.has(namespaceOfLock(held)) : owner === name) continue;
+    const namespace = namespaceOfLock(held);
+    if (owner === undefined ? isAllowed(principal, right, namespace) : owner === name) continue;
     throw denied(`lease ${lease} has an owner, a key or a lock that is closed to '${name}'`);
   }
   if (isEmpty && machine.query({ type: 'lease', lease }).lease !== undefined) {

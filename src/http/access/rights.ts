@@ -2,10 +2,13 @@
 // counts: a condition tells what is in a key, and revoking a lease deletes keys and frees a lock.
 // Whatever is not listed here is refused, so a new command is closed to clients until it is added.
 import { CoxswainError } from '../../errors.ts';
-import type { Condition, KvCommand, KvQuery, Write } from '../../kv/index.ts';
+import type { Condition, KvCommand, KvMachine, KvQuery, Write } from '../../kv/index.ts';
 import { INTERNAL_NAMESPACES, PURGED_NAMESPACES } from '../../kv/internal.ts';
 import { isObject } from '../../lib/check-arguments.ts';
+import { type Grant, isGranted } from '../../lib/grants.ts';
 import type { Principal, Right } from './tokens.ts';
+
+export type KeyRight = Grant['may'];
 
 const RANKS: Readonly<Record<Right, number>> = { read: 0, write: 1, admin: 2 };
 /** The locks in this namespace record the owners of leases. */
@@ -17,13 +20,28 @@ const JOB_NAME = /^(?:\.jobs|\.every|\.cluster\/(?:jobs|runs|schedules))\/(?<nam
 const RUN_NAME = /^\.jobs\/(?<namespace>[^/]*) \d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/;
 const NO_LEASES: readonly number[] = [];
 
+/** Decides every access to a namespace, and so to its keys, locks, jobs and machine. */
+export function isAllowed(principal: Principal, right: KeyRight, namespace: string): boolean {
+  const { grants, may, namespaces } = principal;
+  if (grants === undefined)
+    return RANKS[may] >= RANKS[right] && namespaces?.has(namespace) !== false;
+  // The name may come from a call that has not been validated yet.
+  return typeof namespace === 'string' && isGranted(grants, right, namespace);
+}
+
+/** Passes if the token has the right anywhere, so it is not enough for what has a namespace. */
 export function requireRight(principal: Principal, right: Right): void {
   if (RANKS[principal.may] >= RANKS[right]) return;
   throw denied(`the token '${principal.name}' may ${principal.may}, but this needs ${right}`);
 }
 
 /** Leave `key` out for a prefix, or for the whole namespace. */
-export function requireKey(principal: Principal, namespace: unknown, key: unknown = ''): void {
+export function requireKey(
+  principal: Principal,
+  right: KeyRight,
+  namespace: unknown,
+  key: unknown = '',
+): void {
   if (typeof namespace !== 'string' || namespace === '' || namespace.includes('/')) {
     throw invalid("a namespace is a string that is not empty, without '/'");
   }
@@ -33,19 +51,21 @@ export function requireKey(principal: Principal, namespace: unknown, key: unknow
   if (owner === undefined && INTERNAL_NAMESPACES.includes(namespace) && !principal.sharesFolder) {
     throw denied(`the namespace '${namespace}' is internal`);
   }
-  requireNamespace(principal, owner ?? namespace);
+  requireNamespace(principal, right, owner ?? namespace);
 }
 
-export function requireNamespace({ name, namespaces }: Principal, namespace: string): void {
-  if (namespaces === undefined || namespaces.has(namespace)) return;
-  throw denied(`the token '${name}' has no permissions in the namespace '${namespace}'`);
+export function requireNamespace(principal: Principal, right: KeyRight, namespace: string): void {
+  if (isAllowed(principal, right, namespace)) return;
+  requireRight(principal, right);
+  const what = isAllowed(principal, 'read', namespace) ? 'may only read' : 'has no permissions in';
+  throw denied(`the token '${principal.name}' ${what} the namespace '${namespace}'`);
 }
 
-function requireLock(principal: Principal, lock: unknown): void {
+function requireLock(principal: Principal, right: KeyRight, lock: unknown): void {
   if (typeof lock !== 'string') throw invalid('the name of a lock is a string');
   if (firstSegment(lock) === LEASE_OWNERS)
     throw denied(`the locks in '${LEASE_OWNERS}' are internal`);
-  requireNamespace(principal, namespaceOfLock(lock));
+  requireNamespace(principal, right, namespaceOfLock(lock));
 }
 
 export function namespaceOfLock(lock: string): string {
@@ -66,7 +86,7 @@ export function checkCommandRights(principal: Principal, command: KvCommand): re
   }
   requireRight(principal, 'write');
   if ((command?.type as string) === 'keep-lease') {
-    requireNamespace(principal, Reflect.get(command, 'machine'));
+    requireNamespace(principal, 'write', Reflect.get(command, 'machine'));
     return NO_LEASES;
   }
   switch (command?.type) {
@@ -84,16 +104,17 @@ export function checkCommandRights(principal: Principal, command: KvCommand): re
       return lease === undefined ? leases : [lease, ...leases];
     }
     case 'acquire':
-      requireLock(principal, command.lock);
+      requireLock(principal, 'write', command.lock);
       return NO_LEASES;
     case 'pin':
     case 'unpin':
-      requireKey(principal, command.namespace, command.key);
+      requireKey(principal, 'write', command.namespace, command.key);
       return NO_LEASES;
     case 'prune':
       requireRight(principal, 'admin');
       // A purge needs this. It shows no record, and leaves the current version of each.
-      if (!PURGED_NAMESPACES.includes(command.namespace)) requireKey(principal, command.namespace);
+      if (!PURGED_NAMESPACES.includes(command.namespace))
+        requireKey(principal, 'write', command.namespace);
       return NO_LEASES;
     case 'evict':
     case 'compact':
@@ -118,18 +139,18 @@ export function checkQueryRights(principal: Principal, query: KvQuery): readonly
   switch (query?.type) {
     case 'get':
     case 'history':
-      requireKey(principal, query.namespace, query.key);
+      requireKey(principal, 'read', query.namespace, query.key);
       return NO_LEASES;
     case 'list':
       if (!isListOfJobs(query) || principal.namespaces !== undefined) {
-        requireKey(principal, query.namespace);
+        requireKey(principal, 'read', query.namespace);
       }
       return NO_LEASES;
     case 'changes':
-      requireKey(principal, query.namespace);
+      requireKey(principal, 'read', query.namespace);
       return NO_LEASES;
     case 'lock':
-      requireLock(principal, query.lock);
+      requireLock(principal, 'read', query.lock);
       return NO_LEASES;
     case 'lease':
       return [query.lease];
@@ -151,10 +172,12 @@ export function checkQueryRights(principal: Principal, query: KvQuery): readonly
 }
 
 /** Limits a list of namespaces to those that the token may see. */
-export function visibleQuery({ namespaces }: Principal, query: KvQuery): KvQuery {
-  if (query.type !== 'namespaces' || namespaces === undefined) return query;
-  const { only = [...namespaces] } = query;
-  return { ...query, only: Array.isArray(only) ? only.filter((it) => namespaces.has(it)) : [] };
+export function visibleQuery(principal: Principal, query: KvQuery, keys: KvMachine): KvQuery {
+  if (query.type !== 'namespaces' || principal.namespaces === undefined) return query;
+  const candidates = principal.grants ? keys.overview.namespaces : principal.namespaces;
+  const { only = [...candidates.keys()] } = query;
+  const isVisible = (name: string) => isAllowed(principal, 'read', name);
+  return { ...query, only: Array.isArray(only) ? only.filter(isVisible) : [] };
 }
 
 /** Makes the token's name the author. It changes the command, which the handler owns. */
@@ -182,15 +205,15 @@ function checkTransaction(
 }
 
 function checkWrite(principal: Principal, { key, namespace, received }: Write): void {
-  requireKey(principal, namespace, key);
+  requireKey(principal, 'write', namespace, key);
   if (received !== undefined) throw denied('only sites may send versions');
   if (namespace.endsWith('.conflicts')) throw denied('only members write records of conflicts');
 }
 
 function checkCondition(principal: Principal, condition: Condition): void {
-  if ('lock' in condition) requireLock(principal, condition.lock);
+  if ('lock' in condition) requireLock(principal, 'read', condition.lock);
   if (!('namespace' in condition)) return;
-  requireKey(principal, condition.namespace, 'key' in condition ? condition.key : '');
+  requireKey(principal, 'read', condition.namespace, 'key' in condition ? condition.key : '');
 }
 
 function isListOfJobs({ namespace, prefix }: KvQuery & { readonly type: 'list' }): boolean {

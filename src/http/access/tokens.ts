@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs';
 import { checkText, invalidOption } from '../../host/index.ts';
 import { checkArgument, isPlainObject, oneOf } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
+import { checkGrants, type Grant, isPattern } from '../../lib/grants.ts';
+import { explainJson } from '../../lib/json-syntax.ts';
 import { checkToken, secretDigest } from '../common/index.ts';
 
 /** What a token may do. Each right includes those before it. */
@@ -16,21 +18,27 @@ export interface AccessToken {
   readonly token?: string | undefined;
   /** The SHA-256 digest of the token, in hex, so that members need not store the secret. */
   readonly sha256?: string | undefined;
+  /** Beside `grants` it gives nothing, and no grant may exceed it. A file may then omit it. */
   readonly may: Right;
   /**
-   * The namespaces that it may use. A lock or a job belongs to the namespace before the first `/`
-   * in its name, and a defined machine to the namespace with its name. Default: all.
+   * The exact names of the namespaces that it may use. A lock or a job belongs to the namespace
+   * before the first `/` in its name, and a defined machine to the namespace with its name.
+   * Default: all.
    */
   readonly namespaces?: readonly string[] | undefined;
+  /** In place of `namespaces`: permissions that differ between namespaces, or that use patterns. */
+  readonly grants?: readonly Grant[] | undefined;
 }
 
 /** The sender of a request. */
 export interface Principal {
   /** Undefined for a local program, if there are no tokens. */
   readonly name: string | undefined;
+  /** Its highest right in any namespace. `isAllowed` decides for one namespace. */
   readonly may: Right;
-  /** Undefined: all. */
+  /** The namespaces that its token names exactly. Undefined if it is not limited to namespaces. */
   readonly namespaces: ReadonlySet<string> | undefined;
+  readonly grants?: readonly Grant[];
   /**
    * A process that shares the member's data directory. It may do all that the member's own code
    * may.
@@ -41,7 +49,7 @@ export interface Principal {
 /** Principals by the digests of their tokens. */
 export type TokenTable = ReadonlyMap<string, Principal>;
 
-const FIELDS: readonly string[] = ['name', 'token', 'sha256', 'may', 'namespaces'];
+const FIELDS: readonly string[] = ['name', 'token', 'sha256', 'may', 'namespaces', 'grants'];
 const RIGHT = oneOf('read', 'write', 'admin');
 const HIDDEN = '(not shown)';
 
@@ -68,7 +76,10 @@ export function tableOf(tokens: unknown): TokenTable {
     }
     const given = entry as unknown as AccessToken;
     const digest = digestOf(place, given);
-    if (table.has(digest)) throw invalidOption(place, HIDDEN, 'a token that no other entry has');
+    if (table.has(digest)) {
+      const accepted = 'a token that no other entry has; for several permissions, use grants';
+      throw invalidOption(place, HIDDEN, accepted);
+    }
     table.set(digest, principalOf(place, given));
   }
   return table;
@@ -94,8 +105,9 @@ export function parseTokenFile(bytes: Buffer): TokenTable {
     tokens = JSON.parse(text.trim());
   } catch {
     // The parser's message quotes the text.
+    const fault = explainJson(text.replace(/^\ufeff/, ''));
     throw invalidArgument(
-      'the file in tokens is not JSON; it must hold a list of { name, token, may }',
+      `the file in tokens is not JSON: ${fault} It must hold a list of { name, token, may }`,
     );
   }
   return tableOf(tokens);
@@ -111,15 +123,42 @@ function digestOf(place: string, { sha256, token }: AccessToken): string {
   throw invalidOption(`${place}.sha256`, HIDDEN, '64 hex digits, in an entry without token');
 }
 
-function principalOf(place: string, { may, name, namespaces }: AccessToken): Principal {
+function principalOf(place: string, token: AccessToken): Principal {
+  const { may, name, namespaces } = token;
   checkText(`${place}.name`, name, 255);
+  if (token.grants !== undefined) return principalWithGrants(place, token);
   checkArgument(`${place}.may`, may, RIGHT);
   if (namespaces === undefined) return { name, may, namespaces };
   const isName = (each: unknown) =>
     typeof each === 'string' && /^[^/]+$/.test(each) && each !== '*';
   if (may === 'admin' || !Array.isArray(namespaces) || !namespaces.every(isName)) {
-    const accepted = "a list of names without '/'; leave it out for all, and for an admin";
+    const accepted =
+      "a list of names without '/'; leave it out for all, and for an admin. Patterns go in grants";
     throw invalidOption(`${place}.namespaces`, namespaces, accepted);
   }
   return { name, may, namespaces: new Set(namespaces) };
+}
+
+function principalWithGrants(place: string, token: AccessToken): Principal {
+  if (token.namespaces !== undefined) {
+    throw invalidArgument(`${place} has both namespaces and grants; move the names into a grant`);
+  }
+  const grants = checkGrants(`${place}.grants`, token.grants);
+  const may = grants.some((grant) => grant.may === 'write') ? 'write' : 'read';
+  if (![undefined, may, 'write'].includes(token.may)) {
+    throw invalidOption(`${place}.may`, token.may, `'${may}', the highest right in its grants`);
+  }
+  const names = grants.flatMap(({ namespaces }) => namespaces).filter((name) => !isPattern(name));
+  return { name: token.name, may, namespaces: new Set(names), grants };
+}
+
+/** A `*` in `namespaces` stays literal, so that no token gains permissions by an upgrade. */
+export function patternWarnings(table: TokenTable): ReadonlySet<string> {
+  const warnings = [...table.values()].flatMap(({ name, namespaces = [] }) => {
+    const starred = [...namespaces].find((each) => each.includes('*'));
+    if (starred === undefined) return [];
+    const advice = 'which is an exact name there; for a pattern, use grants';
+    return `the token '${name}' has '${starred}' in namespaces, ${advice}`;
+  });
+  return new Set(warnings);
 }

@@ -143,7 +143,7 @@ export class LongPolls {
       };
     const changesOf = ([name, isPrefix, after]: PollItem): WireReply => {
       const at = name.indexOf('/');
-      requireKey(principal, name.slice(0, Math.max(0, at)));
+      requireKey(principal, 'read', name.slice(0, Math.max(0, at)));
       if (after > keys.revision) throw aheadError(after, keys.revision);
       const { bytes, revision, transactions } = readChanges(keys, { name, isPrefix }, after, room);
       room -= bytes;
@@ -155,7 +155,7 @@ export class LongPolls {
       return [RETURNED, [revision, transactions]];
     };
     const grantOf = (lease: number): WireReply => {
-      requireLease(principal, keys, lease);
+      requireLease(principal, 'read', keys, lease);
       const token = keys.query({ type: 'lease', lease }).lease?.token;
       if (token === undefined) return WAITING;
       hasNews = true;

@@ -3,7 +3,7 @@
 import type { ConfigFormat, ImportOptions } from '../../config/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { KvProposer } from '../../kv/index.ts';
-import { requireKey, requireRight } from '../access/rights.ts';
+import { type KeyRight, requireKey } from '../access/rights.ts';
 import { badRequest, HttpError, type OutgoingResponse } from '../common/index.ts';
 import { type ApiExchange, readBody } from '../exchange.ts';
 import { proposerOf } from '../request-proposer.ts';
@@ -33,8 +33,7 @@ export async function importFile(exchange: ApiExchange): Promise<OutgoingRespons
   const switches = Object.fromEntries(SWITCHES.map((name) => [name, parameters.isOn(name)]));
   const isPreview = parameters.isOn('preview');
   if (isPreview && !switches['dryRun']) throw badRequest('preview needs dryRun');
-  if (!switches['dryRun']) requireRight(exchange.principal, 'write');
-  const keys = keysOf(exchange, parameters);
+  const keys = keysOf(exchange, switches['dryRun'] ? 'read' : 'write', parameters);
   const { headers } = exchange.request;
   refuseForm(headers);
   const ifRevision = ifRevisionOf(headers);
@@ -101,7 +100,7 @@ function requireUnchanged(
 
 export async function exportFile(exchange: ApiExchange): Promise<OutgoingResponse> {
   const parameters = new QueryParameters(exchange, ['format', 'prefix', 'revision', 'nested']);
-  const keys = keysOf(exchange, parameters);
+  const keys = keysOf(exchange, 'read', parameters);
   const { exportPieces } = await import('../../config/internal.ts');
   const warnings: string[] = [];
   const onWarning = (message: string) => void warnings.push(encodeURIComponent(message));
@@ -120,11 +119,12 @@ export async function exportFile(exchange: ApiExchange): Promise<OutgoingRespons
 
 function keysOf(
   exchange: ApiExchange,
+  right: KeyRight,
   parameters: QueryParameters,
 ): { proposer: KvProposer; namespace: string; prefix: string | undefined; format: ConfigFormat } {
   const { key, namespace } = keyOrNamespaceOf(exchange);
   if (key !== '') throw badRequest(NAMESPACE_ONLY);
-  requireKey(exchange.principal, namespace);
+  requireKey(exchange.principal, right, namespace);
   const format = (parameters.text('format') ?? 'json') as ConfigFormat;
   const proposer = withReadLimit(proposerOf(exchange), exchange);
   return { proposer, namespace, prefix: parameters.text('prefix'), format };

@@ -62,7 +62,7 @@ export async function getChanges(exchange: ApiExchange): Promise<OutgoingRespons
   if (limit < 1 || limit > CHANGES.most)
     throw badRequest(`limit must be from 1 to ${CHANGES.most}`);
   const wanted = parameters.number('revision') ?? Number.POSITIVE_INFINITY;
-  requireKey(exchange.principal, namespace);
+  requireKey(exchange.principal, 'read', namespace);
   const { gateway } = exchange.parts;
   await gateway.catchUp({});
   const revision = Math.min(wanted, gateway.revision);
@@ -146,8 +146,7 @@ function optionsOf(
   parameters: QueryParameters,
 ): PrefixOptions {
   const dryRun = parameters.isOn('dryRun');
-  if (!dryRun) requireRight(principal, 'write');
-  requireKey(principal, namespace);
+  requireKey(principal, dryRun ? 'read' : 'write', namespace);
   const ifRevision = ifRevisionOf(request.headers);
   return {
     dryRun,

@@ -1,5 +1,6 @@
 // The path that lists recurring jobs.
 import { pageOfJobs } from '../../job-status/index.ts';
+import { isAllowed } from '../access/rights.ts';
 import { badRequest, type OutgoingResponse } from '../common/index.ts';
 import type { ApiExchange } from '../exchange.ts';
 import { jsonResponse } from '../responses.ts';
@@ -13,6 +14,7 @@ export async function getJobs(exchange: ApiExchange): Promise<OutgoingResponse> 
   const after = new QueryParameters(exchange, ['after']).text('after') ?? '';
   const { keys } = gateway;
   await gateway.catchUp({});
-  const range = { after, namespaces: principal.namespaces, nowMs: clock.wallMs() };
+  const has = (namespace: string) => isAllowed(principal, 'read', namespace);
+  const range = { after, namespaces: { has }, nowMs: clock.wallMs() };
   return jsonResponse(JSON.stringify(pageOfJobs(keys, range)));
 }

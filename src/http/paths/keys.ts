@@ -3,7 +3,7 @@
 import type { KeyCondition, KeyName, KvResult, Write } from '../../kv/index.ts';
 import { writeRefusalError } from '../../kv/internal.ts';
 import type { Version } from '../../versions/index.ts';
-import { requireKey, requireRight } from '../access/rights.ts';
+import { requireKey } from '../access/rights.ts';
 import type { OutgoingResponse } from '../common/index.ts';
 import { badRequest, HttpError } from '../common/index.ts';
 import { type ApiExchange, readBody, readFields } from '../exchange.ts';
@@ -21,13 +21,14 @@ const HEADER_VALUE = /^[\x20-\x7e]+$/;
 export async function getKeys(exchange: ApiExchange): Promise<OutgoingResponse> {
   const name = keyOrNamespaceOf(exchange);
   if (name.key === '') return listKeys(exchange, name.namespace);
-  const parameters = new QueryParameters(exchange, ['version', 'revision', 'meta']);
+  const parameters = new QueryParameters(exchange, ['version', 'revision', 'meta', 'consistency']);
   const which = present({
     version: parameters.number('version'),
     revision: parameters.number('revision'),
   });
   if (Object.keys(which).length > 1) throw badRequest('give either version or revision, not both');
-  const [version] = (await exchange.reader.read({ type: 'get', ...name, ...which })).versions;
+  const query = { type: 'get', ...name, ...which } as const;
+  const [version] = (await exchange.reader.read(query, parameters.readOptions())).versions;
   const isMeta = parameters.text('meta') !== undefined;
   if (version === undefined || (version.deleted && !isMeta)) {
     const what =
@@ -84,14 +85,16 @@ export async function getHistory(exchange: ApiExchange): Promise<OutgoingRespons
 }
 
 async function listKeys(exchange: ApiExchange, namespace: string): Promise<OutgoingResponse> {
-  const parameters = new QueryParameters(exchange, ['prefix', 'after', 'limit', 'revision']);
+  const known = ['prefix', 'after', 'limit', 'revision', 'consistency'];
+  const parameters = new QueryParameters(exchange, known);
   const from = present({
     after: parameters.text('after'),
     revision: parameters.number('revision'),
   });
   const prefix = parameters.text('prefix') ?? '';
   const limit = parameters.number('limit') ?? DEFAULT_LIMIT;
-  const page = await exchange.reader.read({ type: 'list', namespace, prefix, limit, ...from });
+  const query = { type: 'list', namespace, prefix, limit, ...from } as const;
+  const page = await exchange.reader.read(query, parameters.readOptions());
   const revision = Math.min(page.revision, from.revision ?? page.revision);
   return jsonResponse(
     `{"revision":${revision},"keys":${versionsJson(page.versions)},"more":${page.more}}`,
@@ -111,8 +114,7 @@ function contentResponse({ content, contentType = '' }: Version, etag: string): 
 /** Refuses a request before its body is read. The gateway checks the command again. */
 function writableKeyOf(exchange: ApiExchange): KeyName {
   const name = keyOf(exchange);
-  requireRight(exchange.principal, 'write');
-  requireKey(exchange.principal, name.namespace, name.key);
+  requireKey(exchange.principal, 'write', name.namespace, name.key);
   return name;
 }
 

@@ -1,7 +1,7 @@
 // The paths for the named machines of `openCluster`. A call is made through the member's own
 // methods, which check its input, wait for its version, and apply it exactly once.
 import { isUtf8 } from 'node:buffer';
-import type { Consistency, Proposed } from '../../contracts/index.ts';
+import type { Proposed } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { systemClock } from '../../host/index.ts';
 import { clip } from '../../lib/clip.ts';
@@ -14,7 +14,7 @@ import {
   TypedJsonWriter,
   titleOfPath,
 } from '../../machines/defined/index.ts';
-import { requireNamespace, requireRight } from '../access/rights.ts';
+import { isAllowed, requireNamespace } from '../access/rights.ts';
 import type { OutgoingResponse } from '../common/index.ts';
 import { badRequest, HttpError } from '../common/index.ts';
 import { type ApiExchange, readBody } from '../exchange.ts';
@@ -37,7 +37,6 @@ const MAX_ENTRIES = 2 ** 16;
 const MAX_CHECKED_VALUES = 2 ** 18;
 /** A longer input is parsed in one turn of the event loop, and used in another. */
 const QUICK_BYTES = 64 * 1024;
-const CONSISTENCIES: readonly string[] = ['linearizable', 'lease', 'local'];
 /** Neither is a 5xx, because proxies and HTTP libraries would send the command again. */
 const THREW_STATUS = 422;
 const NOT_JSON_STATUS = 406;
@@ -67,14 +66,13 @@ export async function callMachine(exchange: ApiExchange): Promise<OutgoingRespon
   const named = callOf(exchange);
   const { call, isCommand, machine } = named;
   const query = new QueryParameters(exchange, isCommand ? ['typed'] : ['consistency', 'typed']);
-  const consistency = consistencyOf(query);
+  const options = query.readOptions();
   const isTyped = query.isOn('typed');
   const input = await readInput(exchange, isTyped);
   if (machine.hasSchema?.(call) === true) requireCheckable(input);
   const write = isTyped ? typedJson : exactJson;
   let value: unknown;
   try {
-    const options = consistency === undefined ? {} : { consistency };
     value = await machine.call(call, input, options, exchange.principal.name);
   } catch (error) {
     if (!(error instanceof CoxswainError)) return thrownResponse(named, error, write);
@@ -106,7 +104,7 @@ function describe([name, { commands, handWritten, queries }]: readonly [string, 
 }
 
 function visibleMachines({ parts, principal }: ApiExchange): (readonly [string, ServedMachine])[] {
-  return [...parts.gateway.machines].filter(([name]) => principal.namespaces?.has(name) !== false);
+  return [...parts.gateway.machines].filter(([name]) => isAllowed(principal, 'read', name));
 }
 
 export function machineOf(exchange: ApiExchange): readonly [string, ServedMachine] {
@@ -116,7 +114,7 @@ export function machineOf(exchange: ApiExchange): readonly [string, ServedMachin
     const names = visibleMachines(exchange).map(([each]) => each);
     throw notFound(`this member has no machine ${quoted(name)}`, 'its machines', names);
   }
-  requireNamespace(exchange.principal, name);
+  requireNamespace(exchange.principal, 'read', name);
   return [name, machine];
 }
 
@@ -130,14 +128,8 @@ function callOf(exchange: ApiExchange): NamedCall {
     throw notFound(`the machine '${name}' has no call ${quoted(call)}`, 'its calls', calls);
   }
   const isCommand = machine.commands.includes(call);
-  if (isCommand) requireRight(exchange.principal, 'write');
+  if (isCommand) requireNamespace(exchange.principal, 'write', name);
   return { machine, call, subject: `${name}.${call}`, isCommand };
-}
-
-function consistencyOf(query: QueryParameters): Consistency | undefined {
-  const given = query.text('consistency');
-  if (given === undefined || CONSISTENCIES.includes(given)) return given as Consistency | undefined;
-  throw badRequest(`the parameter consistency must be one of ${CONSISTENCIES.join(', ')}`);
 }
 
 async function readInput(exchange: ApiExchange, isTyped: boolean): Promise<unknown> {

@@ -4,7 +4,7 @@ import type { MembershipChange } from '../../contracts/index.ts';
 import { type KvResult, refusalError } from '../../kv/index.ts';
 import type { ChangeOptions } from '../../node/index.ts';
 import { ownerIn } from '../access/lease-owners.ts';
-import { namespaceOfLock, requireRight } from '../access/rights.ts';
+import { isAllowed, namespaceOfLock, requireRight } from '../access/rights.ts';
 import type { OutgoingResponse } from '../common/index.ts';
 import { type ApiExchange, readFields } from '../exchange.ts';
 import type { ServedNode } from '../options.ts';
@@ -61,7 +61,7 @@ export async function getLocks(exchange: ApiExchange): Promise<OutgoingResponse>
   const isShown = (name: string) =>
     name > after &&
     ownerIn(name) === undefined &&
-    principal.namespaces?.has(namespaceOfLock(name)) !== false;
+    isAllowed(principal, 'read', namespaceOfLock(name));
   const names = keys.lockNames().filter(isShown).sort();
   const stateOf = (name: string) => ({ name, ...keys.query({ type: 'lock', lock: name }).lock });
   return json({ locks: names.slice(0, MAX_LOCKS).map(stateOf), more: names.length > MAX_LOCKS });

@@ -3,6 +3,7 @@
 // A key comes from the raw path, and is decoded once. `new URL()` would resolve `%2e%2e`, and so
 // turn a path in one namespace into a path in another.
 import type { IncomingHttpHeaders } from 'node:http';
+import type { ReadOptions } from '../../contracts/index.ts';
 import type { KeyName } from '../../kv/index.ts';
 import { parseDuration } from '../../lib/parse-duration.ts';
 import { badRequest } from '../common/index.ts';
@@ -10,6 +11,7 @@ import type { ApiExchange } from '../exchange.ts';
 
 /** A proxy that compresses a response makes its tag weak, and shells remove quotes. */
 const ENTITY_TAG = /^(?:W\/)?"?(?<revision>[1-9]\d{0,14})"?$/;
+const CONSISTENCIES = ['linearizable', 'lease', 'local'] as const;
 
 export const NAMESPACE_ONLY = 'the path must end with the namespace; for a prefix, add ?prefix=';
 
@@ -75,6 +77,15 @@ export class QueryParameters {
     const text = this.#values.get(name) ?? 'false';
     if (/^(|true|1|false|0)$/.test(text)) return text !== 'false' && text !== '0';
     throw badRequest(`the parameter ${name} must be true, false, or without a value`);
+  }
+
+  /** Reads the parameter `consistency`. */
+  readOptions(): ReadOptions {
+    const text = this.#values.get('consistency');
+    if (text === undefined) return {};
+    const consistency = CONSISTENCIES.find((each) => each === text);
+    if (consistency !== undefined) return { consistency };
+    throw badRequest(`the parameter consistency must be one of ${CONSISTENCIES.join(', ')}`);
   }
 
   /** In ms. */

@@ -7,6 +7,8 @@ import { requireBarePath } from './request-parts.ts';
 /** It needs no leader. On a member without tokens, a local program has no name. */
 export async function getToken(exchange: ApiExchange): Promise<OutgoingResponse> {
   requireBarePath(exchange);
-  const { may, name, namespaces } = exchange.principal;
-  return jsonResponse(JSON.stringify({ name, may, namespaces: namespaces && [...namespaces] }));
+  const { grants, may, name, namespaces } = exchange.principal;
+  return jsonResponse(
+    JSON.stringify({ name, may, namespaces: namespaces && [...namespaces], grants }),
+  );
 }

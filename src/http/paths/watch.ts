@@ -35,7 +35,7 @@ export async function watchKeys(exchange: ApiExchange): Promise<undefined> {
   const { key, namespace } = keyOrNamespaceOf(exchange);
   const parameters = new QueryParameters(exchange, key === '' ? ['prefix', 'after'] : ['after']);
   const name = parameters.text('prefix') ?? key;
-  requireKey(principal, namespace);
+  requireKey(principal, 'read', namespace);
   const from = request.headers['last-event-id']?.toString() || parameters.text('after');
   const { cluster, revision } = POSITION.exec(from ?? '')?.groups ?? {};
   if (from !== undefined && revision === undefined) {
@@ -241,7 +241,7 @@ class ChangeStream {
     if (principal.name === undefined) return true;
     const [namespace] = this.#watched.name.split('/', 1);
     try {
-      requireKey(parts.authenticator.principalOf(request), namespace);
+      requireKey(parts.authenticator.principalOf(request), 'read', namespace);
       return true;
     } catch {
       return false;

@@ -30,11 +30,32 @@ const tokens = [
   { name: 'app', token: secret('app'), may: 'write', namespaces: ['app'] },
   { name: 'admin', token: secret('admin'), may: 'admin' },
 ];
-const [READ, WRITE, ADMIN] = ['reader app admin', 'app admin', 'admin'];
+const granted = (name, read, write) => ({
+  name,
+  token: secret(name),
+  grants: [
+    { may: 'read', namespaces: read },
+    { may: 'write', namespaces: write },
+  ],
+});
+/** Each row of the tables also runs with grants in place of `namespaces`. */
+const TABLES = [
+  ['names', tokens],
+  [
+    'patterns',
+    tokens
+      .with(0, granted('other', ['app.*', 'ap'], ['oth*']))
+      .with(2, granted('app', [], ['ap*'])),
+  ],
+];
+/** It may write somewhere, but may only read the namespace `app`. */
+const mixed = granted('mixed', ['*'], ['dev.*']);
+const [READ, WRITE, ADMIN] = ['mixed reader app admin', 'app admin', 'admin'];
 const name = { namespace: 'app', key: 'k' };
 const content = Buffer.from('1');
 
-test('each path admits exactly the tokens that have its right', async () => {
+test.each(TABLES)('each path admits exactly the tokens with its right, by %s', async (_, table) => {
+  const tokens = table.toSpliced(1, 0, mixed);
   const { url } = await served({ handler: { tokens } });
   const paths = [
     ['PUT /v1/keys/app/k', WRITE, '1'],
@@ -78,11 +99,23 @@ test('each path admits exactly the tokens that have its right', async () => {
     ['POST /v1/settings', ADMIN, '{"keepVersions":20}'],
     ['POST /v1/settings', '', '{"site":"eu@1"}'],
     ['POST /v1/compact', ADMIN],
+    ['POST /v1/purge', ADMIN, '{"unknown":1}'],
+    ['GET /v1/machines', `other ${READ}`],
+    ['GET /v1/machine-data/app', ADMIN],
+    ['POST /v1/machine-data/app', ADMIN],
+    ['GET /v1/machine-states/app', ADMIN],
+    ['POST /v1/machine-states/app', ADMIN],
+    ['GET /v1/keys/app/k?consistency=local', READ],
+    ['GET /v1/keys/.own/k', 'reader admin'],
+    ['GET /v1/watch/.jobs', 'reader admin'],
     ['POST /v1/calls', `other ${READ}`],
     ['GET /v1/keys/.cluster/', ''],
     ['GET /v1/watch/.sync', ''],
     ['PUT /v1/keys/app.conflicts/k', '', '1'],
   ];
+  // A new route needs a row in this table.
+  const routes = (await ask(url, 'GET /v1/unknown')).text.match(/\/v1\/[\w-]+/g);
+  expect(routes.filter((route) => !paths.some(([line]) => line.includes(route)))).toEqual([]);
   for (const [line, expected, body] of paths) {
     const admitted = [];
     for (const who of ['', 'unknown', ...tokens.map((each) => each.name)]) {
@@ -96,111 +129,146 @@ test('each path admits exactly the tokens that have its right', async () => {
   }
 });
 
-test('rights are checked on each key, condition, lock and lease in a call', async () => {
-  const { leader, url } = await served({ handler: { tokens } });
-  const leaseOf = async (command) => (await leader.propose(command)).result.lease;
-  const keyLease = await leaseOf({ type: 'grant', ttlMs: 60_000 });
-  const lockLease = await leaseOf({ type: 'acquire', lock: 'app/held', claim: 'c', ttlMs: 60_000 });
-  await leader.propose({
-    type: 'write',
-    writes: [{ ...name, key: 'leased', content, lease: keyLease }],
-  });
-  const own = { namespace: 'other', key: 'k', content };
-  const run = 'app 2030-01-31T02:00:00.000Z';
-  const write = (writes, more) => ({ type: 'write', writes, ...more });
-  const calls = [
-    ['propose', write([{ ...name, content }]), WRITE],
-    ['propose', write([own, { ...name, content }]), ADMIN],
-    ['propose', write([own], { conditions: [{ ...name, revision: 1 }] }), ADMIN],
-    ['propose', write([own], { conditions: [{ namespace: 'app', fewerThan: 1 }] }), ADMIN],
-    ['propose', write([own], { conditions: [{ lock: 'app/held', token: 1 }] }), ADMIN],
-    [
-      'propose',
-      write([{ ...own, lease: keyLease }], { conditions: [{ namespace: 'other', fewerThan: 0 }] }),
-      ADMIN,
-    ],
-    ['propose', write([{ namespace: '.jobs', key: 'app/job', content }]), WRITE],
-    ['propose', write([{ namespace: '.jobs', key: run, content }]), WRITE],
-    ['propose', write([{ namespace: '.jobs', key: `${run}/job`, content }]), ADMIN],
-    ['propose', write([{ namespace: '.jobs', key: 'app store', content }]), ADMIN],
-    ['propose', { type: 'acquire', lock: `.jobs/${run}`, claim: 'r', ttlMs: 60_000 }, WRITE],
-    ['propose', write([{ ...name, received: {} }]), ''],
-    ['propose', write([], { taken: {} }), ''],
-    ['propose', { type: 'grant', ttlMs: 60_000 }, `other ${WRITE}`],
-    ['propose', { type: 'renew', leases: [keyLease] }, WRITE],
-    ['read', { type: 'lease', lease: lockLease }, READ],
-    ['propose', { type: 'revoke', lease: lockLease }, WRITE],
-    ['propose', { type: 'acquire', lock: '.jobs/app/job', claim: 'c', ttlMs: 60_000 }, WRITE],
-    ['propose', { type: 'pin', ...name, version: 1, tag: 't' }, WRITE],
-    ['propose', { type: 'unpin', ...name, version: 1 }, WRITE],
-    ['propose', { type: 'renew', lease: keyLease }, WRITE],
-    ['propose', { type: 'evict', lock: 'app/free' }, ADMIN],
-    ['propose', { type: 'acquire', lock: '.leases/1-1/app', claim: 'c', ttlMs: 60_000 }, ''],
-    ['propose', write([{ namespace: '.leases', key: '1-1/app', content }]), ''],
-    ['propose', write([{ namespace: '.cluster', key: 'session-secret', content }]), ''],
-    ['propose', ['app', 1, content], 'admin'],
-    ['propose', ['app', 'k', content, 0], ''],
-    ['propose', { type: 'prune', namespace: 'app', policy: { maxVersions: 9 } }, ADMIN],
-    ['propose', { type: 'compact', revision: 1 }, ADMIN],
-    ['propose', { type: 'batch', namespace: 'app', writes: content }, WRITE],
-    ['propose', { type: 'batch', namespace: '.cluster', writes: content }, ''],
-    ['propose', { type: 'batch', namespace: 'app.conflicts', writes: content }, ''],
-    ['propose', { type: 'configure', settings: { keepVersions: 20 } }, ADMIN],
-    ['propose', { type: 'configure', settings: { site: 'eu@1' } }, ''],
-    ['propose', { type: 'configure', settings: {}, adopts: 1 }, ''],
-    ['read', { type: 'settings' }, ADMIN],
-    ['read', { type: 'namespaces', limit: 1 }, `other ${READ}`],
-    ['read', { type: 'changes', namespace: 'app', prefix: '' }, READ],
-    ['read', { type: 'changes', namespace: '.cluster', prefix: '' }, ''],
-    ['read', { type: 'retention', writes: 1, supersededBytes: 1 }, `other ${READ}`],
-    ['propose', { type: 'machine', machine: 'app', call: ['x', 1, 0] }, WRITE],
-    ...['epoch', 'restamp', 'forget', 'chunk', 'compose', 'skip', 'birth', 'raise-machines'].map(
-      (type) => ['propose', { type }, ''],
-    ),
-    ['read', { type: 'get', ...name }, READ],
-    ['read', { type: 'get', namespace: '.cluster', key: 'session-secret' }, ''],
-    ['read', { type: 'history', ...name, limit: 1 }, READ],
-    ['read', { type: 'list', namespace: 'app', prefix: '', limit: 1 }, READ],
-    ['read', { type: 'machine', machine: 'app', call: ['x', 0, 0] }, READ],
-    [
-      'read',
-      { type: 'list', namespace: '.cluster', prefix: 'schedules/', limit: 1 },
-      'reader admin',
-    ],
-    ['read', { type: 'list', namespace: '.cluster', prefix: 's', limit: 1 }, ''],
-    ['read', { type: 'machine-versions' }, `other ${READ}`],
-    ['read', { type: 'room', addedKeys: 1, addedBytes: 1, writtenBytes: 1 }, `other ${WRITE}`],
-    ['read', { type: 'lock', lock: 'app' }, READ],
-    ['read', { type: 'list', namespace: '.jobs', prefix: '', limit: 1 }, 'reader admin'],
-  ];
-  // A new command or query needs a row in this table.
-  const source = await readFile(new URL('../../../src/kv/commands/commands.ts', import.meta.url));
-  const types = [...String(source).matchAll(/readonly type: '(\w+)'/g)].map(([, type]) => type);
-  expect(types.filter((type) => !calls.some(([, value]) => value.type === type))).toEqual([]);
-  const clients = await Promise.all(
-    tokens.map((each) => connected({ urls: url, token: secret(each.name) })),
-  );
-  for (const [method, value, expected] of calls) {
-    const admitted = [];
-    for (const [at, client] of clients.entries()) {
-      const { code } = await client[method](value).catch((error) => error);
-      if (code !== 'ERR_ACCESS_DENIED') admitted.push(tokens[at].name);
+test.each(TABLES)(
+  'each key, condition, lock and lease needs its right, by %s',
+  async (_, table) => {
+    const tokens = table.toSpliced(1, 0, mixed);
+    const { leader, url } = await served({ handler: { tokens } });
+    const leaseOf = async (command) => (await leader.propose(command)).result.lease;
+    const keyLease = await leaseOf({ type: 'grant', ttlMs: 60_000 });
+    const lockLease = await leaseOf({
+      type: 'acquire',
+      lock: 'app/held',
+      claim: 'c',
+      ttlMs: 60_000,
+    });
+    await leader.propose({
+      type: 'write',
+      writes: [{ ...name, key: 'leased', content, lease: keyLease }],
+    });
+    const own = { namespace: 'other', key: 'k', content };
+    const dev = { ...own, namespace: 'dev.a' };
+    const run = 'app 2030-01-31T02:00:00.000Z';
+    const write = (writes, more) => ({ type: 'write', writes, ...more });
+    const calls = [
+      ['propose', write([{ ...name, content }]), WRITE],
+      ['propose', write([own, { ...name, content }]), ADMIN],
+      ['propose', write([own], { conditions: [{ ...name, revision: 1 }] }), ADMIN],
+      ['propose', write([own], { conditions: [{ namespace: 'app', fewerThan: 1 }] }), ADMIN],
+      ['propose', write([own], { conditions: [{ lock: 'app/held', token: 1 }] }), ADMIN],
+      [
+        'propose',
+        write([{ ...own, lease: keyLease }], {
+          conditions: [{ namespace: 'other', fewerThan: 0 }],
+        }),
+        ADMIN,
+      ],
+      ['propose', write([{ namespace: '.jobs', key: 'app/job', content }]), WRITE],
+      ['propose', write([{ namespace: '.jobs', key: run, content }]), WRITE],
+      // These two jobs are in namespaces whose names only begin with `app`.
+      [
+        'propose',
+        write([{ namespace: '.jobs', key: `${run}/job`, content }]),
+        table[2].grants ? WRITE : ADMIN,
+      ],
+      [
+        'propose',
+        write([{ namespace: '.jobs', key: 'app store', content }]),
+        table[2].grants ? WRITE : ADMIN,
+      ],
+      ['propose', { type: 'acquire', lock: `.jobs/${run}`, claim: 'r', ttlMs: 60_000 }, WRITE],
+      ['propose', write([dev], { conditions: [{ ...name, revision: 1 }] }), 'mixed admin'],
+      ['propose', write([dev, { ...name, content }]), ADMIN],
+      [
+        'propose',
+        write([{ ...dev, lease: keyLease }], {
+          conditions: [{ namespace: 'dev.a', fewerThan: 0 }],
+        }),
+        ADMIN,
+      ],
+      ['propose', { type: 'keep-lease', machine: 'app' }, WRITE],
+      ['propose', write([{ ...name, received: {} }]), ''],
+      ['propose', write([], { taken: {} }), ''],
+      ['propose', { type: 'grant', ttlMs: 60_000 }, `other mixed ${WRITE}`],
+      ['propose', { type: 'renew', leases: [keyLease] }, WRITE],
+      ['read', { type: 'lease', lease: lockLease }, READ],
+      ['propose', { type: 'revoke', lease: lockLease }, WRITE],
+      ['propose', { type: 'acquire', lock: '.jobs/app/job', claim: 'c', ttlMs: 60_000 }, WRITE],
+      ['propose', { type: 'pin', ...name, version: 1, tag: 't' }, WRITE],
+      ['propose', { type: 'unpin', ...name, version: 1 }, WRITE],
+      ['propose', { type: 'renew', lease: keyLease }, WRITE],
+      ['propose', { type: 'evict', lock: 'app/free' }, ADMIN],
+      ['propose', { type: 'acquire', lock: '.leases/1-1/app', claim: 'c', ttlMs: 60_000 }, ''],
+      ['propose', write([{ namespace: '.leases', key: '1-1/app', content }]), ''],
+      ['propose', write([{ namespace: '.cluster', key: 'session-secret', content }]), ''],
+      ['propose', ['app', 1, content], 'admin'],
+      ['propose', ['app', 'k', content, 0], ''],
+      ['propose', { type: 'prune', namespace: 'app', policy: { maxVersions: 9 } }, ADMIN],
+      ['propose', { type: 'compact', revision: 1 }, ADMIN],
+      ['propose', { type: 'batch', namespace: 'app', writes: content }, WRITE],
+      ['propose', { type: 'batch', namespace: '.cluster', writes: content }, ''],
+      ['propose', { type: 'batch', namespace: 'app.conflicts', writes: content }, ''],
+      ['propose', { type: 'configure', settings: { keepVersions: 20 } }, ADMIN],
+      ['propose', { type: 'configure', settings: { site: 'eu@1' } }, ''],
+      ['propose', { type: 'configure', settings: {}, adopts: 1 }, ''],
+      ['read', { type: 'settings' }, ADMIN],
+      ['read', { type: 'namespaces', limit: 1 }, `other ${READ}`],
+      ['read', { type: 'changes', namespace: 'app', prefix: '' }, READ],
+      ['read', { type: 'changes', namespace: '.cluster', prefix: '' }, ''],
+      ['read', { type: 'retention', writes: 1, supersededBytes: 1 }, `other ${READ}`],
+      ['propose', { type: 'machine', machine: 'app', call: ['x', 1, 0] }, WRITE],
+      ...['epoch', 'restamp', 'forget', 'chunk', 'compose', 'skip', 'birth', 'raise-machines'].map(
+        (type) => ['propose', { type }, ''],
+      ),
+      ['read', { type: 'get', ...name }, READ],
+      ['read', { type: 'get', namespace: '.cluster', key: 'session-secret' }, ''],
+      ['read', { type: 'history', ...name, limit: 1 }, READ],
+      ['read', { type: 'list', namespace: 'app', prefix: '', limit: 1 }, READ],
+      ['read', { type: 'machine', machine: 'app', call: ['x', 0, 0] }, READ],
+      [
+        'read',
+        { type: 'list', namespace: '.cluster', prefix: 'schedules/', limit: 1 },
+        'reader admin',
+      ],
+      ['read', { type: 'list', namespace: '.cluster', prefix: 's', limit: 1 }, ''],
+      ['read', { type: 'machine-versions' }, `other ${READ}`],
+      [
+        'read',
+        { type: 'room', addedKeys: 1, addedBytes: 1, writtenBytes: 1 },
+        `other mixed ${WRITE}`,
+      ],
+      ['read', { type: 'lock', lock: 'app' }, READ],
+      ['read', { type: 'list', namespace: '.jobs', prefix: '', limit: 1 }, 'reader admin'],
+    ];
+    // A new command or query needs a row in this table.
+    const source = await readFile(new URL('../../../src/kv/commands/commands.ts', import.meta.url));
+    const types = [...String(source).matchAll(/readonly type: '(\w+)'/g)].map(([, type]) => type);
+    expect(types.filter((type) => !calls.some(([, value]) => value.type === type))).toEqual([]);
+    const clients = await Promise.all(
+      tokens.map((each) => connected({ urls: url, token: secret(each.name) })),
+    );
+    for (const [method, value, expected] of calls) {
+      const admitted = [];
+      for (const [at, client] of clients.entries()) {
+        const { code } = await client[method](value).catch((error) => error);
+        if (code !== 'ERR_ACCESS_DENIED') admitted.push(tokens[at].name);
+      }
+      expect(admitted.join(' '), JSON.stringify(value)).toBe(expected);
     }
-    expect(admitted.join(' '), JSON.stringify(value)).toBe(expected);
-  }
-  const foreign = new KvClient({
-    proposer: clients[0],
-    machine: clients[0].feed,
-    namespace: 'app',
-  });
-  await expect(foreign.watch({ prefix: '' }, { after: 0 }).next()).rejects.toMatchObject({
-    code: 'ERR_ACCESS_DENIED',
-  });
-  await clients[2].propose(write([{ ...name, content, by: 'boss' }], { by: 'boss' }));
-  expect((await leader.read({ type: 'get', ...name })).versions[0].createdBy).toBe('app');
-  await clients[2].propose(write([{ ...name, content: Buffer.from('2') }], { by: 'boss' }));
-  expect((await leader.read({ type: 'get', ...name })).versions[0].createdBy).toBe('app');
-});
+    const foreign = new KvClient({
+      proposer: clients[0],
+      machine: clients[0].feed,
+      namespace: 'app',
+    });
+    await expect(foreign.watch({ prefix: '' }, { after: 0 }).next()).rejects.toMatchObject({
+      code: 'ERR_ACCESS_DENIED',
+    });
+    await clients[3].propose(write([{ ...name, content, by: 'boss' }], { by: 'boss' }));
+    expect((await leader.read({ type: 'get', ...name })).versions[0].createdBy).toBe('app');
+    await clients[3].propose(write([{ ...name, content: Buffer.from('2') }], { by: 'boss' }));
+    expect((await leader.read({ type: 'get', ...name })).versions[0].createdBy).toBe('app');
+  },
+);
 
 test('a token learns its own name and rights, and no secret', async () => {
   const { url } = await served({ handler: { tokens } });
@@ -227,7 +295,7 @@ test('a token that may only read cannot write in the session of another', async 
 });
 
 test('metrics need a token for all namespaces, and the inspector that of an admin', async () => {
-  const cluster = await openMember({ data: ':memory:', tokens });
+  const cluster = await openMember({ data: ':memory:', tokens: [mixed, ...tokens] });
   const { url } = await listen(cluster.handler);
   for (const [path, expected] of [
     ['/metrics', 'reader admin'],
@@ -237,7 +305,7 @@ test('metrics need a token for all namespaces, and the inspector that of an admi
     ['/ready', `none other ${READ}`],
   ]) {
     const admitted = [];
-    for (const who of ['none', ...tokens.map((each) => each.name)]) {
+    for (const who of ['none', 'other', ...READ.split(' ')]) {
       const response = await open(url, `GET ${path}`, { token: who !== 'none' && secret(who) });
       response.destroy();
       if (response.statusCode !== 401) admitted.push(who);
@@ -320,6 +388,10 @@ test('mistakes in tokens are refused without showing a secret', async () => {
     [{ ...entry, may: 'all' }],
     [{ ...entry, may: 'admin' }],
     [{ ...entry, namespaces: 'app' }],
+    [{ ...mixed, namespaces: ['app'] }],
+    [{ ...mixed, may: 'read' }],
+    [{ ...mixed, may: 'admin' }],
+    [{ ...mixed, grants: null }],
   ]) {
     expect(() =>
       createHandler({ node: leader, machine: cluster.machine('a'), tokens: given }),

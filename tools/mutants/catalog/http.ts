@@ -10,8 +10,8 @@ export const HTTP: readonly Mutant[] = fromRows('docs/guide/http.md', [
     'reader-may-write',
     'a token that may only read sends commands through the client',
     RIGHTS,
-    "  requireRight(principal, 'write');\n  if ((command",
-    '  if ((command',
+    'read: 0, write: 1,',
+    'read: 1, write: 1,',
   ],
   [
     'condition-reads-any-key',
@@ -38,7 +38,7 @@ export const HTTP: readonly Mutant[] = fromRows('docs/guide/http.md', [
     'all-namespaces-are-listed',
     'a token sees the names of namespaces in which it has no rights',
     RIGHTS,
-    "if (query.type !== 'namespaces' || namespaces === undefined) return query;",
+    "if (query.type !== 'namespaces' || principal.namespaces === undefined) return query;",
     'if (query) return query;',
   ],
   [
@@ -66,8 +66,8 @@ export const HTTP: readonly Mutant[] = fromRows('docs/guide/http.md', [
     'withdrawn-token-stays-valid',
     'a token works on after it has been removed from the file',
     AUTHENTICATOR,
-    'this.#table = parseTokenFile(bytes);\n        known',
-    'this.#table = new Map([...this.#table, ...parseTokenFile(bytes)]);\n        known',
+    'this.#use(parseTokenFile(bytes));\n        known',
+    'this.#use(new Map([...this.#table, ...parseTokenFile(bytes)]));\n        known',
   ],
   [
     'web-page-is-a-local-program',
