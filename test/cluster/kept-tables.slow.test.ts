@@ -1,6 +1,7 @@
 // A version keeps the large tables that `migrate` does not read, and builds their indexes ahead.
 
-import { isMap } from 'node:util/types';
+import { inspect } from 'node:util';
+import { isMap, isSet } from 'node:util/types';
 import { defineMachine, LargeMap } from 'coxswain';
 import cloneDeep from 'lodash/cloneDeep.js';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -90,6 +91,15 @@ test.each([
   ['clones a Map', caught(({ map }) => structuredClone(map).get('k7').n), 'set,list,large'],
   ['clones a list', caught(({ list }) => structuredClone(list)[7].n), 'map,set,large'],
   ['asks the runtime for a type', ({ map }) => isMap(map) && map.get('k7').n, 'set,list,large'],
+  ['only tests types', ({ map, set }) => isMap(map) && isSet(set) && 7, 'map,set,list,large'],
+  ['prints a Map', ({ map }) => inspect(map).includes('k7') && 7, 'set,list,large'],
+  ['prints a list', ({ list }) => inspect(list).includes('n: 7') && 7, 'map,set,large'],
+  [
+    'borrows an iterator after a test of the type',
+    ({ map }) => isMap(map) && Map.prototype.values.call(map).next().value.n + 7,
+    'set,list,large',
+  ],
+  ['borrows a lookup that cannot throw', ({ set }) => Set.prototype.has.call(set, 7) && 7, ''],
   ['borrows a method', ({ map }) => Map.prototype.get.call(map, 'k7').n, ''],
   ['clones with lodash', (state) => cloneDeep(state).map.get('k7').n, ''],
 ])(
@@ -103,6 +113,21 @@ test.each([
     expect(said(/differs|suspended|failed/)).toEqual([]);
   },
 );
+
+test('tables that are passed on or nested after a test of their type keep their rows', async () => {
+  const { all, kept } = await release(
+    {
+      state: () => ({ map: new Map(), deep: { set: new Set() } }),
+      migrate: ({ map, set }) => ({
+        map: isMap(map) ? map : new Map(),
+        deep: { set: isSet(set) ? set : new Set() },
+      }),
+    },
+    { ids: 'a' },
+  );
+  const [rows, { set }] = await all('sizes');
+  expect([kept, rows, set.size]).toEqual(['map', ROWS, ROWS]);
+});
 
 test('tables are renamed, dropped and nested, and a replay needs no earlier code', async () => {
   const state = () => ({ renamed: new Map(), deep: { list: [] } });

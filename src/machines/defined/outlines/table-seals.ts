@@ -2,8 +2,9 @@
 // that of a `LargeMap` changes its indexes. Any other use is reported, and throws.
 //
 // A seal is a proxy, and so notices all that JavaScript code does. But the runtime looks past its
-// traps: `structuredClone` throws, which `migrate` may catch, and `util.types.isMap` is false. So a
-// trial also runs `migrate` with decoys. A decoy is a real table, with one row that reports a read.
+// traps: `structuredClone` throws, which `migrate` may catch, and `util.types.isMap` is false. A
+// decoy is a real table, with one row that reports a read, but it misses a borrowed method such as
+// `Map.prototype.get`. So a trial runs `migrate` with each, and both runs must succeed.
 import { tableShapeOf } from '../recorder/shapes.ts';
 
 export interface OmittedTable {
@@ -17,7 +18,18 @@ export interface OmittedTable {
 
 const INDEX_METHODS: readonly unknown[] = ['addIndex', 'dropIndex', 'setSorted'];
 
-export function sealOf({ empty, indexesChanged, need, rows }: OmittedTable): object {
+/**
+ * Nothing notices a test of the type, so the run whose result is logged needs the right type. For a
+ * `Map` or a `Set`, only the decoy has that type. The probe gets the other placeholder.
+ */
+export function placeholderOf(table: OmittedTable, isProbe: boolean): object {
+  const shape = tableShapeOf(table.empty);
+  const [logged, probed] =
+    shape === 'map' || shape === 'set' ? [decoyOf, sealOf] : [sealOf, decoyOf];
+  return isProbe ? probed(table) : logged(table);
+}
+
+function sealOf({ empty, indexesChanged, need, rows }: OmittedTable): object {
   const get = (_: object, key: string | symbol) => {
     if (key === (Array.isArray(empty) ? 'length' : 'size')) return rows;
     if (tableShapeOf(empty) !== 'largeMap' || !INDEX_METHODS.includes(key)) return need();
@@ -31,17 +43,16 @@ export function sealOf({ empty, indexesChanged, need, rows }: OmittedTable): obj
   return new Proxy(empty, { ...Object.fromEntries(traps), get });
 }
 
-export function decoyOf(table: OmittedTable): object {
+function decoyOf(table: OmittedTable): object {
   const { empty, need, rows } = table;
   const shape = tableShapeOf(empty);
+  const seal = sealOf(table);
+  const contents = { 0: { get: need, enumerable: true } };
+  const row: object = Object.create(seal, contents);
   // To the runtime, a `LargeMap` is an object without contents.
-  if (shape === 'largeMap')
-    return Object.create(sealOf(table), { row: { get: need, enumerable: true } });
-  const row = Object.defineProperty(shape === 'array' ? [] : {}, 0, {
-    get: need,
-    enumerable: true,
-  });
-  if (shape === 'array') return Object.assign(row, { length: rows });
-  const decoy = shape === 'map' ? new Map([[row, row]]) : new Set([row]);
-  return Object.setPrototypeOf(decoy, sealOf(table));
+  if (shape === 'largeMap') return row;
+  if (shape === 'map') return Object.setPrototypeOf(new Map([[row, row]]), seal);
+  if (shape === 'set') return Object.setPrototypeOf(new Set([row]), seal);
+  const list = Object.defineProperties([], { ...contents, length: { value: rows } });
+  return Object.setPrototypeOf(list, seal);
 }
