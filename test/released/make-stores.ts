@@ -1,7 +1,7 @@
 // Writes folders with the build of a release: three members that were closed, one that was killed,
 // a shared folder, a backup, and the clusters that were restored and recovered from the three.
 // tsx --tsconfig tsconfig.dev.json test/released/make-stores.ts BUILD FOLDER
-// The archives of d436425, 905ca93, 3696cf0 and 5f560c5 have them without the files `spare`.
+// The archives of d436425 and later releases have them without the files `spare`.
 import { spawnSync } from 'node:child_process';
 import { createWriteStream, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

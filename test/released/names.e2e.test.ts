@@ -1,65 +1,49 @@
 // Programs that were written against a release keep compiling. Each line of the list has an entry
-// point, a name that it exported, and the public members of that name.
+// point, a name that it exported, and the public members of that name. make-names.ts writes it.
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import ts from 'typescript';
 import { expect, test } from 'vitest';
-import { REPOSITORY } from '../support/gates/temp-package.ts';
-import { isPublic, resolved } from '../support/package/exported-symbols.ts';
+import { LAST_RELEASE, REPOSITORY } from '../../tools/upgrade/builds.ts';
+import { exportedApi } from './exported-api.ts';
 
-const RELEASES = ['5c687ee', '4f8cccd', 'd436425', '905ca93', '3696cf0', '5f560c5'];
+const RELEASES = ['5c687ee', '4f8cccd', 'd436425', '905ca93', '3696cf0', '5f560c5', '4bc354e'];
 
-const namesOf = (release: string) =>
-  readFileSync(new URL(`${release}-names.txt`, import.meta.url), 'utf8')
+const namesOf = (release: string, list = 'names') =>
+  readFileSync(new URL(`${release}-${list}.txt`, import.meta.url), 'utf8')
     .trim()
     .split('\n')
     .map((line) => line.split(' '));
 
-const fileOf = (entry: string) => join(REPOSITORY, 'src', entry, 'index.ts');
-const files = new Set(RELEASES.flatMap(namesOf).map(([entry = '']) => fileOf(entry)));
-const program = ts.createProgram([...files], {
-  module: ts.ModuleKind.NodeNext,
-  target: ts.ScriptTarget.ESNext,
-  allowImportingTsExtensions: true,
-  noEmit: true,
-});
-const checker = program.getTypeChecker();
-const { exports } = JSON.parse(readFileSync(join(REPOSITORY, 'package.json'), 'utf8'));
+const api = exportedApi(REPOSITORY);
+/** A release may add error codes and health reasons. */
+const MAY_BE_NEW = ['. ErrorCode', '. HealthReason'].flatMap((name) => api[name].unions['']);
 
-function exportOf(entry: string, name: string): ts.Symbol | undefined {
-  const module = checker.getSymbolAtLocation(program.getSourceFile(fileOf(entry)) as ts.Node);
-  return module && entry in exports ? checker.tryGetMemberInModuleExports(name, module) : undefined;
+const without = (all: readonly string[], some: readonly string[]) =>
+  all.filter((each) => !some.includes(each));
+
+function missingOf([entry, name, ...members]: readonly string[]): readonly string[] {
+  const today = api[`${entry} ${name}`];
+  if (today === undefined) return [`${entry} ${name}`];
+  return without(members, today.members).map((member) => `${entry} ${name}.${member}`);
 }
-
-function missingOf([entry = '', name = '', ...members]: readonly string[]): readonly string[] {
-  const exported = exportOf(entry, name);
-  if (exported === undefined) return [`${entry} ${name}`];
-  const symbol = resolved(checker, exported);
-  const types = [checker.getDeclaredTypeOfSymbol(symbol), checker.getTypeOfSymbol(symbol)];
-  const known = types.flatMap((type) => checker.getPropertiesOfType(type)).map((each) => each.name);
-  const gone = members.filter((member) => !known.includes(member));
-  return gone.map((member) => `${entry} ${name}.${member}`);
-}
-
-/** The lists omit symbols, and the members that an interface inherits from another package. */
-const isOwn = ({ declarations = [], name }: ts.Symbol) =>
-  !name.startsWith('__@') && declarations.some((node) => !node.getSourceFile().isDeclarationFile);
 
 /** Returns the members that a test double of a released interface would now lack. */
-function newlyRequiredOf([
-  entry = '',
-  name = '',
-  ...members
-]: readonly string[]): readonly string[] {
-  const exported = exportOf(entry, name);
-  if (exported === undefined || !isPublic(checker, exported)) return [];
-  const symbol = resolved(checker, exported);
-  if (!(symbol.flags & ts.SymbolFlags.Interface) || symbol.flags & ts.SymbolFlags.Class) return [];
-  return checker
-    .getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol))
-    .filter(({ flags }) => !(flags & ts.SymbolFlags.Optional))
-    .filter((member) => isOwn(member) && !members.includes(member.name))
-    .map((member) => `${entry} ${name}.${member.name}`);
+function newlyRequiredOf([entry, name, ...members]: readonly string[]): readonly string[] {
+  const today = api[`${entry} ${name}`];
+  if (!today?.isPublic || !today.isInterface) return [];
+  return without(today.required, members).map((member) => `${entry} ${name}.${member}`);
+}
+
+function newlyOptionalOf([entry, name, ...required]: readonly string[]): readonly string[] {
+  const today = api[`${entry} ${name}`];
+  return without(required, today.required).map((member) => `${entry} ${name}.${member}`);
+}
+
+/** Returns the cases that an exhaustive `switch` would now lack. */
+function newCasesOf([entry, path, ...values]: readonly string[]): readonly string[] {
+  const [name, field = ''] = path.split(/(?=\.)/);
+  const today = api[`${entry} ${name}`].unions[field] ?? ['any value'];
+  const known = [...values.map(decodeURI), ...MAY_BE_NEW];
+  return without(today, known).map((value) => `${entry} ${path}: ${value}`);
 }
 
 test.each(RELEASES)('every name and member that %s exported is still exported', (release) => {
@@ -87,4 +71,18 @@ test('the required members that 0.3.0 added to Cluster are noticed', () => {
   expect(lines.flatMap(newlyRequiredOf)).toEqual(
     ['consume', 'deadMessages', 'scan'].map((member) => `./cluster Cluster.${member}`),
   );
+});
+
+test('the required members of released interfaces are still required', () => {
+  expect(namesOf(LAST_RELEASE, 'required').flatMap(newlyOptionalOf)).toEqual([]);
+  expect(newlyOptionalOf(['./cluster', 'ClusterOptions', 'data'])).toHaveLength(1);
+});
+
+test('no released union has a new member', () => {
+  expect(namesOf(LAST_RELEASE, 'unions').flatMap(newCasesOf)).toEqual([]);
+});
+
+test.each(['KvCommand', 'Message', 'RaftEvent'])('a new member of %s is noticed', (name) => {
+  const line = namesOf(LAST_RELEASE, 'unions').find(([, path]) => path.startsWith(`${name}.`));
+  expect(newCasesOf(line.slice(0, -1))).toEqual([`${line[0]} ${line[1]}: ${line.at(-1)}`]);
 });

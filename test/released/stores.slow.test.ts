@@ -23,7 +23,9 @@ async function expectWhole(all: readonly StoredCluster[], expected, timers: numb
   expect(await first.locks.run('deploy', (lock) => lock.token)).toBeGreaterThan(expected.token);
 }
 
-describe.each(['d436425', '905ca93', '3696cf0', '5f560c5'])('the data of %s', (release) => {
+const RELEASES = ['d436425', '905ca93', '3696cf0', '5f560c5', '4bc354e'];
+
+describe.each(RELEASES)('the data of %s', (release) => {
   test('three members that were closed open whole', async () => {
     const { expected, options, root } = unpackStore(release, 'three');
     const member = await listOf('abc');
