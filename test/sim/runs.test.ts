@@ -1,5 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { readCatches } from '../../tools/mutants/catches.ts';
+import { catchingSeeds } from '../../tools/mutants/catching-seeds.ts';
 import { runInTurn } from '../../tools/sim/run-in-turn.ts';
 import { nightlyRuns, smokeRuns } from '../../tools/sim/runs.ts';
 
@@ -7,15 +9,35 @@ test('every simulator runs for each commit, and at night', () => {
   const programs = readdirSync('tools/sim').filter((name) =>
     existsSync(`tools/sim/${name}/main.ts`),
   );
-  for (const runs of [smokeRuns(), nightlyRuns(1)]) {
+  for (const runs of [smokeRuns(catchingSeeds()), nightlyRuns(1)]) {
     expect(new Set(runs.map(([name]) => name))).toEqual(new Set(programs));
   }
 });
 
 test('the runs for each commit have fixed seeds, and no time budget', () => {
-  for (const [, ...args] of smokeRuns()) {
-    expect(args.join(' ')).toMatch(/^(--from 0 --seeds \d+|--only [\d,]+)$/);
+  for (const [, ...args] of smokeRuns(catchingSeeds())) {
+    expect(args.join(' ')).toMatch(/^(--from 0 --seeds \d+|--only [\d,]+( --profile \w+)?)$/);
   }
+});
+
+test('every recorded seed belongs to a simulator that runs for each commit', () => {
+  const names = smokeRuns(catchingSeeds()).map(([name]) => name);
+  const recorded = [...readCatches().values()].filter(({ seed }) => seed !== undefined);
+  const run = catchingSeeds().filter(({ simulator }) => names.includes(simulator));
+  expect(run).toHaveLength(recorded.length);
+});
+
+test('each seed that catches a mutant runs once, with the profile of that mutant', () => {
+  const runs = smokeRuns([
+    ...[99, 100, 128, 128].map((seed) => ({ simulator: 'core', seed })),
+    ...['disks', 'clocks'].map((profile) => ({ simulator: 'swarm', seed: 0, profile })),
+  ]);
+  expect(runs.map((run) => run.join(' ')).filter((run) => /^(core|swarm)/.test(run))).toEqual([
+    'core --from 0 --seeds 100',
+    'core --only 100,128',
+    'swarm --only 0 --profile disks',
+    'swarm --only 0 --profile clocks',
+  ]);
 });
 
 test('a slow host still gives each nightly run a seed', () => {

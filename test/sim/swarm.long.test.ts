@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { finishSettingAside, setStoreAside } from '../../src/cluster/member/set-aside.ts';
 import { ManualClock } from '../../src/testkit/manual-clock.ts';
 import { Random } from '../../src/testkit/simulator/plan/random.ts';
-import { drawPlan } from '../../tools/sim/swarm/plans/profiles.ts';
+import { drawPlan, profileOf } from '../../tools/sim/swarm/plans/profiles.ts';
 import { simulateSwarm } from '../../tools/sim/swarm/simulate-swarm.ts';
 import { DATA, HostDisk } from '../../tools/sim/swarm/world/host-disk.ts';
 
@@ -13,6 +13,14 @@ test('a plan gives the same run again in the same process', { timeout: 120_000 }
   expect(first.history.restores).not.toEqual([]);
   expect(second).toEqual(first);
 });
+
+// No mutant needs these seeds, most of which have gray failures.
+test.each([9, 10, 21, 32, 37, 43, 54])(
+  'the swarm keeps all promises with seed %i',
+  async (seed) => {
+    expect((await simulateSwarm(drawPlan(seed, profileOf(seed)))).violations).toEqual([]);
+  },
+);
 
 test('a power cut can undo a move, and the next start sets the whole store aside', async () => {
   const names = ['segments/1.seg', 'snapshots/1.snapshot', 'vote'];

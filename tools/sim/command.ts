@@ -10,6 +10,15 @@ export function wholeNumber(name: string, text: string | undefined): number | un
   throw new UsageError(`--${name} is ${text}; accepted: a whole number from 0`);
 }
 
+/** Reads a list such as `1,2,8`. */
+export function wholeNumbers(name: string, text: string): readonly number[] {
+  return text.split(',').flatMap((item) => wholeNumber(name, item) ?? []);
+}
+
+export function* seedsFrom(from: number, length: number): Iterable<number> {
+  for (let at = 0; at < length; at++) yield from + at;
+}
+
 /** The variable SLOWDOWN, by which a slow host divides the work of the nightly search. */
 export function slowdown(): number {
   const text = process.env['SLOWDOWN'] || '1';

@@ -43,11 +43,14 @@ function startAll(runs: readonly Run[]): Promise<number> {
   return runInTurn(jobs, console.log);
 }
 
-function startWithoutName(first: string, rest: readonly string[]): Promise<number> {
+async function startWithoutName(first: string, rest: readonly string[]): Promise<number> {
   if (!first.startsWith('-')) throw new UsageError(`there is no simulator ${first}`);
   if (first !== '--smoke' && first !== '--nightly') return start(['core', first, ...rest]);
   if (rest.length > 0) throw new UsageError(`${first} takes no further arguments`);
-  return startAll(first === '--smoke' ? smokeRuns() : nightlyRuns(slowdown()));
+  if (first === '--nightly') return startAll(nightlyRuns(slowdown()));
+  // Only this run needs the large catalog of mutants.
+  const { catchingSeeds } = await import('../mutants/catching-seeds.ts');
+  return startAll(smokeRuns(catchingSeeds()));
 }
 
 const [first = 'core', ...rest] = process.argv.slice(2);

@@ -5,8 +5,8 @@ export type Search = readonly [seeds: number, ...args: string[]];
 
 export interface Simulator {
   readonly purpose: string;
-  /** For each commit: this many seeds from 0 on, or exactly these seeds. */
-  readonly smoke: number | readonly number[];
+  /** For each commit: this many seeds from 0 on, besides those that catch a mutant. */
+  readonly smoke: number;
   /** For each night, with fresh seeds. */
   readonly nightly: readonly Search[];
   /** True if the simulator uses real servers, and therefore real time. */
@@ -16,17 +16,21 @@ export interface Simulator {
 export const SIMULATORS: Readonly<Record<string, Simulator>> = {
   core: { purpose: 'the Raft core under all faults', smoke: 100, nightly: [[300]] },
   disk: { purpose: 'whole nodes on disks that fail', smoke: 10, nightly: [[30]] },
-  bootstrap: { purpose: 'growth, lost stores and recreated clusters', smoke: 2, nightly: [[30]] },
+  bootstrap: { purpose: 'growth, lost stores and recreated clusters', smoke: 0, nightly: [[30]] },
   'machine-mistakes': { purpose: "mistakes in a legacy machine's code", smoke: 2, nightly: [[24]] },
   'shallow-snapshots': { purpose: 'a machine on its own database', smoke: 2, nightly: [[20]] },
-  sites: { purpose: 'replication between sites', smoke: 25, nightly: [[150]] },
+  sites: {
+    purpose: 'replication between sites',
+    smoke: 25,
+    nightly: [[150], [100, '--story', 'fork'], [1000, '--story', 'merges']],
+  },
   fleet: { purpose: 'the default merge on devices that go offline', smoke: 12, nightly: [[36]] },
   releases: { purpose: 'versions and repairs of legacy machines', smoke: 15, nightly: [[40]] },
   outbox: { purpose: 'an outbox, indexes, scans and patches', smoke: 3, nightly: [[30]] },
-  wallet: { purpose: 'a transactional machine that is edited', smoke: 6, nightly: [[40]] },
+  wallet: { purpose: 'a transactional machine that is edited', smoke: 1, nightly: [[40]] },
   swarm: {
     purpose: 'random subsets of all features and faults',
-    smoke: [9, 37, 10, 21, 32, 43, 54],
+    smoke: 0,
     nightly: [
       [60],
       [30, '--profile', 'archive'],

@@ -18,8 +18,8 @@ export interface Build {
   readonly hasCluster: boolean;
   /** The newest version of `KvMachine` that it knows. */
   readonly kvVersion: number;
-  /** True if the release on this build makes the defined machine transactional. */
-  readonly isTransactional?: boolean;
+  /** The kind of the defined machine in the release on this build. Default: legacy. */
+  readonly mode?: 'legacy' | 'strict' | 'transactional';
 }
 
 /** Imports an entry point of a build, such as `kv`, or `.` for the main one. */

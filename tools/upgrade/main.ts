@@ -12,16 +12,21 @@ import { type JournalLine, readJournals } from './journal.ts';
 import { endedCalls, judgeStages } from './judge.ts';
 import { RollingUpgrade } from './rolling-upgrade.ts';
 
-const USAGE = `npm run upgrade -- [COMMIT | --built FOLDER] [--transactional] [--keep]
+const USAGE = `npm run upgrade -- [COMMIT | --built FOLDER] [--legacy | --transactional] \
+[--keep]
 
 Takes two sites and their workers from an earlier build to this one, with a step back on the way.
+Their defined machine is strict, or legacy if the earlier build has no strict machines.
 
   COMMIT           the earlier commit, which is built in a temporary folder;
                    by default the last release, ${LAST_RELEASE}
   --built FOLDER   a checkout that is built already, in place of COMMIT; it is only read
-  --transactional  the new release moves the defined machine to transactional: true
+  --legacy         both releases have a legacy machine
+  --transactional  the new release moves a legacy machine to transactional: true
   --keep           keeps the journals, logs and data of a run without findings too`;
 
+/** The version of KvMachine in the first release with strict machines. */
+const STRICT_SINCE = 15;
 const SHOWN_FINDINGS = 30;
 const WITHOUT_CLUSTER = `The old build has no openCluster, so it runs plain RaftNodes. Left out:
   - old workers and their jobs, because it has neither
@@ -57,14 +62,17 @@ await runCommand(USAGE, async () => {
     options: {
       built: { type: 'string' },
       keep: { type: 'boolean' },
+      legacy: { type: 'boolean' },
       transactional: { type: 'boolean' },
     },
   });
   if (positionals.length > (values.built === undefined ? 1 : 0)) {
     throw new UsageError('give either one commit or --built');
   }
-  const isTransactional = values.transactional === true;
-  const current = { ...(await describeBuild('new', REPOSITORY)), isTransactional };
+  if (values.legacy && values.transactional) {
+    throw new UsageError('--legacy and --transactional exclude each other');
+  }
+  const current = await describeBuild('new', REPOSITORY);
   const folder = mkdtempSync(join(tmpdir(), 'coxswain-upgrade-'));
   let findings: readonly string[] = [];
   try {
@@ -73,7 +81,11 @@ await runCommand(USAGE, async () => {
     const old = await describeBuild('old', built);
     console.log(`From version ${old.kvVersion} of KvMachine to version ${current.kvVersion}.`);
     if (!old.hasCluster) console.log(WITHOUT_CLUSTER);
-    findings = await upgrade(folder, old, current);
+    const isStrict = old.kvVersion >= STRICT_SINCE && !values.legacy && !values.transactional;
+    const from = isStrict ? 'strict' : 'legacy';
+    const to = values.transactional ? 'transactional' : from;
+    console.log(`From a ${from} machine to a ${to} one.`);
+    findings = await upgrade(folder, { ...old, mode: from }, { ...current, mode: to });
   } finally {
     if (findings.length > 0 || values.keep) console.log(`Journals, logs and data: ${folder}`);
     else rmSync(folder, { recursive: true, force: true });

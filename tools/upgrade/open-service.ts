@@ -44,7 +44,7 @@ export async function openService(
     build.folder,
     'cluster',
   );
-  const machines = { ledger: build.age === 'old' ? ledgerV1(library) : ledgerV2(library, build) };
+  const machines = { ledger: (build.age === 'old' ? ledgerV1 : ledgerV2)(library, build) };
   const role = member && {
     name: site,
     site,
@@ -80,11 +80,12 @@ const state = (): LedgerState => ({ ids: [] });
 const append = ({ ids }: LedgerState, id: string) => ids.push(id);
 const queries = { ids: ({ ids }: LedgerState) => ids };
 
-function ledgerV1({ defineMachine }: Library) {
-  return defineMachine({ state, commands: { append }, queries });
+function ledgerV1({ defineMachine }: Library, { mode }: Build) {
+  const definition = { state, commands: { append }, queries };
+  return defineMachine({ ...definition, ...(mode === 'strict' && { strict: true }) });
 }
 
-function ledgerV2(library: Library, { isTransactional }: Build) {
+function ledgerV2(library: Library, build: Build) {
   const { defineMachine } = library;
   const run = ({ counts, ids }: LedgerState, id: string) => {
     if (counts === undefined) throw new Error('the state was not migrated');
@@ -94,9 +95,18 @@ function ledgerV2(library: Library, { isTransactional }: Build) {
     ledger.counts = new Map();
   };
   const commands = { append, appendV2: { since: 2, run } };
-  if (isTransactional) {
-    const previous = ledgerV1(library);
-    return defineMachine({ state, previous, transactional: true, migrate, commands, queries });
+  const strict = build.mode === 'strict';
+  if (strict || build.mode === 'transactional') {
+    const previous = ledgerV1(library, build);
+    return defineMachine({
+      state,
+      previous,
+      transactional: true,
+      strict,
+      migrate,
+      commands,
+      queries,
+    });
   }
   // A stand-in would hand the lead back, and the upgrade has each build lead the other.
   return defineMachine({ state, version: 2, previous: 'self', migrate, commands, queries });

@@ -2,13 +2,14 @@
 // `usage` lists the options.
 import { existsSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { runCommand, UsageError, wholeNumber } from '../command.ts';
+import { runCommand, UsageError, wholeNumber, wholeNumbers } from '../command.ts';
 import { searchSeeds } from './search.ts';
 import { replaySeed, shrinkSeed } from './single.ts';
 
 const usage = `npm run sim -- OPTIONS
   --seeds N [--from F]       searches N seeds (200), from F on (the time of day)
   --minutes M [--from F]     searches for M minutes
+  --only S,S,…               replays these seeds
   --seed S [--trace]         replays one seed; with its trace, a line of JSON an event
   --minimize S               looks for the smallest run that fails as seed S does
   --minimize S --export NAME and writes it to test/scenarios/NAME.txt
@@ -18,6 +19,7 @@ const options = {
   seeds: { type: 'string' },
   from: { type: 'string' },
   minutes: { type: 'string' },
+  only: { type: 'string' },
   seed: { type: 'string' },
   trace: { type: 'boolean' },
   minimize: { type: 'string' },
@@ -35,11 +37,12 @@ function main(): number {
   }
   const seed = numberOf('seed');
   const smaller = numberOf('minimize');
-  const goals = [seed, smaller, values.seeds ?? values.minutes].filter(
+  const goals = [seed, smaller, values.only, values.seeds ?? values.minutes].filter(
     (goal) => goal !== undefined,
   );
-  if (goals.length > 1) throw new UsageError('--seed, --minimize and a search exclude each other');
-  if (values.from !== undefined && (seed ?? smaller) !== undefined) {
+  if (goals.length > 1)
+    throw new UsageError('--only, --seed, --minimize and a search exclude each other');
+  if (values.from !== undefined && (seed ?? smaller ?? values.only) !== undefined) {
     throw new UsageError('--from is for a search');
   }
   if (values.trace === true && seed === undefined) throw new UsageError('--trace needs --seed');
@@ -51,6 +54,10 @@ function main(): number {
     if (existsSync(`test/scenarios/${values.export}.txt`)) {
       throw new UsageError(`there is a scenario ${values.export} already`);
     }
+  }
+  if (values.only !== undefined) {
+    const chosen = wholeNumbers('only', values.only);
+    return Math.max(...chosen.map((each) => replaySeed({ seed: each, canary }, false)));
   }
   if (seed !== undefined) return replaySeed({ seed, canary }, values.trace === true);
   if (smaller !== undefined) return shrinkSeed({ seed: smaller, canary }, values.export);

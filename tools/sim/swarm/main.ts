@@ -1,7 +1,7 @@
 // npm run sim -- swarm: takes whole clusters with a random subset of all features through a random
 // subset of all faults, and checks the promises of the guides. `usage` lists the options.
 import { parseArgs } from 'node:util';
-import { runCommand, UsageError, wholeNumber } from '../command.ts';
+import { runCommand, seedsFrom, UsageError, wholeNumber, wholeNumbers } from '../command.ts';
 import type { Violation } from './checks/promises.ts';
 import type { Plan } from './plans/plan.ts';
 import { describePlan, parsePlan } from './plans/plan-text.ts';
@@ -52,12 +52,7 @@ async function main(): Promise<number> {
   if (profile !== values.profile) {
     throw new UsageError(`--profile takes one of ${PROFILES.join(', ')}`);
   }
-  if (values.only !== undefined) {
-    return search(
-      values.only.split(',').flatMap((text) => wholeNumber('only', text) ?? []),
-      profile,
-    );
-  }
+  if (values.only !== undefined) return search(wholeNumbers('only', values.only), profile);
   if (mode === 'seeds') {
     const from = wholeNumber('from', values.from) ?? Math.floor(Date.now() / 1000) * 1000;
     const length = wholeNumber('seeds', values.seeds) ?? 100;
@@ -76,10 +71,6 @@ async function main(): Promise<number> {
   const verdict = violations.map(describe).join('\n') || 'passed';
   console.log([describePlan(plan), ...trace, verdict].join('\n'));
   return violations.length === 0 ? 0 : 1;
-}
-
-function* seedsFrom(from: number, length: number): Iterable<number> {
-  for (let at = 0; at < length; at++) yield from + at;
 }
 
 async function search(

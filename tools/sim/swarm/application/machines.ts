@@ -25,6 +25,8 @@ export function machinesOf(process: HostProcess): OwnMachines {
   const migrationMs = new Random(world.plan.seed, 'migration').pick(MIGRATIONS_MS);
   const parts = {
     build,
+    // The seed's remainder chooses the profile, and each profile needs both kinds.
+    isStrict: new Random(world.plan.seed, 'strict').pick([false, true]),
     hasIndex: world.has('index'),
     hasReleases: world.plan.events.some(({ kind }) => kind === 'release'),
     trueMs: () => loop.now(),

@@ -57,6 +57,7 @@ export interface ShopCalls {
 
 export interface ShopParts {
   readonly build: Build;
+  readonly isStrict: boolean;
   readonly hasIndex: boolean;
   /** Adds the table `recent`. */
   readonly hasReleases: boolean;
@@ -80,7 +81,8 @@ export const RECENT_ROWS = 256;
 export const REFUSAL = 'the shop refuses this order';
 
 export function defineShop(parts: ShopParts): AnyDefinedMachine {
-  const definition = { transactional: true, ...stepsOf(parts), ...dataOf(parts, 1) } as const;
+  const mode = { transactional: true, strict: parts.isStrict };
+  const definition = { ...mode, ...stepsOf(parts), ...dataOf(parts, 1) } as const;
   const migrate = ({ count, recent }: Shop, from: number) => {
     recent?.dropIndex(`v${from}`);
     recent?.addIndex(`v${from + 1}`, 'place');
