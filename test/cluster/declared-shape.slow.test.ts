@@ -28,8 +28,8 @@ const second = (more) =>
 const inPlace = (change) => ({ migrate: (state) => void change(state) });
 const replacing = (name, create) => ({ migrate: (state) => ({ ...state, [name]: create() }) });
 
-async function faultOf(Later, ...names) {
-  const calls = ['pay', 'sellOut', ...names].map((name) => First.call(name, 1));
+async function faultOf(Later) {
+  const calls = ['pay', 'sellOut'].map((name) => First.call(name, 1));
   const after = releaseSuite(First, Later, { commands: calls }).at(-1);
   return after.run().catch(({ message }) => message);
 }
@@ -87,10 +87,15 @@ legacyTest(
   },
 );
 
-test('a deleted field is refused, unless migrate marks it as optional', async () => {
-  expect(await faultOf(second(), 'forget')).toMatch(/state.payments.*set it to undefined/);
-  const optional = second({ migrate: (state) => ({ payments: undefined, ...state }) });
-  expect(await faultOf(optional, 'forget')).toBeUndefined();
+test('without strict, a deleted field is refused, unless migrate marks it as optional', async () => {
+  const lax = { transactional: !IS_LEGACY, state: stateWith(unique), commands, queries };
+  const previous = defineInMode(lax);
+  const release = (more) =>
+    releaseSuite(previous, defineInMode({ ...lax, previous, ...more }), {
+      commands: [previous.call('forget')],
+    }).at(-1);
+  await expect(release({}).run()).rejects.toThrow(/state.payments.*set it to undefined/);
+  await release({ migrate: (state) => ({ payments: undefined, ...state }) }).run();
 });
 
 const Jobs = defineInMode({

@@ -7,7 +7,6 @@ import { expect, test } from 'vitest';
 import { defineInMode, legacyTest } from '../support/machine-mode.ts';
 import {
   freeAddress,
-  NO_STALLS,
   onManualClock,
   open,
   PATIENTLY,
@@ -51,11 +50,11 @@ legacyTest('after a close, an edited command changes no earlier result, and is n
   const before = await start(data, { shop: One });
   for (let count = 0; count < 3; count++) await before.shop.order();
   await before.cluster.close();
-  const after = await start(data, { shop: Ten }, { node: NO_STALLS });
+  const after = await start(data, { shop: Ten });
   expect(await after.shop.points()).toBe(3);
   expect(after.lines).toEqual([expect.stringMatching(/'shop' has changed.*'order' differs/)]);
   await after.cluster.close();
-  expect((await start(data, { shop: Ten }, { node: NO_STALLS })).lines).toEqual([]);
+  expect((await start(data, { shop: Ten })).lines).toEqual([]);
 });
 
 legacyTest('a snapshot follows commands within seconds, without a close', async () => {

@@ -1,4 +1,4 @@
-// A test that is not about one mode of defined machines runs in both: transactional in its usual
+// A test that is not about one mode of defined machines runs in both: strict in its usual
 // project, and again in the project `legacy`. That project has each file that imports this module,
 // directly or through a helper.
 import { defineMachine } from 'coxswain';
@@ -8,7 +8,10 @@ export const IS_LEGACY = process.env['MACHINE_MODE'] === 'legacy';
 
 /** `defineMachine` in the mode of this run, unless the definition names its mode. */
 export const defineInMode = ((definition) =>
-  defineMachine({ transactional: !IS_LEGACY, ...definition })) as typeof defineMachine;
+  defineMachine({
+    ...(IS_LEGACY || 'transactional' in definition ? {} : { strict: true }),
+    ...definition,
+  })) as typeof defineMachine;
 
 const absent = Object.assign(() => {}, { each: () => () => {} });
 

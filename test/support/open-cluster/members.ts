@@ -27,9 +27,12 @@ export function recordingLogger() {
   return { lines, logger: { debug() {}, info() {}, warn: write, error: write } };
 }
 
-/** Opens a cluster that is closed after the test. */
+/** Opens a cluster that is closed after the test. A test of stalls passes `node.stall`. */
 export async function open<M extends OwnMachines>(options: ClusterOptions<M>) {
-  const cluster = await openCluster({ logger: recordingLogger().logger, ...options });
+  // A worker has no node, and the clock of a member in memory pauses with its process.
+  const canStall = options.data !== undefined && options.data !== ':memory:';
+  const patient = canStall ? { node: { ...NO_STALLS, ...options.node } } : {};
+  const cluster = await openCluster({ logger: recordingLogger().logger, ...options, ...patient });
   onTestFinished(() => cluster.close());
   return cluster;
 }

@@ -4,7 +4,7 @@ import { releaseSuite } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
 import { withKeysVersion } from '../../../support/cluster/earlier-keys.ts';
 import { releasing } from '../../../support/cluster/releasing.ts';
-import { defineInMode, legacyTest } from '../../../support/machine-mode.ts';
+import { defineInMode, IS_LEGACY, legacyTest } from '../../../support/machine-mode.ts';
 
 const twoAccounts = () =>
   new LargeMap([
@@ -83,5 +83,6 @@ test('releaseSuite runs update by the rule of openCluster', async () => {
     commands: { pay: () => true },
   });
   const after = releaseSuite(Bank, Checked, { commands: [Bank.call('pay', 'ann')] }).at(-1);
-  await expect(after.run()).rejects.toThrow(/the earlier build throws .*has also written that key/);
+  const cause = IS_LEGACY ? 'has also written that key' : 'was written inside its own update';
+  await expect(after.run()).rejects.toThrow(new RegExp(`the earlier build throws .*${cause}`));
 });

@@ -8,7 +8,6 @@ import type { Untyped } from '../../../support/defined/bank.ts';
 import { IS_LEGACY, legacyTest } from '../../../support/machine-mode.ts';
 import {
   freeAddress,
-  NO_STALLS,
   onManualClock,
   open,
   PATIENTLY,
@@ -271,7 +270,6 @@ describe('timers in openCluster', () => {
       members,
       logger,
       machines: { alarm },
-      node: NO_STALLS,
     });
     await expect.poll(() => second.machines.alarm.rung(), PATIENTLY).toEqual(['soon']);
     expect(await second.machines.alarm.cancel(1)).toBe(true);
