@@ -5,20 +5,30 @@ import { pause, randomOf, withDeadline, withWaitOptions } from '../host/index.ts
 import {
   CLOSE,
   COMMAND,
+  DEFERRED,
   encodeValue,
   OPEN,
   type OpenedSession,
   QUERY,
+  RETURNED,
+  reportIn,
   type ScanChannel,
 } from '../http/protocol/index.ts';
-import type { KvAnswer, KvCommand, KvQuery, KvResult, WatchedMachine } from '../kv/index.ts';
+import type {
+  KvAnswer,
+  KvCommand,
+  KvProposer,
+  KvQuery,
+  KvResult,
+  WatchedMachine,
+} from '../kv/index.ts';
 import { WriteBatcher } from '../kv/internal.ts';
 import { ANYTHING, checkOptions, type Rules, WAIT } from '../lib/check-arguments.ts';
 import { wasClosed } from '../lib/error-helpers.ts';
 import { retryDelayMs } from '../lib/retry-delay.ts';
 import type { QueryFeed, WatchableProposer } from '../machines/live-queries/index.ts';
 import type { GrantFeed } from '../services/index.ts';
-import { CallBatcher } from './call-batcher.ts';
+import { CallBatcher, errorIn, replyIn } from './call-batcher.ts';
 import { laneOf } from './client-session.ts';
 import { ClusterLink, isMemberFault } from './cluster-link.ts';
 import {
@@ -105,6 +115,7 @@ export function createClient(
   readonly maxRequestBytes: number | undefined;
   ready(options: WaitOptions): Promise<void>;
   scanChannel(): ScanChannel;
+  eachMember(): readonly KvProposer[];
 } {
   return new HttpClusterClient({ ...checkConnectOptions(options), ...wiring });
 }
@@ -189,12 +200,33 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A>, Watcha
   read(query: Q, options?: ReadOptions): Promise<A> {
     try {
       if (options !== undefined) checkOptions('read', options, READ);
-      return this.#reads.add(
-        this.#callOf(QUERY, [query, options?.consistency], options),
-      ) as Promise<A>;
+      const body: unknown[] = [query, options?.consistency];
+      const report = reportIn(options);
+      if (report !== undefined) body.push(report);
+      return this.#reads.add(this.#callOf(QUERY, body, options)) as Promise<A>;
     } catch (error) {
       return Promise.reject(error);
     }
+  }
+
+  /**
+   * Returns a proposer for each known member. Its reads go only to that member, are not retried,
+   * and share no request with reads that wait for a leader.
+   */
+  eachMember(): readonly Proposer<C, R, Q, A>[] {
+    return this.#link.endpoints.map((endpoint) => ({
+      propose: (command, options) => this.propose(command, options),
+      read: async (query, { consistency, timeoutMs: waitMs = this.#timeoutMs } = {}) => {
+        this.#ended.signal.throwIfAborted();
+        const calls = [[QUERY, 0, encodeValue([query, consistency])] as const];
+        const sent = this.#link.send({ waitMs, session: 0, floor: 0, calls }, endpoint);
+        const [kind, value] = replyIn((await sent.replies)[0] as Uint8Array);
+        if (kind === RETURNED) return value as A;
+        if (kind !== DEFERRED) throw errorIn(value);
+        const message = `${endpoint.url.origin} has no room for the answer`;
+        throw new CoxswainError('ERR_QUEUE_FULL', message, { retryable: true });
+      },
+    }));
   }
 
   outage(): string | undefined {

@@ -39,11 +39,11 @@ export interface PathRequest {
  */
 export class MemberEndpoint implements CallsEndpoint {
   readonly url: URL;
-  readonly upgraded: UpgradedPool;
+  upgraded: UpgradedPool;
   readonly #agent: HttpAgent;
   readonly #send: (options: RequestOptions) => ClientRequest;
   readonly #target: RequestOptions;
-  readonly #headers: readonly string[];
+  #headers: readonly string[];
   readonly #socket: ClientSettings['socket'];
   #hasAnswered = false;
   /** Is set by `retry-after`. Until then, requests fail with this message and are not sent. */
@@ -57,12 +57,15 @@ export class MemberEndpoint implements CallsEndpoint {
     this.#agent = isSecure ? new HttpsAgent({ ...AGENT, ca: trusted }) : new nodeHttp.Agent(AGENT);
     this.#send = isSecure ? httpsRequest : nodeHttp.request;
     this.#target = urlToHttpOptions(url);
-    const authorization = token === undefined ? [] : ['authorization', `Bearer ${token}`];
-    this.#headers = ['host', url.host, ...authorization];
-    this.upgraded = new UpgradedPool({
-      get: (headers, timeoutMs) => this.#request('GET', headers, timeoutMs),
-      lost: (cause) => this.#lost(cause),
-    });
+    this.#headers = headersOf(url, token);
+    this.upgraded = this.#createPool();
+  }
+
+  useToken(token: string): void {
+    this.#headers = headersOf(this.url, token);
+    // An upgraded connection keeps the token with which it was opened.
+    this.upgraded.close();
+    this.upgraded = this.#createPool();
   }
 
   /**
@@ -144,6 +147,13 @@ export class MemberEndpoint implements CallsEndpoint {
     this.#agent.destroy();
   }
 
+  #createPool(): UpgradedPool {
+    return new UpgradedPool({
+      get: (headers, timeoutMs) => this.#request('GET', headers, timeoutMs),
+      lost: (cause) => this.#lost(cause),
+    });
+  }
+
   #request(
     method: string,
     more: readonly string[],
@@ -208,6 +218,10 @@ export class MemberEndpoint implements CallsEndpoint {
 /** True if `fetch` has failed because the member was silent for too long. */
 export function isTimeout({ cause, code }: CoxswainError): boolean {
   return code === 'ERR_TRANSPORT' && cause instanceof Error && cause.message === TIMED_OUT;
+}
+
+function headersOf({ host }: URL, token: string | undefined): readonly string[] {
+  return token === undefined ? ['host', host] : ['host', host, 'authorization', `Bearer ${token}`];
 }
 
 function withoutEffect(error: CoxswainError): CoxswainError {

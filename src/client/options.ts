@@ -59,6 +59,8 @@ export interface CallsEndpoint {
   post(bytes: Uint8Array, silentMs: number): Posted;
   /** The member has said that it takes upgraded connections. */
   upgradeOffered(): void;
+  /** Sends this token from now on. */
+  useToken?(token: string): void;
   closeIdle(): void;
   close(): void;
 }
@@ -72,6 +74,8 @@ export interface ClientWiring {
   readonly socket?: MemberSocket | undefined;
   /** Default: the clock of the system. */
   readonly clock?: Clock;
+  /** Is called after a refusal. Returns the token that is valid now, if that is known. */
+  readonly rereadToken?: (() => string | undefined) | undefined;
   /** Default: HTTP. */
   readonly endpointOf?: (url: URL) => CallsEndpoint;
 }

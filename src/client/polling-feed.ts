@@ -173,7 +173,7 @@ export class PollingFeed {
 
   #answered(poll: OpenPoll, body: Uint8Array): void {
     const [kind, value] = replyIn(body);
-    if (kind !== RETURNED) throw errorIn(value);
+    if (kind !== RETURNED) throw this.#link.renewToken(errorIn(value), poll.exchange.token);
     const [watches, leases] = value as PollAnswer;
     this.#confirmDueMs = 0;
     for (const [at, [window, after]] of [...poll.windows].entries()) {

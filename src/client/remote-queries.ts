@@ -142,7 +142,7 @@ export class RemoteQueries implements QueryFeed {
 
   #answered(poll: SentPoll, body: Uint8Array): void {
     const [kind, value] = replyIn(body);
-    if (kind !== RETURNED) throw errorIn(value);
+    if (kind !== RETURNED) throw this.#link.renewToken(errorIn(value), poll.exchange.token);
     let obstacle: CoxswainError | undefined;
     for (const [at, [outcome, news]] of value as WatchAnswer) {
       const item = poll.items[at] ?? [];

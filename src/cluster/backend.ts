@@ -4,6 +4,7 @@ import type { Clock, Logger, WaitOptions } from '../contracts/index.ts';
 import type { ScanChannel } from '../http/internal.ts';
 import type { KvProposer, WatchedMachine } from '../kv/index.ts';
 import type { GrantFeed } from '../services/index.ts';
+import type { OpenLives } from './keys/open-lives.ts';
 import type { ClusterProposer } from './machines/core/commands.ts';
 
 /** The changes of keys and the grants of locks, as they reach this process. */
@@ -22,6 +23,10 @@ export interface Backend {
   readonly logger: Logger;
   /** True if a read with the consistency `local` shows what an earlier process has stored. */
   readonly hasStoredState: boolean;
+  /** Only a worker has it. Each of the proposers reads from one member, and makes one attempt. */
+  eachMember?(): readonly KvProposer[];
+  /** `live` registers here, if the process serves metrics. */
+  readonly lives?: OpenLives;
   /** The name of this site, and those of the sites that it replicates with. */
   readonly site: string;
   readonly peers: readonly string[];

@@ -19,7 +19,15 @@ import type { Locks, ServiceRegistry } from '../services/index.ts';
 import type { SyncEngine } from '../sync/index.ts';
 import type { JobWork } from './jobs/job.ts';
 import type { EveryOptions, JobHandle } from './jobs/jobs.ts';
-import type { LiveKeys, LiveOptions, LiveSchemaOptions } from './keys/live-keys.ts';
+import type {
+  KeySchemas,
+  LiveKeys,
+  LiveOptions,
+  LiveSchemaOptions,
+  TypedLiveKeys,
+  TypedLiveOptions,
+  ValuesOfSchemas,
+} from './keys/live-keys.ts';
 import type { TransactionOptions, TransactionWork } from './keys/transactions/transaction.ts';
 import type { HandWrittenCalls } from './machines/hand-written/machine-factory.ts';
 import type {
@@ -58,6 +66,14 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
   keys<V = unknown>(namespace: string, options?: KeysOptions<V>): KvClient<V>;
 
   /**
+   * Loads a namespace with a schema for each key, which also gives that key's type. Rejects with
+   * ERR_INVALID_INPUT if a default fails its schema.
+   */
+  live<S extends KeySchemas>(
+    namespace: string,
+    options: TypedLiveOptions<S>,
+  ): Promise<TypedLiveKeys<ValuesOfSchemas<S>>>;
+  /**
    * Loads a namespace whose values are checked by a schema, which also gives their type. Rejects
    * with ERR_INVALID_INPUT if a default fails it.
    */
@@ -67,8 +83,9 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
   ): Promise<LiveKeys<Out>>;
   /**
    * Loads a namespace into memory, and follows its changes. Resolves when it has all keys. A member
-   * that finds no majority within three seconds starts from its disk. A new member has nothing
-   * there, and a worker has no disk: they start from `cache` or `defaults`, or else wait.
+   * that finds no majority within three seconds starts from its disk. A new member starts from
+   * `cache` or `defaults`, or else waits. So does a worker, but it prefers the keys of any member
+   * that answers to `defaults`.
    *
    * Rejects with ERR_INVALID_OPTION, ERR_TIMEOUT, ERR_ABORTED or ERR_CLOSED.
    */

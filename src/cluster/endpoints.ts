@@ -16,7 +16,7 @@ import {
   prometheusText,
   prometheusType,
 } from '../monitor/index.ts';
-import { machineMetrics } from '../monitor/internal.ts';
+import { machineMetrics, tokenMetrics } from '../monitor/internal.ts';
 import type { MemberNode } from './member/member-proposer.ts';
 import type { Sites } from './member/sites.ts';
 
@@ -27,6 +27,7 @@ export interface EndpointsParts {
   readonly obstacle: () => string | undefined;
   readonly sites: Sites | undefined;
   readonly backups?: () => MetricSource | undefined;
+  readonly lives?: MetricSource;
   /** Undefined if there are no tokens. */
   readonly tokens: Authenticator | undefined;
   readonly isMember: boolean;
@@ -112,7 +113,7 @@ export class Endpoints {
   }
 
   #answer(path: string, request: IncomingMessage, response: ServerResponse): void {
-    const { backups, isLive, machines, node, obstacle, sites, tokens } = this.#parts;
+    const { backups, isLive, lives, machines, node, obstacle, sites, tokens } = this.#parts;
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       say(response, 405, 'Use GET.', { allow: 'GET, HEAD' });
     } else if (path === '/live') {
@@ -123,11 +124,12 @@ export class Endpoints {
       const shown = this.#isAllowed(request) ? `not ready: ${why}` : 'not ready';
       say(response, why === undefined ? 200 : 503, why === undefined ? 'ready' : shown);
     } else if (this.#isAllowed(request)) {
-      const monitors = [sites?.monitor ?? [], backups?.() ?? []].flat();
-      const ofNode = (member: MemberNode) =>
-        machines
-          ? [nodeMetrics(member), machineMetrics(member, machines.read)]
-          : nodeMetrics(member);
+      const monitors = [sites?.monitor ?? [], backups?.() ?? [], lives ?? []].flat();
+      const ofNode = (member: MemberNode) => [
+        nodeMetrics(member),
+        tokenMetrics(member, tokens),
+        ...(machines ? [machineMetrics(member, machines.read)] : []),
+      ];
       const sources = [...[node() ?? []].flat().flatMap(ofNode), ...monitors];
       response.writeHead(200, { 'content-type': prometheusType }).end(prometheusText(sources));
     } else if (tokens === undefined) say(response, 403, ELSEWHERE);

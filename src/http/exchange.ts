@@ -18,11 +18,13 @@ import type { Gateway } from './gateway.ts';
 import type { KeyReader } from './key-reader.ts';
 import type { LongEvents } from './long-events.ts';
 import type { SharingParts } from './options.ts';
+import type { ServedReaders } from './readers/reader-table.ts';
 import type { WatcherLimit } from './watcher-limit.ts';
 
 export interface ApiParts {
   readonly gateway: Gateway;
   readonly authenticator: Authenticator;
+  readonly readers: ServedReaders;
   readonly watchers: WatcherLimit;
   readonly longEvents: LongEvents;
   readonly connections: Connections;

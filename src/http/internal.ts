@@ -6,6 +6,14 @@ export { isApiRequest, refuseRequest, refuseUnready, refuseUnreadyUpgrade } from
 export type { Lineage, SharingParts } from './options.ts';
 export { versionJson } from './paths/contents.ts';
 export type { ScanAnswer, ScanChannel, ScanQuestion } from './protocol/index.ts';
+export {
+  isReaderReport,
+  MAX_READER_NAME,
+  type ReaderReport,
+  reportedKeys,
+  withReport,
+} from './protocol/index.ts';
+export { type HeardReaders, type ReaderPeers, ReaderTable } from './readers/reader-table.ts';
 export type {
   DataPosition,
   DisputeDescription,

@@ -12,9 +12,11 @@ import {
   withMethods,
 } from '../lib/check-arguments.ts';
 import type { RaftNode } from '../node/index.ts';
+import type { Authenticator } from './access/authenticator.ts';
 import type { AccessToken } from './access/tokens.ts';
 import { parseHttpUrl } from './common/index.ts';
 import type { ScanChannel } from './protocol/index.ts';
+import type { ServedReaders } from './readers/reader-table.ts';
 import type { ServedMachines } from './served-machines.ts';
 
 /** The methods of a `RaftNode` that the handler calls. */
@@ -84,6 +86,10 @@ export interface ApiHandlerOptions {
   /** Default: the system clock. Tests use a `ManualClock`. */
   readonly clock?: Clock | undefined;
   /** @internal */
+  readonly authenticator?: Authenticator | undefined;
+  /** @internal */
+  readonly readers?: ServedReaders | undefined;
+  /** @internal */
   readonly lineage?: Lineage | undefined;
   /** @internal */
   readonly machines?: ServedMachines | undefined;
@@ -106,6 +112,8 @@ const RULES: Rules = {
   maxWatchers: wholeNumber(2),
   logger: LOGGER,
   clock: CLOCK,
+  authenticator: ANYTHING,
+  readers: ANYTHING,
   lineage: ANYTHING,
   machines: ANYTHING,
   scans: ANYTHING,

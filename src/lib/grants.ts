@@ -6,8 +6,8 @@ export interface Grant {
   /** `write` includes `read`. */
   readonly may: 'read' | 'write';
   /**
-   * Names, or patterns with a final `*`, such as `dev.*`. No pattern matches a namespace that begins
-   * with a dot.
+   * Names, or patterns with a final `*`, such as `dev.*`. No pattern matches a namespace that
+   * begins with a dot.
    */
   readonly namespaces: readonly string[];
 }

@@ -1,8 +1,10 @@
 import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { CoxswainError } from 'coxswain';
+import { onLiveState } from 'coxswain/cluster';
 import { byteValues, jsonValues, KvMachine, proposeWrites } from 'coxswain/kv';
 import { expect, test } from 'vitest';
+import { z } from 'zod';
 import { CacheFile } from '../../src/cluster/keys/cache-file.ts';
 import { pause } from '../../src/host/index.ts';
 import { until } from '../support/http/served.ts';
@@ -294,4 +296,45 @@ test('closing a cluster waits for the cache file that is being written', async (
   });
   await closed;
   expect(readdirSync(dirname(cache))).toEqual(['flags.json']);
+});
+
+test('a value that cannot be decoded comes from the cache if the history has no good one', async () => {
+  const { cache, opened, process, set } = await unreliable();
+  set('provider', '"acme"');
+  (await opened(process(), 'flags', { cache })).close();
+  for (let at = 0; at < 20; at++) set('provider', 'globex');
+  const live = await opened(process(), 'flags', { cache, defaults: { provider: 'none' } });
+  expect([live.get('provider'), stored(cache).keys]).toEqual([
+    'acme',
+    [['provider', btoa('"acme"')]],
+  ]);
+});
+
+test("the cache has the stored keys, and not the defaults of a release's schemas", async () => {
+  const { cache, door, opened, process, set } = await unreliable();
+  set('later', '1');
+  await opened(process(), 'flags', { cache, schemas: { pool: z.number().default(10) } });
+  door.error = OUTAGE;
+  const schemas = { pool: z.number().default(20), later: z.number() };
+  expect((await opened(process(), 'flags', { cache, schemas })).toJSON()).toEqual({
+    pool: 20,
+    later: 1,
+  });
+  expect((await opened(process(), 'flags', { defaults: {}, schemas })).toJSON()).toEqual({
+    pool: 20,
+  });
+});
+
+test('onLiveState reports each end and start of an outage once, until it is cancelled', async () => {
+  const { clock, door, process, settled } = await unreliable();
+  door.error = OUTAGE;
+  const live = await settled(process().live('flags', { defaults: {} }));
+  const errors = [];
+  onLiveState(live, () => Promise.reject(new Error('a mistake')));
+  const cancel = onLiveState(live, ({ error }) => errors.push(error) === 3 && cancel());
+  for (const error of [OUTAGE, undefined, OUTAGE, undefined, OUTAGE]) {
+    door.error = error;
+    await clock.advance(10_000);
+  }
+  expect(errors).toEqual([undefined, OUTAGE, undefined]);
 });

@@ -1,10 +1,11 @@
-// The event `change` of a `LiveKeys`. A key has changed if `get` returns something else than
+// The events of a `LiveKeys`. A key has changed if `get` returns something else than
 // before. So a value that is written again, or that fails the schema, causes no event.
 import { setImmediate } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from '../../contracts/index.ts';
 import { bindContext, HostMistakes, isThenable } from '../../host/index.ts';
 import { checkArgument, FUNCTION, type Rule } from '../../lib/check-arguments.ts';
+import type { LiveState } from './live-keys.ts';
 
 type KeysListener = (keys: readonly string[]) => void;
 type Values = ReadonlyMap<string, unknown>;
@@ -27,6 +28,7 @@ export class LiveEvents {
   readonly #mistakes: HostMistakes;
   /** It is replaced and never changed, so a listener may add or remove others. */
   #listeners: readonly AddedListener[] = [];
+  readonly #stateListeners = new Set<(state: LiveState) => void>();
 
   constructor(logger: Logger) {
     this.#mistakes = new HostMistakes(logger);
@@ -46,6 +48,13 @@ export class LiveEvents {
     return this;
   }
 
+  /** See `onLiveState`. */
+  onState(listener: (state: LiveState) => void): () => void {
+    const bound = bindContext(listener);
+    this.#stateListeners.add(bound);
+    return () => void this.#stateListeners.delete(bound);
+  }
+
   /** The name of `off` that `node:events` calls. */
   removeListener(event: 'change', listener: KeysListener): this {
     return this.off(event, listener);
@@ -59,15 +68,21 @@ export class LiveEvents {
     if (keys.length === 0) return;
     const listeners = this.#listeners;
     this.#listeners = listeners.filter(({ isOnce }) => !isOnce);
+    for (const { bound } of listeners) this.#call(bound, [...keys], 'changes');
+  }
+
+  protected announceState(state: LiveState): void {
+    for (const listener of [...this.#stateListeners]) this.#call(listener, state, 'state');
+  }
+
+  #call<T>(listener: (value: T) => unknown, value: T, what: string): void {
     const failed = (error: unknown) =>
-      this.#mistakes.tell("a listener of live's changes threw", error);
-    for (const { bound } of listeners) {
-      try {
-        const result: unknown = bound([...keys]);
-        if (isThenable(result)) result.then(undefined, failed);
-      } catch (error) {
-        failed(error);
-      }
+      this.#mistakes.tell(`a listener of live's ${what} threw`, error);
+    try {
+      const result = listener(value);
+      if (isThenable(result)) result.then(undefined, failed);
+    } catch (error) {
+      failed(error);
     }
   }
 

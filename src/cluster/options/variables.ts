@@ -1,7 +1,10 @@
 // Reads the options of `openCluster` from environment variables, and from the files that they name.
 import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import type { Logger } from '../../contracts/index.ts';
 import { invalidOption } from '../../host/index.ts';
-import { invalidArgument } from '../../lib/error-helpers.ts';
+import { checkToken } from '../../http/common/index.ts';
+import { invalidArgument, messageOf } from '../../lib/error-helpers.ts';
 import type { ClusterOptions } from './options.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -74,6 +77,33 @@ export function readVariables(env: Environment, given: ClusterOptions): ClusterO
     return value === undefined ? [] : [[option, value] as const];
   });
   return Object.fromEntries(found);
+}
+
+/**
+ * Returns a function that reads the file in COXSWAIN_TOKEN_FILE again, if that variable is set. The
+ * function logs why the file cannot be used, and then returns undefined.
+ */
+export function tokenRereader(
+  env: Environment,
+  logger: Logger,
+): (() => string | undefined) | undefined {
+  const name = `${variableOf('token')}_FILE`;
+  const path = env[name]?.trim();
+  if (!path) return undefined;
+  const file = { [name]: resolve(path) };
+  let reported: string | undefined;
+  return () => {
+    try {
+      const token = readVariable(file, 'token') as string;
+      checkToken(name, token);
+      reported = undefined;
+      return token;
+    } catch (err) {
+      if (messageOf(err) !== reported) logger.warn({ err }, 'this worker keeps its previous token');
+      reported = messageOf(err);
+      return undefined;
+    }
+  };
 }
 
 function readVariable(env: Environment, option: string): unknown {

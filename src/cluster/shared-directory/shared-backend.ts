@@ -10,6 +10,7 @@ import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import { wasClosed } from '../../lib/error-helpers.ts';
 import type { Backend } from '../backend.ts';
 import type { Cluster } from '../cluster.ts';
+import { OpenLives } from '../keys/open-lives.ts';
 import { handWrittenCalls, type UntypedCalls } from '../machines/hand-written/calls.ts';
 import { LOCKS_GRACE_MS } from '../member/close-node.ts';
 import type { HttpServer } from '../member/http-server.ts';
@@ -31,6 +32,7 @@ export class SharedBackend implements Backend {
   readonly feed: Backend['feed'];
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly lives: OpenLives = new OpenLives();
   readonly site: string;
   readonly peers: readonly string[];
   readonly fault: Promise<Error>;
@@ -80,6 +82,7 @@ export class SharedBackend implements Backend {
       settings,
       succession,
       holderPath,
+      lives: this.lives,
       isLive: () => this.#isLive,
     });
     const proposer = new SharedProposer(this.#client, succession);

@@ -18,6 +18,7 @@ import {
   writeHead,
 } from '../../http/common/index.ts';
 import { Authenticator, isApiRequest, refuseRequest } from '../../http/internal.ts';
+import { type MetricSource, prometheusText } from '../../monitor/index.ts';
 import { Endpoints } from '../endpoints.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
 import { bodyOf, describeRequest } from './relayed-request.ts';
@@ -27,6 +28,8 @@ export interface SharedHandlerParts {
   readonly settings: ClusterSettings;
   readonly succession: Succession;
   readonly holderPath: string;
+  /** The metrics of this process, which are added to those of the member. */
+  readonly lives: MetricSource;
   readonly isLive: () => boolean;
 }
 
@@ -70,7 +73,7 @@ export class SharedHandler {
   }
 
   readonly handler: NodeHandler = (request, response, next) => {
-    const [path = ''] = originForm(request.url ?? '').split('?', 1);
+    const path = pathOf(request);
     const [, first] = path.split('/', 2);
     const isSync = first === 'sync' && this.#parts.settings.sites.peers.length > 0;
     // A member that is closing sends its clients elsewhere, and ends its streams.
@@ -175,6 +178,9 @@ export class SharedHandler {
     // An idle connection would delay the host's server when a stream has ended.
     const wantsClose = (isStream || status === 503) && request.httpVersionMajor === 1;
     writeHead(request, response, status, Object.fromEntries(headers), wantsClose);
+    if (status === 200 && request.method === 'GET' && pathOf(request) === '/metrics') {
+      response.write(prometheusText([this.#parts.lives]));
+    }
     answer.pipe(response);
     // A refusal may leave a part of the body, behind which the next request waits.
     answer.once('end', () => request.unpipe(outgoing).resume());
@@ -204,4 +210,8 @@ export class SharedHandler {
 
 function unavailable(message: string, outcome: Outcome): CoxswainError {
   return new CoxswainError('ERR_CLOSED', message, { outcome, retryable: true });
+}
+
+function pathOf({ url = '' }: IncomingMessage): string {
+  return originForm(url).split('?', 1).join();
 }

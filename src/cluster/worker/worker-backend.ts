@@ -2,8 +2,10 @@
 // over HTTP.
 import { type ClientWiring, createClient } from '../../client/internal.ts';
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
+import type { KvProposer } from '../../kv/index.ts';
 import type { Backend } from '../backend.ts';
 import { Endpoints } from '../endpoints.ts';
+import { OpenLives } from '../keys/open-lives.ts';
 import type { WorkerSettings } from '../options/check-options.ts';
 
 export class WorkerBackend implements Backend {
@@ -13,6 +15,7 @@ export class WorkerBackend implements Backend {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly hasStoredState = false;
+  readonly lives: OpenLives = new OpenLives();
   readonly site: string;
   readonly peers: readonly string[];
   /** A worker has nothing that could stop it. */
@@ -22,8 +25,9 @@ export class WorkerBackend implements Backend {
   #isClosing = false;
 
   /** Waits for no member. Throws ERR_INVALID_OPTION. */
-  constructor({ clock, connect, logger, peers, site }: WorkerSettings, wiring?: ClientWiring) {
-    this.#client = createClient(connect, wiring);
+  constructor(settings: WorkerSettings, wiring?: ClientWiring) {
+    const { clock, connect, logger, peers, rereadToken, site } = settings;
+    this.#client = createClient(connect, { rereadToken, ...wiring });
     // Members take the calls of custom machines as well, which the client's types cannot say.
     this.proposer = this.#client as unknown as Backend['proposer'];
     this.requestTimeoutMs = connect.requestTimeoutMs;
@@ -39,6 +43,7 @@ export class WorkerBackend implements Backend {
       obstacle: () => (this.#isClosing ? 'this worker is closing' : undefined),
       sites: undefined,
       tokens: undefined,
+      lives: this.lives,
       isMember: false,
     });
     // The first answer brings the revision at which watches begin. Calls report their own errors.
@@ -51,6 +56,10 @@ export class WorkerBackend implements Backend {
 
   ready(options: WaitOptions): Promise<void> {
     return this.#client.ready(options);
+  }
+
+  eachMember(): readonly KvProposer[] {
+    return this.#client.eachMember();
   }
 
   scanChannel(): ReturnType<Backend['scanChannel']> {

@@ -12,8 +12,8 @@ import {
   isLocalRequest,
   RELAYED_FROM,
 } from '../common/index.ts';
-import type { ApiHandlerOptions } from '../options.ts';
 import {
+  type AccessToken,
   type Principal,
   parseTokenFile,
   patternWarnings,
@@ -21,6 +21,14 @@ import {
   type TokenTable,
   tableOf,
 } from './tokens.ts';
+
+/** These options are as in `createHandler`. */
+type AccessOptions = {
+  readonly insecure?: boolean | undefined;
+  readonly sharing?: object | undefined;
+  readonly token?: string | undefined;
+  readonly tokens?: readonly AccessToken[] | string | undefined;
+};
 
 const RELOAD_MS = 1000;
 export const LOCAL: Principal = { name: undefined, may: 'admin', namespaces: undefined };
@@ -50,11 +58,7 @@ export class Authenticator {
   #cancel: Cancel | undefined;
 
   /** Throws ERR_INVALID_OPTION. */
-  constructor(
-    options: Pick<ApiHandlerOptions, 'insecure' | 'sharing' | 'token' | 'tokens'>,
-    clock: Clock,
-    mistakes: HostMistakes,
-  ) {
+  constructor(options: AccessOptions, clock: Clock, mistakes: HostMistakes) {
     const { insecure = false, token, tokens } = options;
     if (token !== undefined) checkToken('createHandler: token', token);
     this.#hasTokens = token !== undefined || tokens !== undefined;

@@ -38,6 +38,14 @@ export {
   type WireReply,
 } from './messages.ts';
 export {
+  isReaderReport,
+  MAX_READER_NAME,
+  type ReaderReport,
+  reportedKeys,
+  reportIn,
+  withReport,
+} from './reader-report.ts';
+export {
   CALLS_PROTOCOL,
   DIRECT_CONNECTION,
   REFUSAL,

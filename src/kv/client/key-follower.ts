@@ -4,7 +4,7 @@
 // It does not use `watch`, because it must know when it is up to date. A watcher sleeps while other
 // keys change, and cannot tell that from lagging behind, or from an outage. For the same reason,
 // the follower can ask the cluster for its revision at intervals: the heartbeat.
-import type { Cancel, Clock } from '../../contracts/index.ts';
+import type { Cancel, Clock, ReadOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { isThenable, pause, randomOf, whenAborted } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
@@ -38,6 +38,8 @@ export interface FollowerOptions<V> {
   readonly clock: Pick<Clock, 'after' | 'now'>;
   /** The pause between heartbeats. Default: there are none. */
   readonly heartbeatMs?: number;
+  /** Adds to the options of each heartbeat's read. */
+  readonly heartbeatOptions?: (read: ReadOptions) => ReadOptions;
   /** Ends the follower, with the signal's reason. */
   readonly closing?: AbortSignal;
 }
@@ -230,7 +232,8 @@ export class KeyFollower<V> {
 
   async #readRevision(signal: AbortSignal): Promise<number> {
     const query = revisionQuery(this.#namespace);
-    const read = { signal, timeoutMs: ANSWER_MS };
+    const wait = { signal, timeoutMs: ANSWER_MS };
+    const read = this.#options.heartbeatOptions?.(wait) ?? wait;
     const { revision } = await this.#options.client.proposer.read(query, read);
     signal.throwIfAborted();
     return revision;

@@ -61,6 +61,7 @@ export function readyRules(call: string, options: AlertRulesOptions): readonly R
     ...capacityRules(minFreeBytes),
     BACKUP_RULE,
     ARCHIVE_RULE,
+    ...CONFIGURATION_RULES,
     ...SYNC_RULES,
     ...presenceRules(options.maxSilenceMs ?? 5 * MINUTE_MS),
   ].map((row) => ({ ...row, rule: { keepMs: MINUTE_MS, ...row.rule } }));
@@ -344,6 +345,44 @@ const ARCHIVE_RULE: ReadyRule = {
     'max by (cluster_name, member) (coxswain_backup_log_age_seconds' +
     ' / clamp_min(10 * coxswain_backup_log_period_seconds, 60))',
 };
+
+const CONFIGURATION_RULES: readonly ReadyRule[] = [
+  {
+    rule: {
+      name: 'tokens-unreadable',
+      metric: 'tokens_file_failing',
+      when: '>',
+      threshold: 0,
+      severity: 'warning',
+      advice: 'The previous tokens stay active: repair the file of tokens, as the log output says.',
+    },
+    query: 'max by (cluster_name, member) (coxswain_tokens_file_failing)',
+  },
+  {
+    rule: {
+      name: 'live-stale',
+      metric: 'live_age_ms',
+      when: '>',
+      threshold: MINUTE_MS,
+      holdMs: MINUTE_MS,
+      severity: 'warning',
+      advice: 'A process gets no changes of its keys: its log output says why.',
+    },
+    query: 'coxswain_live_age_seconds',
+  },
+  {
+    rule: {
+      name: 'live-ignores-keys',
+      metric: 'live_ignored_keys',
+      when: '>',
+      threshold: 0,
+      holdMs: MINUTE_MS,
+      severity: 'warning',
+      advice: 'A process cannot use a value: the list of readers names the key.',
+    },
+    query: 'coxswain_live_ignored_keys',
+  },
+];
 
 const SYNC_RULES: readonly ReadyRule[] = [
   {

@@ -5,7 +5,7 @@ import type { HeldLease } from './held-lease.ts';
 import type { LeaseKeeper } from './lease-keeper.ts';
 import type { Activity, Shutdown } from './shutdown.ts';
 
-export interface Grant {
+export interface LockGrant {
   readonly name: string;
   readonly token: number;
   readonly holding: HeldLease;
@@ -27,7 +27,7 @@ export class Hold {
   readonly #stopListening: Cancel;
   #users = 1;
 
-  constructor({ holding, keeper, name, token }: Grant, shutdown: Shutdown) {
+  constructor({ holding, keeper, name, token }: LockGrant, shutdown: Shutdown) {
     this.name = name;
     this.token = token;
     this.holding = holding;

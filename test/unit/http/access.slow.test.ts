@@ -67,6 +67,8 @@ test.each(TABLES)('each path admits exactly the tokens with its right, by %s', a
     ['DELETE /v1/keys/app/k', WRITE],
     ['GET /v1/watch/app', READ],
     ['GET /v1/watch/app/k', READ],
+    ['GET /v1/readers/app', READ],
+    ['GET /v1/readers/.cluster', ''],
     ['GET /v1/locks', `other ${READ}`],
     ['GET /v1/locks/app/x', READ],
     ['DELETE /v1/locks/app/x', ADMIN],

@@ -1,0 +1,162 @@
+// Turns versions, a cache file or the defaults into the values of a `LiveKeys`.
+//
+// A value that cannot be decoded, or that fails its schema, must not look like a deletion. Its key
+// gets the last good value from the first of these that has one: the key's history, the memory of
+// this process, the cache file, the defaults. So old and new processes usually agree.
+import type { Logger, ReadOptions } from '../../contracts/index.ts';
+import { isThenable } from '../../host/index.ts';
+import type { KvClient, KvVersion } from '../../kv/index.ts';
+import type { FailureLog } from '../../kv/internal.ts';
+import type { CachedKeys, CacheFile } from './cache-file.ts';
+import type { LiveOptions } from './live-keys.ts';
+import type { LiveSchema } from './live-schema.ts';
+import { LiveValues } from './live-values.ts';
+
+export interface LoaderParts<V, Out> {
+  /** Begins each message. */
+  readonly subject: string;
+  readonly options: LiveOptions<V>;
+  readonly schema: LiveSchema<V, Out>;
+  readonly cache: CacheFile<V> | undefined;
+  readonly log: FailureLog;
+  readonly logger: Logger;
+}
+
+/** The current versions of all keys, and the way to their histories. */
+export interface ListedKeys<V> {
+  readonly versions: AsyncIterable<KvVersion<V>>;
+  readonly client: KvClient<V>;
+  readonly read: ReadOptions;
+}
+
+/** A schema that refuses a whole namespace must not cause a read for each key. */
+const HISTORY = { keys: 100, limit: 10, timeoutMs: 3000 };
+
+export class LiveLoader<V, Out> {
+  /** Rejects with ERR_INVALID_INPUT if a default fails its schema. */
+  readonly ready: Promise<void>;
+  /** The option `defaults`, once `ready` has resolved. */
+  defaults: LiveValues<V, Out> | undefined;
+  readonly #parts: LoaderParts<V, Out>;
+  #fills: ReadonlyMap<string, Out> | undefined;
+
+  constructor(parts: LoaderParts<V, Out>) {
+    this.#parts = parts;
+    this.ready = this.#checkDefaults();
+  }
+
+  /** Logs why a file cannot be used, and then resolves with undefined. */
+  async readCache(): Promise<CachedKeys<V> | undefined> {
+    return this.#parts.cache?.read().catch((err: unknown) => {
+      this.#parts.log.note('cache', 'cannot use its cache file', err);
+      return undefined;
+    });
+  }
+
+  /** The file may be from a release with another schema. */
+  async fromCache({ values }: CachedKeys<V>): Promise<LiveValues<V, Out>> {
+    const refused = new Set<string>();
+    const checked = await this.#checked(values, 'the cached value of', (err, key) => {
+      this.#parts.logger.warn({ err }, 'live ignores a value in its cache');
+      refused.add(key);
+    });
+    for (const key of refused) checked.keep(key, [this.defaults]);
+    return checked;
+  }
+
+  /** `former` has the values that this process has read before, if there are any. */
+  async fromList(listed: ListedKeys<V>, former?: LiveValues<V, Out>): Promise<LiveValues<V, Out>> {
+    const { options, schema } = this.#parts;
+    await this.ready;
+    const values = new LiveValues<V, Out>(this.#fills);
+    const unusable: KvVersion<V>[] = [];
+    for await (const version of listed.versions) {
+      const { content, key } = version;
+      // Both maps exist for a while, so they share the values that have not changed.
+      const old = options.codec === undefined ? former?.stored.get(key) : undefined;
+      if (old && old !== this.defaults?.stored.get(key) && isSameJson(old, content)) {
+        values.keep(key, [former]);
+        continue;
+      }
+      const checked = schema.read(version);
+      this.take(values, version, isThenable(checked) ? await checked : checked, former);
+      if (values.ignored.has(key) && unusable.length < HISTORY.keys) unusable.push(version);
+    }
+    if (former === undefined && values.ignored.size > 0) {
+      const file = await this.readCache();
+      const cached = file && (await this.fromCache(file));
+      for (const key of values.ignored.keys()) values.keep(key, [cached]);
+    }
+    await Promise.all(unusable.map((version) => this.#takeLastGood(values, version, listed)));
+    return values;
+  }
+
+  /** `checked` is `version` as the schema has read it. */
+  take(
+    values: LiveValues<V, Out>,
+    version: KvVersion<V>,
+    checked: KvVersion<Out>,
+    former: LiveValues<V, Out> = values,
+  ): void {
+    const { error, key, revision } = checked;
+    if (error === undefined) return values.take(version, checked);
+    const isLogged = former.ignored.get(key)?.revision === revision;
+    values.keep(key, [former, this.defaults]);
+    values.ignored.set(key, { revision, error });
+    if (isLogged) return;
+    const why = version.error === undefined ? 'fails its schema' : 'it cannot decode';
+    this.#parts.logger.warn({ err: error }, `live ignores a value that ${why}`);
+  }
+
+  async #takeLastGood(
+    values: LiveValues<V, Out>,
+    { key, version: before }: KvVersion<V>,
+    { client, read }: ListedKeys<V>,
+  ): Promise<void> {
+    const { log, schema } = this.#parts;
+    const { limit, timeoutMs } = HISTORY;
+    const failed = (error: unknown) => {
+      read.signal?.throwIfAborted();
+      log.note('history', `cannot read the last good value of '${key}'`, error);
+      return [];
+    };
+    const history = await client.history(key, { ...read, before, limit, timeoutMs }).catch(failed);
+    for (const version of history) {
+      if (version.deleted) return;
+      const { content, error } = await schema.read(version);
+      if (error === undefined) return values.set(key, version.content as V, content as Out);
+    }
+  }
+
+  async #checkDefaults(): Promise<void> {
+    const { options, schema } = this.#parts;
+    const given = options.defaults && Object.entries(options.defaults);
+    if (!schema.isEmpty) this.#fills = await schema.defaults();
+    if (given === undefined) return;
+    this.defaults = await this.#checked(given, 'the default for', (error) => {
+      throw error;
+    });
+  }
+
+  async #checked(
+    entries: Iterable<[string, V]>,
+    what: string,
+    refused: (error: unknown, key: string) => void,
+  ): Promise<LiveValues<V, Out>> {
+    const { schema, subject } = this.#parts;
+    const values = new LiveValues<V, Out>(this.#fills);
+    for (const [key, value] of entries) {
+      try {
+        const output = schema.readValue(`${subject}: ${what} '${key}'`, key, value);
+        values.set(key, value, isThenable(output) ? await output : output);
+      } catch (error) {
+        refused(error, key);
+      }
+    }
+    return values;
+  }
+}
+
+function isSameJson(one: unknown, other: unknown): boolean {
+  return JSON.stringify(one) === JSON.stringify(other);
+}

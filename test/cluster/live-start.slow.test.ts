@@ -1,0 +1,84 @@
+import { join } from 'node:path';
+import { createTestCluster, ManualClock } from 'coxswain/testkit';
+import { expect, onTestFinished, test } from 'vitest';
+import { ask, listen, served, until } from '../support/http/served.ts';
+import { open, recordingLogger, tempFolder } from '../support/open-cluster/members.ts';
+
+test("without a leader, a worker takes its cache, a member's keys, or its defaults", async () => {
+  const clock = new ManualClock();
+  const { logger } = recordingLogger();
+  const world = await clock.run(createTestCluster({ size: 5, workers: 2, clock, logger }));
+  onTestFinished(() => clock.run(world.close()));
+  /** Files are read and written in real time. */
+  const follow = async (worker, namespace, options) => {
+    let live: unknown;
+    const defaults = { payments: 'default' };
+    void worker.live(namespace, { defaults, ...options }).then((each) => (live = each));
+    await until(() => clock.advance(200).then(() => expect(live).toBeDefined()));
+    return live;
+  };
+  const [first, second] = world.workers;
+  const cache = join(tempFolder(), 'flags.json');
+  await clock.run(first.keys('flags').set('payments', 'cached'));
+  (await follow(first, 'flags', { cache })).close();
+  await clock.run(first.keys('flags').set('payments', 'stored'));
+  await clock.advance(1000);
+  for (const id of 'abc') await clock.run(world.crash(id));
+
+  const lives = [
+    await follow(second, 'flags'),
+    await follow(second, 'flags', { cache }),
+    await follow(second, 'empty'),
+  ];
+  const seen = () => lives.map((live) => `${live.get('payments')} from ${live.state.source}`);
+  expect(seen()).toEqual(['stored from disk', 'cached from cache', 'default from defaults']);
+  await clock.run(world.start('a'));
+  await until(() =>
+    clock.advance(500).then(() => expect(lives.filter(({ state }) => state.error)).toEqual([])),
+  );
+  expect(seen()).toEqual(['stored from cluster', 'stored from cluster', 'undefined from cluster']);
+});
+
+test('a worker passes over silent and lagging members, and curl reads with consistency=local', async () => {
+  const { cluster, members } = await served({ size: 3, handler: { urls: [] } });
+  const put = (body) =>
+    until(async () =>
+      expect((await ask(members.c.url, 'PUT /v1/keys/flags/k', { body })).status).toBe(200),
+    );
+  await put('1');
+  await ask(members.a.url, 'GET /v1/keys/flags/k');
+  cluster.network.isolate('a');
+  await put('2');
+  await ask(members.c.url, 'GET /v1/keys/flags/k');
+  cluster.network.isolate('b');
+  const silent = await listen(() => undefined);
+  const worker = await open({ urls: [silent.url, members.a.url, members.c.url] });
+  const live = await worker.live('flags');
+  expect([live.get('k'), live.state.source]).toEqual([2, 'disk']);
+
+  const get = (path) => ask(members.a.url, `GET /v1/keys/flags/${path}`);
+  expect((await get('k?consistency=local')).text).toBe('1');
+  expect((await get('?consistency=local')).json().keys).toHaveLength(1);
+  expect((await get('k?consistency=stale')).status).toBe(400);
+});
+
+test("live starts from its cache after any answer of a proxy, but not a member's refusal", async () => {
+  const token = 'shop-0123456789abcdef';
+  const { url } = await served({ handler: { token } });
+  await ask(url, 'PUT /v1/keys/flags/beta', { token, body: 'true' });
+  const options = { cache: join(tempFolder(), 'flags.json'), defaults: { beta: false } };
+  await (await open({ urls: url, token })).live('flags', options);
+  for (const status of [200, 302, 401, 403, 404]) {
+    const proxy = await listen((_, response) => response.writeHead(status).end('no backend'));
+    const worker = await open({ urls: proxy.url, token });
+    const live = await worker.live('flags', options);
+    expect([live.get('beta'), live.state.source, live.state.error.code]).toEqual([
+      true,
+      'cache',
+      'ERR_TRANSPORT',
+    ]);
+    await expect(worker.live('flags', { defaults: {} })).rejects.toThrow(`status ${status}`);
+  }
+  const refused = await open({ urls: url, token: `${token}-old` });
+  await expect(refused.live('flags', options)).rejects.toMatchObject({ code: 'ERR_ACCESS_DENIED' });
+});

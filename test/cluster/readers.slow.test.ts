@@ -1,0 +1,65 @@
+import { nodeReadings } from 'coxswain/monitor';
+import { expect, test } from 'vitest';
+import { z } from 'zod';
+import { ask, listen, until } from '../support/http/served.ts';
+import { allReady, listOf, open, tempFolder } from '../support/open-cluster/members.ts';
+
+const urlOf = async ({ handler }) => (await listen(handler)).url;
+const readersAt = async (url) => (await ask(url, 'GET /v1/readers/shop')).json();
+
+test('each member lists the readers of all members, or names those that it lacks', async () => {
+  const optionsOf = await listOf('abc');
+  const members = await Promise.all([...'abc'].map((id) => open(optionsOf(id))));
+  await allReady(members);
+  const urls = await Promise.all(members.map(urlOf));
+  await members[0].keys('shop').set('pool', 5);
+  const name = '<b>"pod"\n😀';
+  await (await open({ urls: urls[0] })).live('shop', { name, schemas: { pool: z.number() } });
+  await members[1].live('shop', { name: 'on b' });
+  await members[2].live('shop', { name: 'on c' });
+  await members[2].live('other');
+  (await members[0].live('shop')).close();
+  await members[0].keys('shop').set('pool', 'many');
+  const readers = [
+    { name, member: 'a', isCurrent: true, ignored: ['pool'], ignoredCount: 1 },
+    { name: 'on b', member: 'b', isCurrent: true, ignored: [] },
+    { name: 'on c', member: 'c' },
+  ];
+  for (const url of urls) {
+    await until(async () =>
+      expect(await readersAt(url)).toMatchObject({ readers, missing: [], isTruncated: false }),
+    );
+  }
+  await Promise.all([members[1].close(), members[2].close()]);
+  expect(await readersAt(urls[0])).toMatchObject({ readers: [{ name }], missing: ['b', 'c'] });
+});
+
+test.each(['member', 'worker', 'sharing process'])(
+  'a %s is listed, and has one series for each namespace',
+  async (kind) => {
+    const member = await open(
+      kind === 'sharing process' ? { data: tempFolder(), shared: true } : { data: ':memory:' },
+    );
+    await member.keys('shop').set('pool', 'many');
+    const url = await urlOf(member);
+    const reader = kind === 'worker' ? await open({ urls: url }) : member;
+    const lives = [await reader.live('shop', { schema: z.number() }), await reader.live('shop')];
+    await until(async () => expect((await readersAt(url)).readers).toHaveLength(2));
+    const own = await urlOf(reader);
+    const samples = async () =>
+      (await ask(own, 'GET /metrics')).text.match(/(?<=^coxswain_live_).*/gm);
+    expect(await samples()).toEqual([
+      expect.stringMatching(/^age_seconds{namespace="shop"} \d/),
+      expect.stringMatching(/^revision{namespace="shop"} [1-9]/),
+      'ignored_keys{namespace="shop"} 1',
+      'source{namespace="shop",source="cluster"} 1',
+      ...['disk', 'cache', 'defaults'].map(
+        (source) => `source{namespace="shop",source="${source}"} 0`,
+      ),
+    ]);
+    if (kind === 'member')
+      expect([...nodeReadings(member.node).read()]).toContainEqual(['live_ignored_keys', 1, 'a']);
+    for (const live of lives) live.close();
+    expect(await samples()).toBeNull();
+  },
+);

@@ -1,0 +1,134 @@
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { defineMachine } from 'coxswain';
+import { nodeReadings } from 'coxswain/monitor';
+import { ManualClock } from 'coxswain/testkit';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { CLOSE, OPEN } from '../../src/http/protocol/index.ts';
+import { ask, listen, sendCalls, served, until } from '../support/http/served.ts';
+import { open, recordingLogger, tempFolder } from '../support/open-cluster/members.ts';
+
+const [token, next] = ['first-0123456789abcdef', 'second-0123456789abcdef'];
+const DENIED = { code: 'ERR_ACCESS_DENIED' };
+
+test.each(['call', 'poll'])(
+  'a rotation of the token file fails nothing if a %s meets it first',
+  async (first) => {
+    const [tokens, file] = ['tokens.json', 'token'].map((name) => join(tempFolder(), name));
+    const clock = new ManualClock();
+    const accept = (token) => {
+      writeFileSync(
+        tokens,
+        JSON.stringify([{ name: 'shop', token, may: 'write', namespaces: ['flags'] }]),
+      );
+      return clock.advance(1000);
+    };
+    await accept(token);
+    const { members, url } = await served({ handler: { tokens, clock } });
+    writeFileSync(file, token);
+    vi.stubEnv('COXSWAIN_TOKEN_FILE', file);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const { lines, logger } = recordingLogger();
+    const keys = (await open({ urls: url, logger })).keys('flags');
+    const fixed = (await open({ urls: url, token })).keys('flags');
+    const event = keys.watch({ key: 'beta' }, { after: 0 }).next();
+    // The members do not know the new token yet.
+    writeFileSync(file, `\ufeff${next}\r\n`);
+    for (let at = 0; at < 10 || members.a.upgraded.length === 0; at++) await keys.set('other', at);
+
+    await accept(next);
+    if (first === 'call') await keys.set('beta', true);
+    else await ask(url, 'PUT /v1/keys/flags/beta', { token: next, body: 'true' });
+    expect((await event).value.versions).toMatchObject([{ content: true }]);
+    expect(await keys.history('beta')).toHaveLength(1);
+    await expect(fixed.get('beta')).rejects.toMatchObject(DENIED);
+
+    rmSync(file);
+    await accept(token);
+    for (const key of 'ab') await expect(keys.get(key)).rejects.toMatchObject(DENIED);
+    expect(lines).toEqual([expect.stringMatching(/previous token.*ENOENT/)]);
+  },
+);
+
+test('a star in namespaces is logged, and a broken file of tokens raises its metric', async () => {
+  const tokens = join(tempFolder(), 'tokens.json');
+  const entry = JSON.stringify({ name: 'dev', token, may: 'write', namespaces: ['dev.*'] });
+  writeFileSync(tokens, `[${entry}]`);
+  const { lines, logger } = recordingLogger();
+  const member = await open({ data: ':memory:', tokens, token: next, logger });
+  await member.ready();
+  const { url } = await listen(member.handler);
+  const statusOf = async (name) => (await ask(url, `GET /v1/keys/${name}/`, { token })).status;
+  expect([await statusOf('dev.*'), await statusOf('dev.shop')]).toEqual([200, 403]);
+  for (const [text, value] of [
+    [`[\n${entry},\n]`, 1],
+    ['[]', 0],
+  ]) {
+    writeFileSync(tokens, text);
+    const sample = new RegExp(`^coxswain_tokens_file_failing{.*} ${value}$`, 'm');
+    await until(async () =>
+      expect((await ask(url, 'GET /metrics', { token: next })).text).toMatch(sample),
+    );
+    expect([...nodeReadings(member.node).read()]).toContainEqual([
+      'tokens_file_failing',
+      value,
+      'a',
+    ]);
+  }
+  expect(lines.filter((line) => line.includes('token'))).toEqual([
+    expect.stringMatching(/'dev.\*' in namespaces.*grants/),
+    expect.stringMatching(/line 2, .*Remove the comma/),
+  ]);
+});
+
+test('grants limit lists, machines, transactions, sessions and leases', async () => {
+  const grants = [
+    { may: 'write', namespaces: ['dev*'] },
+    { may: 'read', namespaces: ['prod'] },
+  ];
+  const names = ['closed', 'dev', 'prod'];
+  const Counter = defineMachine({
+    transactional: true,
+    state: () => ({ count: 0 }),
+    commands: { add: (state) => ++state.count },
+    queries: { count: (state) => state.count },
+  });
+  const machines = Object.fromEntries(names.map((name) => [name, Counter]));
+  const tokens = [{ name: 'ann', token, may: 'write', grants }];
+  const member = await open({ data: ':memory:', tokens, token: next, machines });
+  for (const name of names) {
+    await member.keys(name).set('k', name);
+    await member.proposer.propose({ type: 'acquire', lock: name, claim: 'c', ttlMs: 60_000 });
+    member.every(name, '0 0 1 1 *', () => undefined);
+  }
+  await until(async () => expect(await member.jobs()).toHaveLength(3));
+  const { url } = await listen(member.handler);
+  const get = async (path) => (await ask(url, `GET /v1/${path}`, { token })).json();
+  expect(await get('token')).toEqual({ name: 'ann', may: 'write', namespaces: ['prod'], grants });
+  for (const list of ['namespaces', 'locks', 'jobs', 'machines']) {
+    expect(
+      (await get(list))[list].map(({ name }) => name),
+      list,
+    ).toEqual(['dev', 'prod']);
+  }
+  expect(await get('namespaces?limit=1')).toMatchObject({
+    namespaces: [{ name: 'dev' }],
+    more: true,
+  });
+  const call = async (path) => (await ask(url, `POST /v1/machines/${path}`, { token })).status;
+  expect(
+    await Promise.all(['dev/add', 'prod/count', 'prod/add', 'closed/count'].map(call)),
+  ).toEqual([200, 200, 403, 403]);
+
+  const worker = await open({ urls: url, token, machines });
+  await expect(worker.machines.prod.add()).rejects.toMatchObject(DENIED);
+  const copy = (from, to) =>
+    worker.transaction(async (tx) => tx.set(to, 'k', await tx.get(from, 'k')));
+  await copy('prod', 'dev');
+  await expect(copy('dev', 'prod')).rejects.toThrow("may only read the namespace 'prod'");
+  const { lease } = (await member.proposer.propose({ type: 'grant', ttlMs: 60_000 })).result;
+  await expect(worker.proposer.propose({ type: 'revoke', lease })).rejects.toMatchObject(DENIED);
+  const [[, [session]]] = await sendCalls(url, [[OPEN, 0]], { token: next });
+  const [[, refusal]] = await sendCalls(url, [[CLOSE, 0]], { token, session });
+  expect(refusal.code).toBe('ERR_SESSION_EXPIRED');
+});
