@@ -13,6 +13,7 @@ export const ROW_NAMES = [
   'get-64',
   'set-2kb',
   'watchers',
+  'live',
 ] as const;
 
 export type RowName = (typeof ROW_NAMES)[number];

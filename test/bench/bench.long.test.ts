@@ -105,7 +105,7 @@ describe('npm run bench -- --smoke', () => {
   });
 
   it('has sets and gets through a client, and a change that many clients watch', () => {
-    const [rates, times, footprint, watches] = tablesOf('clients');
+    const [rates, times, footprint, watches, lives] = tablesOf('clients');
     expect(column(rates, 'row')).toEqual([
       'set, 1 in flight, first 4 s',
       ...['set', 'get'].flatMap((call) => [`${call}, 1 in flight`, `${call}, 64 in flight`]),
@@ -114,6 +114,7 @@ describe('npm run bench -- --smoke', () => {
     expect(column(times, 'row')).toEqual(column(rates, 'row'));
     expect(column(footprint, 'row')).toHaveLength(7);
     expect(column(watches, 'clients')).toEqual(['10']);
+    expect(column(lives, 'listed')).toEqual(['10']);
   });
 
   it('has a memory table for each way in and codec, with every number in flight', () => {
