@@ -66,14 +66,6 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
   keys<V = unknown>(namespace: string, options?: KeysOptions<V>): KvClient<V>;
 
   /**
-   * Loads a namespace with a schema for each key, which also gives that key's type. Rejects with
-   * ERR_INVALID_INPUT if a default fails its schema.
-   */
-  live<S extends KeySchemas>(
-    namespace: string,
-    options: TypedLiveOptions<S>,
-  ): Promise<TypedLiveKeys<ValuesOfSchemas<S>>>;
-  /**
    * Loads a namespace whose values are checked by a schema, which also gives their type. Rejects
    * with ERR_INVALID_INPUT if a default fails it.
    */
@@ -81,6 +73,14 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
     namespace: string,
     options: LiveSchemaOptions<In, Out>,
   ): Promise<LiveKeys<Out>>;
+  /**
+   * Loads a namespace with a schema for each key, which also gives that key's type. Rejects with
+   * ERR_INVALID_INPUT if a default fails its schema.
+   */
+  live<S extends KeySchemas, V = unknown>(
+    namespace: string,
+    options: TypedLiveOptions<S, V>,
+  ): Promise<TypedLiveKeys<ValuesOfSchemas<S>>>;
   /**
    * Loads a namespace into memory, and follows its changes. Resolves when it has all keys. A member
    * that finds no majority within three seconds starts from its disk. A new member starts from

@@ -36,9 +36,9 @@ export type ValuesOfSchemas<S extends KeySchemas> = {
   [K in keyof S]: TypesOf<S[K]>['output'] | IfMissing<TypesOf<S[K]>['input']>;
 };
 
-/** The options of `Cluster.live` with a schema for each key. */
-export interface TypedLiveOptions<S extends KeySchemas>
-  extends Omit<LiveOptions<unknown>, 'defaults'> {
+/** The options of `Cluster.live` with a schema for each key. `V` is what `codec` decodes. */
+export interface TypedLiveOptions<S extends KeySchemas, V = unknown>
+  extends Omit<LiveOptions<V>, 'defaults'> {
   /** Like `schema`, for one key each. A schema's default fills a key that has no value. */
   readonly schemas: S;
   /** The values for a start while the cluster is down. With `{}`, those of the schemas apply. */
