@@ -15,7 +15,8 @@ export interface HeldLock extends AsyncDisposable {
   readonly token: number;
   /**
    * A condition for `KvClient.set` and `proposeWrites`: the write is refused once the lock is no
-   * longer held.
+   * longer held. In a recurring job, pass this object itself: a copy is accepted until the job's
+   * lock ends, even after `release()`.
    */
   readonly condition: LockCondition;
   /** The id of its lease. Keys that are written with it are deleted when the lock is released. */
