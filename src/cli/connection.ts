@@ -4,6 +4,7 @@ import { CommandUsageError, type Flags, type Invocation } from '../argument-pars
 import type { ClusterClient } from '../client/index.ts';
 import { readVariables } from '../cluster/internal.ts';
 import { checkAuthorities, checkToken, parseHttpUrl } from '../http/common/index.ts';
+import { shellWord } from '../lib/shell-word.ts';
 
 export const DEFAULT_HTTP = '127.0.0.1:7480';
 const MAX_TIMEOUT_SECONDS = 86_400;
@@ -65,6 +66,22 @@ export function connectionOf(call: Invocation): CliConnection {
     insecure,
     requestTimeoutMs: seconds * 1000,
   };
+}
+
+/**
+ * The flags with which a printed command reaches this cluster, even from a shell whose variables
+ * name another one. The token is left out, because output ends up in logs.
+ */
+export function connectionFlags(call: Invocation): string {
+  const { insecure, urls } = connectionOf(call);
+  const ca = call.text('ca') ?? call.terminal.env['COXSWAIN_CA_FILE'];
+  const words = [
+    '--url',
+    urls.join(),
+    ...(ca ? ['--ca', ca] : []),
+    ...(insecure ? ['--insecure'] : []),
+  ];
+  return words.map(shellWord).join(' ');
 }
 
 export async function withClient<T>(

@@ -37,8 +37,8 @@ export const JSON_TYPE = 'application/json';
 export const MARKERS: readonly string[] = ['$value', '$text', '$base64'];
 
 const DOTTED =
-  'a nested name has a dot, at which a nested export will split it; to keep such names, wrap ' +
-  'the map that has them in $value';
+  'a nested name has a dot, which matters only because a nested export would split it; to keep ' +
+  'such names, wrap the map that has them in $value';
 const RESPELT =
   'a number is stored with another spelling, as 2 for 2.0; to keep the spelling, put it in quotes';
 
@@ -78,15 +78,20 @@ export function* entriesOf(
       length += key.length;
       if (length > MAX_FILE_BYTES) throw new LineError(line, 'the keys take over 64 MiB');
       const first = entries.get(key);
-      if (first !== undefined) {
+      const entry = yield* entryOf(field, heap, () => warn(RESPELT, key));
+      if (first !== undefined && !isSameContent(first.stored, entry.stored)) {
         const message = `line ${first.line} also results in the key ${quoted(key)}`;
         throw new LineError(line, `${message}; remove one of the two`);
       }
-      entries.set(key, yield* entryOf(field, heap, () => warn(RESPELT, key)));
+      entries.set(key, entry);
     }
   }
   yield* addAll(prefix, root);
   return entries;
+}
+
+export function isSameContent(one: StoredContent, other: StoredContent): boolean {
+  return one.contentType === other.contentType && Buffer.compare(one.content, other.content) === 0;
 }
 
 /** A nested export keeps `log.level` whole if it stands beside a value called `log`. */

@@ -1,6 +1,6 @@
 // Imports a configuration file: validates all of it, compares it with the stored keys, and writes
 // the difference in as few transactions as possible.
-import { proposeWrites, type RetentionShortage, type Write } from '../kv/index.ts';
+import { KvClient, proposeWrites, type RetentionShortage, type Write } from '../kv/index.ts';
 import {
   bytesOfWrite,
   fitsTransaction,
@@ -8,19 +8,12 @@ import {
   seriesError,
   undoShortages,
 } from '../kv/internal.ts';
-import { BOOLEAN, FUNCTION, type Rules, TEXT } from '../lib/check-arguments.ts';
+import { BOOLEAN, FUNCTION, type Rules, TEXT, wholeNumber } from '../lib/check-arguments.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
-import { JSON_TYPE } from './entries.ts';
 import { HeapGuard } from './heap-guard.ts';
-import { type ConfigKeys, checkConfigOptions, listStored } from './options.ts';
-import {
-  type ConfigSource,
-  type ContentWrite,
-  type FileWrites,
-  PARSING_RULES,
-  readWrites,
-} from './read-writes.ts';
-import { isSameJson } from './same-json.ts';
+import { type ConfigKeys, checkConfigOptions } from './options.ts';
+import { type ImportPlan, type ImportWrite, type PlanHooks, planImport } from './plan-import.ts';
+import { type ConfigSource, type ContentWrite, PARSING_RULES, readWrites } from './read-writes.ts';
 import { Slices, type Steps } from './slices.ts';
 
 /** The options of `importKeys`. */
@@ -31,6 +24,16 @@ export interface ImportOptions extends ConfigKeys, ConfigSource {
   readonly deleteMissing?: boolean | undefined;
   /** True: `deleteMissing` also accepts a file without keys, and deletes all. Default false. */
   readonly force?: boolean | undefined;
+  /**
+   * Names that begin with one of these texts, such as `db.`, are neither written nor deleted. They
+   * are names as in the file, without `prefix`. Default: none.
+   */
+  readonly except?: readonly string[] | undefined;
+  /**
+   * Rejects with ERR_CONDITION if a key with the prefix was written after this revision. Pass the
+   * `revision` of a dry run. Default: no such check.
+   */
+  readonly ifRevision?: number | undefined;
   /** True: returns what would change, and writes nothing. Default false. */
   readonly dryRun?: boolean | undefined;
   /** The author, for the history. Default: no name. */
@@ -55,6 +58,15 @@ export interface ImportResult {
   readonly unchanged: readonly string[];
   /** Keys that the file lacks, with `deleteMissing`. */
   readonly deleted: readonly string[];
+  /** Keys that `except` has left out. It is absent if there are none. */
+  readonly excluded?: readonly string[];
+  /** The revision at which a dry run has compared the keys, for `ifRevision`. */
+  readonly revision?: number;
+  /**
+   * Likely mistakes, such as a key whose type changes, or a prefix without a separator. They do not
+   * go to `onWarning`. It is absent if there are none.
+   */
+  readonly warnings?: readonly string[];
   /** True if the import is one transaction. */
   readonly atomic: boolean;
   /** `rollbackPrefix` to this revision undoes the import. Undefined if nothing was written. */
@@ -63,28 +75,12 @@ export interface ImportResult {
   readonly undoShortages: readonly RetentionShortage[];
 }
 
-interface ImportWrite {
-  readonly key: string;
-  /** Undefined: the key is deleted. */
-  readonly write: ContentWrite | undefined;
-  /** The revision at which the key was compared, or 0 if it did not exist. */
-  readonly revision: number;
-  /** The length of the content that it replaces. */
-  readonly replacedBytes: number;
-}
-
 interface ImportBatch {
   readonly writes: ImportWrite[];
   bytes: number;
 }
 
 type NeededRoom = Parameters<typeof requireRoom>[2];
-type KeyLists = Pick<ImportResult, 'added' | 'changed' | 'deleted' | 'kept' | 'unchanged'>;
-
-interface ImportPlan {
-  readonly planned: readonly ImportWrite[];
-  readonly keys: KeyLists;
-}
 
 const RULES: Rules = {
   content: {
@@ -98,6 +94,12 @@ const RULES: Rules = {
   overwrite: BOOLEAN,
   deleteMissing: BOOLEAN,
   force: BOOLEAN,
+  except: {
+    accepted: 'a list of the beginnings of names, none of which is empty',
+    accepts: (value) =>
+      Array.isArray(value) && value.every((start) => typeof start === 'string' && start !== ''),
+  },
+  ifRevision: wholeNumber(0),
   dryRun: BOOLEAN,
   by: TEXT,
   reason: TEXT,
@@ -112,14 +114,20 @@ const RULES: Rules = {
  * - ERR_INVALID_OPTION: the file is unreadable, invalid, ambiguous, or too large for the heap.
  *   The message names the line or the cause, and nothing is written.
  * - ERR_QUOTA_EXCEEDED: the keys would not fit. This is checked before the first write.
- * - ERR_CONDITION: somebody wrote one of the keys during the import. That write is kept.
+ * - ERR_CONDITION: somebody wrote one of the keys during the import, or after `ifRevision`. That
+ *   write is kept.
  * - Any error of `proposeWrites`. If earlier transactions were applied, the outcome is `unknown`,
  *   and the message counts their keys. Importing the file again writes the rest.
  */
 export async function importKeys(options: ImportOptions): Promise<ImportResult> {
-  const { batches, planned, result } = await review(options);
-  if (options.dryRun === true) return result;
-  options.onPlan?.(result);
+  return runImport(options, {});
+}
+
+/** @internal */
+export async function runImport(options: ImportOptions, hooks: PlanHooks): Promise<ImportResult> {
+  const { batches, planned, result, revision } = await review(options, hooks);
+  if (options.dryRun === true) return { ...result, revision };
+  options.onPlan?.({ ...result, revision });
   const undoRevision = await writeAll(batches, planned.length, options);
   return undoRevision === undefined ? result : { ...result, undoRevision };
 }
@@ -131,19 +139,24 @@ export async function importKeys(options: ImportOptions): Promise<ImportResult> 
  */
 export async function previewImport(
   options: ImportOptions,
-): Promise<{ readonly result: ImportResult; readonly writes: readonly ContentWrite[] }> {
-  const { planned, result } = await review(options);
-  return { result, writes: planned.flatMap(({ write }) => write ?? []) };
+): Promise<{
+  readonly result: ImportResult;
+  readonly writes: readonly ContentWrite[];
+  readonly typeChanges?: readonly { readonly key: string; readonly message: string }[];
+}> {
+  const { planned, result, revision, warnings } = await review(options, {});
+  const writes = planned.flatMap(({ write }) => write ?? []);
+  return { result: { ...result, revision }, writes, typeChanges: warnings.typeChanges };
 }
 
-async function review(options: ImportOptions) {
+async function review(options: ImportOptions, hooks: PlanHooks) {
   checkConfigOptions('importKeys', options, RULES);
   const { deleteMissing = false, force = false, proposer } = options;
   if (force && !deleteMissing) throw invalidArgument('importKeys: force needs deleteMissing');
   const slices = new Slices(options.signal);
-  const { batches, keys, planned, room } = await prepare(options, slices).finally(() =>
-    slices.release(),
-  );
+  const plan = await prepare({ ...options, ...hooks }, slices).finally(() => slices.release());
+  const { batches, excluded, keys, planned, room } = plan;
+  await requireUnchanged(options);
   const atomic = batches.length <= 1;
   // A single transaction is refused as a whole.
   if (!atomic) await requireRoom('the import', proposer, room, options);
@@ -153,17 +166,32 @@ async function review(options: ImportOptions) {
     size.newBytes += write?.content.length ?? 0;
   }
   const shortages = (await undoShortages(proposer, size, options)) ?? [];
-  return { batches, planned, result: { ...keys, atomic, undoShortages: shortages } };
+  const warnings = plan.warnings.messages();
+  const notes = {
+    ...(excluded.length > 0 && { excluded }),
+    ...(warnings.length > 0 && { warnings }),
+  };
+  return { ...plan, result: { ...keys, atomic, undoShortages: shortages, ...notes } };
+}
+
+/** Follows the comparison. From then on, each write is conditional on the key that was compared. */
+async function requireUnchanged(options: ImportOptions): Promise<void> {
+  const { ifRevision, namespace, prefix = '', proposer, signal, timeoutMs } = options;
+  if (ifRevision === undefined) return;
+  // Unlike a list, this also notices a deleted key, and a revision that the cluster does not have.
+  const check = { dryRun: true, ifRevision, signal, timeoutMs };
+  await new KvClient({ proposer, namespace }).rollbackPrefix(prefix, ifRevision, check);
 }
 
 async function prepare(
-  options: ImportOptions,
+  options: ImportOptions & PlanHooks,
   slices: Slices,
 ): Promise<ImportPlan & { readonly batches: readonly ImportBatch[]; readonly room: NeededRoom }> {
   const { file: name = 'the content', force = false } = options;
   const heap = new HeapGuard(name, 'split it');
   const file = await readWrites(options, heap, slices);
-  const { keys, planned } = await plan(file, options, heap, slices);
+  const plan = await planImport(file, options, heap, slices);
+  const { planned } = plan;
   if (file.writes.length === 0 && planned.length > 0 && !force) {
     const all = `all ${planned.length} keys`;
     throw invalidArgument(
@@ -171,7 +199,7 @@ async function prepare(
     );
   }
   const batches = await slices.run(batchesOf(planned, options.namespace, heap));
-  return { keys, planned, batches, room: await slices.run(roomFor(batches)) };
+  return { ...plan, batches, room: await slices.run(roomFor(batches)) };
 }
 
 function* roomFor(batches: readonly ImportBatch[]): Steps<NeededRoom> {
@@ -190,56 +218,6 @@ function* roomFor(batches: readonly ImportBatch[]): Steps<NeededRoom> {
     room.addedBytes += Math.max(0, growthBytes);
   }
   return room;
-}
-
-/** Deletions come last, so that a reader of a renamed key never finds neither name. */
-async function plan(
-  { verbatim, writes }: FileWrites,
-  options: ImportOptions,
-  heap: HeapGuard,
-  slices: Slices,
-): Promise<ImportPlan> {
-  const absent = new Map<string, ContentWrite>();
-  await slices.run(forEach(writes, heap, (write) => absent.set(write.key, write)));
-  const planned: ImportWrite[] = [];
-  const deletions: ImportWrite[] = [];
-  const keys = { changed: [] as string[], kept: [] as string[], unchanged: [] as string[] };
-  for await (const { content, contentType, key, revision } of listStored(options)) {
-    if (slices.isDue) await slices.next();
-    const write = absent.get(key);
-    if (content === undefined || (write === undefined && !options.deleteMissing)) continue;
-    absent.delete(key);
-    heap.step();
-    const replacement = { key, write, revision, replacedBytes: content.length };
-    const isValue = contentType === JSON_TYPE && !verbatim.has(key);
-    if (write === undefined) deletions.push(replacement);
-    else if (contentType === write.contentType && isSame(content, write.content, isValue)) {
-      keys.unchanged.push(key);
-    } else if (options.overwrite !== true) keys.kept.push(key);
-    else {
-      keys.changed.push(key);
-      planned.push(replacement);
-    }
-  }
-  const add = (write: ContentWrite) =>
-    planned.push({ key: write.key, write, revision: 0, replacedBytes: 0 });
-  await slices.run(forEach(absent.values(), heap, add));
-  const deleted = deletions.map(({ key }) => key);
-  return {
-    planned: planned.concat(deletions),
-    keys: { added: [...absent.keys()], ...keys, deleted },
-  };
-}
-
-function* forEach<T>(items: Iterable<T>, heap: HeapGuard, visit: (item: T) => unknown): Steps {
-  for (const item of items) {
-    if (heap.step()) yield;
-    visit(item);
-  }
-}
-
-function isSame(stored: Uint8Array, given: Uint8Array, isValue: boolean): boolean {
-  return Buffer.compare(stored, given) === 0 || (isValue && isSameJson(stored, given));
 }
 
 /**

@@ -61,9 +61,13 @@ export function leafOf(value: TreeLeaf['value'], source: string): TreeLeaf {
   return isRespelt ? { kind: 'leaf', value, isRespelt } : { kind: 'leaf', value };
 }
 
+/** A name may be repeated with the same single value, which leaves no doubt. */
 export function addField({ fields }: TreeMap, name: string, field: TreeField): void {
   const first = fields.get(name);
   if (first !== undefined) {
+    const { tree } = first;
+    if (tree.kind === 'leaf' && field.tree.kind === 'leaf' && tree.value === field.tree.value)
+      return;
     const message = `${quoted(name)} is already set in line ${first.line}; remove one of the two`;
     throw new LineError(field.line, message);
   }

@@ -4,6 +4,7 @@ import { type Invocation, table } from '../../argument-parser/index.ts';
 import type { RetentionShortage } from '../../kv/index.ts';
 import { shortageAdvice } from '../../kv/internal.ts';
 import { shellWord } from '../../lib/shell-word.ts';
+import { connectionFlags } from '../connection.ts';
 
 /** A dry run lists more, since it is run for that. */
 const MAX_ROWS = 20;
@@ -13,6 +14,8 @@ interface BulkPlan {
   readonly atomic: boolean;
   readonly undoShortages: readonly RetentionShortage[];
   readonly undoRevision?: number;
+  readonly revision?: number;
+  readonly warnings?: readonly string[];
 }
 
 export interface BulkHooks<P> {
@@ -23,15 +26,16 @@ export interface BulkHooks<P> {
 
 /** `countOf` returns the number of writes in a plan. */
 export function hooksOf<P extends BulkPlan>(
-  { terminal }: Invocation,
+  call: Invocation,
   countOf: (plan: P) => number,
 ): BulkHooks<P> {
+  const { terminal } = call;
   const stop = new AbortController();
   let interrupted: AbortSignal | undefined;
   return {
     signal: stop.signal,
     onPlan(plan) {
-      for (const line of warningsOf(plan, countOf(plan))) void terminal.complain(`${line}\n`);
+      for (const line of warningsOf(call, plan, countOf(plan))) void terminal.complain(`${line}\n`);
     },
     onProgress(written, total) {
       // Once keys are written, Ctrl+C ends the command with an error that counts them.
@@ -42,15 +46,15 @@ export function hooksOf<P extends BulkPlan>(
   };
 }
 
-function warningsOf({ atomic, undoShortages }: BulkPlan, count: number): readonly string[] {
-  const lines: string[] = [];
+function warningsOf(call: Invocation, plan: BulkPlan, count: number): readonly string[] {
+  const { atomic, undoShortages, warnings = [] } = plan;
+  const lines = warnings.map((message) => `warning: ${message}`);
   if (!atomic) {
     lines.push(`note: ${count} writes are not atomic. If they stop midway, run the command again.`);
   }
   if (undoShortages.length > 0) {
-    lines.push(
-      `warning: a rollback may not be able to undo this: ${shortageAdvice(undoShortages)}`,
-    );
+    const advice = `${shortageAdvice(undoShortages)} ${connectionFlags(call)}`;
+    lines.push(`warning: a rollback may not be able to undo this: ${advice}`);
   }
   return lines;
 }
@@ -76,16 +80,19 @@ export async function reportBulk(
   const rows: (readonly string[])[] = [];
   for (const row of summary.rows) if (rows.push(row) === (dryRun ? MAX_DRY_ROWS : MAX_ROWS)) break;
   const counts = Object.entries(summary.counts).map(([what, count]) => `${count} ${what}`);
-  const { undoRevision, undoShortages } = result;
+  const { revision, undoRevision, undoShortages } = result;
   const undo =
     undoShortages.length > 0 ? 'To undo it, if that revision is still stored' : 'To undo it';
-  const rollback = `rollback ${shellWord(summary.target)} --revision`;
+  const rollback = `rollback ${shellWord(summary.target)} --revision ${undoRevision}`;
   const lines = [
     table(rows),
     summary.rowCount > rows.length && `… and ${summary.rowCount - rows.length} more`,
     `${dryRun ? 'Dry run, nothing was written: ' : ''}${counts.join(', ')}`,
     ...summary.notes,
-    undoRevision !== undefined && `${undo}: npx coxswain ${rollback} ${undoRevision}`,
+    dryRun &&
+      summary.writeCount > 0 &&
+      `To apply exactly this, replace --dry-run with --if-revision ${revision}`,
+    undoRevision !== undefined && `${undo}: npx coxswain ${rollback} ${connectionFlags(call)}`,
   ];
   return call.report({ ...result, dryRun }, lines.filter(Boolean).join('\n'));
 }

@@ -8,15 +8,19 @@ import {
   table,
 } from '../../argument-parser/index.ts';
 import type { ConfigFormat, ImportResult } from '../../config/index.ts';
+import type { ImportDifference } from '../../config/internal.ts';
 import { printable } from '../../errors.ts';
 import type { KvProposer } from '../../kv/index.ts';
 import { listNamespaces } from '../../kv/internal.ts';
+import { lacksSeparator } from '../../lib/lacks-separator.ts';
 import { CONNECTION_FLAGS, withClient } from '../connection.ts';
 import { printableLines } from '../output.ts';
 import { writeNewFile } from '../write-new-file.ts';
 import { hooksOf, reportBulk } from './bulk-output.ts';
+import { differenceJson, differenceText } from './key-differences.ts';
 
 const MAX_NAMED = 10;
+const ALSO_LONGER = 'has no separator, so it also matches longer words; end it with / or a dot';
 
 const FILE_FLAGS: Flags = {
   format: {
@@ -30,11 +34,19 @@ export const importFile: CliCommand = {
   takes: 'FILE',
   summary: 'adds the keys of a JSON, YAML, .env or .properties file; - reads stdin',
   flags: {
-    into: { value: 'NAMESPACE[/PREFIX]', help: 'where the keys go', isRequired: true },
+    into: {
+      value: 'NAMESPACE[/PREFIX]',
+      help: 'where the keys go, as in shop or prod/shop/',
+      isRequired: true,
+    },
     overwrite: { help: 'also replaces existing keys that have another value' },
     'delete-missing': { help: 'also deletes the keys there that the file lacks' },
     force: { help: 'lets --delete-missing delete all keys, if the file has none' },
     'dry-run': { help: 'shows what would change, and writes nothing' },
+    diff: { help: 'prints the old and the new values; add --dry-run to write nothing' },
+    'exit-code': { help: 'with --dry-run: exits with 1 if the keys differ from the file' },
+    'if-revision': { value: 'N', help: 'only if no key there was written after this revision' },
+    except: { value: 'PREFIXES', help: 'leaves out the names that begin so, as in db.,log.level' },
     reason: { value: 'TEXT', help: 'the reason, for the history' },
     document: { value: 'WHICH', help: 'of several documents: Spring profiles, or numbers from 1' },
     'keep-variables': { help: 'keeps $NAME in a .env file as text, with or without braces' },
@@ -48,27 +60,40 @@ export const importFile: CliCommand = {
     if (call.has('force') && !call.has('delete-missing')) {
       throw new CommandUsageError('--force needs --delete-missing');
     }
-    const { importKeys } = await import('../../config/index.ts');
+    if (call.has('exit-code') && !call.has('dry-run')) {
+      throw new CommandUsageError('--exit-code needs --dry-run');
+    }
+    const { runImport } = await import('../../config/internal.ts');
+    const differences: ImportDifference[] = [];
+    const onDifference = call.has('diff')
+      ? (one: ImportDifference) => differences.push(one)
+      : undefined;
+    const options = {
+      namespace,
+      prefix: prefix.join('/'),
+      file: isStdin ? 'stdin' : args[0],
+      content: isStdin ? terminal.stdin() : undefined,
+      format: call.text('format') as ConfigFormat | undefined,
+      document: call.text('document'),
+      keepVariables: call.has('keep-variables'),
+      onWarning: (message: string) => void terminal.complain(`warning: ${message}\n`),
+      overwrite: call.has('overwrite'),
+      deleteMissing: call.has('delete-missing'),
+      force: call.has('force'),
+      except: call
+        .text('except')
+        ?.split(',')
+        .map((start) => start.trim()),
+      ifRevision: call.number('if-revision'),
+      dryRun: call.has('dry-run'),
+      reason: call.text('reason'),
+      ...hooksOf(call, writesOf),
+    };
     const result = await withClient(call, (proposer) =>
-      importKeys({
-        proposer,
-        namespace,
-        prefix: prefix.join('/'),
-        file: isStdin ? 'stdin' : args[0],
-        content: isStdin ? terminal.stdin() : undefined,
-        format: call.text('format') as ConfigFormat | undefined,
-        document: call.text('document'),
-        keepVariables: call.has('keep-variables'),
-        onWarning: (message) => void terminal.complain(`warning: ${message}\n`),
-        overwrite: call.has('overwrite'),
-        deleteMissing: call.has('delete-missing'),
-        force: call.has('force'),
-        dryRun: call.has('dry-run'),
-        reason: call.text('reason'),
-        ...hooksOf(call, writesOf),
-      }),
+      runImport({ ...options, proposer }, { onDifference }),
     );
-    return reportImport(call, result);
+    await reportImport(call, result, differences);
+    return call.has('exit-code') && writesOf(result) + result.kept.length > 0 ? 1 : 0;
   },
 };
 
@@ -76,24 +101,34 @@ function writesOf({ added, changed, deleted }: ImportResult): number {
   return added.length + changed.length + deleted.length;
 }
 
-function reportImport(call: Invocation, result: ImportResult): Promise<undefined> {
-  const { added, changed, deleted, kept, unchanged } = result;
+async function reportImport(
+  call: Invocation,
+  result: ImportResult,
+  differences: readonly ImportDifference[],
+): Promise<undefined> {
+  const { added, changed, deleted, excluded, kept, unchanged } = result;
+  const isDiff = call.has('diff');
+  const isJson = call.has('json');
+  if (!isJson) for (const one of differences) await call.terminal.print(differenceText(one));
+  const values = isDiff && isJson && { differences: differences.map(differenceJson) };
+  const reported = { ...result, ...values };
   function* rows(): Generator<readonly [string, string]> {
     const lists = { add: added, change: changed, delete: deleted, keep: kept };
     for (const [action, keys] of Object.entries(lists)) {
       for (const key of keys) yield [action, key];
     }
   }
-  return reportBulk(call, result, {
+  return reportBulk(call, reported, {
     target: call.required('into'),
-    rows: rows(),
-    rowCount: writesOf(result) + kept.length,
+    rows: isDiff ? [] : rows(),
+    rowCount: isDiff ? 0 : writesOf(result) + kept.length,
     writeCount: writesOf(result),
     counts: {
       added: added.length,
       changed: changed.length,
       ...(call.has('delete-missing') && { deleted: deleted.length }),
       unchanged: unchanged.length,
+      ...(excluded && { excluded: excluded.length }),
     },
     notes: [kept.length > 0 && `${kept.length} kept with another value; --overwrite replaces them`],
   });
@@ -133,6 +168,8 @@ export const exportFile: CliCommand = {
       });
       // An export without keys is only its frame.
       if (exported.length === 1) onWarning(await whyEmpty(proposer, call));
+      else if (lacksSeparator(prefix))
+        onWarning(printable(`the prefix '${prefix}' ${ALSO_LONGER}`));
       return exported;
     });
     if (file === undefined) {

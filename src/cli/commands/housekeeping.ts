@@ -7,10 +7,11 @@ import {
   printTable,
   table,
 } from '../../argument-parser/index.ts';
-import { printable } from '../../errors.ts';
+import { CoxswainError, printable } from '../../errors.ts';
 import { changeSettings, KvClient, type KvSettings, type PrefixResult } from '../../kv/index.ts';
 import { compactHistory, listNamespaces, readSettings } from '../../kv/internal.ts';
-import { CONNECTION_FLAGS, withClient } from '../connection.ts';
+import { lacksSeparator } from '../../lib/lacks-separator.ts';
+import { CONNECTION_FLAGS, connectionFlags, withClient } from '../connection.ts';
 import { hooksOf, reportBulk } from './bulk-output.ts';
 
 export const PREFIX_FLAGS: Flags = {
@@ -31,6 +32,9 @@ const SETTING_FLAGS: Flags = {
   'max-clock-ahead-ms': { value: 'N', help: "how far another site's clock may be ahead" },
   'checksum-algorithm': { value: 'NAME', help: 'xxh64 or sha256' },
 };
+
+/** The library's advice on retention, which does not know the cluster's URL. */
+const ENDS_WITH_COMMAND = /coxswain settings( --[a-z-]+ \d+)+$/;
 
 const SIZE_UNITS: Readonly<Record<string, number>> = {
   '': 1,
@@ -134,6 +138,11 @@ export async function rewritePrefix(
     const keys = new KvClient({ proposer, namespace });
     if (revision === undefined) return keys.deletePrefix(prefix, options);
     return keys.rollbackPrefix(prefix, revision, options);
+  }).catch((error: unknown) => {
+    if (error instanceof CoxswainError && ENDS_WITH_COMMAND.test(error.message)) {
+      error.message += ` ${connectionFlags(call)}`;
+    }
+    throw error;
   });
   const { changed, changes, created, deleted, expired, unchanged } = result;
   const count = countOf(result);
@@ -152,7 +161,7 @@ export async function rewritePrefix(
 
 /** People who type the prefix `db` often mean `db/` or `db.`, and not `db2`. */
 function siblingNote(prefix: string, { changes }: PrefixResult): string | false {
-  if (!/[\p{L}\p{N}]$/u.test(prefix)) return false;
+  if (!lacksSeparator(prefix)) return false;
   const sibling = changes.find(({ key }) => /^[^/.:]/.test(key.slice(prefix.length)));
   return (
     sibling !== undefined && printable(`The prefix '${prefix}' also matches '${sibling.key}'.`)

@@ -232,13 +232,13 @@ export const history: CliCommand = {
     if (versions.length === 0) throw absent(`such a version of the key ${call.args[0]}`);
     const rowOf = (one: Version) => {
       const time = new Date(one.createdAt).toISOString();
-      return [one.version, time, one.createdBy, one.reason ?? '', preview(one)];
+      return [one.version, time, one.createdBy, one.reason ?? '', preview(one), one.revision];
     };
     const { print } = call.terminal;
     if (call.has('json')) for (const one of versions) await print(versionLine(one));
     else
       await printTable(print, [
-        ['VERSION', 'TIME', 'BY', 'REASON', 'VALUE'],
+        ['VERSION', 'TIME', 'BY', 'REASON', 'VALUE', 'REVISION'],
         ...versions.map(rowOf),
       ]);
   },

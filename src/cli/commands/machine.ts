@@ -15,7 +15,7 @@ import type {
   StatePage,
   ViolatingRow,
 } from '../../machines/defined/index.ts';
-import { CONNECTION_FLAGS } from '../connection.ts';
+import { CONNECTION_FLAGS, connectionFlags } from '../connection.ts';
 import { printableLines } from '../output.ts';
 import { request, requestCall, requestJson } from '../request.ts';
 import { writeNewFile } from '../write-new-file.ts';
@@ -249,7 +249,8 @@ async function sendPatch(call: Invocation, body: string): Promise<undefined> {
   const path = pathOf(call, 'patches');
   const applied = await requestJson<{ readonly id: number }>(call, path, Buffer.from(body));
   const undo = `coxswain machine undo ${shellWord(call.args[0] ?? '')} ${applied.id} --reason TEXT`;
-  return call.report(applied, printable(`patch ${applied.id} was applied. To undo it: ${undo}`));
+  const text = `patch ${applied.id} was applied. To undo it: ${undo} ${connectionFlags(call)}`;
+  return call.report(applied, printable(text));
 }
 
 /** Returns the JSON in an argument, which may be the contents of a file with a byte order mark. */

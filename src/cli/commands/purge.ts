@@ -54,7 +54,9 @@ function linesOf(result: PurgeResult, keys: readonly string[] | undefined): read
     ...(index === 0 && members.length > 1
       ? ['Other members also remove any data directories that they have set aside.']
       : []),
-    ...(keys ? [] : ['Deleted keys stay in their history. To remove them, add --keys.']),
+    keys
+      ? 'Every namespace loses its list of changes, and its rollbacks to earlier revisions.'
+      : 'Deleted keys stay in their history. To remove them, add --keys.',
     ...(pinnedVersions > 0 ? [`Pinned versions stay: ${pinnedVersions}.`] : []),
     ...(backupsUntilMs === undefined
       ? []

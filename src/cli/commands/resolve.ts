@@ -3,7 +3,7 @@ import { type CliCommand, table } from '../../argument-parser/index.ts';
 import { printable } from '../../errors.ts';
 import type { DisputeDescription, DisputedSide } from '../../http/internal.ts';
 import { shellWord } from '../../lib/shell-word.ts';
-import { CONNECTION_FLAGS } from '../connection.ts';
+import { CONNECTION_FLAGS, connectionFlags } from '../connection.ts';
 import { requestJson } from '../request.ts';
 
 export const resolve: CliCommand = {
@@ -29,7 +29,7 @@ in the directory 'lost', inside its data directory.`,
     const parts = [
       table([['MEMBERS', 'LAST RESULT'], ...found.sides.map(summaryOf)]),
       ...others.map((side) => differencesOf(first as DisputedSide, side)),
-      printable(next),
+      printable(`${next} ${connectionFlags(call)}`),
     ];
     return call.report(found, parts.join('\n\n'));
   },

@@ -1,6 +1,6 @@
 // The paths that import and export configuration files. The member itself parses and prints them,
 // so they are limited to sizes that do not hold it up. The commands have no such limits.
-import type { ConfigFormat, ImportOptions } from '../../config/index.ts';
+import type { ConfigFormat, ImportOptions, ImportResult } from '../../config/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { KvProposer } from '../../kv/index.ts';
 import { type KeyRight, requireKey } from '../access/rights.ts';
@@ -25,10 +25,11 @@ const MAX_READ_BYTES = 16 * 1024 * 1024;
 const KEY_BYTES = 256;
 /** A preview has the contents of this many keys, within this many bytes. */
 const PREVIEWED = { keys: 1000, bytes: 512 * 1024 };
+const POSITIONS = /^\d+(-\d+)?(,\d+(-\d+)?)*$/;
 const SWITCHES = ['overwrite', 'deleteMissing', 'force', 'dryRun', 'keepVariables'] as const;
 
 export async function importFile(exchange: ApiExchange): Promise<OutgoingResponse> {
-  const texts = ['format', 'prefix', 'document', 'reason'];
+  const texts = ['format', 'prefix', 'document', 'reason', 'except', 'skip'];
   const parameters = new QueryParameters(exchange, [...texts, ...SWITCHES, 'preview']);
   const switches = Object.fromEntries(SWITCHES.map((name) => [name, parameters.isOn(name)]));
   const isPreview = parameters.isOn('preview');
@@ -37,11 +38,17 @@ export async function importFile(exchange: ApiExchange): Promise<OutgoingRespons
   const { headers } = exchange.request;
   refuseForm(headers);
   const ifRevision = ifRevisionOf(headers);
+  const skip = parameters.text('skip');
+  if (skip !== undefined && (ifRevision === undefined || isPreview || !POSITIONS.test(skip))) {
+    throw badRequest(
+      'skip takes positions in an earlier preview, such as 0,2-5, and needs if-match',
+    );
+  }
   const content = await readBody(
     exchange,
     keys.format === 'yaml' ? MAX_YAML_BYTES : MAX_FILE_BYTES,
   );
-  const { importKeys } = await import('../../config/index.ts');
+  const { runImport } = await import('../../config/internal.ts');
   const deletes = switches['deleteMissing'] === true;
   const warnings = checkLineBreaks(headers, content, { format: keys.format, deletes });
   const hungUp = new AbortController();
@@ -52,27 +59,53 @@ export async function importFile(exchange: ApiExchange): Promise<OutgoingRespons
     content,
     signal: hungUp.signal,
     document: parameters.text('document'),
+    except: parameters
+      .text('except')
+      ?.split(',')
+      .map((start) => start.trim()),
     reason: parameters.text('reason'),
     onWarning: (message) => void warnings.push(message),
   };
   const check = () => requireUnchanged(exchange, options, ifRevision);
-  if (isPreview) return preview(exchange, options, warnings, check);
+  if (isPreview) return preview(options, warnings, check);
+  const skipped =
+    skip === undefined
+      ? undefined
+      : await keysAt(skip, { ...options, proposer: withReadLimit(proposerOf(exchange), exchange) });
   // The writes are conditional on the keys that the plan has read, so no write slips in between.
-  const result = await importKeys({ ...options, onPlan: check });
+  const result = await runImport({ ...options, onPlan: check }, { skipped });
   if (options.dryRun === true) check();
-  return jsonResponse(JSON.stringify({ ...result, warnings }));
+  return jsonResponse(JSON.stringify(withWarnings(result, warnings)));
+}
+
+/** A URL has no room for hundreds of names. `if-match` keeps the positions valid. */
+async function keysAt(positions: string, options: ImportOptions): Promise<ReadonlySet<string>> {
+  const { previewImport } = await import('../../config/internal.ts');
+  // The import itself reports the warnings.
+  const { result } = await previewImport({ ...options, onWarning: () => undefined });
+  const keys = [...result.deleted, ...result.changed, ...result.added];
+  let next = 0;
+  return new Set(
+    positions.split(',').flatMap((range) => {
+      const [first = 0, last = first] = range.split('-').map(Number);
+      if (first < next || last < first) throw badRequest('the positions in skip must ascend');
+      next = last + 1;
+      return keys.slice(first, next);
+    }),
+  );
+}
+
+function withWarnings(result: ImportResult, ofFile: readonly string[]): ImportResult {
+  return { ...result, warnings: [...ofFile, ...(result.warnings ?? [])] };
 }
 
 async function preview(
-  { parts: { gateway } }: ApiExchange,
   options: ImportOptions,
   warnings: readonly string[],
   check: () => void,
 ): Promise<OutgoingResponse> {
   const { previewImport } = await import('../../config/internal.ts');
-  await gateway.catchUp({});
-  const { revision } = gateway;
-  const { result, writes } = await previewImport(options);
+  const { result, typeChanges, writes } = await previewImport(options);
   check();
   let bytes = 0;
   const contents = writes.slice(0, PREVIEWED.keys).flatMap((write) => {
@@ -81,7 +114,7 @@ async function preview(
     bytes += content.length;
     return `${JSON.stringify({ key, contentType }).slice(0, -1)},${contentFields(content, write)}}`;
   });
-  const fields = JSON.stringify({ ...result, warnings, revision }).slice(0, -1);
+  const fields = JSON.stringify({ ...withWarnings(result, warnings), typeChanges }).slice(0, -1);
   return jsonResponse(`${fields},"contents":[${contents.join(',')}]}`);
 }
 

@@ -8,9 +8,9 @@ import {
   type PrefixOptions,
   type PrefixResult,
 } from '../../kv/index.ts';
-import { compactHistory, readSettings } from '../../kv/internal.ts';
+import { compactHistory, INTERNAL_NAMESPACES, readSettings } from '../../kv/internal.ts';
 import { runPurge } from '../../purge/index.ts';
-import { requireKey, requireRight } from '../access/rights.ts';
+import { isAllowed, requireKey, requireRight } from '../access/rights.ts';
 import { badRequest, HttpError, type OutgoingResponse } from '../common/index.ts';
 import { type ApiExchange, principalOf, readFields } from '../exchange.ts';
 import { proposerOf } from '../request-proposer.ts';
@@ -26,6 +26,7 @@ import {
 
 const PREFIX_PARAMETERS = ['prefix', 'dryRun', 'atomic', 'reason'];
 const CHANGES = { usual: 20, most: 100 };
+const UNLISTED: ReadonlySet<string> = new Set([...INTERNAL_NAMESPACES, '.jobs']);
 const SETTINGS = [
   'keepRevisions',
   'keepVersions',
@@ -53,22 +54,35 @@ export async function getNamespaces(exchange: ApiExchange): Promise<OutgoingResp
   return jsonResponse(JSON.stringify({ revision, namespaces, more }));
 }
 
-/** Lists the transactions that a rollback can undo, without their contents. */
+/**
+ * Lists the transactions that a rollback can undo, without their contents. Without a namespace, it
+ * covers all that the token may read, including those whose keys have all been deleted.
+ */
 export async function getChanges(exchange: ApiExchange): Promise<OutgoingResponse> {
-  const { key, namespace } = keyOrNamespaceOf(exchange);
-  if (key !== '') throw badRequest(NAMESPACE_ONLY);
-  const parameters = new QueryParameters(exchange, ['prefix', 'revision', 'limit']);
+  const parameters = new QueryParameters(exchange, ['prefix', 'revision', 'limit', 'since']);
   const limit = parameters.number('limit') ?? CHANGES.usual;
   if (limit < 1 || limit > CHANGES.most)
     throw badRequest(`limit must be from 1 to ${CHANGES.most}`);
   const wanted = parameters.number('revision') ?? Number.POSITIVE_INFINITY;
-  requireKey(exchange.principal, 'read', namespace);
+  const range = { ...changedKeysOf(exchange, parameters), sinceMs: parameters.number('since') };
   const { gateway } = exchange.parts;
   await gateway.catchUp({});
   const revision = Math.min(wanted, gateway.revision);
-  const prefix = `${namespace}/${parameters.text('prefix') ?? ''}`;
-  const page = gateway.keys.overview.changes({ prefix, revision, limit });
+  const page = gateway.keys.overview.changes({ ...range, revision, limit });
   return jsonResponse(JSON.stringify({ revision, ...page }));
+}
+
+function changedKeysOf(exchange: ApiExchange, parameters: QueryParameters) {
+  const { principal, segments } = exchange;
+  const prefix = parameters.text('prefix') ?? '';
+  if (segments.join('') === '' && prefix === '') {
+    const isVisible = (name: string) => !UNLISTED.has(name) && isAllowed(principal, 'read', name);
+    return { prefix, isVisible };
+  }
+  const { key, namespace } = keyOrNamespaceOf(exchange);
+  if (key !== '') throw badRequest(NAMESPACE_ONLY);
+  requireKey(principal, 'read', namespace);
+  return { prefix: `${namespace}/${prefix}` };
 }
 
 export async function deletePrefix(

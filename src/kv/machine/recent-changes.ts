@@ -4,6 +4,8 @@ import type { ChangeLog } from '../state/change-log.ts';
 
 /** @internal */
 export interface ChangeSummary {
+  /** A transaction has one summary for each of its namespaces. */
+  readonly namespace: string;
   /** The last revision of the transaction. */
   readonly revision: number;
   /** A rollback to this revision undoes it, and all later ones. */
@@ -24,12 +26,17 @@ export interface ChangeSummaries {
   readonly changes: readonly ChangeSummary[];
   /** The `revision` for the next page. Undefined at the end of the log. */
   readonly next: number | undefined;
+  /** On the last page: changes up to this revision might match, but are no longer stored. */
+  readonly compactedRevision?: number;
 }
 
 /** @internal */
 export interface ChangeRange {
-  /** Begins with the namespace and a slash. */
+  /** Begins with the namespace and a slash, or is empty for all namespaces. */
   readonly prefix: string;
+  readonly isVisible?: (namespace: string) => boolean;
+  /** Leaves out earlier changes. Times from other sites are not in order, so it searches on. */
+  readonly sinceMs?: number | undefined;
   /** The latest revision to list. One in the middle of a transaction stands for its end. */
   readonly revision: number;
   readonly limit: number;
@@ -41,20 +48,47 @@ const MAX_WORK = 50_000;
 const MATCH_WORK = 20;
 
 export function recentChanges(log: ChangeLog, range: ChangeRange): ChangeSummaries {
-  const matches = log.matcherOf(range.prefix);
+  const { isVisible = () => true, prefix, sinceMs = 0 } = range;
+  const matches = log.matcherOf(prefix);
   const changes: ChangeSummary[] = [];
   let work = 0;
   let at = range.revision <= log.floor ? log.floor : log.endOf(range.revision);
   while (at > log.floor) {
-    if (changes.length === range.limit || work >= MAX_WORK) return { changes, next: at };
+    if (changes.length >= range.limit || work >= MAX_WORK) return { changes, next: at };
     const end = at;
     const found: number[] = [];
     for (; at > log.floor && log.endOf(at) === end; at--) if (matches(at)) found.push(at);
     work += end - at + MATCH_WORK * found.length;
     if (found.length === 0) continue;
-    changes.push({ revision: end, undoRevision: at, ...describe(log, found.reverse()) });
+    for (const [namespace, revisions] of byNamespace(log, found.reverse(), prefix)) {
+      if (!isVisible(namespace)) continue;
+      const change = { revision: end, undoRevision: at, namespace, ...describe(log, revisions) };
+      if (change.createdAt >= sinceMs) changes.push(change);
+    }
   }
-  return { changes, next: undefined };
+  const { floor } = log;
+  const reachesBack = range.revision > floor && log.rowAt(floor + 1).version().createdAt < sinceMs;
+  return {
+    changes,
+    next: undefined,
+    ...(floor > 0 && !reachesBack && { compactedRevision: floor }),
+  };
+}
+
+function byNamespace(
+  log: ChangeLog,
+  revisions: number[],
+  prefix: string,
+): Iterable<[string, number[]]> {
+  if (prefix !== '') return [[prefix.slice(0, prefix.indexOf('/')), revisions]];
+  const groups = new Map<string, number[]>();
+  for (const revision of revisions) {
+    const { namespace } = log.rowAt(revision).version();
+    const group = groups.get(namespace) ?? [];
+    group.push(revision);
+    groups.set(namespace, group);
+  }
+  return groups;
 }
 
 function describe(log: ChangeLog, revisions: readonly number[]) {

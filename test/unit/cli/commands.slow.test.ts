@@ -34,7 +34,9 @@ describe('the commands for keys', () => {
     await out('set shop/us 1');
     expect(await out('get shop/eu/note')).toBe('closed\n');
     expect(await out('get shop/eu/note --at 1')).toBe('open\n');
-    expect(await out('history shop/eu/note')).toMatch(/\n2 .* storm +"closed"\n1 .*"open"\n$/);
+    expect(await out('history shop/eu/note')).toMatch(
+      /\n2 .* storm +"closed" +2\n1 .*"open" +1\n$/,
+    );
     expect(JSON.parse(await out('history shop/eu/note --json --limit 1')).version).toBe(2);
     expect(JSON.parse(await out('history shop/eu/note --json --before 2')).version).toBe(1);
     await out('rollback shop/eu/note 1');
@@ -303,6 +305,7 @@ describe('rights', () => {
     delete: ['a/x', writers],
     list: ['a', readers],
     history: ['a/x', readers],
+    changes: ['a/x', readers],
     rollback: ['a/x 1', writers],
     watch: ['a', readers],
     import: ['- --format env --into a --overwrite', writers],

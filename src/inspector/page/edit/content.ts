@@ -1,8 +1,8 @@
 // Converts between the content of a key and the text in the editor. JSON is never parsed, so
 // numbers keep their digits, and fields their order.
 
+import { compactJson, jsonLines } from '../../../lib/diff.ts';
 import { checkJson, type JsonFault } from '../../../lib/json-syntax.ts';
-import { compactJson, jsonLines } from '../diff.ts';
 
 export interface KeyContent {
   readonly type: string;

@@ -2,7 +2,7 @@
 
 import { guard } from 'lit-html/directives/guard.js';
 import { printable } from '../../../errors.ts';
-import { type DiffLine, diffLines, jsonLines } from '../diff.ts';
+import { type DiffLine, diffLines, jsonLines } from '../../../lib/diff.ts';
 import { amount } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
 import { diffLine } from '../tabs/key-page.ts';

@@ -1,7 +1,7 @@
 // Shortens a difference to its changes and their context, so that one changed character in a long
 // value is in view.
 import { textStart } from '../../../lib/clip.ts';
-import type { DiffLine } from '../diff.ts';
+import type { DiffLine } from '../../../lib/diff.ts';
 import { amount } from '../format.ts';
 
 const CONTEXT_LINES = 3;

@@ -3,7 +3,7 @@
 import { guard } from 'lit-html/directives/guard.js';
 import { printable } from '../../../errors.ts';
 import { clip } from '../../../lib/clip.ts';
-import { diffLines, jsonLines } from '../diff.ts';
+import { diffLines, jsonLines } from '../../../lib/diff.ts';
 import { hunkList } from '../edit/difference.ts';
 import { amount, count, size as sizeText } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';

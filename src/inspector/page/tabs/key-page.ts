@@ -1,8 +1,8 @@
 // One key: the difference between two of its versions, and its history.
 
 import { printable } from '../../../errors.ts';
+import { type DiffLine, diffLines, jsonLines } from '../../../lib/diff.ts';
 import type { KeyHistoryView, VersionSample } from '../../messages.ts';
-import { type DiffLine, diffLines, jsonLines } from '../diff.ts';
 import { amount, dateAndTime } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
 import { fragment, linkTo } from '../settings.ts';

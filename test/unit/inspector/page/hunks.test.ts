@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { diffLines } from '../../../../src/inspector/page/diff.ts';
 import { hunksOf } from '../../../../src/inspector/page/edit/hunks.ts';
+import { diffLines } from '../../../../src/lib/diff.ts';
 
 const shown = (before: string[], after: string[]) =>
   hunksOf(diffLines(before, after)).map((line) => [line].flat().join(''));

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { diffLines, jsonLines } from '../../../../src/inspector/page/diff.ts';
+import { diffLines, jsonLines } from '../../../src/lib/diff.ts';
 
 const without = (mark: string, lines: ReturnType<typeof diffLines>) =>
   lines.filter(([own]) => own !== mark).map(([, text]) => text);

@@ -1,0 +1,48 @@
+// What `import --diff` prints for a key. No changed line is shortened, because people approve it.
+import { isUtf8 } from 'node:buffer';
+import type { ImportDifference } from '../../config/internal.ts';
+import { printable } from '../../errors.ts';
+import { diffLines, jsonLines } from '../../lib/diff.ts';
+import { isJson, JSON_TYPE } from '../output.ts';
+
+type DifferenceSide = ImportDifference['stored'];
+
+const CONTEXT_LINES = 3;
+
+export function differenceText({ action, given, key, stored }: ImportDifference): string {
+  const compare = (isIndented: boolean) =>
+    diffLines(linesOf(stored, isIndented), linesOf(given, isIndented));
+  const indented = compare(true);
+  // If only the white space of JSON differs, indenting both sides would hide that.
+  const lines = indented.some(([mark]) => mark !== ' ') ? indented : compare(false);
+  const isShown = (at: number) =>
+    lines
+      .slice(Math.max(0, at - CONTEXT_LINES), at + CONTEXT_LINES + 1)
+      .some(([mark]) => mark !== ' ');
+  const shown = lines.flatMap(([mark, text], at) => {
+    if (isShown(at)) return `${mark} ${text}`;
+    return at === 0 || isShown(at - 1) ? '  …' : [];
+  });
+  return `${[`${action} ${key}`, ...shown].map(printable).join('\n')}\n`;
+}
+
+/** JSON comes as its text too, because parsing would round long numbers. */
+export function differenceJson({ action, given, key, stored }: ImportDifference): object {
+  return { action, key, stored: stored && fieldsOf(stored), file: given && fieldsOf(given) };
+}
+
+function fieldsOf({ content, contentType }: NonNullable<DifferenceSide>) {
+  const bytes = Buffer.from(content);
+  return isUtf8(bytes)
+    ? { contentType, text: bytes.toString() }
+    : { contentType, base64: bytes.toString('base64') };
+}
+
+function linesOf(side: DifferenceSide, isIndented: boolean): readonly string[] {
+  if (side === undefined) return [];
+  const { base64, contentType = 'no type', text } = fieldsOf(side);
+  if (text === undefined)
+    return [`(${contentType}, as base64)`, ...(base64.match(/.{1,76}/g) ?? [])];
+  if (contentType !== JSON_TYPE) return [`(${contentType})`, ...text.split('\n')];
+  return isIndented && isJson(text) ? jsonLines(text) : text.split('\n');
+}
