@@ -4,7 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { hostOf, isOver } from '../http/common/index.ts';
 import type { Guard } from './access.ts';
 import { jobsView } from './job-view.ts';
-import { keysView, locksView } from './key-views.ts';
+import { changesView, keysView, locksView } from './key-views.ts';
 import { FORMAT, type InspectorHello } from './messages.ts';
 import type { Observer } from './observer.ts';
 import type { InspectorAction, InspectorOptions } from './options.ts';
@@ -120,7 +120,12 @@ export class Handler {
       showsValues: showValues,
       namespaces: allowed === undefined ? undefined : new Set(allowed),
     };
-    const views = { 'keys.json': keysView, 'locks.json': locksView, 'jobs.json': jobsView };
+    const views = {
+      'keys.json': keysView,
+      'changes.json': changesView,
+      'locks.json': locksView,
+      'jobs.json': jobsView,
+    };
     const view = views[name](viewer, new URLSearchParams(query), nowMs());
     if (view === undefined) {
       this.#say(response, 403, 'You may not see this namespace.');

@@ -3,6 +3,7 @@
 // cost of a page does not depend on their number.
 import { isUtf8 } from 'node:buffer';
 import type { KvMachine } from '../kv/index.ts';
+import { hasPart } from '../lib/has-part.ts';
 import type { Version } from '../versions/index.ts';
 import type {
   ClaimSample,
@@ -10,11 +11,14 @@ import type {
   KeysView,
   LockSample,
   LocksView,
+  RecentChanges,
   VersionSample,
 } from './messages.ts';
 import { partOf, short, shortName } from './part.ts';
 
 const PAGE_ITEMS = 50;
+const SEARCHED_KEYS = 5000;
+const SEARCHED_BYTES = 4 * 1024 * 1024;
 const PAGE_VERSIONS = 20;
 const MAX_CLAIMS = 10;
 const PREVIEW_BYTES = 120;
@@ -42,12 +46,36 @@ export function keysView(viewer: KeyViewer, query: URLSearchParams): KeysView | 
   }
   if (!maySee(viewer, namespace)) return undefined;
   if (key !== null) return keyView(viewer, { namespace, key }, query);
+  const { next, versions } = findKeys(machine, namespace, query);
+  const items = versions.map((one) => versionSample(one, showsValues, PREVIEW_BYTES));
+  return { view: 'keys', revision: machine.revision, showsValues, items, next };
+}
+
+/** A search reads a bounded number of keys, so its page may be short or empty before the end. */
+function findKeys(machine: KvMachine, namespace: string, query: URLSearchParams) {
   const after = query.get('after');
+  const part = query.get('search') ?? '';
   const range = { prefix: query.get('prefix') ?? '', ...(after !== null && { after }) };
-  const page = machine.query({ type: 'list', namespace, limit: PAGE_ITEMS, ...range });
-  const items = page.versions.map((one) => versionSample(one, showsValues, PREVIEW_BYTES));
-  const next = page.more ? items.at(-1)?.key : undefined;
-  return { view: 'keys', revision: page.revision, showsValues, items, next };
+  const limit = part === '' ? PAGE_ITEMS : SEARCHED_KEYS;
+  const list = { type: 'list', namespace, limit, ...range } as const;
+  const page = part === '' ? machine.query(list) : machine.queryPage(list, SEARCHED_BYTES).answer;
+  const found = page.versions.filter(({ key }) => hasPart(key, part));
+  const versions = found.slice(0, PAGE_ITEMS);
+  if (found.length > PAGE_ITEMS) return { versions, next: versions.at(-1)?.key };
+  return { versions, next: page.more ? page.versions.at(-1)?.key : undefined };
+}
+
+/** Returns undefined if the viewer may not see the namespace. */
+export function changesView(viewer: KeyViewer, query: URLSearchParams): RecentChanges | undefined {
+  const { overview, revision } = viewer.machine;
+  const namespace = query.get('namespace');
+  if (namespace && !maySee(viewer, namespace)) return undefined;
+  return overview.changes({
+    prefix: namespace ? `${namespace}/` : '',
+    isVisible: (name) => name === namespace || (name !== '.jobs' && maySee(viewer, name)),
+    revision: Math.min(numberIn(query, 'revision') ?? revision, revision),
+    limit: PAGE_ITEMS,
+  });
 }
 
 /** A lock belongs to the namespace before the first `/` in its name. */
@@ -134,9 +162,11 @@ function pageOf(
 ): { readonly names: readonly string[]; readonly next: string | undefined } {
   const prefix = query.get('prefix') ?? '';
   const after = query.get('after') ?? '';
+  const part = query.get('search') ?? '';
   let first: string[] = [];
   for (const name of all) {
-    if (name <= after || !name.startsWith(prefix) || !isVisible(name)) continue;
+    if (name <= after || !name.startsWith(prefix) || !hasPart(name, part) || !isVisible(name))
+      continue;
     if (first.push(name) > 4 * PAGE_ITEMS) first = first.sort().slice(0, PAGE_ITEMS + 1);
   }
   const names = first.sort().slice(0, PAGE_ITEMS);

@@ -25,7 +25,7 @@ export interface InspectorHello {
   readonly pages: Readonly<Record<string, string>>;
   /** The names of the actions that the page may run on a member. */
   readonly actions: readonly string[];
-  /** True if `keys.json` and `locks.json` are served. */
+  /** True if `keys.json`, `changes.json` and `locks.json` are served. */
   readonly hasKeys?: boolean;
   /** The last minutes of each member in this process, oldest first. */
   readonly history: Readonly<Record<string, readonly PackedPoint[]>>;
@@ -394,4 +394,28 @@ export interface RunSample {
   readonly process?: string | undefined;
   /** Undefined if values are hidden. */
   readonly error?: string | undefined;
+}
+
+/** One transaction, as far as it has written keys with a prefix. */
+export interface RecentChange {
+  /** A member of 0.6.0 leaves it out. */
+  readonly namespace?: string;
+  readonly revision: number;
+  readonly undoRevision: number;
+  readonly createdAt: number;
+  readonly createdBy: string;
+  readonly reason?: string | undefined;
+  readonly written: number;
+  readonly deleted: number;
+  /** The first few. */
+  readonly keys: readonly string[];
+}
+
+/** The latest change comes first. */
+export interface RecentChanges {
+  readonly changes: readonly RecentChange[];
+  /** The `revision` for the following page. */
+  readonly next?: number | undefined;
+  /** Changes up to this revision are no longer stored. */
+  readonly compactedRevision?: number | undefined;
 }

@@ -13,7 +13,7 @@ export type InspectorRoute =
   | { readonly to: 'events' }
   | {
       readonly to: 'view';
-      readonly name: 'keys.json' | 'locks.json' | 'jobs.json';
+      readonly name: 'keys.json' | 'changes.json' | 'locks.json' | 'jobs.json';
       readonly query: string;
     }
   | { readonly to: 'act'; readonly action: string; readonly member: string }
@@ -41,7 +41,12 @@ export function findRoute(request: Mounted, hasNext: boolean): InspectorRoute {
   const name = path.slice(path.lastIndexOf('/') + 1);
   if (FILES.includes(name)) return { to: 'file', name };
   if (name === 'events') return { to: 'events' };
-  if (name === 'keys.json' || name === 'locks.json' || name === 'jobs.json') {
+  if (
+    name === 'keys.json' ||
+    name === 'changes.json' ||
+    name === 'locks.json' ||
+    name === 'jobs.json'
+  ) {
     return { to: 'view', name, query: url.slice(path.length) };
   }
   if (name === 'act') {

@@ -21,6 +21,7 @@ import { zone } from './format.ts';
 import { html, type TemplateResult } from './html.ts';
 import { MachineBrowser, NEEDS_ADMIN } from './machines/machine-browser.ts';
 import { Settings } from './settings.ts';
+import { changesTab, inspectorChanges } from './tabs/changes-tab.ts';
 import { jobsTab } from './tabs/jobs-tab.ts';
 import { keysTabs } from './tabs/keys-tabs.ts';
 import { machinesOf, type Tab, tabsOf } from './tabs/tabs.ts';
@@ -52,6 +53,10 @@ class InspectorPage {
   );
   readonly #jobs = new ViewLoader<JobsView>(
     inspectorViews(() => this.#settings.token),
+    () => this.#draw(),
+  );
+  readonly #changes = new ViewLoader(
+    inspectorChanges(() => this.#settings.token),
     () => this.#draw(),
   );
   /** Undefined unless the host allows editing. */
@@ -189,11 +194,14 @@ class InspectorPage {
 
   /** A token that is not an admin's shows its keys, and nothing about the cluster. */
   #drawKeysOnly(editor: Editor): void {
-    document.title = 'coxswain – Keys';
+    const isKeys = this.#settings.tab !== 'Changes';
+    const tabs = [editor.tab(isKeys, undefined), editor.changesTab()] as const;
+    const { body, title } = tabs[isKeys ? 0 : 1];
+    document.title = `coxswain – ${title}`;
     const header = html`<header><h1>coxswain</h1>${this.#account()}${this.#themeButton()}</header>`;
     const isDenied = this.#machines !== undefined && this.#settings.tab === 'Machines';
     const why = isDenied ? html`<p class="warning">${NEEDS_ADMIN}</p>` : '';
-    render(html`${header}${why}${editor.tab(true, undefined).body}`, this.#app);
+    render(html`${header}${tabBar(tabs, title)}${why}${body}`, this.#app);
   }
 
   #drawCluster(): void {
@@ -223,8 +231,9 @@ class InspectorPage {
       ...tabsOf(reports),
     ];
     const tab = tabs.find(({ title }) => title === this.#settings.tab);
+    const bar = tabBar([{ title: 'Cluster', alarms: mark }, ...tabs], tab?.title ?? 'Cluster');
     render(
-      html`${this.#header(cluster, copy)}${tabs.length === 0 ? '' : tabBar(tabs, tab, mark)}
+      html`${this.#header(cluster, copy)}${tabs.length === 0 ? '' : bar}
       ${this.#isRefused ? this.#tokenForm : (this.#bodyOf(tab) ?? banner(verdict))}
       ${
         view.members.length === 0 || tab !== undefined
@@ -247,7 +256,12 @@ class InspectorPage {
     // With a token, keys come only from the editor.
     const isEditing = editor?.account.owner !== undefined || editor?.account.isChecking;
     const tabs = this.#hasKeys ? keysTabs(this.#loader, () => this.#draw(), isEditing) : [];
-    return editor === undefined ? tabs : [editor.tab(isOpen, tabs[0]), ...tabs.slice(1)];
+    const [readOnly, locks] = tabs;
+    const keys = editor?.tab(isOpen, readOnly) ?? readOnly;
+    const changes = editor?.account.owner
+      ? editor.changesTab()
+      : readOnly && changesTab(this.#changes);
+    return [keys, changes, locks].flatMap((tab) => tab ?? []);
   }
 
   #account(): TemplateResult | '' {
@@ -317,10 +331,12 @@ class InspectorPage {
   }
 }
 
-function tabBar(tabs: readonly Tab[], chosen: Tab | undefined, mark: string): TemplateResult {
-  const cluster = { title: 'Cluster', alarms: mark };
-  return html`<nav>${[cluster, ...tabs].map(({ alarms, title }) => {
-    const isChosen = title === (chosen ?? cluster).title;
+function tabBar(
+  tabs: readonly { readonly title: string; readonly alarms: number | string }[],
+  chosen: string,
+): TemplateResult {
+  return html`<nav>${tabs.map(({ alarms, title }) => {
+    const isChosen = title === chosen;
     return html`<a href="#tab=${title}" aria-current=${isChosen ? 'page' : 'false'}>${title}
       ${alarms ? html`<b>${alarms}</b>` : ''}</a>`;
   })}</nav>`;

@@ -10,6 +10,13 @@ const TOKENS = [
   { name: 'anna', may: 'admin' },
   { name: 'ben', may: 'write', namespaces: ['shop'] },
   { name: 'rita', may: 'read' },
+  {
+    name: 'gina',
+    grants: [
+      { may: 'write', namespaces: ['dev.*'] },
+      { may: 'read', namespaces: ['prod.*'] },
+    ],
+  },
 ].map((entry) => ({ ...entry, token: secret(entry.name) }));
 
 /** Takes the place of the member for one write. `pass` hands the request to the member. */

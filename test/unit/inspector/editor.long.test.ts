@@ -5,6 +5,7 @@ import { createInspector } from 'coxswain/inspector';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { Browser, findBrowser } from '../../support/browser/browser.ts';
 import { ask, listen, served } from '../../support/http/served.ts';
+import { tourCentre } from '../../support/inspector/centre-tour.ts';
 import { editable, loseRequest, loseResponse, secret } from '../../support/inspector/editing.ts';
 import { tourKeys } from '../../support/inspector/key-tour.ts';
 import { confirm, DESK, look, MARKUP, PHONE, signIn } from '../../support/inspector/visits.ts';
@@ -242,4 +243,18 @@ test('the token in access opens an inspector of your own, but does not let it ed
   await visitor.fill('To edit keys, enter a token', secret('api'));
   await visitor.enter();
   await visitor.sees(/Cluster Keys .*New key.*a secret/);
+});
+
+test.each([DESK, PHONE])('a token with grants searches, promotes and undoes at $width px', (size) =>
+  tourCentre(browser, size),
+);
+
+test('a page without the editor lists changes, and searches in names', async () => {
+  const { put, url } = await editable({ edit: false });
+  await put('pay.timeoutMs', '1');
+  await put('pool', '1');
+  const anna = await visit(url, 'anna', { namespace: 'shop', search: 'timeout' });
+  await anna.sees(/^(?!.*pool).*pay\.timeoutMs/);
+  await anna.press('Changes');
+  await anna.sees(/anna shop pool by hand.*pay\.timeoutMs/);
 });

@@ -132,3 +132,12 @@ test.each([{ keys: {} }, { keys: null }, { showValues: 'false' }, { namespaces: 
     expect(() => createInspector({ nodes: () => [], ...options })).toThrow(Object.keys(options)[0]);
   },
 );
+
+test('the changes and the search show only the namespaces that the visitor may see', async () => {
+  const { client, get, view } = await inspected({ namespaces: () => ['shop'] });
+  await client('shop').set('a', 1);
+  await client('workshop').set('b', 1);
+  expect((await view('changes.json')).changes).toMatchObject([{ namespace: 'shop', keys: ['a'] }]);
+  expect((await get('changes.json?namespace=workshop')).status).toBe(403);
+  expect((await view('keys.json?search=HOP')).items).toEqual([{ name: 'shop', keys: 1 }]);
+});

@@ -142,7 +142,7 @@ function judgeFromFollowers({ leader, members }: PageClusterView, text: string):
     level: 'unknown',
     title: `${say(ids, 'follows', 'follow')} ${leader}`,
     text,
-    todo: `Open the inspector of ${leader}, or list all inspectors in the option members.`,
+    todo: `Open the inspector of ${leader} at its own address, without a load balancer.`,
   };
 }
 

@@ -1,9 +1,19 @@
 // Builds the views of the keys tab from `/v1/`, so that they show what the token may read.
 import { textStart } from '../../../lib/clip.ts';
+import { hasPart } from '../../../lib/has-part.ts';
 import type { KeyHistoryView, KeysView, NamespacesView, VersionSample } from '../../messages.ts';
 import type { KeyAddress, KeysApi, KeyVersion } from './keys-api.ts';
 
+interface NameSearch {
+  readonly prefix: string;
+  readonly part: string;
+  readonly after: string | undefined;
+}
+
+type NamesQuery = { readonly after: string | undefined; readonly limit: number };
+
 const PAGE_ITEMS = 50;
+const SEARCHED = { limit: 1000, requests: 10 };
 const PAGE_VERSIONS = 20;
 const PREVIEW_LENGTH = 120;
 const VALUE_LENGTH = 64 * 1024;
@@ -13,28 +23,57 @@ export async function loadKeysView(api: KeysApi, place: URLSearchParams): Promis
   const parameter = (name: string) => place.get(name) ?? undefined;
   const namespace = parameter('namespace');
   const key = parameter('key');
-  const range = { prefix: parameter('prefix'), after: parameter('after'), limit: PAGE_ITEMS };
-  if (namespace === undefined) return loadNamespaces(api, range.prefix ?? '', range.after);
+  const range = {
+    prefix: parameter('prefix') ?? '',
+    part: parameter('search') ?? '',
+    after: parameter('after'),
+  };
+  if (namespace === undefined) return loadNamespaces(api, range);
   if (key !== undefined) return loadHistory(api, { namespace, key }, parameter);
-  const { keys, more, revision } = await api.list(namespace, range);
-  const items = keys.map((one) => sampleOf(one, PREVIEW_LENGTH));
-  const next = more ? keys.at(-1)?.key : undefined;
-  return { view: 'keys', revision, showsValues: true, items, next };
+  const page = await search(
+    range,
+    (one: VersionSample) => one.key,
+    async (query) => {
+      const { keys, ...rest } = await api.list(namespace, { ...query, prefix: range.prefix });
+      return { ...rest, items: keys.map((one) => sampleOf(one, PREVIEW_LENGTH)) };
+    },
+  );
+  return { view: 'keys', showsValues: true, ...page };
 }
 
 /** `/v1/namespaces` takes no prefix, but is sorted. So the page begins just before the prefix. */
-async function loadNamespaces(
-  api: KeysApi,
-  prefix: string,
-  from: string | undefined,
-): Promise<NamespacesView> {
+async function loadNamespaces(api: KeysApi, range: NameSearch): Promise<NamespacesView> {
+  const { prefix } = range;
   const lower = (last: string) => `${String.fromCodePoint((last.codePointAt(0) || 1) - 1)}\uffff`;
-  const after = from ?? (prefix.replace(/.$/su, lower) || undefined);
-  const { more, namespaces, revision } = await api.namespaces({ after, limit: PAGE_ITEMS });
-  const items = namespaces.filter(({ name }) => name.startsWith(prefix));
-  const last = namespaces.at(-1)?.name;
-  const next = more && last?.startsWith(prefix) ? last : undefined;
-  return { view: 'namespaces', revision, items, next };
+  const after = range.after ?? (prefix.replace(/.$/su, lower) || undefined);
+  const read = async (query: NamesQuery) => {
+    const { more, namespaces, revision } = await api.namespaces(query);
+    const items = namespaces.filter(({ name }) => name.startsWith(prefix));
+    return { revision, items, more: more && items.at(-1) === namespaces.at(-1) };
+  };
+  return { view: 'namespaces', ...(await search({ ...range, after }, ({ name }) => name, read)) };
+}
+
+/** It makes a bounded number of requests, so its page may be short or empty before the end. */
+async function search<T>(
+  { after, part }: NameSearch,
+  nameOf: (item: T) => string,
+  read: (query: NamesQuery) => Promise<{ items: readonly T[]; more: boolean; revision: number }>,
+): Promise<{ items: readonly T[]; next: string | undefined; revision: number }> {
+  const { limit, requests } = part === '' ? { limit: PAGE_ITEMS, requests: 1 } : SEARCHED;
+  const items: T[] = [];
+  let next = after;
+  for (let request = 1; ; request++) {
+    const { items: listed, more, revision } = await read({ after: next, limit });
+    for (const item of listed) {
+      if (hasPart(nameOf(item), part)) {
+        if (items.length === PAGE_ITEMS) return { items, next, revision };
+        items.push(item);
+      }
+      next = nameOf(item);
+    }
+    if (!more || request === requests) return { items, next: more ? next : undefined, revision };
+  }
 }
 
 /** By default it compares the latest version with the one before it. */

@@ -1,5 +1,6 @@
 // An edit of all keys with a prefix: an undo, a deletion or an import. The write is conditional on
 // the revision of the comparison that the person has seen.
+import { looksSecret } from '../masked.ts';
 import type { KeyContent } from './content.ts';
 import { Edit, type EditParts } from './edit.ts';
 import type { KeyPrefix, RollbackPlan, WriteTerms } from './keys-api.ts';
@@ -47,7 +48,12 @@ export abstract class BulkEdit<T extends KeyPrefix = KeyPrefix> extends Edit {
   }
 
   override get changesNothing(): boolean {
-    return this.reviewed === undefined || sizeOf(this.reviewed.plan) === 0;
+    return this.reviewed === undefined || sizeOf(this.chosenOf(this.reviewed.plan)) === 0;
+  }
+
+  /** The plan, with the counts of only those keys that the person wants written. */
+  chosenOf(plan: ReviewedPlan): ReviewedPlan {
+    return plan;
   }
 
   /** Reads both sides of a key in the plan. */
@@ -91,7 +97,8 @@ export abstract class BulkEdit<T extends KeyPrefix = KeyPrefix> extends Edit {
 
   protected override async save(reason: string): Promise<void> {
     if (this.reviewed === undefined || this.changesNothing) return;
-    const { plan, target } = this.reviewed;
+    const { target } = this.reviewed;
+    const plan = this.chosenOf(this.reviewed.plan);
     const done = await this.attempt(() => this.send(target, { reason, revision: plan.revision }));
     if (this.isUncertain) this.#before ??= plan.revision;
     if (done === undefined) {
@@ -113,7 +120,8 @@ export abstract class BulkEdit<T extends KeyPrefix = KeyPrefix> extends Edit {
   async #compare(target: T): Promise<ReviewedPlan> {
     const plan = await this.send(target);
     this.reviewed = { target, plan, differences: new Map() };
-    await Promise.all(plan.changes.slice(0, SHOWN_AT_ONCE).map(({ key }) => this.show(key)));
+    const open = plan.changes.filter(({ key }) => !looksSecret(target.namespace, key));
+    await Promise.all(open.slice(0, SHOWN_AT_ONCE).map(({ key }) => this.show(key)));
     return plan;
   }
 }

@@ -7,6 +7,12 @@ import { type BulkEdit, type ReviewedPlan, sizeOf } from './bulk-edit.ts';
 import { difference } from './difference.ts';
 import type { KeyPrefix } from './keys-api.ts';
 
+/** The checkboxes with which a person leaves keys out. */
+interface KeyChoice {
+  readonly all: TemplateResult;
+  readonly one: (key: string) => TemplateResult;
+}
+
 const NOT_ATOMIC =
   'This is too much for one transaction, so readers will see a part of it before the rest. If it ' +
   'is interrupted, do it again.';
@@ -15,6 +21,7 @@ const NOT_ATOMIC =
 export function bulkReview(
   edit: BulkEdit,
   counts: (plan: ReviewedPlan) => string = allCounts,
+  choice?: KeyChoice,
 ): TemplateResult | undefined {
   if (edit.step !== 'review' || edit.reviewed === undefined) return undefined;
   const { differences, plan } = edit.reviewed;
@@ -24,12 +31,14 @@ export function bulkReview(
     const toggle = ({ target }: Event) => {
       if ((target as HTMLDetailsElement).open) void edit.show(key);
     };
-    return html`<details .open=${differences.has(key)} @toggle=${toggle}>
+    return html`<div class="row">${choice?.one(key)}
+      <details .open=${differences.has(key)} @toggle=${toggle}>
       <summary><span class="action ${action}">${action}</span> ${printable(key)}</summary>
       ${typeof sides === 'string' ? html`<p class="soft">${sides}</p>` : difference(...sides)}
-    </details>`;
+    </details></div>`;
   };
-  return html`<p>${counts(plan)}</p>${warnings(plan)}
+  return html`<p>${counts(edit.chosenOf(plan))}</p>${warnings(plan)}
+    ${plan.changes.length > 1 ? choice?.all : ''}
     <div class="changes">${plan.changes.map(item)}
       ${unlisted > 0 ? html`<p>And ${count(unlisted)} more.</p>` : ''}</div>`;
 }

@@ -14,6 +14,8 @@ export abstract class Edit<A = KeysApi> {
   step: 'loading' | 'input' | 'review' = 'loading';
   reason = '';
   isBusy = false;
+  /** True if the person has agreed that the reviewed values change their types. */
+  hasConsent = false;
   /** Why the last step has failed. */
   problem = '';
   /** True while a write that was sent may have been applied, or may still be. */
@@ -70,6 +72,11 @@ export abstract class Edit<A = KeysApi> {
   protected abstract load(): Promise<void>;
   protected abstract review(): Promise<void>;
   protected abstract save(reason: string): Promise<void>;
+
+  protected requireConsent(changedTypes: readonly string[]): void {
+    if (changedTypes.length === 0 || this.hasConsent) return;
+    throw new Error('Agree to the change of type, or go back.');
+  }
 
   /**
    * Resolves with undefined if the condition has failed or the outcome is unknown. Both need a look

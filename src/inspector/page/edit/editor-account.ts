@@ -1,4 +1,5 @@
 // The editor's token, and what `/v1/` says about its owner.
+import { isGranted } from '../../../lib/grants.ts';
 import type { Settings } from '../settings.ts';
 import { KeysApi, type TokenOwner } from './keys-api.ts';
 import type { ApiError } from './send-request.ts';
@@ -29,7 +30,8 @@ export class EditorAccount {
 
   /** Without a namespace: true if it may write in any. The member has the last word. */
   mayWriteIn(namespace = ''): boolean {
-    const { may = 'read', namespaces } = this.owner ?? {};
+    const { grants, may = 'read', namespaces } = this.owner ?? {};
+    if (grants !== undefined && namespace !== '') return isGranted(grants, 'write', namespace);
     return may !== 'read' && (namespace === '' || namespaces?.includes(namespace) !== false);
   }
 

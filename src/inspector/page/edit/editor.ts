@@ -1,10 +1,11 @@
 // The keys tab of a page that may edit: the buttons in its views, and the dialog that they open.
 
 import { printable } from '../../../errors.ts';
-import type { KeysView, LocksView, VersionSample } from '../../messages.ts';
-import { ViewLoader } from '../data/view-loader.ts';
+import type { KeysView, LocksView, RecentChanges, VersionSample } from '../../messages.ts';
+import { type LoadedView, ViewLoader } from '../data/view-loader.ts';
 import { html, type TemplateResult } from '../html.ts';
 import { fragment, type Settings } from '../settings.ts';
+import { changesTab, changesViews } from '../tabs/changes-tab.ts';
 import { browser } from '../tabs/keys-tabs.ts';
 import type { Tab } from '../tabs/tabs.ts';
 import { loadKeysView } from './api-views.ts';
@@ -18,9 +19,10 @@ import { exportForm, importForm } from './file-forms.ts';
 import { FileImport } from './file-import.ts';
 import { KeyEdit, type KeyIntent } from './key-edit.ts';
 import { keyForm } from './key-form.ts';
-import type { KeyPrefix } from './keys-api.ts';
+import type { KeyPrefix, ReadersView } from './keys-api.ts';
 import { NamespaceUndo } from './namespace-undo.ts';
 import { PrefixDeletion } from './prefix-deletion.ts';
+import { readersPanel } from './readers-panel.ts';
 import type { ApiError } from './send-request.ts';
 import { signInForm } from './sign-in-form.ts';
 import { undoForm } from './undo-form.ts';
@@ -31,6 +33,8 @@ export class Editor {
   readonly account: EditorAccount;
   readonly #redraw: () => void;
   readonly #loader: ViewLoader;
+  readonly #changes: ViewLoader<RecentChanges>;
+  readonly #readers: ViewLoader<ReadersView>;
   readonly #parts: EditParts;
   #dialog: EditDialog | undefined;
   /** The result of the last edit, and the fragment of the view that shows it. */
@@ -39,20 +43,21 @@ export class Editor {
   /** `url` ends with `/v1/`. */
   constructor(url: string, settings: Settings, redraw: () => void) {
     const account = new EditorAccount(url, settings, () => {
-      this.#loader.forget();
+      this.#forgetViews();
       this.#dialog?.draw();
       redraw();
     });
+    const { api } = account;
     const load = (path: string) =>
-      loadKeysView(account.api, new URLSearchParams(path.slice(path.indexOf('?')))).then(
-        (view) => ({ view }),
-        (error: ApiError) => ({ error: printable(error.message), isPassing: error.isUnknown }),
-      );
+      settled(loadKeysView(api, new URLSearchParams(path.slice(path.indexOf('?')))));
+    const changes = changesViews((namespace, from) => api.changes({ namespace, prefix: '' }, from));
     this.account = account;
     this.#redraw = redraw;
     this.#loader = new ViewLoader(load, redraw);
+    this.#changes = new ViewLoader(changes, redraw);
+    this.#readers = new ViewLoader((namespace) => settled(api.readers(namespace)), redraw);
     const author = () => account.owner?.name;
-    this.#parts = { api: account.api, author, onChange: () => this.drawDialog() };
+    this.#parts = { api, author, onChange: () => this.drawDialog() };
     void account.signIn(settings.editToken);
   }
 
@@ -66,17 +71,34 @@ export class Editor {
     }
     if (this.#notice.hash !== location.hash) this.#notice = { text: '', hash: '' };
     const place = fragment();
-    const mayWrite = this.account.mayWriteIn(place.get('namespace') ?? '');
+    const namespace = place.get('namespace') ?? '';
+    const mayWrite = this.account.mayWriteIn(namespace);
     const tools = (view: KeysView | LocksView | undefined) => {
       if (!place.has('key')) return this.#listTools(place, mayWrite);
       return mayWrite ? this.#keyTools(view, place) : '';
     };
     const body = browser('Keys', this.#loader, this.#redraw, {
       tools: (view) => html`${tools(view)}
-        <p class="notice" role="status" tabindex="-1">${this.#notice.text}</p>`,
+        <p class="notice" role="status" tabindex="-1">${this.#notice.text}</p>
+        ${namespace && readersPanel(this.#readers.read(namespace))}`,
       versionAction: mayWrite ? (version) => this.#rollBack(version, place) : undefined,
     });
     return { ...tab, body };
+  }
+
+  /** Call it only while somebody is signed in. */
+  changesTab(): Tab {
+    const action = (namespace: string, revision: number) => {
+      if (!this.account.mayWriteIn(namespace)) return '';
+      const open = () => {
+        const undo = new NamespaceUndo(this.#parts, namespace, '');
+        undo.revision = `${revision}`;
+        this.#open(undo, () => undoForm(undo));
+      };
+      return html`<button aria-label="Undo ${namespace} to revision ${revision}"
+        @click=${open}>Undo</button>`;
+    };
+    return changesTab(this.#changes, this.account.mayWriteIn() ? action : undefined);
   }
 
   /** Opens the dialog, unless one is open. `onClosed` is called however the edit ends. */
@@ -89,6 +111,10 @@ export class Editor {
 
   drawDialog(): void {
     this.#dialog?.draw();
+  }
+
+  #forgetViews(): void {
+    for (const loader of [this.#loader, this.#changes, this.#readers]) loader.forget();
   }
 
   #keyTools(view: KeysView | LocksView | undefined, place: URLSearchParams): TemplateResult {
@@ -117,6 +143,9 @@ export class Editor {
       };
       return isShown ? html`<button @click=${open}>${label}</button>` : '';
     };
+    // A deletion goes by the prefix, and would include keys that the search hides.
+    const mayDelete = mayWrite && isInside && !place.has('search');
+    const changes = new URLSearchParams({ tab: 'Changes', namespace });
     const deletion = prefix === '' ? 'Delete namespace' : 'Delete these keys';
     return html`<p class="tools" ?hidden=${!mayWrite && !isInside}>
       <button class="primary" ?hidden=${!mayWrite}
@@ -124,7 +153,8 @@ export class Editor {
       ${button('Import', mayWrite, FileImport, importForm)}
       ${button('Export', isInside, FileExport, exportForm)}
       ${button('Undo', mayWrite && isInside, NamespaceUndo, undoForm)}
-      ${button(deletion, mayWrite && isInside, PrefixDeletion, deletionForm)}</p>`;
+      ${button(deletion, mayDelete, PrefixDeletion, deletionForm)}
+      <a ?hidden=${!isInside} href="#${changes}">Recent changes</a></p>`;
   }
 
   #rollBack({ version }: VersionSample, place: URLSearchParams): TemplateResult {
@@ -151,9 +181,16 @@ export class Editor {
       const place = edit instanceof KeyEdit ? edit.name : { namespace: edit.namespace };
       if (!isReading) location.hash = `${new URLSearchParams({ tab: 'Keys', ...place })}`;
       this.#notice = { text, hash: location.hash };
-      this.#loader.forget();
+      this.#forgetViews();
       this.#redraw();
       document.querySelector<HTMLElement>('.notice')?.focus();
     });
   }
+}
+
+function settled<V>(loading: Promise<V>): Promise<LoadedView<V>> {
+  return loading.then(
+    (view) => ({ view }),
+    (error: ApiError) => ({ error: printable(error.message), isPassing: error.isUnknown }),
+  );
 }

@@ -8,6 +8,7 @@ import type { DialogForm } from './dialog-form.ts';
 import type { FileExport } from './file-export.ts';
 import type { FileImport } from './file-import.ts';
 import { checkbox, selectField, textField } from './text-field.ts';
+import { typeQuestion } from './type-question.ts';
 import { typedIn } from './value-field.ts';
 
 const FORMATS = [
@@ -23,10 +24,20 @@ export function importForm(edit: FileImport): DialogForm {
     title: reviewed ? `Import into ${titleOfPrefix(reviewed.target)}` : 'Import a file',
     action: 'Import',
     forward: 'Preview',
-    isDestructive: (reviewed?.plan.deleted ?? 0) > 0,
+    isDestructive: reviewed !== undefined && edit.chosenOf(reviewed.plan).deleted > 0,
     input: importInput(edit),
-    review: bulkReview(edit),
+    review: reviewed && importReview(edit),
   };
+}
+
+function importReview(edit: FileImport): TemplateResult {
+  const { keys } = edit;
+  const hasAll = keys.every((key) => edit.includes(key));
+  const all = checkbox('All keys', hasAll, (isOn) => edit.include(keys, isOn));
+  const one = (key: string) => html`<input type="checkbox" aria-label="Include ${key}"
+    .checked=${live(edit.includes(key))}
+    @change=${() => edit.include([key], !edit.includes(key))}>`;
+  return html`${bulkReview(edit, undefined, { all, one })}${typeQuestion(edit)}`;
 }
 
 function importInput(edit: FileImport): TemplateResult {

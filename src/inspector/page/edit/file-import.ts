@@ -35,7 +35,20 @@ export class FileImport extends BulkEdit<FileUpload> {
   profiles = '';
   /** The file is sent as bytes, because it may not be UTF-8. */
   #body: Uint8Array = new Uint8Array();
-  #contents: ImportPreview['contents'] = new Map();
+  #preview: ImportPreview | undefined;
+  /** The keys that the person has unchecked. They stay so in a later comparison. */
+  readonly #skipped = new Set<string>();
+
+  /** The keys that differ, in the order in which the member counts them for `skip`. */
+  get keys(): readonly string[] {
+    const { added = [], changed = [], deleted = [] } = this.#preview ?? {};
+    return [...deleted, ...changed, ...added];
+  }
+
+  get changedTypes(): readonly string[] {
+    const { typeChanges = [] } = this.#preview ?? {};
+    return typeChanges.flatMap(({ key, message }) => (this.includes(key) ? message : []));
+  }
 
   override get isDirty(): boolean {
     return this.text !== '';
@@ -52,6 +65,31 @@ export class FileImport extends BulkEdit<FileUpload> {
     this.file = file;
     this.format = extensions.flatMap((each) => FORMATS.get(each) ?? []).at(-1) ?? this.format;
     this.parts.onChange();
+  }
+
+  includes(key: string): boolean {
+    return !this.#skipped.has(key);
+  }
+
+  include(keys: readonly string[], isIncluded: boolean): void {
+    const agreed = this.changedTypes.length;
+    for (const key of this.isBusy ? [] : keys) {
+      if (isIncluded) this.#skipped.delete(key);
+      else this.#skipped.add(key);
+    }
+    if (this.changedTypes.length > agreed) this.hasConsent = false;
+    this.parts.onChange();
+  }
+
+  override chosenOf(plan: ReviewedPlan): ReviewedPlan {
+    const { added, changed, deleted } = this.#preview ?? {};
+    const size = (keys: readonly string[] = []) => keys.filter((key) => this.includes(key)).length;
+    return { ...plan, created: size(added), changed: size(changed), deleted: size(deleted) };
+  }
+
+  protected override async save(reason: string): Promise<void> {
+    this.requireConsent(this.changedTypes);
+    await super.save(reason);
   }
 
   protected override async review(): Promise<void> {
@@ -83,15 +121,23 @@ export class FileImport extends BulkEdit<FileUpload> {
 
   protected override async send(file: FileUpload, terms?: WriteTerms): Promise<ReviewedPlan> {
     const { api } = this.parts;
-    if (terms !== undefined) return planOf(await api.importFile(file, terms), terms.revision);
+    if (terms !== undefined) {
+      const skip = rangesOf(this.keys.map((key) => !this.includes(key))) || undefined;
+      const outcome = await api.importFile({ ...file, query: { ...file.query, skip } }, terms);
+      return planOf(outcome, terms.revision);
+    }
     const preview = await api.previewImport(file);
-    this.#contents = preview.contents;
-    return planOf(preview, preview.revision);
+    this.#preview = preview;
+    this.hasConsent = false;
+    const asked = new Set(preview.typeChanges?.map(({ message }) => message));
+    const warnings = preview.warnings.filter((message) => !asked.has(message));
+    return planOf({ ...preview, warnings }, preview.revision);
   }
 
   protected override async wanted(_: FileUpload, key: string): Promise<KeyContent | undefined> {
     const change = this.reviewed?.plan.changes.find((each) => each.key === key);
-    if (change?.action === 'delete' || this.#contents.has(key)) return this.#contents.get(key);
+    const contents = this.#preview?.contents;
+    if (change?.action === 'delete' || contents?.has(key)) return contents?.get(key);
     throw new Error('The preview has no room for this value. See the file.');
   }
 
@@ -99,6 +145,14 @@ export class FileImport extends BulkEdit<FileUpload> {
     const keys = amount(created, 'key', 'keys');
     return `Imported: ${keys} created, ${count(changed)} changed and ${count(deleted)} deleted.`;
   }
+}
+
+/** The positions that are true, as in `0,2-5`. */
+function rangesOf(marks: readonly boolean[]): string {
+  const runs = [...marks.map(Number).join('').matchAll(/1+/g)];
+  return runs
+    .map(({ 0: run, index }) => (run === '1' ? index : `${index}-${index + run.length - 1}`))
+    .join();
 }
 
 /** Keys that lose a value come first. */

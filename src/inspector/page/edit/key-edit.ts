@@ -3,6 +3,7 @@
 // Each write is conditional on `base`, the version that the person has seen. If another version
 // has appeared, that becomes the base, and the person is shown it before anything can be saved. The
 // draft is never touched.
+import { valueTypeOf } from '../../../lib/value-type.ts';
 import {
   contentOf,
   draftOf,
@@ -60,6 +61,13 @@ export class KeyEdit extends Edit {
     return isSameContent(this.base?.content, this.wanted);
   }
 
+  get changedTypes(): readonly string[] {
+    const [from, to] = [this.base?.content, this.wanted].map(
+      (content) => content && valueTypeOf(content.bytes, content.type),
+    );
+    return from && to && from !== to ? [`${from} becomes ${to}`] : [];
+  }
+
   rename(name: KeyAddress): void {
     this.name = name;
     this.base = undefined;
@@ -91,11 +99,13 @@ export class KeyEdit extends Edit {
     if (this.name !== name || this.draft !== draft || this.#rebase(latest)) return;
     this.wanted = contentOf(draft, this.#model);
     this.overtaken = undefined;
+    this.hasConsent = false;
     this.step = 'review';
   }
 
   protected override async save(reason: string): Promise<void> {
     if (this.changesNothing) return;
+    this.requireConsent(this.changedTypes);
     const { intent, name, wanted } = this;
     const { api } = this.parts;
     const terms = { reason, revision: conditionOf(this.base) };
@@ -139,6 +149,7 @@ export class KeyEdit extends Edit {
     this.base = latest;
     this.#model = latest?.content ?? seen?.content ?? this.#model;
     if (conditionOf(latest) === conditionOf(seen)) return false;
+    this.hasConsent = false;
     // A draft still lacks the earlier changes, so the difference keeps including them.
     this.overtaken = (this.hasDraft ? this.overtaken : undefined) ?? { seen: seen?.content };
     return true;

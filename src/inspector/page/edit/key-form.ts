@@ -11,8 +11,11 @@ import { difference } from './difference.ts';
 import type { KeyEdit } from './key-edit.ts';
 import type { KeyAddress } from './keys-api.ts';
 import { textField } from './text-field.ts';
+import { typeQuestion } from './type-question.ts';
 import type { ValueField } from './value-field.ts';
 
+const NOT_JSON =
+  'Programs that expect JSON ignore this value. For a string, choose JSON and add double quotes.';
 const EXPIRES =
   'This key has a lease or a TTL. After this write it has neither, and stays until it is deleted.';
 
@@ -31,7 +34,8 @@ export function keyForm(edit: KeyEdit, field: ValueField): DialogForm {
     input: edit.hasDraft ? input(edit, field) : undefined,
     review:
       step === 'review'
-        ? html`${difference(base?.content, wanted)}${guard([base, wanted], () => warnings(edit))}`
+        ? html`${difference(base?.content, wanted)}${guard([base, wanted], () => warnings(edit))}
+          ${typeQuestion(edit)}`
         : undefined,
   };
 }
@@ -71,7 +75,9 @@ function warnings({ base, name, wanted }: KeyEdit): readonly TemplateResult[] {
   const labels = Object.keys(base?.labels ?? {})
     .filter((label) => label !== 'sent-as')
     .join(', ');
+  const wasOther = base?.content !== undefined && formatOf(base.content) !== 'json';
   return [
+    !wasOther && formatOf(wanted) !== 'json' && NOT_JSON,
     base?.expires && EXPIRES,
     labels && `The new version will not have the labels of the current one: ${labels}.`,
     base?.content === undefined && hasSpace && 'The name begins or ends with a space.',

@@ -1,4 +1,6 @@
 // The requests of the editor. All go to `/v1/` with a bearer token, so its rights and name apply.
+import type { Grant } from '../../../lib/grants.ts';
+import type { RecentChanges } from '../../messages.ts';
 import { base64Content, formatOf, type KeyContent, textContent } from './content.ts';
 import { ApiError, type ApiRequest, segment, sendRequest } from './send-request.ts';
 
@@ -11,6 +13,28 @@ export interface TokenOwner {
   readonly name: string;
   readonly may: 'read' | 'write' | 'admin';
   readonly namespaces?: readonly string[];
+  readonly grants?: readonly Grant[];
+}
+
+/** A process that keeps a namespace in memory, with `live`. */
+export interface ReaderSample {
+  readonly name: string;
+  readonly token?: string;
+  readonly member: string;
+  readonly revision: number;
+  readonly isCurrent: boolean;
+  readonly isStale: boolean;
+  readonly ageMs: number;
+  /** The first few. */
+  readonly ignored: readonly string[];
+  readonly ignoredCount: number;
+}
+
+export interface ReadersView {
+  readonly readers: readonly ReaderSample[];
+  /** The members that have not answered. */
+  readonly missing: readonly string[];
+  readonly isTruncated: boolean;
 }
 
 export interface KeyVersion {
@@ -58,19 +82,6 @@ export interface RollbackTarget extends KeyPrefix {
   readonly revision: number;
 }
 
-/** One transaction, as far as it has written keys with a prefix. */
-export interface RecentChange {
-  readonly revision: number;
-  readonly undoRevision: number;
-  readonly createdAt: number;
-  readonly createdBy: string;
-  readonly reason?: string;
-  readonly written: number;
-  readonly deleted: number;
-  /** The first few. */
-  readonly keys: readonly string[];
-}
-
 export interface FileUpload extends KeyPrefix {
   readonly body: string | Uint8Array;
   /** The other parameters of the import. */
@@ -89,6 +100,8 @@ export interface ImportOutcome
 
 export interface ImportPreview extends ImportOutcome {
   readonly revision: number;
+  /** The first messages are in `warnings` too. A member of 0.6.0 sends none. */
+  readonly typeChanges?: readonly { readonly key: string; readonly message: string }[];
   /** The new contents, by key. Long ones may be missing. */
   readonly contents: ReadonlyMap<string, KeyContent | undefined>;
 }
@@ -210,11 +223,12 @@ export class KeysApi {
     return this.#json(`keys/${segment(namespace)}/`, request);
   }
 
-  /** The latest change comes first. `next` is the `revision` for the following page. */
-  changes(
-    { namespace, prefix }: KeyPrefix,
-    revision: number | undefined,
-  ): Promise<{ changes: RecentChange[]; next?: number }> {
+  readers(namespace: string): Promise<ReadersView> {
+    return this.#json(`readers/${segment(namespace)}`, {});
+  }
+
+  /** An empty namespace stands for all that the token may read. */
+  changes({ namespace, prefix }: KeyPrefix, revision: number | undefined): Promise<RecentChanges> {
     return this.#json(`changes/${segment(namespace)}`, { query: { prefix, revision } });
   }
 

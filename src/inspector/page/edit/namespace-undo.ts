@@ -1,14 +1,10 @@
 // Brings a namespace, or the keys with a prefix, back to the time before one of its changes.
+import type { RecentChange } from '../../messages.ts';
+import { listChanges } from '../data/list-changes.ts';
 import { amount } from '../format.ts';
 import { BulkEdit, type ReviewedPlan, sizeOf } from './bulk-edit.ts';
 import type { KeyContent } from './content.ts';
-import type { RecentChange, RollbackTarget, WriteTerms } from './keys-api.ts';
-
-const PAGE_CHANGES = 20;
-/** A request searches a part of the log, which may have no change of these keys. */
-const MAX_REQUESTS = 100;
-/** An import, a deletion or an undo of more keys goes on in another transaction. */
-const FULL_TRANSACTION = 1024;
+import type { RollbackTarget, WriteTerms } from './keys-api.ts';
 
 export class NamespaceUndo extends BulkEdit<RollbackTarget> {
   /** The revision to go back to, as it was chosen or typed. */
@@ -63,39 +59,19 @@ export class NamespaceUndo extends BulkEdit<RollbackTarget> {
     return `${amount(sizeOf(plan), 'key is', 'keys are')} back at revision ${revision}.`;
   }
 
-  /** It reads one change more than it shows, so that the last one has all its transactions. */
   async #list(from: number | undefined): Promise<void> {
     const list = ++this.#lists;
     const { namespace, prefix } = this;
-    const changes: RecentChange[] = [];
-    let next = from;
-    for (let requests = 0; requests < MAX_REQUESTS; requests++) {
-      const page = await this.parts.api.changes({ namespace, prefix }, next);
-      if (list !== this.#lists) return;
-      for (const change of page.changes) addTo(changes, change);
-      next = page.next;
-      if (next === undefined || changes.length > PAGE_CHANGES) break;
-    }
-    this.changes = changes.slice(0, PAGE_CHANGES);
+    const read = async (revision: number | undefined) =>
+      list === this.#lists
+        ? this.parts.api.changes({ namespace, prefix }, revision)
+        : { changes: [] };
+    const { changes, next } = await listChanges(read, from);
+    if (list !== this.#lists) return;
+    this.changes = changes;
     this.from = from;
-    this.next = changes[PAGE_CHANGES]?.revision ?? next;
+    this.next = next;
     if (from !== undefined || this.revision !== this.#suggested) return;
     this.revision = this.#suggested = `${changes[0]?.undoRevision ?? ''}`;
   }
-}
-
-/** Joins the transactions of one write to many keys. */
-function addTo(changes: RecentChange[], earlier: RecentChange): void {
-  const later = changes.at(-1);
-  const isFull = earlier.revision - earlier.undoRevision >= FULL_TRANSACTION;
-  if (!isFull || later?.createdBy !== earlier.createdBy || later.reason !== earlier.reason) {
-    changes.push(earlier);
-    return;
-  }
-  changes[changes.length - 1] = {
-    ...earlier,
-    revision: later.revision,
-    written: earlier.written + later.written,
-    deleted: earlier.deleted + later.deleted,
-  };
 }

@@ -2,11 +2,11 @@
 
 import { live } from 'lit-html/directives/live.js';
 import { printable } from '../../../errors.ts';
+import type { RecentChange } from '../../messages.ts';
 import { count, dateAndTime, list } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
 import { bulkReview, titleOfPrefix } from './bulk-review.ts';
 import type { DialogForm } from './dialog-form.ts';
-import type { RecentChange } from './keys-api.ts';
 import type { NamespaceUndo } from './namespace-undo.ts';
 import { textField } from './text-field.ts';
 

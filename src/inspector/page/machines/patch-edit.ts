@@ -48,8 +48,6 @@ export class PatchEdit extends Edit<MachineApi> {
   old: string | undefined;
   value: string | undefined;
   changedTypes: readonly string[] = [];
-  /** True if the person has agreed to `changedTypes`. */
-  hasConsent = false;
   /** The member's warning if another path leads to an object that the patch removes. */
   sharing: string | undefined;
   mayUnshare = false;
@@ -116,7 +114,7 @@ export class PatchEdit extends Edit<MachineApi> {
     if (this.changesNothing) return;
     const { intent, old, path, value } = this;
     const changeType = this.changedTypes.length > 0;
-    if (changeType && !this.hasConsent) throw new Error('Agree to the change of type, or go back.');
+    this.requireConsent(this.changedTypes);
     const change =
       intent.kind === 'undo' ? { undo: intent.patch.id } : { path, changeType, guard: this.#guard };
     const conditions = { version: this.#version, after: this.#latest };

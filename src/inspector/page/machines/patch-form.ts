@@ -5,14 +5,14 @@ import { clip } from '../../../lib/clip.ts';
 import { checkJson } from '../../../lib/json-syntax.ts';
 import type { DialogForm } from '../edit/dialog-form.ts';
 import { checkbox, textField } from '../edit/text-field.ts';
+import { typeQuestion } from '../edit/type-question.ts';
 import type { ValueField } from '../edit/value-field.ts';
-import { count } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
 import type { PatchEdit } from './patch-edit.ts';
 import { jsonDifference } from './value-views.ts';
 
 const MAX_TITLE = 200;
-const MAX_TYPES = 20;
+
 const NO_CODE =
   'No code of the machine runs, so a total or a timer that depends on this value stays as it is.';
 const SHARED =
@@ -50,19 +50,14 @@ function input(edit: PatchEdit, field: ValueField): TemplateResult {
 }
 
 function review(edit: PatchEdit): TemplateResult {
-  const { changedTypes, hasConsent, mayUnshare, old, sharing, value } = edit;
+  const { mayUnshare, old, sharing, value } = edit;
   const doubt = value === undefined ? undefined : checkJson(value).doubt?.message;
   const warnings = [value?.includes('{"$same":') && SHARED, doubt];
-  const unlisted = changedTypes.length - MAX_TYPES;
-  const consent = html`<div class="warning"><p>The machine's code may not expect another type:</p>
-    <ul>${changedTypes.slice(0, MAX_TYPES).map((text) => html`<li>${printable(text)}</li>`)}
-      ${unlisted > 0 ? html`<li>and ${count(unlisted)} more</li>` : ''}</ul>
-    ${checkbox('Change the type', hasConsent, edit.setter('hasConsent'), 'consent')}</div>`;
   const unshare = html`<div class="warning"><p>${printable(sharing ?? '')}</p>
     ${checkbox('Separate the paths', mayUnshare, edit.setter('mayUnshare'), 'consent')}</div>`;
   return html`${jsonDifference(old, value)}<p class="soft">${NO_CODE}</p>
     ${warnings.map((text) => (text ? html`<p class="warning">${printable(text)}</p>` : ''))}
-    ${changedTypes.length > 0 ? consent : ''}${sharing === undefined ? '' : unshare}`;
+    ${typeQuestion(edit, "The machine's code")}${sharing === undefined ? '' : unshare}`;
 }
 
 function news({ hasDraft, isUncertain, old, overtaken }: PatchEdit): DialogForm['news'] {

@@ -5,6 +5,7 @@ import { type DiffLine, diffLines, jsonLines } from '../../../lib/diff.ts';
 import type { KeyHistoryView, VersionSample } from '../../messages.ts';
 import { amount, dateAndTime } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
+import { masked } from '../masked.ts';
 import { fragment, linkTo } from '../settings.ts';
 import { table } from '../table.ts';
 
@@ -40,7 +41,7 @@ export function keyPage(
 export function preview(sample: VersionSample): TemplateResult {
   const { isTruncated, text } = sample;
   if (text === undefined) return html`<span class="soft">${describe(sample)}</span>`;
-  return html`<code>${printable(text)}${isTruncated ? '…' : ''}</code>`;
+  return masked(sample, html`<code>${printable(text)}${isTruncated ? '…' : ''}</code>`);
 }
 
 function describe({ bytes, type }: VersionSample): string {
@@ -61,7 +62,7 @@ function difference(
   });
   const title = from ? `From version ${from.version} to ${to.version}` : `Version ${to.version}`;
   return html`<h2>${title}. ${notes.join(' ')}</h2>
-    <div class="diff" tabindex="0">${lines.map(diffLine)}</div>`;
+    ${masked(to, html`<div class="diff" tabindex="0">${lines.map(diffLine)}</div>`)}`;
 }
 
 export function diffLine([mark, text]: DiffLine): TemplateResult {

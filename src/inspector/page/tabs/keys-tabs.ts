@@ -45,18 +45,22 @@ export function browser(
 ): TemplateResult {
   const place = fragment();
   const { error, view } = loader.read(`${tab.toLowerCase()}.json?${place}`);
-  const search = ({ target }: Event) => {
-    const prefix = (target as HTMLInputElement).value;
-    history.replaceState(undefined, '', linkTo({ prefix, after: undefined }));
-    redraw();
+  const field = (name: string, label: string, hint: string) => {
+    const type = ({ target }: Event) => {
+      const { value } = target as HTMLInputElement;
+      history.replaceState(undefined, '', linkTo({ [name]: value, after: undefined }));
+      redraw();
+    };
+    return html`<input type="search" aria-label=${label} placeholder=${hint} spellcheck="false"
+      autocapitalize="off" ?hidden=${place.has('key')} .value=${place.get(name) ?? ''}
+      @input=${type}>`;
   };
   const loaded = () =>
     view && html`${contents(view, place, controls)}${byName(view, place)}${footer(view, place)}`;
   // The page is drawn twice a second, but a view changes only when it has been loaded again.
   return html`<section class="feed browser"><div class="path">${breadcrumbs(tab, place)}
-    <input type="search" aria-label="Prefix" placeholder="Search by prefix" spellcheck="false"
-      autocapitalize="off" ?hidden=${place.has('key')} .value=${place.get('prefix') ?? ''}
-      @input=${search}></div>${controls?.tools(view)}
+    ${field('search', 'Search', 'Search in names')}${field('prefix', 'Prefix', 'Only this prefix')}
+    </div>${controls?.tools(view)}
     ${error === undefined ? '' : html`<p class="alarm">${error}</p>`}
     ${guard([view], loaded)}</section>`;
 }
@@ -66,25 +70,25 @@ function breadcrumbs(tab: string, place: URLSearchParams): TemplateResult {
   const key = place.get('key');
   if (tab === 'Locks') return html`<strong>Locks in use</strong>`;
   if (namespace === null) return html`<strong>Namespaces</strong>`;
-  const parent = key === null ? printable(namespace) : link(namespace, { namespace });
-  return html`<strong>${link('Namespaces', {})} / ${parent}
+  const parent = key === null ? printable(namespace) : keysLink(namespace, { namespace });
+  return html`<strong>${keysLink('Namespaces', {})} / ${parent}
     ${key === null ? '' : `/ ${printable(key)}`}</strong>`;
 }
 
-function link(text: string, place: Readonly<Record<string, string>>): TemplateResult {
+export function keysLink(text: string, place: Readonly<Record<string, string>>): TemplateResult {
   return html`<a href="#${new URLSearchParams({ tab: 'Keys', ...place })}">${printable(text)}</a>`;
 }
 
 /** No list has a deleted key, or a namespace without keys, but both have a past. */
 function byName(view: KeysView | LocksView, place: URLSearchParams): TemplateResult | '' {
-  const name = place.get('prefix');
+  const name = place.get('search') ?? place.get('prefix');
   if (!name || place.has('after')) return '';
-  if (view.view === 'keys' && view.items[0]?.key !== name) {
-    const key = link(name, { namespace: place.get('namespace') ?? '', key: name });
+  if (view.view === 'keys' && !view.items.some(({ key }) => key === name)) {
+    const key = keysLink(name, { namespace: place.get('namespace') ?? '', key: name });
     return html`<p>If it was deleted, see the history of ${key}.</p>`;
   }
-  if (view.view !== 'namespaces' || view.items[0]?.name === name) return '';
-  return html`<p>If all its keys were deleted, open ${link(name, { namespace: name })}.</p>`;
+  if (view.view !== 'namespaces' || view.items.some((one) => one.name === name)) return '';
+  return html`<p>If all its keys were deleted, open ${keysLink(name, { namespace: name })}.</p>`;
 }
 
 function contents(
@@ -93,9 +97,15 @@ function contents(
   controls?: EditControls,
 ): TemplateResult {
   if (view.view === 'key') return keyPage(view, controls?.versionAction);
+  if (view.items.length === 0 && view.next !== undefined) {
+    return html`<p>Nothing was found so far. The search continues on the next page.</p>`;
+  }
   if (view.items.length === 0) return html`<p>No ${view.view} were found.</p>`;
   if (view.view === 'namespaces') {
-    const rows = view.items.map(({ keys, name }) => [link(name, { namespace: name }), count(keys)]);
+    const rows = view.items.map(({ keys, name }) => [
+      keysLink(name, { namespace: name }),
+      count(keys),
+    ]);
     return table(['Namespace', 'Keys'], rows);
   }
   if (view.view === 'locks') {
@@ -108,7 +118,7 @@ function contents(
   const namespace = place.get('namespace') ?? '';
   const rows = view.items.map((one) => {
     const { atMs, by, key, revision, version } = one;
-    const name = link(key, { namespace, key });
+    const name = keysLink(key, { namespace, key });
     return [name, preview(one), `${version}`, `${revision}`, dateAndTime(atMs), by];
   });
   return table(['Key', 'Value', 'Version', 'Revision', 'Written', 'By'], rows);
