@@ -340,7 +340,7 @@ describe('rights', () => {
     const file = join(scratch(), 'backup');
     const args = `${name} ${rest}`.trim().split(' ');
     for (const kind of ['none', 'unknown', ...tokens.map((one) => one.name)]) {
-      await new KvClient({ proposer: leader, namespace: 'a' }).set('x', 1);
+      await new KvClient({ proposer: leader, namespace: 'a' }).set('x', '1');
       const all = { ...env, COXSWAIN_TOKEN: kind === 'none' ? '' : secret(kind) };
       const typed = args.map((arg) => (arg === 'FILE' ? file + kind : arg));
       const command = start(typed, { env: all, stdin: Buffer.from('x=2') });
