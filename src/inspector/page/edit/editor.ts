@@ -79,8 +79,8 @@ export class Editor {
     };
     const body = browser('Keys', this.#loader, this.#redraw, {
       tools: (view) => html`${tools(view)}
-        <p class="notice" role="status" tabindex="-1">${this.#notice.text}</p>
-        ${namespace && readersPanel(this.#readers.read(namespace))}`,
+        ${namespace && readersPanel(this.#readers.read(namespace))}
+        <p class="notice" role="status" tabindex="-1">${this.#notice.text}</p>`,
       versionAction: mayWrite ? (version) => this.#rollBack(version, place) : undefined,
     });
     return { ...tab, body };

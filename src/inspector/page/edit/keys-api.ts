@@ -229,7 +229,8 @@ export class KeysApi {
 
   /** An empty namespace stands for all that the token may read. */
   changes({ namespace, prefix }: KeyPrefix, revision: number | undefined): Promise<RecentChanges> {
-    return this.#json(`changes/${segment(namespace)}`, { query: { prefix, revision } });
+    const path = `changes/${namespace && segment(namespace)}`;
+    return this.#json(path, { query: { prefix, revision } });
   }
 
   async previewImport(file: FileUpload): Promise<ImportPreview> {
