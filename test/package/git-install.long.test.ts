@@ -11,6 +11,7 @@ const UNREACHABLE = /\b(ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ECONNRESET|ENETUNREACH|
 /** What the build needs of the development dependencies: the others would take npm a minute. */
 const BUILD_PACKAGES = [
   '@aws-sdk/client-s3',
+  '@openfeature/server-sdk',
   '@types/node',
   'esbuild',
   'lit-html',

@@ -305,6 +305,7 @@ export const IMPORT_TABLE: ImportTable = {
       'formats/yaml.ts': ['yaml'],
     },
   },
+  openfeature: { imports: ['cluster', ...LEAVES], packages: ['@openfeature/server-sdk'] },
   cli: {
     imports: [
       'argument-parser',

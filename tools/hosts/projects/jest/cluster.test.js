@@ -13,6 +13,8 @@ const machines = { tickets: Tickets };
 const { exports: subpaths } = JSON.parse(readFileSync('node_modules/coxswain/package.json'));
 const entryPoints = Object.keys(subpaths)
   .filter((subpath) => !subpath.endsWith('.json'))
+  // The provider needs an optional package, which this project lacks.
+  .filter((subpath) => subpath !== './openfeature')
   .map((subpath) => `coxswain${subpath.slice(1)}`);
 
 test.each(entryPoints)(

@@ -1,0 +1,133 @@
+// The provider, as the real SDK sees it.
+import { NOOP_PROVIDER, OpenFeature, ProviderEvents } from '@openfeature/server-sdk';
+import { byteValues } from 'coxswain/kv';
+import { CoxswainProvider } from 'coxswain/openfeature';
+import { afterEach, expect, test, vi } from 'vitest';
+import xxhash from 'xxhash-wasm';
+import { listen, until } from '../../support/http/served.ts';
+import { open } from '../../support/open-cluster/members.ts';
+
+const token = 'a-token-for-these-tests';
+const client = OpenFeature.getClient();
+const release = (more) => ({ value: 'old', rollout: { value: 'new', ...more } });
+const failure = (errorCode) => ({ value: 'own', reason: 'ERROR', errorCode });
+
+afterEach(async () => {
+  OpenFeature.clearHandlers();
+  await OpenFeature.clearProviders();
+});
+
+async function provided(flags) {
+  const cluster = await open({ data: ':memory:', token });
+  const keys = cluster.keys('flags');
+  await Promise.all(Object.entries(flags).map(([key, value]) => keys.set(key, value)));
+  const live = await cluster.live('flags');
+  const provider = new CoxswainProvider(live);
+  await OpenFeature.setProviderAndWait(provider);
+  return { cluster, keys, live, provider };
+}
+
+test('a flag has only its own type, and a falsy value is not replaced by the default', async () => {
+  const flags = { Boolean: false, String: '', Number: 0, Object: { value: [1] }, Null: null };
+  await provided(flags);
+  for (const type of ['Boolean', 'String', 'Number', 'Object']) {
+    for (const [key, value] of Object.entries(flags)) {
+      const expected = key === type ? { value, reason: 'STATIC' } : failure('TYPE_MISMATCH');
+      expect(await client[`get${type}Details`](key, 'own')).toMatchObject(expected);
+    }
+  }
+  (await client.getObjectValue('Object', {})).value.pop();
+  expect(await client.getObjectValue('Object', {})).toEqual({ value: [1] });
+  expect(await client.getStringDetails('toString', 'own')).toMatchObject(failure('FLAG_NOT_FOUND'));
+});
+
+test('each form of a rollout gives its reason or its error', async () => {
+  const malformed = [{ percent: '10' }, { percent: 101 }, { percentage: 1 }, { only: 'ann' }];
+  const cases = [
+    [release({ only: ['ann'] }), 'ann', { value: 'new', reason: 'TARGETING_MATCH' }],
+    [release({ only: ['ann'] }), 'an', { value: 'old', reason: 'DEFAULT', variant: 'default' }],
+    [release({ only: ['7'] }), 7, { value: 'new', variant: 'rollout' }],
+    [release({ percent: 0 }), undefined, { value: 'old', reason: 'DEFAULT' }],
+    [release({ percent: 100 }), undefined, { value: 'new', reason: 'SPLIT' }],
+    [release({ percent: 50 }), undefined, failure('TARGETING_KEY_MISSING')],
+    [release({ percent: 100, value: 1 }), 'ann', failure('TYPE_MISMATCH')],
+    [{ value: 'new' }, 'ann', { value: 'new', reason: 'STATIC' }],
+    [{ value: 'old', rolout: {} }, 'ann', failure('TYPE_MISMATCH')],
+    [{ value: 'old', rollout: 10 }, 'ann', failure('PARSE_ERROR')],
+    ...malformed.map((fields) => [release(fields), 'ann', failure('PARSE_ERROR')]),
+  ];
+  await provided(cases.map(([stored]) => stored));
+  for (const [at, [stored, targetingKey, expected]] of cases.entries()) {
+    const details = await client.getStringDetails(`${at}`, 'own', { targetingKey });
+    expect(details, JSON.stringify(stored)).toMatchObject(expected);
+  }
+});
+
+test('a subject enters a rollout exactly where the documented hash says', async () => {
+  const { h64 } = await xxhash();
+  const { keys, live } = await provided({});
+  expect(h64('checkout/ben') % 10_000n).toBe(8838n);
+  for (const targetingKey of ['ben', 'zoë', '用户', 'a/b']) {
+    const bucket = Number(h64(`checkout/${targetingKey}`) % 10_000n);
+    for (const [more, value] of ['old', 'new'].entries()) {
+      const stored = release({ percent: (bucket + more) / 100 });
+      await keys.set('checkout', stored);
+      await until(() => expect(live.get('checkout')).toEqual(stored));
+      const details = await client.getStringDetails('checkout', 'own', { targetingKey });
+      expect(details).toMatchObject({ value, reason: 'SPLIT' });
+    }
+  }
+});
+
+test('a value that cannot be decoded leaves a stale flag, or else a parse error', async () => {
+  const { cluster, live } = await provided({ known: 'good' });
+  const bytes = cluster.keys('flags', { codec: byteValues() });
+  for (const key of ['known', 'added']) await bytes.set(key, Buffer.from('{'));
+  await until(() => expect(live.state.ignored).toHaveProperty('added'));
+  expect(await client.getStringDetails('known', 'own')).toMatchObject({
+    value: 'good',
+    reason: 'STALE',
+  });
+  expect(await client.getStringDetails('added', 'own')).toMatchObject(failure('PARSE_ERROR'));
+});
+
+test('a provider reports changes only while it is set, and leaves live open', async () => {
+  const { keys, live, provider } = await provided({ a: 1 });
+  const emit = vi.spyOn(provider.events, 'emit');
+  await OpenFeature.setProviderAndWait(NOOP_PROVIDER);
+  await keys.set('a', 2);
+  await until(() => expect(live.get('a')).toBe(2));
+  expect(emit).not.toHaveBeenCalled();
+  await OpenFeature.setProviderAndWait(provider);
+  const changed = [];
+  OpenFeature.addHandler(ProviderEvents.ConfigurationChanged, (event) =>
+    changed.push(event.flagsChanged),
+  );
+  await keys.delete('a');
+  await until(() => expect(changed).toEqual([['a']]));
+});
+
+test('a worker is stale on its defaults, then ready, and stale again when refused', async () => {
+  const { cluster } = await provided({ a: 'stored' });
+  let answer = (_request, response) => response.writeHead(503).end();
+  const { url } = await listen((request, response) => answer(request, response));
+  const worker = await open({ urls: url, token });
+  const live = await worker.live('flags', { defaults: { a: 'default' } });
+  await OpenFeature.setProviderAndWait(new CoxswainProvider(live));
+  const becomes = async (status, details) => {
+    await until(() => expect(client.providerStatus).toBe(status));
+    expect(await client.getStringDetails('a', 'own')).toMatchObject(details);
+  };
+  await becomes('STALE', { value: 'default', reason: 'STALE' });
+  answer = cluster.handler;
+  await becomes('READY', { value: 'stored', reason: 'STATIC' });
+  answer = (request, response) => {
+    request.headers.authorization = 'Bearer a-token-that-was-revoked';
+    cluster.handler(request, response);
+  };
+  await becomes('STALE', { value: 'stored', reason: 'STALE' });
+});
+
+test('a provider refuses a promise in place of live', () => {
+  expect(() => new CoxswainProvider(Promise.resolve())).toThrow(/await cluster\.live/);
+});
