@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MemoryNetwork, presets } from 'coxswain';
 import { openCluster } from 'coxswain/cluster';
+import { exportKeys, importKeys } from 'coxswain/config';
 import { Output, wantsColour } from '../01-memory-cluster/output.ts';
 
 interface Limits {
@@ -29,6 +30,7 @@ const openMember = (id: string, port: number) =>
     createTransport: () => network.transport(id),
     node: presets.lan,
     token,
+    edit: stays,
     http: stays ? `127.0.0.1:${port}` : undefined,
   });
 await using a = await openMember('a', 8101);
@@ -72,6 +74,31 @@ for (const { content, createdBy, kind, reason = '–', version } of await anna.h
 if ((await service.get('limits'))?.content?.perMinute !== 100) throw new Error('it is not back');
 out.proved('the first limits are back, and nothing is forgotten');
 
+out.section('Promote', 'CI copies staging to production, except for the database settings.');
+const staging = { proposer: a.proposer, namespace: 'staging.shop', format: 'yaml' } as const;
+const prod = { ...staging, namespace: 'prod.shop' };
+await importKeys({ ...prod, content: '{ db: { host: db.prod }, beta: false, timeoutMs: 3000 }' });
+await importKeys({ ...staging, content: '{ db: { host: db.test }, beta: "no", timeoutMs: 30 }' });
+const shop = await c.live('prod.shop');
+const nextChange = () => new Promise((resolve) => shop.once('change', resolve));
+const promotion = { ...prod, content: await exportKeys(staging), overwrite: true, except: ['db.'] };
+const plan = await importKeys({ ...promotion, dryRun: true });
+out.say(`the plan changes ${plan.changed.join(' and ')}`);
+for (const warning of plan.warnings ?? []) out.say(`warning: ${warning}`);
+const [{ undoRevision }] = await Promise.all([
+  importKeys({ ...promotion, ifRevision: plan.revision, by: 'ci', reason: 'release 42' }),
+  nextChange(),
+]);
+out.proved(`the shop has ${JSON.stringify(shop)}`);
+
+out.section('Undo', 'Nobody read the warning. One call takes the whole release back.');
+if (undoRevision === undefined) throw new Error('the promotion has written nothing');
+await Promise.all([
+  b.keys('prod.shop', { by: 'ben' }).rollbackPrefix('', undoRevision, { reason: 'incident' }),
+  nextChange(),
+]);
+out.proved(`the shop is back at ${JSON.stringify(shop)}`);
+
 if (stays) {
   out.section('Try it', 'Ctrl-C ends it.');
   out.say(`AUTH='authorization: Bearer ${token}'`);
@@ -79,5 +106,8 @@ if (stays) {
   out.say('curl -H "$AUTH" -X PUT -d \'{"perMinute":50}\' localhost:8102/v1/keys/payments/limits');
   out.say('curl -H "$AUTH" localhost:8103/v1/history/payments/limits');
   out.say('curl -H "$AUTH" -N localhost:8101/v1/watch/payments');
+  out.say('curl -H "$AUTH" localhost:8102/v1/changes');
+  out.say('curl -H "$AUTH" localhost:8103/v1/readers/prod.shop');
+  out.say('Or sign in with that token at http://localhost:8101/inspector/#tab=Changes');
   await once(process, 'SIGINT');
 }
