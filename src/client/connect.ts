@@ -2,6 +2,7 @@
 import type { Proposed, Proposer, ReadOptions, WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { pause, randomOf, withDeadline, withWaitOptions } from '../host/index.ts';
+import { bearerDigest, secretDigest } from '../http/common/index.ts';
 import {
   CLOSE,
   COMMAND,
@@ -116,6 +117,7 @@ export function createClient(
   ready(options: WaitOptions): Promise<void>;
   scanChannel(): ScanChannel;
   eachMember(): readonly KvProposer[];
+  isOwnToken(authorization: string | undefined): boolean;
 } {
   return new HttpClusterClient({ ...checkConnectOptions(options), ...wiring });
 }
@@ -129,6 +131,7 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A>, Watcha
   readonly #reads: CallBatcher;
   /** By `laneOf`. Each has a session. */
   readonly #writes = new Map<string | undefined, CallBatcher>();
+  readonly #rereadToken: ClientSettings['rereadToken'];
   readonly #isSerial: boolean;
   readonly #batcher = new WriteBatcher({
     send: (command, options) => this.#propose(command, options),
@@ -141,6 +144,7 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A>, Watcha
 
   constructor(settings: ClientSettings) {
     this.#timeoutMs = settings.requestTimeoutMs;
+    this.#rereadToken = settings.rereadToken;
     this.#link = new ClusterLink(settings, {
       moved: () => {
         this.feed.moved();
@@ -227,6 +231,14 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A>, Watcha
         throw new CoxswainError('ERR_QUEUE_FULL', message, { retryable: true });
       },
     }));
+  }
+
+  /** True if this header has the token that the client sends, or the one that it will send next. */
+  isOwnToken(authorization: string | undefined): boolean {
+    const digest = bearerDigest(authorization);
+    const matches = (token: string | undefined) =>
+      token !== undefined && secretDigest(token) === digest;
+    return digest !== undefined && (matches(this.#link.token) || matches(this.#rereadToken?.()));
   }
 
   outage(): string | undefined {

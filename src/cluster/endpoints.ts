@@ -30,6 +30,8 @@ export interface EndpointsParts {
   readonly lives?: MetricSource;
   /** Undefined if there are no tokens. */
   readonly tokens: Authenticator | undefined;
+  /** A worker knows no token but its own, which opens its metrics to other hosts. */
+  readonly hasOwnToken?: (request: IncomingMessage) => boolean;
   readonly isMember: boolean;
   readonly inspected?: Pick<InspectorOptions, 'edit' | 'keys' | 'showValues'>;
   readonly machines?: InspectorOptions['machines'];
@@ -37,6 +39,7 @@ export interface EndpointsParts {
 
 const PLAIN_TEXT = 'text/plain; charset=utf-8';
 const ELSEWHERE = 'Only requests from this host are accepted. The option `token` changes that.';
+const OF_WORKER = "A request from another host needs this worker's token as its bearer token.";
 const NO_TOKEN = 'Send a bearer token that is not limited to namespaces.';
 
 export class Endpoints {
@@ -51,7 +54,8 @@ export class Endpoints {
     const { node, sites, tokens } = parts;
     this.#parts = parts;
     this.#isAllowed = (request) => {
-      if (tokens === undefined) return isLocalRequest(request);
+      if (tokens === undefined)
+        return isLocalRequest(request) || parts.hasOwnToken?.(request) === true;
       const principal = tokens.bearerOf(request);
       return principal !== undefined && principal.namespaces === undefined;
     };
@@ -132,7 +136,8 @@ export class Endpoints {
       ];
       const sources = [...[node() ?? []].flat().flatMap(ofNode), ...monitors];
       response.writeHead(200, { 'content-type': prometheusType }).end(prometheusText(sources));
-    } else if (tokens === undefined) say(response, 403, ELSEWHERE);
+    } else if (tokens === undefined)
+      say(response, 403, this.#parts.isMember ? ELSEWHERE : OF_WORKER);
     else say(response, 401, NO_TOKEN, { 'www-authenticate': 'Bearer' });
   }
 }

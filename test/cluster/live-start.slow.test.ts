@@ -39,7 +39,7 @@ test("without a leader, a worker takes its cache, a member's keys, or its defaul
   expect(seen()).toEqual(['stored from cluster', 'stored from cluster', 'undefined from cluster']);
 });
 
-test('a worker passes over silent and lagging members, and curl reads with consistency=local', async () => {
+test('a worker passes over silent and lagging members, and curl reads locally', async () => {
   const { cluster, members } = await served({ size: 3, handler: { urls: [] } });
   const put = (body) =>
     until(async () =>
@@ -62,7 +62,7 @@ test('a worker passes over silent and lagging members, and curl reads with consi
   expect((await get('k?consistency=stale')).status).toBe(400);
 });
 
-test("live starts from its cache after any answer of a proxy, but not a member's refusal", async () => {
+test("live starts from its cache after a proxy's answer, but not a member's refusal", async () => {
   const token = 'shop-0123456789abcdef';
   const { url } = await served({ handler: { token } });
   await ask(url, 'PUT /v1/keys/flags/beta', { token, body: 'true' });

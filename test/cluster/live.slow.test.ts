@@ -298,7 +298,7 @@ test('closing a cluster waits for the cache file that is being written', async (
   expect(readdirSync(dirname(cache))).toEqual(['flags.json']);
 });
 
-test('a value that cannot be decoded comes from the cache if the history has no good one', async () => {
+test('the cache replaces an undecodable value if the history has no good one', async () => {
   const { cache, opened, process, set } = await unreliable();
   set('provider', '"acme"');
   (await opened(process(), 'flags', { cache })).close();
@@ -325,7 +325,7 @@ test("the cache has the stored keys, and not the defaults of a release's schemas
   });
 });
 
-test('onLiveState reports each end and start of an outage once, until it is cancelled', async () => {
+test('onLiveState reports each end and start of an outage once, until cancelled', async () => {
   const { clock, door, process, settled } = await unreliable();
   door.error = OUTAGE;
   const live = await settled(process().live('flags', { defaults: {} }));

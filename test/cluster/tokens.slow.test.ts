@@ -132,3 +132,17 @@ test('grants limit lists, machines, transactions, sessions and leases', async ()
   const [[, refusal]] = await sendCalls(url, [[CLOSE, 0]], { token, session });
   expect(refusal.code).toBe('ERR_SESSION_EXPIRED');
 });
+
+test("a forwarded request for a worker's metrics needs the worker's token", async () => {
+  const urls = (await served({ handler: { token } })).url;
+  const headers = { 'x-forwarded-for': '192.0.2.1' };
+  for (const [own, sent, status] of [
+    [token, token, 200],
+    [token, next, 403],
+    [token, undefined, 403],
+    [undefined, undefined, 403],
+  ]) {
+    const { url } = await listen((await open({ urls, token: own })).handler);
+    expect((await ask(url, 'GET /metrics', { token: sent, headers })).status).toBe(status);
+  }
+});

@@ -44,6 +44,7 @@ export class WorkerBackend implements Backend {
       sites: undefined,
       tokens: undefined,
       lives: this.lives,
+      hasOwnToken: ({ headers }) => this.#client.isOwnToken(headers.authorization),
       isMember: false,
     });
     // The first answer brings the revision at which watches begin. Calls report their own errors.

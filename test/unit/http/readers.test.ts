@@ -18,7 +18,7 @@ const report = (id, more = {}) => ({
   ...more,
 });
 
-test('only valid, permitted reports are listed, and other namespaces make none outdated', async () => {
+test('only permitted reports are listed, and other namespaces make none outdated', async () => {
   const [token, admin] = ['shop-0123456789abcdef', 'admin-0123456789abcdef'];
   const tokens = [{ name: 'shop', token, may: 'read', namespaces: ['shop'] }];
   const { url } = await served({ handler: { tokens, token: admin } });
