@@ -51,7 +51,12 @@ export const OPTIONS_TABLES: Readonly<Record<string, readonly OptionsTable[]>> =
     },
     { title: 'cluster.consume', about: 'A consumer of outbox messages.', type: 'ConsumeOptions' },
     { title: 'cluster.transaction', about: 'A transaction on keys.', type: 'TransactionOptions' },
-    { title: 'cluster.live', about: 'A namespace in memory.', type: 'LiveOptions' },
+    {
+      title: 'cluster.live',
+      about:
+        'A namespace in memory. It also takes [`schema` or `schemas`](../guide/kv.md#schemas).',
+      type: 'LiveOptions',
+    },
     { title: 'LargeMap: range', about: 'Reads rows by key, or by an index.', type: 'RangeOptions' },
     {
       title: 'propose, read and other calls that wait',
