@@ -2,6 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 import { testsImporting } from './tools/compile/importing-tests.ts';
+import { slowestFiles } from './tools/compile/slowest-files.ts';
 import { compiledTests, twoCopies } from './tools/compile/vitest-plugins.ts';
 
 const named = (suffix: string) => `test/**/*.${suffix}.test.ts`;
@@ -23,7 +24,7 @@ const VERSIONED_RULES = [
 
 const SECOND_COPY = 'test/cluster/second-copy.test.ts';
 
-/** These files run with transactional machines in their usual projects, and again in this mode. */
+/** These files run with strict machines in their usual projects, and again in this mode. */
 const BOTH_MODES = testsImporting('test/support/machine-mode.ts');
 const LEGACY = { MACHINE_MODE: 'legacy' };
 const bothModes = (suffix: string) => BOTH_MODES.filter((it) => it.endsWith(`.${suffix}.test.ts`));
@@ -51,10 +52,12 @@ const SHARED = { isolate: false, execArgv: SHORT_RUNS };
 
 const LONG = { ...SERVERS, testTimeout: 600_000 };
 
-/** Only the search draws a fresh seed. See test/support/seed.ts. */
+/** Outside a share, long tests try more cases, with a fresh seed. See test/support/seed.ts. */
 const SEARCH = {
   ...LONG,
-  env: { LONG: 'yes', TEST_SEED: process.env['TEST_SEED'] ?? String(Date.now() % 2 ** 31) },
+  env: process.env['SHARE']
+    ? {}
+    : { LONG: 'yes', TEST_SEED: process.env['TEST_SEED'] ?? String(Date.now() % 2 ** 31) },
 };
 
 const PROJECTS = {
@@ -67,15 +70,17 @@ const PROJECTS = {
   alone: { include: ALONE, exclude: NOT_QUICK },
   // npm run test:slow
   databases: { ...SHARED, ...SERVERS, include: [DATABASES], exclude: [...NOT_QUICK, ...ALONE] },
-  slow: { ...SHARED, ...SERVERS, include: [named('slow')] },
+  slow: { ...SHARED, ...SERVERS, include: [named('slow')], exclude: [named('alone.slow')] },
+  'slow-alone': { include: [named('alone.slow')] },
   'two-copies': { ...SHARED, env: LEGACY, include: [SECOND_COPY, ...VERSIONED_RULES] },
-  legacy: { ...SHARED, env: LEGACY, include: BOTH_MODES, exclude: ['e2e', 'long'].map(named) },
   // npm run test:e2e
   e2e: { ...LONG, execArgv: SHORT_RUNS, include: [named('e2e')] },
+  // npm run test:share, and npm run search
+  legacy: { ...SHARED, env: LEGACY, include: BOTH_MODES, exclude: ['e2e', 'long'].map(named) },
   'legacy-e2e': { ...LONG, execArgv: SHORT_RUNS, env: LEGACY, include: bothModes('e2e') },
-  // npm run search
   long: { ...SEARCH, include: [named('long')] },
   'legacy-long': { ...SEARCH, env: { ...SEARCH.env, ...LEGACY }, include: bothModes('long') },
+  // npm run search
   random: { ...SEARCH, include: [named('random'), named('random.*')] },
 };
 
@@ -106,6 +111,7 @@ export default defineConfig({
       plugins: pluginsOf(name),
       test: { name, ...test },
     })),
+    ...(process.env['CI'] ? { reporters: [slowestFiles, 'default'] } : {}),
     setupFiles: 'test/support/setup.ts',
     // One core less than there are would leave half of a small machine idle.
     maxWorkers: '100%',

@@ -14,15 +14,26 @@ stage() {
 install_programs() {
   local missing=() sudo=()
   compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || missing+=(postgresql)
-  PATH=$PATH:/usr/sbin command -v mariadbd >/dev/null || missing+=(mariadb-server)
+  command -v mariadbd >/dev/null || missing+=(mariadb-server)
   command -v redis-server >/dev/null || missing+=(redis-server)
   command -v chromium >/dev/null || missing+=(chromium)
-  ((${#missing[@]} > 0)) || return 0
+  command -v nginx >/dev/null || missing+=(nginx)
+  command -v curl >/dev/null || missing+=(curl)
+  if ((${#missing[@]} == 0)) && command -v promtool >/dev/null; then return; fi
   ((EUID == 0)) || sudo=(sudo --non-interactive)
   "${sudo[@]}" apt-get update -qq &&
     "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive \
-      apt-get install -qq -y --no-install-recommends "${missing[@]}"
+      apt-get install -qq -y --no-install-recommends "${missing[@]}" &&
+    unpack_promtool
 }
+
+# In Debian 12, promtool is part of a package whose installation would start a service.
+unpack_promtool() (
+  if command -v promtool >/dev/null; then return; fi
+  local package=prometheus
+  if apt-cache show promtool 2>/dev/null | grep '^Package:' >/dev/null; then package=promtool; fi
+  cd "$downloads" && apt-get download -qq "$package" && dpkg-deb -x "$package"_*.deb prometheus
+)
 
 # Installs the package $2 from conda-forge into the folder $1.
 install_from_conda() {
@@ -46,7 +57,7 @@ install_all() {
   programs=$!
   stage install_seaweedfs &
   seaweedfs=$!
-  PATH=$PATH:$downloads/seaweedfs/bin
+  PATH=$PATH:$downloads/seaweedfs/bin:$downloads/prometheus/usr/bin
   # The driver for SQLite may have to be compiled, so npm test does not install it by itself.
   # Optimizing it would take minutes.
   CFLAGS=-O0 CXXFLAGS=-O0 stage npm ci --prefix test/databases &
@@ -56,6 +67,12 @@ install_all() {
   wait "$programs"
   wait "$seaweedfs"
 }
+
+PATH=$PATH:/usr/sbin
+# With this variable, each run of Vitest lists its slowest files.
+export CI=true
+# Test data from other projects, which CONTRIBUTING.md describes.
+if [[ -d ../shared/data ]]; then export REFERENCE_DATA=${REFERENCE_DATA:-$PWD/../shared/data}; fi
 
 downloads=$(mktemp -d)
 trap 'rm -rf "$downloads"' EXIT

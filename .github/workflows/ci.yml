@@ -19,7 +19,7 @@ jobs:
       # These parts include all tests of the part node24.
       matrix:
         node: [20, 22, 24]
-        part: [test, sim, verify, slow, e2e]
+        part: [test, sim, verify, slow, e2e, long]
     # The script installs Debian's packages. --init reaps the processes that tests kill.
     container:
       image: node:${{ matrix.node }}-bookworm

@@ -3,11 +3,10 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { ChaosRuns, TIMEOUT_MS } from '../support/chaos-runs.ts';
-import { REPOSITORY, runTool } from '../support/gates/temp-package.ts';
+import { REPOSITORY, runSource } from '../support/gates/temp-package.ts';
 
 const runs = new ChaosRuns();
-const soak = (...args: string[]) =>
-  runTool('tsx', [join(REPOSITORY, 'tools/soak/main.ts'), ...args], REPOSITORY);
+const soak = (...args: string[]) => runSource(join(REPOSITORY, 'tools/soak/main.ts'), args);
 
 describe('npm run soak', { timeout: TIMEOUT_MS }, () => {
   it('fences a paused holder, restores twice, and judges kept journals again', async () => {

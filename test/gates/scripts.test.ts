@@ -48,15 +48,14 @@ describe('CI', () => {
     expect(read('.github/workflows/ci.yml')).toContain(`part: [${onEachNode.join(', ')}]`);
   });
 
-  it('runs every project of vitest.config.ts, for each commit or at night', () => {
-    const stages = (read('.ci/run') + read('.ci/search')).match(
-      /(?<=^ *stage npm (run )?)(?!run )\S+/gm,
-    );
-    const searched = read('tools/search/main.ts').match(/test:\w+/g);
-    const projects = [...stages, ...searched]
+  it('runs every project of vitest.config.ts for commits, except that with fresh seeds', () => {
+    const projects = read('.ci/run')
+      .match(/(?<=^ *stage npm (run )?)(?!run )\S+/gm)
       .flatMap(listCommands)
       .join(' ')
       .match(/(?<=--project=)[\w-]+/g);
-    expect(new Set(projects)).toEqual(new Set(config.test.projects.map(({ test }) => test.name)));
+    const all = config.test.projects.map(({ test }) => test.name);
+    expect(new Set([...projects, 'random'])).toEqual(new Set(all));
+    expect(scripts['test:long']).toContain('--project=random');
   });
 });

@@ -12,7 +12,7 @@ const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(
 );
 
 test('every test file has only suffixes that vitest.config.ts knows, in their order', () => {
-  const known = /^[\w-]+((\.random)?(\.alone|\.slow|\.e2e)?|\.long)\.test\.ts$/;
+  const known = /^[\w-]+((\.random)?(\.alone|(\.alone)?\.slow|\.e2e)?|\.long)\.test\.ts$/;
   expect(files.length).toBeGreaterThan(500);
   expect(files.filter((path) => !known.test(basename(path)))).toEqual([]);
 });

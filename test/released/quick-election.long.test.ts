@@ -10,6 +10,7 @@ import {
   expectLeaseToHold,
   FailoverTrial,
 } from '../support/cluster/failover-trial.ts';
+import { howMany } from '../support/how-many.ts';
 import { Authority } from '../support/tcp/authority.ts';
 
 const program = await bundleFailoverMember();
@@ -21,15 +22,15 @@ beforeAll(() => (given === undefined ? buildCommit('d436425', earlier) : undefin
 afterAll(() => rmSync(root, { recursive: true }));
 
 const MIXES = [
-  'new new new',
   'new new old',
+  'old new new',
+  'new new new',
   'new old new',
   'new old old',
-  'old new new',
   'old new old',
   'new new new new old',
   'new old old new new',
-];
+].slice(0, howMany(2, 8));
 
 describe.each(MIXES)('with the builds %s, of which the first leads', (mix) => {
   const ages = mix.split(' ');

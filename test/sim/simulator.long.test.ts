@@ -21,7 +21,7 @@ import { howMany } from '../support/how-many.ts';
 
 /** As many as it takes to meet every rare situation. */
 const SEEDS_FOR_ALL = 600;
-const SEEDS = Number(process.env['SEEDS'] ?? howMany(15, SEEDS_FOR_ALL));
+const SEEDS = Number(process.env['SEEDS'] ?? SEEDS_FOR_ALL);
 /** All families of faults but that of changing members. */
 const fixed: FaultFamily[] = ['network', 'partition', 'disk', 'clock', 'process', 'aimed'];
 const run = promisify(execFile);

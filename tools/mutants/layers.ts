@@ -203,7 +203,7 @@ const TESTS = {
 } as const;
 
 /** The projects in vitest.config.ts. The long ones run only if the quick ones pass. */
-const QUICK_PROJECTS = ['shared', 'alone', 'databases', 'slow', 'legacy'];
+const QUICK_PROJECTS = ['shared', 'alone', 'databases', 'slow', 'slow-alone', 'legacy'];
 const LONG_PROJECTS = ['e2e', 'long', 'legacy-e2e', 'legacy-long'];
 export const LONG_FILE: RegExp = /\.(e2e|long)\.test\.ts$/;
 

@@ -1,12 +1,13 @@
 // npm run verify: runs the checks in checks.ts, two at a time. Prints the output of each check that
 // fails, and then fails too.
 import { spawn } from 'node:child_process';
+import { parseArgs } from 'node:util';
 import { runCommand, UsageError } from '../sim/command.ts';
 import { CHECKS } from './checks.ts';
 import { runAll } from './run-all.ts';
 import { scriptsOf } from './scripts-of.ts';
 
-const usage = `npm run verify -- [CHECK …]
+const usage = `npm run verify -- [CHECK …] [--except CHECK]
   The checks are ${Object.keys(CHECKS).join(', ')}. By default, all of them run.`;
 
 function run(command: string): Promise<{ readonly code: number; readonly output: string }> {
@@ -24,11 +25,13 @@ function run(command: string): Promise<{ readonly code: number; readonly output:
 }
 
 await runCommand(usage, async () => {
-  const names = process.argv.slice(2);
-  const unknown = names.find((name) => !Object.hasOwn(CHECKS, name));
+  const options = { except: { type: 'string', multiple: true } } as const;
+  const { positionals: names, values } = parseArgs({ options, allowPositionals: true });
+  const { except = [] } = values;
+  const unknown = [...names, ...except].find((name) => !Object.hasOwn(CHECKS, name));
   if (unknown !== undefined) throw new UsageError(`there is no check ${unknown}`);
   const checks = Object.entries(CHECKS).filter(
-    ([name]) => names.length === 0 || names.includes(name),
+    ([name]) => (names.length === 0 || names.includes(name)) && !except.includes(name),
   );
   return (await runAll(scriptsOf(checks, run), 2, (text) => process.stdout.write(text))) ? 0 : 1;
 });

@@ -1,11 +1,11 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { committedIndex, voteResult } from '../../../src/raft/quorum.ts';
 import { parseQuorumCases, type QuorumCase } from '../../support/raft/etcd-quorum.ts';
+import { referenceData } from '../../support/reference-data.ts';
 
-const folder = new URL('../../../../shared/data/etcd-raft/quorum/', import.meta.url);
-const missing = !existsSync(folder);
-if (missing) console.warn(`etcd's quorum cases are skipped: there is no ${folder.pathname}`);
+const folder = referenceData('etcd-raft/quorum');
+const missing = folder === undefined;
 
 /** How many cases each file holds: a parser that finds none must not pass. */
 const files = [

@@ -1,11 +1,11 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { checkLinearizable, models } from '../../../../src/testkit/checkers/index.ts';
+import { referenceData } from '../../../support/reference-data.ts';
 import { parseJepsenLog } from '../../../support/testkit/jepsen-log.ts';
 
-const folder = new URL('../../../../../shared/data/jepsen-etcd/', import.meta.url);
-const missing = !existsSync(folder);
-if (missing) console.warn(`Jepsen's histories are skipped: there is no ${folder.pathname}`);
+const folder = referenceData('jepsen-etcd');
+const missing = folder === undefined;
 
 function read(name: string): string {
   return readFileSync(new URL(name, folder), 'utf8');

@@ -1,0 +1,55 @@
+// Divides the long tests into shares of similar length. Each commit runs one share.
+import { UsageError } from '../sim/command.ts';
+
+export const SHARES = 8;
+
+/** Rough seconds for the longest files. A missing figure only makes the shares less even. */
+export const SECONDS: Readonly<Record<string, number>> = {
+  'test/bench/bench.long.test.ts': 150,
+  'test/chaos/chaos.long.test.ts': 80,
+  'test/chaos/healing.long.test.ts': 100,
+  'test/chaos/soak.long.test.ts': 80,
+  'test/cluster/member-changes.long.test.ts': 25,
+  'test/databases/failover.long.test.ts': 25,
+  'test/docs/api-comments.long.test.ts': 30,
+  'test/docs/api-reference.long.test.ts': 30,
+  'test/examples/flag-service.long.test.ts': 90,
+  'test/examples/own-machine.long.test.ts': 25,
+  'test/examples/processes.long.test.ts': 25,
+  'test/gates/mutants.long.test.ts': 100,
+  'test/package/git-install.long.test.ts': 60,
+  'test/released/quick-election.long.test.ts': 90,
+  'test/sim/releases.long.test.ts': 40,
+  'test/sim/simulator.long.test.ts': 50,
+  'test/sim/sites.long.test.ts': 25,
+  'test/sim/swarm.long.test.ts': 35,
+  'test/unit/inspector/data-tabs.long.test.ts': 25,
+  'test/unit/inspector/editor.long.test.ts': 25,
+};
+const USUAL_SECONDS = 8;
+
+export const secondsOf = (path: string): number => SECONDS[path] ?? USUAL_SECONDS;
+
+/** Deals the files out, longest first, each to the share that is shortest so far. */
+export function divide(paths: readonly string[]): readonly (readonly string[])[] {
+  const shares = Array.from({ length: SHARES }, () => ({ seconds: 0, paths: [] as string[] }));
+  const sorted = [...new Set(paths)].sort().sort((one, other) => secondsOf(other) - secondsOf(one));
+  for (const path of sorted) {
+    const shortest = shares.reduce((best, share) => (share.seconds < best.seconds ? share : best));
+    shortest.paths.push(path);
+    // A file can run in two projects.
+    shortest.seconds += secondsOf(path) * paths.filter((each) => each === path).length;
+  }
+  return shares.map((share) => share.paths);
+}
+
+/** Returns a number from 1 on. `given` is the variable SHARE. */
+export function chooseShare(given: string | undefined, commit: string | undefined): number {
+  if (!given) {
+    if (commit === undefined) throw new UsageError('git names no commit here, so set SHARE');
+    return (Number.parseInt(commit.slice(0, 7), 16) % SHARES) + 1;
+  }
+  const share = Number(given);
+  if (Number.isInteger(share) && share >= 1 && share <= SHARES) return share;
+  throw new UsageError(`SHARE is ${given}; accepted: a whole number from 1 to ${SHARES}`);
+}
