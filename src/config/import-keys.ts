@@ -137,9 +137,7 @@ export async function runImport(options: ImportOptions, hooks: PlanHooks): Promi
  *
  * @internal
  */
-export async function previewImport(
-  options: ImportOptions,
-): Promise<{
+export async function previewImport(options: ImportOptions): Promise<{
   readonly result: ImportResult;
   readonly writes: readonly ContentWrite[];
   readonly typeChanges?: readonly { readonly key: string; readonly message: string }[];
