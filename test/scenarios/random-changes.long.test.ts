@@ -4,12 +4,11 @@ import { describe, expect, test } from 'vitest';
 import { createPrng, nextFloat } from '../../src/lib/prng.ts';
 import type { MemberId, MembersChange } from '../../src/raft/index.ts';
 import { membersOf } from '../../src/raft/internal.ts';
-import { howMany } from '../support/how-many.ts';
 import { ScriptedCluster } from './runner/cluster.ts';
 import type { Beginner, Beginning } from './runner/stores.ts';
 
 const ids: readonly MemberId[] = ['a', 'b', 'c', 'd', 'e', 'f'];
-const SEEDS = Number(process.env['SEEDS'] ?? howMany(25, 100));
+const SEEDS = Number(process.env['SEEDS'] ?? 100);
 const STEPS = 1500;
 
 function begin(as: Beginner): Beginning {
