@@ -41,7 +41,8 @@ export function createSiteId(name: string, epoch: string): SiteId {
 
 /** The part of a site's id that stays the same when its epoch changes. */
 export function siteNameOf(site: SiteId): string {
-  return site.split('@', 1)[0] ?? site;
+  const end = site.indexOf('@');
+  return end < 0 ? site : site.slice(0, end);
 }
 
 /**

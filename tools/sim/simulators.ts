@@ -22,7 +22,12 @@ export const SIMULATORS: Readonly<Record<string, Simulator>> = {
   sites: {
     purpose: 'replication between sites',
     smoke: 25,
-    nightly: [[150], [100, '--story', 'fork'], [1000, '--story', 'merges']],
+    nightly: [
+      [150],
+      [100, '--story', 'fork'],
+      [100, '--story', 'images'],
+      [1000, '--story', 'merges'],
+    ],
   },
   fleet: { purpose: 'the default merge on devices that go offline', smoke: 12, nightly: [[36]] },
   releases: { purpose: 'versions and repairs of legacy machines', smoke: 15, nightly: [[40]] },

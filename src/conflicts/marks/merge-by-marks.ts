@@ -14,7 +14,7 @@
 // A vague or doubted mark proves nothing, so the common ancestor decides then. Without one, the
 // field is kept, and the result lists it as a guess.
 import { type Dot, type Stamp, siteNameOf } from '../../versions/index.ts';
-import { compareAges } from '../../versions/internal.ts';
+import { branchPointOf, compareAges } from '../../versions/internal.ts';
 import { Comparer, fieldOf, isItems, toItems } from '../json.ts';
 import { doubtsOfMerge } from './doubts.ts';
 import {
@@ -263,13 +263,18 @@ function latestIn(part: MarkedPart): FieldMark {
 /**
  * A restored site gives its latest writes the dots of a new epoch, with the same revisions. The
  * other side may have seen such a write under its old dot, and changed or removed the field.
+ * A split reissues nothing: a branch and the epoch that it has left share only revision numbers.
  */
 function mayBeReissued({ part }: FieldSide, { side: { stamp } }: FieldSide): boolean {
   if (part === undefined) return false;
   const seen = Object.entries(stamp.ctx);
   return marksIn(part).some(({ revision, site }) => {
     if (revision <= (stamp.ctx[site] ?? 0)) return false;
+    if (branchPointOf(site) !== undefined) return false;
     const name = siteNameOf(site);
-    return seen.some(([other, last]) => last >= revision && siteNameOf(other) === name);
+    return seen.some(([other, last]) => {
+      const isBranchOfSite = site in stamp.ctx && branchPointOf(other) !== undefined;
+      return last >= revision && siteNameOf(other) === name && !isBranchOfSite;
+    });
   });
 }

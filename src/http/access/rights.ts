@@ -196,7 +196,7 @@ function checkTransaction(
   if (!isListOfObjects(writes) || !isListOfObjects(conditions)) {
     throw invalid('writes and conditions are lists of objects');
   }
-  if ('taken' in command) throw denied('only sites may send versions');
+  if ('taken' in command || 'lineage' in command) throw denied('only sites may send versions');
   for (const write of writes) checkWrite(principal, write);
   for (const condition of conditions) checkCondition(principal, condition);
   return principal.namespaces === undefined

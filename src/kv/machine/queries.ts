@@ -41,7 +41,13 @@ export function answer(
     return answerHousekeeping(state, query);
   }
   const { more, revision, versions } = readVersions(state, query, maxBytes);
-  return { revision, versions: versions.map(copyVersion), more };
+  const copies = versions.map(copyVersion);
+  const { lineage, settings } = state;
+  if (!query.namespace.endsWith('.conflicts') || lineage.lines[settings.site] === undefined) {
+    return { revision, versions: copies, more };
+  }
+  const splits = lineage.splits.map((split) => ({ ...split }));
+  return { revision, versions: copies, more, splits };
 }
 
 /** Like `answer`, but a list or a history ends, with `more`, once it has `maxBytes`. */

@@ -1,6 +1,7 @@
 // The stored versions of each key, as objects. Version numbers have no gaps, so a lookup by number
 // takes constant time.
-import type { Version } from '../../versions/index.ts';
+import type { SiteId, Version } from '../../versions/index.ts';
+import { contextFilter } from './rows/context-filter.ts';
 import { NO_KEY } from './rows/hash-index.ts';
 import type { RowCursor } from './rows/row.ts';
 import type { RowStore } from './rows/row-store.ts';
@@ -20,6 +21,15 @@ export class Histories {
   /** The histories from a name on, in ascending order. No key may be added or removed meanwhile. */
   *values(from: string = ''): Generator<KeyHistory, void, undefined> {
     for (const id of this.#rows.idsFrom(from)) yield new KeyHistory(this.#rows, id);
+  }
+
+  /** The keys that know a write of `site` after `revision`. It decodes hardly any other key. */
+  knowingAfter(site: SiteId, revision: number): readonly KeyHistory[] {
+    const rows = this.#rows;
+    const isKnowing = contextFilter(site, revision);
+    // A key's context only grows, so its latest version decides.
+    const ids = rows.allIds().filter((id) => isKnowing(rows.latest(id)));
+    return Array.from(ids, (id) => new KeyHistory(rows, id));
   }
 
   /** Like `values`, with their names. */

@@ -26,6 +26,6 @@ export async function repairKey(
   const { checksum, checksumAlgorithm, content } = version;
   const isDamaged = contentChecksum(content, checksumAlgorithm, site.checksum) !== checksum;
   if (isUnclear || isDamaged || isFromLostHistory(site.log, version)) return false;
-  const [reception] = await applier.applyDetached(peer.site, [version]);
+  const [reception] = await applier.applyDetached(peer.site, [version], [], peer.header?.lines);
   return reception?.type === 'taken' || reception?.type === 'resolved';
 }

@@ -5,8 +5,9 @@ import type { SyncPeerStatus } from './client/peer-status.ts';
 import type { Traffic } from './client/sync-client.ts';
 import type { SyncTask } from './client/task-run.ts';
 import type { BatchApplier } from './site/batch-applier.ts';
-import type { EpochEvent, LocalSite } from './site/local-site.ts';
+import type { LocalSite } from './site/local-site.ts';
 import type { PeerSession } from './site/peer-session.ts';
+import type { EpochEvent } from './site/site-lineage.ts';
 import type { Sketches } from './site/sketches.ts';
 
 /** The events of a `SyncEngine`. */

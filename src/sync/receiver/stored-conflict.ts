@@ -77,6 +77,24 @@ export function conflictIdOf({ key, stamp }: Version<unknown>): string {
 }
 
 /**
+ * Chooses the id for a conflict with `source`, given the current records about its key. A split
+ * renames the source inside a record, but the record keeps its id. The former site's next conflict
+ * must not take that id over, because it does not supersede that source.
+ */
+export function chooseConflictId(
+  source: Version<unknown>,
+  records: readonly StoredConflict<unknown>[],
+): string {
+  const { site } = source.stamp.dot;
+  const earlier = records.find(({ conflict }) => conflict.source.stamp.dot.site === site);
+  if (earlier !== undefined) return earlier.id;
+  const taken = new Set(records.map(({ id }) => id));
+  let id = conflictIdOf(source);
+  for (let count = 2; taken.has(id); count++) id = withSuffix(source.key, ` ${site}@${count}`);
+  return id;
+}
+
+/**
  * Returns the id to which a record moves when it is superseded. It ends with no site, so it is not
  * the id of a current record, and it lacks the prefixes below, so no decision has to read it.
  */

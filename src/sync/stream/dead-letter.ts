@@ -4,7 +4,13 @@
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { textStart } from '../../lib/clip.ts';
 import { decodeUtf8, encodeUtf8 } from '../../lib/encodings.ts';
-import { type JsonValue, type Vector, type Version, versionToJson } from '../../versions/index.ts';
+import {
+  type Dot,
+  type JsonValue,
+  type Vector,
+  type Version,
+  versionToJson,
+} from '../../versions/index.ts';
 import { isSiteId } from '../../versions/internal.ts';
 
 /**
@@ -64,10 +70,10 @@ export function isDeadLetterKey(key: string): boolean {
   return key.startsWith(DEAD_LETTER);
 }
 
-/** The write that the id of a dead letter names, as a vector. Empty if its stamp was malformed. */
-export function writeOfDeadLetter(id: string): Vector {
+/** The write that the id of a dead letter names. Undefined if its stamp was malformed. */
+export function dotOfDeadLetter(id: string): Dot | undefined {
   const [, site, revision] = / (\S+):(\d+)$/.exec(id) ?? [];
-  return site === undefined ? {} : { [site]: Number(revision) };
+  return site === undefined ? undefined : { site, revision: Number(revision) };
 }
 
 /** `digest` shortens the version's key, which may already have the maximum key length. */

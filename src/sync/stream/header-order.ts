@@ -1,7 +1,5 @@
 // Orders two headers from the same peer. Requests and responses travel on several connections, so
 // they can arrive out of order. Within one run id, a site's state only moves forward.
-import type { SiteLog } from '../../versions/index.ts';
-import { detectRestore } from './detect-restore.ts';
 import type { SiteHeader } from './messages.ts';
 
 /**
@@ -25,15 +23,13 @@ export function isStaleHeader(
  * poll. Otherwise each of the peer's own writes would be echoed back to it.
  */
 export function withLatestVector(
-  log: SiteLog,
   requested: SiteHeader,
   latest: SiteHeader | undefined,
+  isAgreed: (header: SiteHeader) => boolean,
 ): SiteHeader {
   if (latest === undefined || !isLater(latest, requested)) return requested;
   // A version vector that refers to a lost history of this site does not apply to the current one.
-  return detectRestore(log, latest).type === 'recognised'
-    ? { ...requested, versionVector: latest.versionVector }
-    : requested;
+  return isAgreed(latest) ? { ...requested, versionVector: latest.versionVector } : requested;
 }
 
 function isLater(one: SiteHeader, other: SiteHeader): boolean {

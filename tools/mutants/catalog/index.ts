@@ -18,6 +18,7 @@ import { HTTP } from './http.ts';
 import { IDENTITY } from './identity.ts';
 import { KV } from './kv.ts';
 import { LARGE_MAP } from './large-map.ts';
+import { LINEAGE } from './lineage.ts';
 import { LISTED } from './listed.ts';
 import { LIVE_QUERIES } from './live-queries.ts';
 import { LIVENESS } from './liveness.ts';
@@ -91,6 +92,7 @@ export const CATALOG: readonly Mutant[] = [
   ...RESUMPTION,
   ...SYNC,
   ...SITES,
+  ...LINEAGE,
   ...MERGES,
   ...DEFINED,
   ...CLIENT,

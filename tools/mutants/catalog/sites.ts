@@ -14,8 +14,8 @@ export const SITES: readonly Mutant[] = [
     edits: [
       {
         file: 'src/sync/engine/site/prepare-site.ts',
-        find: 'if (site.log.site === epoch) await recordStart(site);',
-        replace: '',
+        find: 'beginRun(site.log.site !== epoch)',
+        replace: 'beginRun(true)',
       },
     ],
   },
@@ -25,7 +25,7 @@ export const SITES: readonly Mutant[] = [
     source: 'coxswain 0.5.0',
     edits: [
       {
-        file: 'src/sync/stream/first-contact.ts',
+        file: 'src/sync/stream/fallback/first-contact.ts',
         find: '!isLost(log, cursor)) return true;',
         replace: '!isLost(log, cursor)) return false;',
       },
@@ -81,7 +81,7 @@ export const SITES: readonly Mutant[] = [
     source: 'cht-core#8093',
     edits: [
       {
-        file: 'src/sync/stream/detect-restore.ts',
+        file: 'src/sync/stream/fallback/detect-restore.ts',
         find: 'if (checkpoint === undefined || isInLocalHistory(log, checkpoint.cursor))',
         replace: 'if (checkpoint === undefined || log.revision >= 0)',
       },
@@ -94,7 +94,7 @@ export const SITES: readonly Mutant[] = [
     edits: [
       {
         file: 'src/sync/engine/site/prepare-site.ts',
-        find: "metadata.confirmed(), 'recovered'",
+        find: "startOfRecoveredEpoch(metadata), 'recovered'",
         replace: "log.revision, 'recovered'",
       },
     ],
@@ -164,8 +164,8 @@ export const SITES: readonly Mutant[] = [
     source: 'consul-replicate#82',
     edits: [
       {
-        file: 'src/sync/engine/site/local-site.ts',
-        find: 'lagging behind its own cluster.\n    await this.refresh();',
+        file: 'src/sync/engine/site/site-lineage.ts',
+        find: 'lagging behind its own cluster.\n    await this.#store.refresh();',
         replace: '',
       },
     ],
@@ -188,9 +188,9 @@ export const SITES: readonly Mutant[] = [
     source: 'cht-core#8093',
     edits: [
       {
-        file: 'src/sync/stream/detect-restore.ts',
-        find: 'const before = lost < 0 ? [] : cursors',
-        replace: 'const before = lost < 0 ? cursors : cursors',
+        file: 'src/sync/stream/fallback/detect-restore.ts',
+        find: 'return lost < 0 ? [] : cursors',
+        replace: 'return lost < 0 ? cursors : cursors',
       },
     ],
   },

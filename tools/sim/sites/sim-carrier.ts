@@ -28,12 +28,14 @@ export class SimCarrier implements SyncCarrier {
     const world = this.#world;
     world.count('request');
     this.#checkLength(request);
-    return new Promise((resolve, reject) => {
+    let onAbort = () => {};
+    return new Promise<Uint8Array>((resolve, reject) => {
       const fail = (message: string) => {
         reject(new CoxswainError('ERR_TRANSPORT', message, { retryable: true }));
       };
       const cancel = world.clock.after(timeoutMs, () => fail('the request timed out'));
-      signal.addEventListener('abort', () => fail('the request was aborted'), { once: true });
+      onAbort = () => fail('the request was aborted');
+      signal.addEventListener('abort', onAbort, { once: true });
       const deliver = async (isRepeated: boolean) => {
         await world.travel();
         if (world.isLucky(world.plan.loss)) return world.count('request lost');
@@ -56,7 +58,7 @@ export class SimCarrier implements SyncCarrier {
       if (!world.isLucky(0.1)) return;
       world.count('request repeated');
       deliver(true).catch(() => undefined);
-    });
+    }).finally(() => signal.removeEventListener('abort', onAbort));
   }
 
   async receive(from: string, request: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {

@@ -150,6 +150,10 @@ export class RowCursor {
     return this.length - HEAD_BYTES - this.nameBytes - this.#extrasBytes;
   }
 
+  get extrasAt(): number {
+    return this.#end - this.#extrasBytes;
+  }
+
   /** True if the content of a plain row has the checksum that the row stores. */
   matchesChecksum(checksum: Checksum): boolean {
     if (this.attributes.checksumAlgorithm !== 'xxh64') return false;
@@ -203,7 +207,7 @@ export class RowCursor {
     };
     if (attributes.reason !== undefined) version.reason = attributes.reason;
     if (this.isPlain) return version;
-    const extras = bytes.subarray(this.#end - this.#extrasBytes, this.#end - EXTRAS_LENGTH_BYTES);
+    const extras = bytes.subarray(this.extrasAt, this.#end - EXTRAS_LENGTH_BYTES);
     return Object.assign(version, reader.read(extras));
   }
 

@@ -52,7 +52,11 @@ export interface SyncPeer {
   readonly unsharedNamespaces?: readonly string[];
 }
 
-/** A `RaftNode` with a `KvMachine`, or a `LevelVersionStore`. */
+/**
+ * A `RaftNode` with a `KvMachine`, or a `LevelVersionStore`. A custom proposer should apply its
+ * commands with a `term` from 2 on, and raise that term at each start. Only then is a restore of
+ * its disk safe without `beginEpoch`.
+ */
 export interface SyncProposer extends KvProposer {
   /**
    * Restricts outgoing requests to the cluster's leader. Without it, this process sends them. With

@@ -27,6 +27,8 @@ export class PeerSession {
   header: SiteHeader | undefined;
   /** This site does not recognise the peer's checkpoint, and needs its cursor history. */
   wantsCursorHistory = false;
+  /** See `SiteHeader.wantsLines`. */
+  readonly wantedLines: Set<string> = new Set();
   /** The peer has requested this site's cursor history. */
   owesCursorHistory = false;
   /** The time of the last contact, by the monotonic clock. Undefined if there was none yet. */

@@ -23,7 +23,7 @@ export async function nameEarlierWrites(site: LocalSite, signal: AbortSignal): P
     if ((await findKeys(site, attempt === 1 ? isOld : isUnnamed).next()).done) return;
     try {
       // It has no effect if another member has just begun an epoch.
-      if (await site.restamp()) return;
+      if (await site.lineage.restamp()) return;
     } catch (error) {
       const isUnknown = (error as Partial<CoxswainError>).code === 'ERR_INVALID_OPTION';
       if (!isUnknown) throw error;

@@ -141,9 +141,12 @@ function deadLetterWrite(
   return { namespace: METADATA_NAMESPACE, key, content, contentType: 'application/json' };
 }
 
-function idOfDeadLetter({ checksum }: LocalSite, version: Version): string {
+/** A split frees dots for another history, whose dead letters must not replace the stored ones. */
+function idOfDeadLetter({ checksum, log }: LocalSite, version: Version): string {
+  const { length = 0 } =
+    log.lineage?.splits.filter(({ from }) => from === version.stamp?.dot?.site) ?? {};
   return keyOfDeadLetter(version, (text) => {
-    const bytes = encodeUtf8(text);
+    const bytes = encodeUtf8('/'.repeat(length) + text);
     return [0n, 1n].map((seed) => checksum(bytes, seed).toString(16)).join('-');
   });
 }

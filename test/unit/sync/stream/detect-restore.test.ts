@@ -1,7 +1,8 @@
 // Does a peer remember the history that this site has? If not, this site has lost writes.
 import { proposeWrites } from 'coxswain/kv';
 import { beforeEach, expect, test } from 'vitest';
-import { detectRestore, type SiteHeader } from '../../../../src/sync/stream/index.ts';
+import { detectRestore } from '../../../../src/sync/stream/fallback/detect-restore.ts';
+import type { SiteHeader } from '../../../../src/sync/stream/index.ts';
 import { Site } from '../../../support/sync/site.ts';
 
 type Cursor = NonNullable<SiteHeader['cursorHistory']>[number];

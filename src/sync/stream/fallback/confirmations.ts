@@ -2,7 +2,7 @@
 // After a restore, each write without a stored confirmation counts as new, and can undo a later
 // deletion of its key. A peer that never writes would otherwise leave many such writes.
 import type { Vector, Version } from '../../../versions/index.ts';
-import type { SyncMetadata } from '../../stream/index.ts';
+import type { SyncMetadata } from '../sync-metadata.ts';
 
 /** Each stored confirmation is a write. One peer's confirmation is enough for the whole site. */
 const INTERVAL_MS = 60_000;

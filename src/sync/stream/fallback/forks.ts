@@ -6,7 +6,9 @@
 // name travels in the version vectors, even through sites of earlier releases. A site that reads
 // the name stops trusting any vector beyond that revision, and scans each peer's keys once more.
 // The revision must not be later than the image, or that scan takes lost writes for deleted ones.
-import { type SiteId, siteNameOf, type Vector } from '../../versions/index.ts';
+import { type SiteId, type SiteLog, siteNameOf, type Vector } from '../../../versions/index.ts';
+import type { Split } from '../../../versions/internal.ts';
+import type { VectorJoin } from '../hashed-vector.ts';
 
 /** `name@EPOCH~FORKED~REVISION`, where FORKED is the beginning of the epoch that has forked. */
 const AFTER_FORK = /@[0-9a-f]{16}~(.{1,16})~(\d{1,16})$/;
@@ -14,6 +16,22 @@ const AFTER_FORK = /@[0-9a-f]{16}~(.{1,16})~(\d{1,16})$/;
 /** Extends a new epoch of 16 hex digits, to say that `forked` has two histories after `since`. */
 export function epochAfterFork(epoch: string, forked: SiteId, since: number): string {
   return `${epoch}~${beginningOf(forked)}~${since}`;
+}
+
+/** A site id that announces a split to the sites of release 0.6, which cannot rename dots. */
+function announcementOf({ from, since, to }: Split): SiteId {
+  return epochAfterFork(to.slice(0, to.lastIndexOf('.')), from, since);
+}
+
+/** Adds this site's announcements to its vector, and removes the revisions that are ambiguous. */
+export function applyForks(sum: VectorJoin, { lineage, site }: SiteLog): void {
+  for (const split of lineage?.splits ?? []) {
+    if (split.isAnnounced) sum.set(announcementOf(split), 1);
+  }
+  const trusted = beforeForks(sum.versionVector, forksIn({ ...sum.versionVector, [site]: 1 }));
+  for (const [other, known] of Object.entries(trusted)) {
+    if (known !== sum.versionVector[other]) sum.set(other, known);
+  }
 }
 
 /** The site ids in the vector that announce a fork. */

@@ -4,11 +4,14 @@
 //
 // The rule: after a start, no member sends a batch to a peer until a contact with that peer is
 // recorded. So if that peer already knows a later revision, the revision is from a lost history.
-import { decodeUtf8, encodeUtf8 } from '../../lib/encodings.ts';
-import type { SiteId, SiteLog } from '../../versions/index.ts';
-import { FIRST_PEER_KEY, METADATA_NAMESPACE } from './peer-record.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../lib/encodings.ts';
+import type { SiteId, SiteLog, Version } from '../../../versions/index.ts';
+import { FIRST_PEER_KEY, METADATA_NAMESPACE } from '../peer-record.ts';
+import type { SyncMetadata } from '../sync-metadata.ts';
 
-export const STARTS_KEY = 'starts';
+/** How many transactions a start reads at most, to find the last one from before the process. */
+const MAX_TRANSACTIONS = 10_000;
+const STARTS_KEY = 'starts';
 const CONTACT = 'contact ';
 /** A stored checkpoint proves a contact too, even one by a release that records no contacts. */
 const CONTACT_PREFIXES: readonly string[] = [CONTACT, FIRST_PEER_KEY];
@@ -31,8 +34,46 @@ interface StoredStarts extends Omit<SiteStart, 'revision'> {
   readonly earlier: readonly SiteStart[];
 }
 
-export function keyOfContact(peer: string): string {
-  return CONTACT + peer;
+/** A key in `.sync` with its next content. */
+export interface MetadataRecord {
+  readonly key: string;
+  readonly content: Uint8Array;
+  /** If set, the record is written only if the key still has this revision. */
+  readonly revision?: number;
+}
+
+interface StoredContact {
+  readonly format: 1;
+  /** Both the peer and this site had lines. */
+  readonly hasLines?: true;
+}
+
+/** Undefined if no peer has been in contact since an earlier start, which still counts. */
+export function startRecord(
+  metadata: SyncMetadata,
+  isExpiry: (version: Version) => boolean,
+): MetadataRecord | undefined {
+  const { log } = metadata;
+  if (startUnseenByAll(log) !== undefined) return undefined;
+  const before = log.latest(METADATA_NAMESPACE, STARTS_KEY);
+  const content = encodeStarts(log, revisionBeforeStart(metadata, isExpiry), metadata.confirmed());
+  return { key: STARTS_KEY, content, revision: before?.deleted === false ? before.revision : 0 };
+}
+
+export function contactRecord(peer: string, hasLines: boolean): MetadataRecord {
+  const contact: StoredContact = { format: 1, ...(hasLines && { hasLines }) };
+  return { key: CONTACT + peer, content: encodeUtf8(JSON.stringify(contact)) };
+}
+
+/** The record of a contact with this peer, if one was written after `revision`. */
+export function contactWith(
+  log: SiteLog,
+  peer: string,
+  revision: number,
+): StoredContact | undefined {
+  const version = log.latest(METADATA_NAMESPACE, CONTACT + peer);
+  if (version?.content === undefined || version.revision <= revision) return undefined;
+  return JSON.parse(decodeUtf8(version.content)) as StoredContact;
 }
 
 /** The first start after the last recorded contact with this peer, if there is one. */
@@ -59,7 +100,7 @@ export function contactedPeers(log: SiteLog): ReadonlySet<string> {
 }
 
 /** The record with one more start. It keeps at most one earlier start for each peer. */
-export function encodeStarts(log: SiteLog, since: number, confirmed: number): Uint8Array {
+function encodeStarts(log: SiteLog, since: number, confirmed: number): Uint8Array {
   const starts = startsIn(log);
   // Revision 0 stands for the peers that have never been in contact.
   const needed = new Set(
@@ -68,6 +109,28 @@ export function encodeStarts(log: SiteLog, since: number, confirmed: number): Ui
   const earlier = starts.filter((start) => needed.has(start));
   const record: StoredStarts = { format: 1, site: log.site, since, confirmed, earlier };
   return encodeUtf8(JSON.stringify(record));
+}
+
+/**
+ * Users write no replicated key before the engine has started. But keys may already have expired in
+ * this process, and other namespaces may have been written.
+ */
+function revisionBeforeStart(
+  { log, namespaces }: SyncMetadata,
+  isExpiry: (version: Version) => boolean,
+): number {
+  const hasExpired = (version: Version): boolean =>
+    isExpiry(version) || (version.deleted && version.createdBy.startsWith('lease '));
+  const needsEngine = (version: Version): boolean =>
+    version.namespace === METADATA_NAMESPACE ||
+    (namespaces.includes(version.namespace) && !hasExpired(version));
+  let { revision } = log;
+  for (let count = 0; count < MAX_TRANSACTIONS && revision > log.floor; count++) {
+    const last = log.after(revision - 1);
+    if (last === undefined || last.versions.some(needsEngine)) break;
+    revision -= last.versions.length;
+  }
+  return revision;
 }
 
 function startAfter(log: SiteLog, contact: number): SiteStart | undefined {

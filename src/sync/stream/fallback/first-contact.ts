@@ -1,21 +1,22 @@
 // Checks the first header from a peer after this site has started. If the history has been pruned
 // since that start, `detectRestore` lacks its hashes, and the records of the starts decide.
-import { type SiteLog, siteNameOf } from '../../versions/index.ts';
-import type { LogCursor } from './checkpoint.ts';
+import { type SiteLog, siteNameOf } from '../../../versions/index.ts';
+import type { LogCursor } from '../checkpoint.ts';
+import type { SiteHeader } from '../messages.ts';
+import { MAX_SITES, type SyncMetadata } from '../sync-metadata.ts';
 import {
   detectRestore,
   isInLocalHistory,
   ownRevision,
   type RestoreCheck,
 } from './detect-restore.ts';
-import type { SiteHeader } from './messages.ts';
+import { reliesOnRuns } from './old-peers.ts';
 import {
   contactedPeers,
   type SiteStart,
   startUnseenBy,
   startUnseenByAll,
 } from './start-records.ts';
-import { MAX_SITES, type SyncMetadata } from './sync-metadata.ts';
 
 export type ContactCheck =
   | RestoreCheck
@@ -29,9 +30,9 @@ export function checkFirstContact(
   metadata: SyncMetadata,
   header: SiteHeader,
   peers: readonly string[],
+  found: RestoreCheck = detectRestore(metadata.log, header),
 ): ContactCheck {
   const { log } = metadata;
-  const found = detectRestore(log, header);
   const start = startUnseenBy(log, siteNameOf(header.site));
   if (start === undefined || found.type === 'unclear') return found;
   const cursor = header.checkpoint?.cursor;
@@ -60,6 +61,7 @@ export function checkFirstContact(
     ({ revision }) => revision < isolated.revision,
   );
   if ((isOnlyPeer || awaitsPeer) && known <= isolated.since) return found;
+  if (reliesOnRuns(metadata, isolated.since, peers)) return found;
   // Each epoch stays in the version vectors, which mere precautions must not fill.
   const hasRoom = Object.keys(metadata.versionVector()).length < MAX_SITES / 2;
   return hasRoom ? { type: 'possible', since: isolated.since } : { type: 'unchecked' };
@@ -94,7 +96,7 @@ function startsUnseenBy(log: SiteLog, peers: readonly string[]): readonly SiteSt
 }
 
 /** Only a peer whose own cursor is lost has certainly not been in contact since the restore. */
-function isLost(log: SiteLog, cursor: LogCursor | undefined): boolean {
+export function isLost(log: SiteLog, cursor: LogCursor | undefined): boolean {
   return cursor?.site === log.site && !isInLocalHistory(log, cursor);
 }
 

@@ -1,0 +1,69 @@
+// Chooses the lines for a message. A hub may know thousands of sites, so a message has lines only
+// for the sites that it mentions. The receiver asks for the runs that it cannot place.
+import { type SiteLog, siteNameOf, type Vector } from '../../versions/index.ts';
+import { type Lines, lastRunsOf, linesFor, withoutEmptyRun } from '../../versions/internal.ts';
+import type { SiteHeader, VersionBatch } from './messages.ts';
+import { hasLines, linesOf } from './own-lines.ts';
+
+/** With this many runs, the receiver of a batch can usually follow a writer that has restarted. */
+const RECENT_RUNS = 4;
+
+/** What this site knows about the peer that a header is for. */
+interface Addressee {
+  /** The peer's name. */
+  readonly site: string;
+  readonly header: SiteHeader | undefined;
+  /** The names of the sites whose lines this site could not place. */
+  readonly wantedLines: ReadonlySet<string>;
+}
+
+/** The fields of a header whose version vector is `vector`. `isNew`: the peer was never read. */
+export function linesForHeader(
+  log: SiteLog,
+  vector: Vector,
+  { header, site, wantedLines }: Addressee,
+  isNew: boolean,
+): Pick<SiteHeader, 'lines' | 'wantsLines'> {
+  if (!hasLines(log)) return {};
+  const wanted = [...wantedLines, ...(header?.wantsLines ?? [])];
+  const lines = sentLines(log, [site, ...wanted, ...sitesIn(vector, header?.versionVector)]);
+  // A new peer needs whole lines, and would otherwise lose a round trip.
+  const theirs = header === undefined && isNew ? {} : header?.lines;
+  return {
+    lines: theirs === undefined ? lastRunsOf(lines, 1) : linesFor(lines, theirs),
+    ...(wantedLines.size > 0 && { wantsLines: [...wantedLines] }),
+  };
+}
+
+/**
+ * Adds the heads to a batch, in the turn that has collected it for `header`. The peer's version
+ * vector counts too, because the batch leaves out the writes which that vector covers.
+ */
+export function withBatchHeads(
+  log: SiteLog,
+  batch: VersionBatch,
+  header: SiteHeader,
+): VersionBatch {
+  if (!hasLines(log)) return batch;
+  const { page, versionVector, versions } = batch;
+  const inHeaders = [header.site, ...sitesIn(header.versionVector, versionVector)];
+  const names = new Set([log.site, ...inHeaders].map(siteNameOf));
+  const writers = new Set(sitesIn(page?.versionVector));
+  for (const { stamp } of versions) for (const site in stamp.ctx) writers.add(site);
+  const others = [...writers].filter((site) => !names.has(siteNameOf(site)));
+  const heads = {
+    ...(others.length > 0 && lastRunsOf(sentLines(log, others), RECENT_RUNS)),
+    ...lastRunsOf(sentLines(log, names), 1),
+  };
+  return { ...batch, heads };
+}
+
+function sentLines(log: SiteLog, sites: Iterable<string>): Lines {
+  const lines = linesOf(log, sites);
+  const own = lines[log.site];
+  return own === undefined ? lines : { ...lines, [log.site]: withoutEmptyRun(own) };
+}
+
+function sitesIn(vector: Vector = {}, other: Vector = {}): readonly string[] {
+  return Object.keys(vector).concat(Object.keys(other));
+}
