@@ -1,12 +1,14 @@
 // Measures what users run: KvClient on three processes with fsync, beside three of etcd with the
 // same keys. Only one cluster runs at a time, and the two take turns to go first. A second table
 // has the memory, snapshots and restores of one machine. A round takes about six minutes.
+// With `--checkout`, a few of the loads are measured beside another build instead.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
+import { keyBuilds } from './keys/key-builds.ts';
 import { etcdStarter, startCoxswain } from './keys/key-clusters.ts';
 import { keyPlans } from './keys/key-plans.ts';
 import { callsTable, type KeyRow, type KeyStateRow, stateTable } from './keys/key-tables.ts';
@@ -33,6 +35,7 @@ async function measureAll(context: BenchContext, folder: string): Promise<BenchR
   const { options, progress, runner } = context;
   const { rounds, smoke } = options;
   const sizes = options.keys ?? (smoke ? [2000] : [100_000, 1_000_000]);
+  if (options.checkout !== undefined) return keyBuilds(context, Math.min(...sizes), folder);
   const peers = smoke ? noPeers('a smoke run is without etcd') : await findPeers(folder);
   const systems: KeySystem[] = [['coxswain', startCoxswain]];
   if (peers.etcdClient !== undefined) systems.push(['etcd', etcdStarter(peers.etcdClient)]);

@@ -34,6 +34,7 @@ import { snapshots } from './snapshots.ts';
 import { store } from './store.ts';
 import { sync } from './sync.ts';
 import { syncMirror } from './sync-mirror.ts';
+import { syncSplits } from './sync-splits.ts';
 import { transfers } from './transfers.ts';
 import { versions } from './versions.ts';
 
@@ -118,6 +119,7 @@ function chooseBenches(names: readonly string[]): readonly Bench[] | undefined {
     pauses,
     onDisk,
     syncMirror,
+    syncSplits,
   ];
   const unknown = names.find((name) => !all.some((bench) => bench.name === name));
   if (unknown !== undefined) {

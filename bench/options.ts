@@ -38,7 +38,8 @@ export const USAGE =
   'npm run bench -- [keys] [clients] [memory] [reads] [snapshots] [core] [idle] [store] ' +
   '[versions] [sync] [reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] ' +
   '[transfers] [service] [archive] [archive-names] [restore] [outbox] [queries] [migration] ' +
-  '[sync-mirror] [cluster] [failover] [overload] [restart] [shared] [on-disk] [pauses] [--smoke] ' +
+  '[sync-mirror] [sync-splits] ' +
+  '[cluster] [failover] [overload] [restart] [shared] [on-disk] [pauses] [--smoke] ' +
   '[--brief] [--rounds N] [--megabytes N] [--keys N,…] [--rows NAME,…|N,…] [--kills N] ' +
   '[--other-kills N] [--checkout PATH] [--negentropy PATH] [--json FILE]';
 

@@ -11,6 +11,7 @@ import { syncBuilds, syncEdits } from './sync-builds.ts';
 import { syncConflicts } from './sync-conflicts.ts';
 import { syncLayouts } from './sync-layouts.ts';
 import { syncMirror } from './sync-mirror.ts';
+import { syncSplits } from './sync-splits.ts';
 
 type Work = Exclude<keyof SyncResult, 'writesInVain'>;
 
@@ -63,7 +64,13 @@ export const sync: Bench = {
     const layouts = await syncLayouts(context, media);
     const edits = await syncEdits(context, [['this build', runner]]);
     const conflicts = await syncConflicts(context);
-    const parts = [layouts, edits, conflicts, await syncMirror.run(context)];
+    const parts = [
+      layouts,
+      edits,
+      conflicts,
+      await syncMirror.run(context),
+      await syncSplits.run(context),
+    ];
     return {
       tables: [...tables, ...parts.flatMap((part) => part.tables)],
       records: [...rows, ...parts.flatMap((part) => part.records)],

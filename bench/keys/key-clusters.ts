@@ -15,7 +15,12 @@ export type StartKeyCluster = (group: ProcessGroup, root: string) => Promise<Key
 const MEMBER = new URL('./keys-member.ts', import.meta.url);
 
 /** The callers are in the members' own processes. */
-export const startCoxswain: StartKeyCluster = (group, root) => startMembers(group, MEMBER, root);
+export const startCoxswain: StartKeyCluster = coxswainStarter([]);
+
+/** With `nodeFlags`, the members may load another build. */
+export function coxswainStarter(nodeFlags: readonly string[]): StartKeyCluster {
+  return (group, root) => startMembers(group, MEMBER, root, nodeFlags);
+}
 
 /** Runs `script` three times, with the arguments FOLDER ADDRESS ALL ADDRESSES. */
 export async function startMembers(

@@ -68,6 +68,17 @@ export function keyPlans(sizes: readonly number[], smoke: boolean): readonly Key
   ];
 }
 
+/** A short plan, because small differences between two builds take many rounds to measure. */
+export function comparisonPlan(keys: number, smoke: boolean): readonly KeyStep[] {
+  const outlines: readonly Outline[] = [
+    ...onlySets(2),
+    ['warm', 'leader', 'set', 1, 1],
+    ['warm', 'leader', 'get', 64, 1],
+    ['warm', 'follower', 'set', 64, 1],
+  ];
+  return stepsOf(outlines, keys, 100, smoke);
+}
+
 function stepsOf(
   outlines: readonly Outline[],
   keys: number,

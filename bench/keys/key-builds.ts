@@ -1,0 +1,52 @@
+// The keys bench beside another build of coxswain. The two builds take turns in going first.
+import type { BenchContext, BenchReport } from '../bench.ts';
+import { buildsOf, rotated } from '../processes/builds.ts';
+import { formatNumber, formatRate, formatRatio } from '../report/numbers.ts';
+import { median, medianRatio } from '../report/statistics.ts';
+import { coxswainStarter } from './key-clusters.ts';
+import { comparisonPlan } from './key-plans.ts';
+import type { KeyResult, KeyRow } from './key-tables.ts';
+import { measureCluster } from './measure-cluster.ts';
+
+export async function keyBuilds(
+  { options, progress }: BenchContext,
+  keys: number,
+  folder: string,
+): Promise<BenchReport> {
+  const steps = comparisonPlan(keys, options.smoke);
+  const builds = buildsOf(options).map((build) => {
+    return { ...build, rows: steps.map((step): KeyRow => ({ step, coxswain: [], etcd: [] })) };
+  });
+  for (let round = 0; round < options.rounds; round++) {
+    for (const { name, nodeFlags, rows } of rotated(builds, round)) {
+      progress(`keys, round ${round + 1}: ${name}`);
+      await measureCluster(rows, ['coxswain', coxswainStarter(nodeFlags)], folder);
+    }
+  }
+  const rows = steps.flatMap(({ at, load, phase }, index) => {
+    const cellsOf = (figure: (result: KeyResult) => number, format: (value: number) => string) => {
+      const [own = [], other = []] = builds.map(({ rows }) => rows[index]?.coxswain.map(figure));
+      return [format(median(own)), format(median(other)), formatRatio(medianRatio(own, other))];
+    };
+    const rates = cellsOf(({ perSecond }) => perSecond, formatRate);
+    const costs = cellsOf(({ cpuUs }) => cpuUs, formatNumber);
+    return phase === 'warm' ? [[load.operation, at, String(load.clients), ...rates, ...costs]] : [];
+  });
+  const table = {
+    title: `keys: ${keys} keys on 3 processes with fsync, beside ${options.checkout}`,
+    columns: [
+      'call',
+      'at',
+      'in flight',
+      'calls/s',
+      'there',
+      '× there',
+      'cpu µs',
+      'there',
+      '× there',
+    ],
+    rows,
+    notes: ['cpu: of all members for one call. Ratios are medians of the rounds'],
+  };
+  return { tables: [table], records: builds };
+}
