@@ -20,6 +20,7 @@ const USAGE = `npm run upgrade:sites -- [COMMIT …] [--built FOLDER …]
 
 Takes three sites that edit one object from each earlier build to this one, one site at a time.
 Then it runs two sites for every pairing of different builds, and for this build with itself.
+Last, it restores a site from a disk image on each side of the upgrade from the last build given.
 Without arguments, the earlier build is the last release, ${LAST_RELEASE}.
 
   COMMIT          an earlier commit, which has openCluster and is built in a temporary folder
@@ -89,6 +90,47 @@ async function runPair(workplace: Workplace, pair: readonly NamedBuild[]): Promi
   }
 }
 
+/** The builds that write an image, that start from the image, and that the other site runs. */
+type RestoreBuilds = readonly [image: NamedBuild, restored: NamedBuild, peer: NamedBuild];
+
+/** A site is restored without an announcement, and writes while its peer is down. */
+async function runRestore(
+  workplace: Workplace,
+  [image, restored, peer]: RestoreBuilds,
+): Promise<string[]> {
+  const name = `${restored.name} on an image of ${image.name}, beside ${peer.name}`;
+  const sites = await SiteGroup.open(workplace, SITES.slice(0, 2), [image.folder, peer.folder]);
+  const written: string[] = [];
+  const write = async (prefix: string, count: number) => {
+    written.push(...fieldsOf(prefix, count));
+    await sites.askOne(0, { type: 'write', keys: fieldsOf(prefix, count) });
+    await sites.askOne(0, { type: 'edit', fields: fieldsOf(prefix, count) });
+  };
+  try {
+    await write('shared', 5);
+    await sites.converge();
+    await sites.stop(0);
+    const restore = sites.takeImage(0);
+    sites.start(0, image.folder);
+    await write('lost', 10);
+    await sites.converge();
+    await Promise.all([sites.stop(0), sites.stop(1)]);
+    restore();
+    sites.start(0, restored.folder);
+    await write('new', 20);
+    sites.start(1, peer.folder);
+    const [state] = (await sites.converge()) ?? [];
+    if (state === undefined) return [`${name}: the sites do not converge`];
+    if (!(await sites.comesToRest())) return [`${name}: the sites keep writing`];
+    const keys = new Set(state.versions.map((line) => line.split(' ')[0]));
+    const lost = written.filter((each) => !keys.has(each) || !state.fields.includes(each));
+    console.log(`${name}: they converge, and lack ${lost.length} of ${written.length} writes`);
+    return lost.map((each) => `${name}: the key or the field '${each}' is lost`);
+  } finally {
+    await sites.close();
+  }
+}
+
 async function runAll(folder: string, olds: readonly NamedBuild[]): Promise<readonly string[]> {
   const workplace = {
     folder,
@@ -96,9 +138,17 @@ async function runAll(folder: string, olds: readonly NamedBuild[]): Promise<read
   };
   const builds = [...olds, NEW];
   const pairs = builds.flatMap((one, at) => builds.slice(at + 1).map((other) => [one, other]));
+  const last = olds.at(-1) ?? NEW;
+  const restores: readonly RestoreBuilds[] = [
+    [last, last, NEW],
+    [NEW, NEW, last],
+    [last, NEW, NEW],
+    [NEW, NEW, NEW],
+  ];
   const runs = [
     ...olds.map((old) => () => upgradeSites(workplace, old)),
     ...[...pairs, [NEW, NEW]].map((pair) => () => runPair(workplace, pair)),
+    ...restores.map((each) => () => runRestore(workplace, each)),
   ];
   const findings: string[] = [];
   for (const run of runs) findings.push(...(await run().catch((error: Error) => [error.message])));

@@ -1,6 +1,6 @@
 // Sites of any builds as real processes, each connected to all others.
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findAddresses } from '../../bench/processes/addresses.ts';
@@ -21,6 +21,8 @@ const MAX_QUIET_LOOKS = 5;
 
 export class SiteGroup {
   readonly #sites: SiteProcess[];
+  /** The data directory of each site. */
+  readonly #data: readonly string[];
   readonly #start: (at: number, build: string) => SiteProcess;
 
   /** `builds` has the folder of a build for each name. */
@@ -32,7 +34,8 @@ export class SiteGroup {
     const folder = mkdtempSync(join(parent, 'sites-'));
     const addresses = await findAddresses(2 * names.length);
     const secret = randomBytes(24).toString('hex');
-    return new SiteGroup(builds, (at, build) => {
+    const directories = names.map((site) => join(folder, site));
+    return new SiteGroup(builds, directories, (at, build) => {
       const [site = '', http = ''] = [names[at], addresses[at]];
       const all = names.map((name, index) => `${name}=http://${addresses[index]}`);
       const peers = all.filter((_, index) => index !== at).join();
@@ -45,15 +48,40 @@ export class SiteGroup {
 
   private constructor(
     builds: readonly string[],
+    data: readonly string[],
     start: (at: number, build: string) => SiteProcess,
   ) {
+    this.#data = data;
     this.#start = start;
     this.#sites = builds.map((build, at) => start(at, build));
   }
 
   async restart(at: number, build: string): Promise<void> {
+    await this.stop(at);
+    this.start(at, build);
+  }
+
+  async stop(at: number): Promise<void> {
     await this.#sites[at]?.stop();
+  }
+
+  start(at: number, build: string): void {
     this.#sites[at] = this.#start(at, build);
+  }
+
+  /** Copies the data directory of a stopped site. Returns a function that puts the copy back. */
+  takeImage(at: number): () => void {
+    const data = this.#data[at] ?? '';
+    const image = mkdtempSync(`${data}-image-`);
+    cpSync(data, image, { recursive: true });
+    return () => {
+      rmSync(data, { recursive: true });
+      cpSync(image, data, { recursive: true });
+    };
+  }
+
+  async askOne(at: number, request: SiteRequest): Promise<void> {
+    await this.#sites[at]?.ask(request);
   }
 
   /** Asks all sites at once. */

@@ -18,6 +18,8 @@ export interface SiteSettings {
 export type SiteRequest =
   /** Adds these fields to one object, one write for each, and overwrites one text as often. */
   | { readonly type: 'edit'; readonly fields: readonly string[] }
+  /** Writes a key with each of these names. */
+  | { readonly type: 'write'; readonly keys: readonly string[] }
   | { readonly type: 'epoch' }
   | { readonly type: 'wait' }
   | { readonly type: 'state' };

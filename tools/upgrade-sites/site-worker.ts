@@ -58,6 +58,10 @@ async function answer(request: SiteRequest): Promise<unknown> {
   if (request.type === 'state') return readState();
   if (request.type === 'epoch') return void (await cluster.sync?.beginEpoch());
   if (request.type === 'wait') return void (await cluster.sync?.waitForAll());
+  if (request.type === 'write') {
+    for (const key of request.keys) await keys.set(key, key);
+    return undefined;
+  }
   for (const name of request.fields) await Promise.all([addField(name), keys.set('text', name)]);
   return undefined;
 }
