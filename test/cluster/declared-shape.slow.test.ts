@@ -87,7 +87,7 @@ legacyTest(
   },
 );
 
-test('without strict, a deleted field is refused, unless migrate marks it as optional', async () => {
+test('without strict, a deleted field is refused, unless migrate makes it optional', async () => {
   const lax = { transactional: !IS_LEGACY, state: stateWith(unique), commands, queries };
   const previous = defineInMode(lax);
   const release = (more) =>
