@@ -47,7 +47,7 @@ export {
   lastRunsOf,
   linesFor,
   linesNamed,
-  type RunLine,
+  type SiteLine,
   runAt,
   withHeads,
   withoutEmptyRun,

@@ -3,29 +3,29 @@
 import { type SiteId, siteNameOf } from '../vector.ts';
 import { ROOT, type Run } from './runs.ts';
 
-export interface RunLine {
+export interface SiteLine {
   /** The last revision that is known to exist. No dot or vector at this site goes beyond it. */
   readonly head: number;
   /** Oldest first, and never empty. A message may have only the last runs. */
   readonly runs: readonly Run[];
 }
 
-export type Lines = Readonly<Record<SiteId, RunLine>>;
+export type Lines = Readonly<Record<SiteId, SiteLine>>;
 
 /** The run that has written `revision`. */
-export function runAt(line: RunLine | undefined, revision: number): Run {
+export function runAt(line: SiteLine | undefined, revision: number): Run {
   return line?.runs.findLast(([since]) => since < revision) ?? ROOT;
 }
 
 /** A site's own line, once that site has begun `run`. */
-export function withRun(line: RunLine | undefined, run: Run): RunLine {
+export function withRun(line: SiteLine | undefined, run: Run): SiteLine {
   const [head] = run;
   const { runs } = withoutEmptyRun({ head, runs: line?.runs ?? [ROOT] });
   return { head, runs: [...runs, run] };
 }
 
 /** No other site hears of a run before its first write, so an idle restart leaves no run behind. */
-export function withoutEmptyRun(line: RunLine): RunLine {
+export function withoutEmptyRun(line: SiteLine): SiteLine {
   const { head, runs } = line;
   return runs.length > 1 && runs.at(-1)?.[0] === head ? { head, runs: runs.slice(0, -1) } : line;
 }
@@ -38,7 +38,7 @@ export function areOnLines(theirs: Lines, lines: Lines): boolean {
 /** The ends of those of `theirs` that lie on `lines`, and go beyond their heads. */
 export function headsBeyond(lines: Lines, theirs: Lines): Lines {
   const beyond = Object.entries(theirs).filter(([site, other]) => {
-    return isOnLine(other, lines[site]) && other.head > (lines[site] as RunLine).head;
+    return isOnLine(other, lines[site]) && other.head > (lines[site] as SiteLine).head;
   });
   return lastRunsOf(Object.fromEntries(beyond), 1);
 }
@@ -46,15 +46,15 @@ export function headsBeyond(lines: Lines, theirs: Lines): Lines {
 /** Raises the heads of `lines` to those of `theirs` that lie on them. */
 export function withHeads(lines: Lines, theirs: Lines): Lines {
   const raised = mapLines(headsBeyond(lines, theirs), ({ head }, site) => {
-    return { head, runs: (lines[site] as RunLine).runs };
+    return { head, runs: (lines[site] as SiteLine).runs };
   });
   return { ...lines, ...raised };
 }
 
 /** The lines of all epochs of the sites with these names. */
 export function linesNamed(lines: Lines, names: ReadonlySet<string>): Lines {
-  const named: Record<SiteId, RunLine> = {};
-  for (const site in lines) if (names.has(siteNameOf(site))) named[site] = lines[site] as RunLine;
+  const named: Record<SiteId, SiteLine> = {};
+  for (const site in lines) if (names.has(siteNameOf(site))) named[site] = lines[site] as SiteLine;
   return named;
 }
 
@@ -79,7 +79,7 @@ export function linesFor(lines: Lines, theirs: Lines): Lines {
  * site knew at some earlier time, so the pieces can be reconciled one after another.
  */
 export function inPieces(lines: Lines, maxRuns: number): readonly Lines[] {
-  const pieces: Record<SiteId, RunLine>[] = [];
+  const pieces: Record<SiteId, SiteLine>[] = [];
   let room = 0;
   for (const [site, { head, runs }] of Object.entries(lines)) {
     // A part begins with the last run of the part before.
@@ -89,7 +89,7 @@ export function inPieces(lines: Lines, maxRuns: number): readonly Lines[] {
         pieces.push({});
         room = maxRuns;
       }
-      (pieces.at(-1) as Record<SiteId, RunLine>)[site] = part;
+      (pieces.at(-1) as Record<SiteId, SiteLine>)[site] = part;
       room -= part.runs.length;
     }
   }
@@ -100,7 +100,7 @@ export function indexOfRun(runs: readonly Run[], [, id]: Run): number {
   return runs.findLastIndex((run) => run[1] === id);
 }
 
-function isOnLine({ head, runs }: RunLine, line: RunLine | undefined): boolean {
+function isOnLine({ head, runs }: SiteLine, line: SiteLine | undefined): boolean {
   if (line === undefined) return false;
   const at = indexOfRun(line.runs, runs.at(-1) as Run);
   return at >= 0 && head <= (line.runs[at + 1]?.[0] ?? head);
@@ -110,8 +110,8 @@ function isLater([since, id]: Run, [otherSince, otherId]: Run): boolean {
   return since === otherSince ? id > otherId : since > otherSince;
 }
 
-function mapLines(lines: Lines, map: (line: RunLine, site: SiteId) => RunLine): Lines {
-  const mapped: Record<SiteId, RunLine> = {};
-  for (const site in lines) mapped[site] = map(lines[site] as RunLine, site);
+function mapLines(lines: Lines, map: (line: SiteLine, site: SiteId) => SiteLine): Lines {
+  const mapped: Record<SiteId, SiteLine> = {};
+  for (const site in lines) mapped[site] = map(lines[site] as SiteLine, site);
   return mapped;
 }

@@ -1,7 +1,7 @@
 // Joins the lines of another site with those of this one. A KvMachine runs this, so its results may
 // change only with a new machine version.
 import { type SiteId, siteNameOf } from '../vector.ts';
-import { indexOfRun, type Lines, linesNamed, type RunLine } from './lines.ts';
+import { indexOfRun, type Lines, linesNamed, type SiteLine } from './lines.ts';
 import { branchPointOf, isRoot, type Run, siteOfRun } from './runs.ts';
 import type { Split } from './splits.ts';
 
@@ -25,7 +25,7 @@ export function reconcile(lines: Lines, theirs: Lines, own: SiteId): Reconciled 
 }
 
 class LineJoin {
-  readonly lines: Record<SiteId, RunLine>;
+  readonly lines: Record<SiteId, SiteLine>;
   readonly splits: Split[] = [];
   hasChanged = false;
   #own: SiteId;
@@ -46,7 +46,7 @@ class LineJoin {
     }
   }
 
-  take(site: SiteId, other: RunLine): void {
+  take(site: SiteId, other: SiteLine): void {
     // The other site has yet to repeat a split of this one.
     if (other.runs.some((run) => this.#isSplitFrom(site, run))) return;
     const first = other.runs[0] as Run;
@@ -64,8 +64,8 @@ class LineJoin {
   }
 
   /** Both sites have the first `shared` runs of the line. `rest` follows at the other site. */
-  #continue(site: SiteId, shared: number, rest: RunLine): void {
-    const { head, runs } = this.lines[site] as RunLine;
+  #continue(site: SiteId, shared: number, rest: SiteLine): void {
+    const { head, runs } = this.lines[site] as SiteLine;
     const [ours, theirs] = [runs[shared], rest.runs[0]];
     if (theirs === undefined) {
       if (ours !== undefined && rest.head > ours[0]) this.#split(site, shared);
@@ -89,7 +89,7 @@ class LineJoin {
   }
 
   #split(from: SiteId, at: number): void {
-    const { head, runs } = this.lines[from] as RunLine;
+    const { head, runs } = this.lines[from] as SiteLine;
     const run = runs[at] as Run;
     const [since, to] = [run[0], siteOfRun(from, run)];
     this.#put(from, { head: since, runs: runs.slice(0, at) });
@@ -98,7 +98,7 @@ class LineJoin {
     if (this.#own === from) this.#own = to;
   }
 
-  #put(site: SiteId, { head, runs }: RunLine): void {
+  #put(site: SiteId, { head, runs }: SiteLine): void {
     this.lines[site] = { head, runs };
     this.hasChanged = true;
   }
