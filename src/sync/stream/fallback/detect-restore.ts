@@ -99,7 +99,8 @@ function knowsLostWrites(log: SiteLog, header: SiteHeader): boolean {
 export function isInLocalHistory(log: SiteLog, cursor: LogCursor): boolean {
   const { historyHash, revision, site } = cursor;
   if (log.closed.some((epoch) => epoch.site === site)) return true;
-  // A cursor in another line is no news. The peer gets a scan.
+  // The lines already show the copy of this site that such a cursor is from. The peer gets a scan.
+  if (site !== log.site && log.lineage?.lines[site] !== undefined) return true;
   if ((placeOf(log, cursor)?.site ?? log.site) !== log.site) return true;
   if (site !== log.site || revision > log.revision) return false;
   return hasMark(log, revision, historyHash) !== false;

@@ -137,6 +137,9 @@ export class RestoreFallback {
     if (run === undefined) return epoch;
     if (this.#isDoubtful({ revision: run[0], isOwn: true }, shared, header)) return epoch;
     const lines = { [siteOfRun(log.site, run)]: { head: run[0], runs: [run] } };
+    // An upgraded peer's cursor passes its head while there is nothing to store.
+    if (header.lines && !hasOldPeer(this.#metadata))
+      return { type: 'split', lines, isAnnounced: false };
     return {
       type: 'split',
       lines,

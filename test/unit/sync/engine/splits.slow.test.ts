@@ -226,3 +226,20 @@ test('restarts write nothing once a peer that never writes has been upgraded', a
   await restart(eu, { peers: ['us'] });
   expect(await writesOfRestart()).toBe(0);
 });
+
+test('a mirror whose cursor has passed only unshared writes causes no fork', async () => {
+  const peers = [{ site: 'mirror' }, { site: 'absent' }];
+  const before = await world.site('us', { peers });
+  const source = { site: 'us', addresses: ['us'], strategies: [new PullStrategy()] };
+  const mirror = await world.site('mirror', { peers: [source] });
+  await before.keys().set('k', 1);
+  await pass();
+  const machine = await before.image();
+  for (const count of [1, 2, 3]) await before.keys('local').set('count', count);
+  await pass();
+  const us = await restart(before, { machine, peers });
+  await us.keys().set('k', 2);
+  await pass();
+  expect(mirror.get('k')).toBe(2);
+  expect(machine.siteLog.lineage.splits.map(({ isAnnounced }) => isAnnounced)).toEqual([undefined]);
+});
