@@ -63,10 +63,14 @@ export class RestoreFallback {
   /** The epoch that the user asks for after a restore. */
   whenAsked(): NewEpoch {
     const metadata = this.#metadata;
+    const peers = [...this.#peers()];
+    const since = metadata.confirmed();
+    // A program may add its peers only after this call.
+    if (!reliesOnRuns(metadata, this.#startedAt, peers.length > 0 ? peers : undefined)) {
+      return { since, forkAt: findAnnouncedFork(metadata.log, peers) };
+    }
     // Runs tell earlier writes apart. Those of this process may come from an image of its memory.
-    const distinct = reliesOnRuns(metadata, this.#startedAt) ? this.#startedAt : 0;
-    const forkAt = findAnnouncedFork(metadata.log, [...this.#peers()]);
-    return { since: Math.max(metadata.confirmed(), distinct), forkAt };
+    return { since: Math.max(since, this.#startedAt) };
   }
 
   /** True if the header shows no lost writes. */
@@ -101,7 +105,10 @@ export class RestoreFallback {
 
   /** What the machine must know about old peers when it takes lines. */
   withLines(): { readonly heads: Lines; readonly isAnnounced: boolean } {
-    return { heads: headsFromOldPeers(this.#metadata), isAnnounced: hasOldPeer(this.#metadata) };
+    return {
+      heads: headsFromOldPeers(this.#metadata),
+      isAnnounced: hasOldPeer(this.#metadata, this.#peers()),
+    };
   }
 
   afterLines(header: SiteHeader): Remedy | undefined {
@@ -138,7 +145,7 @@ export class RestoreFallback {
     if (this.#isDoubtful({ revision: run[0], isOwn: true }, shared, header)) return epoch;
     const lines = { [siteOfRun(log.site, run)]: { head: run[0], runs: [run] } };
     // An upgraded peer's cursor passes its head while there is nothing to store.
-    if (header.lines && !hasOldPeer(this.#metadata))
+    if (header.lines && !hasOldPeer(this.#metadata, this.#peers()))
       return { type: 'split', lines, isAnnounced: false };
     return {
       type: 'split',

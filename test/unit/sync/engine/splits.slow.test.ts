@@ -243,3 +243,38 @@ test('a mirror whose cursor has passed only unshared writes causes no fork', asy
   expect(mirror.get('k')).toBe(2);
   expect(machine.siteLog.lineage.splits.map(({ isAnnounced }) => isAnnounced)).toEqual([undefined]);
 });
+
+test.each([
+  ['the restored site', false],
+  ['the lost history', true],
+])('a pull task brings the new writes if the run of %s is split', async (_, isLostOneSplit) => {
+  const eu = await world.site('eu', { peers: [{ site: 'us', addresses: ['us'], strategies: [] }] });
+  const pull = () =>
+    world.value(eu.engine.tasks.done(eu.engine.tasks.start('us', { direction: 'pull' }).id));
+  const peers = [{ site: 'eu' }];
+  let us = await world.site('us', { peers });
+  await us.keys().set('k', 0);
+  let machine = await us.image();
+  if (isLostOneSplit) {
+    await us.keys().set('own', 1);
+    [machine, us] = [await us.image(), await restart(us, { machine, peers })];
+  }
+  for (let count = 0; count < 9; count++) await us.keys().set('lost', count);
+  await pull();
+  us = await restart(us, { machine, peers });
+  await us.keys().set('new', 1);
+  await pull();
+  expect([eu.get('lost'), eu.get('new')]).toEqual([8, 1]);
+});
+
+test('beginEpoch renames no earlier write once the last old peer is gone', async () => {
+  await world.site('old', { peers: [{ site: 'us' }], machineVersion: 15 });
+  const before = await world.site('us', { peers: ['old'] });
+  await pass();
+  before.engine.removePeer('old');
+  await before.keys().set('k', 1);
+  const { dot } = before.latest('k').stamp;
+  const us = await restart(before, { peers: [{ site: 'eu' }], engine: { random: () => 0.25 } });
+  expect(await us.engine.beginEpoch()).not.toBe(dot.site);
+  expect(us.latest('k').stamp.dot).toEqual(dot);
+});
