@@ -132,6 +132,8 @@ export class Load {
   readonly items: string[] = [];
   #isOn = false;
   #count = 0;
+  #serving = '';
+  #pauseMs = 0;
   #done = Promise.resolve();
 
   start(fleet: Fleet) {
@@ -151,6 +153,7 @@ export class Load {
 
   /** Waits until some more writes are confirmed. */
   async goesOn() {
+    this.#pauseMs = 0;
     const before = this.items.length;
     await expect.poll(() => this.items.length, LONG).toBeGreaterThan(before + 3);
   }
@@ -158,8 +161,11 @@ export class Load {
   async #write(fleet: Fleet, count: number) {
     const ids = [...fleet.serving];
     const id = ids[count % ids.length];
-    // Without a pause, this client would take a whole core from the members.
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    // Without a pause, this client would take a whole core from the members. The pause grows until
+    // a member comes or goes. Otherwise each slow start would lengthen the replay of the next one.
+    this.#pauseMs = 20 + (this.#serving === ids.join() ? this.#pauseMs : 0);
+    this.#serving = ids.join();
+    await new Promise((resolve) => setTimeout(resolve, this.#pauseMs));
     if (id === undefined) return;
     const name = `n${count}`;
     const isOk = (call: Promise<{ status: number }>) =>
