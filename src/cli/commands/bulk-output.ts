@@ -83,16 +83,17 @@ export async function reportBulk(
   const { revision, undoRevision, undoShortages } = result;
   const undo =
     undoShortages.length > 0 ? 'To undo it, if that revision is still stored' : 'To undo it';
-  const rollback = `rollback ${shellWord(summary.target)} --revision ${undoRevision}`;
+  const rollback = `rollback ${shellWord(summary.target)} ${connectionFlags(call)}`;
   const lines = [
     table(rows),
     summary.rowCount > rows.length && `… and ${summary.rowCount - rows.length} more`,
     `${dryRun ? 'Dry run, nothing was written: ' : ''}${counts.join(', ')}`,
     ...summary.notes,
     dryRun &&
+      call.has('diff') &&
       summary.writeCount > 0 &&
       `To apply exactly this, replace --dry-run with --if-revision ${revision}`,
-    undoRevision !== undefined && `${undo}: npx coxswain ${rollback} ${connectionFlags(call)}`,
+    undoRevision !== undefined && `${undo}: npx coxswain ${rollback} --revision ${undoRevision}`,
   ];
   return call.report({ ...result, dryRun }, lines.filter(Boolean).join('\n'));
 }

@@ -58,9 +58,10 @@ async function* readChanges(
   if (left === 0) throw new CommandUsageError('--limit takes a number from 1');
   const query = new URLSearchParams({ limit: `${PAGE_CHANGES}`, ...(prefix && { prefix }) });
   if (since !== undefined) query.set('since', `${Math.max(0, timeIn(since))}`);
-  for (;;) {
+  for (let isEmpty = true; ; ) {
     const path = `changes/${encodeURIComponent(namespace)}?${query}`;
     const page = await requestJson<ChangeSummaries>(call, path);
+    isEmpty &&= page.changes.length === 0;
     for (const change of page.changes) {
       if (left-- === 0) return note('there are earlier changes; raise --limit to see them');
       // A member of 0.6.0 does not name the namespace.
@@ -69,7 +70,11 @@ async function* readChanges(
     if (page.compactedRevision !== undefined) {
       note(`the changes up to revision ${page.compactedRevision} are no longer stored`);
     }
-    if (page.next === undefined) return;
+    if (page.next === undefined) {
+      if (isEmpty && namespace !== '')
+        note(`no change was found in a namespace with the exact name ${JSON.stringify(namespace)}`);
+      return;
+    }
     query.set('revision', `${page.next}`);
   }
 }
