@@ -29,14 +29,25 @@ test("without a leader, a worker takes its cache, a member's keys, or its defaul
     await follow(second, 'flags'),
     await follow(second, 'flags', { cache }),
     await follow(second, 'empty'),
+    await follow(world.members.at(-1), 'flags'),
   ];
   const seen = () => lives.map((live) => `${live.get('payments')} from ${live.state.source}`);
-  expect(seen()).toEqual(['stored from disk', 'cached from cache', 'default from defaults']);
+  expect(seen()).toEqual([
+    'stored from disk',
+    'cached from cache',
+    'default from defaults',
+    'stored from disk',
+  ]);
   await clock.run(world.start('a'));
   await until(() =>
     clock.advance(500).then(() => expect(lives.filter(({ state }) => state.error)).toEqual([])),
   );
-  expect(seen()).toEqual(['stored from cluster', 'stored from cluster', 'undefined from cluster']);
+  expect(seen()).toEqual([
+    'stored from cluster',
+    'stored from cluster',
+    'undefined from cluster',
+    'stored from cluster',
+  ]);
 });
 
 test('a worker passes over silent and lagging members, and curl reads locally', async () => {
@@ -55,6 +66,15 @@ test('a worker passes over silent and lagging members, and curl reads locally', 
   const worker = await open({ urls: [silent.url, members.a.url, members.c.url] });
   const live = await worker.live('flags');
   expect([live.get('k'), live.state.source]).toEqual([2, 'disk']);
+
+  // A load balancer whose other two members are down.
+  let requests = 0;
+  const balancer = await listen((request, response) => {
+    if (++requests % 3 > 0) response.writeHead(502).end();
+    else members.c.handler(request, response);
+  });
+  const behind = await (await open({ urls: balancer.url })).live('flags', { defaults: { k: 0 } });
+  expect([behind.get('k'), behind.state.source]).toEqual([2, 'disk']);
 
   const get = (path) => ask(members.a.url, `GET /v1/keys/flags/${path}`);
   expect((await get('k?consistency=local')).text).toBe('1');

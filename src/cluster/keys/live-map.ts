@@ -270,18 +270,21 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
   /** The members whose stored keys this process can read without a leader, the best one first. */
   async #findMembers(): Promise<readonly KvProposer[]> {
     const { backend, failing } = this.#context;
-    if (backend.eachMember === undefined) return [backend.proposer];
+    if (backend.hasStoredState) return [backend.proposer];
     const areSilent = failing.size > 0 && outageOf(backend.proposer) === undefined;
     const ms = areSilent ? KNOWN_OUTAGE_MS : SEARCH_MS;
     const wait = { clock: backend.clock, ms, closing: this.#follower.ended };
-    return membersWithKeys(backend.eachMember(), this.#reader.namespace, wait);
+    const members = backend.eachMember?.() ?? [backend.proposer];
+    return membersWithKeys(members, this.#reader.namespace, wait);
   }
 
   /** Takes the values from the first fallback that has any, unless the cluster answers first. */
   async #fallBack(failure: unknown, members: Promise<readonly KvProposer[]>): Promise<void> {
     const { clock, eachMember, hasStoredState } = this.#context.backend;
     const [hasLostKeys, isWorker] = [this.#loss !== undefined, eachMember !== undefined];
-    const { otherwise, sources } = planStart({ failure, hasLostKeys, hasStoredState, isWorker });
+    const hasDefaults = this.#loader.defaults !== undefined;
+    const situation = { failure, hasDefaults, hasLostKeys, hasStoredState, isWorker };
+    const { otherwise, sources } = planStart(situation);
     for (const source of sources) {
       const found = await this.#load(source, members);
       if (this.#source !== undefined || this.#follower.ended.aborted) return;

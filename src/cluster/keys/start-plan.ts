@@ -9,6 +9,8 @@ export interface StartSituation {
   /** The cluster answers, but no longer has the keys that the cache has. */
   readonly hasLostKeys: boolean;
   readonly isWorker: boolean;
+  readonly hasDefaults: boolean;
+  /** This process runs a member whose disk has entries from an earlier start. */
   readonly hasStoredState: boolean;
 }
 
@@ -19,7 +21,7 @@ export interface StartPlan {
 }
 
 export function planStart(situation: StartSituation): StartPlan {
-  const { failure, hasLostKeys, hasStoredState, isWorker } = situation;
+  const { failure, hasDefaults, hasLostKeys, hasStoredState, isWorker } = situation;
   if (isRefusal(failure)) {
     // A proxy's 404 or a bad certificate says nothing about the token. A cache shows that the URL
     // has worked before, whereas defaults would hide a wrong URL in a first deployment.
@@ -28,8 +30,9 @@ export function planStart(situation: StartSituation): StartPlan {
   }
   const otherwise = 'wait';
   if (hasLostKeys) return { sources: ['cache', 'defaults'], otherwise };
-  // The member that a worker reaches may have been cut off long before the cache was written.
-  if (isWorker) return { sources: ['cache', 'disk', 'defaults'], otherwise };
   if (hasStoredState) return { sources: ['disk', 'cache', 'defaults'], otherwise };
-  return { sources: ['cache', 'defaults'], otherwise };
+  // A new member may still be catching up. So its keys only take the place of defaults.
+  if (!isWorker && !hasDefaults) return { sources: ['cache'], otherwise };
+  // A new member, or the one that a worker reaches, may be far behind the cache.
+  return { sources: ['cache', 'disk', 'defaults'], otherwise };
 }
