@@ -5,7 +5,7 @@ export const SHARES = 8;
 
 /** Rough seconds for the longest files. A missing figure only makes the shares less even. */
 export const SECONDS: Readonly<Record<string, number>> = {
-  'test/bench/bench.long.test.ts': 150,
+  'test/bench/bench.long.test.ts': 300,
   'test/chaos/chaos.long.test.ts': 80,
   'test/chaos/healing.long.test.ts': 100,
   'test/chaos/soak.long.test.ts': 80,
