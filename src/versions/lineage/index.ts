@@ -47,7 +47,6 @@ export {
   lastRunsOf,
   linesFor,
   linesNamed,
-  type SiteLine,
   runAt,
   withHeads,
   withoutEmptyRun,

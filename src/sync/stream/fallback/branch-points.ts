@@ -37,7 +37,13 @@ export function findBranchPoint(log: SiteLog, theirs: Lines = {}): BranchPoint |
   const revision = Math.min(...points.filter((point) => point > (closed.at(-1)?.end ?? 0)));
   if (revision > log.revision) return undefined;
   const isSplit = splits.some(({ from, since }) => from === site && since === revision);
-  return { revision, isOwn: isSplit && !lines[site]?.runs.some(([since]) => since === revision) };
+  const shared = runAt(before[site], revision);
+  const { head, runs } = theirs[site];
+  // The peer may have sent only its last runs, but each run's hash names the run before.
+  const isContinued =
+    (head > revision && runs.at(-1)?.[1] === shared[1]) ||
+    runs.some(([since, , historyHash]) => since > revision && isHashOf(shared, historyHash));
+  return { revision, isOwn: isSplit && isContinued };
 }
 
 /** True if the two histories may differ before `point`. The engine has started at `startedAt`. */

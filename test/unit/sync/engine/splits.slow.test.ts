@@ -278,3 +278,11 @@ test('beginEpoch renames no earlier write once the last old peer is gone', async
   expect(await us.engine.beginEpoch()).not.toBe(dot.site);
   expect(us.latest('k').stamp.dot).toEqual(dot);
 });
+
+test('a dry run shows the conflict between two histories, and changes no key', async () => {
+  const { clone, connect, original } = await twoCopies();
+  for (const copy of [clone, original]) await copy.keys().set('k', copy.name);
+  await connect(original);
+  const { changes } = await world.value(clone.engine.dryRun('eu'));
+  expect([changes, clone.get('k')]).toMatchObject([[{ key: 'k', outcome: 'resolved' }], 'clone']);
+});
