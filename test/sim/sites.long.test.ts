@@ -1,7 +1,7 @@
 // Whole sites that replicate to each other, in virtual time. `npm run sim -- sites` runs more of
 // them.
 import { describe, expect, it } from 'vitest';
-import { drawForkPlan, drawPlan } from '../../tools/sim/sites/draw-plan.ts';
+import { drawForkPlan, drawImagesPlan, drawPlan } from '../../tools/sim/sites/draw-plan.ts';
 import { simulateMerges } from '../../tools/sim/sites/simulate-merges.ts';
 import { simulateSites } from '../../tools/sim/sites/simulate-sites.ts';
 
@@ -26,6 +26,11 @@ const EXTREMES = 22;
 const MERGED_DELETION = 1087;
 /** Here a key is created and deleted again, and that deletion loses to a write of another site. */
 const LOSING_DELETION = 79;
+/**
+ * In the first, a peer's cursor names a clone at a shared revision. In the others, the original has
+ * an election at the very revision of its clone's image.
+ */
+const CLONES = [126_000_035, 126_000_469, 126_000_623];
 
 describe('sites that replicate to each other', () => {
   it('agree in the end and lose no write, whatever messages and processes suffer', async () => {
@@ -39,6 +44,13 @@ describe('sites that replicate to each other', () => {
   it('recover the writes that they have skipped because a restore was noticed late', async () => {
     for (const plan of [drawPlan(2920), ...[8, 32, 45, 55, 69, 81, 91].map(drawForkPlan)]) {
       expect((await simulateSites(plan)).broken, `seed ${plan.seed}`).toBeUndefined();
+    }
+  });
+
+  it('keep both histories of a restored or cloned site, without the fallback', async () => {
+    for (const seed of [...Array(SEEDS).keys(), ...CLONES]) {
+      const { broken } = await simulateSites(drawImagesPlan(seed));
+      expect(broken, `npm run sim -- sites --story images --seed ${seed}`).toBeUndefined();
     }
   });
 
