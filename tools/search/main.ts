@@ -1,4 +1,4 @@
-// npm run search: the nightly search for faults that no test knows. Every part runs, even if an
+// npm run search: the search for faults that no test knows. Every part runs, even if an
 // earlier part has failed.
 import { parseArgs } from 'node:util';
 import { runCommand, slowdown } from '../sim/command.ts';

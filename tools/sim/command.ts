@@ -19,7 +19,7 @@ export function* seedsFrom(from: number, length: number): Iterable<number> {
   for (let at = 0; at < length; at++) yield from + at;
 }
 
-/** The variable SLOWDOWN, by which a slow host divides the work of the nightly search. */
+/** The variable SLOWDOWN, by which a slow host divides the work of the search. */
 export function slowdown(): number {
   const text = process.env['SLOWDOWN'] || '1';
   if (/^[1-9]\d*$/.test(text)) return Number(text);

@@ -7,7 +7,7 @@ export interface Simulator {
   readonly purpose: string;
   /** For each commit: this many seeds from 0 on, besides those that catch a mutant. */
   readonly smoke: number;
-  /** For each night, with fresh seeds. */
+  /** For the search, with fresh seeds. */
   readonly nightly: readonly Search[];
   /** True if the simulator uses real servers, and therefore real time. */
   readonly usesServers?: true;
