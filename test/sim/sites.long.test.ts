@@ -31,6 +31,8 @@ const LOSING_DELETION = 79;
  * an election at the very revision of its clone's image.
  */
 const CLONES = [126_000_035, 126_000_469, 126_000_623];
+/** Here two histories create one field, and each copy of that field is removed at another site. */
+const REMOVED_TWICE = 126_100_737;
 
 describe('sites that replicate to each other', () => {
   it('agree in the end and lose no write, whatever messages and processes suffer', async () => {
@@ -48,7 +50,7 @@ describe('sites that replicate to each other', () => {
   });
 
   it('keep both histories of a restored or cloned site, without the fallback', async () => {
-    for (const seed of [...Array(SEEDS).keys(), ...CLONES]) {
+    for (const seed of [...Array(SEEDS).keys(), ...CLONES, REMOVED_TWICE]) {
       const { broken } = await simulateSites(drawImagesPlan(seed));
       expect(broken, `npm run sim -- sites --story images --seed ${seed}`).toBeUndefined();
     }

@@ -162,8 +162,7 @@ class MarkMerge {
   }
 
   #areBothDropped(ofX: FieldMark, ofY: FieldMark): boolean {
-    // After a restore, one write may have two dots.
-    if (ofX.isVague || ofY.isVague || siteNameOf(ofX.site) === siteNameOf(ofY.site)) return false;
+    if (ofX.isVague || ofY.isVague || mayShareHistory(ofX, ofY)) return false;
     return newsOfMark(ofX, this.#b) === NEWS.known && newsOfMark(ofY, this.#a) === NEWS.known;
   }
 
@@ -258,6 +257,16 @@ function isPreferred(ofX: number, x: FieldMark, ofY: number, y: FieldMark): bool
 
 function latestIn(part: MarkedPart): FieldMark {
   return marksIn(part).reduce((latest, mark) => (compareMarks(mark, latest) > 0 ? mark : latest));
+}
+
+/**
+ * After a new epoch, one write of a site may have two dots. But a branch and the other histories
+ * of its site are independent writers.
+ */
+function mayShareHistory(x: FieldMark, y: FieldMark): boolean {
+  if (siteNameOf(x.site) !== siteNameOf(y.site)) return false;
+  if (x.site === y.site || (x.revision === y.revision && x.hlc === y.hlc)) return true;
+  return branchPointOf(x.site) === undefined && branchPointOf(y.site) === undefined;
 }
 
 /**
