@@ -13,9 +13,12 @@ export function tokenMetrics(
   tokens: { readonly isFileFailing: boolean | undefined } | undefined,
 ): MetricSource & Readings {
   const parts = () => {
-    if (tokens?.isFileFailing === undefined) return [];
+    const values = { [KEY]: Number(tokens?.isFileFailing === true) };
     const labels = memberLabels(node);
-    return [{ of: labels['member'], labels, values: { [KEY]: Number(tokens.isFileFailing) } }];
+    return [{ of: labels['member'], labels, values }];
   };
-  return { collect: () => metricsOf(ROWS, parts()), read: () => readingsOf(parts()) };
+  return {
+    collect: () => metricsOf(ROWS, tokens?.isFileFailing === undefined ? [] : parts()),
+    read: () => readingsOf(parts()),
+  };
 }
