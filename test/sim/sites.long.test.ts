@@ -33,6 +33,8 @@ const LOSING_DELETION = 79;
 const CLONES = [126_000_035, 126_000_469, 126_000_623];
 /** Here two histories create one field, and each copy of that field is removed at another site. */
 const REMOVED_TWICE = 126_100_737;
+/** Here a deletion reaches a site only through a peer that copied all keys after the deletion. */
+const RELAYED_DELETION = 126_200_489;
 
 describe('sites that replicate to each other', () => {
   it('agree in the end and lose no write, whatever messages and processes suffer', async () => {
@@ -47,6 +49,10 @@ describe('sites that replicate to each other', () => {
     for (const plan of [drawPlan(2920), ...[8, 32, 45, 55, 69, 81, 91].map(drawForkPlan)]) {
       expect((await simulateSites(plan)).broken, `seed ${plan.seed}`).toBeUndefined();
     }
+  });
+
+  it('pass on the deletion of a key that they never had', async () => {
+    expect((await simulateSites(drawForkPlan(RELAYED_DELETION))).broken).toBeUndefined();
   });
 
   it('keep both histories of a restored or cloned site, without the fallback', async () => {

@@ -1,5 +1,5 @@
 // Reads the next page of a scan, in which a site copies all keys of a peer. Runs of keys whose
-// digests match on both sides are skipped.
+// digests match on both sides are skipped, except for their tombstones.
 import type { SiteLog, Version } from '../../versions/index.ts';
 import { BatchBudget } from './batch-budget.ts';
 import type { Scan } from './checkpoint.ts';
@@ -12,10 +12,15 @@ export interface ReadPage extends Pick<ScanPage, 'same' | 'upTo'> {
   readonly versions: readonly Version[];
 }
 
+interface PageLimits extends BatchLimits {
+  /** Leaves out the tombstones of equal runs. A comparison has no use for them. */
+  readonly skipsTombstones?: boolean;
+}
+
 export function readPage(
   log: SiteLog,
   { afterKey, namespace }: Scan,
-  limits: BatchLimits,
+  limits: PageLimits,
   { isAll, runs }: Digests = NOTHING,
 ): ReadPage {
   const page = new OpenPage(afterKey, limits);
@@ -55,10 +60,12 @@ class OpenPage implements ReadPage {
   /** The page is complete up to this key. */
   upTo: string;
   readonly #budget: BatchBudget;
+  readonly #skipsTombstones: boolean;
 
-  constructor(afterKey: string, limits: BatchLimits) {
+  constructor(afterKey: string, limits: PageLimits) {
     this.upTo = afterKey;
     this.#budget = new BatchBudget(limits);
+    this.#skipsTombstones = limits.skipsTombstones ?? false;
   }
 
   /** Returns false if the page is full. */
@@ -75,9 +82,14 @@ class OpenPage implements ReadPage {
 
   endRun(run: readonly Version[], { digest, upTo }: RangeDigest): boolean {
     const live = run.filter(({ deleted }) => !deleted);
-    if (live.length > 0 && digestOf(live) === digest) this.same.push([this.upTo, upTo]);
-    else if (!this.addAll(run)) return false;
-    this.upTo = upTo;
-    return true;
+    const isSame = live.length > 0 && digestOf(live) === digest;
+    // Digests ignore tombstones. The receiver still needs them: its version vector will cover these
+    // deletions, so a third site that has the keys expects the deletions from the receiver.
+    const missing = isSame ? run.filter(({ deleted }) => deleted && !this.#skipsTombstones) : run;
+    const afterKey = this.upTo;
+    const isWhole = this.addAll(missing);
+    if (isWhole) this.upTo = upTo;
+    if (isSame && this.upTo !== afterKey) this.same.push([afterKey, this.upTo]);
+    return isWhole;
   }
 }

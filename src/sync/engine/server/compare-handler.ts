@@ -95,7 +95,8 @@ export class CompareHandler {
   #range(scan: Scan, digests: Digests): CompareResult {
     const { checksum, log, planners } = this.#site;
     if (!planners.has(scan.namespace)) return {};
-    const { same, upTo, versions } = readPage(log, scan, RANGE_LIMITS, digests);
+    const limits = { ...RANGE_LIMITS, skipsTombstones: true };
+    const { same, upTo, versions } = readPage(log, scan, limits, digests);
     return { found: encodeVersions(versions.map(withoutContent), checksum), same, upTo };
   }
 

@@ -30,21 +30,21 @@ function scan(
     const position = { namespace: 'n', afterKey };
     const digests = digestsAfter(receiver, position, [], runKeys);
     const { same, upTo, versions } = readPage(sender, position, most, digests);
-    for (const { key } of versions) {
+    for (const { deleted, key } of versions) {
       expect(key > afterKey && (upTo === undefined || key <= upTo), `${key} is on its page`).toBe(
         true,
       );
-      expect(same.some(([from, end]) => key > from && key <= end)).toBe(false);
+      expect(!deleted && same.some(([from, end]) => key > from && key <= end)).toBe(false);
     }
     for (const [from, end] of same) {
       const live = (all: readonly ListedKey[]) =>
         all.filter(({ deleted, key }) => deleted !== true && key > from && key <= end);
       expect(live(theirs)).toEqual(live(ours));
     }
-    const isSeen = ({ key }: ListedKey) =>
+    const isSeen = ({ deleted, key }: ListedKey) =>
       key > afterKey &&
       (upTo === undefined || key <= upTo) &&
-      !same.some(([from, end]) => key > from && key <= end);
+      (deleted === true || !same.some(([from, end]) => key > from && key <= end));
     expect(versions.map(({ key }) => key)).toEqual(theirs.filter(isSeen).map(({ key }) => key));
     sent.push(...versions.map(({ key }) => key));
     sizes.push(versions.length);
@@ -83,6 +83,12 @@ describe('a scan', () => {
 
   test('sends nothing to a site that has the same keys', () => {
     expect(scan(keys(3000), keys(3000)).sent).toEqual([]);
+  });
+
+  test.each([1, 100])('sends only the tombstones of an equal run, %i at a time', (maxKeys) => {
+    const theirs = keys(30).map((listed, at) => ({ ...listed, deleted: at % 10 === 5 }));
+    const ours = theirs.filter(({ deleted }) => !deleted);
+    expect(scan(theirs, ours, { ...limits, maxKeys }).sent).toEqual([5, 15, 25].map(name));
   });
 
   test('sends one run of keys if one of them differs', () => {
