@@ -12,7 +12,7 @@ export interface ReadPage extends Pick<ScanPage, 'same' | 'upTo'> {
   readonly versions: readonly Version[];
 }
 
-interface PageLimits extends BatchLimits {
+interface ScanPageLimits extends BatchLimits {
   /** Leaves out the tombstones of equal runs. A comparison has no use for them. */
   readonly skipsTombstones?: boolean;
 }
@@ -20,7 +20,7 @@ interface PageLimits extends BatchLimits {
 export function readPage(
   log: SiteLog,
   { afterKey, namespace }: Scan,
-  limits: PageLimits,
+  limits: ScanPageLimits,
   { isAll, runs }: Digests = NOTHING,
 ): ReadPage {
   const page = new OpenPage(afterKey, limits);
@@ -62,7 +62,7 @@ class OpenPage implements ReadPage {
   readonly #budget: BatchBudget;
   readonly #skipsTombstones: boolean;
 
-  constructor(afterKey: string, limits: PageLimits) {
+  constructor(afterKey: string, limits: ScanPageLimits) {
     this.upTo = afterKey;
     this.#budget = new BatchBudget(limits);
     this.#skipsTombstones = limits.skipsTombstones ?? false;
