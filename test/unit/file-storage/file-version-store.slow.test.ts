@@ -66,3 +66,17 @@ test('an option that is refused leaves the folder unlocked', async () => {
   await expect(open({}, options)).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' });
   await (await open()).close();
 });
+
+test('closing replaces a long log by a snapshot, but not a short one', async () => {
+  const snapshotAfter = async (length: number) => {
+    const proposer = await open();
+    await new KvClient<string>({ proposer, namespace: 'device' }).set('a', 'x'.repeat(length));
+    await proposer.close();
+    await using again = await open();
+    return again.status().snapshot?.index;
+  };
+  expect(await snapshotAfter(10)).toBeUndefined();
+  const index = await snapshotAfter(100_000);
+  expect(index).toBeGreaterThan(0);
+  expect(await snapshotAfter(10)).toBe(index);
+});

@@ -16,6 +16,7 @@ const REASON = 'written again under the name of the site';
 
 /** Rejects with ERR_INVALID_OPTION before machine version 3. */
 export async function nameEarlierWrites(site: LocalSite, signal: AbortSignal): Promise<void> {
+  if (site.log.mentions?.(DEFAULT_SITE) === false) return;
   // No peer has a version from this site yet, so later versions can drop the default site, too.
   const isUnsent = site.log.cluster === undefined;
   const isOld = (each: Version) => isUnnamed(each) || (isUnsent && DEFAULT_SITE in each.stamp.ctx);
