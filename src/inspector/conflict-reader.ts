@@ -22,6 +22,7 @@ export class ConflictReader {
   #latest: TruncatedList<ConflictSample> | undefined;
   #foundMs = 0;
   #isReading = false;
+  #hasRested = false;
   #nextMs = Number.NEGATIVE_INFINITY;
 
   constructor(stores: readonly InspectedConflicts[], clock: Clock, showsValues: boolean) {
@@ -32,7 +33,10 @@ export class ConflictReader {
 
   /** Returns the conflicts from the last read, and starts another read if one is due. */
   read(): TruncatedList<ConflictSample> | undefined {
-    if (!this.#isReading && this.#clock.now() >= this.#nextMs) void this.#readAll();
+    const isDue = this.#clock.now() >= this.#nextMs;
+    if (isDue && this.#hasRested) this.#latest = undefined;
+    this.#hasRested = false;
+    if (isDue && !this.#isReading) void this.#readAll();
     if (this.#latest === undefined) return undefined;
     const passedMs = this.#clock.now() - this.#foundMs;
     const shown = this.#latest.shown.map((each) => {
@@ -41,9 +45,9 @@ export class ConflictReader {
     return { ...this.#latest, shown };
   }
 
-  /** Drops the result when no page is open, so that the next visitor does not see stale data. */
+  /** Call it when no page is open, so that the next visitor does not see stale data. */
   rest(): void {
-    if (this.#clock.now() >= this.#nextMs) this.#latest = undefined;
+    this.#hasRested = true;
   }
 
   close(): void {

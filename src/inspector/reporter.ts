@@ -27,12 +27,11 @@ export class Reporter {
 
   constructor(parts: ReporterParts) {
     this.#parts = parts;
-    const { alerts, clock, conflicts, machines, showValues = true, sync } = parts;
+    const { clock, conflicts, showValues = true } = parts;
     this.#conflicts = conflicts && new ConflictReader([conflicts].flat(), clock, showValues);
-    if ([alerts, conflicts, machines, sync].some((source) => source !== undefined)) this.#repeat();
   }
 
-  /** Sends a report now, so that a newly opened page does not wait for its first one. */
+  /** Sends a report now, and further ones for as long as a page is open. */
   send(): void {
     const { alerts, clock, conflicts, isWatched, machines, publish, showValues, sync } =
       this.#parts;
@@ -41,6 +40,8 @@ export class Reporter {
       this.#conflicts?.rest();
       return;
     }
+    this.#cancel();
+    this.#cancel = clock.after(REPORT_MS, () => this.send());
     publish({
       ...(sync &&
         attempt(
@@ -66,13 +67,6 @@ export class Reporter {
   close(): void {
     this.#cancel();
     this.#conflicts?.close();
-  }
-
-  #repeat(): void {
-    this.#cancel = this.#parts.clock.after(REPORT_MS, () => {
-      this.send();
-      this.#repeat();
-    });
   }
 }
 

@@ -19,6 +19,11 @@ export function followConfigurations(state: RaftState, leading: Leading): void {
   const ids = new Set(state.configs.flatMap(({ config }) => membersOf(config)));
   for (const id of ids) {
     if (id === state.id) continue;
+    if (leading.progress.size === 0) {
+      // A lone leader may sleep for longer than the election timeout of its first follower.
+      const dueMs = state.now + state.options.heartbeatMs;
+      leading.heartbeatDueMs = Math.min(leading.heartbeatDueMs, dueMs);
+    }
     const progress =
       leading.progress.get(id) ??
       createProgress(state.log.last + 1, state.now, leading.lastStream + 1);

@@ -51,3 +51,40 @@ test('a short election timeout keeps frequent heartbeats', async () => {
   const { heartbeatsIn } = await start({ electionTimeoutMs: [300, 600] });
   expect(await heartbeatsIn(1000)).toBe(10);
 });
+
+async function startAlone(options = {}) {
+  world = new World('a');
+  const node = await world.open('a', {
+    heartbeatMs: 50,
+    electionTimeoutMs: [150, 300],
+    ...options,
+  });
+  await world.clock.advance(3000);
+  const turnsIn = async (ms: number) => {
+    const before = node.metrics().counters.turns;
+    await world.clock.advance(ms);
+    return node.metrics().counters.turns - before;
+  };
+  return { node, turnsIn };
+}
+
+test('a lone member wakes once a second, until stall.loopMs is lowered', async () => {
+  const { node, turnsIn } = await startAlone();
+  expect(await turnsIn(10_000)).toBe(10);
+  expect(node.metrics().health.cluster.canCommit).toBe(true);
+  node.configure({ stall: { loopMs: 100 } });
+  await world.clock.advance(50);
+  expect(await turnsIn(1000)).toBe(20);
+});
+
+test('a lone member that has just fallen asleep sends heartbeats to a new member', async () => {
+  const { node } = await startAlone();
+  const timing = { heartbeatMs: 50, electionTimeoutMs: [150, 300] } as const;
+  const added = await world.open('b', { ...timing, bootstrap: undefined, join: true });
+  const leaders: unknown[] = [];
+  added.on('leader', ({ leader }) => leaders.push(leader));
+  const change = node.changeMembers({ add: [{ id: 'b', address: 'b' }] });
+  await world.clock.advance(2000);
+  await change;
+  expect(leaders).toEqual(['a']);
+});

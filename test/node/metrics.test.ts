@@ -265,7 +265,7 @@ describe('latencies', () => {
     await world.elect('a');
     expect(metrics('a').histograms.turnLatenessMs.max).toBe(0);
     isBlocked = true;
-    await world.clock.advance(200);
+    await world.clock.advance(1100);
     expect(metrics('a').histograms.turnLatenessMs.max).toBe(30);
     isBlocked = false;
     await world.clock.advance(100);

@@ -26,10 +26,12 @@ afterEach(async () => {
   for (const end of ends.splice(0).reverse()) await end();
 });
 
+/** A page opens after a second. */
 function watch(sources: Partial<ReporterParts>): Reporter {
   const publish = (report: ProcessReport) => void reports.push(report);
   const shared = { clock, isWatched: () => isWatched, publish };
   const reporter = new Reporter({ ...shared, ...sources });
+  clock.after(1000, () => reporter.send());
   ends.push(() => reporter.close());
   return reporter;
 }
@@ -194,7 +196,7 @@ describe('a report for the page', () => {
       if (isOpen) yield { conflict, openedAt: 0 };
       throw new Error('damaged');
     } as unknown as ConflictStore<unknown>['list'];
-    watch({ conflicts: { list } });
+    const reporter = watch({ conflicts: { list } });
     await clock.advance(1000);
     // Nobody knows yet whether there are any.
     expect(reports.at(-1)?.conflicts).toBeUndefined();
@@ -207,7 +209,7 @@ describe('a report for the page', () => {
     isWatched = false;
     await clock.advance(10_000);
     isWatched = true;
-    await clock.advance(1000);
+    reporter.send();
     expect(reports.at(-1)?.conflicts).toBeUndefined();
   });
 
@@ -233,11 +235,11 @@ describe('a report for the page', () => {
       return [];
     };
     isWatched = false;
-    watch({ sync: { streams } });
+    const reporter = watch({ sync: { streams } });
     await clock.advance(5000);
     expect(readings).toBe(0);
     isWatched = true;
-    await clock.advance(1000);
+    reporter.send();
     expect(readings).toBe(1);
   });
 });
