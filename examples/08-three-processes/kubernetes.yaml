@@ -47,14 +47,23 @@ spec:
   template:
     metadata: { labels: { app: configuration } }
     spec:
-      # A leader hands over before it ends.
+      # A leader transfers leadership before it ends. With consumers, add their graceMs.
       terminationGracePeriodSeconds: 30
       securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000 }
       topologySpreadConstraints:
+        # This is only a wish, so that one node is enough for a trial. DoNotSchedule enforces it.
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: { matchLabels: { app: configuration } }
+      # Spreads over zones. With a second constraint above, nodes without a zone would get neither.
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector: { matchLabels: { app: configuration } }
       containers:
         - name: member
           image: configuration:1
@@ -81,7 +90,8 @@ spec:
               value: >-
                 http://configuration-0.configuration-members.$(POD_NAMESPACE).svc:7480,http://configuration-1.configuration-members.$(POD_NAMESPACE).svc:7480,http://configuration-2.configuration-members.$(POD_NAMESPACE).svc:7480
           # The quota for keys is a share of this limit. Without one, it would be a share of the node.
-          resources: { requests: { memory: 1Gi }, limits: { memory: 1Gi } }
+          # Without a request for CPU time, a member on a busy node would miss its heartbeats.
+          resources: { requests: { cpu: 250m, memory: 1Gi }, limits: { memory: 1Gi } }
           volumeMounts: [{ name: data, mountPath: /data }]
           # Clients are sent elsewhere while it goes; SIGTERM then has the leader hand over.
           lifecycle: { preStop: { exec: { command: [sleep, "3"] } } }

@@ -2,7 +2,7 @@
 
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
-import { systemClock } from '../host/index.ts';
+import { lookupOptions, systemClock } from '../host/index.ts';
 import { type HttpHeaders, nodeHttp, readStream } from '../http/common/index.ts';
 import type { HttpClient, IncomingResponse } from './messages.ts';
 
@@ -10,8 +10,8 @@ import type { HttpClient, IncomingResponse } from './messages.ts';
 const STALE_MS = 400;
 
 export class NodeHttpClient implements HttpClient {
-  readonly #http = new nodeHttp.Agent({ keepAlive: true });
-  readonly #https = new HttpsAgent({ keepAlive: true });
+  readonly #http = new nodeHttp.Agent({ keepAlive: true, ...lookupOptions() });
+  readonly #https = new HttpsAgent({ keepAlive: true, ...lookupOptions() });
 
   async post(
     url: URL,

@@ -3,6 +3,7 @@
 import { CommandUsageError, type Flags, type Invocation } from '../argument-parser/index.ts';
 import type { ClusterClient } from '../client/index.ts';
 import { readVariables } from '../cluster/internal.ts';
+import { isLoopback } from '../host/index.ts';
 import { checkAuthorities, checkToken, parseHttpUrl } from '../http/common/index.ts';
 import { shellWord } from '../lib/shell-word.ts';
 
@@ -50,7 +51,7 @@ export function connectionOf(call: Invocation): CliConnection {
     ...readVariables(Object.fromEntries(own), given),
   };
   if (token !== undefined) checkToken('the token', token);
-  const list = call.text('url') ?? (env['COXSWAIN_URLS']?.trim() || `http://${DEFAULT_HTTP}`);
+  const list = call.text('url') ?? (env['COXSWAIN_URLS']?.trim() || localUrl(env['COXSWAIN_HTTP']));
   const urls = list.split(/[\s,]+/).filter((url) => url !== '');
   if (urls.length === 0) throw new CommandUsageError('--url is empty');
   const parsed = urls.map((url) => parseHttpUrl('--url', url, insecure));
@@ -66,6 +67,18 @@ export function connectionOf(call: Invocation): CliConnection {
     insecure,
     requestTimeoutMs: seconds * 1000,
   };
+}
+
+/** The address at which this host reaches a server that listens at `http`. */
+export function localAddress(http: string): string {
+  return http.replace(/^(0\.0\.0\.0|\[::\]):/, '127.0.0.1:');
+}
+
+/** Beside a member, its variable names the port. The token never goes to another host unasked. */
+function localUrl(http = ''): string {
+  const address = localAddress(http.trim());
+  const host = /^\[?(.+?)\]?:\d+$/.exec(address)?.[1] ?? '';
+  return `http://${isLoopback(host) ? address : DEFAULT_HTTP}`;
 }
 
 /**

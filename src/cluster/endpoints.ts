@@ -27,6 +27,7 @@ export interface EndpointsParts {
   readonly obstacle: () => string | undefined;
   readonly sites: Sites | undefined;
   readonly backups?: () => MetricSource | undefined;
+  readonly certificates?: (node: MemberNode) => MetricSource;
   readonly lives?: MetricSource;
   /** Undefined if there are no tokens. */
   readonly tokens: Authenticator | undefined;
@@ -132,6 +133,7 @@ export class Endpoints {
       const ofNode = (member: MemberNode) => [
         nodeMetrics(member),
         tokenMetrics(member, tokens),
+        ...[this.#parts.certificates?.(member) ?? []].flat(),
         ...(machines ? [machineMetrics(member, machines.read)] : []),
       ];
       const sources = [...[node() ?? []].flat().flatMap(ofNode), ...monitors];

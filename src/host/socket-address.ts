@@ -19,6 +19,10 @@ export function parseAddress(name: string, text: string): Address {
   throw invalidOption(name, text, "'host:port', or '[host]:port' for an IPv6 address");
 }
 
+export function formatAddress({ host, port }: Address): string {
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
 /** Is this a loopback address, which other machines cannot reach? */
 export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));

@@ -26,10 +26,17 @@ export function asError(thrown: unknown): Error {
 export function reasonOf(cause: unknown): string {
   if (typeof cause !== 'object' || cause === null) return String(cause);
   const { code, errors, message, name } = cause as Partial<AggregateError & { code: unknown }>;
-  if (message) return message;
+  if (message) return withBrackets(message, cause);
   if (Array.isArray(errors) && errors.length > 0)
     return [...new Set(errors.map(reasonOf))].join(', ');
   return String(code ?? name ?? cause);
+}
+
+/** Node.js joins an IPv6 address and its port by just another colon. */
+function withBrackets(message: string, cause: { address?: unknown; port?: unknown }): string {
+  const { address, port } = cause;
+  if (typeof address !== 'string' || !address.includes(':')) return message;
+  return message.replace(`${address}:${port}`, `[${address}]:${port}`);
 }
 
 /** True for the errors that JavaScript throws at faulty code. The name also fits other realms. */

@@ -35,7 +35,9 @@ export interface MemoryNetworkOptions {
 }
 
 type FrameReceiver = (from: MemberId, frame: Uint8Array) => void;
+type ArrivalListener = (from: MemberId) => void;
 
+const ARRIVING_MS = 50;
 const NAMESAKE = 'its cluster has the same name, but began with different members in bootstrap';
 
 interface Delivery {
@@ -60,6 +62,11 @@ export class MemoryNetwork {
    * overtake each other.
    */
   delayMs: readonly [min: number, max: number] = [0, 0];
+  /**
+   * What each link carries in each direction, in bytes per second, from 1. Frames wait for those
+   * before them, and `delayMs` comes on top.
+   */
+  bytesPerSec: number = Number.POSITIVE_INFINITY;
   readonly maxFrameBytes: number;
   readonly #clock: Clock;
   readonly #maxLinkFrames: number;
@@ -68,6 +75,9 @@ export class MemoryNetwork {
   readonly #clusterIds = new Map<MemberId, string>();
   readonly #cuts = new Set<string>();
   readonly #onTheWay = new Map<string, number>();
+  readonly #arriving = new Map<MemberId, ArrivalListener | undefined>();
+  /** When each link will have carried the frames that wait for it. */
+  readonly #freeAtMs = new Map<string, number>();
   #due: Delivery[] = [];
   #scheduled = false;
 
@@ -116,17 +126,24 @@ export class MemoryNetwork {
   }
 
   /** For the transports in this directory. */
-  attach(id: MemberId, receive: (from: MemberId, frame: Uint8Array) => void, clusterId = ''): void {
+  attach(
+    id: MemberId,
+    receive: (from: MemberId, frame: Uint8Array) => void,
+    clusterId = '',
+    arriving?: (from: MemberId) => void,
+  ): void {
     if (this.#open.has(id)) {
       throw new CoxswainError('ERR_TRANSPORT', `member ${id} is on this network already`);
     }
     this.#open.set(id, receive);
+    this.#arriving.set(id, arriving);
     this.#clusterIds.set(id, clusterId);
   }
 
   /** For the transports in this directory. */
   detach(id: MemberId): void {
     this.#open.delete(id);
+    this.#arriving.delete(id);
   }
 
   /**
@@ -162,7 +179,9 @@ export class MemoryNetwork {
 
   #start(delivery: Delivery): void {
     const [min, max] = this.delayMs;
-    const delay = max > min ? min + nextFloat(this.#prng) * (max - min) : min;
+    const latency = max > min ? min + nextFloat(this.#prng) * (max - min) : min;
+    const isNarrow = this.bytesPerSec < Number.POSITIVE_INFINITY;
+    const delay = isNarrow ? this.#occupy(delivery, latency) : latency;
     if (delay > 0) {
       this.#clock.after(delay, () => this.#deliver(delivery));
       return;
@@ -171,6 +190,22 @@ export class MemoryNetwork {
     if (this.#scheduled) return;
     this.#scheduled = true;
     this.#clock.soon(() => this.#deliverDue());
+  }
+
+  /** Queues the frame on its link, and returns the time until its last byte has arrived. */
+  #occupy({ frame, from, to }: Delivery, latencyMs: number): number {
+    const [link, nowMs] = [linkOf(from, to), this.#clock.now()];
+    const waitMs = Math.max(0, (this.#freeAtMs.get(link) ?? nowMs) - nowMs);
+    const takesMs = (1000 * frame.length) / Math.max(1, this.bytesPerSec);
+    this.#freeAtMs.set(link, nowMs + waitMs + takesMs);
+    const totalMs = latencyMs + waitMs + takesMs;
+    const report = () => {
+      if (this.#clock.now() >= nowMs + totalMs) return;
+      if (!this.#cuts.has(link)) this.#arriving.get(to)?.(from);
+      this.#clock.after(ARRIVING_MS, report);
+    };
+    if (takesMs > ARRIVING_MS) this.#clock.after(latencyMs + waitMs + ARRIVING_MS, report);
+    return totalMs;
   }
 
   #deliverDue(): void {
@@ -206,12 +241,17 @@ class MemoryTransport implements Transport {
     this.supports = { maxFrameBytes: network.maxFrameBytes };
   }
 
-  async open(self: Identity, receive: FrameReceiver): Promise<void> {
+  async open(
+    self: Identity,
+    receive: FrameReceiver,
+    _gone?: unknown,
+    arriving?: ArrivalListener,
+  ): Promise<void> {
     const hear: FrameReceiver = (from, frame) => {
       this.#heard.add(from);
       receive(from, frame);
     };
-    this.#network.attach(this.#id, hear, self.clusterId);
+    this.#network.attach(this.#id, hear, self.clusterId, arriving);
     this.#opened = true;
   }
 

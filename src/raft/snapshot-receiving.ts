@@ -52,9 +52,10 @@ export function receiveSnapshotChunk(state: RaftState, from: MemberId, chunk: Sn
   // next event makes this member answer without being asked.
   if (incoming.taken === undefined || incoming.isWhole) return;
   const isNext = chunk.from === incoming.taken && chunk.until > chunk.from;
-  if (!isNext || incoming.storing >= state.options.snapshot.maxInflightChunks) {
-    return acknowledgeChunks(state, incoming, chunk.ask);
-  }
+  const { maxInflightBytes = 0, maxInflightChunks } = state.options.snapshot;
+  const hasRoom =
+    incoming.storing < maxInflightChunks || chunk.until - incoming.stored <= maxInflightBytes;
+  if (!isNext || !hasRoom) return acknowledgeChunks(state, incoming, chunk.ask);
   incoming.taken = chunk.until;
   incoming.storing++;
   const { from: start, until } = chunk;
@@ -154,13 +155,15 @@ function begin(state: RaftState, { ask, head, stream, term }: SnapshotChunk): vo
 
 function acknowledgeChunks(state: RaftState, incoming: Incoming, answers: number): void {
   const { stored, taken: next = stored } = incoming;
-  answer(state, incoming, { stored, next, answers, refused: false });
+  const { maxInflightBytes: roomBytes = 0 } = state.options.snapshot;
+  const room = answers === 0 && roomBytes > 0 && { roomBytes };
+  answer(state, incoming, { stored, next, answers, refused: false, ...room });
 }
 
 function answer(
   state: RaftState,
   { stream, term }: Incoming,
-  what: Pick<SnapshotAck, 'stored' | 'next' | 'answers' | 'refused'>,
+  what: Pick<SnapshotAck, 'stored' | 'next' | 'answers' | 'refused' | 'roomBytes'>,
 ): void {
   const { leader } = state;
   if (state.role !== 'follower' || leader === undefined || term !== state.term) return;

@@ -92,6 +92,8 @@ export interface SnapshotOptions {
   readonly chunkBytes: number;
   /** The number of chunks that may be on their way to one follower. */
   readonly maxInflightChunks: number;
+  /** More chunks may be on their way, up to this length, if both sides allow that. Default 0. */
+  readonly maxInflightBytes?: number | undefined;
   /** The rate to all followers together. */
   readonly maxBytesPerSec: number;
 }
@@ -195,6 +197,8 @@ export interface Sending {
    * Infinity while all arrive.
    */
   window: number;
+  /** What the follower has said in `SnapshotAck.roomBytes`. Members of 0.6.0 say nothing. */
+  roomBytes?: number;
 }
 
 /**

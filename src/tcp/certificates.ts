@@ -60,14 +60,16 @@ export function secureOptions({ ca, cert, key }: Certificates): SecureContextOpt
 
 function refusalOf(socket: TLSSocket, id: MemberId, isMember: MemberCheck): string | undefined {
   const certificate = socket.getPeerX509Certificate();
+  // Both sides log the reason, so it must say whose certificate is meant.
+  const subject = `the certificate of ${id}`;
   if (!socket.authorized || certificate === undefined) {
-    return `its certificate is not accepted: ${socket.authorizationError}`;
+    return `${subject} is not accepted: ${socket.authorizationError}`;
   }
   try {
     // Only true counts. An async `isMember` returns a promise, which would let everybody in.
-    return isMember(id, certificate) === true ? undefined : `its certificate does not name ${id}`;
+    return isMember(id, certificate) === true ? undefined : `${subject} does not name ${id}`;
   } catch (cause) {
-    return `its certificate could not be checked: ${messageOf(cause)}`;
+    return `${subject} could not be checked: ${messageOf(cause)}`;
   }
 }
 

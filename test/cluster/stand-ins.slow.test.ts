@@ -133,7 +133,7 @@ test('a stand-in that leads logs no call until it has handed over', async () => 
   await deploy('ab', Hasty);
   await clock.advance(1000);
   const { node } = member('a');
-  const handover = vi.spyOn(node, 'transferLeadership').mockRejectedValue(new Error('not now'));
+  const handover = vi.spyOn(node.owner, 'stepAside').mockRejectedValue(new Error('not now'));
   await lead('a');
   const call = box('a').book(['1A', 'Ann']);
   await clock.advance(200);

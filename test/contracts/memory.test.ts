@@ -222,6 +222,20 @@ describe('the transport suite', () => {
     expect((await failuresOf(transportSuite(make, { reconnectMs: 1 }))).join()).toContain(message);
   });
 
+  test('fails a transport that reports every frame as arriving', async () => {
+    const make = async () => {
+      const pair = await makeTransports();
+      const open = pair.b.open.bind(pair.b);
+      pair.b.open = (self, receive, _gone, arriving) =>
+        open(self, (from, frame) => {
+          arriving(from);
+          receive(from, frame);
+        });
+      return pair;
+    };
+    expect((await failuresOf(transportSuite(make))).join()).toContain('for a frame of one byte');
+  });
+
   test('fails a transport that calls back inside send', async () => {
     const soon = { ...clockOf(new ManualClock()), soon: (callback: () => void) => callback() };
     const make = async () => {

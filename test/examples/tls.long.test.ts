@@ -18,6 +18,6 @@ test('a member is let in with its own certificate only', async ({ skip }) => {
   skip(!hasOpenssl(), 'there is no openssl here to make certificates');
   const { stdout } = await runExample();
   expect(stdout).toContain('ok  three members have committed a command');
-  expect(stdout).toContain('its certificate does not name c');
+  expect(stdout).toContain('the certificate of c does not name c');
   expect(stdout).toContain('ok  c is back, and has everything');
 });

@@ -96,6 +96,11 @@ function sicken(history, kind = 'hung-disk') {
   return set(history, { sickUntilMs: 60_000 });
 }
 
+function prefer(history) {
+  history.plan.features.push('preferred-leaders');
+  return set(history, { rest: history.samples.slice(-2) });
+}
+
 type Change = (history: History) => unknown;
 
 /** The name of a violation, a change that causes it, and a further change that excuses it. */
@@ -265,6 +270,25 @@ const CASES: [string, Change, Change?][] = [
     (h) => sicken(h).elections.push({ host: 'b', atMs: 8 }, { host: 'a', atMs: 9 }),
     (h) => h.elections.pop(),
   ],
+  [
+    'slow-is-not-dead (election)',
+    (h) =>
+      setMembers(set(h, { elections: [{ host: 'b', atMs: 9000 }] }), 'abc', {
+        faults: ['narrow-links'],
+      }),
+    (h) => h.disturbances.push(8000),
+  ],
+  [
+    'leader-stays-near (flapping)',
+    (h) => prefer(h).elections.push(...[...'cacacbca'].map((host, atMs) => ({ host, atMs }))),
+    (h) => h.disturbances.push(4),
+  ],
+  ['leader-stays-near (restless)', (h) => set(prefer(h).rest[1], { term: 2 })],
+  [
+    'leader-stays-near (far)',
+    (h) => set(prefer(h).rest[1], { leader: 'c' }),
+    (h) => h.events.push({ kind: 'transfer-to', atMs: 0 }),
+  ],
   ['no-stray-error (TypeError)', (h) => h.errors.push(failure('TypeError'))],
 ];
 
@@ -272,6 +296,7 @@ const namesIn = (history: History) => violationsIn(history).map(({ name }) => na
 
 test('a history that keeps every promise has no violation, also with a sick member', () => {
   expect(namesIn(soundHistory())).toEqual([]);
+  expect(namesIn(prefer(soundHistory()))).toEqual([]);
   expect(namesIn(sicken(soundHistory()))).toEqual([]);
 });
 

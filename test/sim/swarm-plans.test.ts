@@ -30,8 +30,10 @@ const eventOf = (plan: Plan, kind: string) => plan.events.find((event) => event.
 test('plans have every feature and every kind of event, but none in every plan', () => {
   const plans = Array.from({ length: 40 }, (_, seed) => drawPlan(seed, 'long'));
   expect(eventOf(drawPlan(0, 'replacements'), 'replace-member')).toBeDefined();
-  const kinds = Object.keys(VARIANTS).filter((kind) => !BY_PROFILE_ONLY.includes(kind));
-  for (const name of [...FEATURES, ...kinds]) {
+  expect(eventOf(drawPlan(0, 'links'), 'narrow-links')).toBeDefined();
+  expect(drawPlan(0, 'regions').features).toContain('preferred-leaders');
+  const names = [...FEATURES, ...Object.keys(VARIANTS)];
+  for (const name of names.filter((each) => !BY_PROFILE_ONLY.includes(each))) {
     const { length } = plans.filter((plan) => plan.features.includes(name) || eventOf(plan, name));
     expect(length, name).toBeGreaterThan(0);
     expect(length, name).toBeLessThan(plans.length);

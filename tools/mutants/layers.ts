@@ -114,6 +114,7 @@ const OF_LIVE_QUERIES =
   /^src\/(machines\/live-queries\/|http\/calls\/query-|cluster\/keys\/value-schema)/;
 const OF_APPLICATIONS = /^src\/cluster\/backed-cluster/;
 const OF_SHARING = /^src\/cluster\/(shared-directory\/|rules\/succession)/;
+const OF_REGIONS = /^src\/cluster\/\w+\/(leader-preference|reconnect-watch|certificate-watch)/;
 const SYNC_FOLDERS: readonly string[] = ['src/sync/', 'src/versions/', 'src/conflicts/'];
 
 /**
@@ -132,6 +133,7 @@ export function layersFor({ edits, profile }: Mutant): readonly Layer[] {
   if (edits.some(({ file }) => OF_LIVE_QUERIES.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_APPLICATIONS.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_SHARING.test(file))) return ['shared'];
+  if (edits.some(({ file }) => OF_REGIONS.test(file))) return ['tcp'];
   if (isIn('src/cluster/keys/transactions/')) return ['transactions'];
   if (edits.some(({ file }) => file.startsWith('src/cluster/'))) return ['listed'];
   if (isIn('src/client/') || isIn('src/http/')) return ['http'];
@@ -187,7 +189,14 @@ const TESTS = {
     'test/sim/releases',
     'test/sim/wallet',
   ],
-  tcp: ['test/unit/tcp', 'test/unit/encoding/framing', 'test/contracts/tcp'],
+  tcp: [
+    'test/unit/tcp',
+    'test/unit/encoding/framing',
+    'test/contracts/tcp',
+    'test/cluster/certificate-expiry',
+    'test/cluster/leader-preference',
+    'test/cluster/regions',
+  ],
   sync: ['test/unit/sync', 'test/unit/kv', 'test/unit/versions', 'test/unit/conflicts'],
   services: ['test/unit/services'],
   shared: ['test/cluster/shared-'],

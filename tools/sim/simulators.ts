@@ -40,6 +40,8 @@ export const SIMULATORS: Readonly<Record<string, Simulator>> = {
       [60],
       [30, '--profile', 'archive'],
       [20, '--profile', 'backups'],
+      [10, '--profile', 'links'],
+      [15, '--profile', 'regions'],
       [20, '--profile', 'elections'],
       [20, '--profile', 'replacements'],
       [26, '--profile', 'gray'],

@@ -4,7 +4,8 @@ import { once } from 'node:events';
 import type { Server } from 'node:http';
 import { diskError, diskSystem, makeFolder } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { messageOf } from '../../lib/error-helpers.ts';
+import { formatAddress } from '../../host/index.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
 import { TcpTransport } from '../../tcp/index.ts';
 import type { Endpoints } from '../endpoints.ts';
 import { identityWithoutStore } from '../membership/discovery.ts';
@@ -38,7 +39,7 @@ export async function listenForHttp(
     // Without `exclusive`, other clusters under one primary of node:cluster could share the port.
     await once(server.listen({ ...http, exclusive: true }), 'listening');
   } catch (cause) {
-    const text = `could not listen at ${http.host}:${http.port}: ${messageOf(cause)}`;
+    const text = `could not listen at ${formatAddress(http)}: ${reasonOf(cause)}`;
     throw portError(`${text}. Stop the process that has this port, or change http`, cause);
   }
   return server.on('error', (err) => logger.error({ err }, 'the HTTP server failed'));

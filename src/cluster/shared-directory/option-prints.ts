@@ -45,6 +45,7 @@ export function printOptions(settings: ClusterSettings): OptionPrints {
     peers: sites.peers,
     peerSecret: sites.secrets,
     replicate: sites.namespaces,
+    preferredLeaders: settings.preferredLeaders,
     replaceAfterMs: settings.replaceAfterMs,
     // Earlier releases do not know the option, so its default must look absent.
     ...(!settings.healFromPeers && { healFromPeers: false }),

@@ -1,4 +1,5 @@
 // The requests of a server on which clients may upgrade their connections.
+import type { IncomingMessage } from 'node:http';
 import { isForwarded, nodeHttp, RELAYED_FROM } from '../common/index.ts';
 import { CALLS_PROTOCOL, DIRECT_CONNECTION } from '../protocol/index.ts';
 
@@ -13,10 +14,8 @@ export class UpgradableRequest extends nodeHttp.IncomingMessage {
   /** The constructor of the base class sets it, before a `#private` field would exist. */
   declare private asksForUpgrade: boolean | null;
 
-  /** True if it is from a client, and no proxy has touched it. */
   get isDirect(): boolean {
-    if (RELAYED_FROM in this) return false;
-    return this.headers.connection === DIRECT_CONNECTION && !isForwarded(this);
+    return isDirect(this);
   }
 
   get upgrade(): boolean {
@@ -31,4 +30,10 @@ export class UpgradableRequest extends nodeHttp.IncomingMessage {
   set upgrade(isAsked: boolean | null) {
     this.asksForUpgrade = isAsked;
   }
+}
+
+/** True if the request is from a client, and no HTTP proxy has touched it. */
+export function isDirect(request: IncomingMessage): boolean {
+  if (RELAYED_FROM in request) return false;
+  return request.headers.connection === DIRECT_CONNECTION && !isForwarded(request);
 }

@@ -1,4 +1,6 @@
 // Explains why an HTTP request got no answer, and reads when the next one may be sent.
+import { lookupNote } from '../../host/index.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
 
 /** Returns the message for a request that has failed. `hasAnswered` is about earlier requests. */
 export function noAnswerFrom(url: URL, cause: NodeJS.ErrnoException, hasAnswered: boolean): string {
@@ -9,7 +11,7 @@ export function noAnswerFrom(url: URL, cause: NodeJS.ErrnoException, hasAnswered
   // A TLS server closes the connection, or sends an alert, when it gets plain text.
   const mayBeTls = url.protocol === 'http:' && !hasAnswered && /^(ECONNRESET|HPE_)/.test(code);
   const advice = mayBeTls ? '; the port may expect https:' : '';
-  return `no answer from ${url.origin}: ${message || code}${advice}`;
+  return `no answer from ${url.origin}: ${reasonOf(cause)}${lookupNote(url.hostname)}${advice}`;
 }
 
 /**

@@ -39,3 +39,6 @@ export function sendMessage(
   else socket.write(head);
   socket.write(isCopied ? head : body, written);
 }
+
+/** A response has this header if the member sends `102 Processing` while a request is arriving. */
+export const PROGRESS_HEADER = 'coxswain-progress';

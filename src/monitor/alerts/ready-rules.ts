@@ -1,6 +1,8 @@
 // The built-in alerts. Each has one row, from which the rules for both `AlertManager` and
 // Prometheus are derived, so that they cannot differ.
+
 import { checkOptions, type Rule, type Rules, wholeNumber } from '../../lib/check-arguments.ts';
+import { EXPIRY_NOTICE_MS } from '../certificate-metrics.ts';
 import type { AlertRule } from './alert-rule.ts';
 import { HEARD_MS, SPARE_FROM, WINDOW_MS } from './node-readings.ts';
 
@@ -357,6 +359,17 @@ const CONFIGURATION_RULES: readonly ReadyRule[] = [
       advice: 'The previous tokens stay active: repair the file of tokens, as the log output says.',
     },
     query: 'max by (cluster_name, member) (coxswain_tokens_file_failing)',
+  },
+  {
+    rule: {
+      name: 'certificate-expiring',
+      metric: 'certificate_remaining_ms',
+      when: '<',
+      threshold: EXPIRY_NOTICE_MS,
+      severity: 'warning',
+      advice: "Renew the certificate that the member's log output names.",
+    },
+    query: 'min by (cluster_name, member) (coxswain_certificate_remaining_seconds)',
   },
   {
     rule: {

@@ -4,7 +4,7 @@ import type {
   Candidacy,
   Effect,
   MemberId,
-  RaftEvent,
+  RaftInput,
   RaftState,
   Receive,
   Role,
@@ -57,7 +57,7 @@ export class CoreMeter {
   }
 
   /** After each step, before its effects are run. */
-  stepped(event: RaftEvent, effects: readonly Effect[]): void {
+  stepped(event: RaftInput, effects: readonly Effect[]): void {
     const { candidacy, commit, leader, role, term } = this.#state;
     const isStanding = role === this.#role && candidacy === this.#candidacy;
     // First: what a new leader appends and sends is its own.
@@ -92,7 +92,7 @@ export class CoreMeter {
     }
   }
 
-  #lookAtSnapshot(event: RaftEvent): void {
+  #lookAtSnapshot(event: RaftInput): void {
     const counting = this.#counting;
     if (event.type === 'snapshot-taken' && event.head !== undefined) counting.snapshotsTaken++;
     else if (event.type === 'snapshot-received') counting.snapshotsReceived++;
@@ -140,7 +140,7 @@ export class CoreMeter {
   }
 
   /** Its role is another, or its term, or it stands anew. */
-  #stand(event: RaftEvent): void {
+  #stand(event: RaftInput): void {
     const { candidacy, now, role, term } = this.#state;
     const before = this.#role;
     const isAnew = candidacy !== undefined && candidacy !== this.#candidacy;

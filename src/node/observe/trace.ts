@@ -8,7 +8,7 @@ import type {
   Candidacy,
   Configuration,
   Effect,
-  RaftEvent,
+  RaftInput,
   RaftState,
   Role,
 } from '../../raft/index.ts';
@@ -133,7 +133,7 @@ export class Tracer {
     this.#tell('InitState');
   }
 
-  stepped(event: RaftEvent, effects: readonly Effect[]): void {
+  stepped(event: RaftInput, effects: readonly Effect[]): void {
     const { id } = this.#state;
     if (event.type === 'receive') {
       const { msg, name } = traceMessage(event.message, event.from, id);

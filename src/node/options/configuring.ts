@@ -17,7 +17,12 @@ import {
   type Limits,
   type RaftNodeOptions,
 } from './options.ts';
-import { checkMaxParts, checkSnapshotSettings, snapshotDefaults } from './snapshot-settings.ts';
+import {
+  checkMaxParts,
+  checkSnapshotSettings,
+  snapshotDefaults,
+  withOwnWindow,
+} from './snapshot-settings.ts';
 
 /**
  * Options that `configure` can change, with the same meaning as in `open`.
@@ -82,7 +87,7 @@ const checks: Checks = {
     // As in `open`, `keepEntries` replaces the default of `keepBytes`.
     const isDefault = snapshot.keepBytes === snapshotDefaults(stateMachine).keepBytes;
     const exact = isDefault && given.keepEntries !== undefined ? { keepBytes: 0 } : {};
-    const wanted = { ...snapshot, ...exact, ...defined(given), ...unlimited };
+    const wanted = withOwnWindow({ ...snapshot, ...exact, ...defined(given), ...unlimited }, given);
     return checkMaxParts(checkSnapshotSettings(wanted, maxFrameBytes), stateMachine);
   },
   stall: (given, { electionMinMs, stall }) => {

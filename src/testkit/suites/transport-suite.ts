@@ -28,6 +28,8 @@ interface TransportPair extends TransportsUnderTest {
   /** The calls of `gone` on each side, with the number of frames that had arrived by then. */
   readonly goneAtA: string[];
   readonly goneAtB: string[];
+  /** The calls of `arriving` on both sides. */
+  readonly arrivals: string[];
   readonly reconnectMs: number;
 }
 
@@ -74,6 +76,7 @@ const cases: readonly (readonly [string, (pair: TransportPair) => Promise<void>]
   ['no frame is sent to a peer that setPeers no longer names', followsPeers],
   ['a member that has sent a frame can be answered, even if it is no peer', answersUnknownMembers],
   ['a closed transport neither sends nor receives', staysClosed],
+  ['arriving, if it is called at all, names only the sender of a long frame', reportsLongFrames],
   [
     'a reconnects after b has restarted, if the fixture has reopen',
     (pair) => reconnects(pair, 'a'),
@@ -150,6 +153,23 @@ async function reportsNobody({ a, b, goneAtA, goneAtB, settle }: TransportPair):
   b.send('a', [bytes(2)], 'control');
   await settle();
   expectEqual([...goneAtA, ...goneAtB], [], 'calls of gone()');
+}
+
+async function reportsLongFrames({ a, arrivals, b, settle }: TransportPair): Promise<void> {
+  a.send('b', [bytes(1)], 'control');
+  await settle();
+  expectEqual(arrivals, [], 'calls of arriving() for a frame of one byte');
+  const long = patterned(Math.min(a.supports.maxFrameBytes, 256 * 1024));
+  a.send('b', [long], 'entries');
+  expectEqual(arrivals, [], 'calls of arriving() when send() returns');
+  await settle();
+  const wrong = arrivals.filter((each) => each !== 'a at b');
+  expectEqual(wrong, [], 'calls of arriving() that do not name the sender');
+  a.send('b', [long], 'entries');
+  await b.close();
+  arrivals.length = 0;
+  await settle();
+  expectEqual(arrivals, [], 'calls of arriving() after close()');
 }
 
 async function delivers({ a, atA, atB, b, settle }: TransportPair): Promise<void> {
@@ -279,18 +299,20 @@ async function openBoth(
   const atA: DeliveredFrame[] = [];
   const atB: DeliveredFrame[] = [];
   const [goneAtA, goneAtB]: [string[], string[]] = [[], []];
+  const arrivals: string[] = [];
   const open = (id: 'a' | 'b', received: DeliveredFrame[], gone: string[]) =>
     watch(under[id]).open(
       identity(id, addresses[id]),
       (from, frame) => void received.push({ from, frame }),
       (peer) => void gone.push(`${peer} after ${received.length} frames`),
+      (from) => void arrivals.push(`${from} at ${id}`),
     );
   await open('a', atA, goneAtA);
   await open('b', atB, goneAtB);
   a.setPeers([{ id: 'b', address: addresses.b }]);
   b.setPeers([{ id: 'a', address: addresses.a }]);
   await under.settle();
-  return { ...under, a, b, atA, atB, goneAtA, goneAtB, reconnectMs };
+  return { ...under, a, b, atA, atB, goneAtA, goneAtB, arrivals, reconnectMs };
 }
 
 function identity(id: string, address: string): Identity {

@@ -16,7 +16,7 @@ import {
   type MemberId,
   type Message,
   nextDeadline,
-  type RaftEvent,
+  type RaftInput,
   type RaftOptions,
   type RaftState,
   type Send,
@@ -73,7 +73,7 @@ export interface MemberInit {
   readonly now?: number;
   readonly repairFrom?: number;
   /** Default: `start`. */
-  readonly first?: RaftEvent;
+  readonly first?: RaftInput;
 }
 
 type Sent<T extends Message['type']> = Send & { readonly message: Extract<Message, { type: T }> };
@@ -127,7 +127,7 @@ export class TestMember {
     this.step(init.first ?? { type: 'start' });
   }
 
-  step(event: RaftEvent): readonly Effect[] {
+  step(event: RaftInput): readonly Effect[] {
     const before = summarize(this.state);
     this.effects = [...step(this.state, event, this.now)];
     checkState(this.state);
@@ -139,7 +139,7 @@ export class TestMember {
     return this.effects;
   }
 
-  #recordConfigs(effect: AppendEntries | AcceptEntries, event: RaftEvent): void {
+  #recordConfigs(effect: AppendEntries | AcceptEntries, event: RaftInput): void {
     for (const index of this.configAt.keys()) {
       if (index >= effect.from) this.configAt.delete(index);
     }

@@ -13,9 +13,18 @@ export class Authority {
   readonly certificate: string;
   #issued = 0;
 
-  constructor() {
+  constructor(days = 9) {
     afterAll(() => rmSync(this.folder, { recursive: true, force: true }));
-    const made = ['-keyout', 'ca.key', '-out', 'ca.pem', '-subj', '/CN=authority', '-days', '9'];
+    const made = [
+      '-keyout',
+      'ca.key',
+      '-out',
+      'ca.pem',
+      '-subj',
+      '/CN=authority',
+      '-days',
+      `${days}`,
+    ];
     this.#openssl('req', '-x509', ...NEW_KEY, ...made);
     this.certificate = this.#read('ca.pem');
   }

@@ -32,6 +32,7 @@ export class Talk {
   readonly connection: Connection;
   readonly peer: MemberId;
   opened = 0;
+  arrivals = 0;
   /** The reason of every call of `closed`. */
   readonly closed: (string | undefined)[] = [];
 
@@ -50,6 +51,7 @@ export class Talk {
         refuse: ({ to }) => (to === 'm' ? undefined : 'a wrong number'),
         opened: () => void this.opened++,
         received: (frame) => void this.received.push(Uint8Array.from(frame)),
+        arriving: () => void this.arrivals++,
         closed: (_, reason) => void this.closed.push(reason),
       },
       isDialler ? peer : undefined,

@@ -220,7 +220,7 @@ test('a member is only served if its certificate has its name', async () => {
   const answer = await right.carrier.ask('us', address, Buffer.from('?'), options);
   expect(`${Buffer.from(answer)}`).toBe('eu: ?');
   const wrong = await make('eu/a', ['asia/a']);
-  const message = expect.stringContaining('its certificate does not name eu/a');
+  const message = expect.stringContaining('the certificate of eu/a does not name eu/a');
   await expect(wrong.carrier.ask('us', address, Buffer.from('?'), options)).rejects.toMatchObject({
     code: 'ERR_TRANSPORT',
     message,

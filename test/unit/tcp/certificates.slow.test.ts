@@ -29,12 +29,12 @@ test.each(refused)(
     one.knows(other);
     await until(() => one.faultOf('b') !== undefined && other.logged.length > 0);
     expect(one.faultOf('b')).toContain(why);
-    expect(other.logged[0]).toContain(`the other side refused: its certificate ${why}`);
+    expect(other.logged[0]).toContain(`the other side refused: the certificate of b ${why}`);
     one.knows();
     other.knows(one);
     await until(() => other.faultOf('a') !== undefined);
-    expect(other.faultOf('a')).toContain(`the other side refused: its certificate ${why}`);
-    expect(one.logged.at(-1)).toContain(`its certificate ${why}`);
+    expect(other.faultOf('a')).toContain(`the other side refused: the certificate of b ${why}`);
+    expect(one.logged.at(-1)).toContain(`the certificate of b ${why}`);
     expect([...one.heard, ...other.heard]).toEqual([]);
   },
 );
@@ -89,7 +89,9 @@ test('an id that only resembles a name in the certificate is refused', async () 
   for (const id of ['B', 'b\0', 'b\0b', '', 'y.example', '.example']) {
     const other = (await openParty(id, { tls })).knows(one);
     await until(() => other.faultOf('a') !== undefined);
-    expect(other.faultOf('a')).toMatch(/certificate (does not name|could not be checked: Invalid)/);
+    expect(other.faultOf('a')).toMatch(
+      /certificate of .* (does not name|could not be checked: Invalid)/,
+    );
   }
   await (await openParty('x.example', { tls })).knows(one).reaches(one, 'hello');
 });

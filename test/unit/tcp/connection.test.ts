@@ -136,3 +136,25 @@ describe('signs of life', () => {
     expect(talk.said()).toEqual([]);
   });
 });
+
+test('a frame is reported every 50 ms while it stays incomplete and grows', async () => {
+  const talk = new Talk('a', false).become('open');
+  const frame = messageOf('frame', new Uint8Array(1000));
+  for (let at = 0; at < 900; at += 100) {
+    talk.hear(frame.subarray(at, at + 100));
+    await talk.clock.advance(25);
+  }
+  await talk.clock.advance(500);
+  expect(talk.arrivals).toBe(4);
+});
+
+test('short frames are not reported, even if each read ends within one', async () => {
+  const talk = new Talk('a', false).become('open');
+  const frame = messageOf('frame', new Uint8Array(20));
+  talk.hear(frame.subarray(0, 10));
+  for (let count = 0; count < 5; count++) {
+    await talk.clock.advance(100);
+    talk.hear(frame.subarray(10), frame.subarray(0, 10));
+  }
+  expect([talk.received.length, talk.arrivals]).toEqual([5, 0]);
+});

@@ -34,13 +34,13 @@ test('a certificate from a public authority makes nobody a member', async () => 
   const faults = await faultsIn('NODE_EXTRA_CA_CERTS', (folder) => join(folder, 'ca.pem'));
   expect(faults).toEqual([
     'fault: the other side does not know the secret',
-    expect.stringMatching(/certificate is not accepted|refused/),
+    expect.stringMatching(/certificate of a is not accepted|refused/),
   ]);
 });
 
 test('a process that accepts all certificates still checks who is a member', async () => {
   expect(await faultsIn('NODE_TLS_REJECT_UNAUTHORIZED', () => '0')).toEqual([
     expect.stringMatching(/does not know the secret|unable to verify/),
-    expect.stringMatching(/certificate is not accepted|refused/),
+    expect.stringMatching(/certificate of a is not accepted|refused/),
   ]);
 });

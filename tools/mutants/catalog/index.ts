@@ -28,6 +28,7 @@ import { MACHINES } from './machines.ts';
 import { MANY_KEYS } from './many-keys.ts';
 import { MEMBERSHIP } from './membership.ts';
 import { MERGES } from './merges.ts';
+import { NETWORKS } from './networks.ts';
 import { OUTBOX } from './outbox.ts';
 import { PATCHES } from './patches.ts';
 import { READS_MUTANTS } from './reads.ts';
@@ -85,6 +86,7 @@ export const CATALOG: readonly Mutant[] = [
   ...ARCHIVE,
   ...FILES,
   ...TCP,
+  ...NETWORKS,
   ...KV,
   ...TRANSACTIONS,
   ...MANY_KEYS,

@@ -166,6 +166,8 @@ export class History {
   readonly disturbances: number[] = [];
   /** When a member has become the leader. Samples would miss a leader that lasts a moment. */
   readonly elections: Moment[] = [];
+  /** The start and the end of a quiet time, after leadership has had the time to return. */
+  rest: readonly [Sample, Sample] | undefined;
   readonly starts: Start[] = [];
   /** From the copy of all disks until their return to that copy. */
   readonly rollbacks: Span[] = [];

@@ -5,7 +5,7 @@ import { runCommand, seedsFrom, UsageError, wholeNumber, wholeNumbers } from '..
 import type { Violation } from './checks/promises.ts';
 import type { Plan } from './plans/plan.ts';
 import { describePlan, parsePlan } from './plans/plan-text.ts';
-import { drawPlan, PROFILES, type Profile, profileOf } from './plans/profiles.ts';
+import { BY_NAME_ONLY, drawPlan, PROFILES, type Profile, profileOf } from './plans/profiles.ts';
 import { shrink } from './plans/shrink.ts';
 import { simulateSwarm } from './simulate-swarm.ts';
 
@@ -16,7 +16,7 @@ const usage = `npm run sim -- swarm OPTIONS
   --failures N           with --seeds: stops after N seeds have failed
   --only S,S,…           searches these seeds
   --profile NAME         one of ${PROFILES.join(', ')}
-                         (all but replacements and elections, in turn)
+                         (all but ${BY_NAME_ONLY.join(', ')}, in turn)
   --seed S               replays one seed with its trace
   --plan JSON            replays a plan with its trace
   --shrink TEXT          with --seed or --plan: prints a small plan for the violation with this text

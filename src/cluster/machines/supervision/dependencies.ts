@@ -8,14 +8,7 @@ import type { Notices } from './notices.ts';
 
 export type SupervisedNode = Pick<
   RaftNode<ClusterCommand, unknown>,
-  | 'metrics'
-  | 'owner'
-  | 'propose'
-  | 'relay'
-  | 'status'
-  | 'takeSnapshot'
-  | 'transferLeadership'
-  | 'waitFor'
+  'metrics' | 'owner' | 'propose' | 'relay' | 'status' | 'takeSnapshot' | 'waitFor'
 > & { on(event: 'role', listener: () => void): unknown };
 
 /** The files that the supervision keeps in a member's folder. Each method resolves with a path. */

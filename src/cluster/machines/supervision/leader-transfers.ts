@@ -41,7 +41,7 @@ export class LeaderTransfers {
     this.#notBeforeMs = clock.now() + TRANSFER_MS;
     // If it fails, a later step tries again. Reports of soundness can be stale, so a transfer that
     // rests on them keeps its pause, in case leadership comes back.
-    node.transferLeadership(target, { timeoutMs: TRANSFER_MS }).then(
+    node.owner.stepAside(target, TRANSFER_MS).then(
       () => {
         if (sound === undefined) this.#notBeforeMs = 0;
       },

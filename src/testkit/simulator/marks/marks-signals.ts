@@ -1,12 +1,12 @@
 // Notices the situations of quick elections.
-import type { RaftEvent } from '../../../raft/index.ts';
+import type { RaftInput } from '../../../raft/index.ts';
 import type { Summary } from '../../../raft/internal.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { RecordMark } from './mark-labels.ts';
 
 export function observeSignals(
   before: Summary,
-  event: RaftEvent,
+  event: RaftInput,
   { state }: SimMember,
   say: RecordMark,
 ): void {

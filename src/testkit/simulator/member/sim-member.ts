@@ -9,7 +9,7 @@ import {
   type Effect,
   type MemberId,
   type Message,
-  type RaftEvent,
+  type RaftInput,
   type RaftOptions,
   type RaftState,
   type Send,
@@ -204,7 +204,7 @@ export class SimMember {
     return Math.ceil((localMs * 1000) / this.#clock.rate + this.#frozenUs);
   }
 
-  step(event: RaftEvent, nowUs: number): readonly Effect[] {
+  step(event: RaftInput, nowUs: number): readonly Effect[] {
     const effects = step(this.state, event, this.localMs(nowUs));
     // All effects refer to the log as it is after the reset.
     const reset = effects.findLast((effect) => effect.type === 'write')?.reset;

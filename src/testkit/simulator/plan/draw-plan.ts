@@ -48,7 +48,10 @@ export function drawPlan(seed: number): Plan {
       ...apart.options,
       snapshot: taken.options,
     },
-    network: drawNetwork(draw, heartbeatMs, electionMinMs),
+    network: {
+      ...drawNetwork(draw, heartbeatMs, electionMinMs),
+      ...drawBandwidth(seed, electionMinMs),
+    },
     disk: {
       writeMeanMs: draw.pick([0, 0.1, 1, 1, heartbeatMs / 4, heartbeatMs, electionMinMs]),
       slow: maybe(0.05),
@@ -102,6 +105,12 @@ function drawNetwork(draw: Random, heartbeatMs: number, electionMinMs: number): 
     oneWayRate: maybe(2),
     flapRate: maybe(1),
   };
+}
+
+/** On a narrow link, a long entry takes up to several election timeouts. */
+function drawBandwidth(seed: number, electionMinMs: number): Pick<Plan['network'], 'bytesPerMs'> {
+  const draw = new Random(seed, 'plan of bandwidth');
+  return draw.chance(0.15) ? { bytesPerMs: draw.pick([500, 2000]) / electionMinMs } : {};
 }
 
 function drawAimed(maybe: (most: number) => number): Omit<AimedPlan, 'cutLeader'> {
@@ -198,6 +207,7 @@ function drawSignals(
     falseRate: perTimeout * draw.pick([0, 0.1, 0.5]),
     demandRate: perTimeout * draw.pick([0.1, 1, 5]),
     earlierBuilds: [...Array(MAX_MEMBERS).keys()].filter(() => draw.chance(earlier)),
+    falseArrivals: draw.chance(0.75) ? 0 : draw.pick([0.02, 0.5]),
   };
 }
 

@@ -31,6 +31,7 @@ export function drawSnapshots(
       maxHeldBytes: draw.pick([0, 500, never, never]),
       chunkBytes,
       maxInflightChunks: draw.integer(1, 4),
+      maxInflightBytes: new Random(seed, 'wide windows').chance(0.2) ? 8 * chunkBytes : 0,
       maxBytesPerSec: draw.chance(0.6) ? never : (chunkBytes * maxChunks * 1000) / slowestMs,
     },
     plan: {

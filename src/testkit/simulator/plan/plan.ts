@@ -41,6 +41,8 @@ export interface NetworkPlan {
   readonly oneWayRate: number;
   /** A link goes down and up again and again. */
   readonly flapRate: number;
+  /** What each link carries of entries and snapshots. Default: no limit. */
+  readonly bytesPerMs?: number | undefined;
 }
 
 /** The speed and faults of the disks in a simulated run. */
@@ -194,6 +196,8 @@ export interface SignalsPlan {
   readonly falseRate: number;
   /** A member begins or ceases to want the lease. */
   readonly demandRate: number;
+  /** The chance that a message, even a lost one, makes either side see bytes from the other. */
+  readonly falseArrivals?: number;
   /** The members that get no signals, never waive a lease, and promise in spite of a waiver. */
   readonly earlierBuilds: readonly number[];
 }
@@ -248,7 +252,8 @@ export interface WorkloadPlan {
  * - `snapshots`: they are taken far too often, arrive damaged or cannot be stored, and state
  *   machines diverge.
  * - `stalls`: members that notice that they are stalled.
- * - `signals`: quick elections, after true and false signals that a leader is gone.
+ * - `signals`: quick elections, after true and false signals that a leader is gone, and true and
+ *   false reports of arriving bytes.
  */
 export type FaultFamily =
   | 'network'
@@ -299,7 +304,14 @@ export function withoutFamily(plan: Plan, family: FaultFamily): Plan {
   const { aimed, clock, disk, network, process } = plan;
   switch (family) {
     case 'network': {
-      const calm = { ...network, loss: 0, repeat: 0, replay: 0, clogRate: 0 };
+      const calm = {
+        ...network,
+        loss: 0,
+        repeat: 0,
+        replay: 0,
+        clogRate: 0,
+        bytesPerMs: undefined,
+      };
       return { ...plan, network: calm };
     }
     case 'partition':

@@ -1,7 +1,8 @@
-// What transports and drivers tell the members for quick elections: that a member seems gone, and
-// whether anybody uses the lease. Members of an earlier build are told neither, and ignore waivers.
-import type { Message, RaftEvent } from '../../../raft/index.ts';
-import type { SimMember } from '../member/sim-member.ts';
+// What transports and drivers tell the members: that a member seems gone, that its bytes arrive,
+// and whether anybody uses the lease. Members of an earlier build are told none of that, and ignore
+// waivers.
+import type { Message, RaftInput } from '../../../raft/index.ts';
+import type { Envelope, SimMember } from '../member/sim-member.ts';
 import type { Link, SignalFamily, SignalFault } from '../plan/faults.ts';
 import type { Plan } from '../plan/plan.ts';
 import { Random } from '../plan/random.ts';
@@ -12,11 +13,12 @@ export interface SignalSite {
   readonly members: readonly SimMember[];
   readonly nowUs: number;
   schedule(inUs: number, what: Happening): void;
-  tell(member: SimMember, event: RaftEvent): void;
+  tell(member: SimMember, event: RaftInput): void;
 }
 
 export class Signals {
   readonly #site: SignalSite;
+  #arrivals: Random | undefined;
 
   constructor(site: SignalSite) {
     this.#site = site;
@@ -55,6 +57,25 @@ export class Signals {
     this.#tellIn(inUs, member, { type: 'peer-gone', id });
   }
 
+  /** Reports the bytes of a message that occupies its link for that time, and some false ones. */
+  travels({ from, to }: Envelope, startUs: number, endUs: number): void {
+    const { members, nowUs, plan } = this.#site;
+    const [sender, receiver] = [members[from], members[to]];
+    if (plan.signals === undefined || sender === undefined || receiver === undefined) return;
+    const report = (inUs: number, member: SimMember, { id }: SimMember) =>
+      this.#tellIn(inUs, member, { type: 'arriving', from: id });
+    const everyUs = 1000 * plan.options.heartbeatMs;
+    const lastUs = Math.min(endUs, 1000 * plan.durationMs);
+    for (let atUs = startUs + everyUs; atUs < lastUs; atUs += everyUs) {
+      report(atUs - nowUs, receiver, sender);
+    }
+    this.#arrivals ??= new Random(plan.seed, 'false arrivals');
+    const { falseArrivals = 0 } = plan.signals;
+    if (!this.#arrivals.chance(falseArrivals)) return;
+    if (this.#arrivals.chance(0.5)) report(0, sender, receiver);
+    else report(0, receiver, sender);
+  }
+
   draw(family: SignalFamily, draw: Random): SignalFault {
     const { members, plan } = this.#site;
     const leaders = members.filter(({ state, up }) => up && state.role === 'leader');
@@ -83,7 +104,7 @@ export class Signals {
     }
   }
 
-  #tellIn(inUs: number, member: SimMember, event: RaftEvent): void {
+  #tellIn(inUs: number, member: SimMember, event: RaftInput): void {
     if (!member.up || !this.isQuick(member)) return;
     this.#site.schedule(Math.ceil(inUs) + 1, { type: 'told', member, life: member.life, event });
   }

@@ -1,5 +1,6 @@
 // The links between the members. Each direction has its own delay, loss and cuts. What happens to a
 // message is decided when it is sent. Cuts are checked again when it would arrive.
+import type { Envelope } from '../member/sim-member.ts';
 import type { NetworkPlan } from '../plan/plan.ts';
 import { Random } from '../plan/random.ts';
 
@@ -9,6 +10,7 @@ export class SimNetwork {
   readonly #links: readonly Random[];
   readonly #cut: Uint8Array;
   readonly #clogUntilUs: Float64Array;
+  readonly #freeAtUs: Float64Array;
   #calm = false;
   #calmDelayUs = 0;
 
@@ -19,6 +21,20 @@ export class SimNetwork {
     this.#links = links.map((link) => new Random(seed, `link ${link}`));
     this.#cut = new Uint8Array(size * size);
     this.#clogUntilUs = new Float64Array(size * size);
+    this.#freeAtUs = new Float64Array(size * size);
+  }
+
+  /** Queues a message on its link, and returns when its first and its last byte leave. */
+  occupy({ entries, from, message, to }: Envelope, nowUs: number): readonly [number, number] {
+    const { bytesPerMs } = this.#plan;
+    if (!bytesPerMs || this.#calm || this.isCut(from, to)) return [nowUs, nowUs];
+    const link = from * this.#size + to;
+    const chunkBytes = message.type === 'snapshot-chunk' ? message.until - message.from : 0;
+    const bytes = entries.reduce((sum, { size }) => sum + size, chunkBytes);
+    const startUs = Math.max(nowUs, this.#freeAtUs[link] ?? 0);
+    const endUs = startUs + Math.ceil((1000 * bytes) / bytesPerMs);
+    this.#freeAtUs[link] = endUs;
+    return [startUs, endUs];
   }
 
   /** The times at which the copies of a message arrive; none when it is lost. */

@@ -40,7 +40,11 @@ describe('settings of snapshots', () => {
   it('reach the core as numbers: no limit is the largest', () => {
     const { maxBytesPerSec, ...rest } = snapshotOptions(defaultSnapshotSettings);
     expect(maxBytesPerSec).toBe(Number.MAX_SAFE_INTEGER);
-    expect(rest).toEqual({ ...defaultSnapshotSettings, maxKeptBytes: 32 * 1024 * 1024 });
+    expect(rest).toEqual({
+      ...defaultSnapshotSettings,
+      maxKeptBytes: 32 * 1024 * 1024,
+      maxInflightBytes: 8 * 1024 * 1024,
+    });
     expect(snapshotOptions({ ...defaultSnapshotSettings, maxBytesPerSec: 7 })).toMatchObject({
       maxBytesPerSec: 7,
     });

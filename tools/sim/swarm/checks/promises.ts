@@ -4,6 +4,7 @@ import * as availability from './availability.ts';
 import * as background from './background-work.ts';
 import type { Check } from './check.ts';
 import * as data from './data.ts';
+import * as leadership from './leadership.ts';
 import * as recovery from './recovery.ts';
 import * as sickness from './sick-members.ts';
 
@@ -41,6 +42,8 @@ export const PROMISES: Readonly<Record<string, Check>> = {
   'healthy-go-on': sickness.healthyGoOn,
   'locks-are-kept': sickness.locksAreKept,
   'sick-step-aside': sickness.sickStepAside,
+  'slow-is-not-dead': leadership.slowIsNotDead,
+  'leader-stays-near': leadership.leaderStaysNear,
   'no-stray-error': ({ errors }) => errors.map(({ code, message }) => [code, message]),
 };
 

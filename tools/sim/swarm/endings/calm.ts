@@ -4,6 +4,7 @@ import { callsOf, readState } from '../application/machines.ts';
 import type { Order } from '../application/shop.ts';
 import { beyondHealingFromMs } from '../checks/excuses.ts';
 import { NEVER, type State, type Turn } from '../history.ts';
+import { PREFERRED } from '../plans/plan.ts';
 import { BACKUP_EVERY_MS, SCRUB_EVERY_MS } from '../world/member-options.ts';
 import type { Sampler } from '../world/sampler.ts';
 import type { World } from '../world/world.ts';
@@ -15,6 +16,9 @@ const NOTICE_MS = 4000;
 /** The work counts as stuck after this long without any progress. */
 const STUCK_MS = 150_000;
 const POLL_MS = 3000;
+/** A leader's third transfer to a preferred member waits for 160 s. */
+const RETURN_MS = 200_000;
+const REST_MS = 20_000;
 
 export async function playCalm(world: World, sampler: Sampler): Promise<void> {
   const { history } = world;
@@ -44,6 +48,7 @@ export async function playCalm(world: World, sampler: Sampler): Promise<void> {
   // Without a final state, most checks have nothing to read, so `recovers` must see a relapse.
   if (!(await world.until(isWhole, RECOVERY_MS))) return recordCalm();
   if (hasTally) history.finalTallyVersion = tallyVersion();
+  if (world.has('preferred-leaders')) await restNear(world, sampler);
   const states = new Map<string, State>();
   for (const { id, process } of world.everyone) {
     if (process?.cluster !== undefined) states.set(id, await readState(process.cluster));
@@ -51,6 +56,13 @@ export async function playCalm(world: World, sampler: Sampler): Promise<void> {
   // Live queries need a moment for the last change.
   await world.wait(POLL_MS);
   history.final = { states, version: world.deployment.build.version };
+}
+
+async function restNear(world: World, sampler: Sampler): Promise<void> {
+  await world.until(() => PREFERRED.includes(world.leader?.id ?? ''), RETURN_MS);
+  const first = sampler.take();
+  await world.wait(REST_MS);
+  world.history.rest = [first, sampler.take()];
 }
 
 function hasResumed(world: World, sinceMs: number): boolean {

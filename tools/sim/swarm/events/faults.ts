@@ -13,6 +13,9 @@ const RENAME_WAIT_MS = 20_000;
 const MOST_RENAMES = 6;
 const LOAD_BYTES = 192 * 1024;
 const LOAD_PAUSE_MS = 200;
+/** `LOAD_BYTES` then take longer than any election timeout. */
+const NARROW_BYTES_PER_SEC = 64 * 1024;
+const ARRIVALS_MS = 200;
 
 export const FAULT_HANDLERS = {
   crash: async (strike) => {
@@ -51,6 +54,15 @@ export const FAULT_HANDLERS = {
     if (strike.host.faults.includes('lossy-network')) return;
     Object.assign(network, { drop: 0, duplicate: 0 });
   },
+  'narrow-links': async (strike) => {
+    const { everyone, network } = strike.world;
+    network.bytesPerSec = NARROW_BYTES_PER_SEC;
+    void writeSlowValue(strike);
+    await Promise.all(everyone.map((host) => during({ ...strike, host })));
+    if (!strike.host.faults.includes('narrow-links'))
+      network.bytesPerSec = Number.POSITIVE_INFINITY;
+  },
+  'false-arrivals': (strike) => during(strike, () => void reportFalseArrivals(strike)),
   'slow-disk': slowDownSyncs,
   'very-slow-disk': slowDownSyncs,
   'hung-disk': (strike) => {
@@ -144,6 +156,19 @@ async function writeLargeValues(world: World, forMs: number): Promise<void> {
     const keys = world.leader?.process?.cluster?.keys('files');
     keys?.set(String(written), value, { timeoutMs: LOAD_PAUSE_MS }).catch(ignoreFailedCall);
     await world.wait(LOAD_PAUSE_MS);
+  }
+}
+
+async function writeSlowValue({ event, random, world }: Strike<Fault>): Promise<void> {
+  await world.wait(event.forMs / 2);
+  const keys = random.pick(world.members).process?.cluster?.keys('files');
+  keys?.set(`slow-${event.seed}`, 'x'.repeat(LOAD_BYTES)).catch(ignoreFailedCall);
+}
+
+async function reportFalseArrivals({ host, world }: Strike<Fault>): Promise<void> {
+  while (host.faults.includes('false-arrivals')) {
+    for (const { id } of world.members) host.process?.loop.arriving?.(id);
+    await world.wait(ARRIVALS_MS);
   }
 }
 

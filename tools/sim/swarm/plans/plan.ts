@@ -33,6 +33,7 @@ export const FEATURES = [
   'point-in-time',
   'damaged-backup',
   'writes-after-restore',
+  'preferred-leaders',
 ] as const;
 
 const PLAIN = [''] as const;
@@ -61,6 +62,8 @@ export const FAULTS = {
   isolate: PLAIN,
   'cut-link': PLAIN,
   'lossy-network': PLAIN,
+  'narrow-links': PLAIN,
+  'false-arrivals': PLAIN,
   'slow-disk': [200, 400, 900],
   'very-slow-disk': [1200, 2500],
   'hung-disk': PLAIN,
@@ -119,8 +122,17 @@ export interface Plan {
   readonly events: readonly PlannedEvent[];
 }
 
-/** Only a profile that is chosen by name has these kinds, so they change no other seed's plan. */
-export const BY_PROFILE_ONLY: readonly Kind[] = ['replace-member', 'very-slow-disk'];
+/** Only a profile that is chosen by name has these, so they change no other seed's plan. */
+export const BY_PROFILE_ONLY: readonly (Feature | Kind)[] = [
+  'replace-member',
+  'very-slow-disk',
+  'narrow-links',
+  'false-arrivals',
+  'preferred-leaders',
+];
+
+/** The members that the feature `preferred-leaders` names. */
+export const PREFERRED: readonly string[] = ['a', 'b'];
 
 /** These kinds concern the whole cluster, and ignore their target. */
 export const CLUSTER_WIDE: readonly Kind[] = [
@@ -129,6 +141,7 @@ export const CLUSTER_WIDE: readonly Kind[] = [
   'toggle-archive',
   'idle',
   'lossy-network',
+  'narrow-links',
   'roll-back-disks',
   'store-down',
   'store-hangs',

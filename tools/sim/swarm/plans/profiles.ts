@@ -192,12 +192,37 @@ const CHOICES = {
     targets: ['leader'],
     durationsMs: [3000, 20_000, 90_000],
   },
+  links: {
+    ...NARROW,
+    sizes: [3, 3, 5],
+    often: ['locks'],
+    required: [['narrow-links']],
+    kinds: ['false-arrivals', 'isolate', 'crash', 'freeze', 'lost-disk'],
+    eventCount: [0, 3],
+    targets: ['leader', 'follower', 'same'],
+    durationsMs: [8000, 20_000, 20_000],
+  },
+  regions: {
+    ...NARROW,
+    sizes: [3, 3, 3, 5],
+    always: ['preferred-leaders'],
+    often: ['latency', 'machine'],
+    required: [
+      ['slow-disk', 'hung-disk', 'low-disk', 'clock-step'],
+      ['release', 'restart'],
+    ],
+    kinds: ['slow-disk', 'crash', 'isolate', 'cut-link', 'transfer-to', 'false-arrivals'],
+    eventCount: [0, 2],
+    targets: ['leader', 'leader', 'follower'],
+    durationsMs: [3000, 20_000, 50_000],
+  },
 } satisfies Record<string, Choices>;
 
 export type Profile = keyof typeof CHOICES | 'gray';
 export const PROFILES = [...Object.keys(CHOICES), 'gray'] as readonly Profile[];
+export const BY_NAME_ONLY: readonly Profile[] = ['replacements', 'elections', 'links', 'regions'];
 /** Another profile here would change the profile of most seeds. */
-const IN_TURN = PROFILES.filter((profile) => profile !== 'replacements' && profile !== 'elections');
+const IN_TURN = PROFILES.filter((profile) => !BY_NAME_ONLY.includes(profile));
 
 /** A shorter idle time would not differ from the pause between two calls. */
 const IDLE_MS = [20_000, 40_000];
@@ -217,7 +242,8 @@ export function drawPlan(seed: number, profile: Profile): Plan {
   const features = FEATURES.filter(
     (each) =>
       always.includes(each) ||
-      new Random(seed, `${profile} ${each}`).chance(often.includes(each) ? 0.5 : otherShare),
+      (!BY_PROFILE_ONLY.includes(each) &&
+        new Random(seed, `${profile} ${each}`).chance(often.includes(each) ? 0.5 : otherShare)),
   );
   const events = drawEvents(choices, random);
   if (background !== undefined) {

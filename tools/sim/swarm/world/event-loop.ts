@@ -6,6 +6,8 @@ import type { SeededClock } from '../../../../src/host/index.ts';
 import type { Random } from '../../../../src/testkit/simulator/plan/random.ts';
 
 export class EventLoop implements Clock, SeededClock {
+  /** Tells the member that bytes from another one are arriving. */
+  arriving: ((from: string) => void) | undefined;
   readonly #trueClock: Clock;
   readonly #offsetMs: () => number;
   readonly #random: Random;
@@ -70,10 +72,12 @@ export class EventLoop implements Clock, SeededClock {
   gate(transport: Transport): Transport {
     return {
       supports: transport.supports,
-      open: async (self, receive) => {
+      open: async (self, receive, _gone, arriving) => {
         // The promises of a process that has ended may still run, and must reach nobody.
         if (this.#hasEnded) return;
-        await transport.open(self, (from, frame) => this.whenFree(() => receive(from, frame)));
+        this.arriving = (from) => this.whenFree(() => arriving?.(from));
+        const take: typeof receive = (from, frame) => this.whenFree(() => receive(from, frame));
+        await transport.open(self, take, undefined, this.arriving);
       },
       send: (to, parts, lane) => {
         if (this.blockedMs === 0) return transport.send(to, parts, lane);

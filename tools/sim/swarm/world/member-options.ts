@@ -1,6 +1,7 @@
 // The options of `openCluster` for the features of a plan. Periods and sizes are small, so that
 // snapshots, scrubbing and backups happen several times in a simulated minute.
 import type { ClusterOptions } from '../../../../src/cluster/index.ts';
+import { PREFERRED } from '../plans/plan.ts';
 import type { Environment, WorldSetup } from './environment.ts';
 import type { EventLoop } from './event-loop.ts';
 
@@ -30,6 +31,9 @@ export function memberOptions(world: Environment, id: string, loop: EventLoop): 
     data: id,
     name: deployment.name,
     members: deployment.memberIds.map(memberOf),
+    preferredLeaders: deployment.memberIds.filter(
+      (each) => world.has('preferred-leaders') && PREFERRED.includes(each),
+    ),
     backups: deployment.hasBackups ? backups : undefined,
     node: { seed: Math.floor(loop.random() * 2 ** 32), ...tuning.node },
   };
