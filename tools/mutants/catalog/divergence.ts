@@ -145,8 +145,8 @@ export const DIVERGENCE: readonly Mutant[] = [
     edits: [
       {
         file: UPGRADES,
-        find: '      if (said === undefined || !this.#isValid(said)) return;\n',
-        replace: '      if (said === undefined || !this.#isValid(said)) continue;\n',
+        find: '      if (said === undefined) return;\n',
+        replace: '      if (said === undefined) continue;\n',
       },
     ],
   },
