@@ -17,7 +17,7 @@ const DATABASES = 'test/databases/**/*.test.ts';
 
 /** The tests of rules that depend on the version of the keys. */
 const VERSIONED_RULES = [
-  'test/released/{first-rules.slow,kept-tables.slow,outbox,transactional.slow}.test.ts',
+  'test/released/{first-rules.slow,kept-tables.slow,outbox,tracker.slow,transactional.slow}.test.ts',
   'test/cluster/{declared-shape,large-map-indexes,outbox-control}.slow.test.ts',
   'test/unit/machines/defined/{large-map-{indexes,ranges},nested-updates,outbox-revised}.test.ts',
 ];

@@ -7,7 +7,9 @@ const MISUSES: readonly unknown[] = ['ERR_INVALID_OPTION', 'ERR_COMMAND_ENCODING
 /** Also true for errors that some programs throw on purpose, so use it only for log output. */
 export function mayBeBug(thrown: unknown): thrown is Error {
   const { code, name } = Object(thrown);
-  if (name === 'CoxswainError') return MISUSES.includes(code);
+  // A stale cursor is the caller's mistake.
+  if (name === 'CoxswainError')
+    return MISUSES.includes(code) && Object(thrown).data?.option !== 'cursor';
   return (
     isLikelyBug(thrown) || name === 'RangeError' || name === 'SyntaxError' || name === 'URIError'
   );

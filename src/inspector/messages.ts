@@ -197,7 +197,7 @@ export interface MachineSample extends Pick<CardSample, 'level' | 'text' | 'todo
   /** The outcome of the last comparison, in words, and the time since then. */
   readonly compared: string;
   readonly comparedAgeMs?: number | undefined;
-  /** Those with errors come first. */
+  /** Those with errors come first, and then those that have taken the most time. */
   readonly calls: TruncatedList<CallSample>;
 }
 
@@ -206,6 +206,8 @@ export interface CallSample {
   readonly name: string;
   readonly calls: number;
   readonly errors?: number | undefined;
+  readonly totalMs?: number | undefined;
+  readonly longestMs?: number | undefined;
   readonly lastError?: string | undefined;
   readonly errorAgeMs?: number | undefined;
 }

@@ -2,8 +2,11 @@
 import { ManualClock } from 'coxswain/testkit';
 import { afterEach, expect, test, vi } from 'vitest';
 import { Additions } from '../../src/machines/defined/additions/additions.ts';
+import { IndexAdditions } from '../../src/machines/defined/additions/index-additions.ts';
 import { MapIndex } from '../../src/machines/defined/large-map/map-index.ts';
 import { CITY, EMAIL, openShop, shopWith } from '../support/cluster/growing-shop.ts';
+import { releasing } from '../support/cluster/releasing.ts';
+import { ISSUES, trackerWith, unique } from '../support/cluster/tracker.ts';
 import { freeAddress, listOf, open, PATIENTLY } from '../support/open-cluster/members.ts';
 
 afterEach(() => vi.restoreAllMocks());
@@ -76,14 +79,16 @@ test('a write to a table that gains a unique index waits, and is then checked', 
 });
 
 test('the leader adds an index only when no follower is still building it', async () => {
-  const { box, clock, failureOf, finish, lead, run } = await building(CITY, { size: 3 }, 'bc');
+  const { box, clock, finish, lead, run, told } = await building(CITY, { size: 3 }, 'bc');
   await lead('b');
   finish();
   await clock.advance(3000);
-  const early = await failureOf(box('b').inCity('Oslo', { timeoutMs: 500 }));
-  expect(early).toMatchObject({ retryable: true, message: expect.stringMatching(/being built/) });
+  expect(await run(box('b').inCity('Oslo'))).toBe(2);
+  expect(told(/has gained/)).toEqual([]);
   finish();
   expect(await run(box('c').inCity('Oslo'))).toBe(2);
+  await clock.advance(1000);
+  expect(told(/has gained/)).toHaveLength(3);
 });
 
 test('an addition gets past a queue that is full of calls which wait for it', async () => {
@@ -135,4 +140,20 @@ test('the first calls over HTTP see the additions, which are logged and counted'
     'the index "city" on state.users',
     'the index "email" on state.users',
   ]);
+});
+
+test('an edited index answers before it is stored, and the old one refuses nothing', async () => {
+  const cluster = await releasing(trackerWith({ parent: unique('org') }), { size: 1 });
+  const { box, clock, deploy, failureOf, run } = cluster;
+  await run(box('a').put(ISSUES));
+  const held = vi.spyOn(IndexAdditions.prototype, 'due').mockReturnValue([]);
+  await deploy('a', trackerWith({ parent: 'project' }));
+  const range = { index: 'parent', equals: 2 };
+  expect((await failureOf(box('a').refill(range))).message).toBe('only');
+  expect(await run(box('a').find(range))).toEqual(['ours']);
+  const put = box('a').put([['second', { org: 1, project: 2 }]]);
+  await clock.advance(1000);
+  held.mockRestore();
+  await run(put);
+  expect(await run(box('a').list(range))).toEqual(['ours', 'second']);
 });

@@ -26,7 +26,7 @@ test('the first new leader creates additions, and a rollback loses none of them'
   const watched = watch.next();
   const refusal = { code: 'ERR_VERSION_UNSUPPORTED', retryable: true };
   const early = await run(Promise.allSettled([box('b').inCity('Oslo'), box('b').field('seed')]));
-  expect(early).toMatchObject([{ reason: refusal }, { reason: refusal }]);
+  expect(early).toMatchObject([{ value: 2 }, { reason: refusal }]);
   await lead('b');
   expect(await run(Promise.all([box('w1').bill(), box('w1').bill()]))).toEqual([1001, 1002]);
   expect((await run(watched)).value).toBe(2);
@@ -125,10 +125,10 @@ test('without strict, each start warns of a missing field and index', async () =
   expect(said(/email.* on state.users is declared, but not stored/)).toHaveLength(2);
 });
 
-test('an index with other fields under its old name causes a warning', async () => {
+test('a table of another kind causes a warning, and an edited index causes none', async () => {
   const { deploy, said } = await openShop({ size: 1 }, shopWith(CITY));
   await deploy('a', shopWith({ city: 'email' }, { seen: new Set() }));
-  expect(said(/city.* is stored with other options/)).toHaveLength(1);
+  expect(said(/city.* is stored with other options/)).toEqual([]);
   expect(said(/state.seen is declared as set, but stored as array/)).toHaveLength(1);
 });
 

@@ -163,7 +163,7 @@ legacyTest(
   },
 );
 
-test('a failed trial does not hold up a later version that corrects the state', async () => {
+test('only in a legacy machine can a later version correct a refused migration', async () => {
   const { box, clock, deploy, lead, run, said } = await releasing(First);
   const Third = second({
     previous: Careless,
@@ -176,5 +176,5 @@ test('a failed trial does not hold up a later version that corrects the state', 
   expect(said(/migration to version 2 has failed/)).not.toEqual([]);
   await deploy('bc', Third);
   await clock.advance(3000);
-  expect(await run(box('a').paid())).toBe(2);
+  expect(await run(box('a').paid())).toBe(IS_LEGACY ? 2 : 0);
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { openCluster } from 'coxswain/cluster';
 import { expect, test } from 'vitest';
-import { defineInMode, legacyTest } from '../support/machine-mode.ts';
+import { defineInMode, IS_LEGACY, legacyTest } from '../support/machine-mode.ts';
 import {
   freeAddress,
   onManualClock,
@@ -80,7 +80,11 @@ legacyTest(
 
 test.each([
   ['lacks the machine', {}, /'shop', but the option machines lacks it/],
-  ['has none of its commands', { shop: shopOf({ note: () => 1 }) }, /has the commands order/],
+  [
+    'has none of its commands',
+    { shop: shopOf({ note: () => 1 }, IS_LEGACY ? {} : { state: () => ({ notes: [] }) }) },
+    /has the commands order/,
+  ],
 ])('a start is refused before anything is written if the code %s', async (_, machines, message) => {
   const data = tempFolder();
   const first = await start(data, { shop: One });

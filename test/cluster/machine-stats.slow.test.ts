@@ -1,8 +1,8 @@
 // What the inspector and `/metrics` of `openCluster` say about the custom machines.
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { ask, listen, stream, until } from '../support/http/served.ts';
 import { defineInMode, IS_LEGACY, legacyTest } from '../support/machine-mode.ts';
-import { onManualClock } from '../support/open-cluster/members.ts';
+import { onManualClock, recordingLogger } from '../support/open-cluster/members.ts';
 
 const Shop = defineInMode({
   state: () => ({ items: [] as unknown[] }),
@@ -157,3 +157,33 @@ test.each([false, true])(
     expect(await verdict()).toBe('good: It works normally.');
   },
 );
+
+test('a metric, the log output and the inspector name the slow command', async () => {
+  const work = (_, ms) => void vi.spyOn(clock, 'now').mockReturnValueOnce(clock.now() + ms);
+  const box = defineInMode({
+    state: () => ({}),
+    commands: { quick() {}, work },
+    queries: { look: work },
+  });
+  const { lines, logger } = recordingLogger();
+  const { clock, cluster, settled } = await onManualClock(0, { machines: { box }, logger });
+  const calls = cluster.machines.box;
+  await settled(Promise.all([calls.work(2000), calls.quick(), calls.work(1000), calls.look(50)]));
+  const { url } = await listen(cluster.handler);
+  const { text } = await ask(url, 'GET /metrics');
+  const seconds = Array.from(
+    text.matchAll(/call_seconds_total.*call="(\w+)"\} (.*)/g),
+    ([, name, value]) => `${name} ${value}`,
+  );
+  expect(seconds).toEqual(['quick 0', 'work 3', 'look 0.05']);
+  expect(JSON.stringify(lines).match(/'\w+' of [^"]* for \d+ ms/g)).toEqual([
+    "'work' of the machine 'box' has blocked the event loop for 2000 ms",
+  ]);
+  const events = await stream(url, '/inspector/events');
+  const report = JSON.parse(await until(() => /event: report\ndata: (.*)\n/.exec(events.text)[1]));
+  expect(report.machines.shown[0].calls.shown[0]).toMatchObject({
+    name: 'work',
+    totalMs: 3000,
+    longestMs: 2000,
+  });
+});

@@ -64,6 +64,33 @@ export function migrationTo(code: CodePrints, version: number): string {
   return running.version === version ? (running.migration ?? '') : '';
 }
 
+/**
+ * The transactional version that starts after the active one. None is skipped, so that each
+ * migration is checked by its own constraints. Only a new machine begins at the common version.
+ */
+export function nextVersionIn(code: CodePrints, active: number, common: number): number {
+  if (active === 0 || active >= common) return common;
+  const { transactional, version } = printsFor(code, active + 1);
+  if (version <= active || version >= common) return common;
+  return transactional ? version : nextVersionIn(code, version, common);
+}
+
+/**
+ * True if the `migrate` that leads to the active version was added or edited. Another bundler
+ * changes the text of most functions, so a change to most of them says nothing.
+ */
+export function isMigrationEdited(earlier: CodePrints, later: CodePrints, active: number): boolean {
+  const [before, after] = [migrationTo(earlier, active), migrationTo(later, active)];
+  if (after === '' || after === before) return false;
+  if (before === '') return typeof printsFor(earlier, active).previous === 'object';
+  const areEqual = [active - 1, active].flatMap((version) => {
+    const now = printsOf(printsFor(later, version));
+    const kept = [...printsOf(printsFor(earlier, version))].filter(([label]) => now.has(label));
+    return kept.map(([label, print]) => now.get(label) === print);
+  });
+  return 2 * areEqual.filter(Boolean).length >= areEqual.length;
+}
+
 /** The names of the commands in all of its definitions. */
 export function commandsIn({ commands, previous }: CodePrints): readonly string[] {
   const earlier = typeof previous === 'object' ? commandsIn(previous) : [];
@@ -132,6 +159,10 @@ function printsOf({ commands, outbox = [], timers = [] }: CodePrints): ReadonlyM
 
 /** True if the later code has none of the earlier commands, so it is another program's. */
 export function isOtherMachine(earlier: CodePrints, later: CodePrints): boolean {
+  // A transactional machine may change all its commands, so a field identifies it too. A state that
+  // is itself a table lists only its class, in brackets.
+  const isShared = (field: string) => !field.startsWith('[') && later.fields?.includes(field);
+  if (earlier.transactional && earlier.fields?.some(isShared)) return false;
   const kept = commandsIn(later);
   const isKept = ([name]: CodePrints['commands'][number]) => kept.includes(name);
   return earlier.commands.length > 0 && !earlier.commands.some(isKept);

@@ -145,9 +145,12 @@ function indexFault(
   );
 }
 
-function callsFor([name, fields, unique]: IndexDefinition, found: readonly IndexDefinition[]) {
+function callsFor(
+  [name, fields, unique, nulls]: IndexDefinition,
+  found: readonly IndexDefinition[],
+) {
   if (name === null) return 'setSorted(true)';
-  const add = `addIndex(${shownKey(name)}, ${JSON.stringify({ fields, unique })})`;
+  const add = `addIndex(${shownKey(name)}, ${JSON.stringify({ fields, unique, nulls })})`;
   return found.some(([other]) => other === name) ? `dropIndex(${shownKey(name)}) and ${add}` : add;
 }
 

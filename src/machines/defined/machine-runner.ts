@@ -7,9 +7,17 @@ export interface StepFailure {
   readonly error: unknown;
 }
 
+/** Times one function after another. */
+export interface CallStopwatch {
+  start(): void;
+  stop(kind: 'command' | 'query' | FiredKind, name: string): void;
+}
+
 /** What `openCluster` gives a machine that it runs. */
 export interface MachineRunner {
   readonly name: string;
+  /** Members of 0.6.0 and earlier lack it. */
+  readonly stopwatch?: CallStopwatch;
   /** A timer has run, or a function such as `charge.done` at the end of a message. */
   fired(kind: FiredKind, name: string, index: number, failure: StepFailure | undefined): void;
   threw(kind: 'command' | 'query', name: string, error: unknown): void;
@@ -18,13 +26,21 @@ export interface MachineRunner {
 }
 
 /**
- * Runs the user's code in an empty asynchronous context. Without a runner, a `RaftNode` has emptied
- * the context already, and keeps its guard against self-calls there.
+ * Runs and times the user's code in an empty asynchronous context. Without a runner, a `RaftNode`
+ * has emptied the context already, and keeps its guard against self-calls there.
  */
 export function callIn<A extends unknown[], R>(
   runner: MachineRunner | undefined,
+  kind: 'command' | 'query' | FiredKind,
+  name: string,
   run: (...args: A) => R,
   ...args: A
 ): R {
-  return runner === undefined ? run(...args) : inEmptyContext(run, ...args);
+  if (runner === undefined) return run(...args);
+  runner.stopwatch?.start();
+  try {
+    return inEmptyContext(run, ...args);
+  } finally {
+    runner.stopwatch?.stop(kind, name);
+  }
 }

@@ -2,6 +2,7 @@
 // sees a clock and random numbers of its own, which differ from member to member.
 import type { Codec, Committed, SnapshotSource, StateMachine } from '../../contracts/index.ts';
 import { msgpack } from '../../formats/index.ts';
+import { HostMistakes, silentLogger } from '../../host/index.ts';
 import { joinBytes } from '../../lib/bytes.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import {
@@ -157,10 +158,15 @@ export class DrivenMachine implements AppliedPosition {
     await this.#run('migrate', () => {
       // A machine from 0.5.0 lacks this method.
       transactional?.addDeclared?.(context);
+      const blocked = transactional?.additions?.rewrites?.find(({ obstacle }) => obstacle);
+      if (blocked !== undefined) return;
       machine.tryMigration?.(context);
       if (transactional?.additions?.obstacles().length) return;
       if (transactional !== undefined) Array.from(transactional.startVersion(context.index));
     });
+    for (const { message } of transactional?.additions?.conflicts?.() ?? []) {
+      new HostMistakes(silentLogger).warn('conflict', message);
+    }
     const [obstacle] = transactional?.additions?.obstacles() ?? [];
     if (obstacle !== undefined) throw new Error(`at index ${this.index}, ${obstacle.message}`);
   }

@@ -1,8 +1,16 @@
 // A test cluster with the machine `box`, and the steps of a release.
+
+import { recordingLogger } from '../open-cluster/members.ts';
 import { testCluster } from './test-cluster.ts';
 
 export async function releasing(box, options = {}) {
-  const cluster = await testCluster({ machines: { box }, ...options });
+  const { lines, logger } = recordingLogger();
+  const news = [];
+  const info = (_, message) => void news.push(message);
+  const cluster = {
+    ...(await testCluster({ machines: { box }, logger: { ...logger, info }, ...options })),
+    lines,
+  };
   const { clock, members, run } = cluster;
   const member = (id) => members['abcde'.indexOf(id)];
   const start = async (id, next) => {
@@ -27,6 +35,8 @@ export async function releasing(box, options = {}) {
     },
     leaderId: async () => (await cluster.leader()).node.id,
     said: (words) => cluster.lines.filter((line) => words.test(JSON.stringify(line))),
+    /** The same for the level `info`. */
+    told: (words) => news.filter((message) => words.test(message)),
     failureOf: (call) =>
       run(
         call.then(

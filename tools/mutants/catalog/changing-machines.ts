@@ -6,7 +6,7 @@ const STRICT: readonly Row[] = [
     'dropped-promise-passes',
     'a strict step is confirmed, although its write after an await is lost',
     'src/machines/defined/recorder/lost-writes.ts',
-    'if (promises?.hasFound) throw new RowError(CREATED_PROMISE);',
+    'if (promises?.hasFound) throw new CreatedPromise(CREATED_PROMISE);',
     '',
   ],
   [
@@ -74,8 +74,8 @@ const ADDITIONS: readonly Row[] = [
   [
     'pending-index-takes-duplicates',
     'new duplicates are confirmed while stored ones block a unique index',
-    'src/machines/defined/additions/additions.ts',
-    'if (this.isComplete) return NONE;',
+    'src/machines/defined/additions/index-additions.ts',
+    'if (this.#gaps.length === 0) return NONE;',
     'return NONE;',
   ],
   [

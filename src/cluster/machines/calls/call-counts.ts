@@ -1,4 +1,4 @@
-// Counts the calls of one of the host's machines on this member, for the inspector and metrics.
+// Counts and times the calls of one of the host's machines on this member.
 import type { Clock } from '../../../contracts/index.ts';
 import {
   errorIn,
@@ -14,6 +14,8 @@ type CountedKind = CallStats['kind'];
 interface CallCount {
   calls: number;
   errors: number;
+  totalMs: number;
+  longestMs: number;
   lastError: { readonly name: string; readonly message: string; readonly atMs: number } | undefined;
   lastBug: { readonly name: string; readonly atMs: number } | undefined;
 }
@@ -39,11 +41,7 @@ export class CallCounts {
     const hasReturned = kindOfReply(reply) === RETURNED;
     const refusal = hasReturned ? undefined : refusalIn(reply);
     if (refusal !== undefined && refusal.reason !== 'result') return;
-    let count = this.#counts[kind].get(name);
-    if (count === undefined) {
-      count = { calls: 0, errors: 0, lastError: undefined, lastBug: undefined };
-      this.#counts[kind].set(name, count);
-    }
+    const count = this.#countOf(kind, name);
     count.calls++;
     if (hasReturned) return;
     const error = errorIn(reply) ?? (refusal && { ...refusal, name: 'ERR_COMMAND_ENCODING' });
@@ -53,20 +51,43 @@ export class CallCounts {
     if (BUGS.includes(error.name)) count.lastBug = count.lastError;
   }
 
+  /** Only the leader runs the steps of a transactional machine, though all members count them. */
+  addTime(kind: CountedKind, name: string, tookMs: number): void {
+    const count = this.#countOf(kind, name);
+    count.totalMs += tookMs;
+    if (tookMs > count.longestMs) count.longestMs = tookMs;
+  }
+
   read(): readonly CallStats[] {
     const nowMs = this.#clock.now();
     return (['command', 'query', 'timer', 'message'] as const).flatMap((kind) =>
       [...this.#counts[kind]]
         .sort(([one], [other]) => (one < other ? -1 : 1))
-        .map(([name, { calls, errors, lastBug: bug, lastError: last }]) => {
+        .map(([name, { lastBug: bug, lastError: last, ...numbers }]) => {
           const lastError = last && {
             name: last.name,
             message: last.message,
             ageMs: nowMs - last.atMs,
           };
           const lastBug = bug && { name: bug.name, ageMs: nowMs - bug.atMs };
-          return { kind, name, calls, errors, lastError, lastBug };
+          return { kind, name, ...numbers, lastError, lastBug };
         }),
     );
+  }
+
+  #countOf(kind: CountedKind, name: string): CallCount {
+    let count = this.#counts[kind].get(name);
+    if (count === undefined) {
+      count = {
+        calls: 0,
+        errors: 0,
+        totalMs: 0,
+        longestMs: 0,
+        lastError: undefined,
+        lastBug: undefined,
+      };
+      this.#counts[kind].set(name, count);
+    }
+    return count;
   }
 }

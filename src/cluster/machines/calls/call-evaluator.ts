@@ -130,7 +130,7 @@ export class CallEvaluator implements Evaluator {
     const { machine } = command;
     const supervised = this.#find(machine);
     if (supervised === undefined) return UNCHANGED;
-    if (this.#defersForStart(machine, given)) return undefined;
+    if (this.#defersForStart(supervised, command.call, given)) return undefined;
     const by = typeof command.by === 'string' ? command.by : member;
     const amended = () =>
       this.#machines.observer?.requests.amend(supervised, command.call, context) ?? command.call;
@@ -218,9 +218,17 @@ export class CallEvaluator implements Evaluator {
     }
   }
 
-  #defersForStart(machine: string, { defer }: CallToEvaluate): boolean {
+  /** The version waits for the additions of its predecessor, so those pass the gate. */
+  #defersForStart(
+    { machine, name }: SupervisedMachine,
+    call: MachineCall,
+    { defer }: CallToEvaluate,
+  ): boolean {
     const gate = this.#machines.observer?.startGate;
-    return gate?.holds(machine) === true && defer(() => !gate.holds(machine));
+    if (gate?.holds(name) !== true) return false;
+    const adds = () =>
+      kindOfCall(call) === 'migrate' && (machine as TransactionalMachine).additions?.isDue === true;
+    return !adds() && defer(() => !gate.holds(name) || adds());
   }
 
   #takeBuilt(

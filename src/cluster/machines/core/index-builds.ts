@@ -7,6 +7,7 @@ import {
   hasNestedField,
   type IndexBuild,
   type IndexScope,
+  keepsNulls,
   type StepRule,
   storesIn,
   withIndexScope,
@@ -107,6 +108,10 @@ export function hasIndexes(state: unknown): boolean {
 
 export function hasNestedIndexes(state: unknown): boolean {
   return storesIn(state).some(({ indexes }) => indexes?.definitions.some(hasNestedField));
+}
+
+export function hasIndexedNulls(state: unknown): boolean {
+  return storesIn(state).some(({ indexes }) => indexes?.definitions.some(keepsNulls));
 }
 
 /**

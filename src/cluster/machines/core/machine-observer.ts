@@ -15,6 +15,7 @@ export interface MachineObserver<M> {
   /** A function without a caller has thrown. */
   stepFailed(supervised: M, step: FiredStep, index: number, error: unknown): void;
   threw(supervised: M, kind: 'command' | 'query', name: string, error: unknown): void;
+  wasSlow(machine: string, kind: CallKind | 'query', name: string, tookMs: number): void;
   /** A step has made a mistake that throws nothing. Each `kind` is logged once. */
   warned(supervised: M, kind: string, message: string): void;
   /** A strict machine has gained the field or index with this title. */

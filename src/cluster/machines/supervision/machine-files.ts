@@ -14,6 +14,7 @@ import {
   type CodePrints,
   findLostMigration,
   isDeletedIn,
+  isMigrationEdited,
   isOtherMachine,
   printsFor,
 } from '../../rules/index.ts';
@@ -48,6 +49,7 @@ export class MachineFiles implements MachineArchive {
   #records: readonly MachineRecord[] = [];
   /** By machine: the edited commands. It has only the machines whose code has changed. */
   readonly #changed = new Map<string, readonly string[]>();
+  readonly #warned = new Set<string>();
   #history: ReadonlyMap<string, CodeHistory> = new Map();
 
   constructor(files: SideFiles, machine: ClusterMachine, logger: Logger) {
@@ -83,6 +85,9 @@ export class MachineFiles implements MachineArchive {
       const wasTransactional = before.transactional === true;
       if (wasTransactional !== (after.transactional === true) && !isDeletedIn(earlier, inForce)) {
         throw otherMode(`the machine '${name}'`, inForce, wasTransactional);
+      }
+      if (after.transactional && isMigrationEdited(earlier, later, inForce)) {
+        this.#warnOfMigration(name, inForce);
       }
       if (after.transactional || this.#machine.definedPart(name)?.rerunsCommands !== true) continue;
       const edited = findEdits(name, { before, after, inForce }, this.#logger);
@@ -147,6 +152,17 @@ export class MachineFiles implements MachineArchive {
   /** Resolves when nothing is being written. */
   async settled(): Promise<void> {
     await this.#writes.run(() => undefined);
+  }
+
+  /** The next start finds this build in the record, and says nothing. */
+  #warnOfMigration(machine: string, version: number): void {
+    if (this.#warned.has(machine)) return;
+    this.#warned.add(machine);
+    const message =
+      `migrate of the machine '${machine}' has changed, but version ${version} is already ` +
+      'active, so it does not run on this data. If the stored rows need that change, write a ' +
+      'new version';
+    this.#logger.warn({ machine, version }, message);
   }
 
   /** The first copy stays, and each later one replaces the last. */

@@ -67,6 +67,8 @@ const LONGEST_PAUSE_MS = 3_600_000;
 const LOOK_MS = 500;
 /** A suspended leader waits this long to hear of a member that is not, and then refuses calls. */
 const PATIENCE_MS = 1000;
+/** On a busy host, a garbage collection can make any function slow, but hardly this slow. */
+const WARNED_CALL_MS = 1000;
 const MAX_CHUNK_BYTES = 256 * 1024;
 
 export class Supervisor implements ClusterObserver {
@@ -299,6 +301,17 @@ export class Supervisor implements ClusterObserver {
       `the ${kind} '${name}' of the machine '${machine}' threw an error that looks like a bug. ` +
       'Its caller gets that error, and it is logged only once for each place in the code';
     this.#deps.notices.once('warn', { err, machine }, message, message + placeOfBug(err));
+  }
+
+  wasSlow(machine: string, kind: CallKind | 'query', call: string, tookMs: number): void {
+    const durationMs = Math.round(tookMs);
+    const level = durationMs < WARNED_CALL_MS ? 'info' : 'warn';
+    const subject = `the ${kind} '${call}' of the machine '${machine}'`;
+    const message =
+      `${subject} has blocked the event loop for ${durationMs} ms. ` +
+      'Read fewer rows, or split the work into several calls';
+    const fields = { machine, kind, call, durationMs };
+    this.#deps.notices.tell(level, `slow ${level} ${subject}`, fields, message);
   }
 
   warned({ name: machine }: SupervisedMachine, kind: string, message: string): void {

@@ -17,7 +17,7 @@ import { pause } from '../../../host/index.ts';
 import { KV_SINCE } from '../../../kv/internal.ts';
 import { messageOf } from '../../../lib/error-helpers.ts';
 import type { NodeStatus } from '../../../node/index.ts';
-import { chooseSource } from '../../rules/index.ts';
+import { chooseSource, nextVersionIn } from '../../rules/index.ts';
 import { inBackground } from '../core/background-steps.ts';
 import type { DefinedPart } from '../core/defined-part.ts';
 import { MachineContext } from '../core/machine-context.ts';
@@ -87,9 +87,10 @@ export class VersionStarts {
     return stages.length + waiting.length === 0 ? NEVER : clock.now() + LOOK_MS;
   }
 
-  /** True once a start that this member has begun is over, with or without success. */
+  /** True once a start that this member has begun is over, and has not activated its version. */
   hasTried(machine: string): boolean {
-    return this.#failed.has(machine);
+    const { version: active = 0 } = this.#deps.machine.find(machine) ?? {};
+    return (this.#failed.get(machine)?.version ?? 0) > active;
   }
 
   /** Builds the indexes of the next version, while calls go on. */
@@ -121,14 +122,15 @@ export class VersionStarts {
     const { name, supervised } = part;
     if (status.machineVersion < KV_SINCE.transactions) return;
     if (this.#running.has(name) || machine.stages.of(name) !== undefined) return;
-    if (!this.#isSource(name, status)) return;
-    const version = peers.commonVersion(name);
+    if (part.code === undefined || !this.#isSource(name, status)) return;
+    const version = nextVersionIn(part.code, supervised?.version ?? 0, peers.commonVersion(name));
     if (version <= (supervised?.version ?? 0) || !part.isTransactionalAt(version)) return;
-    // `migrate` must get the indexes that its `previous` declares.
+    // `migrate` must get the indexes and the defaults that its `previous` declares.
     if (part.additions?.expectsIndex) return;
     const failed = this.#failed.get(name);
     if (failed?.version === version && clock.now() < failed.notBeforeMs) return;
     if (!peers.agreeOnMode(name, version) || !this.#isSound(supervised)) return;
+    if (this.#deps.trials.waitsForKeys(name, version)) return;
     this.#running.add(name);
     void this.#start(part, version).then((hasPaused) => {
       this.#running.delete(name);
@@ -162,6 +164,7 @@ export class VersionStarts {
     const startMs = clock.now();
     let omitted: readonly string[] = [];
     const trial = async () => {
+      requireDefaults(part);
       omitted = await this.#states.trial(part, version);
     };
     if (!(await trials.attempt(name, version, trial))) return false;
@@ -227,6 +230,8 @@ export class VersionStarts {
     isCurrent: () => boolean,
   ): Promise<void> {
     const { name } = part;
+    // A patch may have changed a row since the trial.
+    await part.supervised?.betweenSteps(() => requireDefaults(part));
     const owner = { name, version: stage.pause.version, birth: this.#deps.machine.birth };
     const context = () => new MachineContext(stage.entry, owner);
     const next =
@@ -343,6 +348,11 @@ export class VersionStarts {
       .propose(command, { signal, timeoutMs: RETRY_MS })
       .then(report, () => this.#resuming.delete(stage));
   }
+}
+
+function requireDefaults({ rewrites }: DefinedPart): void {
+  const open = rewrites.find(({ isStored }) => !isStored);
+  if (open) throw new Error(open.obstacle?.message ?? `${open.title} are not stored yet`);
 }
 
 function copyEarly(part: DefinedPart): EarlyCopy | undefined {

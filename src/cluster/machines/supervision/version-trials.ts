@@ -5,9 +5,11 @@ import { CoxswainError } from '../../../errors.ts';
 import { KV_SINCE } from '../../../kv/internal.ts';
 import { messageOf } from '../../../lib/error-helpers.ts';
 import { createPrng, nextFloat } from '../../../lib/prng.ts';
-import type { MachineVersion } from '../../rules/index.ts';
+import { NULLS_NEED_UPGRADE } from '../../../machines/defined/index.ts';
+import { isDeletedIn, type MachineVersion } from '../../rules/index.ts';
 import type { MachineVersions } from '../core/commands.ts';
 import {
+  hasIndexedNulls,
   hasIndexes,
   hasNestedIndexes,
   IndexBuilds,
@@ -86,17 +88,19 @@ export class VersionTrials {
         this.#deps.wake();
         continue;
       }
-      if (this.#waitsForKeys(name, to) || !this.#peers.agreeOnMode(name, to)) continue;
+      if (this.waitsForKeys(name, to) || !this.#peers.agreeOnMode(name, to)) continue;
       if (supervised === undefined || (await this.#passes(supervised, to))) passed.push(version);
     }
     return passed.filter(([name]) => this.#deps.machine.find(name)?.may.answer !== false);
   }
 
   /** True while this version has indexes or an outbox, and some member cannot read them. */
-  #waitsForKeys(machine: string, version: number): boolean {
+  waitsForKeys(machine: string, version: number): boolean {
     const { machineUpgrade, machineVersion } = this.#deps.node.status();
-    if (machineVersion >= KV_SINCE.indexLists) return false;
-    const copy = this.#deps.machine.definedPart(machine)?.createCopy();
+    if (machineVersion >= KV_SINCE.ownIndexes) return false;
+    const part = this.#deps.machine.definedPart(machine);
+    if (part?.code !== undefined && isDeletedIn(part.code, version)) return false;
+    const copy = part?.createCopy();
     copy?.beginAt?.(version);
     const hasOutbox = version === copy?.version && (copy.outbox?.length ?? 0) > 0;
     const why = reasonToWait(machineVersion, copy?.state, hasOutbox);
@@ -214,6 +218,8 @@ function describeFailure(machine: string, from: number, to: number, error: unkno
 }
 
 function reasonToWait(keysVersion: number, state: unknown, hasOutbox: boolean): string | undefined {
+  if (hasIndexedNulls(state)) return `an index in its state has nulls. That ${NULLS_NEED_UPGRADE}`;
+  if (keysVersion >= KV_SINCE.indexLists) return undefined;
   if (hasNestedIndexes(state)) {
     return `a LargeMap in its state has an index on a nested field. That ${NESTED_NEEDS_UPGRADE}`;
   }

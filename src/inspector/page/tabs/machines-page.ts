@@ -3,13 +3,15 @@
 import type { CallSample, MachineSample } from '../../messages.ts';
 import { banner } from '../cluster/banner.ts';
 import { facts } from '../cluster/detail.ts';
-import { amount, count, size, span } from '../format.ts';
+import { amount, count, duration, size, span } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
 import { rest, table } from '../table.ts';
 
 const UNKNOWN = '–';
 /** More calls are folded, so that the data stays in view. The verdict names a faulty call. */
 const MAX_OPEN_CALLS = 3;
+
+const COLUMNS = ['Call', 'Kind', 'Calls', 'Total time', 'Longest run', 'Errors', 'Last error'];
 
 export function machineCard(machine: MachineSample): TemplateResult {
   const { bytes, calls, compared, comparedAgeMs, member, name, pendingTimers, version } = machine;
@@ -26,14 +28,15 @@ export function machineCard(machine: MachineSample): TemplateResult {
     rows.length === 0
       ? html`<p>No calls since this member started.</p>`
       : html`<details ?open=${isOpen}><summary>Calls, with ${amount(errors, 'error', 'errors')}
-        </summary>${table(['Call', 'Kind', 'Calls', 'Errors', 'Last error'], rows)}</details>`
+        </summary>${table(COLUMNS, rows)}</details>`
   }${rest([calls])}</section></article>`;
 }
 
 function callRow(call: CallSample): readonly string[] {
   const { calls, errorAgeMs, errors, kind, lastError = UNKNOWN, name } = call;
   const failed = errors === undefined ? UNKNOWN : count(errors);
-  return [name, kind, count(calls), failed, dated(lastError, errorAgeMs)];
+  const times = [call.totalMs, call.longestMs].map((ms) => (ms ? duration(ms) : UNKNOWN));
+  return [name, kind, count(calls), ...times, failed, dated(lastError, errorAgeMs)];
 }
 
 function dated(text: string, ageMs: number | undefined): string {

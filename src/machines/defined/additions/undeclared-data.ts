@@ -9,9 +9,11 @@
 import { isObject, isPlainObject } from '../../../lib/check-arguments.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
 import type { CheckedDefinition } from '../definition/check-definition.ts';
-import { withIndexScope } from '../large-map/index-scope.ts';
+import { indexScope, withIndexScope } from '../large-map/index-scope.ts';
+import { LargeMap } from '../large-map/large-map.ts';
 import { rowCountOf } from '../outlines/kept-tables.ts';
 import type { StateOutline } from '../outlines/state-outline.ts';
+import { encodeSlices } from '../slices/encode-slices.ts';
 import { fieldsOnlyIn, hasData, isSameField, pathsOf, valueIn } from './state-gaps.ts';
 
 /** Returns the result of `migrate`. Throws ERR_INVALID_OPTION if that result breaks the rule. */
@@ -35,9 +37,11 @@ export function keepingUndeclared(
     .filter((field) => isSeal(state[field]) || hasData(state[field]));
   if (fields.length === 0) return migrate();
   const before = { ...state };
-  // Comparing the rows themselves would block the event loop. A seal allows no write.
+  // A seal allows no write.
   const countOf = (field: string) => (isSeal(before[field]) ? 0 : rowCountOf(before[field]));
   const counts = new Map(fields.map((field) => [field, countOf(field)]));
+  const digestOf = (field: string) => (isSeal(before[field]) ? '' : digestOfRows(before[field]));
+  const digests = new Map(fields.map((field) => [field, digestOf(field)]));
   const result = migrate();
   const next = result ?? state;
   const after = isSeal(next) || !isPlainObject(next) ? {} : next;
@@ -50,7 +54,11 @@ export function keepingUndeclared(
     return !isSeal(old) && !isSeal(valueIn(after, field)) && isSameField(before, after, field);
   };
   const lost = fields.filter((field) => Object.hasOwn(state, field) && !isKept(field));
-  if (lost.length === 0) return result;
+  if (lost.length === 0) {
+    const remaining = fields.filter((field) => Object.hasOwn(state, field));
+    warnOfEdits(remaining.filter((field) => digestOf(field) !== digests.get(field)));
+    return result;
+  }
   throw invalidArgument(
     `migrate drops or replaces the data in ${pathsOf(lost)}, which previous does not declare. ` +
       'Such a field is optional, or was rolled back or renamed. To keep the data, let migrate ' +
@@ -58,4 +66,23 @@ export function keepingUndeclared(
       'from the state that it gets. To give it another value or fewer rows, declare it as ' +
       'undefined in the state of previous',
   );
+}
+
+/** Released programs may make such edits on purpose, so those are not refused. */
+function warnOfEdits(fields: readonly string[]): void {
+  if (fields.length === 0) return;
+  const message =
+    `migrate changes the data in ${pathsOf(fields)}, which previous does not declare. If you ` +
+    'mean that, declare the field as undefined in the state of previous';
+  indexScope()?.warn('undeclared edit', message);
+}
+
+/** A `LargeMap` has a running digest, whose first three words do not cover its indexes. */
+function digestOfRows(value: unknown): string {
+  const store = isObject(value) ? LargeMap.storeOf(value) : undefined;
+  if (store !== undefined) return store.digest.slice(0, 3).join(' ');
+  for (const steps = encodeSlices([value], {}); ; ) {
+    const step = steps.next();
+    if (step.done === true) return step.value[1].digest;
+  }
 }

@@ -134,7 +134,9 @@ function* constrainedRows(
     const read = shape === 'largeMap' ? entriesFrom : plainRowsFrom;
     const keys = onlyKeys?.get(field);
     const placed = keys ? rowsAt(rows, shape, keys) : read(rows, table === firstTable ? from : 0);
-    for (const [position, key, value] of placed) {
+    const filler = rules.defaults?.get(field);
+    for (const [position, key, row] of placed) {
+      const value = filler?.row(row) ?? row;
       yield { field, shape, key, value, place: [table, position] };
     }
   }

@@ -61,6 +61,7 @@ type ExpectedVerdict<C, O> = unknown extends O
  * - `state` creates the first state: plain data, maps, sets, dates, bigints and bytes.
  * - `commands` change the state, and `queries` read it. An `input` schema checks a call's input.
  * - `constraints` and `invariants` refuse changes that would break your rules.
+ * - `defaults` gives stored rows a new field.
  * - `timers` run after `context.after`, and `outbox` declares the messages of `context.enqueue`.
  * - `previous` and `migrate` change the shape of the state. `partsOf` reuses earlier functions.
  *

@@ -59,7 +59,12 @@ export interface ShownValue {
 /** @internal */
 export interface StatePage extends ShownValue {
   readonly sorted?: boolean;
-  readonly indexes?: readonly { name: string; fields: readonly IndexedField[]; unique: boolean }[];
+  readonly indexes?: readonly {
+    name: string;
+    fields: readonly IndexedField[];
+    unique: boolean;
+    nulls?: string;
+  }[];
   readonly entries?: readonly (ShownValue & { readonly key: string })[];
   /** A piece of a long string, or of long bytes in base64. */
   readonly piece?: string;
@@ -151,8 +156,8 @@ class PageReader {
     const { cursor, prefix, range } = this.#request;
     const definitions = store.indexes?.definitions ?? [];
     const sorted = definitions.some(([name]) => name === null);
-    const indexes = definitions.flatMap(([name, fields, unique]) =>
-      name === null ? [] : { name, fields, unique },
+    const indexes = definitions.flatMap(([name, fields, unique, nulls]) =>
+      name === null ? [] : { name, fields, unique, ...(nulls && { nulls }) },
     );
     if (!sorted && range === undefined) {
       return { sorted, indexes, ...this.#list(placesFrom(store, offsetIn(cursor)), at, store) };

@@ -7,7 +7,7 @@ import { invalidArgument } from '../../../lib/error-helpers.ts';
 import { refusedWrite } from './index-scope.ts';
 
 /** `forEach` and the iterator call `entries`. */
-const READS = ['entries', 'get', 'has', 'keys', 'range', 'values'];
+const READS = ['count', 'entries', 'get', 'has', 'keys', 'range', 'values'];
 const WRITES = ['addIndex', 'clear', 'delete', 'dropIndex', 'set', 'setSorted', 'update'];
 
 /** Turns `clone` into a read-only view of `table`. */

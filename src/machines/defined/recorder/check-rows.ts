@@ -219,7 +219,7 @@ class RowCheck {
       // A copy of the row finds the whole path, and throws the usual refusal.
       checkedCopy(this.#value, new Map(), () => pathOfRow(...this.#row));
     };
-    return new StateWalk({ isValue: true, embed, visit });
+    return new StateWalk({ isValue: true, embed, visit, allowsGuards: () => true });
   }
 
   /** The holder null is the state itself. */

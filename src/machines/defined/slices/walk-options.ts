@@ -12,6 +12,8 @@ export interface WalkOptions {
   readonly embed?: (value: object) => EmbeddedMap | undefined;
   /** True for a value of a `LargeMap`, where it makes no difference which parts are read-only. */
   readonly isValue?: boolean;
+  /** Tells whether a collection that immer has frozen is accepted. Default: as `isPlain`. */
+  readonly allowsGuards?: () => boolean;
   /** Is called once for each object. `depth` is the number of objects around it. */
   readonly visit?: (value: object, depth: number) => void;
   /** True if no object has a getter or a hidden property. It only saves time. */

@@ -23,7 +23,8 @@ export type LoggedChanges = readonly [
   steps: readonly PackedStep[],
   reply: MachineReply | undefined,
   outbox?: readonly [request: OutboxRequest, policies: readonly RecordedPolicy[]] | undefined,
-  isShared?: true,
+  isShared?: true | undefined,
+  declarations?: string,
 ];
 
 type PackedStep = readonly [
@@ -47,6 +48,7 @@ export function packChanges(set: ChangeSet): LoggedChanges {
   const { aheadMs, base, by, index, isShared, outbox, reply, steps, timeMs } = set;
   const always = [base, index, timeMs, aheadMs, by, steps.map(packStep), reply] as const;
   if (outbox !== undefined) return [...always, [outbox.request, outbox.policies]];
+  if (set.declarations !== undefined) return [...always, undefined, undefined, set.declarations];
   return isShared ? [...always, undefined, true] : always;
 }
 
@@ -63,6 +65,7 @@ export function unpackChanges(set: LoggedChanges): ChangeSet {
     reply: set[6],
     outbox: set[7] && { request: set[7][0], policies: set[7][1] },
     isShared: set[8] === true,
+    declarations: set[9],
   };
 }
 

@@ -13,7 +13,10 @@ const nextTurn = () => new Promise(setImmediate);
 function supervise(machine) {
   const [clock, ignore] = [{ now: () => 0, soon: setImmediate }, () => undefined];
   const deps = { clock, observer: ignore, progressed: ignore, changed: ignore };
-  return new SupervisedMachine('box', machine, 0, { ...deps, counts: { add: ignore } });
+  return new SupervisedMachine('box', machine, 0, {
+    ...deps,
+    counts: { add: ignore, addTime: ignore },
+  });
 }
 
 test.each(['fields', 'map', 'set', 'list'])(

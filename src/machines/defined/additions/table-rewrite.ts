@@ -1,0 +1,160 @@
+// Stores the defaults of one table. Functions see a default at once, so only the indexes on that
+// field and the next version wait for this rewrite.
+//
+// The leader logs ordinary steps of a few hundred rows. A step that fails is halved until one row
+// is left. That row then blocks the rewrite, which is tried again after the machine has changed.
+import { invalidArgument, messageOf } from '../../../lib/error-helpers.ts';
+import { copyEntry, encodeKey } from '../large-map/entry-codec.ts';
+import type { EntryPlace, EntryStore } from '../large-map/entry-store.ts';
+import type { MapIndex } from '../large-map/map-index.ts';
+import type { RowChange } from '../recorder/change-format.ts';
+import { queryCopy } from '../recorder/copy.ts';
+import type { RowFiller } from '../recorder/row-filler.ts';
+import type { DefaultsGuard } from '../recorder/shape-guard.ts';
+import { pathOfRow, pathOfTable } from '../recorder/shapes.ts';
+import { type Addition, type AdditionObstacle, type AdditionPace, REWRITE } from './addition.ts';
+import { LackingRows, ROWS_AHEAD } from './lacking-rows.ts';
+import { NotCreated } from './not-created.ts';
+import { storeIn, titleOfIndex, valueIn } from './state-gaps.ts';
+
+interface BlockingRow {
+  readonly key: unknown;
+  readonly cause: string;
+  retry: 'useless' | 'possible' | 'due';
+}
+
+export class TableRewrite implements DefaultsGuard {
+  readonly field: string | null;
+  readonly filler: RowFiller;
+  readonly title: string;
+  readonly #pace: AdditionPace;
+  #rows: LackingRows;
+  #portion = ROWS_AHEAD;
+  #refused: BlockingRow | undefined;
+  /** Says which quota is full. */
+  #fullQuota: string | undefined;
+  /** True if the last news of a lacking row was that it has gained the defaults. */
+  #isAdvancing = false;
+  #wasStored = true;
+  #hasLacked = false;
+
+  constructor(field: string | null, filler: RowFiller, pace: AdditionPace) {
+    this.field = field;
+    this.filler = filler;
+    this.title = `the defaults in all rows of ${pathOfTable(field)}`;
+    this.#pace = pace;
+    this.#rows = new LackingRows(filler, undefined);
+  }
+
+  get isStored(): boolean {
+    return this.#rows.isEmpty;
+  }
+
+  get isWalking(): boolean {
+    return this.#rows.isWalking;
+  }
+
+  get isDue(): boolean {
+    if (this.isStored || this.isWalking || this.#fullQuota !== undefined) return false;
+    return this.#refused === undefined || this.#refused.retry === 'due';
+  }
+
+  get obstacle(): AdditionObstacle | undefined {
+    const cause = this.#rows.keys.size > 0 && (this.#fullQuota ?? this.#refused?.cause);
+    if (!cause) return undefined;
+    const message = `${this.title} cannot be stored yet, because ${cause}`;
+    return { reason: 'failed', subject: this.title, message };
+  }
+
+  /** Call it with each committed state. */
+  compare(state: unknown): void {
+    const table = valueIn(state, this.field);
+    if (table !== this.#rows.table) this.#rows = new LackingRows(this.filler, table);
+    if (!this.#rows.keys.has(this.#refused?.key)) this.#refused = undefined;
+    do this.walk();
+    while (this.isWalking && !this.#pace.walksAhead);
+  }
+
+  walk(): void {
+    this.#rows.walk();
+    this.#hasLacked ||= this.#rows.keys.size > 0;
+    if (this.isStored && !this.#wasStored) this.#pace.progress++;
+    this.#wasStored = this.isStored;
+  }
+
+  /** Gets each committed change to the machine. */
+  note(change: RowChange): void {
+    if (this.#refused?.retry === 'useless') this.#refused.retry = 'possible';
+    if (change.field !== this.field) return;
+    const { size } = this.#rows.keys;
+    if (this.#rows.note(change)) this.#isAdvancing = false;
+    else if (this.#rows.keys.size < size) this.#isAdvancing = true;
+  }
+
+  /** Any row may have changed, as by a patch. */
+  forget(): void {
+    this.#rows = new LackingRows(this.filler, undefined);
+  }
+
+  retry(): void {
+    if (this.#refused?.retry === 'possible') this.#refused.retry = 'due';
+  }
+
+  setFullQuota(cause: string | undefined): void {
+    if (cause !== this.#fullQuota) this.#pace.progress++;
+    this.#fullQuota = cause;
+  }
+
+  /** Returns true once after each rewrite. */
+  takeCompletion(): boolean {
+    if (!this.isStored || !this.#hasLacked) return false;
+    this.#hasLacked = false;
+    return true;
+  }
+
+  /** The next step. `check` throws for a row that must not be stored with its defaults. */
+  next(check: (key: unknown) => void): Addition {
+    const keys = [...this.#rows.keys].slice(0, this.#portion);
+    const run = (draft: unknown) => {
+      for (const key of keys) check(key);
+      this.#store(draft, keys);
+      this.#portion = Math.min(ROWS_AHEAD, Math.ceil(1.25 * this.#portion));
+    };
+    const failed = (error: unknown) => {
+      this.#portion = Math.ceil(keys.length / 2);
+      if (keys.length > 1) return this.next(check);
+      const cause =
+        `${pathOfRow(this.field, 'map', keys[0])} is refused: ${messageOf(error)}. ` +
+        'Change or delete that row, or correct the default';
+      this.#refused = { key: keys[0], cause, retry: 'useless' };
+      this.#pace.progress++;
+      return undefined;
+    };
+    return { name: REWRITE, title: this.title, run, failed };
+  }
+
+  isStoredIn(store: EntryStore): boolean {
+    return this.isStored && store === this.#rows.store;
+  }
+
+  unfilled({ definition }: MapIndex): Error | undefined {
+    if (this.isStored || !this.filler.feeds(definition)) return undefined;
+    const title = titleOfIndex(this.field, definition);
+    const { obstacle } = this;
+    if (obstacle) return invalidArgument(`${title} cannot be read: ${obstacle.message}`);
+    return new NotCreated(`${title} with its defaults`, this.isWalking || this.#isAdvancing);
+  }
+
+  /** A draft adds the defaults to each row that it is given. */
+  #store(draft: unknown, keys: readonly unknown[]): void {
+    const store = storeIn(draft, this.field);
+    const map = valueIn(draft, this.field) as Map<unknown, unknown>;
+    for (const key of keys) {
+      if (store === undefined) map.set(key, queryCopy(map.get(key) as object));
+      else {
+        const { page, slot } = store.find(encodeKey(key as string), 0) as EntryPlace;
+        store.set(copyEntry(page.bytes, page.startOf(slot)), 0);
+      }
+    }
+  }
+}
