@@ -97,6 +97,8 @@ export class WalletRun extends StoryRun {
   protected logged({ fields: { err, machine, role }, host, level, message }: LogLine): void {
     if (role === 'leader') this.world.clock.soon(() => this.provoke(host));
     if (message.includes("'wishlist' has gained")) this.count('wishlist: additions applied');
+    if (message.includes('gained the index "group"')) this.count('wishlist: edited indexes');
+    if (message.includes('gained the defaults')) this.count('wishlist: rewrites');
     if (machine === 'wishlist' && EXPECTED_OF_WISHLIST.test(message)) return;
     if (level === 'info' || (level === 'warn' && machine === undefined)) return;
     if (message.includes('looks like a bug') && LOST_WRITE.test(String(err))) return;

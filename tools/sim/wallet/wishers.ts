@@ -4,11 +4,14 @@ import { CoxswainError, MachineError, type WaitOptions } from 'coxswain';
 import { type OpenProcess, unlessKilled } from '../swarm/story-run.ts';
 import type { WalletRun } from './wallet-run.ts';
 import {
+  FILLER_ROWS,
   FIRST_TICKET,
   type FinalWishes,
+  groupOf,
   LAST_EDITION,
   type Wish,
   type WishOrder,
+  weightOf,
 } from './wishlist.ts';
 
 interface WishCalls {
@@ -76,10 +79,20 @@ export class Wishers {
     const isSettled = () =>
       [...this.#pending].every(({ process }) => process.ended.aborted) &&
       machines().every((each) => each?.machine.pendingTimers === 0) &&
+      !storedWeights(machines()[0]?.machine.state).includes(undefined) &&
       new Set(machines().map((each) => each?.machine.digest?.())).size === 1;
-    await run.until('the wishlists are equal, and their timers have fired', isSettled);
+    await run.until(
+      'the wishlists are equal and rewritten, and their timers have fired',
+      isSettled,
+    );
     const final = await callsOf(run.pick(run.running)).all();
-    const [finding] = [...wrongSteps(final), ...this.#wrongOutcomes(final)];
+    const stored = machines().map((each) => storedWeights(each?.machine.state));
+    const weights = [...Array.from({ length: FILLER_ROWS }, () => undefined), ...final.wishes].map(
+      weightOf,
+    );
+    if (!stored.every((each) => isDeepStrictEqual(each, weights)))
+      run.alarm('wishlist: a stored weight is wrong');
+    const [finding] = [...wrongSteps(final), ...wrongReads(final), ...this.#wrongOutcomes(final)];
     if (finding !== undefined) run.alarm(`wishlist: ${finding}`);
     for (const { edition } of final.wishes) run.count(`wishlist: steps of edition ${edition}`);
   }
@@ -121,6 +134,26 @@ function* wrongSteps({ ticketed, wishes }: FinalWishes): Generator<string> {
     if (edition >= 2 && count((wish) => wish.item === item) > 0) yield `${id} is a new duplicate`;
   }
   if (!isDeepStrictEqual(ticketed, expected)) yield 'the added table has lost rows';
+}
+
+/** Each step must have seen the index and the default of its own edition. */
+function* wrongReads({ wishes }: FinalWishes): Generator<string> {
+  for (const [at, wish] of wishes.entries()) {
+    const { edition, id, inGroup, lastWeight, light } = wish;
+    const earlier = wishes.slice(0, at);
+    const group = earlier.filter((each) =>
+      isDeepStrictEqual(groupOf(edition, each), groupOf(edition, wish)),
+    );
+    if (inGroup !== group.length) yield `${id} saw the index of another edition`;
+    if (edition > 0 && lastWeight !== weightOf(earlier.at(-1))) yield `${id} saw a wrong weight`;
+    const unweighed = FILLER_ROWS + earlier.filter((each) => each.edition === 0).length;
+    if (light !== undefined && light !== unweighed) yield `${id} saw an index without the defaults`;
+  }
+}
+
+function storedWeights(state: unknown): readonly unknown[] {
+  const { wishes } = state as { wishes: Map<string, { weight?: number }> };
+  return Array.from(wishes.values(), ({ weight }) => weight);
 }
 
 function callsOf({ cluster }: OpenProcess): WishCalls {
