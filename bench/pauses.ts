@@ -1,10 +1,10 @@
 // Measures how long calls and key writes wait while a cluster looks after a large transactional
-// machine: during a snapshot, a comparison, the start of a version, and the addition of an index.
+// machine: during a snapshot, a comparison, the start of a version, and changes without a version.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
-import type { Container } from './pauses/bank.ts';
+import { ADDED_DEFAULT, ADDED_INDEX, type Container, EDITED_INDEX } from './pauses/bank.ts';
 import { BankCluster, type EventFigures } from './pauses/bank-cluster.ts';
 import { findAddresses } from './processes/addresses.ts';
 import { buildsOf, type ComparedBuild, rotated } from './processes/builds.ts';
@@ -18,7 +18,8 @@ interface TimedEvent {
   readonly containers: readonly Container[];
   /** True if --brief has it too. */
   readonly isBrief?: true;
-  readonly run: (cluster: BankCluster) => Promise<EventFigures>;
+  /** Resolves with undefined if the build lacks the feature. */
+  readonly run: (cluster: BankCluster) => Promise<EventFigures | undefined>;
 }
 
 interface ClusterRun {
@@ -38,7 +39,9 @@ const EVENTS: readonly TimedEvent[] = [
   { title: 'a comparison', containers: BOTH, isBrief: true, run: (it) => it.comparison() },
   { title: 'a version with a field', containers: BOTH, isBrief: true, run: (it) => it.release(2) },
   { title: 'a version with an index', containers: ['LargeMap'], run: (it) => it.release(3) },
-  { title: 'an added index', containers: ['LargeMap'], run: (it) => it.addIndex() },
+  { title: 'an added index', containers: ['LargeMap'], run: (it) => it.add(ADDED_INDEX) },
+  { title: 'an edited index', containers: ['LargeMap'], run: (it) => it.add(EDITED_INDEX) },
+  { title: 'a default', containers: ['LargeMap'], run: (it) => it.add(ADDED_DEFAULT) },
   { title: 'a comparison, saturated', containers: ['Map'], run: (it) => it.saturatedComparison() },
 ];
 /** A larger `Map` does not fit into the quota of the default heap. */
@@ -90,7 +93,8 @@ async function measure(
     for (const event of EVENTS) {
       if (!event.containers.includes(run.container) || (options.brief && !event.isBrief)) continue;
       progress(`${subject}: ${event.title}`);
-      records.push({ ...run, event: event.title, ...(await event.run(cluster)) });
+      const figures = await event.run(cluster);
+      if (figures !== undefined) records.push({ ...run, event: event.title, ...figures });
     }
     await cluster.audit();
     return records;
@@ -134,6 +138,7 @@ function tableOf(
       'peak: the largest member since its start; CPU: all members; elections: all rounds',
       'a version lasts from the restart of two members until the new states have been compared',
       'an added index is timed from 1 s after all are ready; before 0.6.0, it takes a version',
+      'an edited index and a default are timed likewise, until they are stored; they need 0.7.0',
     ],
   };
 }

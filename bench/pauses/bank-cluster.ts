@@ -88,16 +88,21 @@ export class BankCluster {
   }
 
   /** Members begin their builds when they start, so all three start together. */
-  async addIndex(): Promise<EventFigures> {
+  async add(release: number): Promise<EventFigures | undefined> {
+    const canEdit = await this.#first.ask('canEdit');
+    if (release > ADDED_INDEX && !canEdit) return undefined;
+    // A build that can edit an index also answers from one that is not stored yet.
+    const isDone = canEdit ? 'hasGained' : 'hasAddedIndex';
     await this.audit();
     await this.#all('close');
     await this.end();
-    for (const _ of IDS) this.#start(ADDED_INDEX);
+    for (const _ of IDS) this.#start(release);
     await this.#all('ready');
     await this.#all('load');
     await sleep(1000);
     return this.#measure(async () => {
-      await until('the index', async () => !(await this.#all('hasAddedIndex')).includes(false));
+      // A member that starts late logs nothing. The comparison waits for all members.
+      await until('the addition', async () => (await this.#all(isDone)).includes(true));
       await this.#compare();
     });
   }

@@ -1,5 +1,6 @@
 // The machine of the bench `pauses`. Version 2 adds a small field, and version 3 an index.
-// Release 4 adds another index without a version.
+// Release 4 adds another index without a version, release 5 edits that index, and release 6 gives
+// all rows a field with a default.
 
 import type { AnyDefinedMachine } from 'coxswain';
 import { defineMachine, LargeMap, type WaitOptions } from 'coxswain';
@@ -56,6 +57,10 @@ const PARTS = {
 };
 
 export const ADDED_INDEX = 4;
+export const EDITED_INDEX = 5;
+export const ADDED_DEFAULT = 6;
+/** Releases up to 0.6.0 can neither edit an index nor add a default. */
+export const CAN_EDIT: boolean = 'count' in LargeMap.prototype;
 
 // The types of `defineMachine` describe a fixed chain of versions.
 const define = defineMachine as (definition: object) => AnyDefinedMachine;
@@ -64,7 +69,7 @@ const addIndex = ({ accounts }: Bank) =>
   void (accounts as LargeMap<Account>).addIndex('owner', 'owner');
 
 export function bankOf(container: Container, version: number): AnyDefinedMachine {
-  if (version === ADDED_INDEX) return withAddedIndex();
+  if (version >= ADDED_INDEX) return withAddedIndex(version);
   const options = version >= 3 ? ({ indexes: { owner: 'owner' } } as const) : {};
   const state = () => ({
     accounts: container === 'Map' ? new Map() : new LargeMap<Account>([], options),
@@ -77,12 +82,14 @@ export function bankOf(container: Container, version: number): AnyDefinedMachine
 }
 
 /** A build of coxswain without `strict` needs a version for the same index. */
-function withAddedIndex(): AnyDefinedMachine {
-  const indexes = { owner: 'owner', added: 'owner' } as const;
+function withAddedIndex(release: number): AnyDefinedMachine {
+  const added = release >= EDITED_INDEX ? (['owner', 'cents'] as const) : 'owner';
+  const defaults = release >= ADDED_DEFAULT && { defaults: { accounts: { limit: 100 } } };
+  const indexes = { owner: 'owner', added } as const;
   const state = () => addField({ accounts: new LargeMap<Account>([], { indexes }), deposits: 0 });
   const large = ({ accounts }: Bank) => accounts as LargeMap<Account, string>;
   const firstOwner = (bank: Bank) => [...large(bank).range({ index: 'added', limit: 1 })];
-  const parts = { ...PARTS, state, queries: { ...PARTS.queries, firstOwner } };
+  const parts = { ...PARTS, ...defaults, state, queries: { ...PARTS.queries, firstOwner } };
   try {
     return define({ ...parts, strict: true, previous: bankOf('LargeMap', 2), migrate: addIndex });
   } catch (error) {

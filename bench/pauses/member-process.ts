@@ -28,6 +28,9 @@ interface StepResults
   /** True while the member walks over its state, or builds an index. */
   readonly isBusy: boolean;
   readonly hasAddedIndex: boolean;
+  readonly canEdit: boolean;
+  /** True once this process has logged that an addition is stored. */
+  readonly hasGained: boolean;
   readonly status: NodeStatus;
   readonly summary: BankSummary;
   /** The entry that begins the comparison. */

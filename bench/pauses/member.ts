@@ -3,7 +3,7 @@
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { openCluster } from 'coxswain/cluster';
-import { type BankCalls, bankOf } from './bank.ts';
+import { type BankCalls, bankOf, CAN_EDIT } from './bank.ts';
 import type { MemberSetting, MemberSteps } from './member-process.ts';
 
 const PATIENT = { timeoutMs: 600_000 };
@@ -11,7 +11,17 @@ const [FILLED_AT_ONCE, PRIME, SATURATING_CALLERS] = [5000, 611_953, 64];
 
 process.on('disconnect', () => process.exit());
 const { container, rows, version, ...options }: MemberSetting = JSON.parse(process.argv[2] ?? '');
-const cluster = await openCluster({ ...options, machines: { bank: bankOf(container, version) } });
+let hasGained = false;
+const complain = (_: object, message: string) => void process.stderr.write(`${message}\n`);
+const info = (_: object, message: string) => {
+  hasGained ||= message.includes('has gained');
+};
+const logger = { debug() {}, info, warn: complain, error: complain };
+const cluster = await openCluster({
+  ...options,
+  logger,
+  machines: { bank: bankOf(container, version) },
+});
 const node = () => cluster.node as NonNullable<typeof cluster.node>;
 const bank = cluster.machines.bank as unknown as BankCalls;
 const keys = cluster.keys('flags');
@@ -90,6 +100,8 @@ const steps: MemberSteps = {
   },
   status: async () => node().status(),
   summary: () => bank.summary(undefined, PATIENT),
+  canEdit: async () => CAN_EDIT,
+  hasGained: async () => hasGained,
   hasAddedIndex: () =>
     bank.firstOwner(undefined, PATIENT).then(
       () => true,

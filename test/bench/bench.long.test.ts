@@ -363,6 +363,6 @@ it('npm run bench -- pauses times each event, with as many rows as --rows says',
   const { reports }: Output = JSON.parse(readFileSync(join(folder, 'pauses.json'), 'utf8'));
   expect(reports.pauses.tables.map(({ rows, title }) => [title, rows.length])).toEqual([
     ['pauses: 300 flat rows in a Map', 4],
-    ['pauses: 300 flat rows in a LargeMap', 5],
+    ['pauses: 300 flat rows in a LargeMap', 7],
   ]);
 }, 300_000);
