@@ -5,7 +5,6 @@ import { formatNumber, formatRatio } from './report/numbers.ts';
 import { median, medianRatio } from './report/statistics.ts';
 import { RowRunner } from './rows/row-runner.ts';
 import type { RowResults, RowSpec, SyncResult, SyncSpec } from './rows/row-types.ts';
-import { syncConflicts } from './sync-conflicts.ts';
 
 type Builds = readonly (readonly [name: string, runner: RowRunner])[];
 
@@ -50,12 +49,7 @@ export async function syncBuilds(context: BenchContext, checkout: string): Promi
       notes: [`to reach (▼): sets and the first copy cost at most ${MAX_RATIO} × as much as there`],
     };
     const edits = await syncEdits(context, builds);
-    // Their targets do not depend on another build, which may take minutes for them.
-    const conflicts = await syncConflicts(context);
-    return {
-      tables: [table, ...edits.tables, ...conflicts.tables],
-      records: [...records, ...edits.records, ...conflicts.records],
-    };
+    return { tables: [table, ...edits.tables], records: [...records, ...edits.records] };
   } finally {
     for (const [, runner] of builds) runner.close();
   }

@@ -11,24 +11,35 @@ const [FIXED_END, FLOAT64, UINT8, UINT16, UINT32] = [0x80, 0xcb, 0xcc, 0xcd, 0xc
 
 export function contextFilter(site: SiteId, revision: number): (row: RowCursor) => boolean {
   const id = encodeUtf8(site);
+  const steps = new Uint16Array(256).fill(id.length);
+  for (const [at, byte] of id.subarray(0, -1).entries()) steps[byte] = id.length - 1 - at;
   return (row) => {
     if (!row.isObject) {
       if (row.dot > revision && row.attributes.site === site) return true;
-      if (row.isPlain || !hasGreaterAfter(row, id, revision)) return false;
+      if (row.isPlain || !hasGreaterAfter(row, id, steps, revision)) return false;
     }
     return (row.version().stamp.ctx[site] ?? 0) > revision;
   };
 }
 
-/** A context with several sites is a map in the extras, where a site's revision follows its id. */
-function hasGreaterAfter(row: RowCursor, id: Uint8Array, revision: number): boolean {
+/**
+ * A context with several sites is a map in the extras, where a site's revision follows its id. This
+ * is Horspool's search: `steps` says for each byte how much later the id can end at the earliest.
+ */
+function hasGreaterAfter(
+  row: RowCursor,
+  id: Uint8Array,
+  steps: Uint16Array,
+  revision: number,
+): boolean {
   const { bytes, view } = row.slab;
-  const { length } = id;
+  const last = id.length - 1;
   const end = row.at + row.length;
-  for (let at = row.extrasAt; at < end - length; at++) {
-    let matched = 0;
-    while (matched < length && bytes[at + matched] === id[matched]) matched++;
-    if (matched === length && numberAt(view, at + length, end) > revision) return true;
+  for (let at = row.extrasAt + last; at < end - 1; at += steps[bytes[at] as number] as number) {
+    if (bytes[at] !== id[last] || !(numberAt(view, at + 1, end) > revision)) continue;
+    let matched = 1;
+    while (matched <= last && bytes[at - matched] === id[last - matched]) matched++;
+    if (matched > last) return true;
   }
   return false;
 }
