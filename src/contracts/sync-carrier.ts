@@ -36,6 +36,11 @@ export interface SyncCarrier {
    */
   checkAddress?(site: string, address: string): void;
   /**
+   * Called before `open`. `digestsOf` returns the SHA-256 digests, in hex, of the secrets that a
+   * device has at that moment. A carrier without this method authenticates devices like any site.
+   */
+  acceptDevices?(digestsOf: (site: string) => readonly string[]): void;
+  /**
    * Sends a request to a member of another site, and resolves with the response. If that site
    * responds with an error, rejects with that error. Network failures are a retryable
    * ERR_TRANSPORT. An error may set `retryAfterMs` to say when to retry.

@@ -30,12 +30,15 @@ export function checkGrants(place: string, grants: unknown): readonly Grant[] {
     checkKnown(`${place}[${at}].`, grant, ['may', 'namespaces']);
     const { may, namespaces } = grant;
     checkArgument(`${place}[${at}].may`, may, oneOf('read', 'write'));
-    checkArgument(`${place}[${at}].namespaces`, namespaces, NAMES);
-    for (const [nth, name] of namespaces.entries()) {
-      checkArgument(`${place}[${at}].namespaces[${nth}]`, name, NAME);
-    }
+    checkGrantedNames(`${place}[${at}].namespaces`, namespaces);
     return { may, namespaces: [...namespaces] };
   });
+}
+
+/** Throws ERR_INVALID_OPTION unless it gets a list of names and patterns. */
+export function checkGrantedNames(place: string, namespaces: readonly string[]): void {
+  checkArgument(place, namespaces, NAMES);
+  for (const [at, name] of namespaces.entries()) checkArgument(`${place}[${at}]`, name, NAME);
 }
 
 export function isGranted(

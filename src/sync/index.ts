@@ -45,6 +45,10 @@ export type {
 // The engine, with its peers, strategies, tasks and dead letters.
 export {
   DeadLetters,
+  type DeviceInfo,
+  type DeviceOptions,
+  type DeviceSecret,
+  Devices,
   type DropOptions,
   type EpochEvent,
   type NamespaceGap,
@@ -64,6 +68,7 @@ export {
   type SyncPreview,
   type SyncPreviewOptions,
   type SyncProposer,
+  type SyncStatusEvents,
   type SyncTask,
   type SyncTaskFilter,
   type SyncTaskOptions,
@@ -96,6 +101,7 @@ export { VersionReceiver, type VersionReceiverOptions } from './receiver/version
 
 // Types from the protocol that the engine exposes.
 export type {
+  CopyProgress,
   DeadLetter,
   DeadLetterReason,
   Lag,

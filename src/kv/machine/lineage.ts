@@ -9,6 +9,7 @@ import {
   type LineageChange,
   type Lines,
   NO_LINEAGE,
+  raisedLines,
   reconcile,
   runAt,
   type Split,
@@ -60,8 +61,9 @@ export function changeSite(state: KvState, command: SiteCommand, context: ApplyC
   beginRun(state, context, since);
 }
 
-export function raiseHeads(state: KvState, heads: Lines): void {
-  state.lineage = { ...state.lineage, lines: withHeads(state.lineage.lines, heads) };
+/** Changes the lines in place: a hub must not copy those of all its devices for each batch. */
+export function raiseHeads({ lineage }: KvState, heads: Lines): void {
+  Object.assign(lineage.lines, raisedLines(lineage.lines, heads));
 }
 
 /** Repeating a change renames nothing, so a new leader may safely propose it again. */
@@ -78,6 +80,7 @@ function changeLineage(state: KvState, change: LineageChange, context: ApplyCont
   state.lineage = { lines, splits: [...lineage.splits, ...stored] };
   for (const split of splits) {
     renameDots(state, split);
+    state.knowledge.split(split);
     renameEpochs(state, split);
   }
 }

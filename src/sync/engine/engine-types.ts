@@ -24,6 +24,12 @@ export interface SyncEvents {
   task: (task: SyncTask) => void;
 }
 
+/** The event of a `SyncEngine` from which an application can show how far replication is. */
+export interface SyncStatusEvents {
+  /** A peer's state, reason, unsent or held changes, dead letters, copy or last sync has changed. */
+  status: (peer: SyncPeerStatus) => void;
+}
+
 /** The revisions that `waitFor` waits for. */
 export interface SyncPoint {
   /** The peer has everything that was written here up to this revision. */

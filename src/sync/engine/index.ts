@@ -1,5 +1,5 @@
-export type { SyncPreview } from './client/peer-link.ts';
 export type { SyncPeerState, SyncPeerStatus } from './client/peer-status.ts';
+export type { SyncPreview } from './client/preview.ts';
 export {
   PullStrategy,
   type PullStrategyOptions,
@@ -9,7 +9,13 @@ export {
 } from './client/strategies.ts';
 export { type SyncTaskFilter, type SyncTaskOptions, SyncTasks } from './client/sync-tasks.ts';
 export type { SyncTask } from './client/task-run.ts';
-export type { SyncEvents, SyncPoint, SyncPreviewOptions } from './engine-types.ts';
+export { type DeviceInfo, type DeviceOptions, type DeviceSecret, Devices } from './devices.ts';
+export type {
+  SyncEvents,
+  SyncPoint,
+  SyncPreviewOptions,
+  SyncStatusEvents,
+} from './engine-types.ts';
 export { DeadLetters, type DropOptions } from './site/dead-letters.ts';
 export type { SyncEngineOptions, SyncPeer, SyncProposer } from './site/engine-options.ts';
 export { MemoryBudget } from './site/memory-budget.ts';

@@ -30,6 +30,32 @@ export interface Checkpoint {
    * Set during a scan. Later keys have not been copied, except for changes that the cursor passed.
    */
   readonly scan?: Scan | undefined;
+  /** The scan follows a complete copy, and the cursor has skipped no transaction since. */
+  readonly isRescan?: true | undefined;
+  /** During a scan. Release 0.6 omits it. */
+  readonly progress?: CopyProgress | undefined;
+}
+
+/** How many of a peer's keys have been copied. Writes during the copy may change `total`. */
+export interface CopyProgress {
+  readonly done: number;
+  readonly total: number;
+}
+
+/** True if every transaction up to the cursor has been applied. */
+export function isWholeCopy(checkpoint: Checkpoint | undefined): boolean {
+  return (
+    checkpoint !== undefined && (checkpoint.scan === undefined || checkpoint.isRescan === true)
+  );
+}
+
+/** The same cursor, with a scan that begins at the first key. */
+export function withRescan(checkpoint: Checkpoint): Checkpoint {
+  const { cursor, namespaces } = checkpoint;
+  const [namespace] = namespaces;
+  if (namespace === undefined) return checkpoint;
+  const scan = { namespace, afterKey: '' };
+  return { cursor, scan, namespaces, ...(isWholeCopy(checkpoint) && { isRescan: true }) };
 }
 
 export function isSameCheckpoint(a: Checkpoint | undefined, b: Checkpoint | undefined): boolean {

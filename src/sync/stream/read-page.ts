@@ -10,6 +10,8 @@ const NOTHING: Digests = { runs: [], isAll: true };
 
 export interface ReadPage extends Pick<ScanPage, 'same' | 'upTo'> {
   readonly versions: readonly Version[];
+  /** The number of keys in the page's range, without the deleted ones. */
+  readonly keys: number;
 }
 
 interface ScanPageLimits extends BatchLimits {
@@ -46,8 +48,8 @@ export function readPage(
     if (!page.endRun(run, next)) return page;
     run = [];
   }
-  const { same, upTo, versions } = page;
-  return { versions, same, upTo: isAll ? undefined : upTo };
+  const { keys, same, upTo, versions } = page;
+  return { keys, versions, same, upTo: isAll ? undefined : upTo };
 }
 
 /**
@@ -59,6 +61,7 @@ class OpenPage implements ReadPage {
   readonly same: (readonly [afterKey: string, upTo: string])[] = [];
   /** The page is complete up to this key. */
   upTo: string;
+  keys = 0;
   readonly #budget: BatchBudget;
   readonly #skipsTombstones: boolean;
 
@@ -73,6 +76,7 @@ class OpenPage implements ReadPage {
     if (!this.#budget.tryAdd([version])) return false;
     this.versions.push(version);
     this.upTo = version.key;
+    if (!version.deleted) this.keys++;
     return true;
   }
 
@@ -90,6 +94,7 @@ class OpenPage implements ReadPage {
     const isWhole = this.addAll(missing);
     if (isWhole) this.upTo = upTo;
     if (isSame && this.upTo !== afterKey) this.same.push([afterKey, this.upTo]);
+    if (isSame) this.keys += live.filter(({ key }) => key <= this.upTo).length;
     return isWhole;
   }
 }

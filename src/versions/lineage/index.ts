@@ -47,6 +47,7 @@ export {
   lastRunsOf,
   linesFor,
   linesNamed,
+  raisedLines,
   runAt,
   withHeads,
   withoutEmptyRun,

@@ -45,10 +45,14 @@ export function headsBeyond(lines: Lines, theirs: Lines): Lines {
 
 /** Raises the heads of `lines` to those of `theirs` that lie on them. */
 export function withHeads(lines: Lines, theirs: Lines): Lines {
-  const raised = mapLines(headsBeyond(lines, theirs), ({ head }, site) => {
+  return { ...lines, ...raisedLines(lines, theirs) };
+}
+
+/** Like `withHeads`, but only the lines that change. */
+export function raisedLines(lines: Lines, theirs: Lines): Lines {
+  return mapLines(headsBeyond(lines, theirs), ({ head }, site) => {
     return { head, runs: (lines[site] as SiteLine).runs };
   });
-  return { ...lines, ...raised };
 }
 
 /** The lines of all epochs of the sites with these names. */

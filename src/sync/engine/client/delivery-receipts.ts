@@ -1,12 +1,6 @@
-// Passes on to all members how far a peer without addresses is. Only the members to which such a
-// peer connects see its headers, so the others ask them, through two keys in the site's own log.
-//
-// A member that waits writes a request with a revision. A member that sees the peer reach it writes
-// a receipt. A request is open while it is newer than the receipt. Nothing is written unless a call
-// waits.
-import { decodeUtf8, encodeUtf8 } from '../../../lib/encodings.ts';
 import { METADATA_NAMESPACE } from '../../stream/index.ts';
 import type { LocalSite } from '../site/local-site.ts';
+import { metadataWrite, readMetadata } from '../site/metadata-keys.ts';
 import type { PeerSession } from '../site/peer-session.ts';
 
 export interface ReceiptParts {
@@ -72,18 +66,18 @@ export class DeliveryReceipts {
 
   #read(kind: Kind): StoredRevision {
     const { peer, site } = this.#parts;
-    const version = site.log.latest(METADATA_NAMESPACE, `${kind} ${peer.site}`);
-    if (version?.content === undefined) return { revision: 0, writtenAt: 0 };
-    const { revision } = JSON.parse(decodeUtf8(version.content)) as { revision: number };
-    return { revision, writtenAt: version.revision };
+    const { revision, value } = readMetadata<{ revision: number }>(
+      site.log,
+      `${kind} ${peer.site}`,
+    );
+    return { revision: value?.revision ?? 0, writtenAt: revision };
   }
 
   /** Does nothing if another member has replaced `previous` first. */
   async #write(kind: Kind, revision: number, previous: StoredRevision): Promise<void> {
     const { peer, site } = this.#parts;
     const name = { namespace: METADATA_NAMESPACE, key: `${kind} ${peer.site}` };
-    const content = encodeUtf8(JSON.stringify({ format: 1, revision }));
-    const writes = [{ ...name, content, contentType: 'application/json' }];
+    const writes = [metadataWrite(name.key, { revision })];
     const conditions = [{ ...name, revision: previous.writtenAt }];
     try {
       await site.propose({ type: 'write', by: `sync ${peer.site}`, writes, conditions });

@@ -135,7 +135,7 @@ export class DeliveryWaits {
 }
 
 function hasReached(link: PeerLink, revision: number, since: number): boolean {
-  return link.receipts.covers(revision, since) || link.hasDelivered('push', revision);
+  return link.receipts.covers(revision, since) || link.progress.hasDelivered('push', revision);
 }
 
 function unknownRevision(sent: number, revision: number): CoxswainError {

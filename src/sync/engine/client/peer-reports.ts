@@ -3,7 +3,10 @@ import type { Logger } from '../../../contracts/index.ts';
 import type { PeerLink } from './peer-link.ts';
 import type { SyncPeerStatus } from './peer-status.ts';
 
-type EmitPeerEvent = (event: 'peer' | 'lost' | 'back', status: SyncPeerStatus) => void;
+interface PeerEmitter {
+  emit(event: 'peer' | 'lost' | 'back' | 'status', status: SyncPeerStatus): unknown;
+  listenerCount(event: 'status'): number;
+}
 
 interface Reported extends Pick<SyncPeerStatus, 'isLost' | 'state'> {
   /** The last failure that was logged. An unreachable peer enters `resting` repeatedly. */
@@ -12,17 +15,17 @@ interface Reported extends Pick<SyncPeerStatus, 'isLost' | 'state'> {
 
 export class PeerReports {
   readonly #logger: Logger;
-  readonly #emit: EmitPeerEvent;
+  readonly #events: PeerEmitter;
+  readonly #shown = new WeakMap<PeerLink, string>();
   readonly #reported = new WeakMap<PeerLink, Reported>();
 
-  constructor(logger: Logger, emit: EmitPeerEvent) {
+  constructor(logger: Logger, events: PeerEmitter) {
     this.#logger = logger;
-    this.#emit = emit;
+    this.#events = events;
   }
 
   report(link: PeerLink): void {
-    const status = link.status();
-    const { isLost, reason, site: peer, state } = status;
+    const { isDevice, isLost, reason, site: peer, state } = link.quickStatus();
     const before = this.#reported.get(link);
     const isStopped = (state === 'resting' || state === 'refused') && !isLost;
     const logged = reason === undefined ? undefined : isStopped ? reason : before?.logged;
@@ -35,12 +38,36 @@ export class PeerReports {
       );
     }
     if (isLost !== (before?.isLost ?? false)) {
-      if (isLost) this.#logger.warn({ peer, reason }, 'a peer is lost');
+      // Devices are switched off every night.
+      if (isDevice) this.#logger.debug({ peer }, isLost ? 'a device is away' : 'a device is back');
+      else if (isLost) this.#logger.warn({ peer, reason }, 'a peer is lost');
       else this.#logger.info({ peer, recovered: true }, 'a peer is back');
-      this.#emit(isLost ? 'lost' : 'back', status);
+      this.#events.emit(isLost ? 'lost' : 'back', link.status());
     }
     // A listener may have changed the state, and the nested call has already reported that.
     const isLatest = this.#reported.get(link)?.state === state;
-    if (state !== before?.state && isLatest) this.#emit('peer', status);
+    if (state !== before?.state && isLatest) this.#events.emit('peer', link.status());
+    this.reportStatus(link);
+  }
+
+  reportStatus(link: PeerLink): void {
+    if (this.#events.listenerCount('status') === 0) return;
+    const status = link.status();
+    const { copy, deadLetters, held, isComplete, isLost, lastSyncedAt, reason, state, unsent } =
+      status;
+    const text = JSON.stringify([
+      state,
+      reason,
+      isLost,
+      isComplete,
+      copy,
+      unsent,
+      held,
+      deadLetters,
+      lastSyncedAt,
+    ]);
+    if (this.#shown.get(link) === text) return;
+    this.#shown.set(link, text);
+    this.#events.emit('status', status);
   }
 }

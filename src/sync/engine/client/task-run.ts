@@ -79,9 +79,9 @@ export class TaskRun {
     this.#parts = parts;
     this.#createdAt = Math.floor(clock.wallMs());
     this.#updatedAt = this.#createdAt;
-    this.#from = link.cursorOf(direction);
+    this.#from = link.progress.cursorOf(direction);
     // The target of a pull is the peer's revision in its first response.
-    if (direction === 'push') this.#target = link.endOf(direction);
+    if (direction === 'push') this.#target = link.progress.endOf(direction);
     const work: StreamWork = {
       exchange: async (maxKeys, signal) => {
         const limits = { maxKeys, maxBytes: batch.maxBytes };
@@ -90,14 +90,18 @@ export class TaskRun {
         // The task may have been paused before the request was sent.
         if (signal.aborted) return exchanged;
         // A peer that has nothing more may have been restored to a revision before the target.
-        if (direction === 'pull' && isEmpty(exchanged) && !link.hasAll(direction, this.#target)) {
+        if (
+          direction === 'pull' &&
+          isEmpty(exchanged) &&
+          !link.progress.hasAll(direction, this.#target)
+        ) {
           this.#target = undefined;
         }
-        this.#target ??= link.endOf(direction);
-        this.#isDone = link.hasAll(direction, this.#target);
+        this.#target ??= link.progress.endOf(direction);
+        this.#isDone = link.progress.hasAll(direction, this.#target);
         return this.#isDone ? { isMore: false } : exchanged;
       },
-      lag: () => link.lagOf(direction),
+      lag: () => link.progress.lagOf(direction),
       onChange: () => this.#updateState(),
     };
     const due = () => (this.#isDone ? undefined : POLL_MS);
@@ -146,7 +150,7 @@ export class TaskRun {
       site: this.site,
       direction,
       state: this.#state,
-      cursor: this.#parts.link.cursorOf(direction),
+      cursor: this.#parts.link.progress.cursorOf(direction),
       from: this.#from,
       target: this.#target,
       versions: this.#versions,

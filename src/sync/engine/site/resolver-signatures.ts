@@ -22,26 +22,26 @@ const MAX_LENGTH = 200;
 const UNKNOWN = '';
 
 export class ResolverSignatures {
-  /** See `SiteHeader.resolvers`. */
-  readonly forHeader: NonNullable<SiteHeader['resolvers']>;
   /** The resolver of each namespace, and the one that would match it at a peer. */
-  readonly #own: ReadonlyMap<string, { readonly here: string; readonly wanted: string }>;
+  readonly #own = new Map<string, { readonly here: string; readonly wanted: string }>();
 
   constructor(planners: readonly VersionPlanner[]) {
-    const own = planners.map(({ namespace, resolverSignature: text = UNKNOWN }) => {
-      return [
-        namespace,
-        { here: shortened(text), wanted: shortened(oppositeSignature(text)) },
-      ] as const;
-    });
-    this.#own = new Map(own);
-    const others = own.filter(([, { here }]) => here !== DEFAULT_RESOLVER);
-    this.forHeader = others.map(([namespace, { here }]) => [namespace, here]);
+    for (const planner of planners) this.add(planner);
+  }
+
+  add({ namespace, resolverSignature: text = UNKNOWN }: VersionPlanner): void {
+    this.#own.set(namespace, { here: shortened(text), wanted: shortened(oppositeSignature(text)) });
+  }
+
+  /** See `SiteHeader.resolvers`. */
+  forHeader(namespaces: readonly string[]): NonNullable<SiteHeader['resolvers']> {
+    const all = namespaces.map((each) => [each, this.#own.get(each)?.here ?? UNKNOWN] as const);
+    return all.filter(([, here]) => here !== DEFAULT_RESOLVER);
   }
 
   /** Empty for a header from an earlier release, which names no resolvers. */
   mismatchesWith({ namespaces, resolvers }: SiteHeader): readonly ResolverMismatch[] {
-    if (resolvers === undefined || resolvers.length + this.forHeader.length === 0) return [];
+    if (resolvers === undefined) return [];
     const theirs = new Map(resolvers);
     return namespaces.flatMap((namespace) => {
       const { here = UNKNOWN, wanted } = this.#own.get(namespace) ?? {};

@@ -3,9 +3,9 @@
 // records its end. A site that is in contact with its peers writes nothing.
 import type { Clock } from '../../../contracts/index.ts';
 import type { KvCommand } from '../../../kv/index.ts';
-import { decodeUtf8, encodeUtf8 } from '../../../lib/encodings.ts';
 import type { SiteLog } from '../../../versions/index.ts';
 import { METADATA_NAMESPACE } from '../../stream/index.ts';
+import { metadataWrite, readMetadata } from './metadata-keys.ts';
 import type { PeerSession } from './peer-session.ts';
 
 /** A silence is stored once it has lasted for this fraction of `expiryMs`, or for a day. */
@@ -70,9 +70,8 @@ function read(
   { log }: SilenceStore,
   peer: PeerSession,
 ): { silence: Silence | undefined; revision: number } {
-  const { content, revision = 0 } = log.latest(METADATA_NAMESPACE, keyOf(peer)) ?? {};
-  if (content === undefined) return { silence: undefined, revision: 0 };
-  return { silence: JSON.parse(decodeUtf8(content)) as Silence, revision };
+  const { revision, value: silence } = readMetadata<Silence>(log, keyOf(peer));
+  return { silence, revision };
 }
 
 async function write(
@@ -83,8 +82,7 @@ async function write(
 ): Promise<void> {
   const name = { namespace: METADATA_NAMESPACE, key: keyOf(peer) };
   const sinceMs = Math.floor(site.clock.wallMs());
-  const content = encodeUtf8(JSON.stringify({ format: 1, isSilent, sinceMs }));
-  const writes = [{ ...name, content, contentType: 'application/json' }];
+  const writes = [metadataWrite(name.key, { isSilent, sinceMs })];
   const conditions = [{ ...name, revision }];
   await site.propose({ type: 'write', by: `sync ${peer.site}`, writes, conditions });
 }

@@ -7,6 +7,8 @@ import type { KvCommand } from '../../../kv/index.ts';
 import { isExpiry } from '../../../kv/internal.ts';
 import { type SiteId, type SiteLog, siteNameOf } from '../../../versions/index.ts';
 import {
+  areOnLines,
+  branchPointOf,
   inPieces,
   type LineageChange,
   type Lines,
@@ -25,6 +27,7 @@ import {
   type SyncMetadata,
   unplacedIn,
 } from '../../stream/index.ts';
+import type { DeviceSession } from './device-session.ts';
 import type { PeerSession } from './peer-session.ts';
 
 /** Reports that a site began a new epoch, and why. */
@@ -61,6 +64,9 @@ const RESTORES_MS = 3_600_000;
 const SPLIT =
   'a site has two histories, because it was restored or copied. The writes of both are kept, ' +
   'and one history continues as a new epoch. If two copies of that site are running, stop one';
+const DOUBTFUL_SPLIT =
+  'a device has revealed a restore of this site, perhaps from an image of its memory. What this ' +
+  'site wrote right after that restore may not reach its devices: write those keys again';
 
 export class SiteLineage {
   readonly fallback: RestoreFallback;
@@ -111,10 +117,59 @@ export class SiteLineage {
     if (this.agreesWith(header) && fallback.maySendTo(header)) return true;
     // This member may just be lagging behind its own cluster.
     await this.#store.refresh();
+    if (peer.device) return this.#verifyDevice(peer, peer.device, header);
     if (!(await this.#carryOut(fallback.beforeLines(header), peer))) return false;
     await this.#take(header.lines ?? {}, peer);
     if (!this.#arePlaced(header.lines, peer)) return false;
     return this.#carryOut(fallback.afterLines(header), peer);
+  }
+
+  async #verifyDevice(
+    peer: PeerSession,
+    device: DeviceSession,
+    header: SiteHeader,
+  ): Promise<boolean> {
+    const isDoubtful = this.fallback.doubtsBranchIn(header);
+    await this.#take(header.lines ?? {}, peer);
+    if (isDoubtful) this.#options.logger.warn({ peer: peer.site }, DOUBTFUL_SPLIT);
+    if (!this.#arePlaced(header.lines, peer)) return false;
+    const remedy = this.fallback.afterLinesOfDevice(header);
+    if (remedy !== 'refuse') return this.#carryOut(remedy, peer);
+    const name = siteNameOf(this.#log.site);
+    throw device.refusal(
+      `remembers writes that ${name} lacks. If ${name} was resumed from an image of its memory, call beginEpoch there`,
+    );
+  }
+
+  /**
+   * Compares the lines of third sites in a device's request with those of this hub. A device may
+   * reveal a split. It may not extend a line, whose site would take that for its own restore.
+   * Returns false if the device must first send more runs, or rename its dots.
+   */
+  async verifyThirdSites(
+    peer: PeerSession,
+    device: DeviceSession,
+    lines: Lines,
+    heads: Lines = {},
+  ): Promise<boolean> {
+    const log = this.#log;
+    const isThird = (name: string) => name !== peer.site && name !== siteNameOf(log.site);
+    const answered = linesNamed(lines, new Set([...peer.wantedLines].filter(isThird)));
+    if (Object.keys(answered).length > 0) device.claimedLines = answered;
+    const names = new Set(unplacedIn(log, heads).map(siteNameOf).filter(isThird));
+    if (names.size > 0) await this.#store.refresh();
+    const before = linesOf(log, names);
+    const claims = [device.claimedLines, heads].map((each) => linesNamed(each, names));
+    const joined = claims.reduce((sum, each) => reconcile(sum, each, log.site).lines, before);
+    for (const [site, { runs }] of Object.entries(joined)) {
+      const head = site in before ? undefined : branchPointOf(site);
+      if (head !== undefined) await this.#take({ [site]: { head, runs: runs.slice(0, 1) } }, peer);
+    }
+    const arePlaced = areOnLines(linesNamed(heads, names), joined);
+    if (Object.keys(heads).length === 0) return true;
+    for (const name of peer.wantedLines) if (isThird(name)) peer.wantedLines.delete(name);
+    if (!arePlaced) for (const name of names) peer.wantedLines.add(name);
+    return arePlaced;
   }
 
   /** Takes the runs in the heads of a batch. Returns false if the batch cannot be applied. */
@@ -174,6 +229,10 @@ export class SiteLineage {
       const before = withHeads(linesOf(log, Object.keys(lines)), heads);
       const { lines: after, splits } = reconcile(before, lines, log.site);
       if (after === before) continue;
+      // A device's own new runs are free.
+      const isRestore = (site: SiteId) =>
+        siteNameOf(site) === peer.site ? !(site in before) : after[site] !== before[site];
+      if (Object.keys(after).some(isRestore)) peer.device?.countRestore(this.#options.clock.now());
       const known = log.lineage?.splits.length ?? 0;
       const announced = (mustAnnounce ?? isAnnounced) && ({ isAnnounced: true } as const);
       await this.#change({ heads, lines, ...announced });
@@ -202,7 +261,8 @@ export class SiteLineage {
     if (remedy === undefined) return true;
     const { type, warning } = remedy;
     peer.wantsCursorHistory = type === 'ask';
-    const restores = type === 'epoch' || type === 'split' ? this.#oneMoreRestore(peer) : undefined;
+    const isCounted = type === 'epoch' || (type === 'split' && peer.device === undefined);
+    const restores = isCounted ? this.#oneMoreRestore(peer) : undefined;
     if (type === 'record') await this.#record(remedy, `sync ${peer.site}`);
     else if (type === 'split') await this.#take(remedy.lines, peer, remedy.isAnnounced);
     else if (type === 'ask' || !(await this.beginEpoch(remedy.since, 'restored', remedy.forkAt))) {

@@ -13,6 +13,9 @@ import type { VectorJoin } from '../hashed-vector.ts';
 /** `name@EPOCH~FORKED~REVISION`, where FORKED is the beginning of the epoch that has forked. */
 const AFTER_FORK = /@[0-9a-f]{16}~(.{1,16})~(\d{1,16})$/;
 
+/** Between sites that adopt no vectors, forks travel as the knowledge of this unused namespace. */
+const FORKS = '';
+
 /** Extends a new epoch of 16 hex digits, to say that `forked` has two histories after `since`. */
 export function epochAfterFork(epoch: string, forked: SiteId, since: number): string {
   return `${epoch}~${beginningOf(forked)}~${since}`;
@@ -24,14 +27,26 @@ function announcementOf({ from, since, to }: Split): SiteId {
 }
 
 /** Adds this site's announcements to its vector, and removes the revisions that are ambiguous. */
-export function applyForks(sum: VectorJoin, { lineage, site }: SiteLog): void {
+export function applyForks(sum: VectorJoin, log: SiteLog): void {
+  const { lineage, site } = log;
   for (const split of lineage?.splits ?? []) {
     if (split.isAnnounced) sum.set(announcementOf(split), 1);
   }
-  const trusted = beforeForks(sum.versionVector, forksIn({ ...sum.versionVector, [site]: 1 }));
+  const trusted = beforeForks(sum.versionVector, forksAt(log, { ...sum.versionVector, [site]: 1 }));
   for (const [other, known] of Object.entries(trusted)) {
     if (known !== sum.versionVector[other]) sum.set(other, known);
   }
+}
+
+/** The forks that the site with this log and this version vector has heard of. */
+export function forksAt({ knowledge }: SiteLog, vector: Vector): readonly SiteId[] {
+  const told = Array.from(knowledge?.entriesIn(FORKS) ?? [], ([fork]) => fork);
+  return [...forksIn(vector), ...told.filter((fork) => !(fork in vector))];
+}
+
+/** The announcement of these forks, as a part of a batch's knowledge. */
+export function knowledgeOfForks(forks: readonly SiteId[]): readonly [string, Vector] {
+  return [FORKS, Object.fromEntries(forks.map((fork) => [fork, 1]))];
 }
 
 /** The site ids in the vector that announce a fork. */

@@ -122,6 +122,27 @@ export class RestoreFallback {
     return { type: 'record', ...contactRecord(siteNameOf(header.site), haveLines), warning };
   }
 
+  /** A device never causes a new epoch, which would restamp. Only a split can follow its header. */
+  afterLinesOfDevice(header: SiteHeader): Remedy | 'refuse' | undefined {
+    const { log } = this.#metadata;
+    const found = detectRestore(log, header);
+    if (found.type === 'unclear') return ASK;
+    if (found.type === 'recognised') {
+      if (this.maySendTo(header)) return undefined;
+      return { type: 'record', ...contactRecord(siteNameOf(header.site), true) };
+    }
+    const run = lostRunOf(log, header, this.#lastShared(found.since, header));
+    if (run === undefined) return 'refuse';
+    const lines = { [siteOfRun(log.site, run)]: { head: run[0], runs: [run] } };
+    return { type: 'split', lines, isAnnounced: hasOldPeer(this.#metadata, this.#peers()) };
+  }
+
+  /** True if the two histories may part before the branch point that the header shows. */
+  doubtsBranchIn(header: SiteHeader): boolean {
+    const point = findBranchPoint(this.#metadata.log, header.lines);
+    return point !== undefined && this.#isDoubtful(point, 0, header);
+  }
+
   /** The peer has sent a version for which `isFromLostHistory` holds. */
   afterLostVersion(header: SiteHeader | undefined): Remedy {
     if (header === undefined) return ASK;
