@@ -26,6 +26,8 @@ export const SIMULATORS: Readonly<Record<string, Simulator>> = {
       [150],
       [100, '--story', 'fork'],
       [100, '--story', 'images'],
+      [100, '--story', 'unequal'],
+      [100, '--story', 'devices'],
       [1000, '--story', 'merges'],
     ],
   },
