@@ -88,9 +88,9 @@ export class HistoryHashes {
   #grow(): void {
     const before = this.#ring;
     this.#ring = new Float64Array(before.length * 2);
-    for (let at = this.#from; at <= this.#to; at++) {
-      this.#set(at, before[at & (before.length - 1)] ?? 0);
-    }
+    // Each revision keeps its position within one of the two halves.
+    this.#ring.set(before);
+    this.#ring.set(before, before.length);
   }
 }
 
