@@ -78,6 +78,12 @@ export async function requestJson<T>(call: Invocation, path: string, change?: ob
   return readJson(await request(call, sent), sent);
 }
 
+export async function requestDeletion(call: Invocation, path: string): Promise<unknown> {
+  const body = { type: JSON_TYPE, bytes: new Uint8Array(0) };
+  const sent = { path, body, method: 'DELETE' } as const;
+  return readJson(await request(call, sent), sent);
+}
+
 /** Calls a command or a query of a machine. Rejects with what that has thrown. */
 export async function requestCall(
   call: Invocation,

@@ -68,6 +68,7 @@ export class Endpoints {
       access: tokens === undefined ? 'loopback' : isAdmin,
       sync: sites?.monitor,
       conflicts: sites?.conflicts,
+      hub: sites?.engine,
       machines: parts.machines && { ...parts.machines, hasTokens: tokens !== undefined },
       ...parts.inspected,
     });

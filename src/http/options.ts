@@ -12,6 +12,7 @@ import {
   withMethods,
 } from '../lib/check-arguments.ts';
 import type { RaftNode } from '../node/index.ts';
+import type { Devices } from '../sync/index.ts';
 import type { Authenticator } from './access/authenticator.ts';
 import type { AccessToken } from './access/tokens.ts';
 import { parseHttpUrl } from './common/index.ts';
@@ -81,6 +82,8 @@ export interface ApiHandlerOptions {
    * Default 40 000.
    */
   readonly maxWatchers?: number | undefined;
+  /** The `devices` of a hub's `SyncEngine`, which admins then manage under `/v1/devices`. */
+  readonly devices?: Devices | undefined;
   /** Receives warnings and unexpected errors. Default: they are emitted as process warnings. */
   readonly logger?: Logger | undefined;
   /** Default: the system clock. Tests use a `ManualClock`. */
@@ -110,6 +113,7 @@ const RULES: Rules = {
   urls: { accepted: 'a list of URLs', accepts: Array.isArray },
   insecure: BOOLEAN,
   maxWatchers: wholeNumber(2),
+  devices: withMethods('add', 'list', 'update', 'remove'),
   logger: LOGGER,
   clock: CLOCK,
   authenticator: ANYTHING,

@@ -58,7 +58,7 @@ export interface Inspector extends AsyncDisposable {
 export function createInspector(options: InspectorOptions): Inspector {
   checkInspectorOptions(options);
   const { access, actions = [], clock = backgroundClock, members = {}, nodes } = options;
-  const { alerts, conflicts, keys, machines, namespaces, showValues, sync } = options;
+  const { alerts, conflicts, hub, keys, machines, namespaces, showValues, sync } = options;
   const streams = new Streams(clock);
   const find = typeof nodes === 'function' ? nodes : () => nodes;
   const isWatched = () => !streams.isEmpty;
@@ -67,6 +67,7 @@ export function createInspector(options: InspectorOptions): Inspector {
   const reporter = new Reporter({
     alerts,
     conflicts,
+    hub,
     machines,
     showValues,
     sync,

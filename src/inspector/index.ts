@@ -22,6 +22,7 @@ export type {
   Authorize,
   InspectedAlerts,
   InspectedConflicts,
+  InspectedHub,
   InspectedNode,
   InspectedSync,
   InspectorAction,

@@ -181,6 +181,17 @@ export interface ProcessReport {
   readonly alerts?: AlertsSample | undefined;
   /** The custom machines. Earlier releases neither send nor read them. */
   readonly machines?: TruncatedList<MachineSample> | undefined;
+  /** The devices of a hub. Earlier releases neither send nor read them. */
+  readonly devices?: TruncatedList<DeviceSample> | undefined;
+}
+
+/** A device, as one member of its hub knows it. */
+export interface DeviceSample {
+  readonly site: string;
+  /** The number of its changes that the hub holds as dead letters. */
+  readonly held: number;
+  /** The time since its last sync. Undefined if there was none. */
+  readonly ageMs?: number | undefined;
 }
 
 /** Whether the page reads the data of defined machines through `/v1/`, or why it does not. */

@@ -16,7 +16,7 @@ import { checkKnown } from '../lib/check-arguments.ts';
 import type { AlertManager, SyncMonitor } from '../monitor/index.ts';
 import type { MachineStats } from '../monitor/internal.ts';
 import type { MetricsSnapshot, NodeEvents, NodeStatus } from '../node/index.ts';
-import type { ConflictStore } from '../sync/index.ts';
+import type { ConflictStore, SyncEngine } from '../sync/index.ts';
 import type { MachineDataAccess } from './messages.ts';
 
 /** The part of a `RaftNode` that the inspector reads. It changes nothing. */
@@ -33,6 +33,8 @@ export type InspectedSync = Pick<SyncMonitor, 'streams'> &
   Partial<Pick<SyncMonitor, 'checks' | 'engineTasks'>>;
 /** The part of a `ConflictStore` that the inspector reads. */
 export type InspectedConflicts = Pick<ConflictStore<unknown>, 'list'>;
+/** The part of a `SyncEngine` that the inspector reads. */
+export type InspectedHub = Pick<SyncEngine, 'peers'>;
 /** The part of an `AlertManager` that the inspector reads. */
 export type InspectedAlerts = Pick<AlertManager, 'active' | 'recent' | 'rules'>;
 
@@ -88,6 +90,8 @@ export interface InspectorOptions {
    * shows the open conflicts, with their keys and values.
    */
   readonly conflicts?: InspectedConflicts | readonly InspectedConflicts[] | undefined;
+  /** The `SyncEngine` of a hub. The page then has a tab for its devices. */
+  readonly hub?: InspectedHub | undefined;
   /**
    * The `KvMachine` of a member in this process, or a function that returns it. The page then has a
    * tab for keys with their history, and one for locks with their holders and waiters.
@@ -129,6 +133,7 @@ const NAMES: readonly string[] = [
   'members',
   'sync',
   'conflicts',
+  'hub',
   'keys',
   'showValues',
   'namespaces',
@@ -164,6 +169,7 @@ export function checkInspectorOptions(options: InspectorOptions): void {
   if (options.clock !== undefined)
     checkFunctions('clock', options.clock, ['now', 'wallMs', 'after']);
   if (sync !== undefined) checkFunctions('sync', sync, ['streams']);
+  if (options.hub !== undefined) checkFunctions('hub', options.hub, ['peers']);
   if (alerts !== undefined) checkFunctions('alerts', alerts, ['active', 'recent', 'rules']);
   for (const store of [conflicts].flat()) checkFunctions('conflicts', store, ['list']);
   checkKeyOptions(options);

@@ -4,6 +4,7 @@ import type { Cancel, Clock } from '../contracts/index.ts';
 import { alertSamples } from './alert-sample.ts';
 import { cardSamples } from './card-sample.ts';
 import { ConflictReader } from './conflict-reader.ts';
+import { deviceSamples } from './device-sample.ts';
 import { machineSamples } from './machine-sample.ts';
 import type { ProcessReport } from './messages.ts';
 import type { InspectedSync, InspectorOptions } from './options.ts';
@@ -14,7 +15,10 @@ const REPORT_MS = 1000;
 const NOTHING = { shown: [], more: 0 };
 
 export interface ReporterParts
-  extends Pick<InspectorOptions, 'alerts' | 'conflicts' | 'machines' | 'showValues' | 'sync'> {
+  extends Pick<
+    InspectorOptions,
+    'alerts' | 'conflicts' | 'hub' | 'machines' | 'showValues' | 'sync'
+  > {
   readonly clock: Clock;
   readonly isWatched: () => boolean;
   readonly publish: (report: ProcessReport) => void;
@@ -33,9 +37,9 @@ export class Reporter {
 
   /** Sends a report now, and further ones for as long as a page is open. */
   send(): void {
-    const { alerts, clock, conflicts, isWatched, machines, publish, showValues, sync } =
+    const { alerts, clock, conflicts, hub, isWatched, machines, publish, showValues, sync } =
       this.#parts;
-    if ([alerts, conflicts, machines, sync].every((source) => source === undefined)) return;
+    if ([alerts, conflicts, hub, machines, sync].every((source) => source === undefined)) return;
     if (!isWatched()) {
       this.#conflicts?.rest();
       return;
@@ -54,6 +58,7 @@ export class Reporter {
           () => machineSamples(machines.read(), machines.member, showValues === true),
           failed,
         ),
+      devices: hub && attempt(() => deviceSamples(hub, clock.wallMs()), failed),
       conflicts: this.#conflicts?.read(),
       alerts:
         alerts &&

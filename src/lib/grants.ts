@@ -56,10 +56,14 @@ export function isPattern(name: string): boolean {
   return name.endsWith('*');
 }
 
+/** The namespace whose conflict records are in `namespace`, if it has such records. */
+export function ownerOfRecords(namespace: string): string | undefined {
+  return namespace.endsWith(CONFLICTS) ? namespace.slice(0, -CONFLICTS.length) : undefined;
+}
+
 function matches(name: string, namespace: string): boolean {
   if (!isPattern(name)) return name === namespace;
   if (namespace === '' || namespace.startsWith('.')) return false;
   // `prod.conflicts` has values from the namespace `prod`, which `prod.*` does not match.
-  const owner = namespace.endsWith(CONFLICTS) ? namespace.slice(0, -CONFLICTS.length) : namespace;
-  return owner.startsWith(name.slice(0, -1));
+  return (ownerOfRecords(namespace) ?? namespace).startsWith(name.slice(0, -1));
 }

@@ -43,6 +43,7 @@ export function printOptions(settings: ClusterSettings): OptionPrints {
     transport: settings.transport,
     site: sites.site,
     peers: sites.peers,
+    devices: sites.devices,
     peerSecret: sites.secrets,
     replicate: sites.namespaces,
     preferredLeaders: settings.preferredLeaders,

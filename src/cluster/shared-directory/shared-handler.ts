@@ -75,7 +75,8 @@ export class SharedHandler {
   readonly handler: NodeHandler = (request, response, next) => {
     const path = pathOf(request);
     const [, first] = path.split('/', 2);
-    const isSync = first === 'sync' && this.#parts.settings.sites.peers.length > 0;
+    const { devices, peers } = this.#parts.settings.sites;
+    const isSync = first === 'sync' && (devices || peers.length > 0);
     // A member that is closing sends its clients elsewhere, and ends its streams.
     const endsAtClosing = path === '/ready' || first === 'inspector' || isApiRequest(request);
     const isRelayed = endsAtClosing

@@ -16,6 +16,7 @@ export interface FollowedPeer {
   readonly deadLetters: number;
   readonly lag: { readonly revisions: number };
   readonly heardAt: number;
+  readonly isDevice?: boolean;
 }
 
 /** The part of a `SyncEngine` that a monitor reads. */
@@ -26,6 +27,10 @@ export interface FollowedEngine {
   };
   /** Returns the status of each peer. */
   peers(): readonly FollowedPeer[];
+  /** @internal */
+  readonly isHub?: boolean;
+  /** Spares a hub the status of each device. @internal */
+  peersWithoutDevices?(): readonly FollowedPeer[];
   /** Returns the number of open conflicts with each site. */
   openConflicts?(): ReadonlyMap<string, number>;
   /** Returns the number of evicted losers of conflicts with each site. */
@@ -37,6 +42,9 @@ export interface FollowedEngine {
   /** Removes a listener. */
   off(event: 'peer', listener: () => void): unknown;
 }
+
+/** The peer under which a hub counts its devices' conflicts. No site has a space in its name. */
+const DEVICES = 'all devices';
 
 interface Seen {
   readonly taken: number;
@@ -50,7 +58,7 @@ interface Seen {
  * Records the changes that the engine applies from each peer; revisions count as records. Only the
  * leader of a cluster replicates, so also pass the engine's `node`, if it has one. The engine's
  * tasks and open conflicts are reported on every member. Returns a function that unsubscribes.
- * Throws ERR_INVALID_OPTION.
+ * A hub's devices get no series of their own. Throws ERR_INVALID_OPTION.
  */
 export function followEngine(
   monitor: SyncMonitor,
@@ -61,7 +69,7 @@ export function followEngine(
   checkArgument('followEngine: engine', engine, withMethods('peers', 'on', 'off'));
   if (node !== undefined) checkArgument('followEngine: node', node, withMethods('metrics'));
   const seen = new Map<string, Seen>();
-  const named = new Set(engine.peers().map(({ site }) => site));
+  const named = new Set(sitesOf(engine).map(({ site }) => site));
   const contacts = new ContactReporter(monitor);
   const leads = () => node === undefined || node.metrics().role === 'leader';
   const leave = (site: string) => {
@@ -71,7 +79,7 @@ export function followEngine(
   };
   const update = () => {
     const isLeader = leads();
-    const all = engine.peers();
+    const all = sitesOf(engine);
     const present = new Set(all.map(({ site }) => site));
     for (const site of present) named.add(site);
     // No later check would replace the result for a peer that was removed.
@@ -87,17 +95,39 @@ export function followEngine(
   const cancel = monitor.follow(update);
   const cancelConflicts = followConflicts(monitor, engine);
   const cancelTasks = monitor.followTasks(() => engine.tasks?.list() ?? []);
-  engine.on('peer', update);
+  const changed = (peer?: FollowedPeer) => {
+    if (peer?.isDevice !== true) update();
+  };
+  engine.on('peer', changed);
   // Silence counts from now, even if the monitor is not read for a long time.
-  contacts.record(engine.peers(), leads());
+  contacts.record(sitesOf(engine), leads());
   return () => {
     cancel();
     cancelTasks();
     cancelConflicts();
     contacts.record([], false);
-    engine.off('peer', update);
+    engine.off('peer', changed);
     for (const site of [...seen.keys()]) leave(site);
   };
+}
+
+function sitesOf(engine: FollowedEngine): readonly FollowedPeer[] {
+  return engine.peersWithoutDevices?.() ?? engine.peers().filter(({ isDevice }) => !isDevice);
+}
+
+/** The conflicts of a revoked device remain, so a hub adds up all sites but its ordinary peers. */
+function withDevicesAsOne(
+  engine: FollowedEngine,
+  counts: ReadonlyMap<string, number> = new Map(),
+): ReadonlyMap<string, number> {
+  if (counts.size === 0 || engine.isHub !== true) return counts;
+  const sites = new Set(sitesOf(engine).map(({ site }) => site));
+  const sums = new Map<string, number>();
+  for (const [site, count] of counts) {
+    const name = sites.has(site) ? site : DEVICES;
+    sums.set(name, (sums.get(name) ?? 0) + count);
+  }
+  return sums;
 }
 
 /** Reports to the monitor when each peer was last heard from. */
@@ -145,8 +175,8 @@ function followConflicts(monitor: SyncMonitor, engine: FollowedEngine): Cancel {
     counted = counts;
   };
   const cancel = monitor.follow(() => {
-    set(engine.openConflicts?.() ?? new Map());
-    for (const [site, count] of engine.evictedConflicts?.() ?? []) {
+    set(withDevicesAsOne(engine, engine.openConflicts?.()));
+    for (const [site, count] of withDevicesAsOne(engine, engine.evictedConflicts?.())) {
       monitor.recordEvictedConflicts(site, count);
     }
   });

@@ -33,6 +33,15 @@ export class PeerLinks {
     return this.all.size === 1 && only?.pushes === true;
   }
 
+  get withoutDevices(): readonly PeerLink[] {
+    const links = [...this.configured.keys()].flatMap((site) => this.all.get(site) ?? []);
+    return links.filter(({ peer }) => peer.device === undefined);
+  }
+
+  get hasDevices(): boolean {
+    return this.withoutDevices.length < this.all.size;
+  }
+
   open(parts: PeerLinkParts): void {
     this.#parts = parts;
     for (const peer of this.configured.values()) this.#link(peer);

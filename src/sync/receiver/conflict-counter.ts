@@ -1,16 +1,21 @@
 // Counts the open conflicts and the evicted losers in a member's local machine, and logs what is
 // new. It tails the log, so each record is decoded once, and a count only pays for the changes
 // since the previous one.
+import { ownerOfRecords } from '../../lib/grants.ts';
 import { type SiteLog, siteNameOf, type Version } from '../../versions/index.ts';
 import { METADATA_NAMESPACE } from '../stream/index.ts';
 import { decodeEvictions, keyOfEvictions } from './conflict-evictor.ts';
 import type { ConflictLog } from './conflict-log.ts';
 import { conflictRecords, conflictsOf, isOpenOutcome } from './stored-conflict.ts';
 
+/** A hub follows this many revisions, because a scan has to look at all of its namespaces. */
+const FEW_REVISIONS = 32;
+
 export class ConflictCounter {
   readonly namespacesOfRecords: ReadonlySet<string>;
   readonly #log: SiteLog;
   readonly #namespaces: readonly string[];
+  readonly #allNamespaces: (() => Iterable<string>) | undefined;
   readonly #codec = conflictRecords();
   /** The other site of each open conflict, by the name of its record. */
   readonly #open = new Map<string, string>();
@@ -21,8 +26,12 @@ export class ConflictCounter {
   #revision = -1;
   #hasRecords = false;
 
-  /** `namespaces` are the namespaces of the keys, not those of the conflict records. */
-  constructor(log: SiteLog, namespaces: readonly string[]) {
+  /**
+   * `namespaces` are the namespaces of the keys, not those of the conflict records. A hub may
+   * replicate any namespace, so it also passes `allNamespaces`, which lists those that have keys.
+   */
+  constructor(log: SiteLog, namespaces: readonly string[], allNamespaces?: () => Iterable<string>) {
+    this.#allNamespaces = allNamespaces;
     this.#log = log;
     this.#namespaces = namespaces;
     this.namespacesOfRecords = new Set(namespaces.map(conflictsOf));
@@ -38,7 +47,7 @@ export class ConflictCounter {
 
   report(): void {
     this.#catchUp();
-    for (const namespace of this.#namespaces) {
+    for (const namespace of this.#evicting()) {
       const total = [...this.#evictedIn(namespace).values()].reduce((sum, each) => sum + each, 0);
       const count = total - (this.#logged.get(namespace) ?? 0);
       this.#logged.set(namespace, total);
@@ -55,10 +64,27 @@ export class ConflictCounter {
   /** The number of evicted records with a loser, by the site that wrote the other version. */
   evicted(): ReadonlyMap<string, number> {
     const sums = new Map<string, number>();
-    for (const [site, count] of this.#namespaces.flatMap((each) => [...this.#evictedIn(each)])) {
+    for (const [site, count] of this.#evicting().flatMap((each) => [...this.#evictedIn(each)])) {
       sums.set(site, (sums.get(site) ?? 0) + count);
     }
     return sums;
+  }
+
+  /** The namespaces that may have evicted records. */
+  #evicting(): readonly string[] {
+    if (this.#allNamespaces === undefined) return this.#namespaces;
+    const prefix = keyOfEvictions('');
+    const namespaces: string[] = [];
+    for (const { key } of this.#log.behind(METADATA_NAMESPACE, prefix)) {
+      if (!key.startsWith(prefix)) break;
+      namespaces.push(key.slice(prefix.length));
+    }
+    return namespaces;
+  }
+
+  #isCounted(namespace: string): boolean {
+    if (this.#allNamespaces === undefined) return this.namespacesOfRecords.has(namespace);
+    return ownerOfRecords(namespace) !== undefined;
   }
 
   #evictedIn(namespace: string): ReadonlyMap<string, number> {
@@ -74,16 +100,17 @@ export class ConflictCounter {
     if (since === revision) return;
     // A logger may ask for the counts again.
     this.#revision = revision;
-    if (!this.#hasRecords || since < floor || since > revision) this.#scan(since);
+    const isFew = this.#allNamespaces !== undefined && revision - since <= FEW_REVISIONS;
+    if (!(this.#hasRecords || isFew) || since < floor || since > revision) this.#scan(since);
     else this.#follow(since);
   }
 
   #scan(since: number): void {
     this.#open.clear();
     this.#counts.clear();
-    for (const namespace of this.namespacesOfRecords) {
+    for (const namespace of this.#allNamespaces?.() ?? this.namespacesOfRecords) {
+      if (!this.#isCounted(namespace)) continue;
       for (const version of this.#log.behind(namespace, '')) {
-        this.#hasRecords = true;
         this.#update(version, version.revision > since);
       }
     }
@@ -92,12 +119,13 @@ export class ConflictCounter {
   #follow(since: number): void {
     for (let next = this.#log.after(since); next; next = this.#log.after(next.revision)) {
       for (const each of next.versions) {
-        if (this.namespacesOfRecords.has(each.namespace)) this.#update(each, true);
+        if (this.#isCounted(each.namespace)) this.#update(each, true);
       }
     }
   }
 
   #update(version: Version, isNew: boolean): void {
+    this.#hasRecords = true;
     const name = `${version.namespace}/${version.key}`;
     const before = this.#open.get(name);
     const site = this.#siteIfOpen(version, isNew);

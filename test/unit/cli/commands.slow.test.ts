@@ -316,6 +316,10 @@ describe('rights', () => {
     'members add': ['a elsewhere', ['admin']],
     'members remove': ['a', ['admin']],
     'members transfer': ['z', ['admin']],
+    'devices add': ['till --read a', ['admin']],
+    'devices list': ['', ['admin']],
+    'devices update': ['till --new-secret', ['admin']],
+    'devices remove': ['till', ['admin']],
     backup: ['FILE', ['admin']],
     'backup -': ['', ['admin']],
     namespaces: ['', [...readers, 'elsewhere']],
@@ -349,9 +353,9 @@ describe('rights', () => {
         command.interrupt();
       }
       const { code, complaint } = await command.ended;
-      // A cluster of one refuses these changes, after it has checked the rights.
+      // A cluster of one that is no hub refuses these, after it has checked the rights.
       const said = name === 'backup -' ? expect.stringContaining('a verified backup') : '';
-      const allowed = name.startsWith('members ') ? [2, 'ERR_INVALID_OPTION'] : [0, said];
+      const allowed = /^(members|devices) /.test(name) ? [2, 'ERR_INVALID_OPTION'] : [0, said];
       const expected = may.includes(kind) ? allowed : [2, 'ERR_ACCESS_DENIED'];
       expect([kind, code, complaint.split(':')[0]]).toEqual([kind, ...expected]);
       expect(complaint).not.toContain(secret(kind));

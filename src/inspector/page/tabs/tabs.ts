@@ -7,6 +7,7 @@ import { span } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
 import { rest } from '../table.ts';
 import { alertsPage } from './alerts-page.ts';
+import { devicesOf, devicesPage } from './devices-page.ts';
 import { machineCard } from './machines-page.ts';
 import { card, conflictTable, datedCard, streamCard } from './streams-page.ts';
 
@@ -24,6 +25,7 @@ export function tabsOf(all: readonly ReceivedReport[]): readonly Tab[] {
   return [
     ...machinesTab(all),
     ...streamTab(all, 'sites', 'Sites'),
+    ...devicesTab(all),
     ...streamTab(all, 'databases', 'Databases'),
     ...tab(watching, 'Alerts', sizeOf(alerts.map(({ active }) => active)), alertsPage(alerts)),
   ];
@@ -40,6 +42,14 @@ function machinesTab(all: readonly ReceivedReport[]): readonly Tab[] {
   const body = html`<section class="cards wide">${machines.map(machineCard)}</section>
     ${rest(parts)}`;
   return tab(watching, 'Machines', machines.filter(({ level }) => level !== 'good').length, body);
+}
+
+function devicesTab(all: readonly ReceivedReport[]): readonly Tab[] {
+  const watching = witnesses(all, 'devices');
+  const parts = watching.flatMap(({ report }) => report.devices ?? []);
+  const devices = devicesOf(parts);
+  const alarms = devices.filter(({ held }) => held > 0).length;
+  return tab(watching, 'Devices', alarms, devicesPage(devices, parts));
 }
 
 function streamTab(
