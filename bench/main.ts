@@ -10,6 +10,7 @@ import { clients } from './clients.ts';
 import { cluster } from './cluster.ts';
 import { core } from './core.ts';
 import { databases } from './databases.ts';
+import { devices } from './devices.ts';
 import { failover } from './failover.ts';
 import { idle } from './idle.ts';
 import { keys } from './keys.ts';
@@ -120,6 +121,7 @@ function chooseBenches(names: readonly string[]): readonly Bench[] | undefined {
     onDisk,
     syncMirror,
     syncSplits,
+    devices,
   ];
   const unknown = names.find((name) => !all.some((bench) => bench.name === name));
   if (unknown !== undefined) {

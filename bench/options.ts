@@ -15,7 +15,7 @@ export interface BenchOptions {
   readonly brief: boolean;
   /** How often each row is measured. */
   readonly rounds: number;
-  /** The numbers of keys for the benches keys, clients, sync, reconcile, shared and migration. */
+  /** The numbers of keys for keys, clients, sync, devices, reconcile, shared and migration. */
   readonly keys: readonly number[] | undefined;
   /** The size of the database in the bench on-disk. */
   readonly megabytes: number | undefined;
@@ -38,7 +38,7 @@ export const USAGE =
   'npm run bench -- [keys] [clients] [memory] [reads] [snapshots] [core] [idle] [store] ' +
   '[versions] [sync] [reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] ' +
   '[transfers] [service] [archive] [archive-names] [restore] [outbox] [queries] [migration] ' +
-  '[sync-mirror] [sync-splits] ' +
+  '[sync-mirror] [sync-splits] [devices] ' +
   '[cluster] [failover] [overload] [restart] [shared] [on-disk] [pauses] [--smoke] ' +
   '[--brief] [--rounds N] [--megabytes N] [--keys N,…] [--rows NAME,…|N,…] [--kills N] ' +
   '[--other-kills N] [--checkout PATH] [--negentropy PATH] [--json FILE]';
