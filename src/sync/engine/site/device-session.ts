@@ -21,6 +21,10 @@ export class DeviceSession {
   readonly site: string;
   /** The lines of third sites that the device has sent on request. The hub does not store them. */
   claimedLines: Lines = {};
+  /** The device is `syncing` until its cursor has this revision. See `SiteHeader.hasNews`. */
+  announced = 0;
+  /** Wakes the device's latest poll. */
+  poll: { notify(): void } | undefined;
   readonly #log: SiteLog;
   readonly #namespaces: readonly string[] | undefined;
   #restores: readonly number[] = [];

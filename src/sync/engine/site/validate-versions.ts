@@ -128,7 +128,8 @@ export function faultOf(
     return { reason: 'checksum', message: 'its checksum is not that of its content' };
   }
   if (!isEarly) return undefined;
-  const message = `the clock that wrote it was ${Math.ceil(writtenMs - nowMs)} ms ahead`;
+  const aheadMs = Math.ceil(writtenMs - nowMs);
+  const message = `the clock that wrote it was ${aheadMs} ms ahead of this site's; check both`;
   return { reason: 'clock', message, dueMs };
 }
 
