@@ -89,6 +89,12 @@ export class PeerLinks {
     return this.all.get(site);
   }
 
+  recordRequest(site: string): void {
+    const link = this.all.get(site);
+    link?.recordRequest();
+    if (link !== undefined) this.#parts?.onChange(link);
+  }
+
   add(peer: SyncPeer): void {
     this.configured.set(peer.site, peer);
     this.#link(peer);

@@ -76,8 +76,9 @@ export function knowledgeFor(
       return withEntries(metadata, namespace, base, (_, at) => at <= end, revision);
     }
     // An entry travels once, so it is sent again when a dead letter stops holding it back.
-    const before =
-      since < deadLetters.changedIn(namespace) ? deadLetters.lowestIn(namespace, since) : {};
+    const before = deadLetters.mayHaveFreed(namespace, since)
+      ? deadLetters.lowestIn(namespace, since)
+      : {};
     const now = Object.keys(before).length > 0 ? deadLetters.lowestIn(namespace, revision) : {};
     const isFreed = (site: SiteId) => before[site] !== now[site];
     const written = Object.entries(own).map(([site, last]) => {

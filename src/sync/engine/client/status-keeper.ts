@@ -65,16 +65,18 @@ export class StatusKeeper {
   /** Call it after each exchange. */
   changed(): void {
     if (this.#cancel !== undefined || this.#isClosed || !this.#isDue()) return;
-    const { clock, logger } = this.#site;
-    this.#cancel = clock.after(DELAY_MS, async () => {
-      const { status } = this;
-      // After a failure, the next exchange tries again.
-      await this.#site.propose(this.#commandFor(status)).catch((err: unknown) => {
-        logger.debug({ err, peer: this.#link.peer.site }, 'the status of a peer was not stored');
-      });
-      this.#cancel = undefined;
-      if (this.#link.peer.acknowledged !== status.revision) this.changed();
+    this.#cancel = this.#site.clock.after(DELAY_MS, () => void this.#store());
+  }
+
+  async #store(): Promise<void> {
+    const { logger } = this.#site;
+    const { status } = this;
+    // After a failure, the next exchange tries again.
+    await this.#site.propose(this.#commandFor(status)).catch((err: unknown) => {
+      logger.debug({ err, peer: this.#link.peer.site }, 'the status of a peer was not stored');
     });
+    this.#cancel = undefined;
+    if (this.#link.peer.acknowledged !== status.revision) this.changed();
   }
 
   /** What a device has yet to store when it closes. */
