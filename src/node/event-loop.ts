@@ -1,7 +1,7 @@
 // Decides when the core takes a step: one turn after another, and one timer. Everything that has
 // arrived by the start of a turn is handled in it. `EffectRunner` knows what an effect means.
 import type { Cancel, Clock } from '../contracts/index.ts';
-import { nextDeadline, type RaftInput, type RaftState, step } from '../raft/index.ts';
+import { nextDeadline, type RaftInput, type RaftState, stepInput } from '../raft/index.ts';
 import { checkState, checkStep, needsClocks, summarize } from '../raft/internal.ts';
 import type { EffectRunner } from './effect-runner.ts';
 import type { EventQueue } from './event-queue.ts';
@@ -80,7 +80,7 @@ export class EventLoop {
     const { options, queue, runner, turns } = this.#parts;
     if (queue.isStopped) return;
     const before = options.checkInvariants ? summarize(this.#state) : undefined;
-    const effects = step(this.#state, event, nowMs);
+    const effects = stepInput(this.#state, event, nowMs);
     if (before !== undefined) {
       checkState(this.#state);
       checkStep(before, this.#state, effects);

@@ -21,7 +21,7 @@ import {
   type RaftState,
   type Send,
   type SnapshotHead,
-  step,
+  stepInput,
   type TermRun,
   type WriteEffect,
 } from '../../../src/raft/index.ts';
@@ -129,7 +129,7 @@ export class TestMember {
 
   step(event: RaftInput): readonly Effect[] {
     const before = summarize(this.state);
-    this.effects = [...step(this.state, event, this.now)];
+    this.effects = [...stepInput(this.state, event, this.now)];
     checkState(this.state);
     checkStep(before, this.state, this.effects);
     for (const effect of this.effects) {

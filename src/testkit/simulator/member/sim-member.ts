@@ -13,7 +13,7 @@ import {
   type RaftOptions,
   type RaftState,
   type Send,
-  step,
+  stepInput,
   type WriteEffect,
 } from '../../../raft/index.ts';
 import { configurationsOf, type InitialStore, SimDisk, storeOf } from './sim-disk.ts';
@@ -205,7 +205,7 @@ export class SimMember {
   }
 
   step(event: RaftInput, nowUs: number): readonly Effect[] {
-    const effects = step(this.state, event, this.localMs(nowUs));
+    const effects = stepInput(this.state, event, this.localMs(nowUs));
     // All effects refer to the log as it is after the reset.
     const reset = effects.findLast((effect) => effect.type === 'write')?.reset;
     if (reset !== undefined) this.#reset(reset.index, reset.term);
