@@ -81,6 +81,42 @@ test('an index on the field answers with all rows', async () => {
   expect(said(/threw|cannot/)).toEqual([]);
 });
 
+describe('a unique index on the field', () => {
+  const before = { slug: unique('slug') };
+  const after = { slug: { fields: ['size', 'slug'], unique: true } };
+  const slugsOf = (count) => rowsOf(count).map(([slug]) => [slug, { slug }]);
+
+  test('refuses the duplicate of a row that the rewrite has not reached', async () => {
+    const { box, deploy, lead, member, run } = await openTracker(before, slugsOf(3000), {
+      size: 3,
+    });
+    await lead('a');
+    await deploy('b', trackerWith(after, { defaults }));
+    const put = (slug) => box('b').put([[`new ${slug}`, { size: 1, slug }]]);
+    const putAsLeader = async () => {
+      await member('a').node.transferLeadership('b');
+      return Promise.allSettled([put('2999'), put('free')]);
+    };
+    expect(await run(putAsLeader())).toMatchObject([
+      { reason: { uniqueIndex: 'slug' } },
+      { status: 'fulfilled' },
+    ]);
+  });
+
+  test('accepts only safe writes and the repair while the rewrite is blocked', async () => {
+    const { box, deploy, failureOf, sizes } = await openTracker(before, slugsOf(3));
+    const constraints = { issues: ({ slug }) => slug !== '0' };
+    await deploy('a', trackerWith(after, { defaults, constraints }));
+    expect(await sizes()).not.toContain(1);
+    const put = (id, row) => failureOf(box('a').put([[id, row]]));
+    expect((await put('new', { slug: '2' }))?.message).toMatch(/cannot be stored yet/);
+    expect(await put('new', { slug: '2', size: 2 })).toBeUndefined();
+    expect(await put('1', { slug: '1', title: 'edited' })).toBeUndefined();
+    expect(await put('0', { slug: 'repaired' })).toBeUndefined();
+    expect(await sizes()).toEqual([1, 1, 1, 2]);
+  });
+});
+
 test('a due timer does not wait for the end of a rewrite', async () => {
   const { box, clock, member, run, sizes, startWith, stop } = await openTracker({}, rowsOf(8000));
   await run(box('a').later(500));

@@ -4,7 +4,7 @@
 // The leader logs ordinary steps of a few hundred rows. A step that fails is halved until one row
 // is left. That row then blocks the rewrite, which is tried again after the machine has changed.
 import { invalidArgument, messageOf } from '../../../lib/error-helpers.ts';
-import { copyEntry, encodeKey } from '../large-map/entry-codec.ts';
+import { copyEntry, decodeKey, encodeKey } from '../large-map/entry-codec.ts';
 import type { EntryPlace, EntryStore } from '../large-map/entry-store.ts';
 import type { MapIndex } from '../large-map/map-index.ts';
 import type { RowChange } from '../recorder/change-format.ts';
@@ -143,6 +143,15 @@ export class TableRewrite implements DefaultsGuard {
     const { obstacle } = this;
     if (obstacle) return invalidArgument(`${title} cannot be read: ${obstacle.message}`);
     return new NotCreated(`${title} with its defaults`, this.isWalking || this.#isAdvancing);
+  }
+
+  /** The row that blocks the rewrite passes, so that it can be repaired. */
+  unchecked(index: MapIndex, entry: Buffer, old: EntryPlace | undefined): Error | undefined {
+    if (!index.sharesField(entry, this.filler.bareEntry)) return undefined;
+    if (decodeKey(entry, 0) === this.#refused?.key) return undefined;
+    const stored = old && copyEntry(old.page.bytes, old.page.startOf(old.slot));
+    const filled = stored && (this.filler.entry(stored, 0) ?? stored);
+    return index.hasNewFields(entry, 0, filled) ? this.unfilled(index) : undefined;
   }
 
   /** A draft adds the defaults to each row that it is given. */

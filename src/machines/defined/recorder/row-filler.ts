@@ -7,10 +7,13 @@ import { copyOf, queryCopy } from './copy.ts';
 import { type Fields, setField } from './shapes.ts';
 
 export class RowFiller {
+  /** An entry of a `LargeMap` whose row has only the defaults. */
+  readonly bareEntry: Buffer;
   readonly #values: Fields;
   readonly #names: readonly FieldName[];
 
   constructor(values: Fields) {
+    this.bareEntry = copyEntry(encodeEntry('', values), 0);
     this.#values = values;
     this.#names = Object.keys(values).flatMap(namesOf);
   }
