@@ -1,7 +1,12 @@
 // Whole sites that replicate to each other, in virtual time. `npm run sim -- sites` runs more of
 // them.
 import { describe, expect, it } from 'vitest';
-import { drawForkPlan, drawImagesPlan, drawPlan } from '../../tools/sim/sites/draw-plan.ts';
+import {
+  drawForkPlan,
+  drawImagesPlan,
+  drawPlan,
+  drawUnequalPlan,
+} from '../../tools/sim/sites/draw-plan.ts';
 import { simulateMerges } from '../../tools/sim/sites/simulate-merges.ts';
 import { simulateSites } from '../../tools/sim/sites/simulate-sites.ts';
 
@@ -59,6 +64,13 @@ describe('sites that replicate to each other', () => {
     for (const seed of [...Array(SEEDS).keys(), ...CLONES, REMOVED_TWICE]) {
       const { broken } = await simulateSites(drawImagesPlan(seed));
       expect(broken, `npm run sim -- sites --story images --seed ${seed}`).toBeUndefined();
+    }
+  });
+
+  it.each(['unequal', 'devices'])('share only the right keys in the story %s', async (story) => {
+    for (const seed of [2300, 2301, 2302]) {
+      const { broken } = await simulateSites(drawUnequalPlan(seed, story === 'devices'));
+      expect(broken, `npm run sim -- sites --story ${story} --seed ${seed}`).toBeUndefined();
     }
   });
 

@@ -132,7 +132,7 @@ export class RestoreFallback {
       return { type: 'record', ...contactRecord(siteNameOf(header.site), true) };
     }
     const run = lostRunOf(log, header, this.#lastShared(found.since, header));
-    if (run === undefined) return 'refuse';
+    if (run === undefined || !isLost(log, header.checkpoint?.cursor)) return 'refuse';
     const lines = { [siteOfRun(log.site, run)]: { head: run[0], runs: [run] } };
     return { type: 'split', lines, isAnnounced: hasOldPeer(this.#metadata, this.#peers()) };
   }

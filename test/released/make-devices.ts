@@ -1,0 +1,46 @@
+// Writes devices-0.7.json: the commands and the snapshots of a hub and of a device, after a refused
+// write and a purged tombstone. Run it only while version 16 of the keys is not released.
+import { writeFileSync } from 'node:fs';
+import { msgpack } from 'coxswain';
+import { SyncWorld } from '../support/sync/sync-world.ts';
+
+const world = new SyncWorld({ hasTerms: true });
+
+async function open(name, peers) {
+  const site = await world.unstarted(name, { namespaces: ['prices', 'shop'], peers });
+  const { machine } = site;
+  const entries = [];
+  const apply = machine.apply.bind(machine);
+  machine.apply = (command, { random, ...context }) => {
+    entries.push(structuredClone({ command, context }));
+    return apply(command, { ...context, random });
+  };
+  await world.value(site.engine.start());
+  const stored = () => ({
+    digest: machine.digest(),
+    entries: Buffer.from(msgpack().encode(entries)).toString('base64'),
+    snapshot: Buffer.concat([...machine.snapshot()]).toString('base64'),
+  });
+  return Object.assign(site, { stored });
+}
+
+const hub = await open('hub', []);
+const grants = [
+  { may: 'read', namespaces: ['prices'] },
+  { may: 'write', namespaces: ['shop'] },
+];
+for (const name of ['till', 'stolen']) await hub.engine.devices.add(name, { grants });
+await hub.engine.devices.remove('stolen');
+await hub.keys('prices').set('tea', 3);
+const till = await open('till', ['hub']);
+await till.keys().set('order', 1);
+await world.agree();
+await till.keys('prices').set('tea', 0);
+await till.keys().delete('order');
+await world.clock.advance(30_000);
+await hub.proposer.propose({ type: 'compact', revision: hub.machine.revision });
+await world.clock.advance(40_000);
+await world.close();
+
+const text = JSON.stringify({ hub: hub.stored(), till: till.stored() }, null, 2);
+writeFileSync(new URL('devices-0.7.json', import.meta.url), `${text}\n`);

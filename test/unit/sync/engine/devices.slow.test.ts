@@ -1,0 +1,262 @@
+// A hub and its devices: rights, refused writes, restores and the status of a device.
+import { PullStrategy, PushStrategy, VersionReceiver } from 'coxswain/sync';
+import { expect, onTestFinished, test } from 'vitest';
+import { loadChecksum } from '../../../../src/lib/checksum.ts';
+import { MessageCodec } from '../../../../src/sync/engine/site/message-codec.ts';
+import { SyncWorld } from '../../../support/sync/sync-world.ts';
+
+const NAMESPACES = ['prices', 'shop'];
+const GRANTS = [
+  { may: 'read', namespaces: ['prices'] },
+  { may: 'write', namespaces: ['sh*'] },
+];
+
+async function openHub() {
+  const world = new SyncWorld({ hasTerms: true });
+  onTestFinished(async () => void (await world.close()));
+  const warnings = [];
+  const logger = { debug() {}, info() {}, error() {}, warn: (_, text) => warnings.push(text) };
+  async function start(machine) {
+    const receiverOf = (namespace) =>
+      new VersionReceiver({ proposer: site.proposer, machine: site.machine, namespace });
+    const site = await world.site('hub', {
+      namespaces: [],
+      machine,
+      engine: { logger, receiverOf },
+    });
+    return site;
+  }
+  const hub = await start();
+  await hub.engine.devices.add('till', { grants: GRANTS });
+  const openTill = (options) =>
+    world.site('till', { namespaces: NAMESPACES, peers: ['hub'], ...options });
+  return { world, hub, start, openTill, warnings, pass: (ms = 3000) => world.clock.advance(ms) };
+}
+
+async function refusalsAt(site, namespace) {
+  const records = [];
+  const { conflicts } = site.receivers.find((each) => each.namespace === namespace);
+  for await (const { by, conflict } of conflicts.list())
+    records.push([by, conflict.key, conflict.target.content]);
+  return records.sort();
+}
+
+test('refused changes are undone and recorded, and the device stays complete', async () => {
+  const { hub, openTill, pass, warnings } = await openHub();
+  for (const key of ['coffee', 'tea']) await hub.keys('prices').set(key, 3);
+  const till = await openTill();
+  await pass();
+  const before = till.text();
+  const seen = [];
+  till.engine.on('status', ({ isComplete, state }) =>
+    seen.push(isComplete && (state !== 'current' || till.text() === before)),
+  );
+  await till.keys('prices').set('tea', 0);
+  await till.keys('prices').delete('coffee');
+  await till.keys('prices').set('gift', 1);
+  await pass();
+  expect([till.text(), till.status().state, new Set(seen)]).toEqual([
+    before,
+    'current',
+    new Set([true]),
+  ]);
+  expect(await refusalsAt(till, 'prices')).toEqual([
+    ['refusal', 'coffee', undefined],
+    ['refusal', 'gift', 1],
+    ['refusal', 'tea', 0],
+  ]);
+  expect(warnings.join()).toContain('may only read');
+});
+
+test('a narrowed grant refuses the writes that a device has made offline', async () => {
+  const { hub, openTill, pass } = await openHub();
+  const till = await openTill();
+  await till.keys().set('early', 1);
+  await pass();
+  till.engine.pause();
+  await till.keys().set('late', 2);
+  await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['shop'] }] });
+  await hub.keys('prices').set('secret', 1);
+  till.engine.resume();
+  await pass();
+  for (const site of [hub, till])
+    expect([site.get('early'), site.get('late')]).toEqual([1, undefined]);
+  expect(await refusalsAt(till, 'shop')).toEqual([['refusal', 'late', 2]]);
+  expect([till.get('secret', 'prices'), till.status().namespacesOnlyHere]).toEqual([
+    undefined,
+    ['prices'],
+  ]);
+});
+
+test('a revoked device gets nothing more, not even as a reader', async () => {
+  const { hub, openTill, pass, world } = await openHub();
+  const till = await openTill();
+  await pass();
+  const read = () => world.lines.receiveAt('hub', 'till', Buffer.from('{"type":"meet"}'));
+  await expect(read()).rejects.toMatchObject({ code: 'ERR_PEER_REFUSED' });
+  await hub.engine.devices.remove('till');
+  await hub.keys('prices').set('tea', 3);
+  await pass();
+  expect([till.status().state, till.text()]).toEqual(['refused', '']);
+  await expect(read()).rejects.toMatchObject({ code: 'ERR_PEER_REFUSED' });
+});
+
+test('an order outside all grants counts as unsent, and prevents a last sync', async () => {
+  const { openTill, pass } = await openHub();
+  const till = await openTill({ namespaces: ['shop', 'typo'] });
+  await till.keys('typo').set('order', 1);
+  await till.keys().set('order', 1);
+  await pass();
+  expect(till.status()).toMatchObject({ state: 'syncing', unsent: 1, lastSyncedAt: 0 });
+});
+
+test('a write that is dated ahead stays held once its device is revoked', async () => {
+  const { hub, openTill, pass } = await openHub();
+  const till = await openTill();
+  till.skewMs = hub.machine.settings.maxClockAheadMs + 10_000;
+  await till.keys().set('later', 1);
+  await pass();
+  await hub.engine.devices.remove('till');
+  await pass(20_000);
+  expect([hub.get('later'), hub.engine.deadLetters.list().length]).toEqual([undefined, 1]);
+});
+
+test('a restored hub gets its orders back, and its lost prices become records', async () => {
+  const { hub, openTill, pass, start, warnings, world } = await openHub();
+  await hub.keys('prices').set('tea', 3);
+  const till = await openTill();
+  await pass();
+  const image = await hub.image();
+  await hub.keys('prices').set('tea', 4);
+  await hub.keys().set('note', 1);
+  await till.keys().set('order', 1);
+  await pass();
+  await world.value(hub.engine.close());
+  const restored = await start(image);
+  till.engine.resume();
+  await pass(10_000);
+  for (const site of [restored, till]) {
+    expect([site.get('tea', 'prices'), site.get('note'), site.get('order')]).toEqual([3, 1, 1]);
+  }
+  expect(await refusalsAt(till, 'prices')).toEqual([['refusal', 'tea', 4]]);
+  expect(warnings.join()).toContain('lost in a restore');
+});
+
+test('the status shows the first copy, and survives a start without a network', async () => {
+  const { hub, openTill, pass, world } = await openHub();
+  for (const key of 'abcde') await hub.keys('prices').set(key, 1);
+  const strategies = [new PushStrategy(), new PullStrategy({ batchSize: 2 })];
+  const till = await world.unstarted('till', {
+    namespaces: NAMESPACES,
+    peers: [{ site: 'hub', addresses: ['hub'], strategies }],
+  });
+  const copies = new Set();
+  till.engine.on('status', ({ copy }) => copy && copies.add(`${copy.done}/${copy.total}`));
+  await world.value(till.engine.start());
+  await pass();
+  expect([...copies]).toEqual(['0/5', '2/5', '4/5', '5/5']);
+  till.skewMs = 86_400_000;
+  await till.keys().set('tomorrow', 1);
+  await pass(30_000);
+  const { clockOffsetMs, lastSyncedAt } = till.status();
+  expect(lastSyncedAt).toBeGreaterThan(0);
+  await world.value(till.engine.close());
+  world.lines.cut('till');
+  const again = await openTill({ machine: till.machine });
+  await again.keys().set('offline', 1);
+  expect(again.status()).toMatchObject({
+    unsent: 1,
+    held: 1,
+    isComplete: true,
+    lastSyncedAt,
+    clockOffsetMs,
+  });
+});
+
+test('a device whose clock is behind is complete only once it has the keys', async () => {
+  const { hub, pass, world } = await openHub();
+  await hub.keys('prices').set('tea', 3);
+  const till = await world.unstarted('till', { namespaces: NAMESPACES, peers: ['hub'] });
+  till.skewMs = -7_200_000;
+  await world.value(till.engine.start());
+  await pass();
+  expect(till.status()).toMatchObject({ isComplete: false, deadLetters: 1 });
+  till.skewMs = 0;
+  await pass();
+  expect([till.status().isComplete, till.get('tea', 'prices')]).toEqual([true, 3]);
+});
+
+const FAR = 1_000_000;
+const inBatch =
+  (change) =>
+  ({ batch }, ids) =>
+    batch && Object.assign(batch, change(batch, ids));
+const CLAIMS = {
+  'a vector': inBatch((_, { north }) => ({ versionVector: { [north]: FAR } })),
+  knowledge: inBatch((_, { north }) => ({
+    knowledge: [
+      ['north', { [north]: FAR }],
+      ['shop', { [north]: FAR }],
+    ],
+  })),
+  'an empty page': inBatch((_, { hub }) => ({
+    page: {
+      namespace: 'north',
+      afterKey: '',
+      same: [],
+      versionVector: { [hub]: FAR },
+      revision: 1,
+    },
+  })),
+  'a scan position': inBatch(({ next }) => ({
+    next: { ...next, scan: { namespace: 'north', afterKey: '' } },
+  })),
+  'a key elsewhere': inBatch(({ versions }) => ({
+    versions: versions.map((each) => ({ ...each, namespace: 'north' })),
+  })),
+  "another device's head": inBatch(({ heads }, { lines, north }) => ({
+    heads: { ...heads, [north]: { ...lines[north], head: FAR } },
+  })),
+  "the hub's head": ({ header }, { hub, lines }) =>
+    Object.assign(header.lines, { [hub]: { ...lines[hub], head: FAR } }),
+  'more namespaces': ({ header }) =>
+    Object.assign(header, { namespaces: ['.sync', 'north', 'shop'] }),
+};
+
+test.each(Object.entries(CLAIMS))('a device that claims %s harms no other', async (_, claim) => {
+  const { hub, openTill, pass, world } = await openHub();
+  await hub.keys('north').set('private', 1);
+  await hub.engine.devices.add('north', { grants: [{ may: 'write', namespaces: ['*'] }] });
+  const north = await world.site('north', { namespaces: ['north', 'shop'], peers: ['hub'] });
+  await north.keys('north').set('before', 1);
+  await pass();
+  const { lineage, site } = hub.machine.siteLog;
+  const ids = { hub: site, north: north.machine.siteLog.site, lines: lineage.lines };
+  const codec = new MessageCodec(await loadChecksum());
+  let seen = '';
+  world.lines.onRequest = ({ bytes, from }) => {
+    const request = codec.decodeRequest(bytes);
+    if (from === 'till') claim(request, ids);
+    return codec.encode(request);
+  };
+  world.lines.onResponse = ({ bytes, from }) => {
+    if (from === 'till') seen += Buffer.from(bytes);
+    return bytes;
+  };
+  const till = await openTill();
+  await till.keys().set('south', 1);
+  await pass(200);
+  await world.value(till.engine.close());
+  for (const namespace of ['north', 'shop']) await north.keys(namespace).set('after', 1);
+  await pass();
+  for (const each of [hub, north]) {
+    expect(['private', 'before', 'after', 'south'].map((key) => each.get(key, 'north'))).toEqual([
+      1,
+      1,
+      1,
+      undefined,
+    ]);
+    expect([each.get('after'), each.machine.siteLog.site]).toEqual([1, ids[each.name]]);
+  }
+  expect(seen).not.toMatch(/private|sha256/);
+});
