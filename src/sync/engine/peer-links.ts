@@ -7,6 +7,9 @@ import type { SyncPeer } from './site/engine-options.ts';
 import { metadataRevision, sitesWithMetadata } from './site/metadata-keys.ts';
 
 const MAX_LISTED = 20;
+const REVOKED =
+  'a peer has the name of a revoked device, and is not served. Remove it from the peers, or add ' +
+  'it as a device again';
 
 export class PeerLinks {
   /** The peers from the options and from `addPeer`. */
@@ -126,6 +129,11 @@ export class PeerLinks {
     const parts = this.#parts;
     if (parts === undefined) return;
     const { namespaces, site } = peer;
+    if (!this.#devices.has(site) && metadataRevision(parts.site.log, `revoked ${site}`) > 0) {
+      this.configured.delete(site);
+      parts.site.logger.warn({ peer: site }, REVOKED);
+      return;
+    }
     const isDevice = namespaces !== undefined || this.#devices.has(site);
     const link = new PeerLink(
       peer,

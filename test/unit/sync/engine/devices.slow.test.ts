@@ -88,6 +88,24 @@ test('a narrowed grant refuses the writes that a device has made offline', async
   ]);
 });
 
+test('an undone write deletes nothing once the grant is widened', async () => {
+  const { hub, openTill, pass, world } = await openHub();
+  const grants = [{ may: 'write', namespaces: ['*'] }];
+  await hub.engine.devices.add('manager', { grants });
+  const manager = await world.site('manager', { namespaces: NAMESPACES, peers: ['hub'] });
+  manager.engine.pause();
+  await manager.keys('prices').set('new', 1);
+  const till = await openTill();
+  await pass();
+  await till.keys('prices').set('new', 2);
+  await pass();
+  await hub.engine.devices.update('till', { grants });
+  await pass();
+  manager.engine.resume();
+  await pass();
+  expect([hub, manager, till].map((site) => site.get('new', 'prices'))).toEqual([1, 1, 1]);
+});
+
 test('a revoked device gets nothing more, not even as a reader', async () => {
   const { hub, openTill, pass, world } = await openHub();
   const till = await openTill();
@@ -95,6 +113,7 @@ test('a revoked device gets nothing more, not even as a reader', async () => {
   const read = () => world.lines.receiveAt('hub', 'till', Buffer.from('{"type":"meet"}'));
   await expect(read()).rejects.toMatchObject({ code: 'ERR_PEER_REFUSED' });
   await hub.engine.devices.remove('till');
+  hub.engine.addPeer({ site: 'till' });
   await hub.keys('prices').set('tea', 3);
   await pass();
   expect([till.status().state, till.text()]).toEqual(['refused', '']);
