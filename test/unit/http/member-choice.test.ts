@@ -82,3 +82,13 @@ test('without followLeader, a client avoids a member that knows no leader', asyn
   Object.assign(world, { down: '', leaderless: 'a' });
   expect(await calls(15)).not.toContain('a');
 });
+
+test('without followLeader, a client leaves a member while only others know a leader', async () => {
+  const { calls, world } = client('ab', '', STAYING);
+  world.leaderless = 'abc';
+  expect(await calls(3)).toBe('aaa');
+  world.leaderless = 'a';
+  expect(await calls(4)).toBe('abbb');
+  world.leaderless = '';
+  expect(await calls(3)).toBe('baa');
+});
