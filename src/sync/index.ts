@@ -101,9 +101,9 @@ export { VersionReceiver, type VersionReceiverOptions } from './receiver/version
 
 // Types from the protocol that the engine exposes.
 export type {
-  CopyProgress,
   DeadLetter,
   DeadLetterReason,
+  KeyCopyProgress,
   Lag,
   SyncStrategy,
   SyncTaskState,

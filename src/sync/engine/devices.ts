@@ -113,7 +113,7 @@ export class Devices {
       const digests = secretDigestsOf(log, name);
       if (digests.length >= MAX_SECRETS) {
         throw invalidArgument(
-          `devices.rotateSecret: '${name}' has ${MAX_SECRETS} secrets; retire the earlier ones first`,
+          `devices.rotateSecret: '${name}' has ${MAX_SECRETS} secrets; retire the earlier ones`,
         );
       }
       const next = newSecret(name, digests);

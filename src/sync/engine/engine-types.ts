@@ -26,7 +26,9 @@ export interface SyncEvents {
 
 /** The event of a `SyncEngine` from which an application can show how far replication is. */
 export interface SyncStatusEvents {
-  /** A peer's state, reason, unsent or held changes, dead letters, copy or last sync has changed. */
+  /**
+   * A peer's state, reason, unsent or held changes, dead letters, copy or last sync has changed.
+   */
   status: (peer: SyncPeerStatus) => void;
 }
 

@@ -79,10 +79,9 @@ export class PeerLinks {
   check(call: string, site: string): void {
     if (this.has(site)) return;
     const names = [...this.configured.keys(), ...this.#devices];
+    const listed = names.slice(0, MAX_LISTED).join(', ');
     const more = names.length > MAX_LISTED ? `, and ${names.length - MAX_LISTED} more` : '';
-    throw invalidArgument(
-      `${call}: there is no peer '${site}'; the peers are: ${names.slice(0, MAX_LISTED).join(', ')}${more}`,
-    );
+    throw invalidArgument(`${call}: there is no peer '${site}'; the peers are: ${listed}${more}`);
   }
 
   /** Also sees a device that was added or removed in this very turn. */

@@ -24,10 +24,11 @@ export function reasonOfUndo(
       siteNameOf(writer) === siteNameOf(site ?? writer) && revision > (ofHub.stamp.ctx[writer] ?? 0)
     );
   });
-  if (isOwn) return `this site may only read ${local.namespace}`;
+  const rule = `this site may only read ${local.namespace}`;
+  if (isOwn) return rule;
   // The hub has purged this tombstone, and the key was created again.
   if (local.deleted && compareStamps(ofHub.stamp, local.stamp) === 'concurrent') return undefined;
-  return `the hub lacks this write, as after a restore, and this site may only read ${local.namespace}`;
+  return `the hub lacks this write, as after a restore, and ${rule}`;
 }
 
 /**

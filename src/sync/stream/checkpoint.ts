@@ -33,11 +33,11 @@ export interface Checkpoint {
   /** The scan follows a complete copy, and the cursor has skipped no transaction since. */
   readonly isRescan?: true | undefined;
   /** During a scan. Release 0.6 omits it. */
-  readonly progress?: CopyProgress | undefined;
+  readonly progress?: KeyCopyProgress | undefined;
 }
 
 /** How many of a peer's keys have been copied. Writes during the copy may change `total`. */
-export interface CopyProgress {
+export interface KeyCopyProgress {
   readonly done: number;
   readonly total: number;
 }

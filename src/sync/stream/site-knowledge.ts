@@ -54,7 +54,9 @@ export function capsOf(metadata: SyncMetadata): Knowledge {
   });
 }
 
-/** The entries that have risen after `since`, unless the peer has told them. Without `since`, all. */
+/**
+ * The entries that have risen after `since`, unless the peer has told them. Without `since`, all.
+ */
 export function knowledgeFor(
   metadata: SyncMetadata,
   header: SiteHeader,

@@ -1,8 +1,8 @@
 // How far replication with one peer has come in each direction, by the checkpoints of both sites.
 import {
   type Checkpoint,
-  type CopyProgress,
   isWholeCopy,
+  type KeyCopyProgress,
   knowsHistoryOf,
   type Lag,
   revisionAfter,
@@ -14,7 +14,7 @@ import { isCutOff } from '../site/namespace-gap.ts';
 import type { PeerSession } from '../site/peer-session.ts';
 import type { UnsentChanges } from './unsent-changes.ts';
 
-type Direction = SyncStrategy['direction'];
+export type Direction = SyncStrategy['direction'];
 
 export class LinkProgress {
   readonly #site: LocalSite;
@@ -100,7 +100,7 @@ export class LinkProgress {
   }
 
   /** See `SyncPeerStatus.isComplete` and `copy`. */
-  firstCopy(): { readonly isComplete: boolean; readonly copy?: CopyProgress } {
+  firstCopy(): { readonly isComplete: boolean; readonly copy?: KeyCopyProgress } {
     const { maxAheadMs, metadata } = this.#site;
     const { checkpoint } = this.#site.checkpointIn(this.#peer);
     if (

@@ -1,6 +1,6 @@
 // What a SyncEngine reports about replication with one peer.
 
-import type { CopyProgress } from '../../stream/index.ts';
+import type { KeyCopyProgress } from '../../stream/index.ts';
 import type { NamespaceGap } from '../site/namespace-gap.ts';
 import type { ResolverMismatch } from '../site/resolver-signatures.ts';
 
@@ -37,8 +37,8 @@ export interface SyncPeerStatus extends NamespaceGap {
   readonly taken: number;
   /**
    * False during the initial copy. Until it completes, keys are missing and transactions may be
-   * partly visible. A site that only pushes waits for no copy. It also stays false while keys of that
-   * copy are dead letters because this site's clock is behind the peer's.
+   * partly visible. A site that only pushes waits for no copy. It also stays false while keys of
+   * that copy are dead letters because this site's clock is behind the peer's.
    */
   readonly isComplete: boolean;
   /** The number of versions from the peer that could not be applied. */
@@ -67,7 +67,7 @@ export interface SyncPeerStatus extends NamespaceGap {
   /** The number of changes from this site that the peer holds as dead letters. */
   readonly held?: number;
   /** Set while this site copies the peer's keys. */
-  readonly copy?: CopyProgress;
+  readonly copy?: KeyCopyProgress;
   /**
    * The last contact at which neither site had anything left to send, in ms since 1970 by the clock
    * of the site that was called. 0 if there was none. A device and its hub store it once an hour,

@@ -22,7 +22,7 @@ interface KeptLink {
   readonly unsent: UnsentChanges;
 }
 
-export class StatusKeeper {
+export class PeerStatusKeeper {
   readonly #site: LocalSite;
   readonly #link: KeptLink;
   #syncedAt: number | undefined;

@@ -63,7 +63,8 @@ export class DeviceSession {
     const recent = this.#restores.filter((ms) => nowMs - ms < RESTORES_MS);
     if (recent.length >= MAX_RESTORES) {
       throw this.refusal(
-        `has reported ${MAX_RESTORES} restores within an hour, and must wait. Two devices may have this name`,
+        `has reported ${MAX_RESTORES} restores within an hour, and must wait. ` +
+          'Two devices may have this name',
       );
     }
     this.#restores = [...recent, nowMs];

@@ -137,7 +137,8 @@ export class SiteLineage {
     if (remedy !== 'refuse') return this.#carryOut(remedy, peer);
     const name = siteNameOf(this.#log.site);
     throw device.refusal(
-      `remembers writes that ${name} lacks. If ${name} was resumed from an image of its memory, call beginEpoch there`,
+      `remembers writes that ${name} lacks. If ${name} was resumed from an image of its memory, ` +
+        'call beginEpoch there',
     );
   }
 

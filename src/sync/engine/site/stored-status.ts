@@ -23,7 +23,9 @@ export function storedStatus(log: SiteLog, peer: string): StoredStatus {
   return readMetadata<StoredStatus>(log, keyOfStatus(peer)).value ?? NO_STATUS;
 }
 
-/** A record from before this member's last contact does not count: the peer may have been restored. */
+/**
+ * A record from before this member's last contact does not count: the peer may have been restored.
+ */
 export function acknowledgedBy(log: SiteLog, peer: PeerSession): number {
   const { revision, value = NO_STATUS } = readMetadata<StoredStatus>(log, keyOfStatus(peer.site));
   return Math.max(peer.acknowledged, revision > peer.contactRevision ? value.revision : 0);
