@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { hasForked } from '../../src/sync/stream/fallback/first-contact.ts';
 import { startUnseenBy } from '../../src/sync/stream/fallback/start-records.ts';
-import { SyncMetadata } from '../../src/sync/stream/index.ts';
+import { checkpointOf, SyncMetadata } from '../../src/sync/stream/index.ts';
 import { SyncWorld } from '../support/sync/sync-world.ts';
 
 const RECORDS = [
@@ -47,6 +47,8 @@ test.each([
     const metadata = new SyncMetadata(machine.siteLog, ['shop']);
     const known = { 'ap@169f1e601c152f02': 8, 'us@169f1e601c152f02': 2, [site]: 12 };
     expect(metadata.versionVector()).toMatchObject(known);
-    expect(metadata.checkpointOf(metadata.recordOf('us').record).namespaces).toEqual(copied);
+    expect(
+      checkpointOf(metadata.recordOf('us').record, { forks: metadata.forks().length }).namespaces,
+    ).toEqual(copied);
   },
 );

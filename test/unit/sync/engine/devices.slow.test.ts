@@ -106,6 +106,31 @@ test('an undone write deletes nothing once the grant is widened', async () => {
   expect([hub, manager, till].map((site) => site.get('new', 'prices'))).toEqual([1, 1, 1]);
 });
 
+test('a read-only key returns after a local write of it has expired offline', async () => {
+  const { hub, openTill, pass } = await openHub();
+  await hub.keys('prices').set('tea', 3);
+  const till = await openTill();
+  await pass();
+  till.engine.pause();
+  await till.keys('prices').set('tea', 0, { ttlMs: 1000 });
+  await pass();
+  await till.keys().set('order', 1);
+  expect(till.get('tea', 'prices')).toBeUndefined();
+  till.engine.resume();
+  await pass();
+  expect(till.get('tea', 'prices')).toBe(3);
+});
+
+test('more refused keys than the conflict store holds are all undone', async () => {
+  const { openTill, pass } = await openHub();
+  const till = await openTill({ receiver: { maxConflicts: 4 } });
+  for (const key of 'abcdef') {
+    await till.keys('prices').set(key, 1);
+    await pass();
+  }
+  expect(till.text()).toBe('');
+});
+
 test('a revoked device gets nothing more, not even as a reader', async () => {
   const { hub, openTill, pass, world } = await openHub();
   const till = await openTill();
