@@ -107,14 +107,15 @@ test('an undone write deletes nothing once the grant is widened', async () => {
 });
 
 test('a read-only key returns after a local write of it has expired offline', async () => {
-  const { hub, openTill, pass } = await openHub();
+  const { hub, openTill, pass, world } = await openHub();
   await hub.keys('prices').set('tea', 3);
   const till = await openTill();
   await pass();
   till.engine.pause();
   await till.keys('prices').set('tea', 0, { ttlMs: 1000 });
   await pass();
-  await till.keys().set('order', 1);
+  const { machine, machineVersion, term } = till;
+  machine.tick({ index: 0, term, timeMs: world.clock.wallMs(), machineVersion, random: () => 0 });
   expect(till.get('tea', 'prices')).toBeUndefined();
   till.engine.resume();
   await pass();
