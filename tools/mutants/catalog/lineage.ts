@@ -20,8 +20,8 @@ export const LINEAGE: readonly Mutant[] = [
     edits: [
       {
         file: 'src/versions/lineage/lines.ts',
-        find: '{ ...lines, ...raised }',
-        replace: '{ ...raised, ...lines }',
+        find: '{ head, runs: (lines[site] as SiteLine).runs }',
+        replace: 'lines[site] as SiteLine',
       },
     ],
   },

@@ -4,6 +4,7 @@ import type { Mutant } from '../mutant.ts';
 
 const APPLIER = 'src/sync/engine/site/batch-applier.ts';
 const COLLECT = 'src/sync/stream/collect.ts';
+const TAIL = 'src/sync/stream/log-tail.ts';
 const METADATA = 'src/sync/stream/sync-metadata.ts';
 
 export const SITES: readonly Mutant[] = [
@@ -36,7 +37,7 @@ export const SITES: readonly Mutant[] = [
     bug: 'a site stores its checkpoint after each pull, which triggers another pull, forever',
     source: 'pouchdb#6597',
     edits: [
-      { file: APPLIER, find: 'if (writes.length === 0 &&', replace: 'if (writes.length < 0 &&' },
+      { file: APPLIER, find: 'isDue = writes.length > 0', replace: 'isDue = writes.length >= 0' },
     ],
   },
   {
@@ -46,8 +47,8 @@ export const SITES: readonly Mutant[] = [
     edits: [
       {
         file: 'src/sync/stream/infer-deletions.ts',
-        find: ' || !knows(page.versionVector, local)',
-        replace: '',
+        find: 'knows(page.versionVector, local)',
+        replace: 'true',
       },
     ],
   },
@@ -70,8 +71,8 @@ export const SITES: readonly Mutant[] = [
     edits: [
       {
         file: 'src/kv/state/retention.ts',
-        find: 'epochs.cluster !== undefined && !tombstones.isForgotten(latest)',
-        replace: "epochs.cluster === '' && !tombstones.isForgotten(latest)",
+        find: 'epochs.cluster !== undefined && !isForgotten',
+        replace: "epochs.cluster === '' && !isForgotten",
       },
     ],
   },
@@ -103,7 +104,7 @@ export const SITES: readonly Mutant[] = [
     name: 'settled-versions-are-not-sent',
     bug: 'a site that knows both sides of a conflict never receives its resolution',
     source: 'Parker et al. 1983: detection of mutual inconsistency',
-    edits: [{ file: COLLECT, find: 'settled === true || ', replace: '' }],
+    edits: [{ file: TAIL, find: 'if (version.settled === true) return true;', replace: '' }],
   },
   {
     name: 'waiting-versions-count-as-known',
@@ -141,8 +142,8 @@ export const SITES: readonly Mutant[] = [
       },
       {
         file: APPLIER,
-        find: ' || !isSameCheckpoint(batch.after, checkpoint)) return false;',
-        replace: ') return false;',
+        find: ' || !isSameCheckpoint(batch.after, checkpoint)) return undefined;',
+        replace: ') return undefined;',
       },
     ],
   },
@@ -152,9 +153,9 @@ export const SITES: readonly Mutant[] = [
     source: 'pouchdb#585',
     edits: [
       {
-        file: COLLECT,
-        find: '!covers(versionVector, stamp.dot)',
-        replace: '!Object.keys(versionVector).some((site) => site[0] === stamp.dot.site[0])',
+        file: TAIL,
+        find: '!covers(this.#known, version.stamp.dot)',
+        replace: '!Object.keys(this.#known).some((site) => site[0] === version.stamp.dot.site[0])',
       },
     ],
   },
