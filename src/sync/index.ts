@@ -28,6 +28,9 @@
  * @module coxswain/sync
  */
 
+// What a device may do.
+export type { Grant } from '../lib/grants.ts';
+
 // Consistency checks between sites (anti-entropy).
 export {
   type CheckOptions,
