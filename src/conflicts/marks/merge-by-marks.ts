@@ -216,12 +216,12 @@ class MarkMerge {
     const isSure = areChanged || (second.news === NEWS.perhaps && ancestor?.isExact === true);
     if (!isSure && !isReissued) this.guesses.add(path);
     if (ancestor !== undefined && !areChanged && first.news >= NEWS.perhaps) {
-      if (this.#comparer.isEqual(second.part?.value, base)) return overUnchanged(first, second);
+      if (this.#comparer.isEqual(second.part?.value, base)) return partOver(first, second);
       const isUnchanged = this.#comparer.isEqual(first.part?.value, base);
-      if (isUnchanged && first.news === NEWS.perhaps) return overUnchanged(second, first);
+      if (isUnchanged && first.news === NEWS.perhaps) return partOver(second, first);
     }
     this.hasLoser = true;
-    return winnerOver(first.part as MarkedPart, second.part as MarkedPart, first.side);
+    return partOver(first, second);
   }
 }
 
@@ -236,10 +236,8 @@ function winnerOver(winner: MarkedPart, loser: MarkedPart, side: MarkedObject): 
   return { ...winner, mark: { ...mark, isVague: true } };
 }
 
-/** A side with doubts may never have had the ancestor's value, although its vector says so. */
-function overUnchanged({ part, side }: FieldSide, loser: FieldSide): MarkedPart | undefined {
-  if (side.doubts.length === 0 || part === undefined || loser.part === undefined) return part;
-  return winnerOver(part, loser.part, side);
+function partOver({ part, side }: FieldSide, loser: FieldSide): MarkedPart {
+  return winnerOver(part as MarkedPart, loser.part as MarkedPart, side);
 }
 
 function isStronger(x: FieldSide, y: FieldSide): boolean {

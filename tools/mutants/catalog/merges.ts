@@ -52,9 +52,9 @@ export const MERGES: readonly Mutant[] = fromRows('docs/guide/conflicts.md', [
     'later-version-wins-a-field',
     'sites with an exact ancestor order the writes of a field differently',
     MERGE,
-    '    return winnerOver(first.part as MarkedPart,',
+    '    return partOver(first, second);\n  }',
     '    if (ancestor?.isExact && compareAges(first.side.stamp, second.side.stamp) < 0) ' +
-      'return second.part;\n    return winnerOver(first.part as MarkedPart,',
+      'return second.part;\n    return partOver(first, second);\n  }',
   ],
   [
     'old-removal-beats-a-change',
