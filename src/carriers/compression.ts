@@ -1,8 +1,15 @@
-// Compresses bodies with Brotli, in the Node.js thread pool. Quality 1 makes a batch of versions
-// three to four times smaller; higher qualities cost more time than they save on the network.
+// Compresses bodies with Brotli, long ones in the Node.js thread pool. Quality 1 makes a batch of
+// versions three to four times smaller; higher qualities cost more time than they save.
 
 import { promisify } from 'node:util';
-import { brotliCompress, brotliDecompress, constants, gunzip } from 'node:zlib';
+import {
+  brotliCompress,
+  brotliCompressSync,
+  brotliDecompress,
+  brotliDecompressSync,
+  constants,
+  gunzip,
+} from 'node:zlib';
 import { HttpError, tooLarge } from '../http/common/index.ts';
 import { frameError } from '../lib/bytes.ts';
 import type { EncodedBody } from './messages.ts';
@@ -13,6 +20,8 @@ export const MAX_MESSAGE_BYTES: number = 8 * 1024 * 1024;
 /** A shorter body fits into one packet without compression. */
 const MIN_COMPRESSED_BYTES = 1024;
 const CHUNK_BYTES = 64 * 1024;
+/** For a body of this size, the way through the thread pool takes longer than the work. */
+const SHORT_BYTES = 8 * 1024;
 
 const compressBrotli = promisify(brotliCompress);
 const decompressBrotli = promisify(brotliDecompress);
@@ -26,7 +35,10 @@ export async function compress(bytes: Uint8Array): Promise<EncodedBody> {
     [constants.BROTLI_PARAM_QUALITY]: 1,
     [constants.BROTLI_PARAM_SIZE_HINT]: bytes.length,
   };
-  const compressed = await compressBrotli(bytes, { params, chunkSize: CHUNK_BYTES });
+  const compressed =
+    bytes.length <= SHORT_BYTES
+      ? brotliCompressSync(bytes, { params })
+      : await compressBrotli(bytes, { params, chunkSize: CHUNK_BYTES });
   return compressed.length < bytes.length ? { bytes: compressed, encoding: 'br' } : plain;
 }
 
@@ -44,7 +56,17 @@ export async function decompress(
     const text = `the content-encoding is ${JSON.stringify(encoding)}; accepted: br, identity`;
     throw new HttpError(415, 'ERR_FRAME', text, { 'accept-encoding': 'br' });
   }
-  return decompressWith(decompressBrotli, bytes, maxBytes);
+  return decompressShort(bytes, maxBytes) ?? decompressWith(decompressBrotli, bytes, maxBytes);
+}
+
+/** Undefined if the body is long after all, or damaged. The usual way then names the cause. */
+function decompressShort(bytes: Uint8Array, maxBytes: number): Uint8Array | undefined {
+  if (bytes.length > SHORT_BYTES / 4) return undefined;
+  try {
+    return brotliDecompressSync(bytes, { maxOutputLength: Math.min(maxBytes, SHORT_BYTES) });
+  } catch {
+    return undefined;
+  }
 }
 
 /** Also accepts gzip, which some proxies apply to responses regardless of `accept-encoding`. */
