@@ -50,7 +50,7 @@ export function objectOf<T>(readers: FieldReaders<T>): FieldReader<T> {
     if (!isPlainObject(value)) throw refused(path, 'an object');
     const fields: Record<string, unknown> = {};
     for (const [name, wireName, read] of entries) {
-      const field = read(value[wireName], path + (path.endsWith(':') ? ' ' : '.') + wireName);
+      const field = read(value[wireName], `${path}.${wireName}`);
       if (field !== undefined) fields[name] = field;
     }
     return fields as T;
@@ -58,5 +58,6 @@ export function objectOf<T>(readers: FieldReaders<T>): FieldReader<T> {
 }
 
 function refused(path: string, accepted: string): Error {
-  return frameError(`${path.replace(/:$/, '')} is damaged; accepted: ${accepted}`);
+  const field = path.replace(':.', ': ').replace(/:$/, '');
+  return frameError(`${field} is damaged; accepted: ${accepted}`);
 }

@@ -42,7 +42,8 @@ export class LogTail {
     this.#log = log;
     this.#budget = new BatchBudget(limits);
     this.#namespaces = metadata.sharedWith(header);
-    this.#known = metadata.trusted(header.versionVector);
+    // A device's vector also covers the writes that the device has undone.
+    this.#known = header.access ? {} : metadata.trusted(header.versionVector);
     const isEcho = cameFrom(metadata, header.site);
     const changes = header.access && metadata.changes;
     changes?.catchUp();

@@ -1,4 +1,5 @@
 // Every mutant, in the order in which they are planted.
+
 import type { Mutant } from '../mutant.ts';
 import { ARCHIVE } from './archive.ts';
 import { CHANGING_MACHINES } from './changing-machines.ts';
@@ -7,6 +8,7 @@ import { COMMIT } from './commit.ts';
 import { DATABASE_STATE } from './database-state.ts';
 import { DATABASES } from './databases.ts';
 import { DEFINED } from './defined.ts';
+import { DEVICES } from './devices.ts';
 import { DIVERGENCE } from './divergence.ts';
 import { DRIVER } from './driver.ts';
 import { DURABILITY } from './durability.ts';
@@ -95,6 +97,7 @@ export const CATALOG: readonly Mutant[] = [
   ...SYNC,
   ...SITES,
   ...LINEAGE,
+  ...DEVICES,
   ...MERGES,
   ...DEFINED,
   ...CLIENT,

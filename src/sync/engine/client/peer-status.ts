@@ -62,7 +62,7 @@ export interface SyncPeerStatus extends NamespaceGap {
   readonly heardAt: number;
   /** True if this site is the peer's hub. */
   readonly isDevice?: boolean;
-  /** For a peer with an address: the number of changes here that the peer has not confirmed. */
+  /** If this site pushes to the peer: the number of changes that the peer has not confirmed. */
   readonly unsent?: number;
   /** The number of changes from this site that the peer holds as dead letters. */
   readonly held?: number;

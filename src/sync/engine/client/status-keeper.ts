@@ -26,6 +26,8 @@ export class PeerStatusKeeper {
   readonly #site: LocalSite;
   readonly #link: KeptLink;
   #syncedAt: number | undefined;
+  /** The peer had no change to confirm between the stored revision and this one. */
+  #readUpTo = 0;
   #cancel: Cancel | undefined;
   #isClosed = false;
 
@@ -118,6 +120,8 @@ export class PeerStatusKeeper {
     const isClockSet =
       Math.abs(now.clockOffsetMs - stored.clockOffsetMs) > Math.max(maxAheadMs, DELAY_MS);
     if (isClockSet || now.held !== stored.held || step < 0 || step > MAX_UNREAD) return true;
-    return unsent.wereAnyIn(stored.revision, acknowledged);
+    if (unsent.wereAnyIn(Math.max(stored.revision, this.#readUpTo), acknowledged)) return true;
+    this.#readUpTo = acknowledged;
+    return false;
   }
 }

@@ -1,6 +1,6 @@
 // A hub and its devices: rights, refused writes, restores and the status of a device.
 import { PullStrategy, PushStrategy, VersionReceiver } from 'coxswain/sync';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { loadChecksum } from '../../../../src/lib/checksum.ts';
 import { MessageCodec } from '../../../../src/sync/engine/site/message-codec.ts';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
@@ -164,6 +164,54 @@ test('a write that is dated ahead stays held once its device is revoked', async 
   await hub.engine.devices.remove('till');
   await pass(20_000);
   expect([hub.get('later'), hub.engine.deadLetters.list().length]).toEqual([undefined, 1]);
+});
+
+test('a held write returns to the device that has undone it under a narrowed grant', async () => {
+  const { hub, openTill, pass } = await openHub();
+  const till = await openTill();
+  till.skewMs = hub.machine.settings.maxClockAheadMs + 10_000;
+  await till.keys().set('later', 1);
+  await pass();
+  await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
+  await pass(20_000);
+  expect([hub.get('later'), till.get('later'), till.status().state]).toEqual([1, 1, 'current']);
+});
+
+test('a device that only reads does not read what it has received again and again', async () => {
+  const { hub, openTill, pass } = await openHub();
+  const till = await openTill();
+  await pass();
+  for (let key = 0; key < 300; key++) await hub.keys('prices').set(`p${key}`, 1);
+  await pass();
+  const reads = vi.spyOn(till.machine.siteLog, 'after');
+  await hub.keys('prices').set('tea', 3);
+  await pass();
+  expect(till.get('tea', 'prices')).toBe(3);
+  expect(reads.mock.calls.filter(([revision]) => revision < 256)).toEqual([]);
+});
+
+test('a device tells the two histories of another, restored device apart', async () => {
+  const { hub, openTill, pass, world } = await openHub();
+  await hub.engine.devices.add('other', { grants: GRANTS });
+  const other = await world.site('other', { namespaces: NAMESPACES, peers: ['hub'] });
+  const till = await openTill();
+  await pass();
+  const image = await till.image();
+  for (const key of 'abcdefgh') await till.keys().set(key, 'before');
+  await pass();
+  await world.value(till.engine.close());
+  other.engine.pause();
+  await other.keys().set('h', 'edited');
+  const restored = await openTill({ machine: image, peers: [] });
+  await restored.keys().set('new', 'after');
+  await world.value(restored.engine.close());
+  const online = await openTill({ machine: await restored.image() });
+  await pass();
+  other.engine.resume();
+  await pass(10_000);
+  for (const site of [hub, other, online]) {
+    expect(['a', 'h', 'new'].map((key) => site.get(key))).toEqual(['before', 'edited', 'after']);
+  }
 });
 
 test('a restored hub gets its orders back, and its lost prices become records', async () => {
