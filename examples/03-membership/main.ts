@@ -1,7 +1,7 @@
 // One member becomes three, five, and one again under load: npm run example -- membership
 import { setTimeout } from 'node:timers/promises';
 import { CoxswainError, createMemoryCluster, type RaftNode } from 'coxswain';
-import { Output, type Row, wantsColour } from '../01-memory-cluster/output.ts';
+import { Output, type Row, wantsColour } from '../01-memory-cluster/terminal/output.ts';
 import { Counter } from './counter.ts';
 import { type CounterCluster, Load } from './load.ts';
 

@@ -2,7 +2,7 @@
 // off, at the others that go on without it, and after it is back:
 // npm run example -- linearizable-reads
 import { type Consistency, CoxswainError, createMemoryCluster, type RaftNode } from 'coxswain';
-import { Output, type Row, wantsColour } from '../01-memory-cluster/output.ts';
+import { Output, type Row, wantsColour } from '../01-memory-cluster/terminal/output.ts';
 import { Register } from './register.ts';
 
 type Node = RaftNode<string, void, void, string>;

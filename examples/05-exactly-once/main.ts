@@ -7,7 +7,7 @@ import {
   type RaftNode,
   type Session,
 } from 'coxswain';
-import { Output, type Row, wantsColour } from '../01-memory-cluster/output.ts';
+import { Output, type Row, wantsColour } from '../01-memory-cluster/terminal/output.ts';
 import { type Balance, Ledger } from './ledger.ts';
 
 type Node = RaftNode<string, number, void, Balance>;

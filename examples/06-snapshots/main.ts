@@ -1,7 +1,7 @@
 // A member comes back after a long time while writes go on: npm run example -- snapshots
 import { setTimeout } from 'node:timers/promises';
 import { CoxswainError, createMemoryCluster, type MemoryCluster } from 'coxswain';
-import { Output, type Row, wantsColour } from '../01-memory-cluster/output.ts';
+import { Output, type Row, wantsColour } from '../01-memory-cluster/terminal/output.ts';
 import { type Delivery, Inventory } from './inventory.ts';
 
 type Cluster = MemoryCluster<Delivery, number, string, number>;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { connect } from 'coxswain/client';
 import { KvClient } from 'coxswain/kv';
-import { Output, wantsColour } from '../01-memory-cluster/output.ts';
+import { Output, wantsColour } from '../01-memory-cluster/terminal/output.ts';
 import { Processes } from './processes.ts';
 import { Writers } from './writers.ts';
 

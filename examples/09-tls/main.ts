@@ -6,7 +6,7 @@ import { setTimeout } from 'node:timers/promises';
 import { type Logger, MemoryStorage, RaftNode } from 'coxswain';
 import { TcpTransport } from 'coxswain/tcp';
 import { ConfigMachine } from '../01-memory-cluster/config-machine.ts';
-import { Output, wantsColour } from '../01-memory-cluster/output.ts';
+import { Output, wantsColour } from '../01-memory-cluster/terminal/output.ts';
 import { makeAuthority, makeCertificate, readCertificates } from './certificates.ts';
 
 const out = new Output(process.stdout, wantsColour(process.stdout, process.env));

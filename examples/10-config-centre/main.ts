@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { MemoryNetwork, presets } from 'coxswain';
 import { openCluster } from 'coxswain/cluster';
 import { exportKeys, importKeys } from 'coxswain/config';
-import { Output, wantsColour } from '../01-memory-cluster/output.ts';
+import { Output, wantsColour } from '../01-memory-cluster/terminal/output.ts';
 
 interface Limits {
   readonly perMinute: number;

@@ -16,7 +16,7 @@ import {
   nextHybridTime,
   type Version,
 } from 'coxswain/versions';
-import { Output, wantsColour } from '../01-memory-cluster/output.ts';
+import { Output, wantsColour } from '../01-memory-cluster/terminal/output.ts';
 import { Site } from './site.ts';
 
 type Json = Version<JsonValue>;

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { Output, wantsColour } from '../01-memory-cluster/output.ts';
+import { Output, wantsColour } from '../01-memory-cluster/terminal/output.ts';
 import type { ShownConflict } from './api.ts';
 import { SiteProcess } from './site-process.ts';
 

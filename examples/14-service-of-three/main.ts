@@ -4,7 +4,7 @@ import { setTimeout } from 'node:timers/promises';
 import { createMemoryCluster } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { LoadBalancer, ServiceRegistry } from 'coxswain/services';
-import { Output, wantsColour } from '../01-memory-cluster/output.ts';
+import { Output, wantsColour } from '../01-memory-cluster/terminal/output.ts';
 import { Load } from './load.ts';
 import { StockNode } from './stock-node.ts';
 

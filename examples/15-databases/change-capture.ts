@@ -1,6 +1,6 @@
 // Every change is captured by triggers, in whatever order the transactions commit.
 import { fromPg, syncTables } from 'coxswain/databases';
-import type { Output } from '../01-memory-cluster/output.ts';
+import type { Output } from '../01-memory-cluster/terminal/output.ts';
 import { SearchIndex } from './search-index.ts';
 import type { Servers } from './servers.ts';
 

@@ -1,7 +1,7 @@
 // Two sites change the same customer at once. Each rule makes something else of it.
 import { type ConflictResolver, resolvers } from 'coxswain/conflicts';
 import type { JsonValue } from 'coxswain/versions';
-import type { Output } from '../01-memory-cluster/output.ts';
+import type { Output } from '../01-memory-cluster/terminal/output.ts';
 import { Site } from '../11-conflicts/site.ts';
 
 const RULES: readonly (readonly [string, ConflictResolver<JsonValue>])[] = [

@@ -1,7 +1,7 @@
 // A copy of all rows, which repairs a table, and one that takes only what is new.
 import { fromPg, syncTables } from 'coxswain/databases';
 import type pg from 'pg';
-import { counted, type Output } from '../01-memory-cluster/output.ts';
+import { counted, type Output } from '../01-memory-cluster/terminal/output.ts';
 import type { Servers } from './servers.ts';
 
 const DAMAGE = `delete from orders where item = 'tea';

@@ -1,7 +1,7 @@
 // Every write reaches two databases, even if one of them is away for a while.
 import { DualWriter, fromPg, syncTables } from 'coxswain/databases';
 import type pg from 'pg';
-import type { Output } from '../01-memory-cluster/output.ts';
+import type { Output } from '../01-memory-cluster/terminal/output.ts';
 import type { Servers } from './servers.ts';
 
 export async function writeToBoth(out: Output, servers: Servers): Promise<void> {

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fromPg, RedisEventSink, RedisEventSource, syncTables } from 'coxswain/databases';
 import { Redis } from 'ioredis';
-import type { Output } from '../01-memory-cluster/output.ts';
+import type { Output } from '../01-memory-cluster/terminal/output.ts';
 import { consumeOrders, POSITIONS } from './event-consumer.ts';
 import type { Servers } from './servers.ts';
 

@@ -2,7 +2,7 @@
 import { createMemoryCluster } from 'coxswain';
 import { fromPg, KvSource, syncTables, tableMap } from 'coxswain/databases';
 import { KvClient, KvMachine } from 'coxswain/kv';
-import type { Output } from '../01-memory-cluster/output.ts';
+import type { Output } from '../01-memory-cluster/terminal/output.ts';
 import type { Servers } from './servers.ts';
 
 /** PostgreSQL computes `words` from the key and from every string in the value. */

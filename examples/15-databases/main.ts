@@ -2,7 +2,7 @@
 // npm run example -- databases
 // It needs PostgreSQL for all of them. Without it, or with `-- --sqlite`, it runs on SQLite.
 import { findSqliteDrivers } from '../../test/support/databases/sqlite-drivers.ts';
-import { Output, wantsColour } from '../01-memory-cluster/output.ts';
+import { Output, wantsColour } from '../01-memory-cluster/terminal/output.ts';
 import { captureChanges } from './change-capture.ts';
 import { resolveConflicts } from './conflict-rules.ts';
 import { copyEverything, copyWhatIsNew } from './copies.ts';

@@ -1,6 +1,6 @@
 // What the replication says of itself while the target refuses a row, and afterwards.
 import { fromPg, syncTables, type TableSync } from 'coxswain/databases';
-import type { Output } from '../01-memory-cluster/output.ts';
+import type { Output } from '../01-memory-cluster/terminal/output.ts';
 import type { Servers } from './servers.ts';
 
 function show(out: Output, sync: TableSync): void {

@@ -1,7 +1,7 @@
 // Writes go to the primary, and reads to the standby, unless that is behind.
 import { ReadWriteRouter } from 'coxswain/databases';
 import type pg from 'pg';
-import type { Output } from '../01-memory-cluster/output.ts';
+import type { Output } from '../01-memory-cluster/terminal/output.ts';
 import type { Servers } from './servers.ts';
 
 const insert = (item: string) => (client: pg.PoolClient) =>

@@ -1,7 +1,7 @@
 // Two shops write the same table, also while they cannot reach each other.
 import { fromPg, syncTwoWay, type TwoWayRule } from 'coxswain/databases';
 import type pg from 'pg';
-import type { Output } from '../01-memory-cluster/output.ts';
+import type { Output } from '../01-memory-cluster/terminal/output.ts';
 import type { Servers } from './servers.ts';
 
 const PRICES = 'create table prices (item text primary key, price numeric not null)';

@@ -12,7 +12,7 @@ import {
   SyncMonitor,
 } from 'coxswain/monitor';
 import { ConsistencyChecker } from 'coxswain/sync';
-import { Output, wantsColour } from '../01-memory-cluster/output.ts';
+import { Output, wantsColour } from '../01-memory-cluster/terminal/output.ts';
 import { Members } from './members.ts';
 import { Sites } from './sites.ts';
 import { Tables } from './tables.ts';

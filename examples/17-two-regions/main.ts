@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { HttpCarrier } from 'coxswain/carriers';
 import { ConsistencyChecker, SyncObserver } from 'coxswain/sync';
-import { counted, Output, wantsColour } from '../01-memory-cluster/output.ts';
+import { counted, Output, wantsColour } from '../01-memory-cluster/terminal/output.ts';
 import { Line } from './line.ts';
 import { Region } from './region.ts';
 

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openCluster } from 'coxswain/cluster';
 import type { SyncEngine } from 'coxswain/sync';
-import { Output, wantsColour } from '../01-memory-cluster/output.ts';
+import { Output, wantsColour } from '../01-memory-cluster/terminal/output.ts';
 import { freePort } from '../08-three-processes/processes.ts';
 import type { Order } from './till.ts';
 import { TillProcess } from './till-process.ts';

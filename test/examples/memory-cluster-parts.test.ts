@@ -3,9 +3,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { loadInput } from '../../examples/01-memory-cluster/input.ts';
-import { type Options, parseOptions } from '../../examples/01-memory-cluster/options.ts';
-import { clean, wantsColour } from '../../examples/01-memory-cluster/output.ts';
+import { loadInput } from '../../examples/01-memory-cluster/terminal/input.ts';
+import { type Options, parseOptions } from '../../examples/01-memory-cluster/terminal/options.ts';
+import { clean, wantsColour } from '../../examples/01-memory-cluster/terminal/output.ts';
 
 const ESCAPE = '\u001b';
 let folder: string;

@@ -8,7 +8,6 @@ export async function buildExample(dist) {
     external: ['coxswain'],
     transform: { target: 'node20' },
   });
-  // The example finds its default input two directories up, here as in the repository.
   await bundle.write({ file: `${dist}/example/main.js`, paths: { coxswain: '../index.js' } });
   await bundle.close();
 }

@@ -1,11 +1,11 @@
 // Reads a tree of JSON files and flattens it to one key for each value: the file's path, then the
 // names on the way, as in `package.json/scripts/test`.
 import { readdir, readFile, stat } from 'node:fs/promises';
-import { basename, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import type { ConfigValue } from './config-machine.ts';
+import { createRequire } from 'node:module';
+import { basename, dirname, join } from 'node:path';
+import type { ConfigValue } from '../config-machine.ts';
 
-export type Entry = readonly [key: string, value: ConfigValue];
+type Entry = readonly [key: string, value: ConfigValue];
 
 export interface Input {
   /** What was read, for the reader of the output. */
@@ -19,13 +19,12 @@ class InputError extends Error {
   override readonly name = 'InputError';
 }
 
-const REPOSITORY = fileURLToPath(new URL('../..', import.meta.url));
 const MAX_DEPTH = 500;
 const OWN_FILES = /^(package(-lock)?|tsconfig.*|biome)\.json$/;
 
 export async function loadInput(path: string | undefined): Promise<Input> {
   const source = path ?? "coxswain's own configuration";
-  const root = path ?? REPOSITORY;
+  const root = path ?? ownDirectory();
   const files = await refusing(source, () => (path === undefined ? ownFiles() : listFiles(path)));
   const values = new Map<string, ConfigValue>();
   for (const file of files) {
@@ -36,8 +35,12 @@ export async function loadInput(path: string | undefined): Promise<Input> {
   return { source, files: files.length, entries: [...values] };
 }
 
+function ownDirectory(): string {
+  return dirname(createRequire(import.meta.url).resolve('coxswain/package.json'));
+}
+
 async function ownFiles(): Promise<readonly string[]> {
-  return (await readdir(REPOSITORY)).filter((name) => OWN_FILES.test(name)).sort();
+  return (await readdir(ownDirectory())).filter((name) => OWN_FILES.test(name)).sort();
 }
 
 /** Paths below `path`, with `/` between the names; one empty path when it is a file itself. */
