@@ -1,5 +1,5 @@
 // Measures tables that follow others, beside PostgreSQL's own `create subscription`.
-import { findPrograms } from '../test/support/databases/postgres-programs.ts';
+import { findPrograms } from '../examples/15-databases/local/postgres-programs.ts';
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
 import {
   type Follower,

@@ -5,7 +5,7 @@ import {
   createData,
   type PostgresProcess,
   startPostgres,
-} from '../../test/support/databases/postgres-process.ts';
+} from '../../examples/15-databases/local/postgres-process.ts';
 
 /** The unit in which Linux counts processor time. */
 const TICKS_PER_SECOND = 100;

@@ -1,5 +1,5 @@
 // Three instances of the service, each of which embeds a member or connects to a database.
-import { findPrograms } from '../../test/support/databases/postgres-programs.ts';
+import { findPrograms } from '../../examples/15-databases/local/postgres-programs.ts';
 import { findAddresses } from '../processes/addresses.ts';
 import type { BenchProcess } from '../processes/bench-process.ts';
 import type { ComparedBuild } from '../processes/builds.ts';

@@ -6,8 +6,8 @@ import {
   copyData,
   createData,
   startPostgres,
-} from '../../test/support/databases/postgres-process.ts';
-import { findPrograms } from '../../test/support/databases/postgres-programs.ts';
+} from '../../examples/15-databases/local/postgres-process.ts';
+import { findPrograms } from '../../examples/15-databases/local/postgres-programs.ts';
 import { startScript } from '../processes/contenders.ts';
 import { isRedisInstalled, startDurableRedis } from '../processes/durable-redis.ts';
 import type { ProcessGroup } from '../processes/process-group.ts';

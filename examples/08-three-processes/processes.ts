@@ -2,13 +2,12 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { createRequire } from 'node:module';
 import { createServer } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import type { NodeStatus } from 'coxswain';
 
-const program = fileURLToPath(new URL('../../src/cli/main.ts', import.meta.url));
 const IDS = ['a', 'b', 'c'];
 const LOOK_MS = 20;
 
@@ -46,7 +45,11 @@ export class Processes {
   /** Resolves when it can take commands. */
   async start(id: string): Promise<void> {
     const env = this.#environments.get(id) ?? {};
-    const child = fork(program, ['serve'], { env, stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
+    const child = fork(findCommand(), ['serve'], {
+      env,
+      execArgv: [],
+      stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+    });
     this.#running.set(id, child);
     while (!(await this.#isReady(id))) {
       if (child.exitCode !== null) throw new Error(`${id} has ended with ${child.exitCode}`);
@@ -97,6 +100,13 @@ export class Processes {
     const [code] = await ended;
     return code as number | null;
   }
+}
+
+/** The file behind `npx coxswain`. Without npx in between, signals reach the member itself. */
+function findCommand(): string {
+  const require = createRequire(import.meta.url);
+  const manifest = require.resolve('coxswain/package.json');
+  return join(dirname(manifest), require(manifest).bin.coxswain);
 }
 
 export async function freePort(): Promise<number> {

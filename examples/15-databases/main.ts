@@ -1,7 +1,7 @@
 // Ways to keep databases in step, one after another, on a shop with one table:
 // npm run example -- databases
 // It needs PostgreSQL for all of them. Without it, or with `-- --sqlite`, it runs on SQLite.
-import { findSqliteDrivers } from '../../test/support/databases/sqlite-drivers.ts';
+
 import { Output, wantsColour } from '../01-memory-cluster/terminal/output.ts';
 import { captureChanges } from './change-capture.ts';
 import { resolveConflicts } from './conflict-rules.ts';
@@ -9,6 +9,7 @@ import { copyEverything, copyWhatIsNew } from './copies.ts';
 import { writeToBoth } from './dual-write.ts';
 import { sendEvents } from './events.ts';
 import { searchKeys } from './full-text-search.ts';
+import { findSqliteDrivers } from './local/sqlite-drivers.ts';
 import { monitor } from './monitoring.ts';
 import { runOnSqlite } from './on-sqlite.ts';
 import { routeReads } from './read-write-routing.ts';

@@ -1,7 +1,7 @@
 // The parts of the example that need no server: the shop and its reports are databases of SQLite.
 import { fromSqlite, type SqliteDriver, syncTables } from 'coxswain/databases';
-import type { SqliteUnderTest } from '../../test/support/databases/sqlite-drivers.ts';
 import type { Output } from '../01-memory-cluster/terminal/output.ts';
+import type { SqliteUnderTest } from './local/sqlite-drivers.ts';
 
 const ORDERS =
   'create table orders (id integer primary key, item text not null, price int not null';

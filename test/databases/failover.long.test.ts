@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import { fromPg, type SqlDatabase } from 'coxswain/databases';
 import pg from 'pg';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { systemClock } from '../../src/host/index.ts';
-import { openPair, type Pair, server } from '../support/databases/pair.ts';
 import {
   copyData,
   createData,
   type PostgresProcess,
   startPostgres,
-} from '../support/databases/postgres-process.ts';
-import { findPrograms } from '../support/databases/postgres-programs.ts';
+} from '../../examples/15-databases/local/postgres-process.ts';
+import { findPrograms } from '../../examples/15-databases/local/postgres-programs.ts';
+import { systemClock } from '../../src/host/index.ts';
+import { openPair, type Pair, server } from '../support/databases/pair.ts';
 import { seededRandom } from '../support/seed.ts';
 
 const random = seededRandom();

@@ -10,8 +10,8 @@ import {
   createData,
   type PostgresProcess,
   startPostgres,
-} from '../support/databases/postgres-process.ts';
-import { findPrograms } from '../support/databases/postgres-programs.ts';
+} from '../../examples/15-databases/local/postgres-process.ts';
+import { findPrograms } from '../../examples/15-databases/local/postgres-programs.ts';
 
 const programs = findPrograms();
 if (programs === undefined) {

@@ -3,9 +3,9 @@
 import mysql from 'mysql2/promise';
 import pg from 'pg';
 import type { TestProject } from 'vitest/node';
+import { startNewPostgres } from '../../examples/15-databases/local/postgres-process.ts';
+import { findPrograms } from '../../examples/15-databases/local/postgres-programs.ts';
 import { findMysqlProgram, startMysql } from '../support/databases/mysql-process.ts';
-import { startNewPostgres } from '../support/databases/postgres-process.ts';
-import { findPrograms } from '../support/databases/postgres-programs.ts';
 import { startRedis } from '../support/databases/redis-process.ts';
 import { isListening, type ServerProcess } from '../support/databases/server-process.ts';
 

@@ -3,17 +3,17 @@ import { fromMysql2, fromPg } from 'coxswain/databases';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import {
+  createData,
+  type PostgresProcess,
+  startPostgres,
+} from '../../examples/15-databases/local/postgres-process.ts';
+import { findPrograms } from '../../examples/15-databases/local/postgres-programs.ts';
 import { MysqlSource } from '../../src/databases/mysql/mysql-source.ts';
 import { readTableOptions } from '../../src/databases/shared/table-options.ts';
 import { silentLogger, systemClock } from '../../src/host/index.ts';
 import { follow } from '../support/databases/followed.ts';
 import { findMysqlProgram, startMysql } from '../support/databases/mysql-process.ts';
-import {
-  createData,
-  type PostgresProcess,
-  startPostgres,
-} from '../support/databases/postgres-process.ts';
-import { findPrograms } from '../support/databases/postgres-programs.ts';
 
 const programs = findPrograms();
 const mariadbd = findMysqlProgram('mariadb');

@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, readdirSync, rmdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { findPrograms } from '../support/databases/postgres-programs.ts';
+import { findPrograms } from '../../examples/15-databases/local/postgres-programs.ts';
 import { hasSqlite } from '../support/databases/sqlite.ts';
 import { prepareExample } from '../support/run-example.ts';
 

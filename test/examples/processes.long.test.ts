@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { prepareExample } from '../support/run-example.ts';
 
-const runExample = await prepareExample('08-three-processes', '../../src/cli/main');
+const runExample = await prepareExample('08-three-processes');
 
 const PATIENCE_MS = 240_000;
 

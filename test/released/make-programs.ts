@@ -9,10 +9,6 @@ const PATHS = [
   'test/types',
   // This test compares HealthReason with a private table, and a release may add reasons.
   ':!test/types/inspector.test-d.ts',
-  // The examples start their databases with these helpers.
-  ...['postgres-process', 'postgres-programs', 'server-process', 'sqlite-drivers'].map(
-    (name) => `test/support/databases/${name}.ts`,
-  ),
 ];
 
 const output = `--output=test/released/programs-${LAST_RELEASE}.tar.gz`;

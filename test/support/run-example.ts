@@ -1,6 +1,6 @@
 // Runs an example, bundled to start faster than by `npm run example`.
 import { execFile } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -19,5 +19,8 @@ export async function prepareExample(name: string, forked?: string): Promise<Exa
   const root = await bundle([`${main}.ts`, ...others]);
   // The example starts the program by its source's name, which Node.js runs as CommonJS here.
   for (const path of others) writeFileSync(join(root, path), `import('./${forked}.mjs');`);
+  // An example finds the package's command as an application would.
+  mkdirSync(join(root, 'examples/node_modules'));
+  symlinkSync(REPOSITORY, join(root, 'examples/node_modules/coxswain'));
   return (...args) => run('node', [join(root, `${main}.mjs`), ...args], { cwd: REPOSITORY });
 }

@@ -5,6 +5,11 @@ import { fileURLToPath } from 'node:url';
 import { chooseExample, nameOf } from './choose-example.ts';
 
 const EXAMPLES = new URL('../../examples/', import.meta.url);
+/** These examples need built files: the inspector's page, and the package's command. */
+const BUILDS: Readonly<Record<string, string>> = {
+  inspector: '../page/main.js',
+  'three-processes': '../prepare/main.js',
+};
 const folders = readdirSync(EXAMPLES)
   .filter((name) => /^\d+-/.test(name))
   .sort();
@@ -28,9 +33,10 @@ else if (choice === undefined) {
   process.exitCode = 2;
 } else {
   const main = new URL(`${choice.folder}/main.ts`, EXAMPLES);
-  if (nameOf(choice.folder) === 'inspector') {
-    const buildPage = fileURLToPath(new URL('../page/main.js', import.meta.url));
-    execFileSync(process.execPath, [buildPage], { stdio: 'inherit' });
+  const build = BUILDS[nameOf(choice.folder)];
+  if (build !== undefined) {
+    const script = fileURLToPath(new URL(build, import.meta.url));
+    execFileSync(process.execPath, [script], { stdio: 'inherit' });
   }
   process.argv.splice(1, Number.POSITIVE_INFINITY, fileURLToPath(main), ...choice.args);
   await import(main.href);

@@ -3,9 +3,15 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { findSqliteDrivers, type SqliteUnderTest } from './sqlite-drivers.ts';
+import {
+  findSqliteDrivers,
+  type SqliteUnderTest,
+} from '../../../examples/15-databases/local/sqlite-drivers.ts';
 
-export type { OpenSqlite, SqliteUnderTest } from './sqlite-drivers.ts';
+export type {
+  OpenSqlite,
+  SqliteUnderTest,
+} from '../../../examples/15-databases/local/sqlite-drivers.ts';
 
 const { drivers: found, reasons } = findSqliteDrivers();
 for (const reason of reasons) console.warn(`Some tests with SQLite are skipped: ${reason}`);

@@ -2,10 +2,10 @@
 // installed programs. The latter never waits for its disk, which makes a search much faster.
 import mysql from 'mysql2/promise';
 import pg from 'pg';
+import { startNewPostgres } from '../../../examples/15-databases/local/postgres-process.ts';
+import { findPrograms } from '../../../examples/15-databases/local/postgres-programs.ts';
+import { findSqliteDrivers } from '../../../examples/15-databases/local/sqlite-drivers.ts';
 import { findMysqlProgram, startMysql } from '../../../test/support/databases/mysql-process.ts';
-import { startNewPostgres } from '../../../test/support/databases/postgres-process.ts';
-import { findPrograms } from '../../../test/support/databases/postgres-programs.ts';
-import { findSqliteDrivers } from '../../../test/support/databases/sqlite-drivers.ts';
 import { type Address, type Database, messageOf } from './database.ts';
 import { openMysql } from './mysql-database.ts';
 import type { Kind } from './plan.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type {
   OpenSqlite,
   SqliteUnderTest,
-} from '../../../test/support/databases/sqlite-drivers.ts';
+} from '../../../examples/15-databases/local/sqlite-drivers.ts';
 import { type Database, messageOf, type Session } from './database.ts';
 import { Line } from './line.ts';
 import type { Value } from './sql.ts';

@@ -1,4 +1,4 @@
-// Runs PostgreSQL servers that belong to a test, on free ports of this machine.
+// Runs PostgreSQL servers for the example or for a test, on free ports of this host.
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chownSync, mkdtempSync, rmSync } from 'node:fs';
@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
-import { findPort } from './server-process.ts';
+import { freePort } from '../../08-three-processes/processes.ts';
 
 const run = promisify(execFile);
 /** PostgreSQL refuses to run as root. */
@@ -43,7 +43,7 @@ export async function startPostgres(
   settings: readonly string[],
   port?: number,
 ): Promise<PostgresProcess> {
-  const used = port ?? (await findPort());
+  const used = port ?? (await freePort());
   const all = ['listen_addresses=127.0.0.1', 'fsync=off', ...settings];
   const options = ['-D', folder, '-p', String(used), '-k', ''];
   const server = spawn(

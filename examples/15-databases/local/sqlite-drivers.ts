@@ -16,7 +16,7 @@ export interface SqliteUnderTest {
 
 type Constructor = new (file: string, options: object) => OpenSqlite;
 
-/** Tests, tools and examples run in the folder of the repository. */
+/** Outside a clone, this finds the packages of the working directory. */
 const load = createRequire(resolve('test/databases/package.json'));
 
 /** `help` says how to get the driver; `readOnly` is the name of its option. */
