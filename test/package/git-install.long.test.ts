@@ -16,6 +16,8 @@ const BUILD_PACKAGES = [
   'esbuild',
   'lit-html',
   'rolldown',
+  'rollup',
+  'rollup-plugin-dts',
   'typescript',
 ];
 

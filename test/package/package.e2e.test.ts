@@ -106,22 +106,26 @@ describe('the tarball', () => {
     expect(subpathsOf(packed.manifest)).toContain('');
   });
 
-  it('has types for every source', () => {
-    const sources = listPacked(/^src\/.*\.ts$/).map((path) =>
-      path.slice('src/'.length, -'.ts'.length),
-    );
-    expect(sources.length).toBeGreaterThan(0);
-    for (const kind of ['.d.ts', '.d.ts.map']) {
-      const found = packed.paths
-        .filter((path) => path.startsWith('dist/'))
-        .filter((path) => path.endsWith(kind))
-        .map((path) => path.slice('dist/'.length, -kind.length));
-      expect(found).toEqual(sources);
-    }
+  it('has its code and its declarations in a few hundred files, without the sources', () => {
+    expect(listPacked(/^src\/|\.d\.ts\.map$/)).toEqual([]);
+    expect(listPacked(/^dist\//).length).toBeLessThan(400);
   });
 
-  it('has its code in far fewer files than sources', () => {
-    expect(listPacked(/^dist\/.*\.js$/).length).toBeLessThan(listPacked(/^src\//).length / 5);
+  it('keeps the doc comments of declarations, entry points and deprecated exports', () => {
+    const declarations = listPacked(/^dist\/types\//).map(readPacked);
+    expect(declarations.join('')).toMatch(/\*\/\ndeclare class RaftNode\b/);
+    expect(readPacked('dist/kv/index.d.ts')).toContain('@module coxswain/kv');
+    expect(readPacked('dist/index.d.ts')).toMatch(/@deprecated .*\*\/\s+type Awaited,/);
+  });
+
+  it('has every file that an example imports', () => {
+    const targets = listPacked(/^examples\/.*\.ts$/).flatMap((file) =>
+      [...readPacked(file).matchAll(/'(\.\.?\/[^']+\.ts)'/g)].map(([, path = '']) =>
+        join(dirname(file), path),
+      ),
+    );
+    expect(targets).toContain('examples/01-memory-cluster/config-machine.ts');
+    expect(targets.filter((path) => !packed.paths.includes(path))).toEqual([]);
   });
 
   it('has the page of the inspector, with the notice of what is bundled in it', () => {
@@ -136,8 +140,8 @@ describe('the tarball', () => {
     expect(files.filter((path) => readPacked(path).includes('import.meta'))).toEqual([]);
   });
 
-  it('has every file that the README and the guides link to', () => {
-    const targets = ['README.md', ...listPacked(/^docs\/guide\//)].flatMap((page) =>
+  it('has every file that a page links to', () => {
+    const targets = listPacked(/\.md$/).flatMap((page) =>
       [...readPacked(page).matchAll(/\]\(([\w./-]+)[#)]/g)].map(([, link = '']) =>
         join(dirname(page), link),
       ),
@@ -175,7 +179,7 @@ describe('the tarball', () => {
     expect(found).toEqual([]);
   });
 
-  it('leads from each map to a source that is in it', () => {
+  it('leads from each map to the paths of sources in the repository', () => {
     const maps = listPacked(/\.map$/);
     expect(maps.length).toBeGreaterThan(0);
     for (const path of maps) {
@@ -184,7 +188,7 @@ describe('the tarball', () => {
       );
       expect(map.sourceRoot ?? '').toBe('');
       const sources = map.sources.map((source) => join(dirname(path), source));
-      expect(sources.filter((source) => !packed.paths.includes(source))).toEqual([]);
+      expect(sources.filter((source) => !existsSync(join(packed.built, source)))).toEqual([]);
     }
   });
 });
@@ -219,7 +223,7 @@ describe('a host', () => {
     });
     const [isSameClass, name, file, line] = JSON.parse(printed);
     expect([isSameClass, name]).toEqual([true, 'RaftNode']);
-    expect(readPacked(file).split('\n')[line - 1]).toContain(
+    expect(readFileSync(join(packed.built, file), 'utf8').split('\n')[line - 1]).toContain(
       "new CoxswainError('ERR_INVALID_OPTION'",
     );
   });
@@ -250,9 +254,13 @@ describe('a host', () => {
   });
 
   it('compiles against the types: modules, CommonJS, and programs for released versions', () => {
+    const values = namesByImport();
     const uses = subpathsOf(packed.manifest).map((subpath, index) => [
       `import * as part${index} from 'coxswain${subpath}';`,
-      `export const names${index}: readonly (keyof typeof part${index})[] = [];`,
+      // The declarations have exactly the values that exist at run time.
+      `export const names${index}: Record<keyof typeof part${index}, 0> = {`,
+      ...values[subpath].map((name) => `${name}: 0,`),
+      '};',
       `// @ts-${'expect'}-error: a part typed any would have this name too`,
       `void part${index}.noSuchName;`,
     ]);
