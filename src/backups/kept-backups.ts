@@ -5,7 +5,14 @@
 //
 // A clock that jumps away and returns adds two backups, although no period has passed. Those take
 // no place of `keep`, or a few boots would push out all earlier backups. They still expire in
-// their turn, because the names do not show which of the two clocks was right.
+// their turn, because the names do not show which of the two clocks was right. Until the
+// clock has returned, the backup of the jump does take a place.
+//
+// In these cases the names look as if time had passed, so a wrong clock takes up to two places:
+// - the clock jumps forward into the very next period, when it goes wrong or when it is set;
+// - the last backup before the jump and the first after the return are two or more periods apart;
+// - the wrong clock reaches the end of a period before it is set;
+// - within one true period, the clock jumps to several different wrong periods.
 import type { NamedBackup } from './backup-name.ts';
 import { periodOf } from './file-order.ts';
 
