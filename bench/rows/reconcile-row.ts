@@ -1,7 +1,7 @@
 // One row of the reconcile bench: comparing two sites with more and more differences, or keeping
 // their sketches up to date while they write.
 import { createPrng, nextInteger, type Prng } from '../../src/lib/prng.ts';
-import { SketchedKeys } from '../../src/sync/stream/index.ts';
+import { SketchedKeys } from '../../src/sync/protocol/index.ts';
 import { collectGarbage } from './collect-garbage.ts';
 import { ComparedSites, NAMESPACE } from './compared-sites.ts';
 import { NegentropyPair } from './negentropy-pair.ts';

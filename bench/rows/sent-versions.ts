@@ -2,7 +2,7 @@
 // its engine drops. The messages are decoded afterwards, so that decoding is not measured.
 import type { SyncCarrier } from 'coxswain/carriers';
 import { loadChecksum } from '../../src/lib/checksum.ts';
-import { MessageCodec } from '../../src/sync/engine/site/message-codec.ts';
+import { MessageCodec } from '../../src/sync/codec/message-codec.ts';
 
 export class SentVersions {
   readonly #messages: Uint8Array[] = [];

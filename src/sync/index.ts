@@ -44,7 +44,14 @@ export type {
   KeyDifference,
   VersionSummary,
 } from './checker/consistency-report.ts';
-
+export {
+  type ConflictOrigin,
+  ConflictStore,
+  type ConflictStoreOptions,
+  type RecordedConflict,
+  type ResolveOptions,
+} from './conflict-records/conflict-store.ts';
+export type { ConflictRecord, StoredConflict } from './conflict-records/stored-conflict.ts';
 // The engine, with its peers, strategies, tasks and dead letters.
 export {
   DeadLetters,
@@ -77,7 +84,8 @@ export {
   type SyncTaskOptions,
   SyncTasks,
 } from './engine/index.ts';
-
+export { VersionManager, type VersionRange } from './history/version-manager.ts';
+export { type SkipOptions, skipLostRevisions } from './lineage/skip-lost-revisions.ts';
 // Read replicas.
 export {
   SyncObserver,
@@ -86,22 +94,6 @@ export {
   type SyncObserverState,
   type SyncObserverStatus,
 } from './observer/index.ts';
-
-// Version histories, received versions and their conflicts.
-export { askResolver } from './receiver/ask-resolver.ts';
-export {
-  type ConflictOrigin,
-  ConflictStore,
-  type ConflictStoreOptions,
-  type RecordedConflict,
-  type ResolveOptions,
-} from './receiver/conflict-store.ts';
-export { type SkipOptions, skipLostRevisions } from './receiver/skip-lost-revisions.ts';
-export type { ConflictRecord, StoredConflict } from './receiver/stored-conflict.ts';
-export { VersionManager, type VersionRange } from './receiver/version-manager.ts';
-export type { Reception, VersionPlan, VersionPlanner } from './receiver/version-planner.ts';
-export { VersionReceiver, type VersionReceiverOptions } from './receiver/version-receiver.ts';
-
 // Types from the protocol that the engine exposes.
 export type {
   DeadLetter,
@@ -110,4 +102,8 @@ export type {
   Lag,
   SyncStrategy,
   SyncTaskState,
-} from './stream/index.ts';
+} from './protocol/index.ts';
+// Version histories, received versions and their conflicts.
+export { askResolver } from './receiver/ask-resolver.ts';
+export type { Reception, VersionPlan, VersionPlanner } from './receiver/version-planner.ts';
+export { VersionReceiver, type VersionReceiverOptions } from './receiver/version-receiver.ts';

@@ -33,7 +33,7 @@ describe('purity', () => {
       'lib',
       'raft',
       'reconcile',
-      'sync/stream',
+      'sync/protocol',
       'versions',
     ]);
   });

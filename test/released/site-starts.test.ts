@@ -1,8 +1,8 @@
 // The records of starts, contacts and forks in `.sync`, as 0.6 writes them.
 import { expect, test } from 'vitest';
-import { hasForked } from '../../src/sync/stream/fallback/first-contact.ts';
-import { startUnseenBy } from '../../src/sync/stream/fallback/start-records.ts';
-import { checkpointOf, SyncMetadata } from '../../src/sync/stream/index.ts';
+import { hasForked } from '../../src/sync/protocol/fallback/first-contact.ts';
+import { startUnseenBy } from '../../src/sync/protocol/fallback/start-records.ts';
+import { checkpointOf, SyncMetadata } from '../../src/sync/protocol/index.ts';
 import { SyncWorld } from '../support/sync/sync-world.ts';
 
 const RECORDS = [

@@ -41,7 +41,7 @@ test('the fuzzer finds a request that reads outside the namespaces of its token'
 
 test('the fuzzer finds a field from a peer that is used unchecked', async () => {
   const { fuzzSites } = await import('../../tools/fuzz/site-messages.ts');
-  const { MessageCodec } = await import('../../src/sync/engine/site/message-codec.ts');
+  const { MessageCodec } = await import('../../src/sync/codec/message-codec.ts');
   const { decodeRequest } = MessageCodec.prototype;
   vi.spyOn(MessageCodec.prototype, 'decodeRequest').mockImplementation(function (...all) {
     try {

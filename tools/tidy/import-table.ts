@@ -166,7 +166,7 @@ export const IMPORT_TABLE: ImportTable = {
   },
   sync: {
     imports: [
-      'sync/stream',
+      'sync/protocol',
       'contracts',
       'host',
       'versions',
@@ -178,7 +178,7 @@ export const IMPORT_TABLE: ImportTable = {
     ],
     packages: ['eventemitter3', 'node:crypto', 'node:v8'],
   },
-  'sync/stream': {
+  'sync/protocol': {
     pure: true,
     imports: ['versions', 'conflicts', 'reconcile', ...LEAVES],
     types: ['contracts'],

@@ -6,9 +6,8 @@ import { CoxswainError } from '../../errors.ts';
 import { ByteWriter, frameError, joinBytes } from '../../lib/bytes.ts';
 import { RatelessSketch, type SketchDifference } from '../../reconcile/index.ts';
 import { CELL_BYTES, SUMMARY_BYTES } from '../../reconcile/internal.ts';
-import type { Traffic } from '../engine/client/sync-client.ts';
+import type { Traffic } from '../client/sync-client.ts';
 import type { ComparisonParts } from '../engine/engine-types.ts';
-import type { SketchSnapshot } from '../engine/site/sketches.ts';
 import {
   type CompareRequest,
   decodePlan,
@@ -18,7 +17,8 @@ import {
   type Scan,
   type SiteHeader,
   type SyncResponse,
-} from '../stream/index.ts';
+} from '../protocol/index.ts';
+import type { SketchSnapshot } from '../site/sketches.ts';
 import {
   type ComparedKey,
   type ComparedKeyName,

@@ -1,14 +1,15 @@
 // The events and argument types of a SyncEngine, and the parts that it lends to a consistency
 // check.
-import type { CompareRequest, SyncResponse } from '../stream/index.ts';
-import type { SyncPeerStatus } from './client/peer-status.ts';
-import type { Traffic } from './client/sync-client.ts';
-import type { SyncTask } from './client/task-run.ts';
-import type { BatchApplier } from './site/batch-applier.ts';
-import type { LocalSite } from './site/local-site.ts';
-import type { PeerSession } from './site/peer-session.ts';
-import type { EpochEvent } from './site/site-lineage.ts';
-import type { Sketches } from './site/sketches.ts';
+
+import type { BatchApplier } from '../batches/batch-applier.ts';
+import type { Traffic } from '../client/sync-client.ts';
+import type { EpochEvent } from '../lineage/site-lineage.ts';
+import type { PeerSession } from '../peers/peer-session.ts';
+import type { CompareRequest, SyncResponse } from '../protocol/index.ts';
+import type { LocalSite } from '../site/local-site.ts';
+import type { Sketches } from '../site/sketches.ts';
+import type { SyncPeerStatus } from '../status/peer-status.ts';
+import type { SyncTask } from '../tasks/task-run.ts';
 
 /** The events of a `SyncEngine`. */
 export interface SyncEvents {

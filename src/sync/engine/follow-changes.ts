@@ -1,14 +1,14 @@
 // Passes the changes in a member's machine on to the parts of its sync engine.
 import type { Cancel } from '../../contracts/index.ts';
 import type { Waits } from '../../host/index.ts';
-import type { ConflictCounter } from '../receiver/conflict-counter.ts';
-import { METADATA_NAMESPACE } from '../stream/index.ts';
-import type { PeerReports } from './client/peer-reports.ts';
-import type { PeerLinks } from './peer-links.ts';
-import { ChangeNotifier } from './site/change-notifier.ts';
-import type { LocalSite } from './site/local-site.ts';
-import { sitesWithMetadata } from './site/metadata-keys.ts';
-import type { Sketches } from './site/sketches.ts';
+import type { PeerLinks } from '../client/peer-links.ts';
+import type { PeerReports } from '../client/peer-reports.ts';
+import { ChangeNotifier } from '../common/change-notifier.ts';
+import { sitesWithMetadata } from '../common/metadata-keys.ts';
+import type { ConflictCounter } from '../conflict-records/conflict-counter.ts';
+import { METADATA_NAMESPACE } from '../protocol/index.ts';
+import type { LocalSite } from '../site/local-site.ts';
+import type { Sketches } from '../site/sketches.ts';
 
 interface ChangeFollowers {
   readonly conflicts: ConflictCounter;

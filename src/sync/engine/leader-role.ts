@@ -4,7 +4,7 @@
 // at once for a moment, which only costs traffic. Each sends committed versions alone, and a site
 // applies a batch in one command, on the condition that its stored checkpoint has not moved.
 import { whenAborted } from '../../host/index.ts';
-import type { SyncProposer } from './site/engine-options.ts';
+import type { SyncProposer } from '../site/engine-options.ts';
 
 /** The part of a `RaftNode` that shows its role. */
 interface RoleSource {

@@ -8,7 +8,7 @@ import { siteNameOf, type Version, versionFromJson } from '../../versions/index.
 import { isSiteId } from '../../versions/internal.ts';
 import { type FailureDetector, RequestTuning, SiteConnection } from '../connection/index.ts';
 import { MemoryBudget, parseJson } from '../engine/index.ts';
-import { MAX_PREFIXES, MAX_READER_BYTES, matcherOf } from '../stream/index.ts';
+import { MAX_PREFIXES, MAX_READER_BYTES, matcherOf } from '../protocol/index.ts';
 
 /** A position in the source's log. */
 export interface SourceCheckpoint {

@@ -3,7 +3,7 @@
 // their resolvers may be slow, and with pauses, because a merge may take long.
 import type { KeyCondition, Write } from '../../kv/index.ts';
 import { checkVersion, type Vector, type Version } from '../../versions/index.ts';
-import type { RecordedConflict } from './conflict-store.ts';
+import type { RecordedConflict } from '../conflict-records/conflict-store.ts';
 import type { LocalKeys } from './local-keys.ts';
 import { type VersionDecider, type VersionVerdict, writeOfReceived } from './version-decider.ts';
 import type { Reception, SharedWork } from './version-planner.ts';

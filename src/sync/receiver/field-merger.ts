@@ -24,9 +24,9 @@ import { decodeVersion, jsonValues, type KvClient, type ValueCodec } from '../..
 import { encodeUtf8 } from '../../lib/encodings.ts';
 import { joinVectors, siteNameOf, type Version } from '../../versions/index.ts';
 import { covers, isLastIn, mayHaveFields } from '../../versions/internal.ts';
-import { pagedHistory } from './paged-history.ts';
+import { pagedHistory } from '../common/paged-history.ts';
+import { runSteps, type WorkPause } from '../common/work-slices.ts';
 import type { SharedWork } from './version-planner.ts';
-import { runSteps, type WorkPause } from './work-slices.ts';
 
 export interface FieldMergerOptions<V> {
   readonly keys: KvClient<Uint8Array>;

@@ -2,7 +2,7 @@
 // batch from another site has a thousand keys, and most of them need no other read.
 import type { KvMachine, KvProposer } from '../../kv/index.ts';
 import type { SiteLog, Version } from '../../versions/index.ts';
-import { conflictPrefixesOf, conflictsOf } from './stored-conflict.ts';
+import { conflictPrefixesOf, conflictsOf } from '../conflict-records/stored-conflict.ts';
 
 type LocalMachine = Pick<KvMachine, 'query' | 'siteLog'>;
 

@@ -3,7 +3,7 @@ import type { Conflict } from '../../conflicts/index.ts';
 import { byteValues } from '../../kv/index.ts';
 import { isExpiry } from '../../kv/internal.ts';
 import { compareStamps, siteNameOf, type Version } from '../../versions/index.ts';
-import { writesOfPerson } from './decided-writes.ts';
+import { writesOfPerson } from '../conflict-records/decided-writes.ts';
 import { type DecisionWrites, undecided } from './resolver-runner.ts';
 
 /** The author of a decision that undoes a write. */

@@ -12,9 +12,9 @@ import { isEqual, newerSide, sideOfEqual } from '../../conflicts/internal.ts';
 import type { Clock } from '../../contracts/index.ts';
 import { byteValues, decodeVersion, type ValueCodec, type Write } from '../../kv/index.ts';
 import type { Version } from '../../versions/index.ts';
+import { writesOfResolver } from '../conflict-records/decided-writes.ts';
+import { type ConflictRecord, decodeConflict } from '../conflict-records/stored-conflict.ts';
 import { askResolver } from './ask-resolver.ts';
-import { writesOfResolver } from './decided-writes.ts';
-import { type ConflictRecord, decodeConflict } from './stored-conflict.ts';
 
 export interface RunnerOptions<V> {
   readonly codec: ValueCodec<V>;

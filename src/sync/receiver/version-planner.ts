@@ -3,8 +3,8 @@
 import type { ListRules } from '../../conflicts/internal.ts';
 import type { Condition, Write } from '../../kv/index.ts';
 import type { Vector, Version } from '../../versions/index.ts';
+import type { WorkPause } from '../common/work-slices.ts';
 import type { MarksCache } from './marks-cache.ts';
-import type { WorkPause } from './work-slices.ts';
 
 /** The outcome of a received version. */
 export type Reception =

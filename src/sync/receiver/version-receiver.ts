@@ -12,11 +12,16 @@ import { CoxswainError } from '../../errors.ts';
 import { guardLogger, systemClock } from '../../host/index.ts';
 import { DEFAULT_SITE, jsonValues, proposeWrites, type WatchedMachine } from '../../kv/index.ts';
 import { checkVersion, type Vector, type Version } from '../../versions/index.ts';
+import { checkClass, checkPlan } from '../common/check-calls.ts';
+import { WorkSlices } from '../common/work-slices.ts';
+import { byReference } from '../conflict-records/by-reference.ts';
+import { ConflictLog } from '../conflict-records/conflict-log.ts';
+import {
+  ConflictStore,
+  type ConflictStoreOptions,
+  countNew,
+} from '../conflict-records/conflict-store.ts';
 import { beginEpochAfter } from './begin-epoch.ts';
-import { byReference } from './by-reference.ts';
-import { checkClass, checkPlan } from './check-calls.ts';
-import { ConflictLog } from './conflict-log.ts';
-import { ConflictStore, type ConflictStoreOptions, countNew } from './conflict-store.ts';
 import { decideBatch, mapConcurrently } from './decide-batch.ts';
 import { LocalKeys } from './local-keys.ts';
 import { VersionDecider, type VersionVerdict } from './version-decider.ts';
@@ -27,7 +32,6 @@ import {
   type VersionPlan,
   type VersionPlanner,
 } from './version-planner.ts';
-import { WorkSlices } from './work-slices.ts';
 
 /** The options of a `VersionReceiver`. */
 export interface VersionReceiverOptions<V> extends ConflictStoreOptions<V> {

@@ -36,7 +36,7 @@
 // - A write from before the branch point keeps its dot, so it never looks new, and undoes no later
 //   deletion.
 //
-// `sync/stream/fallback` handles the copies that write without a run of their own, and the peers
+// `sync/protocol/fallback` handles the copies that write without a run of their own, and the peers
 // that have no lines.
 export { areLines } from './check-lines.ts';
 export {

@@ -14,7 +14,7 @@ export interface Split {
 export interface StoredSplit extends Split {
   /** The revision of this site at the split. Contents from until then have the former dots. */
   readonly at: number;
-  /** Sites of release 0.6 are told of the split: see `sync/stream/fallback/forks.ts`. */
+  /** Sites of release 0.6 are told of the split: see `sync/protocol/fallback/forks.ts`. */
   readonly isAnnounced?: true;
 }
 

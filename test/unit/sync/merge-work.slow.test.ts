@@ -1,6 +1,6 @@
 // Merges leave the event loop its turns, and still end while users keep writing.
 import { expect, test } from 'vitest';
-import { WorkSlices } from '../../../src/sync/receiver/work-slices.ts';
+import { WorkSlices } from '../../../src/sync/common/work-slices.ts';
 import { MergingSites } from '../../support/sync/merging-sites.ts';
 
 const LONG = { text: 'x'.repeat(100_000) };

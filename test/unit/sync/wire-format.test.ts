@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { loadChecksum } from '../../../src/lib/checksum.ts';
 import { SUMMARY_BYTES } from '../../../src/reconcile/internal.ts';
-import { MessageCodec } from '../../../src/sync/engine/site/message-codec.ts';
-import { decodeRecord, encodeRecord } from '../../../src/sync/stream/peer-record.ts';
+import { MessageCodec } from '../../../src/sync/codec/message-codec.ts';
+import { decodeRecord, encodeRecord } from '../../../src/sync/protocol/formats/peer-record.ts';
 import { encodeVersions } from '../../../src/versions/index.ts';
 
 const GOLDEN = JSON.parse(readFileSync(new URL('./wire-format.json', import.meta.url), 'utf8'));

@@ -1,7 +1,7 @@
 // Bugs in what a hub accepts from its devices, and in what it passes on to them.
 import { fromRows, type Mutant } from '../mutant.ts';
 
-const ADMIT = 'src/sync/engine/server/admit.ts';
+const ADMIT = 'src/sync/hub/admit.ts';
 
 export const DEVICES: readonly Mutant[] = fromRows('the rules of hubs in ARCHITECTURE.md', [
   [
@@ -35,14 +35,14 @@ export const DEVICES: readonly Mutant[] = fromRows('the rules of hubs in ARCHITE
   [
     'device-is-believed-to-have-undone-writes',
     'a hub withholds a write from the device that has made and undone it',
-    'src/sync/stream/log-tail.ts',
+    'src/sync/protocol/batches/log-tail.ts',
     'header.access ? {} : ',
     '',
   ],
   [
     'batch-omits-the-lines-of-third-sites',
     'a device confuses the two histories of another device',
-    'src/sync/stream/sent-lines.ts',
+    'src/sync/protocol/lineage/sent-lines.ts',
     'others.length > 0 &&',
     'false &&',
   ],

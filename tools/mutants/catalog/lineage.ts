@@ -55,7 +55,7 @@ export const LINEAGE: readonly Mutant[] = [
     source,
     edits: [
       {
-        file: 'src/sync/stream/sent-lines.ts',
+        file: 'src/sync/protocol/lineage/sent-lines.ts',
         find: 'others.length > 0',
         replace: 'others.length < 0',
       },
@@ -67,7 +67,7 @@ export const LINEAGE: readonly Mutant[] = [
     source,
     edits: [
       {
-        file: 'src/sync/receiver/stored-conflict.ts',
+        file: 'src/sync/conflict-records/stored-conflict.ts',
         find: 'taken.has(id)',
         replace: 'taken.size < 0',
       },
@@ -78,7 +78,11 @@ export const LINEAGE: readonly Mutant[] = [
     bug: 'a resumed process takes its own writes for those before a restart of its lost history',
     source,
     edits: [
-      { file: 'src/sync/stream/fallback/branch-points.ts', find: ', ...beginnings]', replace: ']' },
+      {
+        file: 'src/sync/protocol/fallback/branch-points.ts',
+        find: ', ...beginnings]',
+        replace: ']',
+      },
     ],
   },
 ];

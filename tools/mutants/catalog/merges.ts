@@ -6,17 +6,17 @@ const MERGE = 'src/conflicts/marks/merge-by-marks.ts';
 const LABEL = 'src/conflicts/marks/marks-label.ts';
 const DERIVE = 'src/conflicts/marks/derive-marks.ts';
 const DECIDER = 'src/sync/receiver/version-decider.ts';
-const STORE = 'src/sync/receiver/conflict-store.ts';
-const EVICTOR = 'src/sync/receiver/conflict-evictor.ts';
-const LOG = 'src/sync/receiver/conflict-log.ts';
-const HELD = 'src/sync/engine/client/held-writes.ts';
-const COPIES = 'src/sync/receiver/copy-keys.ts';
+const STORE = 'src/sync/conflict-records/conflict-store.ts';
+const EVICTOR = 'src/sync/conflict-records/conflict-evictor.ts';
+const LOG = 'src/sync/conflict-records/conflict-log.ts';
+const HELD = 'src/sync/status/held-writes.ts';
+const COPIES = 'src/sync/conflict-records/copy-keys.ts';
 
 export const MERGES: readonly Mutant[] = fromRows('docs/guide/conflicts.md', [
   [
     'objects-travel-unmarked',
     'a site sends objects without their field marks',
-    'src/sync/engine/server/sync-server.ts',
+    'src/sync/server/sync-server.ts',
     'return site.marker.mark(withBatchHeads(site.log, batch, latest));',
     'return withBatchHeads(site.log, batch, latest);',
   ],
@@ -234,14 +234,14 @@ export const MERGES: readonly Mutant[] = fromRows('docs/guide/conflicts.md', [
   [
     'every-base-is-exact',
     'a merge of two crossed ancestors is called exact',
-    'src/sync/receiver/base-finder.ts',
+    'src/sync/conflict-records/base-finder.ts',
     'isBaseExact: isExact',
     'isBaseExact: true',
   ],
   [
     'mirror-hides-its-writes',
     'a mirror is current although it has written something',
-    'src/sync/engine/client/peer-link.ts',
+    'src/sync/client/peer-link.ts',
     ' && held.areKnownTo(header)',
     '',
   ],
@@ -262,7 +262,7 @@ export const MERGES: readonly Mutant[] = fromRows('docs/guide/conflicts.md', [
   [
     'replaced-decision-is-unsent',
     'a site waits to send a decision that no batch would carry',
-    'src/sync/stream/collect.ts',
+    'src/sync/protocol/batches/collect.ts',
     'isUnclear ? collectBatch(metadata, header, LONG_BATCH) : first',
     'first',
   ],

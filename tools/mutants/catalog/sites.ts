@@ -2,10 +2,10 @@
 // come back, sites that never go idle.
 import type { Mutant } from '../mutant.ts';
 
-const APPLIER = 'src/sync/engine/site/batch-applier.ts';
-const COLLECT = 'src/sync/stream/collect.ts';
-const TAIL = 'src/sync/stream/log-tail.ts';
-const METADATA = 'src/sync/stream/sync-metadata.ts';
+const APPLIER = 'src/sync/batches/batch-applier.ts';
+const COLLECT = 'src/sync/protocol/batches/collect.ts';
+const TAIL = 'src/sync/protocol/batches/log-tail.ts';
+const METADATA = 'src/sync/protocol/metadata/sync-metadata.ts';
 
 export const SITES: readonly Mutant[] = [
   {
@@ -14,7 +14,7 @@ export const SITES: readonly Mutant[] = [
     source: 'coxswain 0.5.0',
     edits: [
       {
-        file: 'src/sync/engine/site/prepare-site.ts',
+        file: 'src/sync/site/prepare-site.ts',
         find: 'beginRun(site.log.site !== epoch)',
         replace: 'beginRun(true)',
       },
@@ -26,7 +26,7 @@ export const SITES: readonly Mutant[] = [
     source: 'coxswain 0.5.0',
     edits: [
       {
-        file: 'src/sync/stream/fallback/first-contact.ts',
+        file: 'src/sync/protocol/fallback/first-contact.ts',
         find: '!isLost(log, cursor)) return true;',
         replace: '!isLost(log, cursor)) return false;',
       },
@@ -46,7 +46,7 @@ export const SITES: readonly Mutant[] = [
     source: 'consul-replicate#82',
     edits: [
       {
-        file: 'src/sync/stream/infer-deletions.ts',
+        file: 'src/sync/protocol/scans/infer-deletions.ts',
         find: 'knows(page.versionVector, local)',
         replace: 'true',
       },
@@ -82,7 +82,7 @@ export const SITES: readonly Mutant[] = [
     source: 'cht-core#8093',
     edits: [
       {
-        file: 'src/sync/stream/fallback/detect-restore.ts',
+        file: 'src/sync/protocol/fallback/detect-restore.ts',
         find: 'if (checkpoint === undefined || isInLocalHistory(log, checkpoint.cursor))',
         replace: 'if (checkpoint === undefined || log.revision >= 0)',
       },
@@ -94,7 +94,7 @@ export const SITES: readonly Mutant[] = [
     source: 'cht-core#8093',
     edits: [
       {
-        file: 'src/sync/engine/site/prepare-site.ts',
+        file: 'src/sync/site/prepare-site.ts',
         find: "startOfRecoveredEpoch(metadata), 'recovered'",
         replace: "log.revision, 'recovered'",
       },
@@ -165,7 +165,7 @@ export const SITES: readonly Mutant[] = [
     source: 'consul-replicate#82',
     edits: [
       {
-        file: 'src/sync/engine/site/site-lineage.ts',
+        file: 'src/sync/lineage/site-lineage.ts',
         find: 'lagging behind its own cluster.\n    await this.#store.refresh();',
         replace: '',
       },
@@ -189,7 +189,7 @@ export const SITES: readonly Mutant[] = [
     source: 'cht-core#8093',
     edits: [
       {
-        file: 'src/sync/stream/fallback/detect-restore.ts',
+        file: 'src/sync/protocol/fallback/detect-restore.ts',
         find: 'return lost < 0 ? [] : cursors',
         replace: 'return lost < 0 ? cursors : cursors',
       },

@@ -5,7 +5,7 @@ import {
   type DeadLetter,
   decodeRecord,
   METADATA_NAMESPACE,
-} from '../../../src/sync/stream/index.ts';
+} from '../../../src/sync/protocol/index.ts';
 
 export function* eventsIn(command: KvCommand): Generator<string, void, undefined> {
   if (command.type === 'forget') yield 'deletions forgotten';

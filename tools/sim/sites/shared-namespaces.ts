@@ -1,6 +1,6 @@
 // Which further namespaces each simulated site replicates, and what a hub grants its devices.
 import type { Write } from '../../../src/kv/index.ts';
-import { metadataWrite, readMetadata } from '../../../src/sync/engine/site/metadata-keys.ts';
+import { metadataWrite, readMetadata } from '../../../src/sync/common/metadata-keys.ts';
 import { NAMESPACE } from './plan.ts';
 import type { SimSite } from './sim-site.ts';
 import type { World } from './world.ts';

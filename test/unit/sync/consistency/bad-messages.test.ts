@@ -1,7 +1,7 @@
 // Messages about differences that are whole, and say something wrong.
 import { expect, it } from 'vitest';
 import { loadChecksum } from '../../../../src/lib/checksum.ts';
-import { MessageCodec } from '../../../../src/sync/engine/site/message-codec.ts';
+import { MessageCodec } from '../../../../src/sync/codec/message-codec.ts';
 import { encodeVersions } from '../../../../src/versions/index.ts';
 import { readVersions } from '../../../../src/versions/internal.ts';
 import { keysNamed, lossyPair } from '../../../support/sync/lossy-pair.ts';

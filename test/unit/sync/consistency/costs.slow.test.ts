@@ -2,7 +2,7 @@
 import { ConsistencyChecker } from 'coxswain/sync';
 import { afterEach, expect, it } from 'vitest';
 import { loadChecksum } from '../../../../src/lib/checksum.ts';
-import { MessageCodec } from '../../../../src/sync/engine/site/message-codec.ts';
+import { MessageCodec } from '../../../../src/sync/codec/message-codec.ts';
 import { Forgetful } from '../../../support/sync/forgetful.ts';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 

@@ -1,7 +1,7 @@
 // Checks with more differences than a sketch can decode, and checks under concurrent changes.
 import { ConsistencyChecker, PullStrategy } from 'coxswain/sync';
 import { expect, it } from 'vitest';
-import { Sketches } from '../../../../src/sync/engine/site/sketches.ts';
+import { Sketches } from '../../../../src/sync/site/sketches.ts';
 import { keysNamed, lossyPair } from '../../../support/sync/lossy-pair.ts';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 

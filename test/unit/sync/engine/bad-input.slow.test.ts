@@ -3,8 +3,8 @@
 import type { Version } from 'coxswain/versions';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { loadChecksum } from '../../../../src/lib/checksum.ts';
-import { MessageCodec } from '../../../../src/sync/engine/site/message-codec.ts';
-import type { SyncRequest, SyncResponse } from '../../../../src/sync/stream/index.ts';
+import { MessageCodec } from '../../../../src/sync/codec/message-codec.ts';
+import type { SyncRequest, SyncResponse } from '../../../../src/sync/protocol/index.ts';
 import { type EngineSite, SyncWorld } from '../../../support/sync/sync-world.ts';
 
 const codec = new MessageCodec(await loadChecksum());

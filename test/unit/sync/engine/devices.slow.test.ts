@@ -2,7 +2,7 @@
 import { PullStrategy, PushStrategy, VersionReceiver } from 'coxswain/sync';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { loadChecksum } from '../../../../src/lib/checksum.ts';
-import { MessageCodec } from '../../../../src/sync/engine/site/message-codec.ts';
+import { MessageCodec } from '../../../../src/sync/codec/message-codec.ts';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
 const NAMESPACES = ['prices', 'shop'];

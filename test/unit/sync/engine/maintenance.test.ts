@@ -1,7 +1,7 @@
 // When deletions may be forgotten.
 import { describe, expect, test } from 'vitest';
-import { SyncMaintenance } from '../../../../src/sync/engine/site/maintenance.ts';
-import { PeerSession } from '../../../../src/sync/engine/site/peer-session.ts';
+import { SyncMaintenance } from '../../../../src/sync/engine/maintenance.ts';
+import { PeerSession } from '../../../../src/sync/peers/peer-session.ts';
 import { ManualClock } from '../../../../src/testkit/index.ts';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 

@@ -7,7 +7,7 @@ import { HttpCarrier, type SyncCarrier, TransportCarrier } from '../../../../src
 import { createMemoryCluster, MemoryNetwork } from '../../../../src/index.ts';
 import { KvClient, KvMachine } from '../../../../src/kv/index.ts';
 import { loadChecksum } from '../../../../src/lib/checksum.ts';
-import { MessageCodec } from '../../../../src/sync/engine/site/message-codec.ts';
+import { MessageCodec } from '../../../../src/sync/codec/message-codec.ts';
 import { SyncEngine, SyncObserver, VersionReceiver } from '../../../../src/sync/index.ts';
 import { versionToJson } from '../../../../src/versions/index.ts';
 

@@ -4,9 +4,9 @@ import { decodeVersions, encodeVersions, type Version, versionToJson } from 'cox
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { MsgpackReader } from '../../../../src/encoding/msgpack/index.ts';
 import { loadChecksum } from '../../../../src/lib/checksum.ts';
-import { MemoryBudget } from '../../../../src/sync/engine/site/memory-budget.ts';
-import { MessageCodec } from '../../../../src/sync/engine/site/message-codec.ts';
-import { matcherOf } from '../../../../src/sync/stream/index.ts';
+import { MemoryBudget } from '../../../../src/sync/codec/memory-budget.ts';
+import { MessageCodec } from '../../../../src/sync/codec/message-codec.ts';
+import { matcherOf } from '../../../../src/sync/protocol/index.ts';
 import { type EngineSite, SyncWorld } from '../../../support/sync/sync-world.ts';
 
 const checksum = await loadChecksum();

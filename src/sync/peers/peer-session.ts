@@ -1,0 +1,82 @@
+// This member's in-memory replication state for one peer. It is safe to lose in a crash, because
+// the stored checkpoint is enough to resume.
+import type { Checkpoint, CheckpointBasis, SiteHeader } from '../protocol/index.ts';
+import type { DeviceSession } from './device-session.ts';
+import type { ResolverMismatch } from './resolver-signatures.ts';
+
+/** A checkpoint in the peer's log that is ahead of the stored one. */
+interface UnstoredCheckpoint extends CheckpointBasis {
+  readonly checkpoint: Checkpoint;
+  /** The revision of the stored record that it continues from. A later record overrides it. */
+  readonly revision: number;
+}
+
+export class PeerSession {
+  /** The peer's name, without the epoch. */
+  readonly site: string;
+  /** See `SyncPeer.unsharedNamespaces`. */
+  readonly unshared: readonly string[];
+  /** Set if this site is the peer's hub. */
+  device: DeviceSession | undefined;
+  /** The last warning about namespaces that only one of the sites replicates. */
+  gapWarning: string | undefined;
+  resolverMismatches: readonly ResolverMismatch[] = [];
+  /** True if the peer has never read this site's log, and lacks nothing in it. */
+  isMirrored: () => boolean = () => false;
+  unstored: UnstoredCheckpoint | undefined;
+  /** The latest header from the peer. */
+  header: SiteHeader | undefined;
+  /** This site does not recognise the peer's checkpoint, and needs its cursor history. */
+  wantsCursorHistory = false;
+  /** See `SiteHeader.wantsLines`. */
+  readonly wantedLines: Set<string> = new Set();
+  /** The peer has requested this site's cursor history. */
+  owesCursorHistory = false;
+  /** The time of the last contact, by the monotonic clock. Undefined if there was none yet. */
+  lastContactMs: number | undefined;
+  /** The revision of this site at the last contact. */
+  contactRevision = 0;
+  /** This member is storing the end of the peer's silence. */
+  isEndingSilence = false;
+  /** How far the peer's clock is ahead, in ms. */
+  clockOffsetMs = 0;
+  /** The peer has applied this site's log up to this revision. */
+  acknowledged = 0;
+  /** The peer lacks nothing up to this revision, although its checkpoint is not there yet. */
+  checked = 0;
+  /** The last batch from the peer was not all that it had, or could not be applied. */
+  hasMore = false;
+  /** A batch from the peer has arrived, and is not stored yet. */
+  isApplying = false;
+  /** The last batch exceeded a quota of this site, whose checkpoint was stored at `revision`. */
+  overQuota: { readonly reason: string; readonly revision: number } | undefined;
+  /** The number of consecutive batches after this checkpoint that were too large. */
+  refusals: { readonly after: Checkpoint | undefined; readonly count: number } = {
+    after: undefined,
+    count: 0,
+  };
+  /** The time of the last batch in either direction, by the monotonic clock. */
+  lastBatchMs = 0;
+  /** The time of the last response to the peer that carried changes. */
+  respondedMs: number = Number.NEGATIVE_INFINITY;
+  /** The last time at which the peer was seen to pull back to back. */
+  polledMs: number = Number.NEGATIVE_INFINITY;
+  /** The time of the peer's last long poll. */
+  longPolledMs: number = Number.NEGATIVE_INFINITY;
+  /** The number of the peer's long polls that are open here. */
+  waiting = 0;
+  /** Batches from one peer are applied one at a time. */
+  applying: Promise<unknown> = Promise.resolve();
+
+  constructor(site: string, unshared: readonly string[] = []) {
+    this.site = site;
+    this.unshared = unshared;
+  }
+
+  /** Runs `work` when earlier work for this peer has ended. */
+  inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.applying.then(work, work);
+    this.applying = result.catch(() => undefined);
+    return result;
+  }
+}

@@ -1,0 +1,177 @@
+// Builds the next batch for a peer: the changes in the local log after the peer's checkpoint, minus
+// those that the peer already has. Without a usable checkpoint, it starts a scan of all keys.
+import type { SiteId, SiteLog, Vector, Version } from '../../../versions/index.ts';
+import { type Checkpoint, type LogCursor, type Scan, withRescan } from '../formats/checkpoint.ts';
+import type { BatchLimits, ScanPage, SiteHeader, VersionBatch } from '../formats/messages.ts';
+import { hasLines, placeOf } from '../lineage/own-lines.ts';
+import type { SyncMetadata } from '../metadata/sync-metadata.ts';
+import { readPage } from '../scans/read-page.ts';
+import { LogTail, MAX_REVISIONS } from './log-tail.ts';
+import { knowledgeFor, knownIn } from './site-knowledge.ts';
+
+/** Release 0.6 refuses a longer vector. */
+const OLD_MAX_SITES = 1000;
+const LONG_BATCH: BatchLimits = { maxKeys: MAX_REVISIONS, maxBytes: Number.POSITIVE_INFINITY };
+
+/**
+ * Returns an empty batch if there are no changes. The caller must first verify the peer's header,
+ * whose revisions might otherwise mean other writes.
+ */
+export function collectBatch(
+  metadata: SyncMetadata,
+  header: SiteHeader,
+  limits: BatchLimits,
+): VersionBatch {
+  const { log } = metadata;
+  const { access, checkpoint } = header;
+  const namespaces = metadata.sharedWith(header);
+  const common = {
+    after: checkpoint,
+    floor: log.floor,
+    ...(access && { readOnly: access.readOnly }),
+  };
+  const after = revisionAfter(log, checkpoint);
+  const isElsewhere =
+    checkpoint?.scan !== undefined && !namespaces.includes(checkpoint.scan.namespace);
+  const isNew = namespaces.some((namespace) => checkpoint?.namespaces.includes(namespace) !== true);
+  if (
+    checkpoint === undefined ||
+    after === undefined ||
+    after < log.floor ||
+    isNew ||
+    isElsewhere
+  ) {
+    const [namespace] = namespaces;
+    const scan = namespace === undefined ? undefined : { namespace, afterKey: '' };
+    const progress = scan && progressOf(metadata, header, 0);
+    const next = { cursor: cursorAt(log, log.revision), scan, namespaces, ...progress };
+    return { ...common, next, versions: [], isMore: scan !== undefined };
+  }
+  const tail = new LogTail(metadata, header, after, limits);
+  const isLagging = tail.revision < log.revision;
+  let next: Checkpoint = { ...checkpoint, cursor: cursorAt(log, tail.revision), namespaces };
+  let page: ScanPage | undefined;
+  let scanned: readonly Version[] = [];
+  // A large page and a large change may not fit into one command together.
+  const isFull = limits.maxKeys === 1 && tail.versions.size > 0;
+  // A page ahead of the cursor would show parts of transactions. And in a read-only namespace, the
+  // older versions that follow would replace it.
+  const mustWait = isLagging && (checkpoint.isRescan === true || access !== undefined);
+  if (access && after < access.rescanAt && access.rescanAt <= tail.revision)
+    next = withRescan(next);
+  else if (next.scan !== undefined && !isFull && !mustWait) {
+    const { keys, same, upTo, versions } = readPage(log, next.scan, limits, header.digests);
+    const versionVector = vectorOfPage(metadata, header, next.scan);
+    page = { ...next.scan, upTo, same, versionVector, revision: log.revision };
+    scanned = versions;
+    const scan = nextScan(next.scan, upTo, namespaces);
+    const progress = progressOf(metadata, header, (next.progress?.done ?? 0) + keys);
+    next = scan ? { ...next, scan, ...progress } : { cursor: next.cursor, scan, namespaces };
+  }
+  // The page has the latest version of each of its keys.
+  if (tail.versions.size > 0) {
+    for (const { key, namespace } of scanned) tail.versions.delete(`${namespace}/${key}`);
+  }
+  const versions = [...tail.versions.values(), ...scanned];
+  return {
+    ...common,
+    next,
+    versions,
+    ...(page ? { page } : versions.length > 1 && { transactions: tail.transactions }),
+    ...(next.scan === undefined && provenBy(metadata, header, tail, page ? undefined : after)),
+    isMore: isLagging || next.scan !== undefined,
+  };
+}
+
+/** What the peer knows once it has applied the tail. */
+function provenBy(
+  metadata: SyncMetadata,
+  header: SiteHeader,
+  tail: LogTail,
+  since: number | undefined,
+): Pick<VersionBatch, 'historyHashes' | 'knowledge' | 'versionVector'> {
+  const isSameSet = header.access === undefined && metadata.isSameSet(header.namespaces);
+  const knowledge =
+    header.lines && hasLines(metadata.log) ? knowledgeFor(metadata, header, tail, since) : [];
+  return {
+    ...(isSameSet && metadata.vectorFor(header, header.site, tail.wholeRevision)),
+    ...(knowledge.length > 0 && { knowledge }),
+  };
+}
+
+function vectorOfPage(metadata: SyncMetadata, header: SiteHeader, { namespace }: Scan): Vector {
+  // A new device has no keys to delete, and a namespace may have a thousand writers.
+  if (header.digests?.runs.length === 0 && metadata.isOnlyRoute(header)) return {};
+  const known = knownIn(metadata, namespace);
+  return header.lines ? known : Object.fromEntries(Object.entries(known).slice(0, OLD_MAX_SITES));
+}
+
+function progressOf(
+  metadata: SyncMetadata,
+  header: SiteHeader,
+  done: number,
+): Pick<Checkpoint, 'progress'> {
+  if (header.lines === undefined) return {};
+  const sizes = metadata.sharedWith(header).map((each) => metadata.log.sizeOf?.(each) ?? 0);
+  return {
+    progress: {
+      done,
+      total: Math.max(
+        done,
+        sizes.reduce((sum, size) => sum + size, 0),
+      ),
+    },
+  };
+}
+
+/** A batch without versions is not empty if more follows: it advances the peer's checkpoint. */
+export function isEmptyBatch({ isMore, next, page, versions }: VersionBatch): boolean {
+  return !isMore && versions.length === 0 && page === undefined && next.scan === undefined;
+}
+
+/** True if there is anything to send to the peer that sent this header. */
+export function hasChanges(metadata: SyncMetadata, header: SiteHeader): boolean {
+  const first = collectBatch(metadata, header, { maxKeys: 1, maxBytes: 1 });
+  // A longer batch leaves out a settled version if the peer has its successor, so it may be empty.
+  const mayDropOut = ({ key, namespace, revision, settled }: Version) =>
+    settled === true && metadata.log.latest(namespace, key)?.revision !== revision;
+  const isUnclear = first.versions.length > 0 && first.versions.every(mayDropOut);
+  return !isEmptyBatch(isUnclear ? collectBatch(metadata, header, LONG_BATCH) : first);
+}
+
+export function cursorAt(log: SiteLog, revision: number): LogCursor {
+  return { site: log.site, revision, historyHash: log.markAt(revision) ?? 0 };
+}
+
+/** Returns the revision to resume from. Undefined if a full scan is needed. */
+export function revisionAfter(
+  log: SiteLog,
+  checkpoint: Checkpoint | undefined,
+): number | undefined {
+  if (checkpoint === undefined) return undefined;
+  const { cursor } = checkpoint;
+  const place = placeOf(log, cursor);
+  // The peer has read another copy of this site.
+  if (place === undefined && cursor.site === log.site && hasLines(log)) return undefined;
+  // A split may have moved the cursor's run to another epoch.
+  const [named, placed] = [endOfEpoch(log, cursor.site), endOfEpoch(log, place?.site ?? log.site)];
+  if (named === undefined || placed === undefined) return undefined;
+  return Math.min(cursor.revision, place?.end ?? named, named, placed);
+}
+
+/** Undefined if the epoch is none of this log, or if its writes have been restamped since. */
+function endOfEpoch({ closed, site }: SiteLog, epoch: SiteId): number | undefined {
+  if (epoch === site) return Number.POSITIVE_INFINITY;
+  const at = closed.findIndex((each) => each.site === epoch);
+  return closed.slice(at).some((each) => each.isRestamped) ? undefined : closed[at]?.end;
+}
+
+function nextScan(
+  { namespace }: Scan,
+  upTo: string | undefined,
+  namespaces: readonly string[],
+): Scan | undefined {
+  if (upTo !== undefined) return { namespace, afterKey: upTo };
+  const next = namespaces[namespaces.indexOf(namespace) + 1];
+  return next === undefined ? undefined : { namespace: next, afterKey: '' };
+}

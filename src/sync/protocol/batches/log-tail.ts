@@ -1,0 +1,139 @@
+// Reads the changes after a peer's cursor, without those that the peer already has: because its
+// version vector covers them, or because they came from that peer.
+import {
+  type SiteId,
+  type SiteLog,
+  siteNameOf,
+  type Vector,
+  type Version,
+} from '../../../versions/index.ts';
+import { addVector, covers } from '../../../versions/internal.ts';
+import { BatchBudget, fitOneMessage } from '../formats/batch-budget.ts';
+import type { BatchLimits, SiteHeader } from '../formats/messages.ts';
+import { keyOfPeer, METADATA_NAMESPACE } from '../formats/peer-record.ts';
+import type { SyncMetadata } from '../metadata/sync-metadata.ts';
+
+/** The maximum number of revisions to read for one batch, even if the peer needs few of them. */
+export const MAX_REVISIONS = 10_000;
+
+/** The changes after a cursor: whole transactions, or part of one that exceeds a message. */
+export class LogTail {
+  readonly versions: Map<string, Version> = new Map();
+  /** The last revision that was read. */
+  revision: number;
+  /** The end of the last transaction that was read completely. */
+  wholeRevision: number;
+  /** The number of transactions that contain a version which the peer lacks. */
+  transactions = 0;
+  /** The ends of the transactions that came from the peer. */
+  readonly echoes: Set<number> = new Set();
+  /** For each namespace, the writes that the contexts of its versions name. */
+  readonly named: Map<string, Record<SiteId, number>> = new Map();
+  readonly #log: SiteLog;
+  readonly #budget: BatchBudget;
+  readonly #namespaces: readonly string[];
+  readonly #known: Vector;
+  #isEcho = false;
+
+  constructor(metadata: SyncMetadata, header: SiteHeader, after: number, limits: BatchLimits) {
+    const { log } = metadata;
+    this.revision = after;
+    this.wholeRevision = after;
+    this.#log = log;
+    this.#budget = new BatchBudget(limits);
+    this.#namespaces = metadata.sharedWith(header);
+    // A device's vector also covers the writes that the device has undone.
+    this.#known = header.access ? {} : metadata.trusted(header.versionVector);
+    const isEcho = cameFrom(metadata, header.site);
+    const changes = header.access && metadata.changes;
+    changes?.catchUp();
+    for (let count = 0; this.revision < log.revision && count < MAX_REVISIONS; ) {
+      const next = log.after(this.revision);
+      if (next === undefined) return;
+      count += next.revision - this.revision;
+      this.#isEcho = isEcho(next.versions);
+      if (this.#isEcho) this.echoes.add(next.revision);
+      const start = next.revision - next.versions.length;
+      const needed = start < this.revision ? undefined : this.#neededIn(next.versions);
+      if (needed === undefined || !fitOneMessage(needed)) {
+        if (this.#budget.isEmpty) this.#readPart(next.versions, start);
+        return;
+      }
+      if (!this.#budget.tryAdd(needed)) return;
+      for (const version of next.versions) this.#add(version);
+      if (needed.length > 0) this.transactions++;
+      this.revision = changes?.skip(next.revision, this.#namespaces) ?? next.revision;
+      this.wholeRevision = this.revision;
+    }
+  }
+
+  /** `start` is the revision before the transaction. */
+  #readPart(versions: readonly Version[], start: number): void {
+    this.wholeRevision = start;
+    for (let at = this.revision - start; at < versions.length; at++) {
+      const version = versions[at] as Version;
+      if (!this.#budget.tryAdd(this.#neededIn([version]))) return;
+      this.#add(version);
+      this.revision++;
+    }
+    this.wholeRevision = this.revision;
+  }
+
+  #neededIn(versions: readonly Version[]): readonly Version[] {
+    return versions.filter(
+      (each) => this.#namespaces.includes(each.namespace) && this.#isNeeded(each),
+    );
+  }
+
+  /**
+   * Only the latest version of a key is sent. The peer may have it even if it lacks earlier ones.
+   */
+  #add(version: Version): void {
+    if (!this.#namespaces.includes(version.namespace)) return;
+    const named = this.named.get(version.namespace);
+    if (named === undefined) this.named.set(version.namespace, { ...version.stamp.ctx });
+    else addVector(named, version.stamp.ctx);
+    const name = `${version.namespace}/${version.key}`;
+    const replaced = this.versions.get(name);
+    if (replaced !== undefined) this.#budget.release(replaced);
+    this.versions.delete(name);
+    if (this.#isNeeded(version)) this.versions.set(name, version);
+  }
+
+  #isNeeded(version: Version): boolean {
+    // A resolved conflict has no dot of its own, so a peer that knows both sides still needs it.
+    if (version.settled === true) return true;
+    if (this.#isEcho && !isWrittenHere(this.#log, version)) return false;
+    return !covers(this.#known, version.stamp.dot);
+  }
+}
+
+/**
+ * Returns a test for the transactions that have stored a batch from this epoch of a peer. A restore
+ * changes the epoch, so a restored peer gets back what it has sent.
+ */
+export function cameFrom(
+  metadata: SyncMetadata,
+  peer: SiteId,
+): (transaction: readonly Version[]) => boolean {
+  const { origin } = metadata.recordOf(siteNameOf(peer)).record ?? {};
+  if (origin?.site !== peer) return () => false;
+  const key = keyOfPeer(siteNameOf(peer));
+  return (transaction) => {
+    const last = transaction.at(-1);
+    return (
+      last?.namespace === METADATA_NAMESPACE && last.key === key && last.revision > origin.since
+    );
+  };
+}
+
+/** False for a version that was received. A transaction from a peer may also hold merges. */
+export function isWrittenHere(
+  { closed, site }: SiteLog,
+  { revision, stamp: { dot } }: Version,
+): boolean {
+  return (
+    dot.revision === revision &&
+    (dot.site === site || closed.some((each) => each.site === dot.site))
+  );
+}

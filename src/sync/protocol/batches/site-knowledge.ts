@@ -1,0 +1,155 @@
+// What this site knows in each namespace, and which part of that a batch passes on. See
+// `versions/knowledge.ts`. Stored entries count only below this site's dead letters and forks.
+import { joinVectors, type SiteId, type SiteLog, type Vector } from '../../../versions/index.ts';
+import { type Knowledge, mapKnowledge } from '../../../versions/internal.ts';
+import { forksIn, knowledgeOfForks } from '../fallback/forks.ts';
+import { VectorJoin } from '../formats/hashed-vector.ts';
+import type { SiteHeader, VersionBatch } from '../formats/messages.ts';
+import { exclude, type SyncMetadata } from '../metadata/sync-metadata.ts';
+import type { LogTail } from './log-tail.ts';
+
+/** The writes that this site has made itself, up to `revision`. */
+export function ownVector(
+  { closed, revision: last, site }: SiteLog,
+  revision: number = last,
+): Vector {
+  const ends = closed.map((epoch) => ({ [epoch.site]: Math.min(epoch.end, revision) }));
+  return ends.reduce(joinVectors, { [site]: revision });
+}
+
+/** All writes to one namespace that this site knows. */
+export function knownIn(metadata: SyncMetadata, namespace: string): Vector {
+  const general = metadata.namespaces.includes(namespace) ? metadata.versionVector() : {};
+  return withEntries(
+    metadata,
+    namespace,
+    joinVectors(general, ownVector(metadata.log)),
+    () => true,
+  );
+}
+
+/** The writes to one namespace that may have been deleted here without leaving a trace. */
+export function forgottenIn(metadata: SyncMetadata, namespace: string): Vector {
+  return joinVectors(metadata.versionVector(), metadata.log.knowledge?.purgedIn(namespace) ?? {});
+}
+
+/** See `SiteHeader.purged`. */
+export function purgedFor(metadata: SyncMetadata, header: SiteHeader): Knowledge {
+  const { knowledge } = metadata.log;
+  return nonEmpty(
+    metadata.sharedWith(header).map((each) => [each, knowledge?.purgedIn(each) ?? {}]),
+  );
+}
+
+/** The stored entries that do not count in full, with the revisions up to which they do. */
+export function capsOf(metadata: SyncMetadata): Knowledge {
+  const { knowledge } = metadata.log;
+  if (knowledge === undefined) return [];
+  return [...knowledge.namespaces()].flatMap((namespace) => {
+    const known = withEntries(metadata, namespace, {}, () => true);
+    const caps = [...knowledge.entriesIn(namespace)]
+      .filter(([site, revision]) => known[site] !== revision)
+      .map(([site]) => [site, known[site] ?? 0]);
+    return caps.length === 0 ? [] : [[namespace, Object.fromEntries(caps)] as const];
+  });
+}
+
+/**
+ * The entries that have risen after `since`, unless the peer has told them. Without `since`, all.
+ */
+export function knowledgeFor(
+  metadata: SyncMetadata,
+  header: SiteHeader,
+  tail: LogTail,
+  since: number | undefined,
+): Knowledge {
+  const { deadLetters, log } = metadata;
+  const { echoes, named, revision, wholeRevision: end } = tail;
+  const own = ownVector(log, revision);
+  const vectorIn = (namespace: string): Vector => {
+    if (since === undefined) {
+      // What this site has learned under release 0.6 is only in its version vector.
+      const isGeneral = metadata.namespaces.includes(namespace);
+      const general = isGeneral ? metadata.hashedVector(end).versionVector : {};
+      const base =
+        metadata.isLeaf() && isOnlyRead(log, namespace)
+          ? without(general, own)
+          : joinVectors(general, own);
+      return withEntries(metadata, namespace, base, (_, at) => at <= end, revision);
+    }
+    // An entry travels once, so it is sent again when a dead letter stops holding it back.
+    const before = deadLetters.mayHaveFreed(namespace, since)
+      ? deadLetters.lowestIn(namespace, since)
+      : {};
+    const now = Object.keys(before).length > 0 ? deadLetters.lowestIn(namespace, revision) : {};
+    const isFreed = (site: SiteId) => before[site] !== now[site];
+    const written = Object.entries(own).map(([site, last]) => {
+      return [site, isFreed(site) ? last : Math.min(last, named.get(namespace)?.[site] ?? 0)];
+    });
+    const isNews = (site: SiteId, at: number) =>
+      at <= end && ((at > since && !echoes.has(at)) || isFreed(site));
+    return withEntries(metadata, namespace, Object.fromEntries(written), isNews, revision);
+  };
+  const vectors = metadata.sharedWith(header).map((each) => [each, vectorIn(each)] as const);
+  return nonEmpty([...vectors, knowledgeOfForks(metadata.forks())]);
+}
+
+/** The entries that would raise the stored ones. */
+export function newsIn({ knowledge: stored, site: own }: SiteLog, knowledge: Knowledge): Knowledge {
+  return mapKnowledge(knowledge, (revision, site, namespace) => {
+    return site !== own && revision > (stored?.revisionOf(namespace, site) ?? 0) ? revision : 0;
+  });
+}
+
+/** What a batch of release 0.6 proves. Its cursor covers the sender's own writes. */
+export function knowledgeFromOldPeer(
+  log: SiteLog,
+  batch: VersionBatch,
+  header: SiteHeader | undefined,
+): Knowledge {
+  const { cursor, namespaces, scan } = batch.next;
+  const vector = scan
+    ? {}
+    : joinVectors(batch.versionVector ?? {}, { [cursor.site]: cursor.revision });
+  // Such a peer cannot say which history of an upgraded site its entry means.
+  const placed = mapKnowledge(
+    namespaces.map((namespace) => [namespace, vector]),
+    (revision, site) => Math.min(revision, log.lineage?.lines[site]?.head ?? revision),
+  );
+  return [...placed, knowledgeOfForks(forksIn(header?.versionVector ?? {}))];
+}
+
+function withEntries(
+  metadata: SyncMetadata,
+  namespace: string,
+  base: Vector,
+  isChosen: (site: SiteId, at: number) => boolean,
+  revision?: number,
+): Vector {
+  const { deadLetters, log } = metadata;
+  const sum = new VectorJoin().add({ versionVector: base });
+  for (const [site, known, at] of log.knowledge?.entriesIn(namespace) ?? []) {
+    if (isChosen(site, at) && known > (base[site] ?? 0)) sum.set(site, known);
+  }
+  exclude(sum, deadLetters.lowestIn(namespace, revision), log.site);
+  return metadata.trusted(sum.versionVector);
+}
+
+/** A leaf that only reads a namespace gets no entry there, which all other leaves would receive. */
+function isOnlyRead(log: SiteLog, namespace: string): boolean {
+  // The site may have purged its tombstones.
+  if (log.floor > 0) return false;
+  const own = Object.keys(ownVector(log));
+  for (const { stamp } of log.behind(namespace, '')) {
+    if (own.some((site) => site in stamp.ctx)) return false;
+  }
+  return true;
+}
+
+function without(vector: Vector, sites: Vector): Vector {
+  return Object.fromEntries(Object.entries(vector).filter(([site]) => !(site in sites)));
+}
+
+function nonEmpty(knowledge: Knowledge): Knowledge {
+  return mapKnowledge(knowledge, (revision) => revision);
+}

@@ -1,0 +1,101 @@
+// The record that a site stores for each peer: its checkpoint in the peer's log, and the peer's
+// version vector at that checkpoint. The record is an ordinary key in the namespace `.sync`, so its
+// own history shows what the site knew at an earlier revision.
+import { decodeUtf8 } from '../../../lib/encodings.ts';
+import type { Dot, JsonValue } from '../../../versions/index.ts';
+import { canonicalBytes } from '../../../versions/internal.ts';
+import { type Checkpoint, isSameCursor, type LogCursor, withRescan } from './checkpoint.ts';
+import type { HashedVector } from './hashed-vector.ts';
+import { fromStoredRecord, toStoredRecord } from './wire-names.ts';
+
+/** The namespace for replication metadata. It is never replicated. */
+export const METADATA_NAMESPACE = '.sync';
+const PEER = 'from ';
+const MAX_CURSORS = 64;
+
+/** The circumstances under which a checkpoint was reached. If they change, a scan follows. */
+export interface CheckpointBasis {
+  /** How many forks this site had heard of. Absent for 0. */
+  readonly forks?: number;
+  /** Both the peer and this site had lines. */
+  readonly hasLines?: true;
+  /** The revision of a device's grants. */
+  readonly grantedAt?: number;
+}
+
+/** The end of the peer's log when it sent its last batch. */
+interface BatchOrigin extends Dot {
+  /** All batches that this site has stored after this revision came from the same epoch. */
+  readonly since: number;
+}
+
+export interface SyncPeerRecord extends HashedVector, CheckpointBasis {
+  readonly checkpoint: Checkpoint;
+  /** Version vectors are only comparable between sites that replicate the same namespaces. */
+  readonly namespaces: readonly string[];
+  /** Earlier cursors, latest first, exponentially thinned out. */
+  readonly cursorHistory: readonly LogCursor[];
+  readonly origin?: BatchOrigin;
+  /** See `VersionBatch.readOnly`. */
+  readonly readOnly?: readonly string[];
+  /** The peer's wall clock at the end of a copy. It is kept while that peer has dead letters. */
+  readonly copiedAt?: number;
+}
+
+/** The checkpoint to continue from under the circumstances `now`. */
+export function checkpointOf(
+  reached: (CheckpointBasis & { readonly checkpoint: Checkpoint }) | undefined,
+  now: CheckpointBasis,
+): Checkpoint | undefined {
+  if (reached === undefined) return undefined;
+  const { checkpoint, forks = 0, grantedAt, hasLines } = reached;
+  // A checkpoint from before the news of a fork has copied no namespace.
+  if (forks < (now.forks ?? 0)) return { cursor: checkpoint.cursor, namespaces: [] };
+  // Release 0.6 has sent no knowledge, and may have left deleted keys behind.
+  const isUpgraded = now.hasLines === true && hasLines !== true;
+  return isUpgraded || grantedAt !== now.grantedAt ? withRescan(checkpoint) : checkpoint;
+}
+
+export function keyOfPeer(site: string): string {
+  return PEER + site;
+}
+
+/** Returns the peer's name if the key is that of a peer record. */
+export function peerOfKey(key: string): string | undefined {
+  return key.startsWith(PEER) ? key.slice(PEER.length) : undefined;
+}
+
+export const FIRST_PEER_KEY: string = PEER;
+
+export function encodeRecord(record: SyncPeerRecord): Uint8Array {
+  return canonicalBytes(toStoredRecord({ format: 1, ...record }) as JsonValue);
+}
+
+export function decodeRecord(content: Uint8Array): SyncPeerRecord {
+  return fromStoredRecord(JSON.parse(decodeUtf8(content))) as SyncPeerRecord;
+}
+
+/**
+ * Adds a cursor to the history and thins it out. It keeps the oldest cursor for each power of two
+ * of distance, and the last cursor of each epoch. A site that has lost its latest writes therefore
+ * finds a common cursor shortly before the loss, however long ago that was.
+ */
+export function addToCursorHistory(
+  history: readonly LogCursor[],
+  next: LogCursor,
+): readonly LogCursor[] {
+  const older = history.filter(
+    (cursor) => !isSameCursor(cursor, next) && cursor.revision <= next.revision,
+  );
+  const kept = older.filter((cursor, at) => {
+    const after = older[at + 1];
+    const isLastOfEpoch = (older[at - 1] ?? next).site !== cursor.site;
+    const isOldest = after === undefined || powerOf(next, after) > powerOf(next, cursor);
+    return isLastOfEpoch || isOldest;
+  });
+  return [next, ...kept].slice(0, MAX_CURSORS);
+}
+
+function powerOf(next: LogCursor, { revision }: LogCursor): number {
+  return Math.floor(Math.log2(next.revision - revision + 1));
+}

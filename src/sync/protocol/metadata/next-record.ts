@@ -1,0 +1,37 @@
+// The record that a site stores with a batch from a peer.
+import { isWholeCopy } from '../formats/checkpoint.ts';
+import { type HashedVector, joinHashedVectors } from '../formats/hashed-vector.ts';
+import type { SiteHeader, VersionBatch } from '../formats/messages.ts';
+import { addToCursorHistory, type SyncPeerRecord } from '../formats/peer-record.ts';
+import type { SyncMetadata } from './sync-metadata.ts';
+
+export function nextRecord(
+  metadata: SyncMetadata,
+  peer: { readonly site: string; readonly header: SiteHeader | undefined },
+  { after, grantedAt, heads, historyHashes, next, readOnly, versionVector = {} }: VersionBatch,
+): SyncPeerRecord {
+  const { record: before, revision } = metadata.recordOf(peer.site);
+  const isSameSet = before !== undefined && metadata.isSameSet(before.namespaces);
+  const earlier: HashedVector = isSameSet ? before : { versionVector: {} };
+  const { site } = next.cursor;
+  const head = heads?.[site]?.head;
+  const last = before?.origin?.site === site ? before.origin : undefined;
+  const since = last?.since ?? (revision || metadata.log.revision);
+  // The members of the peer may be unequally far.
+  const origin =
+    head === undefined
+      ? after === next && last
+      : { site, revision: Math.max(head, last?.revision ?? 0), since };
+  const hasDeadLetters = metadata.deadLetters.countFrom(peer.site) > 0;
+  const copiedAt = isWholeCopy(after) ? hasDeadLetters && before?.copiedAt : peer.header?.wallMs;
+  return {
+    checkpoint: next,
+    ...joinHashedVectors(earlier, { versionVector, historyHashes }),
+    // A device sends no vector, and its hub may have very many namespaces.
+    namespaces: grantedAt === undefined || isSameSet ? metadata.namespaces : [],
+    cursorHistory: addToCursorHistory(before?.cursorHistory ?? [], next.cursor),
+    ...(origin && { origin }),
+    ...(readOnly && { readOnly }),
+    ...(copiedAt && { copiedAt }),
+  };
+}

@@ -1,0 +1,93 @@
+// Infers deletions during a scan, for keys whose tombstones the sender has already purged. Absence
+// from the page is not enough: the key may be new here and not yet replicated to the sender.
+import {
+  joinVectors,
+  nextHybridTime,
+  type SiteLog,
+  type Version,
+} from '../../../versions/index.ts';
+import { knows } from '../../../versions/internal.ts';
+import type { ScanPage, VersionBatch } from '../formats/messages.ts';
+
+/** The XXH64 checksum of empty content. */
+const NO_CONTENT = 'ef46db3751d8e999';
+const NO_TIME = '0000000000000000';
+
+/**
+ * Returns a deletion for each local key that is missing from the batch's page, provided that the
+ * sender's version vector covers the key's whole causal context. In a read-only namespace, every
+ * missing key is deleted.
+ */
+export function inferDeletions(
+  { next, page, readOnly, versions }: VersionBatch,
+  log: SiteLog,
+): readonly Version[] {
+  if (page === undefined) return [];
+  const { afterKey, namespace, same, upTo } = page;
+  /** Built lazily: a new site has no local keys, and never needs this set. */
+  let sent: ReadonlySet<string> | undefined;
+  const deletions: Version[] = [];
+  for (const local of log.behind(namespace, afterKey)) {
+    const { deleted, key } = local;
+    if (upTo !== undefined && key > upTo) break;
+    sent ??= keysIn(namespace, versions);
+    if (deleted || sent.has(key)) continue;
+    const isKnown = knows(page.versionVector, local);
+    if (!isKnown && readOnly?.includes(namespace) !== true) continue;
+    if (same.some(([from, end]) => key > from && key <= end)) continue;
+    const deletion = deletionOf(local, page, next.cursor.site);
+    deletions.push(isKnown ? deletion : withoutPast(deletion));
+  }
+  return deletions;
+}
+
+/**
+ * The sender has never had the key, so its deletion conflicts with the local version. It takes no
+ * time from that version either, whose clock may have been wrong.
+ */
+function withoutPast(deletion: Version): Version {
+  const { dot } = deletion.stamp;
+  return {
+    ...deletion,
+    parents: [],
+    stamp: { dot, ctx: { [dot.site]: dot.revision }, hlc: NO_TIME },
+  };
+}
+
+/** True for the tombstone of a key that a hub never had. No user has deleted anything by it. */
+export function isAbsence({ deleted, parents, stamp }: Version): boolean {
+  return deleted && parents.length === 0 && stamp.hlc === NO_TIME;
+}
+
+function keysIn(namespace: string, versions: readonly Version[]): ReadonlySet<string> {
+  const inside = versions.filter((version) => version.namespace === namespace);
+  return new Set(inside.map(({ key }) => key));
+}
+
+/**
+ * The deletion is timestamped just after the deleted version. With the current time, it would also
+ * win against a key that was recreated elsewhere.
+ */
+function deletionOf(local: Version, { revision }: ScanPage, site: string): Version {
+  const { createdAt, key, namespace, stamp, version } = local;
+  const dot = { site, revision };
+  return {
+    key,
+    namespace,
+    version,
+    revision: local.revision,
+    content: undefined,
+    deleted: true,
+    kind: 'delete',
+    checksum: NO_CONTENT,
+    checksumAlgorithm: 'xxh64',
+    parents: [stamp.dot],
+    createdAt,
+    createdBy: '',
+    stamp: {
+      dot,
+      ctx: joinVectors(stamp.ctx, { [site]: revision }),
+      hlc: nextHybridTime(stamp.hlc, 0),
+    },
+  };
+}

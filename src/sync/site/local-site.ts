@@ -1,0 +1,285 @@
+// The local site as the engine sees it: its log, its checkpoints and its proposer. It builds the
+// header of each outgoing message, and records the headers of its peers.
+import { randomInt } from 'node:crypto';
+import type { Clock, Logger } from '../../contracts/index.ts';
+import type { KvCommand, KvMachine, KvProposer, KvResult } from '../../kv/index.ts';
+import { refusalError } from '../../kv/index.ts';
+import { KV_SINCE } from '../../kv/internal.ts';
+import type { Checksum } from '../../lib/checksum.ts';
+import { type SiteLog, siteNameOf } from '../../versions/index.ts';
+import { byReference } from '../conflict-records/by-reference.ts';
+import { type LineageOptions, SiteLineage } from '../lineage/site-lineage.ts';
+import { describeGap } from '../peers/namespace-gap.ts';
+import type { PeerSession } from '../peers/peer-session.ts';
+import { ResolverSignatures } from '../peers/resolver-signatures.ts';
+import { endSilence } from '../peers/silences.ts';
+import {
+  type Checkpoint,
+  type CheckpointBasis,
+  checkpointOf,
+  type Digests,
+  digestsAfter,
+  hasLines,
+  isStaleHeader,
+  isWholeCopy,
+  linesForHeader,
+  METADATA_NAMESPACE,
+  namingOf,
+  ownVector,
+  revisionAfter,
+  type Scan,
+  type SiteHeader,
+  SyncMetadata,
+} from '../protocol/index.ts';
+import type { VersionPlanner } from '../receiver/version-planner.ts';
+import { checkReceiver, type SyncLimits } from './engine-options.ts';
+import { VersionMarker } from './version-marker.ts';
+
+export interface LocalSiteOptions extends LineageOptions {
+  readonly machine: KvMachine;
+  readonly proposer: KvProposer;
+  readonly planners: readonly VersionPlanner[];
+  readonly receiverOf?: ((namespace: string) => VersionPlanner) | undefined;
+  /** See `SiteHeader.isLeaf`. */
+  readonly isLeaf?: () => boolean;
+  readonly limits: SyncLimits;
+  readonly checksum: Checksum;
+  /** Aborted when the engine is closed. Without a leader, a call could otherwise wait for long. */
+  readonly signal: AbortSignal;
+}
+
+const UNEQUAL_RESOLVERS =
+  'this site and a peer have different resolvers, and whichever meets a conflict decides it; ' +
+  'give both the same, or acceptSource to one and acceptTarget to the other';
+const WRONG_CLOCK =
+  'the clocks of this site and a peer differ by more than maxClockAheadMs, so the site that is ' +
+  "behind holds the other's writes as dead letters. Set the wrong clock, and write the keys " +
+  'again that it has dated in the future';
+
+export class LocalSite {
+  readonly metadata: SyncMetadata;
+  readonly limits: SyncLimits;
+  readonly logger: Logger;
+  readonly machine: KvMachine;
+  readonly planners: ReadonlyMap<string, VersionPlanner>;
+  readonly lineage: SiteLineage;
+  readonly marker: VersionMarker;
+  /** Set if the site name that this member was started with is not the one in effect. */
+  nameWarning: string | undefined;
+  readonly #options: LocalSiteOptions;
+  readonly #proposer: KvProposer;
+  readonly #resolvers: ResolverSignatures;
+  /** The receivers that `receiverOf` has created, for namespaces that only devices replicate. */
+  readonly #onDemand = new Map<string, VersionPlanner>();
+  #runId: { readonly site: string; readonly id: number } | undefined;
+  #digests: { readonly at: string; readonly digests: Digests } | undefined;
+
+  constructor(options: LocalSiteOptions) {
+    this.#options = options;
+    this.limits = options.limits;
+    this.logger = options.logger;
+    this.machine = options.machine;
+    this.#proposer = byReference(options.proposer, {
+      read: async (query) => this.machine.query(query),
+    });
+    this.planners = new Map(options.planners.map((planner) => [planner.namespace, planner]));
+    this.metadata = new SyncMetadata(
+      options.machine.siteLog,
+      [...this.planners.keys()],
+      options.isLeaf,
+    );
+    this.lineage = new SiteLineage(this, options);
+    this.#resolvers = new ResolverSignatures(options.planners);
+    this.marker = new VersionMarker(this.log, options.planners, options.clock);
+  }
+
+  get log(): SiteLog {
+    return this.metadata.log;
+  }
+
+  get name(): string {
+    return siteNameOf(this.log.site);
+  }
+
+  /** The id of the cluster that holds this site. */
+  get cluster(): string {
+    return this.#options.cluster();
+  }
+
+  get checksum(): Checksum {
+    return this.#options.checksum;
+  }
+
+  /** See `SiteHeader.runId`. */
+  get runId(): number {
+    const site = namingOf(this.log);
+    if (this.#runId?.site !== site) this.#runId = { site, id: randomInt(2 ** 47) };
+    return this.#runId.id;
+  }
+
+  /** How far ahead the clock of another site may be, in ms. */
+  get maxAheadMs(): number {
+    return this.#options.machine.settings.maxClockAheadMs;
+  }
+
+  get clock(): Clock {
+    return this.#options.clock;
+  }
+
+  plannerOf(namespace: string): VersionPlanner | undefined {
+    return this.planners.get(namespace) ?? this.#onDemand.get(namespace);
+  }
+
+  /**
+   * True if the namespace has a receiver. Creates one if it can, after calling `beforeCreating`.
+   */
+  serves(namespace: string, beforeCreating?: () => void): boolean {
+    if (this.plannerOf(namespace) !== undefined) return true;
+    const { receiverOf } = this.#options;
+    if (receiverOf === undefined) return false;
+    beforeCreating?.();
+    const planner = receiverOf(namespace);
+    checkReceiver(planner, namespace);
+    this.#onDemand.set(namespace, planner);
+    this.marker.add(planner);
+    this.#resolvers.add(planner);
+    return true;
+  }
+
+  basisOf({ device, header }: PeerSession): CheckpointBasis {
+    const forks = this.metadata.forks().length;
+    return {
+      ...(forks > 0 && { forks }),
+      ...(header?.lines && hasLines(this.log) && { hasLines: true }),
+      ...(device && { grantedAt: device.grantedAt }),
+    };
+  }
+
+  /** Returns the checkpoint in the peer's log, and the revision of the record that holds it. */
+  checkpointIn(peer: PeerSession): {
+    readonly checkpoint: Checkpoint | undefined;
+    readonly revision: number;
+  } {
+    const { record, revision } = this.metadata.recordOf(peer.site);
+    const { unstored } = peer;
+    if (unstored === undefined || unstored.revision < revision) {
+      return { checkpoint: checkpointOf(record, this.basisOf(peer)), revision };
+    }
+    return { checkpoint: checkpointOf(unstored, this.basisOf(peer)), revision: unstored.revision };
+  }
+
+  /**
+   * Returns the checkpoint that this member's machine has reached. A follower learns that a batch
+   * was committed before it applies that batch.
+   */
+  appliedCheckpointIn(peer: PeerSession): Checkpoint | undefined {
+    const { checkpoint, revision } = this.checkpointIn(peer);
+    return revision <= this.log.revision
+      ? checkpoint
+      : checkpointOf(this.metadata.recordOf(peer.site).record, this.basisOf(peer));
+  }
+
+  /** Builds the header for a message to a peer. A consistency check needs the whole vector. */
+  headerFor(peer: PeerSession, isCheck = false): SiteHeader {
+    return this.headerAt(this.checkpointIn(peer).checkpoint, peer, isCheck);
+  }
+
+  /** Like `headerFor`, with another checkpoint. */
+  headerAt(checkpoint: Checkpoint | undefined, peer: PeerSession, isCheck: boolean): SiteHeader {
+    const { log, metadata } = this;
+    const { header, site } = peer;
+    const namespaces = header?.access ? header.namespaces : metadata.namespaces;
+    // Digests name keys, so a device gets them only for what it may read.
+    const isHidden = header?.access && !namespaces.includes(checkpoint?.scan?.namespace ?? '');
+    const scan = isHidden ? undefined : checkpoint?.scan;
+    // The whole vector does not hold for the namespaces that are created on demand.
+    const vector = header?.access
+      ? { versionVector: metadata.trusted(ownVector(log)) }
+      : metadata.vectorFor(isCheck ? undefined : header, site);
+    const deadLetters = metadata.deadLetters.countFrom(site);
+    return {
+      site: log.site,
+      runId: this.runId,
+      ...linesForHeader(log, vector.versionVector, peer, checkpoint === undefined),
+      checkpoint,
+      ...vector,
+      namespaces,
+      revision: log.revision,
+      wallMs: Math.floor(this.#options.clock.wallMs()),
+      resolvers: this.#resolvers.forHeader(namespaces),
+      ...(hasLines(log) && metadata.isLeaf() && { isLeaf: true }),
+      ...(header?.access && { readOnly: header.access.readOnly }),
+      ...(deadLetters > 0 && { deadLetters }),
+      ...(peer.isMirrored() ? { isMirror: true } : {}),
+      ...(this.hasDeadLettersOf(peer) ? { hasDeadLetters: true } : {}),
+      ...(scan === undefined ? {} : { digests: this.#digestsAfter(scan) }),
+      ...(peer.owesCursorHistory
+        ? { cursorHistory: this.metadata.recordOf(peer.site).record?.cursorHistory ?? [] }
+        : {}),
+    };
+  }
+
+  /** True if this site has set aside a version that the peer has, whoever delivered it. */
+  hasDeadLettersOf({ header, site }: PeerSession): boolean {
+    return this.metadata.deadLetters.hasAnyOf(site, header?.versionVector ?? {});
+  }
+
+  /** Cached: several messages carry the same scan position, and each would read a thousand keys. */
+  #digestsAfter(scan: Scan): Digests {
+    const at = `${this.log.revision} ${namingOf(this.log)} ${scan.namespace}/${scan.afterKey}`;
+    if (this.#digests?.at !== at) {
+      const deadKeys = this.metadata.deadLetterKeysIn(scan.namespace);
+      this.#digests = { at, digests: digestsAfter(this.log, scan, deadKeys) };
+    }
+    return this.#digests.digests;
+  }
+
+  /** Records a header from a peer in its session. */
+  recordHeader(peer: PeerSession, header: SiteHeader): void {
+    const { checkpoint, wallMs } = header;
+    const { clock } = this.#options;
+    peer.lastContactMs = clock.now();
+    peer.contactRevision = this.log.revision;
+    endSilence(this, peer);
+    if (isStaleHeader(header, peer.header, peer.waiting > 0)) return;
+    peer.header = header;
+    const clockOffsetMs = wallMs - Math.floor(clock.wallMs());
+    const isWrong = (ms: number) => Math.abs(ms) > this.maxAheadMs;
+    if (isWrong(clockOffsetMs) && !isWrong(peer.clockOffsetMs)) {
+      this.logger.warn({ peer: peer.site, clockOffsetMs }, WRONG_CLOCK);
+    }
+    peer.clockOffsetMs = clockOffsetMs;
+    peer.checked = 0;
+    if (checkpoint === undefined || isWholeCopy(checkpoint))
+      peer.acknowledged = revisionAfter(this.log, checkpoint) ?? 0;
+    const gap = describeGap(this, peer);
+    if (gap !== undefined && gap !== peer.gapWarning) this.logger.warn({ peer: peer.site }, gap);
+    peer.gapWarning = gap;
+    const before = peer.resolverMismatches;
+    peer.resolverMismatches = this.#resolvers.mismatchesWith(header);
+    const warned = new Set(before.map(({ namespace, there }) => `${namespace}/${there}`));
+    for (const mismatch of peer.resolverMismatches) {
+      if (warned.has(`${mismatch.namespace}/${mismatch.there}`)) continue;
+      this.logger.warn({ peer: peer.site, ...mismatch }, UNEQUAL_RESOLVERS);
+    }
+  }
+
+  /** A linearizable read barrier: waits until this member has applied all acknowledged writes. */
+  async refresh(): Promise<void> {
+    const { proposer, signal } = this.#options;
+    await proposer.read({ type: 'get', namespace: METADATA_NAMESPACE, key: 'any' }, { signal });
+  }
+
+  /** True once all members support commands that carry an encoded block of versions. */
+  get supportsBlocks(): boolean {
+    return this.#options.machine.versionInForce >= KV_SINCE.versionBlocks;
+  }
+
+  /** Rejects with the matching error if the machine refuses the command. */
+  async propose(command: KvCommand): Promise<KvResult & { readonly ok: true }> {
+    const { signal } = this.#options;
+    const { result } = await this.#proposer.propose(command, { signal });
+    if (!result.ok) throw refusalError(result);
+    return result;
+  }
+}

@@ -1,0 +1,149 @@
+// How far replication with one peer has come in each direction, by the checkpoints of both sites.
+
+import { isCutOff } from '../peers/namespace-gap.ts';
+import type { PeerSession } from '../peers/peer-session.ts';
+import {
+  type Checkpoint,
+  isWholeCopy,
+  type KeyCopyProgress,
+  knowsHistoryOf,
+  type Lag,
+  revisionAfter,
+  type SiteHeader,
+  type SyncStrategy,
+} from '../protocol/index.ts';
+import type { LocalSite } from '../site/local-site.ts';
+import type { UnsentChanges } from './unsent-changes.ts';
+
+export type Direction = SyncStrategy['direction'];
+
+export class LinkProgress {
+  readonly #site: LocalSite;
+  readonly #peer: PeerSession;
+  readonly #unsent: UnsentChanges;
+
+  constructor(site: LocalSite, peer: PeerSession, unsent: UnsentChanges) {
+    this.#site = site;
+    this.#peer = peer;
+    this.#unsent = unsent;
+  }
+
+  /** The revision of the sender's log up to which the receiver has everything. */
+  cursorOf(direction: Direction): number {
+    if (direction === 'push') return this.#peer.acknowledged;
+    // The cursor is meaningless until the initial scan is complete.
+    return this.applied().isWhole ? this.applied().revision : 0;
+  }
+
+  /** The last revision of the sender's log. Undefined until the peer has sent a header. */
+  endOf(direction: Direction): number | undefined {
+    return direction === 'push' ? this.#site.log.revision : this.#peer.header?.revision;
+  }
+
+  /** True if the receiver has everything up to this revision of the sender's log. */
+  hasAll(direction: Direction, revision: number | undefined): boolean {
+    const { header } = this.#peer;
+    if (header === undefined || revision === undefined) return false;
+    if (direction === 'pull') {
+      const { checkpoint } = this.#site.checkpointIn(this.#peer);
+      const isSameLog = checkpoint?.cursor.site === header.site && !this.#peer.owesCursorHistory;
+      if (!isSameLog || !knowsHistoryOf(this.#site.log, header, checkpoint.cursor)) return false;
+      return this.#isCopied(checkpoint) && checkpoint.cursor.revision >= revision;
+    }
+    const { log } = this.#site;
+    if (revision > log.revision || !this.#site.lineage.agreesWith(header)) return false;
+    const applied = revisionAfter(log, header.checkpoint) ?? 0;
+    if (this.#isCopied(header.checkpoint) && applied >= revision) return true;
+    // The peer may have received the changes through other sites.
+    return !this.hasChangesFor(header);
+  }
+
+  hasChangesFor(header: SiteHeader): boolean {
+    return this.#unsent.areAnyFor(header) && !this.#peer.isMirrored();
+  }
+
+  /** True if this site has never read the peer's log, and the peer says that it need not. */
+  hasMirror(): boolean {
+    const { checkpoint } = this.#site.checkpointIn(this.#peer);
+    return this.#peer.header?.isMirror === true && checkpoint === undefined;
+  }
+
+  /** Like `hasAll`, but by any route, and false while a namespace gap withholds keys. */
+  hasDelivered(direction: Direction, revision: number): boolean {
+    if (isCutOff(this.#site, this.#peer, direction)) return false;
+    return direction === 'push' ? this.hasAll('push', revision) : this.#hasArrived(revision);
+  }
+
+  /** True if the peer's writes up to this revision have arrived here, by any route. */
+  #hasArrived(revision: number): boolean {
+    const { owesCursorHistory, header } = this.#peer;
+    if (header === undefined || owesCursorHistory) return false;
+    if (!knowsHistoryOf(this.#site.log, header)) return false;
+    // The peer skips changes that came through other sites, so the checkpoint may not advance.
+    return (
+      this.hasAll('pull', revision) ||
+      (this.#site.metadata.versionVector()[header.site] ?? -1) >= revision
+    );
+  }
+
+  hasReceivedAll(): boolean {
+    const { hasMore, header } = this.#peer;
+    if (this.hasMirror()) return true;
+    if (!this.applied().isWhole || isCutOff(this.#site, this.#peer, 'pull')) return false;
+    if (header !== undefined && !knowsHistoryOf(this.#site.log, header)) return false;
+    // Another member of this site may have applied the rest.
+    return !(hasMore || header?.hasNews) || this.hasAll('pull', header?.revision);
+  }
+
+  applied(): { readonly revision: number; readonly isWhole: boolean } {
+    const { checkpoint } = this.#site.checkpointIn(this.#peer);
+    return { revision: checkpoint?.cursor.revision ?? 0, isWhole: this.#isCopied(checkpoint) };
+  }
+
+  /** See `SyncPeerStatus.isComplete` and `copy`. */
+  firstCopy(): { readonly isComplete: boolean; readonly copy?: KeyCopyProgress } {
+    const { maxAheadMs, metadata } = this.#site;
+    const { checkpoint } = this.#site.checkpointIn(this.#peer);
+    if (
+      checkpoint === undefined ||
+      !isWholeCopy(checkpoint) ||
+      !this.#hasAllNamespaces(checkpoint)
+    ) {
+      return { isComplete: false, ...(checkpoint?.progress && { copy: checkpoint.progress }) };
+    }
+    // A version from the peer's past waits only because this site's clock is behind.
+    const { copiedAt } = metadata.recordOf(this.#peer.site).record ?? {};
+    const dueMs = metadata.deadLetters.firstDueFrom(this.#peer.site);
+    return {
+      isComplete: copiedAt === undefined || dueMs === undefined || dueMs + maxAheadMs > copiedAt,
+    };
+  }
+
+  /** False until the initial scan is complete, including that of a newly shared namespace. */
+  #isCopied(checkpoint: Checkpoint | undefined): boolean {
+    return (
+      checkpoint !== undefined &&
+      checkpoint.scan === undefined &&
+      this.#hasAllNamespaces(checkpoint)
+    );
+  }
+
+  #hasAllNamespaces(checkpoint: Checkpoint): boolean {
+    const { header } = this.#peer;
+    const shared = header ? this.#site.metadata.sharedWith(header) : [];
+    return shared.every((namespace) => checkpoint.namespaces.includes(namespace));
+  }
+
+  /** The lag of the receiver in this direction. */
+  lagOf(direction: Direction): Lag {
+    const peer = this.#peer;
+    const idleMs = this.#site.clock.now() - peer.lastBatchMs;
+    if (direction === 'push') {
+      const copied = this.#isCopied(peer.header?.checkpoint) ? peer.acknowledged : 0;
+      const known = Math.max(copied, peer.checked);
+      return { idleMs, revisions: Math.max(0, this.#site.log.revision - known) };
+    }
+    const there = peer.header?.revision ?? 0;
+    return { idleMs, revisions: Math.max(0, there - this.applied().revision) };
+  }
+}

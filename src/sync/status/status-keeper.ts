@@ -1,0 +1,127 @@
+// Keeps the part of a peer's status that survives a restart, and stores it as rarely as it can.
+import type { Cancel } from '../../contracts/index.ts';
+import type { KvCommand } from '../../kv/index.ts';
+import { metadataWrite } from '../common/metadata-keys.ts';
+import type { PeerSession } from '../peers/peer-session.ts';
+import { keyOfStatus, type StoredStatus, storedStatus } from '../peers/stored-status.ts';
+import { hasLines } from '../protocol/index.ts';
+import type { LocalSite } from '../site/local-site.ts';
+import type { UnsentChanges } from './unsent-changes.ts';
+
+const DELAY_MS = 1000;
+const HOUR_MS = 3_600_000;
+/** A leaf stores an acknowledgement of this many revisions without reading them. */
+const MAX_UNREAD = 1000;
+/** With a very short log, storing the progress would itself be progress to store. */
+const MIN_STEP = 8;
+
+interface KeptLink {
+  readonly peer: PeerSession;
+  readonly hasAddress: boolean;
+  readonly isRunning: boolean;
+  readonly unsent: UnsentChanges;
+}
+
+export class PeerStatusKeeper {
+  readonly #site: LocalSite;
+  readonly #link: KeptLink;
+  #syncedAt: number | undefined;
+  /** The peer had no change to confirm between the stored revision and this one. */
+  #readUpTo = 0;
+  #cancel: Cancel | undefined;
+  #isClosed = false;
+
+  constructor(site: LocalSite, link: KeptLink) {
+    this.#site = site;
+    this.#link = link;
+  }
+
+  get status(): StoredStatus {
+    const {
+      acknowledged: revision,
+      clockOffsetMs,
+      contactRevision,
+      header,
+      site,
+    } = this.#link.peer;
+    const { log } = this.#site;
+    const stored = storedStatus(log, site);
+    if (header === undefined) return stored;
+    // Another member may have heard of the peer since.
+    const since =
+      this.#syncedAt === undefined || stored.revision >= contactRevision ? stored.lastSyncedAt : 0;
+    return {
+      revision,
+      lastSyncedAt: Math.max(this.#syncedAt ?? 0, since),
+      clockOffsetMs,
+      held: header.deadLetters ?? 0,
+    };
+  }
+
+  /** At the last contact, neither site had anything left to send. */
+  markSynced(): void {
+    const { hasAddress, peer } = this.#link;
+    this.#syncedAt = (peer.header?.wallMs ?? 0) - (hasAddress ? 0 : peer.clockOffsetMs);
+  }
+
+  /** Call it after each exchange. */
+  changed(): void {
+    if (this.#cancel !== undefined || this.#isClosed || !this.#isDue()) return;
+    this.#cancel = this.#site.clock.after(DELAY_MS, () => void this.#store());
+  }
+
+  async #store(): Promise<void> {
+    const { logger } = this.#site;
+    const { status } = this;
+    // After a failure, the next exchange tries again.
+    await this.#site.propose(this.#commandFor(status)).catch((err: unknown) => {
+      logger.debug({ err, peer: this.#link.peer.site }, 'the status of a peer was not stored');
+    });
+    this.#cancel = undefined;
+    if (this.#link.peer.acknowledged !== status.revision) this.changed();
+  }
+
+  /** What a device has yet to store when it closes. */
+  lastCommand(): KvCommand | undefined {
+    const isDevice = this.#link.peer.header?.readOnly !== undefined && this.#link.hasAddress;
+    return isDevice && !this.#isClosed ? this.#commandFor(this.status) : undefined;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#cancel?.();
+  }
+
+  #commandFor(status: StoredStatus): KvCommand {
+    const { site } = this.#link.peer;
+    return {
+      type: 'write',
+      by: `sync ${site}`,
+      writes: [metadataWrite(keyOfStatus(site), status)],
+    };
+  }
+
+  #isDue(): boolean {
+    const { log, maxAheadMs, metadata } = this.#site;
+    const { hasAddress, isRunning, peer, unsent } = this.#link;
+    const { acknowledged, device, header } = peer;
+    if (header === undefined || !hasLines(log) || acknowledged > log.revision) return false;
+    // Two sites that call each other, and have the same namespaces, store their vectors instead.
+    const isLeaf = metadata.isLeaf() && !(header.isLeaf && metadata.isSameSet(header.namespaces));
+    const isUnseenByLeader = !isRunning && !hasAddress;
+    if (!isLeaf && !isUnseenByLeader && device === undefined) return false;
+    const [stored, now] = [storedStatus(log, peer.site), this.status];
+    const step = acknowledged - stored.revision;
+    // The leader purges tombstones when they leave the log. Twice for each log length is enough.
+    if (log.floor > 0 && step > MIN_STEP + (log.revision - log.floor) / 2) return true;
+    if (!isLeaf && device === undefined) return false;
+    if (Math.abs(now.lastSyncedAt - stored.lastSyncedAt) >= HOUR_MS) return true;
+    if (!isLeaf) return false;
+    const isClockSet =
+      Math.abs(now.clockOffsetMs - stored.clockOffsetMs) > Math.max(maxAheadMs, DELAY_MS);
+    if (isClockSet || now.held !== stored.held || step < 0 || step > MAX_UNREAD) return true;
+    if (unsent.wereAnyIn(Math.max(stored.revision, this.#readUpTo), acknowledged)) return true;
+    this.#readUpTo = acknowledged;
+    return false;
+  }
+}
