@@ -28,10 +28,8 @@
  * @module coxswain/sync
  */
 
-// What a device may do.
 export type { Grant } from '../lib/grants.ts';
-
-// Consistency checks between sites (anti-entropy).
+export type { SyncPreview } from './batches/preview.ts';
 export {
   type CheckOptions,
   ConsistencyChecker,
@@ -52,41 +50,18 @@ export {
   type ResolveOptions,
 } from './conflict-records/conflict-store.ts';
 export type { ConflictRecord, StoredConflict } from './conflict-records/stored-conflict.ts';
-// The engine, with its peers, strategies, tasks and dead letters.
-export {
-  DeadLetters,
-  type DeviceInfo,
-  type DeviceOptions,
-  type DeviceSecret,
-  Devices,
-  type DropOptions,
-  type EpochEvent,
-  type NamespaceGap,
-  PullStrategy,
-  type PullStrategyOptions,
-  PushStrategy,
-  type PushStrategyOptions,
-  type ResolverMismatch,
-  type StrategyOptions,
-  SyncEngine,
-  type SyncEngineOptions,
-  type SyncEvents,
-  type SyncPeer,
-  type SyncPeerState,
-  type SyncPeerStatus,
-  type SyncPoint,
-  type SyncPreview,
-  type SyncPreviewOptions,
-  type SyncProposer,
-  type SyncStatusEvents,
-  type SyncTask,
-  type SyncTaskFilter,
-  type SyncTaskOptions,
-  SyncTasks,
-} from './engine/index.ts';
+export { DeadLetters, type DropOptions } from './dead-letters/dead-letters.ts';
+export type {
+  SyncEvents,
+  SyncPoint,
+  SyncPreviewOptions,
+  SyncStatusEvents,
+} from './engine/engine-types.ts';
+export { SyncEngine } from './engine/sync-engine.ts';
 export { VersionManager, type VersionRange } from './history/version-manager.ts';
+export { type DeviceInfo, type DeviceOptions, type DeviceSecret, Devices } from './hub/devices.ts';
+export type { EpochEvent } from './lineage/site-lineage.ts';
 export { type SkipOptions, skipLostRevisions } from './lineage/skip-lost-revisions.ts';
-// Read replicas.
 export {
   SyncObserver,
   type SyncObserverEvents,
@@ -94,7 +69,8 @@ export {
   type SyncObserverState,
   type SyncObserverStatus,
 } from './observer/index.ts';
-// Types from the protocol that the engine exposes.
+export type { NamespaceGap } from './peers/namespace-gap.ts';
+export type { ResolverMismatch } from './peers/resolver-signatures.ts';
 export type {
   DeadLetter,
   DeadLetterReason,
@@ -103,7 +79,13 @@ export type {
   SyncStrategy,
   SyncTaskState,
 } from './protocol/index.ts';
-// Version histories, received versions and their conflicts.
 export { askResolver } from './receiver/ask-resolver.ts';
 export type { Reception, VersionPlan, VersionPlanner } from './receiver/version-planner.ts';
 export { VersionReceiver, type VersionReceiverOptions } from './receiver/version-receiver.ts';
+export type { SyncEngineOptions, SyncPeer, SyncProposer } from './site/engine-options.ts';
+export type { SyncPeerState, SyncPeerStatus } from './status/peer-status.ts';
+export { PullStrategy, type PullStrategyOptions } from './strategies/pull-strategy.ts';
+export { PushStrategy, type PushStrategyOptions } from './strategies/push-strategy.ts';
+export type { StrategyOptions } from './strategies/strategy-options.ts';
+export { type SyncTaskFilter, type SyncTaskOptions, SyncTasks } from './tasks/sync-tasks.ts';
+export type { SyncTask } from './tasks/task-run.ts';

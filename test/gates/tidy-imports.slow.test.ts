@@ -75,6 +75,14 @@ describe('the import table', () => {
     expect(placesWith(files)).toEqual(['src/cluster/machines/core/machine.ts:1 import-table']);
   });
 
+  it('lets no import within sync point upwards', () => {
+    const files = {
+      'src/sync/engine/engine.ts': "import '../site/site.ts';",
+      'src/sync/site/site.ts': "import type { Engine } from '../engine/engine.ts';",
+    };
+    expect(placesWith(files)).toEqual(['src/sync/site/site.ts:1 import-table']);
+  });
+
   it('lets contracts take types of raft, and nothing else of it', () => {
     const findings = checkImports(
       writeTree({

@@ -7,6 +7,7 @@ import {
   IMPORT_TABLE,
   type ImportRow,
   type ImportTable,
+  SYNC_LAYERS,
 } from './import-table.ts';
 import { type Import, listImports, packageOf } from './imports.ts';
 import type { Source, Tree } from './tree.ts';
@@ -74,7 +75,16 @@ function judgeFolder(path: string, target: string): string | undefined {
   const pair = FORBIDDEN_IMPORTS.find(
     ([from, to]) => path.startsWith(`src/${from}/`) && target.startsWith(`src/${to}/`),
   );
-  return pair?.join(' may not import ');
+  return pair?.join(' may not import ') ?? judgeLayer(path, target);
+}
+
+function judgeLayer(path: string, target: string): string | undefined {
+  if (![path, target].every((each) => each.startsWith('src/sync/'))) return undefined;
+  const layerOf = (file: string) =>
+    SYNC_LAYERS.findIndex((layer) => `${file}/`.startsWith(`src/sync/${layer}/`));
+  const [from, to] = [layerOf(path), layerOf(target)];
+  if (from < 0 || to < 0) return 'a folder of src/sync is missing from SYNC_LAYERS';
+  return from < to ? `sync/${SYNC_LAYERS[from]} may not import sync/${SYNC_LAYERS[to]}` : undefined;
 }
 
 function judgePart(

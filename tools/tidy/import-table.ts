@@ -21,6 +21,42 @@ export type ImportTable = Readonly<Record<string, ImportRow>>;
 /** The compiler adds this import (`importHelpers`), so any part may have it. */
 export const IMPLICIT_PACKAGES: readonly string[] = ['tslib'];
 
+/** The folders of src/sync. Each may import only those before it, also for types. */
+export const SYNC_LAYERS: readonly string[] = [
+  'protocol/formats',
+  'protocol/lineage',
+  'protocol/dead-letters',
+  'protocol/fallback/forks.ts',
+  'protocol/metadata',
+  'protocol/fallback',
+  'protocol/scans',
+  'protocol/batches',
+  'protocol/checks',
+  'protocol/streams',
+  'protocol/index.ts',
+  'common',
+  'codec',
+  'connection',
+  'strategies',
+  'conflict-records',
+  'history',
+  'receiver',
+  'peers',
+  'lineage',
+  'site',
+  'dead-letters',
+  'batches',
+  'status',
+  'client',
+  'tasks',
+  'hub',
+  'server',
+  'engine',
+  'checker',
+  'observer',
+  'index.ts',
+];
+
 /** Folders within one part that must not import each other: the first may not import the second. */
 export const FORBIDDEN_IMPORTS: readonly (readonly [from: string, to: string])[] = [
   ['cluster/machines/calls', 'cluster/machines/hand-written'],

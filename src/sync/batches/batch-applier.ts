@@ -5,6 +5,7 @@ import type { Condition, KvCommand, Write } from '../../kv/index.ts';
 import { closeCommand } from '../../kv/internal.ts';
 import type { Vector, Version } from '../../versions/index.ts';
 import { storeParts } from '../dead-letters/dead-letter-parts.ts';
+import { isCausedByVersions, refusalOf } from '../dead-letters/refused-versions.ts';
 import {
   checkDeadLetterLimit,
   type Validated,
@@ -31,14 +32,7 @@ import {
 import type { Reception, VersionPlan, VersionPlanner } from '../receiver/version-planner.ts';
 import { isOverQuota, pauseReceiving, resumeReceiving } from '../site/full-site.ts';
 import type { LocalSite } from '../site/local-site.ts';
-import {
-  checkConflictCount,
-  isCausedByVersions,
-  maySplit,
-  refusalOf,
-  tooLarge,
-  writeBisecting,
-} from './split-batch.ts';
+import { checkConflictCount, maySplit, tooLarge, writeBisecting } from './split-batch.ts';
 
 const MAX_ATTEMPTS = 10;
 /** A checkpoint that advances without changes is stored only after at least this many revisions. */

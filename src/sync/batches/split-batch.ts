@@ -2,34 +2,19 @@
 // is requested again in smaller batches. A single transaction is bisected here, until each part
 // fits or is a single version, which then becomes a dead letter.
 
-import { CoxswainError, type ErrorCode } from '../../errors.ts';
-import { textStart } from '../../lib/clip.ts';
+import { CoxswainError } from '../../errors.ts';
 import { compareStamps, type SiteLog, type Version } from '../../versions/index.ts';
-import type { VersionFault } from '../dead-letters/validate-versions.ts';
+import { isCausedByVersions } from '../dead-letters/refused-versions.ts';
 import type { PeerSession } from '../peers/peer-session.ts';
 import { isSameCheckpoint, MAX_BATCH_VERSIONS, type VersionBatch } from '../protocol/index.ts';
 
 /** After this many refusals, a sender that halves its batch of 1,000 is down to one transaction. */
 const MAX_REFUSALS = 11;
-/** In characters. */
-const MAX_MESSAGE = 2000;
 
 /** A member applies a command in one turn of its event loop, and each conflict adds a record. */
 const MAX_CONFLICTS = 100;
 /** Conflicts are estimated from every so many versions, because most batches have none. */
 const SAMPLE_STEP = 16;
-
-const SIZE_ERRORS: readonly ErrorCode[] = ['ERR_COMMAND_TOO_LARGE', 'ERR_INVALID_OPTION'];
-const FORMAT_ERRORS: readonly ErrorCode[] = ['ERR_COMMAND_ENCODING', 'ERR_VERSION_RECORD'];
-
-/** True if the versions caused the error, so writing fewer or other versions may succeed. */
-export function isCausedByVersions(error: unknown): error is CoxswainError {
-  if (!(error instanceof CoxswainError)) return false;
-  const { code, retryable } = error;
-  // There are more new conflicts than an empty conflict store can hold.
-  if (code === 'ERR_QUEUE_FULL') return !retryable;
-  return SIZE_ERRORS.includes(code) || FORMAT_ERRORS.includes(code);
-}
 
 /**
  * Throws ERR_COMMAND_TOO_LARGE if these versions of a batch have too many conflicts for one
@@ -96,18 +81,4 @@ export async function writeBisecting(
     (await writeBisecting(versions.slice(0, half), writer)) &&
     writeBisecting(versions.slice(half), writer)
   );
-}
-
-/**
- * A size limit lasts until a restart or an upgrade. Other causes may be transient, so the dead
- * letter is due at once.
- */
-export function refusalOf(
-  { key, namespace }: Version,
-  error: CoxswainError,
-  nowMs: number,
-): VersionFault {
-  const message = `${namespace}/${key} cannot be written: ${textStart(error.message, MAX_MESSAGE)}`;
-  const due = SIZE_ERRORS.includes(error.code) ? {} : { dueMs: Math.floor(nowMs) };
-  return { reason: 'refused', message, ...due };
 }

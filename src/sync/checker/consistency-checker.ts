@@ -16,7 +16,8 @@ import {
   withMethods,
 } from '../../lib/check-arguments.ts';
 import { wasClosed } from '../../lib/error-helpers.ts';
-import { namespaceGap, SyncEngine } from '../engine/index.ts';
+import { SyncEngine } from '../engine/sync-engine.ts';
+import { namespaceGap } from '../peers/namespace-gap.ts';
 import { type ComparedKey, PeerComparison, type Suspects } from './comparison.ts';
 import { type ConsistencyReport, ReportBuilder } from './consistency-report.ts';
 import { repairKey } from './repair-key.ts';

@@ -1,6 +1,6 @@
 // The report of a consistency check: the keys that differ between two sites.
 import type { Version } from '../../versions/index.ts';
-import type { NamespaceGap } from '../engine/index.ts';
+import type { NamespaceGap } from '../peers/namespace-gap.ts';
 import { classifyKey, type Deletion, type KeyView, wasDeleted } from '../protocol/index.ts';
 import type { ComparedKey } from './compared-keys.ts';
 

@@ -1,4 +1,4 @@
-// Checks the options and arguments of the classes in this folder. Callers often create these
+// Checks the options and arguments of the classes for sync. Callers often create these
 // classes with the same options object, so each class accepts the options of all. KvClient checks
 // its own.
 import {

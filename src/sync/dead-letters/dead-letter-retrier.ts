@@ -2,12 +2,12 @@
 // write.
 import type { CoxswainError } from '../../errors.ts';
 import { versionFromJson } from '../../versions/index.ts';
-import type { BatchApplier } from '../batches/batch-applier.ts';
-import { isCausedByVersions } from '../batches/split-batch.ts';
 import { metadataRevision } from '../common/metadata-keys.ts';
 import type { DeadLetterHead } from '../protocol/index.ts';
 import { isOverQuota } from '../site/full-site.ts';
 import type { LocalSite } from '../site/local-site.ts';
+import type { DeadLetterApplier } from './dead-letters.ts';
+import { isCausedByVersions } from './refused-versions.ts';
 
 const MAX_AT_ONCE = 500;
 /** Each attempt costs a log entry, so a refused dead letter waits this long for the next one. */
@@ -18,14 +18,14 @@ type Group = Map<string, DeadLetterHead>;
 
 export class DeadLetterRetrier {
   readonly #site: LocalSite;
-  readonly #applier: BatchApplier;
+  readonly #applier: DeadLetterApplier;
   readonly #onError: (error: unknown) => void;
   /** The wall-clock time of the next retry for each refused dead letter. */
   #retries = new Map<string, number>();
   /** Nothing is due before `untilMs`, unless the dead letters or the machine version change. */
   #idle = { untilMs: 0, additions: -1, version: 0 };
 
-  constructor(site: LocalSite, applier: BatchApplier, onError: (error: unknown) => void) {
+  constructor(site: LocalSite, applier: DeadLetterApplier, onError: (error: unknown) => void) {
     this.#site = site;
     this.#applier = applier;
     this.#onError = onError;

@@ -5,7 +5,6 @@ import { contentChecksum, type Received, type Write } from '../../kv/index.ts';
 import { checkArgument, checkOptions, TEXT } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import { checkVersion, type Version, versionFromJson } from '../../versions/index.ts';
-import type { BatchApplier } from '../batches/batch-applier.ts';
 import { type DeadLetter, METADATA_NAMESPACE } from '../protocol/index.ts';
 import type { Reception } from '../receiver/version-planner.ts';
 import type { LocalSite } from '../site/local-site.ts';
@@ -20,9 +19,18 @@ export interface DropOptions {
   readonly reason: string;
 }
 
+export interface DeadLetterApplier {
+  /** Applies the versions, and deletes their dead letters in the same command. */
+  applyDetached(
+    from: string,
+    versions: readonly Version[],
+    ids: readonly string[],
+  ): Promise<readonly Reception[]>;
+}
+
 export interface DeadLettersContext {
   readonly site: LocalSite;
-  readonly applier: BatchApplier;
+  readonly applier: DeadLetterApplier;
 }
 
 /** The versions from other sites that this site could not apply: `engine.deadLetters`. */

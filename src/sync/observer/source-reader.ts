@@ -6,8 +6,9 @@ import { isPlainObject } from '../../lib/check-arguments.ts';
 import { encodeUtf8 } from '../../lib/encodings.ts';
 import { siteNameOf, type Version, versionFromJson } from '../../versions/index.ts';
 import { isSiteId } from '../../versions/internal.ts';
+import { MemoryBudget } from '../codec/memory-budget.ts';
+import { parseJson } from '../codec/parse-json.ts';
 import { type FailureDetector, RequestTuning, SiteConnection } from '../connection/index.ts';
-import { MemoryBudget, parseJson } from '../engine/index.ts';
 import { MAX_PREFIXES, MAX_READER_BYTES, matcherOf } from '../protocol/index.ts';
 
 /** A position in the source's log. */

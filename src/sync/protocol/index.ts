@@ -24,8 +24,8 @@
 // A restored site reuses revisions. So a header also carries lines, which say which history each
 // of its revisions belongs to, and two sites reconcile those first: see `versions/lineage`.
 //
-// See `messages.ts` for the messages, `collect.ts` for batches, `wire-names.ts` for the field names
-// on the wire, and `fallback` for the restores that lines cannot show.
+// See `formats` for the messages and their field names on the wire, `batches/collect.ts` for what
+// is sent, and `fallback` for the restores that lines cannot show.
 
 export {
   collectBatch,

@@ -13,7 +13,7 @@ import {
   type SyncTaskState,
   type TaskCall,
 } from '../protocol/index.ts';
-import { batchOf, STRATEGY_RULES, type StrategyOptions } from '../strategies/strategies.ts';
+import { batchOf, STRATEGY_RULES, type StrategyOptions } from '../strategies/strategy-options.ts';
 import { type SyncTask, TaskRun } from './task-run.ts';
 
 /** The options of `SyncTasks.start`. */

@@ -3,7 +3,7 @@ import { fromRows, type Mutant } from '../mutant.ts';
 
 const ADMIT = 'src/sync/hub/admit.ts';
 
-export const DEVICES: readonly Mutant[] = fromRows('the rules of hubs in ARCHITECTURE.md', [
+export const DEVICES: readonly Mutant[] = fromRows('docs/guide/devices.md', [
   [
     'device-reads-beyond-its-grants',
     'a device gets every namespace that it asks for',

@@ -125,7 +125,7 @@ export const SITES: readonly Mutant[] = [
     edits: [
       {
         file: METADATA,
-        find: 'revision !== undefined && revision < this.log.revision',
+        find: 'revision < this.log.revision',
         replace: 'revision !== undefined && revision < 0',
       },
     ],

@@ -1,30 +1,13 @@
-// The built-in push and pull strategies. You can write your own, or pass several for one peer.
-
-import { checkArgument, checkOptions, type Rules, wholeNumber } from '../../lib/check-arguments.ts';
+// Decides when this site asks a peer for its changes.
+import { checkArgument, checkOptions, wholeNumber } from '../../lib/check-arguments.ts';
 import { MAX_LONG_POLL_MS } from '../connection/index.ts';
 import type { Lag, SyncStrategy } from '../protocol/index.ts';
-
-/** The options that both strategies accept. */
-export interface StrategyOptions {
-  /** The maximum number of keys in one batch. A transaction is never split. Default 1000. */
-  readonly batchSize?: number;
-  /** The approximate maximum size of one batch, in bytes. Default 512 KiB. */
-  readonly batchBytes?: number;
-  /**
-   * The number of retries, with exponential backoff, before the stream pauses for a minute. It
-   * never gives up for good. Default 8.
-   */
-  readonly maxRetries?: number;
-}
-
-/** The options of a `PushStrategy`. */
-export interface PushStrategyOptions extends StrategyOptions {
-  /**
-   * The minimum time between two batches, in ms. The first change after a quiet period is sent at
-   * once, and later ones are batched. Default 20.
-   */
-  readonly pushIntervalMs?: number;
-}
+import {
+  batchOf,
+  MAX_INTERVAL_MS,
+  STRATEGY_RULES,
+  type StrategyOptions,
+} from './strategy-options.ts';
 
 /** The options of a `PullStrategy`. */
 export interface PullStrategyOptions extends StrategyOptions {
@@ -46,37 +29,6 @@ export interface PullStrategyOptions extends StrategyOptions {
   readonly maxLag?: number;
 }
 
-const DAY_MS = 86_400_000;
-/** Checks `StrategyOptions`. */
-export const STRATEGY_RULES: Rules = {
-  batchSize: wholeNumber(1, 100_000),
-  batchBytes: wholeNumber(1, 1024 ** 3),
-  maxRetries: wholeNumber(0, 1000),
-};
-
-/** Pushes changes to a peer as they happen. */
-export class PushStrategy implements SyncStrategy {
-  readonly direction = 'push';
-  readonly batch: SyncStrategy['batch'];
-  readonly maxRetries: number;
-  readonly #intervalMs: number;
-
-  /** Throws ERR_INVALID_OPTION. */
-  constructor(options: PushStrategyOptions = {}) {
-    checkOptions('PushStrategy', options, {
-      ...STRATEGY_RULES,
-      pushIntervalMs: wholeNumber(0, DAY_MS),
-    });
-    this.batch = batchOf(options);
-    this.maxRetries = options.maxRetries ?? 8;
-    this.#intervalMs = options.pushIntervalMs ?? 20;
-  }
-
-  due({ idleMs, revisions }: Lag): number | undefined {
-    return revisions > 0 ? Math.max(0, this.#intervalMs - idleMs) : undefined;
-  }
-}
-
 /** Pulls changes from a peer, by long polling or at an interval. */
 export class PullStrategy implements SyncStrategy {
   readonly direction = 'pull';
@@ -90,7 +42,7 @@ export class PullStrategy implements SyncStrategy {
   /** Throws ERR_INVALID_OPTION. */
   constructor(options: PullStrategyOptions = {}) {
     const own = {
-      pullIntervalMs: wholeNumber(0, DAY_MS),
+      pullIntervalMs: wholeNumber(0, MAX_INTERVAL_MS),
       longPollMs: wholeNumber(100, MAX_LONG_POLL_MS),
       maxLag: wholeNumber(1),
     };
@@ -112,8 +64,4 @@ export class PullStrategy implements SyncStrategy {
   due({ idleMs, revisions }: Lag): number {
     return revisions > this.#maxLag ? 0 : Math.max(0, this.#intervalMs - idleMs);
   }
-}
-
-export function batchOf({ batchBytes, batchSize }: StrategyOptions): SyncStrategy['batch'] {
-  return { maxKeys: batchSize ?? 1000, maxBytes: batchBytes ?? 512 * 1024 };
 }
