@@ -1,5 +1,5 @@
 // Puts a `Cluster` on top of the backend of a member or of a worker.
-import { BackedCluster } from './backed-cluster.ts';
+import { BackedCluster, type CallSettings } from './backed-cluster.ts';
 import type { Cluster } from './cluster.ts';
 import { handWrittenCalls } from './machines/hand-written/calls.ts';
 import type { MemberBackend } from './member/member-backend.ts';
@@ -9,7 +9,7 @@ import type { WorkerBackend } from './worker/worker-backend.ts';
 
 export function memberCluster<M extends OwnMachines>(
   backend: MemberBackend,
-  { machines }: MachineSettings,
+  settings: CallSettings,
 ): Cluster<M> {
   const extras = {
     handler: backend.endpoints.handler,
@@ -18,16 +18,16 @@ export function memberCluster<M extends OwnMachines>(
       return backend.node as Cluster['node'];
     },
   };
-  return new BackedCluster<M>(backend, machines, extras, backend.handWritten);
+  return new BackedCluster<M>(backend, settings, extras, backend.handWritten);
 }
 
 export function workerCluster<M extends OwnMachines>(
   backend: WorkerBackend,
-  { factories, machines }: MachineSettings,
+  settings: CallSettings & MachineSettings,
 ): Cluster<M> {
   const extras = { handler: backend.endpoints.handler, node: undefined, sync: undefined };
-  const calls = [...factories.keys()].map(
+  const calls = [...settings.factories.keys()].map(
     (name) => [name, handWrittenCalls(name, backend)] as const,
   );
-  return new BackedCluster<M>(backend, machines, extras, calls);
+  return new BackedCluster<M>(backend, settings, extras, calls);
 }

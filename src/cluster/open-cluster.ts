@@ -41,7 +41,7 @@ export async function openCluster<M extends OwnMachines = Record<never, never>>(
   const settings = checkClusterOptions(options, process.env);
   if (settings.isShared) {
     const shared = await SharedBackend.open(settings);
-    return new BackedCluster<M>(shared, settings.machines, shared, shared.handWritten);
+    return new BackedCluster<M>(shared, settings, shared, shared.handWritten);
   }
   return memberCluster(await MemberBackend.open(settings, systemHost(settings)), settings);
 }

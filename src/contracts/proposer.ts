@@ -9,7 +9,8 @@
  *   all waiting reads share.
  * - `lease`: the same, as long as no member's clock runs faster than another's by more than
  *   `lease.maxClockDrift`. A leader that has heard from a majority a moment ago asks nobody (thesis
- *   §6.4.1). On other members, and while there is no lease, it is the same as `linearizable`.
+ *   §6.4.1). With `lease.readMs`, any member can hold a lease. Without a lease, it is the same as
+ *   `linearizable`.
  * - `{ maxStalenessMs }`: every command that was acknowledged at least that long before the call,
  *   by this member's own clock. This member answers if it can be sure of that. Otherwise it is the
  *   same as `linearizable`.

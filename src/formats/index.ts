@@ -72,6 +72,7 @@ export {
 } from './frames/forward-fields.ts';
 export { FrameCodec, type FrameSource, type ReceivedFrame } from './frames/frame-codec.ts';
 export { incarnationInFrame, PROTOCOL_VERSION } from './frames/header.ts';
+export { MAX_READ_LEASE_MS } from './frames/lease-flags.ts';
 export {
   type AddressReport,
   type Capabilities,

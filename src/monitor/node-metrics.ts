@@ -66,7 +66,7 @@ function metricsOf(snapshot: MetricsSnapshot): readonly Metric[] {
     ...CLUSTER.map((row) => metric('gauge', 'cluster', row, [[labels, health.cluster]])),
     ...HISTOGRAMS.map((row) => metric('histogram', '', row, [[labels, histograms]])),
     ...PEERS.map((row) => {
-      const type = row[0] === 'replicationMs' ? 'histogram' : 'gauge';
+      const type = peerTypeOf(row);
       const parts = peers.map((peer) => [{ ...labels, peer: peer.id }, peer] as const);
       return metric(type, 'peer', row, parts);
     }),
@@ -88,8 +88,13 @@ export function nodeMetricHelp(): ReadonlyMap<string, string> {
     ...names('gauge', '', GAUGES),
     ...names('gauge', 'cluster', CLUSTER),
     ...names('histogram', '', HISTOGRAMS),
-    ...names('gauge', 'peer', PEERS),
+    ...PEERS.flatMap((row) => names(peerTypeOf(row), 'peer', [row])),
   ]);
+}
+
+function peerTypeOf([key]: (typeof PEERS)[number]): Metric['type'] {
+  if (key === 'replicationMs') return 'histogram';
+  return key === 'leaseWaitMs' ? 'counter' : 'gauge';
 }
 
 function metric<Part extends object>(

@@ -120,6 +120,7 @@ export const PEERS: readonly MetricRow<PeerMetrics>[] = [
   ['snapshotStoredBytes', 'Bytes of the snapshot being sent that the follower has stored'],
   ['silentMs', 'Time since the follower was last heard from'],
   ['clockOffsetMs', "How far the follower's wall clock is ahead of the leader's; 0 if unknown"],
+  ['leaseWaitMs', "Time for which the follower's read leases have delayed this leader's commits"],
   [
     'replicationMs',
     'Time from an append to its acknowledgement; repeated appends are not measured',

@@ -50,6 +50,7 @@ export type { Successor } from './operations/transfer-call.ts';
 export { checkMachine } from './options/check-machine.ts';
 export type { OptionChanges } from './options/configuring.ts';
 export type { LeaseOptions } from './options/lease-options.ts';
+export { checkReadLease } from './options/lease-options.ts';
 export {
   checkNodeOptions,
   defaultLimits,

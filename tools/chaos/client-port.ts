@@ -3,7 +3,7 @@
 // it.
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
-import { CoxswainError, type RaftNode, type Session } from '../../src/index.ts';
+import { type Consistency, CoxswainError, type RaftNode, type Session } from '../../src/index.ts';
 import { readLines, writeLine } from './json-lines.ts';
 import type { Asked, Fate, Reply, Request } from './messages.ts';
 import type { Command, Everything, Query } from './registers.ts';
@@ -12,10 +12,10 @@ export type Node = RaftNode<Command, boolean, Query, number | null | Everything>
 
 export class ClientPort {
   readonly #node: Node;
-  readonly #consistency: 'linearizable' | 'local';
+  readonly #consistency: Consistency;
   readonly #sessions = new Map<string, Promise<Session<Command, boolean>>>();
 
-  constructor(node: Node, consistency: 'linearizable' | 'local') {
+  constructor(node: Node, consistency: Consistency) {
     this.#node = node;
     this.#consistency = consistency;
   }

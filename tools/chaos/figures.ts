@@ -5,6 +5,7 @@ export class Figures {
   readonly faults = new Map<string, number>();
   readonly commands = { ok: 0, failed: 0, unknown: 0 };
   reads = 0;
+  leasedReads = 0;
   /** The acquisitions and releases that were checked, and the grants to `Locks.run`. */
   lockCalls = 0;
   queuedLocks = 0;
@@ -69,6 +70,7 @@ export class Figures {
       `${minutes} minutes, ${this.rounds} rounds`,
       `${ok} commands acknowledged, ${unknown} with an unknown outcome, ${failed} refused`,
       `${this.reads} linearizable reads`,
+      ...(this.leasedReads > 0 ? [`${this.leasedReads} reads were answered by a read lease`] : []),
       ...(this.lockCalls > 0
         ? [`${this.lockCalls} calls of locks, ${this.queuedLocks} of them grants to Locks.run`]
         : []),

@@ -1,7 +1,7 @@
 // One client over HTTP. It reads, writes and locks at random, and notes what it is told.
 import { setTimeout } from 'node:timers/promises';
 import type { ClusterClient } from '../../src/client/index.ts';
-import { CoxswainError } from '../../src/index.ts';
+import { type Consistency, CoxswainError } from '../../src/index.ts';
 import { KvClient } from '../../src/kv/index.ts';
 import { Locks } from '../../src/services/index.ts';
 import type { LockInput, Operation, Random, RegisterInput } from '../../src/testkit/index.ts';
@@ -47,7 +47,7 @@ export interface CallerParts {
   readonly record: RoundRecord;
   readonly figures: Figures;
   readonly random: Random;
-  readonly consistency: 'linearizable' | 'local';
+  readonly consistency: Consistency;
 }
 
 export class HttpCaller {

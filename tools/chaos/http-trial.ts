@@ -1,12 +1,14 @@
 // The rounds of clients over HTTP, which are those from `coxswain/client`.
+
 import type { ClusterClient } from '../../src/client/index.ts';
 import { createClient } from '../../src/client/internal.ts';
+import type { Consistency } from '../../src/index.ts';
 import { KvClient } from '../../src/kv/index.ts';
 import { models, Random } from '../../src/testkit/index.ts';
 import type { Figures } from './figures.ts';
 import { HttpCaller, RoundRecord, TTL_MS } from './http-caller.ts';
 import { judgeHistory, judgeNumbers } from './judge.ts';
-import { type Canary, NAMESPACE, tokenOf } from './messages.ts';
+import { NAMESPACE, tokenOf } from './messages.ts';
 import { becomes, type Trial } from './rounds.ts';
 import type { Site } from './site.ts';
 
@@ -22,16 +24,16 @@ export class HttpTrial implements Trial {
   readonly #site: HttpSite;
   readonly #figures: Figures;
   readonly #seed: number;
-  readonly #consistency: 'linearizable' | 'local';
+  readonly #consistency: Consistency;
   #record = new RoundRecord(0);
   #callers: Promise<void>[] = [];
   #isRunning = false;
 
-  constructor(site: HttpSite, figures: Figures, seed: number, canary: Canary | undefined) {
+  constructor(site: HttpSite, figures: Figures, seed: number, consistency: Consistency) {
     this.#site = site;
     this.#figures = figures;
     this.#seed = seed;
-    this.#consistency = canary === 'stale-read' ? 'local' : 'linearizable';
+    this.#consistency = consistency;
   }
 
   start(count: number): void {

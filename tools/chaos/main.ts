@@ -6,6 +6,7 @@ import { commit } from '../sim/commit.ts';
 import { Figures } from './figures.ts';
 import { HttpTrial } from './http-trial.ts';
 import { compareLogs } from './logs.ts';
+import { consistencyOf } from './messages.ts';
 import { isIsolated, runIsolated } from './namespaces.ts';
 import { type Options, readOptions, usage } from './options.ts';
 import { registersTrial } from './registers-trial.ts';
@@ -55,9 +56,9 @@ async function runShared(figures: Figures, options: Options): Promise<never> {
 }
 
 async function play(site: Site, figures: Figures, options: Options): Promise<void> {
-  const { canary, isHttp, minutes, seed } = options;
+  const { isHttp, minutes, seed } = options;
   const trial = isHttp
-    ? new HttpTrial(site, figures, seed, canary)
+    ? new HttpTrial(site, figures, seed, consistencyOf(options))
     : registersTrial(site, figures, seed);
   const started = performance.now();
   const leftMs = () => started + minutes * 60_000 - performance.now();

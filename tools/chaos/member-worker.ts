@@ -8,7 +8,7 @@ import { KvMachine } from '../../src/kv/index.ts';
 import { TcpTransport } from '../../src/tcp/index.ts';
 import { ClientPort } from './client-port.ts';
 import { serveHttp } from './http-port.ts';
-import { MEMBER_PORT, type Said, type Setup } from './messages.ts';
+import { consistencyOf, MEMBER_PORT, type Said, type Setup } from './messages.ts';
 import { openStorage } from './open-storage.ts';
 import { Registers } from './registers.ts';
 import { Rerouted } from './rerouted.ts';
@@ -44,6 +44,15 @@ const log = (fields: object, message?: string) =>
   console.error(new Date().toISOString(), message, fields);
 const logger: Logger = { debug: () => undefined, info: log, warn: log, error: log };
 
+function reportLeasedReads(node: Pick<RaftNode<never, never>, 'metrics'>): void {
+  let reported = 0;
+  setInterval(() => {
+    const { lease } = node.metrics().counters.readsAnswered;
+    say({ type: 'leased', reads: lease - reported });
+    reported = lease;
+  }, 500);
+}
+
 async function open<C, R, Q, A>(
   stateMachine: StateMachine<C, R, Q, A>,
 ): Promise<RaftNode<C, R, Q, A>> {
@@ -71,7 +80,9 @@ async function open<C, R, Q, A>(
     verifyEveryEntries: 200,
     minFreeBytes: 1 << 20,
     sessions: { idleMs: 60_000 },
+    lease: { readMs: setup.hasLeases ? 50 : 0 },
   });
+  if (setup.hasLeases) reportLeasedReads(node);
   node.on('role', ({ role, term }) => role === 'leader' && say({ type: 'leads', term }));
   node.on('divergence', (event) => say({ type: 'diverged', text: JSON.stringify(event) }));
   node.on('fault', stop);
@@ -92,7 +103,7 @@ async function serve(): Promise<number> {
     return serveHttp(await open(keys), keys, setup, logger);
   }
   const node = await open(new Registers(canary === 'lost-write'));
-  return new ClientPort(node, canary === 'stale-read' ? 'local' : 'linearizable').listen();
+  return new ClientPort(node, consistencyOf(setup)).listen();
 }
 
 process.on('disconnect', end);

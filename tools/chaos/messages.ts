@@ -1,5 +1,5 @@
 // The messages between the members, their clients and the process that runs them all.
-import type { MemberId } from '../../src/index.ts';
+import type { Consistency, MemberId } from '../../src/index.ts';
 import type { OperationOutcome } from '../../src/testkit/index.ts';
 import type { Command, Query } from './registers.ts';
 
@@ -28,10 +28,19 @@ export interface Setup {
   readonly routes: Readonly<Record<MemberId, string>>;
   readonly secret: string;
   readonly canary: Canary | undefined;
+  readonly hasLeases?: boolean | undefined;
   /** True: it runs a `KvMachine`, and serves clients over HTTP. */
   readonly isHttp: boolean;
   /** Its address, if it has a network namespace to itself. */
   readonly host: string | undefined;
+}
+
+export function consistencyOf({
+  canary,
+  hasLeases,
+}: Pick<Setup, 'canary' | 'hasLeases'>): Consistency {
+  if (canary === 'stale-read') return 'local';
+  return hasLeases ? 'lease' : 'linearizable';
 }
 
 /** What a member reports to the process that started it. */
@@ -39,6 +48,8 @@ export type Said =
   | { readonly type: 'listens'; readonly port: number }
   | { readonly type: 'ready'; readonly clientPort: number }
   | { readonly type: 'leads'; readonly term: number }
+  /** The number of reads that a lease has answered since the last such report. */
+  | { readonly type: 'leased'; readonly reads: number }
   | { readonly type: 'diverged'; readonly text: string }
   | { readonly type: 'stopped'; readonly code: string; readonly text: string };
 

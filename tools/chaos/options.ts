@@ -15,6 +15,7 @@ export const usage = `npm run chaos -- OPTIONS
   --shared          like --http, but the calls go through three processes on each member's folder;
                     --members is 1 to 7 (1), and --faults are among these:
                     ${Object.keys(sharedFaults).join(', ')}
+  --leases          the members have read leases, and all reads use them; not with --shared
   --canary NAME     plants a bug that must be found: ${canaries.join(', ')}`;
 
 const options = {
@@ -26,6 +27,7 @@ const options = {
   http: { type: 'boolean' },
   namespaces: { type: 'boolean' },
   shared: { type: 'boolean' },
+  leases: { type: 'boolean' },
   help: { type: 'boolean' },
 } as const;
 
@@ -38,6 +40,7 @@ export interface Options {
   readonly isHttp: boolean;
   readonly hasNamespaces: boolean;
   readonly isShared: boolean;
+  readonly hasLeases: boolean;
 }
 
 /** Undefined when help was requested. */
@@ -61,10 +64,12 @@ export function readOptions(): Options | undefined {
   }
   const hasNamespaces = values.namespaces === true;
   const isHttp = hasNamespaces || values.http === true;
+  const hasLeases = values.leases === true;
+  if (isShared && hasLeases) throw new UsageError('--shared excludes --leases');
   if (isShared && isHttp) throw new UsageError('--shared excludes --http and --namespaces');
   if (canary !== undefined && canary !== 'stale-read' && isHttp === (canary === 'lost-write')) {
     throw new UsageError(`the canary '${canary}' works only ${isHttp ? 'without' : 'with'} --http`);
   }
   const seed = wholeNumber('seed', values.seed) ?? Math.floor(Date.now() / 1000);
-  return { minutes, seed, members, families, canary, isHttp, hasNamespaces, isShared };
+  return { minutes, seed, members, families, canary, isHttp, hasNamespaces, isShared, hasLeases };
 }

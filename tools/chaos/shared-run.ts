@@ -4,6 +4,7 @@ import { setTimeout } from 'node:timers/promises';
 import { Random } from '../../src/testkit/index.ts';
 import type { Figures } from './figures.ts';
 import { HttpTrial } from './http-trial.ts';
+import { consistencyOf } from './messages.ts';
 import type { Options } from './options.ts';
 import { type SharedFolder, type SharedSite, sharedFaults } from './shared-site.ts';
 
@@ -11,8 +12,8 @@ const CLIENTS = 12;
 const STRIKES = 4;
 
 export async function playShared(site: SharedSite, figures: Figures, options: Options) {
-  const { canary, families, minutes, seed } = options;
-  const trial = new HttpTrial(site, figures, seed, canary);
+  const { families, minutes, seed } = options;
+  const trial = new HttpTrial(site, figures, seed, consistencyOf(options));
   const random = new Random(seed, 'faults');
   const endMs = performance.now() + minutes * 60_000;
   // The faults of one folder follow each other, and those of different folders overlap.

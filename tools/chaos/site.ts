@@ -23,6 +23,7 @@ export interface SiteOptions {
   readonly figures: Figures;
   readonly isHttp: boolean;
   readonly hasNamespaces: boolean;
+  readonly hasLeases?: boolean;
 }
 
 export class Site {
@@ -49,7 +50,7 @@ export class Site {
   static async open(options: SiteOptions): Promise<Site> {
     const ids = Array.from({ length: options.members }, (_, at) => String.fromCharCode(97 + at));
     const site = new Site(ids, options.figures);
-    const { canary, hasNamespaces, isHttp } = options;
+    const { canary, hasLeases, hasNamespaces, isHttp } = options;
     if (hasNamespaces) site.namespaces = await Namespaces.create(ids);
     const { namespaces, root, secret } = site;
     await site.#prepare(options.families);
@@ -67,6 +68,7 @@ export class Site {
         routes,
         secret,
         canary,
+        hasLeases,
         isHttp,
         host: namespaces?.hostOf(id),
       };
@@ -161,6 +163,7 @@ export class Site {
   #hear(id: MemberId, said: Said): void {
     if (said.type === 'diverged') this.find(`${id}: state machines have diverged: ${said.text}`);
     if (said.type === 'ready') this.tell(`${id} is up`);
+    if (said.type === 'leased') this.#figures.leasedReads += said.reads;
     if (said.type !== 'leads') return;
     this.#figures.elections++;
     this.leader = id;

@@ -14,7 +14,11 @@ export interface Simulator {
 }
 
 export const SIMULATORS: Readonly<Record<string, Simulator>> = {
-  core: { purpose: 'the Raft core under all faults', smoke: 100, nightly: [[300]] },
+  core: {
+    purpose: 'the Raft core under all faults',
+    smoke: 100,
+    nightly: [[300], [300, '--leases']],
+  },
   disk: { purpose: 'whole nodes on disks that fail', smoke: 10, nightly: [[30]] },
   bootstrap: { purpose: 'growth, lost stores and recreated clusters', smoke: 0, nightly: [[30]] },
   'machine-mistakes': { purpose: "mistakes in a legacy machine's code", smoke: 2, nightly: [[24]] },
@@ -44,6 +48,7 @@ export const SIMULATORS: Readonly<Record<string, Simulator>> = {
       [20, '--profile', 'backups'],
       [10, '--profile', 'links'],
       [15, '--profile', 'regions'],
+      [15, '--profile', 'leases'],
       [20, '--profile', 'elections'],
       [20, '--profile', 'replacements'],
       [26, '--profile', 'gray'],

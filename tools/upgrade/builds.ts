@@ -20,6 +20,8 @@ export interface Build {
   readonly kvVersion: number;
   /** The kind of the defined machine in the release on this build. Default: legacy. */
   readonly mode?: 'legacy' | 'strict' | 'transactional';
+  /** Its processes keep reading by lease, and its members have read leases if they are new. */
+  readonly readsByLease?: boolean;
 }
 
 /** Imports an entry point of a build, such as `kv`, or `.` for the main one. */

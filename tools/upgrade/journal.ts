@@ -59,7 +59,24 @@ export interface Stage {
   readonly versions: Readonly<Record<Site, { readonly keys: number; readonly ledger: number }>>;
 }
 
-export type JournalLine = Call | Ending | Stage;
+/** The ledger's length, as a read or an append has returned it. The times are the host's. */
+export interface Sighting {
+  readonly type: 'sighting';
+  readonly process: string;
+  readonly site: Site;
+  readonly startMs: number;
+  readonly endMs: number;
+  readonly length: number;
+}
+
+/** How many reads a new member has answered by a read lease so far. */
+export interface LeaseCount {
+  readonly type: 'leases';
+  readonly process: string;
+  readonly reads: number;
+}
+
+export type JournalLine = Call | Ending | Stage | Sighting | LeaseCount;
 
 /** What one member has at the end. */
 export interface MemberState {

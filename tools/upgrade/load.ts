@@ -6,6 +6,8 @@ import type { ProcessSettings } from './messages.ts';
 import type { Service } from './open-service.ts';
 
 const PAUSE_MS = 150;
+/** Short enough for a member to keep its read lease. */
+const READ_PAUSE_MS = 15;
 const BURST = 24;
 const JOB_PERIOD_MS = 1000;
 /** A job whose process has lost its lock waits about 10 s for that lock to expire. */
@@ -28,7 +30,10 @@ export class Load {
     this.#service = service;
     const { ledger } = service;
     const steps: Step[] = [(stage) => this.#set('set', stage, SHARED)];
-    if (ledger) steps.push((stage) => this.#call('append', stage, (id) => ledger.append(id)));
+    if (ledger) {
+      const append = (id: string) => this.#sight(() => ledger.append(id));
+      steps.push((stage) => this.#call('append', stage, append));
+    }
     this.#steps = settings.build.age === 'old' ? steps : [...steps, ...this.#newSteps()];
   }
 
@@ -36,6 +41,7 @@ export class Load {
   start(): void {
     const { member, name } = this.#settings;
     if (member === undefined) for (const job of ['all', name]) this.#schedule(job);
+    if (this.#settings.build.readsByLease) void this.#keepReading();
     this.#running = (async () => {
       for (let turn = 0; !this.#isStopped; turn++) {
         await this.#steps[turn % this.#steps.length]?.(undefined);
@@ -55,6 +61,27 @@ export class Load {
     for (const step of [...this.#steps, ...jobs]) {
       for (let attempt = 1; attempt <= ATTEMPTS; attempt++) if (await step(stage)) break;
     }
+    const { build, journals, name, site } = this.#settings;
+    // The lone member of the other site proves nothing about leases.
+    if (build.age === 'old' || !build.readsByLease || site !== 'eu') return;
+    const reads = this.#service.node()?.metrics().counters.readsAnswered.lease ?? 0;
+    appendToJournal(journals, name, { type: 'leases', process: name, reads });
+  }
+
+  /** A read may fail, as during an election. */
+  async #keepReading(): Promise<void> {
+    const { ledger } = this.#service;
+    while (ledger && !this.#isStopped) {
+      const reading = this.#sight(() => ledger.size(undefined, { consistency: 'lease' }));
+      await Promise.allSettled([reading, setTimeout(READ_PAUSE_MS)]);
+    }
+  }
+
+  async #sight(call: () => Promise<number>): Promise<void> {
+    const { journals, name, site } = this.#settings;
+    const startMs = hostMs();
+    const seen = { length: await call(), startMs, endMs: hostMs() };
+    appendToJournal(journals, name, { type: 'sighting', process: name, site, ...seen });
   }
 
   #newSteps(): readonly Step[] {
@@ -147,6 +174,11 @@ export class Load {
   #nextId(): string {
     return `${this.#settings.name}.${++this.#lastId}`;
   }
+}
+
+/** All processes of a host share this clock. */
+function hostMs(): number {
+  return Number(process.hrtime.bigint()) / 1e6;
 }
 
 /** Makes all calls in one tick. */

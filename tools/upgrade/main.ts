@@ -10,10 +10,11 @@ import { type Build, buildCommit, describeBuild, LAST_RELEASE, REPOSITORY } from
 import { Deployment, MEMBERS } from './deployment.ts';
 import { type JournalLine, readJournals } from './journal.ts';
 import { endedCalls, judgeStages } from './judge.ts';
+import { judgeReads, leasedReads } from './judge-reads.ts';
 import { RollingUpgrade } from './rolling-upgrade.ts';
 
 const USAGE = `npm run upgrade -- [COMMIT | --built FOLDER] [--legacy | --transactional] \
-[--keep]
+[--leases] [--keep]
 
 Takes two sites and their workers from an earlier build to this one, with a step back on the way.
 Their defined machine is strict, or legacy if the earlier build has no strict machines.
@@ -23,6 +24,7 @@ Their defined machine is strict, or legacy if the earlier build has no strict ma
   --built FOLDER   a checkout that is built already, in place of COMMIT; it is only read
   --legacy         both releases have a legacy machine
   --transactional  the new release moves a legacy machine to transactional: true
+  --leases         the new members have read leases, and all processes keep reading by lease
   --keep           keeps the journals, logs and data of a run without findings too`;
 
 /** The version of KvMachine in the first release with strict machines. */
@@ -42,7 +44,17 @@ async function upgrade(folder: string, old: Build, current: Build): Promise<read
   await deployment.kill();
   const journal = readJournals(folder);
   printFigures(journal);
-  return [...judgeStages(journal), ...findings];
+  if (current.readsByLease) {
+    const { length } = journal.filter(({ type }) => type === 'sighting');
+    console.log(
+      `${length} answers were compared, ${leasedReads(journal)} or more by a read lease.`,
+    );
+  }
+  return [
+    ...judgeStages(journal),
+    ...(current.readsByLease ? judgeReads(journal) : []),
+    ...findings,
+  ];
 }
 
 function printFigures(journal: readonly JournalLine[]): void {
@@ -62,6 +74,7 @@ await runCommand(USAGE, async () => {
     options: {
       built: { type: 'string' },
       keep: { type: 'boolean' },
+      leases: { type: 'boolean' },
       legacy: { type: 'boolean' },
       transactional: { type: 'boolean' },
     },
@@ -85,7 +98,12 @@ await runCommand(USAGE, async () => {
     const from = isStrict ? 'strict' : 'legacy';
     const to = values.transactional ? 'transactional' : from;
     console.log(`From a ${from} machine to a ${to} one.`);
-    findings = await upgrade(folder, { ...old, mode: from }, { ...current, mode: to });
+    const both = { readsByLease: values.leases === true };
+    findings = await upgrade(
+      folder,
+      { ...old, ...both, mode: from },
+      { ...current, ...both, mode: to },
+    );
   } finally {
     if (findings.length > 0 || values.keep) console.log(`Journals, logs and data: ${folder}`);
     else rmSync(folder, { recursive: true, force: true });

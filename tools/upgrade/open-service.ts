@@ -12,7 +12,8 @@ import type { MemberSettings, ProcessSettings } from './messages.ts';
 type Library = typeof import('coxswain');
 
 interface Ledger {
-  append(id: string): Promise<unknown>;
+  append(id: string): Promise<number>;
+  size(input: undefined, options: { consistency: 'lease' }): Promise<number>;
   appendV2(id: string): Promise<unknown>;
   ids(input: undefined, options: { consistency: 'local' }): Promise<readonly string[]>;
 }
@@ -57,6 +58,7 @@ export async function openService(
     peerSecret: member.secret,
     replicate: SHARED,
     ...(build.age === 'new' && { node: { snapshot: { ...SNAPSHOT, keepBytes: 0 } } }),
+    ...(build.age === 'new' && build.readsByLease && { readLeaseMs: 100 }),
   };
   const cluster = await openCluster({ ...(role ?? { urls }), machines, logger });
   cluster.closed.catch(fail);
@@ -78,7 +80,7 @@ interface LedgerState {
 
 const state = (): LedgerState => ({ ids: [] });
 const append = ({ ids }: LedgerState, id: string) => ids.push(id);
-const queries = { ids: ({ ids }: LedgerState) => ids };
+const queries = { ids: ({ ids }: LedgerState) => ids, size: ({ ids }: LedgerState) => ids.length };
 
 function ledgerV1({ defineMachine }: Library, { mode }: Build) {
   const definition = { state, commands: { append }, queries };

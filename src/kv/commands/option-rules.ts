@@ -20,14 +20,13 @@ const FROM_ZERO: Rule = {
 };
 const LEASE: Rule = { accepted: 'the number of a lease', accepts: REVISION.accepts };
 
-const READ_OPTIONS: Rules = {
-  // The member that answers the read checks the level.
-  consistency: {
-    accepted: "a level such as 'linearizable'",
-    accepts: (value) => typeof value === 'string' || isPlainObject(value),
-  },
-  ...WAIT,
+/** The member that answers the read checks the level. */
+export const CONSISTENCY: Rule = {
+  accepted: "a level such as 'linearizable'",
+  accepts: (value) => typeof value === 'string' || isPlainObject(value),
 };
+
+const READ_OPTIONS: Rules = { consistency: CONSISTENCY, ...WAIT };
 export const LIST_OPTIONS: Rules = { revision: FROM_ZERO, ...READ_OPTIONS };
 export const GET_OPTIONS: Rules = { revision: FROM_ZERO, version: FROM_ZERO, ...READ_OPTIONS };
 export const HISTORY_OPTIONS: Rules = {

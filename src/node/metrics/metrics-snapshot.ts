@@ -121,6 +121,8 @@ export interface PeerMetrics {
   readonly silentMs: number;
   /** How far its wall clock is ahead of the leader's; 0 while that is unknown. */
   readonly clockOffsetMs: number;
+  /** Total time for which its read leases have delayed commits; undefined if it has held none. */
+  readonly leaseWaitMs?: number | undefined;
   /** Time from an append message to its acknowledgement. Repeated messages are not measured. */
   readonly replicationMs: HistogramSnapshot;
 }
@@ -271,7 +273,7 @@ function peersOf(state: RaftState, meter: Meter, nowMs: number): PeerMetrics[] {
   const { leading, log } = state;
   const peers: PeerMetrics[] = [];
   for (const [id, progress] of leading?.progress ?? []) {
-    const { contactMs, inflight, match, mode, sending, sent, wallOffsetMs } = progress;
+    const { contactMs, inflight, leaseWaitMs, match, mode, sending, sent, wallOffsetMs } = progress;
     const from = Math.max(match, log.base.index) + 1;
     const histogram = meter.core.peer(id)?.replicationMs ?? latencyHistogram();
     peers.push({
@@ -286,6 +288,7 @@ function peersOf(state: RaftState, meter: Meter, nowMs: number): PeerMetrics[] {
       snapshotStoredBytes: sending?.stored ?? 0,
       silentMs: Math.max(0, nowMs - contactMs),
       clockOffsetMs: wallOffsetMs,
+      ...(leaseWaitMs !== undefined && { leaseWaitMs }),
       replicationMs: histogram.snapshot(),
     });
   }

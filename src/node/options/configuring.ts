@@ -94,9 +94,9 @@ const checks: Checks = {
     checkObject('stall', given);
     return checkStall({ ...stall, ...defined(given) }, electionMinMs);
   },
-  lease: (given, { lease }) => {
+  lease: (given, { electionMinMs, lease }) => {
     checkObject('lease', given);
-    return checkLease({ ...lease, ...defined(given) });
+    return checkLease({ ...lease, ...defined(given) }, electionMinMs);
   },
   maxClockOffsetMs: checkMaxClockOffset,
   verifyEveryEntries: checkVerifyEvery,

@@ -13,6 +13,7 @@ const usage = `npm run sim -- OPTIONS
   --seed S [--trace]         replays one seed; with its trace, a line of JSON an event
   --minimize S               looks for the smallest run that fails as seed S does
   --minimize S --export NAME and writes it to test/scenarios/NAME.txt
+  --leases                   with any of these but --export: most calls are reads by read leases
   --canary                   with any of these: disks that forget what they confirmed`;
 
 const options = {
@@ -24,6 +25,7 @@ const options = {
   trace: { type: 'boolean' },
   minimize: { type: 'string' },
   export: { type: 'string' },
+  leases: { type: 'boolean' },
   canary: { type: 'boolean' },
 } as const;
 
@@ -31,7 +33,7 @@ function main(): number {
   const { values } = parseArgs({ options });
   const numberOf = (name: 'seeds' | 'from' | 'minutes' | 'seed' | 'minimize') =>
     wholeNumber(name, values[name]);
-  const canary = values.canary === true;
+  const mode = { canary: values.canary === true, leases: values.leases === true };
   for (const name of ['seeds', 'minutes'] as const) {
     if (numberOf(name) === 0) throw new UsageError(`--${name} is 0: that searches nothing`);
   }
@@ -47,6 +49,7 @@ function main(): number {
   }
   if (values.trace === true && seed === undefined) throw new UsageError('--trace needs --seed');
   if (values.export !== undefined) {
+    if (mode.leases) throw new UsageError('a scenario has no read leases');
     if (smaller === undefined) throw new UsageError('--export needs --minimize');
     if (!/^[a-z0-9]+(-[a-z0-9]+)*$/.test(values.export)) {
       throw new UsageError(`--export is ${values.export}; accepted: a name such as lost-vote`);
@@ -57,15 +60,15 @@ function main(): number {
   }
   if (values.only !== undefined) {
     const chosen = wholeNumbers('only', values.only);
-    return Math.max(...chosen.map((each) => replaySeed({ seed: each, canary }, false)));
+    return Math.max(...chosen.map((each) => replaySeed({ seed: each, ...mode }, false)));
   }
-  if (seed !== undefined) return replaySeed({ seed, canary }, values.trace === true);
-  if (smaller !== undefined) return shrinkSeed({ seed: smaller, canary }, values.export);
+  if (seed !== undefined) return replaySeed({ seed, ...mode }, values.trace === true);
+  if (smaller !== undefined) return shrinkSeed({ seed: smaller, ...mode }, values.export);
   const minutes = numberOf('minutes');
   const seeds = numberOf('seeds') ?? (minutes === undefined ? 200 : Number.POSITIVE_INFINITY);
   const from = numberOf('from') ?? Math.floor(Date.now() / 1000) * 1000;
   if (from > Number.MAX_SAFE_INTEGER - 1e12) throw new UsageError('--from is too large');
-  return searchSeeds({ from, seeds, minutes: minutes ?? Number.POSITIVE_INFINITY, canary });
+  return searchSeeds({ from, seeds, minutes: minutes ?? Number.POSITIVE_INFINITY, ...mode });
 }
 
 await runCommand(usage, main);

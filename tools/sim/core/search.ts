@@ -10,18 +10,19 @@ interface Search {
   readonly seeds: number;
   readonly minutes: number;
   readonly canary: boolean;
+  readonly leases: boolean;
 }
 
 /** Returns the exit code: 1 when a seed failed. */
-export function searchSeeds({ canary, from, minutes, seeds }: Search): number {
+export function searchSeeds({ canary, from, leases, minutes, seeds }: Search): number {
   const started = performance.now();
   const total = { seeds: 0, events: 0, simulatedMs: 0, faults: 0, failed: 0 };
-  const clients = { acknowledged: 0, calls: 0, undecided: 0 };
+  const clients = { acknowledged: 0, calls: 0, undecided: 0, leased: 0 };
   const marks = new Map<string, number>();
   let said = started;
   const seconds = () => (performance.now() - started) / 1000;
   while (total.seeds < seeds && seconds() < minutes * 60 && total.failed < MAX_FAILURES) {
-    const chosen = { seed: from + total.seeds, canary };
+    const chosen = { seed: from + total.seeds, canary, leases };
     const report = simulate(optionsOf(chosen));
     total.seeds++;
     total.events += report.events;
@@ -29,6 +30,7 @@ export function searchSeeds({ canary, from, minutes, seeds }: Search): number {
     clients.acknowledged += report.acknowledged;
     clients.calls += report.history.length;
     if (report.verdict === 'undecided') clients.undecided++;
+    clients.leased += report.marks.get('a lease read succeeds') ?? 0;
     total.faults += report.faults.length;
     for (const label of report.marks.keys()) marks.set(label, (marks.get(label) ?? 0) + 1);
     if (report.violation !== undefined) {
@@ -45,6 +47,7 @@ export function searchSeeds({ canary, from, minutes, seeds }: Search): number {
   console.log(`${total.events} events (${rate}/s), ${hours.toFixed(2)} cluster-hours`);
   console.log(`${total.faults} faults, ${clients.acknowledged} commands acknowledged and checked`);
   console.log(`${clients.calls} calls of clients, ${clients.undecided} histories undecided`);
+  if (leases) console.log(`${clients.leased} reads were answered by a lease`);
   console.log('situations, and the number of seeds in which they occurred:');
   for (const label of expectedMarks) {
     console.log(`  ${String(marks.get(label) ?? 0).padStart(6)}  ${label}`);

@@ -12,22 +12,24 @@ import {
   traceTo,
 } from '../../../src/testkit/simulator/index.ts';
 import { commit } from '../commit.ts';
+import { drawLeasePlan, readRegisters } from './lease-plans.ts';
 import { NoScriptError, scriptOf } from './script.ts';
 
 /** `canary`: the disks forget what they have confirmed. */
 export interface Chosen {
   readonly seed: number;
   readonly canary: boolean;
+  readonly leases: boolean;
 }
 
 const LAST_LINES = 50;
 /** The chance, at each crash, that the last durable entry is lost. */
 const AMNESIA = 0.5;
 
-export function optionsOf({ canary, seed }: Chosen) {
-  const plan = drawPlan(seed);
+export function optionsOf({ canary, leases, seed }: Chosen) {
+  const plan = leases ? drawLeasePlan(seed) : drawPlan(seed);
   const lying = { ...plan, disk: { ...plan.disk, amnesia: AMNESIA } };
-  return { ...registers, seed, plan: canary ? lying : plan };
+  return { ...(leases ? readRegisters : registers), seed, plan: canary ? lying : plan };
 }
 
 type Options = ReturnType<typeof optionsOf> & { readonly only?: Only };
@@ -74,8 +76,8 @@ export function shrinkSeed(chosen: Chosen, name: string | undefined): number {
 }
 
 export function printFailure(chosen: Chosen, { plan, violation }: RunReport): void {
-  const { canary, seed } = chosen;
-  const flag = canary ? ' --canary' : '';
+  const { canary, leases, seed } = chosen;
+  const flag = (canary ? ' --canary' : '') + (leases ? ' --leases' : '');
   console.log(
     `\nseed ${seed} FAILED in the phase '${violation?.phase}', at ${violation?.atMs} ms:`,
   );

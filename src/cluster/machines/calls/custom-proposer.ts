@@ -5,13 +5,14 @@
 
 import type {
   Clock,
+  Consistency,
   Proposed,
   Proposer,
   ReadOptions,
   WaitOptions,
 } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
-import { pause, whenAborted } from '../../../host/index.ts';
+import { pause, whenAborted, withConsistency } from '../../../host/index.ts';
 import { DESCRIBE, type MachineCall, type MachineReply } from '../../../machines/defined/index.ts';
 import type { QueryFeed, WatchableProposer } from '../../../machines/live-queries/index.ts';
 import type { ClusterProposer, MachineVersions } from '../core/commands.ts';
@@ -29,6 +30,8 @@ export class CustomProposer
   queryFeed: QueryFeed | undefined;
   /** The timeout of a call that has none of its own, if that is known. */
   requestTimeoutMs: number | undefined;
+  /** The consistency of a read that has none of its own. */
+  consistency: Consistency | undefined;
   readonly #machine: string;
   readonly #proposer: ClusterProposer & { readonly isWithinMachine?: boolean };
   readonly #clock: Clock;
@@ -84,7 +87,8 @@ export class CustomProposer
     return this.#proposer.propose(command, options) as Promise<Proposed<MachineReply>>;
   };
 
-  read(call: MachineCall, options?: ReadOptions): Promise<MachineReply> {
+  read(call: MachineCall, given?: ReadOptions): Promise<MachineReply> {
+    const options = withConsistency(given, this.consistency);
     if (!this.#isActive) return this.awaitMachine(options).then((left) => this.read(call, left));
     const query = { type: 'machine', machine: this.#machine, call } as const;
     const startMs = this.#clock.now();

@@ -33,6 +33,7 @@ class Bench {
     this.reads = new Reads<string, string>({
       state: member.state,
       replayTo: 0,
+      leased: { isOn: false, isWanted: false, begin: () => 'ask', takeWantedMs: () => undefined },
       options: { stateMachine: {} },
       fence: new Fence(),
       clock: {

@@ -6,6 +6,7 @@ import {
   type GivenContext,
   LargeMap,
   type MessageDone,
+  type ReadOptions,
 } from '../../../../src/index.ts';
 
 export interface Build {
@@ -51,6 +52,7 @@ export interface ShopCalls {
   order(order: NewOrder): Promise<number>;
   keep(secret: string): Promise<void>;
   erase(secret: string): Promise<void>;
+  place(id: string, options: ReadOptions): Promise<number | undefined>;
   contents(): Promise<ShopContents>;
   readonly count: { watch(): AsyncIterable<number> };
 }
@@ -132,7 +134,8 @@ function dataOf({ hasIndex, hasReleases }: ShopParts, version: number): object {
       : undefined,
     recent: recent && Array.from(recent.range({ index, gt: 0 }), ([, { place }]) => place),
   });
-  return { state, queries: { contents, count: ({ count }: Shop) => count } };
+  const place = ({ orders }: Shop, id: string) => orders.get(id)?.place;
+  return { state, queries: { contents, place, count: ({ count }: Shop) => count } };
 }
 
 function stepsOf({ build, onStep, trueMs }: ShopParts): object {

@@ -1,5 +1,6 @@
 // What each process does with the features of the plan. It only records what happens.
 import type { Cluster, HandlerContext, OwnMachines } from '../../../../src/cluster/index.ts';
+import type { ReadOptions } from '../../../../src/contracts/index.ts';
 import { CoxswainError } from '../../../../src/errors.ts';
 import { whenAborted } from '../../../../src/host/index.ts';
 import { type Addition, type Call, failureOf, type History, NEVER, type Turn } from '../history.ts';
@@ -18,6 +19,9 @@ const JOB_EVERY_MS = 5000;
 /** Turns are long enough for a queue to form. */
 const TURN_MS = 500;
 const LONG_TURNS_MS = [TURN_MS, 25_000];
+/** The pause between two calls during a rush, and between two looks for one. */
+const RUSH_MS = { during: 12, before: 100 };
+const BY_LEASE = { consistency: 'lease' } as const;
 const TTL_MS = 20_000;
 /** With these errors, a call of the simulation would test nothing. */
 const MISTAKES: readonly CoxswainError['code'][] = [
@@ -56,6 +60,7 @@ export class Workload {
     if (world.has('locks')) this.#takeLocks();
     if (world.has('jobs')) this.#runJob();
     if (world.has('outbox')) this.#consume();
+    if (world.has('read-leases')) void this.#rush(shop);
   }
 
   async order(
@@ -77,9 +82,30 @@ export class Workload {
   }
 
   /** Reads the latest key that was confirmed to any process. */
-  async #read(): Promise<void> {
+  async #read(options?: ReadOptions): Promise<void> {
     const id = this.#history.confirmed('write').at(-1)?.id;
-    if (id !== undefined) await this.#record('read', id, this.#cluster.keys('work').get(id));
+    if (id !== undefined)
+      await this.#record('read', id, this.#cluster.keys('work').get(id, options));
+  }
+
+  async #readOrder(shop: ShopCalls): Promise<void> {
+    const id = this.#history.confirmed('order').at(-1)?.id;
+    if (id !== undefined) await this.#record('read', id, shop.place(id, BY_LEASE));
+  }
+
+  /** It waits for no answer, since a read that hangs must not keep back one that would be stale. */
+  async #rush(shop: ShopCalls | undefined): Promise<void> {
+    const process = this.#process;
+    const call = () => {
+      const isOrder = shop !== undefined && process.loop.random() < 0.5;
+      if (process.loop.random() < 0.15) return isOrder ? this.order() : this.#write();
+      return isOrder ? this.#readOrder(shop) : this.#read(BY_LEASE);
+    };
+    while (!this.#cluster.signal.aborted) {
+      const isRush = this.#world.now < this.#world.rushUntilMs;
+      if (isRush) void call().catch(ignoreFailedCall);
+      await process.wait(RUSH_MS[isRush ? 'during' : 'before']);
+    }
   }
 
   async #record(kind: Call['kind'], id: string, result: Promise<unknown>): Promise<void> {

@@ -8,7 +8,9 @@ import { isRolledBack, mayBeLost } from './excuses.ts';
 export function* confirmedIsKept(history: History): Iterable<Finding> {
   const { calls, finalState } = history;
   for (const { host, id, outcome, startMs } of calls) {
-    const write = outcome === 'absent' && history.confirmed('write').find((each) => each.id === id);
+    const write =
+      outcome === 'absent' &&
+      calls.find((each) => each.id === id && each.kind !== 'read' && each.outcome === 'confirmed');
     if (write && !mayBeLost(history, write)) {
       yield ['stale read', `${host} misses ${id} at ${seconds(startMs)}`];
     }

@@ -3,6 +3,7 @@ import { Random } from '../../../../src/testkit/simulator/plan/random.ts';
 import { ACTIONS, CLUSTER_WIDE, type Kind, type PlannedEvent } from '../plans/plan.ts';
 import { describeEvent } from '../plans/plan-text.ts';
 import type { Host } from '../world/host.ts';
+import { READ_LEASE_MS } from '../world/member-options.ts';
 import type { World } from '../world/world.ts';
 import { DAMAGE_HANDLERS } from './damage.ts';
 import { FAULT_HANDLERS } from './faults.ts';
@@ -45,6 +46,11 @@ export class Storm {
     if (event.waits) {
       this.#latest = (await world.nextUnusualLine(LINE_WAIT_MS)) ?? this.#latest;
       await world.wait(lagMs);
+    }
+    if (world.has('read-leases')) {
+      // The event must meet leases that are held, and writes that their holders could miss.
+      world.rushUntilMs = world.now + 4 * READ_LEASE_MS;
+      await world.wait(1.5 * READ_LEASE_MS);
     }
     const isAction = kind in ACTIONS;
     const isWide = CLUSTER_WIDE.includes(kind);

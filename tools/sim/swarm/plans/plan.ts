@@ -34,6 +34,7 @@ export const FEATURES = [
   'damaged-backup',
   'writes-after-restore',
   'preferred-leaders',
+  'read-leases',
 ] as const;
 
 const PLAIN = [''] as const;
@@ -129,6 +130,7 @@ export const BY_PROFILE_ONLY: readonly (Feature | Kind)[] = [
   'narrow-links',
   'false-arrivals',
   'preferred-leaders',
+  'read-leases',
 ];
 
 /** The members that the feature `preferred-leaders` names. */

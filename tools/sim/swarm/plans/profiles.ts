@@ -216,11 +216,44 @@ const CHOICES = {
     targets: ['leader', 'leader', 'follower'],
     durationsMs: [3000, 20_000, 50_000],
   },
+  leases: {
+    ...NARROW,
+    sizes: [3, 3, 3, 5],
+    always: ['read-leases', 'machine'],
+    often: ['latency', 'workers', 'index'],
+    required: [['isolate', 'cut-link']],
+    kinds: [
+      'crash',
+      'restart',
+      'freeze',
+      'isolate',
+      'lossy-network',
+      'false-arrivals',
+      'slow-disk',
+      'hung-disk',
+      'stuck-machine',
+      'clock-step',
+      'transfer-to',
+      'add-member',
+      'remove-member',
+      'release',
+    ],
+    eventCount: [2, 4],
+    targets: ['leader', 'follower', 'follower', 'same'],
+    durationsMs: [100, 100, 1000, 3000],
+    stormMs: 6000,
+  },
 } satisfies Record<string, Choices>;
 
 export type Profile = keyof typeof CHOICES | 'gray';
 export const PROFILES = [...Object.keys(CHOICES), 'gray'] as readonly Profile[];
-export const BY_NAME_ONLY: readonly Profile[] = ['replacements', 'elections', 'links', 'regions'];
+export const BY_NAME_ONLY: readonly Profile[] = [
+  'replacements',
+  'elections',
+  'links',
+  'regions',
+  'leases',
+];
 /** Another profile here would change the profile of most seeds. */
 const IN_TURN = PROFILES.filter((profile) => !BY_NAME_ONLY.includes(profile));
 

@@ -30,7 +30,10 @@ export interface WorldSetup {
   readonly clock?: ManualClock;
   readonly workerIds?: readonly string[];
   /** Replaces all tuning of the members. */
-  readonly member?: Pick<ClusterOptions, 'node' | 'replaceAfterMs' | 'snapshotParts'>;
+  readonly member?: Pick<
+    ClusterOptions,
+    'node' | 'readLeaseMs' | 'replaceAfterMs' | 'snapshotParts'
+  >;
   /** How long the next request or response of a worker is under way. */
   readonly workerDelayMs?: () => number;
   readonly onLog?: (line: LogLine) => void;
@@ -57,6 +60,8 @@ export class Environment {
   readonly trace: string[] = [];
   /** While this is above 0, the application makes no calls. */
   idleness = 0;
+  /** Until then, the application reads and writes often enough to hold read leases. */
+  rushUntilMs = 0;
   /** How far all wall clocks have been set ahead for good. */
   lastingOffsetMs = 0;
   readonly #listeners = new Set<(host: string) => void>();

@@ -9,6 +9,7 @@ export const BACKUP_EVERY_MS = 20_000;
 export const LOG_EVERY_MS = 2000;
 export const SCRUB_EVERY_MS = 4000;
 export const MIN_FREE_BYTES = 4 * 1024 ** 2;
+export const READ_LEASE_MS = 100;
 const DAY_MS = 86_400_000;
 
 const SHORT_LOG = { keepEntries: 5, keepBytes: 0, chunkBytes: 4096 };
@@ -42,6 +43,7 @@ export function memberOptions(world: Environment, id: string, loop: EventLoop): 
 function tuningOf(world: Environment): NonNullable<WorldSetup['member']> {
   return {
     replaceAfterMs: world.has('quick-replace') ? 1000 : undefined,
+    readLeaseMs: world.has('read-leases') ? READ_LEASE_MS : undefined,
     snapshotParts: world.has('snapshot-parts') ? 4 : 1,
     node: {
       minFreeBytes: MIN_FREE_BYTES,
