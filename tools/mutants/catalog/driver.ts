@@ -175,8 +175,8 @@ export const DRIVER: readonly Mutant[] = [
     edits: [
       {
         file: APPLIER,
-        find: 'if (this.#mayQuery()) return begin();',
-        replace: "if (this.#mayQuery() || this.#is('applying')) return begin();",
+        find: 'if (this.mayQuery()) return begin();',
+        replace: "if (this.mayQuery() || this.#is('applying')) return begin();",
       },
     ],
   },

@@ -89,7 +89,7 @@ export const DURABILITY: readonly Mutant[] = [
       },
       {
         file: FOLLOWING,
-        find: '    match: Math.min(following.verified, log.durable),',
+        find: '    match: matchOf(state),',
         replace: '    match: following.verified,',
       },
     ],
@@ -101,7 +101,7 @@ export const DURABILITY: readonly Mutant[] = [
     edits: [
       {
         file: FOLLOWING,
-        find: '    match: Math.min(following.verified, log.durable),',
+        find: '    match: matchOf(state),',
         replace: '    match: following.verified,',
       },
     ],
@@ -113,7 +113,7 @@ export const DURABILITY: readonly Mutant[] = [
     edits: [
       {
         file: FOLLOWING,
-        find: 'match: known ? Math.min(following.verified, log.durable) : 0,',
+        find: 'match: known ? matchOf(state) : 0,',
         replace: 'match: known ? following.verified : 0,',
       },
     ],
@@ -125,8 +125,8 @@ export const DURABILITY: readonly Mutant[] = [
     edits: [
       {
         file: 'src/raft/replication.ts',
-        find: 'id === state.id ? log.durable : (leading.progress.get(id)?.match ?? 0),',
-        replace: 'id === state.id ? log.last : (leading.progress.get(id)?.match ?? 0),',
+        find: 'countable(state, log.durable)',
+        replace: 'countable(state, log.last)',
       },
     ],
   },

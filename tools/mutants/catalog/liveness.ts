@@ -45,9 +45,8 @@ export const LIVENESS: readonly Mutant[] = [
       },
       {
         file: RAFT,
-        find: 'return isWaiting ? state.electionDueMs : Number',
-        replace: `const waits = isWaiting && state.role !== 'candidate';
-  return waits ? state.electionDueMs : Number`,
+        find: 'isWaiting ? state.electionDueMs',
+        replace: "isWaiting && state.role !== 'candidate' ? state.electionDueMs",
       },
     ],
   },

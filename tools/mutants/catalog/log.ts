@@ -113,8 +113,8 @@ export const LOG: readonly Mutant[] = [
     edits: [
       {
         file: FOLLOWING,
-        find: '    match: Math.min(following.verified, log.durable),',
-        replace: '    match: log.durable,',
+        find: '    match: matchOf(state),',
+        replace: '    match: state.log.durable,',
       },
     ],
   },
@@ -125,8 +125,8 @@ export const LOG: readonly Mutant[] = [
     edits: [
       {
         file: FOLLOWING,
-        find: 'match: known ? Math.min(following.verified, log.durable) : 0,',
-        replace: 'match: known ? log.durable : 0,',
+        find: 'match: known ? matchOf(state) : 0,',
+        replace: 'match: known ? state.log.durable : 0,',
       },
     ],
   },

@@ -121,10 +121,10 @@ export const MEMBERSHIP: readonly Mutant[] = [
     edits: [
       {
         file: 'src/raft/replication.ts',
-        find: '  const reached = committedIndex(state.config, (id) =>',
+        find: '  const stored = committedIndex(state.config, (id) =>',
         replace: `  const { learners, outgoing, voters } = state.config;
   const all = { voters: [...voters, ...learners], outgoing };
-  const reached = committedIndex(all, (id) =>`,
+  const stored = committedIndex(all, (id) =>`,
       },
     ],
   },
