@@ -72,6 +72,8 @@ export function keyPlans(sizes: readonly number[], smoke: boolean): readonly Key
 export function comparisonPlan(keys: number, smoke: boolean): readonly KeyStep[] {
   const outlines: readonly Outline[] = [
     ...onlySets(2),
+    // A snapshot of the load before would otherwise count for a few thousand sets.
+    ['preparation', 'leader', 'set', 1, 2],
     ['warm', 'leader', 'set', 1, 1],
     ['warm', 'leader', 'get', 64, 1],
     ['warm', 'follower', 'set', 64, 1],
