@@ -36,6 +36,9 @@ const commands = {
     return enqueue('mail', { to: 'ann' });
   }),
   clear: command(({ issues }) => issues.clear()),
+  grow: command((_, by: number = 1) => by),
+  shrink: command((_, by?: number) => by),
+  remind: command((_, __, { after }) => after(1, 'close', 'a')),
   drop: { ...command(z.string(), ({ issues }, id) => issues.delete(id)), whenFull: true },
   touch: { since: 2, whenFull: true, run: command((_, id: string) => id) },
 };
@@ -70,6 +73,12 @@ declare const calls: CallsOf<typeof Tracker>;
 expectTypeOf(calls.open('1')).toEqualTypeOf<Promise<string>>();
 expectTypeOf(calls.clear()).toEqualTypeOf<Promise<void>>();
 expectTypeOf(calls.undated()).toEqualTypeOf<Promise<number>>();
+expectTypeOf(calls.grow()).toEqualTypeOf<Promise<number>>();
+void [calls.grow(2), calls.shrink(), calls.shrink(2), calls.remind()];
+// @ts-expect-error: the input is a number
+void calls.grow('2');
+// @ts-expect-error: the input has no default
+void calls.touch();
 // @ts-expect-error: the schema takes a string
 void calls.drop(1);
 

@@ -22,9 +22,7 @@ export type ContextWith<Timers, Messages> = GivenContext<
  * @category Inferred types
  */
 export interface FunctionBuilder<S, Context> {
-  <R, In = undefined>(
-    run: (state: S, input: In, context: Context) => R,
-  ): (state: S, input: In, context: Context) => R;
+  <F extends (state: S, input: never, context: Context) => unknown>(run: F): F;
   <In, Out, R>(
     input: StandardSchema<In, Out>,
     run: (state: S, input: Out, context: Context) => R,
