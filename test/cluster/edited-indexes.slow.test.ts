@@ -70,7 +70,10 @@ test('an edited unique index refuses duplicates by the fields of the leader', as
 test('null drops an index, and a rollback brings it back', async () => {
   const { box, declare, failureOf, run, said } = await openTracker('org');
   await declare(null);
-  expect((await failureOf(box('a').list(OF_2))).message).toMatch(/is unknown/);
+  for (const call of [box('a').list, box('a').find]) {
+    expect((await failureOf(call(OF_2))).message).toMatch(/is unknown.* declared as null/);
+    expect((await failureOf(call({ index: 'other' }))).message).toMatch(/Declare it in state$/);
+  }
   expect((await failureOf(box('a').redefine(['parent', 'org']))).message).toMatch(/as null/);
   expect(said(/not declared/)).toEqual([]);
   await declare('org');

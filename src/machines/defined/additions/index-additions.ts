@@ -177,6 +177,12 @@ export class IndexAdditions implements IndexGuard {
     return prepared?.isBuilt === false ? new NotCreated(gap.title, true) : prepared?.index;
   }
 
+  adviceOn(field: string | null, name: string | null): string {
+    return find(this.#declared.dropped, field, name)
+      ? 'It is declared as null, which drops it. Read another index, or declare its fields again'
+      : 'Declare it in state';
+  }
+
   pendingUnique(field: string | null): readonly (string | null)[] {
     if (this.#gaps.length === 0) return NONE;
     const gaps = this.#gaps.filter((gap) => gap.field === field && gap.index[2]);
