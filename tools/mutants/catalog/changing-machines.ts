@@ -94,8 +94,78 @@ const ADDITIONS: readonly Row[] = [
   ],
 ];
 
+const EDITED_INDEXES: readonly Row[] = [
+  [
+    'edited-index-stays',
+    'an edited index goes on answering by its old fields',
+    'src/machines/defined/additions/index-declarations.ts',
+    "? 'redefined' : 'edited'",
+    "? 'redefined' : 'redefined'",
+  ],
+  [
+    'redefined-index-is-replaced',
+    'the leader undoes the redefinition of an index by a command',
+    'src/machines/defined/additions/index-declarations.ts',
+    "this.has(declared, 'redefined')",
+    'false',
+  ],
+  [
+    'rollback-removes-unique',
+    'after a rollback, an index accepts duplicates again',
+    'src/machines/defined/additions/index-declarations.ts',
+    '!(removesUnique && found[2])',
+    '(isUnique || !found[2])',
+  ],
+  [
+    'query-reads-the-leaders-index',
+    'during a rollout, a query reads the index that another build declares',
+    'src/machines/defined/additions/index-additions.ts',
+    'gap === undefined || gap.isReadable',
+    'gap === undefined || gap.found',
+  ],
+];
+
+const DEFAULTS: readonly Row[] = [
+  [
+    'index-answers-before-its-defaults',
+    'an index on a new field misses the rows that the rewrite has not reached',
+    'src/machines/defined/recorder/store-draft.ts',
+    'this.#defaults?.unfilled(index)',
+    'undefined',
+  ],
+  [
+    'duplicate-of-a-lacking-row',
+    'a unique index accepts the duplicate of a row that still lacks its default',
+    'src/machines/defined/additions/table-rewrite.ts',
+    'index.hasNewFields(entry, 0, filled)',
+    'false',
+  ],
+  [
+    'blocking-row-cannot-be-repaired',
+    'the row that blocks a rewrite cannot be changed until that rewrite ends',
+    'src/machines/defined/additions/table-rewrite.ts',
+    'decodeKey(entry, 0) === this.#refused?.key',
+    'false',
+  ],
+  [
+    'rewrite-ignores-constraints',
+    'a default is stored in a row whose constraint refuses it',
+    'src/machines/defined/additions/table-rewrite.ts',
+    'for (const key of keys) check(key);',
+    '',
+  ],
+  [
+    'rewrite-ignores-the-quota',
+    'defaults are stored although the machine is full',
+    'src/machines/defined/additions/table-rewrite.ts',
+    ' || this.#fullQuota !== undefined',
+    '',
+  ],
+];
+
 export const CHANGING_MACHINES: readonly Mutant[] = [
   ...fromRows('docs/guide/transactional.md', STRICT),
   ...fromRows('docs/guide/changing-large-machines.md', LARGE),
-  ...fromRows('docs/guide/changing-machines.md', ADDITIONS),
+  ...fromRows('docs/guide/changing-machines.md', [...ADDITIONS, ...EDITED_INDEXES]),
+  ...fromRows('docs/guide/changing-rows.md', DEFAULTS),
 ];
