@@ -160,7 +160,8 @@ export class MachineFiles implements MachineArchive {
     this.#warned.add(machine);
     const message =
       `migrate of the machine '${machine}' has changed, but version ${version} is already ` +
-      'active, so it does not run on this data. If the stored rows need that change, write a ' +
+      'active, so it does not run again. If this release corrects a refused migration, another ' +
+      'member may have run the new code. Otherwise, if the rows need that change, write a ' +
       'new version';
     this.#logger.warn({ machine, version }, message);
   }
