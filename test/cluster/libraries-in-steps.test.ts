@@ -3,11 +3,11 @@ import { defineMachine, LargeMap } from 'coxswain';
 import { expect, test } from 'vitest';
 import { releasing } from '../support/cluster/releasing.ts';
 
-test('a step that creates a promise once runs again, with its original input', async () => {
+test('a step that creates a promise in two runs passes in the third, with its original input', async () => {
   let runs = 0;
   const note = ({ seen }, input) => {
     seen.push(++input.count);
-    if (++runs % 2 === 1) void Promise.resolve();
+    if (++runs % 3 !== 0) void Promise.resolve();
   };
   const Traced = defineMachine({
     strict: true,
@@ -30,9 +30,11 @@ test('a step that creates a promise once runs again, with its original input', a
   expect(await run(box('a').seen())).toEqual([1, 11, 21]);
 });
 
+const frozenSet = (add) =>
+  Object.freeze(Object.defineProperty(new Set(['admin']), 'add', { value: add }));
+
 function usersWith(mode, add: unknown = () => undefined) {
-  const roles = () =>
-    Object.freeze(Object.defineProperty(new Set(['admin']), 'add', { value: add }));
+  const roles = () => frozenSet(add);
   return defineMachine({
     ...mode,
     ...(mode.previous && { migrate: ({ small }) => void small.set('ann', { roles: roles() }) }),
@@ -59,4 +61,11 @@ test.each([
 ])('a frozen Set with a property is refused %s', async (_, machine) => {
   const { box, failureOf } = await releasing(machine, { size: 1 });
   expect((await failureOf(box('a').put('large'))).message).toMatch(/has the property "add"/);
+});
+
+test('a call takes a Set that immer has frozen', async () => {
+  const commands = { size: (_, { roles }) => roles.add('guest').size };
+  const machine = defineMachine({ strict: true, state: () => ({}), commands });
+  const { box, run } = await releasing(machine, { size: 1 });
+  expect(await run(box('a').size({ roles: frozenSet(() => undefined) }))).toBe(2);
 });

@@ -10,7 +10,7 @@ import type { Packr as Packer } from 'msgpackr';
 import { Packr } from 'msgpackr/pack';
 import type { Codec, MachineCodec } from '../../contracts/index.ts';
 import { survives } from './check-extensions.ts';
-import { escapeValue, UnsupportedValue } from './escape-value.ts';
+import { type EscapeOptions, escapeValue, UnsupportedValue } from './escape-value.ts';
 import { unescapeValue } from './escapes.ts';
 
 const DIRECT = 1;
@@ -28,8 +28,8 @@ const graphs: Packer = /* @__PURE__ */ new Packr({ ...OPTIONS, structuredClone: 
  * Throws `UnsupportedValue`, with a path that begins with `root`. A read-only value is decoded as
  * an ordinary one, unless it is refused.
  */
-export function encodeValue(value: unknown, root: string, refusesReadOnly = false): Uint8Array {
-  const escaped = escapeValue(value, root, refusesReadOnly);
+export function encodeValue(value: unknown, root: string, options?: EscapeOptions): Uint8Array {
+  const escaped = escapeValue(value, root, options);
   for (const name of escaped.extensible ?? []) {
     if (survives(trees, name)) continue;
     throw new UnsupportedValue(

@@ -101,7 +101,7 @@ export interface MachineDescription {
 /** Throws ERR_COMMAND_ENCODING. */
 export function callOf(name: string, since: number, input: unknown, machine?: string): MachineCall {
   try {
-    return [name, since, wrap(input, 'input')];
+    return [name, since, wrap(input, 'input', true)];
   } catch (error) {
     if (!(error instanceof UnsupportedValue)) throw error;
     const details = { outcome: 'not-applied', cause: error } as const;
@@ -197,9 +197,9 @@ export function isCall(value: unknown): value is MachineCall {
 }
 
 /** Returns a plain value that shares nothing with `value`. Throws `UnsupportedValue`. */
-export function wrap(value: unknown, root: string): unknown {
+export function wrap(value: unknown, root: string, allowsGuards: boolean = false): unknown {
   const copy = plainCopy(value);
-  return copy === NOT_PLAIN ? encodeValue(value, root) : copy;
+  return copy === NOT_PLAIN ? encodeValue(value, root, { allowsGuards }) : copy;
 }
 
 /** Returns a value that the state may keep and change. Throws for what `wrap` did not return. */
