@@ -241,6 +241,10 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A>, Watcha
     return digest !== undefined && (matches(this.#link.token) || matches(this.#rereadToken?.()));
   }
 
+  get closeSignal(): AbortSignal {
+    return this.#ended.signal;
+  }
+
   outage(): string | undefined {
     return this.#link.outage;
   }

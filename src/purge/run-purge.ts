@@ -2,7 +2,7 @@
 // for the report of every member. It needs only a proposer, so it outlasts the loss of a member.
 import type { Clock, WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { pause, withDeadline } from '../host/index.ts';
+import { pauseCall, withDeadline } from '../host/index.ts';
 import { type KvProposer, type KvResult, refusalError } from '../kv/index.ts';
 import {
   ask,
@@ -149,14 +149,20 @@ class PurgeRun {
       if (hopeless)
         throw new CoxswainError(hopeless.code, hopeless.message, { outcome: 'unknown' });
       this.#waitsFor = `${late.join(', ')}. A member that is down finishes when it starts again`;
-      await pause(this.#clock, POLL_MS, signal);
+      await this.#pause(POLL_MS, signal);
     }
+  }
+
+  #pause(ms: number, signal: AbortSignal): Promise<void> {
+    return pauseCall(this.#proposer, this.#clock, ms, signal).catch((cause: CoxswainError) => {
+      throw this.#hasBegun ? new CoxswainError(cause.code, cause.message, unknown(cause)) : cause;
+    });
   }
 
   /** Outlasts elections, and the start of the member. */
   async #status(signal: AbortSignal, keys?: readonly string[]): Promise<PurgeStatus> {
     const query: PurgeQuery = { type: 'purge-status', ...(keys && { keys }) };
-    for (; ; await pause(this.#clock, POLL_MS, signal)) {
+    for (; ; await this.#pause(POLL_MS, signal)) {
       signal.throwIfAborted();
       try {
         const status: unknown = await this.#proposer.read(query as never, { signal });
@@ -197,7 +203,7 @@ class PurgeRun {
 
   /** The result of the command is false while a machine is paused. */
   async #log(signal: AbortSignal): Promise<number> {
-    for (this.#waitsFor = 'a leader'; ; await pause(this.#clock, 10 * POLL_MS, signal)) {
+    for (this.#waitsFor = 'a leader'; ; await this.#pause(10 * POLL_MS, signal)) {
       const { index, result } = await this.#proposer.propose({ type: 'purge' } as never, {
         signal,
       });

@@ -1,3 +1,4 @@
+import { CoxswainError } from 'coxswain';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
 import { CustomProposer } from '../../src/cluster/machines/calls/custom-proposer.ts';
@@ -25,4 +26,17 @@ test.each([
     code: 'ERR_VERSION_UNSUPPORTED',
     outcome: 'not-applied',
   });
+});
+
+test('a query that waits for a repair ends when its proposer closes', async () => {
+  const [clock, closing] = [new ManualClock(), new AbortController()];
+  const read = async ({ type }) => {
+    if (type === 'machine-versions') return [['bank', 1]];
+    throw new CoxswainError('ERR_DIVERGED', 'is being repaired', { retryable: true });
+  };
+  const proposer = new CustomProposer('bank', { read, closeSignal: closing.signal }, clock);
+  const answer = proposer.read(['total', 0, undefined]);
+  await clock.advance(70);
+  closing.abort(new Error('closed'));
+  await expect(answer).rejects.toThrow('closed');
 });

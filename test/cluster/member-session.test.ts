@@ -35,3 +35,14 @@ test('a call whose session could not be opened does not claim that it may be app
     message: expect.stringMatching(/^the call was not sent/),
   });
 });
+
+test('a withheld result is not asked for again after the node has closed', async () => {
+  const clock = new ManualClock();
+  const proposeEncoded = async () => ({ result: WITHHELD });
+  const relay = { open: async () => 7, encode: () => undefined, proposeEncoded };
+  const session = new MemberSession({ relay, status: () => ({ leader: 'a' }) }, clock, 1000);
+  const call = session.propose({}, undefined);
+  await clock.advance(100);
+  session.nodeClosed();
+  expect((await call).result).toBe(WITHHELD);
+});

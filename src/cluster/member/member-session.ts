@@ -6,7 +6,7 @@ import { ClientSession, type NumberedCall, rewind } from '../../client/internal.
 import type { Cancel, Clock, Proposed, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError, type ErrorCode } from '../../errors.ts';
 import type { Body } from '../../formats/index.ts';
-import { pause, whenAborted, withDeadline } from '../../host/index.ts';
+import { pause, pauseCall, whenAborted, withDeadline } from '../../host/index.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import { Deque } from '../../lib/deque.ts';
 import { isOutOfOrder } from '../../lib/error-helpers.ts';
@@ -36,6 +36,8 @@ const REWIND_MS = 5;
 const CLOSING_MS = 500;
 
 export class MemberSession {
+  readonly #nodeClosed = new AbortController();
+  readonly closeSignal: AbortSignal = this.#nodeClosed.signal;
   readonly #node: SessionNode;
   readonly #clock: Clock;
   readonly #defaultMs: number;
@@ -83,6 +85,14 @@ export class MemberSession {
     if (session === undefined || !session.isIdle || leader === undefined || !running) return;
     this.#session = undefined;
     await this.#node.relay.close(session.id, { timeoutMs: CLOSING_MS }).catch(() => undefined);
+  }
+
+  /** Ends the calls that wait for their next attempt. */
+  nodeClosed(): void {
+    const details = { outcome: 'not-applied' } as const;
+    const error = new CoxswainError('ERR_CLOSED', 'the cluster was closed', details);
+    this.#nodeClosed.abort(error);
+    for (const call of [...this.#repeats.clear(), ...this.#waiting.clear()]) call.resume?.(error);
   }
 
   /** Gives the calls that wait for a session the chance that they would have had in an open one. */
@@ -160,9 +170,9 @@ export class MemberSession {
    */
   async #askAgain(session: ClientSession, call: Call, first: Proposed<unknown>): SessionResult {
     for (let attempts = 1; ; attempts++) {
-      await pause(this.#clock, retryDelayMs(attempts, REPEAT_DELAYS, 1), call.signal);
-      if (this.#clock.now() >= call.dueMs) return first;
       try {
+        await pauseCall(this, this.#clock, retryDelayMs(attempts, REPEAT_DELAYS, 1), call.signal);
+        if (this.#clock.now() >= call.dueMs) return first;
         const proposed = await this.#attempt(session, call, this.#waitOf(call));
         if (!isWithheld(proposed.result)) return proposed;
       } catch {

@@ -4,7 +4,7 @@
 import type { ClusterClient } from '../../client/index.ts';
 import type { Proposed, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { outageOf } from '../../host/index.ts';
+import { closeSignalOf, outageOf } from '../../host/index.ts';
 import {
   type QueryFeed,
   queryFeedOf,
@@ -16,6 +16,7 @@ import { SelfCallGuard } from '../machines/hand-written/self-calls.ts';
 import type { Succession } from './succession.ts';
 
 export class SharedProposer implements ClusterProposer, WatchableProposer {
+  readonly closeSignal: AbortSignal | undefined;
   readonly queryFeed: QueryFeed | undefined;
   readonly #succession: Succession;
   readonly outage: () => string | undefined;
@@ -31,6 +32,7 @@ export class SharedProposer implements ClusterProposer, WatchableProposer {
         target.read(query, options).catch(this.#explain),
       status: () => this.status(),
     };
+    this.closeSignal = closeSignalOf(client);
     this.queryFeed = queryFeedOf(client);
     this.outage = () => outageOf(client)?.message;
     this.#succession = succession;

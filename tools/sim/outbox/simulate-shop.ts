@@ -125,8 +125,7 @@ class ShopTrial {
       (value) => ({ outcome: 'confirmed' as const, value }),
       (error) => ({ outcome: outcomeOf(error), value: error }),
     );
-    // A query that waits for a repair learns of a close at its next attempt, after the exit.
-    const told = await unlessKilled(process, answer, { mayOutlastClose: sent !== order });
+    const told = await unlessKilled(process, answer);
     if (told !== undefined) this.#calls.push({ ...call, ...told, endMs: run.world.now });
   }
 

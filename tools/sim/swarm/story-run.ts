@@ -202,15 +202,9 @@ export function isUp(process: HostProcess | undefined): process is OpenProcess {
  * Resolves with undefined if the process is killed first, since its calls then never end. A process
  * that closes must end its calls itself.
  */
-export function unlessKilled<T>(
-  process: HostProcess,
-  call: Promise<T>,
-  { mayOutlastClose = false }: { readonly mayOutlastClose?: boolean } = {},
-): Promise<T | undefined> {
+export function unlessKilled<T>(process: HostProcess, call: Promise<T>): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
-    const leave = whenAborted(process.ended, () => {
-      if (mayOutlastClose || !process.isClosing) resolve(undefined);
-    });
+    const leave = whenAborted(process.ended, () => process.isClosing || resolve(undefined));
     void call.then(resolve, reject).finally(leave);
   });
 }

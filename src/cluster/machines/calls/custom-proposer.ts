@@ -12,7 +12,7 @@ import type {
   WaitOptions,
 } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
-import { pause, whenAborted, withConsistency } from '../../../host/index.ts';
+import { closeSignalOf, pauseCall, whenAborted, withConsistency } from '../../../host/index.ts';
 import { DESCRIBE, type MachineCall, type MachineReply } from '../../../machines/defined/index.ts';
 import type { QueryFeed, WatchableProposer } from '../../../machines/live-queries/index.ts';
 import type { ClusterProposer, MachineVersions } from '../core/commands.ts';
@@ -53,6 +53,10 @@ export class CustomProposer
 
   get clock(): Clock {
     return this.#clock;
+  }
+
+  get closeSignal(): AbortSignal | undefined {
+    return closeSignalOf(this.#proposer);
   }
 
   get isActive(): boolean {
@@ -97,7 +101,7 @@ export class CustomProposer
       const dueMs = startMs + Math.min(options?.timeoutMs ?? MACHINE_WAIT_MS, MACHINE_WAIT_MS);
       const isDiverged = error instanceof CoxswainError && error.code === 'ERR_DIVERGED';
       if (!isDiverged || !error.retryable || this.#clock.now() + REPAIR_MS > dueMs) throw error;
-      await pause(this.#clock, REPAIR_MS, options?.signal);
+      await pauseCall(this, this.#clock, REPAIR_MS, options?.signal);
       return attempt();
     };
     return attempt() as Promise<MachineReply>;
@@ -124,7 +128,7 @@ export class CustomProposer
       const waitMs = Math.min(pauseMs, Math.ceil(untilMs - clock.now()));
       // The last read needs some time of its own.
       if (waitMs <= 0 || clock.now() + 2 * waitMs > dueMs) throw this.#notActive(refusal);
-      await pause(clock, waitMs, signal);
+      await pauseCall(this, clock, waitMs, signal);
     }
   }
 

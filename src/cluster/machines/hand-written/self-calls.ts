@@ -1,7 +1,7 @@
 // Refuses a call that a machine makes to its own member and then waits for, as a `RaftNode` does.
 // The member would wait for the machine, and keys and locks would stall until the call timed out.
 import type { Proposed, ReadOptions, WaitOptions } from '../../../contracts/index.ts';
-import { outageOf } from '../../../host/index.ts';
+import { closeSignalOf, outageOf } from '../../../host/index.ts';
 import {
   type QueryFeed,
   queryFeedOf,
@@ -14,11 +14,13 @@ import type { HandWrittenPart } from './hand-written-part.ts';
 type GuardedProposer = ClusterProposer & { status(): NodeStatus | undefined };
 
 export class SelfCallGuard implements GuardedProposer, WatchableProposer {
+  readonly closeSignal: AbortSignal | undefined;
   readonly queryFeed: QueryFeed | undefined;
   readonly #proposer: GuardedProposer;
   readonly #machines: () => readonly HandWrittenPart[];
 
   constructor(proposer: GuardedProposer, machines: () => readonly HandWrittenPart[]) {
+    this.closeSignal = closeSignalOf(proposer);
     this.queryFeed = queryFeedOf(proposer);
     this.#proposer = proposer;
     this.#machines = machines;

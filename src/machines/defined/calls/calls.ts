@@ -6,7 +6,7 @@
 
 import type { Clock, Proposer, ReadOptions, WaitOptions } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
-import { pause, SendOrder, systemClock } from '../../../host/index.ts';
+import { pauseCall, SendOrder, systemClock } from '../../../host/index.ts';
 import { checkArgument, checkOptions, WAIT, withMethods } from '../../../lib/check-arguments.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
 import type { WaitingVersion } from '../../abilities/index.ts';
@@ -181,7 +181,7 @@ class MachineCaller {
       if (awaitedIn(reply) === 'build') buildingMs = clock.now();
       // The last read needs some time of its own.
       if (clock.now() > Math.min(endMs - 2 * pauseMs, buildingMs + UPGRADE_WAIT_MS)) break;
-      await pause(clock, pauseMs, options?.signal);
+      await pauseCall(this.#target, clock, pauseMs, options?.signal);
       reply = await this.#target.read(call, remaining(options, startMs, clock));
     }
     return reply;
@@ -232,7 +232,7 @@ class MachineCaller {
       await this.#describe(name, remaining(options, startMs, clock));
       if (since <= this.#version) break;
       if (!canRise() || clock.now() >= endMs) return false;
-      await pause(clock, POLL_MS, options?.signal);
+      await pauseCall(this.#target, clock, POLL_MS, options?.signal);
     }
     return true;
   }
