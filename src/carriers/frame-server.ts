@@ -3,7 +3,7 @@
 
 import type { Cancel, Clock, MemberId, SyncAnswer } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { whenAborted } from '../host/index.ts';
+import { nextTurn, whenAborted } from '../host/index.ts';
 import { RequestBudget, type Reservation, tooLarge } from '../http/common/index.ts';
 import { MAX_MESSAGE_BYTES } from './compression.ts';
 import type { FrameSender } from './frame-sender.ts';
@@ -94,7 +94,7 @@ export class FrameServer {
   /** Responds to each pending request that this site is closing. */
   async close(): Promise<void> {
     this.#calls.close();
-    await new Promise<void>((resolve) => this.#clock.soon(resolve));
+    await nextTurn(this.#clock);
     for (const requests of this.#pending.values()) {
       for (const { gone } of requests.values()) gone.abort();
     }

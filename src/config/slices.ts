@@ -4,7 +4,7 @@
 // The event loop and the heap belong to the whole process. So all calls together get one slice in
 // each turn, and only one call at a time builds something large.
 import { CoxswainError } from '../errors.ts';
-import { systemClock } from '../host/index.ts';
+import { nextTurn, systemClock } from '../host/index.ts';
 
 /** Work that yields wherever it may be interrupted. */
 export type Steps<T = void> = Generator<void, T, void>;
@@ -43,7 +43,7 @@ export class Slices {
 
   /** Waits for a new slice. */
   async next(): Promise<void> {
-    lastTurn = lastTurn.then(() => new Promise((resolve) => systemClock.soon(resolve)));
+    lastTurn = lastTurn.then(() => nextTurn(systemClock));
     await lastTurn;
     this.#dueMs = systemClock.now() + SLICE_MS;
     if (this.#signal?.aborted !== true) return;

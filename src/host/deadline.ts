@@ -22,6 +22,11 @@ export function pause(clock: Timers, ms: number, signal: AbortSignal | undefined
   });
 }
 
+/** Lets the event loop handle what has arrived. */
+export function nextTurn(clock: Pick<Clock, 'soon'>): Promise<void> {
+  return new Promise((resolve) => clock.soon(resolve));
+}
+
 export interface Deadline {
   readonly clock: Timers;
   /** Undefined: the work may take any time. */

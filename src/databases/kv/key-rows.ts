@@ -1,7 +1,7 @@
 // Reads the current values of keys as rows, and tracks the keys that do not map to a row.
 import type { Change, RejectedRow } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { systemClock } from '../../host/index.ts';
+import { nextTurn, systemClock } from '../../host/index.ts';
 import type { SiteLog, Version } from '../../versions/index.ts';
 import type { TableMap } from './table-map.ts';
 
@@ -36,7 +36,7 @@ export class KeyRows {
     for (const map of this.#tables) {
       for (let after: string | undefined = ''; after !== undefined; ) {
         after = this.#checkSome(map, after);
-        await new Promise<void>((resolve) => systemClock.soon(resolve));
+        await nextTurn(systemClock);
         if (signal.aborted) this.#refused = undefined;
         signal.throwIfAborted();
       }

@@ -2,7 +2,7 @@
 // client has not read yet. Each client name has its own quota, so one reader cannot starve the
 // peers.
 import { CoxswainError } from '../../errors.ts';
-import { systemClock } from '../../host/index.ts';
+import { nextTurn, systemClock } from '../../host/index.ts';
 
 const MIB = 1024 * 1024;
 /** Enough for the longest message, both compressed and decompressed, plus some others. */
@@ -73,17 +73,14 @@ export class RequestBudget {
     };
     const inTurn = <T>(work: () => Promise<T>) => {
       const result = account.turn.then(work);
-      account.turn = result.then(nextTurn, nextTurn);
+      const rest = () => nextTurn(systemClock);
+      account.turn = result.then(rest, rest);
       return result;
     };
     add(REQUEST_BYTES);
     this.#accounts.set(name, account);
     return { add, hasRoom, hold, inTurn, release };
   }
-}
-
-function nextTurn(): Promise<void> {
-  return new Promise((resolve) => systemClock.soon(resolve));
 }
 
 function full(name: string): CoxswainError {

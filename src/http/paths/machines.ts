@@ -3,7 +3,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { Proposed } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { systemClock } from '../../host/index.ts';
+import { nextTurn, systemClock } from '../../host/index.ts';
 import { clip } from '../../lib/clip.ts';
 import { hasMoreValues } from '../../lib/count-values.ts';
 import { explainJson } from '../../lib/json-syntax.ts';
@@ -143,7 +143,7 @@ async function readInput(exchange: ApiExchange, isTyped: boolean): Promise<unkno
   return exchange.reservation.inTurn(async () => {
     requireSmall(body);
     const input = parseInput(body, isTyped);
-    await new Promise<void>((resolve) => systemClock.soon(resolve));
+    await nextTurn(systemClock);
     return input;
   });
 }

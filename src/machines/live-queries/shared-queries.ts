@@ -4,6 +4,7 @@
 // somebody waits for them. A waiter takes no answer from a generation before its own, so it never
 // goes back. Without queries there is no subscription, and a command costs nothing more.
 import type { Cancel, Clock, Proposer, ReadOptions } from '../../contracts/index.ts';
+import { nextTurn } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import type { StateChanges } from '../abilities/index.ts';
 import { answerOf, type EncodedQuery, encodeQuery, type HashedAnswer } from './answer.ts';
@@ -122,7 +123,7 @@ export class SharedQueries implements QueryFeed {
     for (let at = 0; at < due.length && obstacle === undefined; at += GROUP_SIZE) {
       if (clock.now() - sliceMs > SLICE_MS) {
         tookMs += clock.now() - sliceMs;
-        await new Promise<void>((resolve) => clock.soon(resolve));
+        await nextTurn(clock);
         sliceMs = clock.now();
       }
       const options = { consistency: this.#changes.consistency() };

@@ -1,6 +1,7 @@
 // Reading data that is in memory already never waits, so a large snapshot would block the event
 // loop, and heartbeats with it. This generator lets other work have its turn after each MiB.
 import type { Clock } from '../../contracts/index.ts';
+import { nextTurn } from '../../host/index.ts';
 
 /** About a millisecond of work. */
 const TURN_BYTES = 1024 * 1024;
@@ -15,6 +16,6 @@ export async function* paced(
     left -= piece.length;
     if (left > 0) continue;
     left = TURN_BYTES;
-    await new Promise<void>((resolve) => clock.soon(resolve));
+    await nextTurn(clock);
   }
 }

@@ -1,6 +1,7 @@
 // Runs the calls of transactional machines on the leader, for `node/requests/evaluation.ts`. It has
 // one `Turn` for each machine that is called in a turn of the event loop.
 import type { Clock } from '../../../contracts/index.ts';
+import { nextTurn } from '../../../host/index.ts';
 import type {
   CallToEvaluate,
   EvaluatedCall,
@@ -270,8 +271,7 @@ export class CallEvaluator implements Evaluator {
     wake: () => void,
   ): Promise<void> {
     const { clock, progressed } = this.#deps;
-    const nextTurn = () => new Promise<void>((resolve) => clock.soon(resolve));
-    await nextTurn();
+    await nextTurn(clock);
     try {
       const turn = beginTurn(supervised, toRun.entry);
       try {
@@ -279,7 +279,7 @@ export class CallEvaluator implements Evaluator {
         let step = steps.next();
         for (; step.done !== true; step = steps.next()) {
           progressed();
-          await nextTurn();
+          await nextTurn(clock);
         }
         const { term } = toRun.entry;
         const built = {

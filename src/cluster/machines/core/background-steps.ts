@@ -4,6 +4,7 @@
 // But the turns of a saturated member are long, and one short step in each would hardly advance. So
 // the work gets a share of the time that the rest of the turn has taken.
 import type { Clock } from '../../../contracts/index.ts';
+import { nextTurn } from '../../../host/index.ts';
 
 const SHARE = 0.25;
 const LONGEST_MS = 10;
@@ -19,7 +20,7 @@ export async function inBackground<R>(
 ): Promise<R> {
   for (;;) {
     const pausedMs = clock.now();
-    await new Promise<void>((resolve) => clock.soon(resolve));
+    await nextTurn(clock);
     const startMs = clock.now();
     const turnMs = startMs - pausedMs;
     const budgetMs = turnMs < BUSY_TURN_MS ? 0 : Math.min(SHARE * turnMs, LONGEST_MS);

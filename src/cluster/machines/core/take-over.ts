@@ -1,6 +1,7 @@
 // Gives a new version of a transactional machine its state: what was logged, and the tables that it
 // keeps from the version before.
 import type { ApplyContext } from '../../../contracts/index.ts';
+import { nextTurn } from '../../../host/index.ts';
 import { moveTables } from '../../../machines/defined/index.ts';
 import type { CaptureDeps } from '../state/capture-state.ts';
 import { sizeOf } from '../state/machine-quota.ts';
@@ -44,7 +45,7 @@ async function withBuilds(
   builds.run(keysVersion, step, undefined);
   const [failure] = await builds.finish(() => {
     progressed();
-    return new Promise((resolve) => clock.soon(resolve));
+    return nextTurn(clock);
   });
   if (failure !== undefined) throw failure.error;
 }

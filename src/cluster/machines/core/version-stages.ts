@@ -9,6 +9,7 @@
 // a change of the leader interrupts nothing. `../supervision/version-starts.ts` logs them.
 import type { ApplyContext, Clock } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
+import { nextTurn } from '../../../host/index.ts';
 import type { Instance } from '../state/capture-state.ts';
 import { ReceivedState } from '../state/received-state.ts';
 import type { PauseMachine, VersionChunk, VersionOutline } from './commands.ts';
@@ -68,13 +69,13 @@ export class VersionStage {
 
   async #load(): Promise<{ readonly cause: unknown } | undefined> {
     const { clock, progressed } = this.#deps;
-    const nextTurn = () => {
+    const betweenChunks = () => {
       this.heardMs = clock.now();
       progressed();
-      return new Promise<void>((resolve) => clock.soon(resolve));
+      return nextTurn(clock);
     };
     try {
-      await this.#received?.restore(this.entry, nextTurn);
+      await this.#received?.restore(this.entry, betweenChunks);
       this.isLoaded = true;
       return undefined;
     } catch (cause) {

@@ -1,6 +1,6 @@
 // What an operator can do with the data of one defined machine, on one member.
 import { CoxswainError, type ErrorCode } from '../../../errors.ts';
-import { andThen } from '../../../host/index.ts';
+import { andThen, nextTurn } from '../../../host/index.ts';
 import type { DataPosition, ServedData } from '../../../http/internal.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
 import {
@@ -206,7 +206,7 @@ export class MachineData implements ServedData {
   }
 
   #nextTurn(): Promise<void> {
-    return new Promise((resolve) => this.#parts.clock.soon(resolve));
+    return nextTurn(this.#parts.clock);
   }
 }
 

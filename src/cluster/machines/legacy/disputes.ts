@@ -2,7 +2,7 @@
 // them is proven (`../../rules/comparison.ts`).
 import type { WaitOptions } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
-import { invalidOption, Waits } from '../../../host/index.ts';
+import { invalidOption, nextTurn, Waits } from '../../../host/index.ts';
 import type { DisputeDescription, DisputedSide, ServedDispute } from '../../../http/internal.ts';
 import { differencesOf, type StateDifference } from '../../../machines/defined/index.ts';
 import type { MachineChunk, RepairMachine } from '../core/commands.ts';
@@ -169,7 +169,7 @@ export class Disputes {
     for (const difference of first === copy ? [] : differencesOf(first?.state, copy?.state)) {
       if (difference !== undefined && ++count <= MAX_LISTED) differences.push(difference);
       if (++places % PLACES_PER_TURN !== 0) continue;
-      await new Promise<void>((resolve) => this.#deps.clock.soon(resolve));
+      await nextTurn(this.#deps.clock);
     }
     return { count, differences };
   }

@@ -2,7 +2,7 @@
 // attempts, takes new messages and renews its lease. Its group wakes it, so nothing polls.
 import type { Cancel } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
-import { pause, randomOf, Wakeup } from '../../../host/index.ts';
+import { nextTurn, pause, randomOf, Wakeup } from '../../../host/index.ts';
 import {
   type AttemptEnd,
   callOutbox,
@@ -144,7 +144,7 @@ export class Consumer implements GroupMember {
         continue;
       }
       // Handlers that end in this turn share the exchange.
-      if (this.#attempts.running > 0) await new Promise<void>((resolve) => clock.soon(resolve));
+      if (this.#attempts.running > 0) await nextTurn(clock);
       const sentMs = clock.now();
       try {
         await this.#exchange(sentMs);

@@ -2,7 +2,13 @@
 // a slow loop holds one part in memory. Between parts, it leaves the event loop to other work.
 import type { Clock, WaitOptions } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
-import { pause, untilClosing, whenAborted, withWaitOptions } from '../../../host/index.ts';
+import {
+  nextTurn,
+  pause,
+  untilClosing,
+  whenAborted,
+  withWaitOptions,
+} from '../../../host/index.ts';
 import type { ScanAnswer, ScanChannel, ScanQuestion } from '../../../http/internal.ts';
 import { type DeclaredIndexes, entriesIn, type LargeMap } from '../../../machines/defined/index.ts';
 
@@ -72,9 +78,7 @@ export async function* readScan(
       const pauseMs = Math.round(Math.min(PAUSE_FACTOR * (clock.now() - startMs), MAX_PAUSE_MS));
       const mustPause = answer.isBusy && pauseMs > 0;
       await untilClosing(closing, () =>
-        mustPause
-          ? pause(clock, pauseMs, signal)
-          : new Promise<void>((resolve) => clock.soon(resolve)),
+        mustPause ? pause(clock, pauseMs, signal) : nextTurn(clock),
       );
       answer = await calls.ask(['read', answer.scan, part]);
     }

@@ -1,6 +1,7 @@
 // The state that a repair brings, chunk by chunk. Timers and each `LargeMap` are decoded as they
 // arrive, so the commands after the last chunk wait only for the plain part of the state.
 import type { ApplyContext, Clock, SnapshotMeta } from '../../../contracts/index.ts';
+import { nextTurn } from '../../../host/index.ts';
 import type { SnapshotLoader } from '../../../machines/defined/index.ts';
 import type { Instance } from './capture-state.ts';
 
@@ -20,8 +21,10 @@ export class ReceivedState {
     meta: SnapshotMeta,
     clock: Pick<Clock, 'soon'>,
   ): Promise<void> {
-    const nextTurn = () => new Promise<void>((resolve) => clock.soon(resolve));
-    await machine.restore(paced(chunks, nextTurn), meta);
+    await machine.restore(
+      paced(chunks, () => nextTurn(clock)),
+      meta,
+    );
   }
 
   /** With `decodesAll`, the plain part is decoded as it arrives too. */
@@ -36,10 +39,10 @@ export class ReceivedState {
     if (this.#queued.push(chunk) === 1) this.#clock.soon(() => this.#decodeNext());
   }
 
-  /** Replaces the machine's state. `nextTurn` is awaited between chunks. */
-  async restore(context: ApplyContext, nextTurn: () => Promise<void>): Promise<void> {
+  /** Replaces the machine's state. `pause` is awaited between chunks. */
+  async restore(context: ApplyContext, pause: () => Promise<void>): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure.cause;
-    const chunks = paced(this.#queued, nextTurn);
+    const chunks = paced(this.#queued, pause);
     this.#queued = [];
     if (this.#loader === undefined) await this.#machine.restore(chunks, context);
     else await this.#machine.load?.(this.#loader, chunks);
@@ -61,11 +64,11 @@ export class ReceivedState {
 
 async function* paced(
   chunks: Iterable<Uint8Array>,
-  nextTurn: () => Promise<void>,
+  pause: () => Promise<void>,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   let count = 0;
   for (const chunk of chunks) {
-    if (count++ > 0) await nextTurn();
+    if (count++ > 0) await pause();
     yield chunk;
   }
 }

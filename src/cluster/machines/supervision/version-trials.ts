@@ -2,6 +2,7 @@
 // its own state must be one that holds, and `migrate` must have worked on a copy of it.
 import type { ApplyContext } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
+import { nextTurn } from '../../../host/index.ts';
 import { KV_SINCE } from '../../../kv/internal.ts';
 import { messageOf } from '../../../lib/error-helpers.ts';
 import { createPrng, nextFloat } from '../../../lib/prng.ts';
@@ -202,7 +203,7 @@ export async function migrateCopy(
   const { machineVersion: keysVersion } = node.status();
   await ReceivedState.load(copy, chunks, entry, clock);
   builds.run(keysVersion, () => copy.tryMigration?.(entry), undefined);
-  const [failure] = await builds.finish(() => new Promise((resolve) => clock.soon(resolve)));
+  const [failure] = await builds.finish(() => nextTurn(clock));
   if (failure !== undefined) throw failure.error;
 }
 
