@@ -37,6 +37,7 @@ const commands = {
   }),
   clear: command(({ issues }) => issues.clear()),
   grow: command((_, by: number = 1) => by),
+  double: command((_, by = 2) => by),
   shrink: command((_, by?: number) => by),
   remind: command((_, __, { after }) => after(1, 'close', 'a')),
   drop: { ...command(z.string(), ({ issues }, id) => issues.delete(id)), whenFull: true },
@@ -74,7 +75,14 @@ expectTypeOf(calls.open('1')).toEqualTypeOf<Promise<string>>();
 expectTypeOf(calls.clear()).toEqualTypeOf<Promise<void>>();
 expectTypeOf(calls.undated()).toEqualTypeOf<Promise<number>>();
 expectTypeOf(calls.grow()).toEqualTypeOf<Promise<number>>();
-void [calls.grow(2), calls.shrink(), calls.shrink(2), calls.remind()];
+void [
+  calls.grow(2),
+  calls.double(),
+  calls.double(3),
+  calls.shrink(),
+  calls.shrink(2),
+  calls.remind(),
+];
 // @ts-expect-error: the input is a number
 void calls.grow('2');
 // @ts-expect-error: the input has no default

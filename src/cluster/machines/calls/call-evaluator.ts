@@ -59,11 +59,13 @@ interface BuiltCall {
   isAwaited: boolean;
 }
 
+type LimitedCall = CallToRun & { readonly entry: MachineContext };
+
 interface PostponedAttempt {
   readonly given: CallToEvaluate;
   /** The base that its change set would have had. */
   readonly head: number;
-  readonly toRun: CallToRun & { readonly entry: MachineContext };
+  readonly toRun: LimitedCall;
   readonly wake: () => void;
 }
 
@@ -126,63 +128,19 @@ export class CallEvaluator implements Evaluator {
   }
 
   evaluate(given: CallToEvaluate, wake: () => void): EvaluatedCall | undefined {
-    const { checksum, command, context, identity, maxBytes, member } = given;
+    const { command } = given;
     if (!isCustomCall(command)) return UNCHANGED;
-    const { machine } = command;
-    const supervised = this.#find(machine);
+    const supervised = this.#find(command.machine);
     if (supervised === undefined) return UNCHANGED;
     if (this.#defersForStart(supervised, command.call, given)) return undefined;
-    const by = typeof command.by === 'string' ? command.by : member;
-    const amended = () =>
-      this.#machines.observer?.requests.amend(supervised, command.call, context) ?? command.call;
-    if (!supervised.isTransactional) return asCommand(command, amended(), by, checksum);
-    const call = supervised.isBusy ? command.call : amended();
+    const by = typeof command.by === 'string' ? command.by : given.member;
+    const call = this.#amend(supervised, command.call, given);
+    if (!supervised.isTransactional) return asCommand(command, call, by, given.checksum);
     // Admission may have begun to measure the state since `held` was asked.
     if (supervised.isBusy) return this.#wakeWhenIdle(supervised, wake);
-    if (!supervised.may.apply) return UNCHANGED;
-    const kind = kindOfCall(call);
-    const isPatch = kind === 'patch';
-    if (isPatch && (supervised.machine as TransactionalMachine).rules === undefined) return PATCH;
-    if (!isPatch && !RECORDED_CALLS.includes(kind)) return UNCHANGED;
-    const crowded = this.#crowded;
-    const isCrowded = crowded !== undefined && crowded.identity === identity();
-    const maxSteps = isCrowded ? crowded.maxSteps : Number.POSITIVE_INFINITY;
-    if (isCrowded) this.#crowded = undefined;
-    const entry = new MachineContext(context, supervised);
-    const most = callsIn(call) ? this.#machines.maxUnapplied(machine) : Number.POSITIVE_INFINITY;
-    const mayGoOn = (steps: number) => steps < most && given.hasTime();
-    const firstStep = this.#machines.firstStepIn(context.term);
-    const isOverfull = this.#machines.observer?.requests.isOverfull(machine) === true;
-    const toRun = { call, entry, by, maxBytes, maxSteps, mayGoOn, firstStep, isOverfull };
-    this.#index = context.index;
-    try {
-      const turn = this.#turnOf(supervised, entry);
-      const { head } = turn;
-      const recorded = isPatch
-        ? turn.tryPatch(toRun)
-        : (this.#takeBuilt(supervised, given, head) ?? turn.run(toRun));
-      if (recorded === undefined) return PATCH;
-      if ('set' in recorded) {
-        const changes = changesEntry(machine, recorded.set, checksum);
-        const {
-          isBarrier,
-          recordings: { length: steps },
-        } = recorded;
-        const evaluated: EvaluatedChanges = {
-          command: changes,
-          isBarrier,
-          steps,
-          recorded,
-          supervised,
-        };
-        return evaluated;
-      }
-      this.#postpone(supervised, recorded, { given, head, toRun, wake });
-    } catch (cause) {
-      supervised.suspend(cause, context.index);
-      wake();
-    }
-    return undefined;
+    const unrecorded = withoutRecording(supervised, call);
+    if (unrecorded !== undefined) return unrecorded;
+    return this.#record(supervised, this.#withLimits(supervised, call, by, given), given, wake);
   }
 
   endTurn(): void {
@@ -200,6 +158,61 @@ export class CallEvaluator implements Evaluator {
 
   #find(machine: string): SupervisedMachine | undefined {
     return this.#machines.inForce.find(({ name }) => name === machine);
+  }
+
+  /** The call of a busy transactional machine is postponed, and amended at its next attempt. */
+  #amend(supervised: SupervisedMachine, call: MachineCall, given: CallToEvaluate): MachineCall {
+    if (supervised.isTransactional && supervised.isBusy) return call;
+    return this.#machines.observer?.requests.amend(supervised, call, given.context) ?? call;
+  }
+
+  #withLimits(
+    supervised: SupervisedMachine,
+    call: MachineCall,
+    by: string,
+    given: CallToEvaluate,
+  ): LimitedCall {
+    const { context, maxBytes } = given;
+    const { name } = supervised;
+    const maxSteps = this.#takeMaxSteps(given);
+    const entry = new MachineContext(context, supervised);
+    const most = callsIn(call) ? this.#machines.maxUnapplied(name) : Number.POSITIVE_INFINITY;
+    const mayGoOn = (steps: number) => steps < most && given.hasTime();
+    const firstStep = this.#machines.firstStepIn(context.term);
+    const isOverfull = this.#machines.observer?.requests.isOverfull(name) === true;
+    return { call, entry, by, maxBytes, maxSteps, mayGoOn, firstStep, isOverfull };
+  }
+
+  #takeMaxSteps({ identity }: CallToEvaluate): number {
+    const crowded = this.#crowded;
+    if (crowded === undefined || crowded.identity !== identity()) return Number.POSITIVE_INFINITY;
+    this.#crowded = undefined;
+    return crowded.maxSteps;
+  }
+
+  /** Runs the call in its machine's turn. Returns undefined if the call has to be tried again. */
+  #record(
+    supervised: SupervisedMachine,
+    toRun: LimitedCall,
+    given: CallToEvaluate,
+    wake: () => void,
+  ): EvaluatedCall | undefined {
+    this.#index = given.context.index;
+    try {
+      const turn = this.#turnOf(supervised, toRun.entry);
+      const { head } = turn;
+      const recorded =
+        kindOfCall(toRun.call) === 'patch'
+          ? turn.tryPatch(toRun)
+          : (this.#takeBuilt(supervised, given, head) ?? turn.run(toRun));
+      if (recorded === undefined) return PATCH;
+      if ('set' in recorded) return asChanges(supervised, recorded, given.checksum);
+      this.#postpone(supervised, recorded, { given, head, toRun, wake });
+    } catch (cause) {
+      supervised.suspend(cause, given.context.index);
+      wake();
+    }
+    return undefined;
   }
 
   #postpone(supervised: SupervisedMachine, why: Postponed, attempt: PostponedAttempt): void {
@@ -266,7 +279,7 @@ export class CallEvaluator implements Evaluator {
   /** The machine's mutex hides the command's changes for as long as its indexes are being built. */
   async #runInSlices(
     supervised: SupervisedMachine,
-    toRun: CallToRun & { readonly entry: MachineContext },
+    toRun: LimitedCall,
     identity: unknown,
     wake: () => void,
   ): Promise<void> {
@@ -310,6 +323,27 @@ export class CallEvaluator implements Evaluator {
       wake();
     });
   }
+}
+
+/** The result for a call that is logged as it is. Undefined if the leader has to run the call. */
+function withoutRecording(
+  { machine, may }: SupervisedMachine,
+  call: MachineCall,
+): EvaluatedCall | undefined {
+  if (!may.apply) return UNCHANGED;
+  const kind = kindOfCall(call);
+  if (kind !== 'patch') return RECORDED_CALLS.includes(kind) ? undefined : UNCHANGED;
+  return (machine as TransactionalMachine).rules === undefined ? PATCH : undefined;
+}
+
+function asChanges(
+  supervised: SupervisedMachine,
+  recorded: RecordedCall,
+  checksum: number,
+): EvaluatedChanges {
+  const { isBarrier, recordings, set } = recorded;
+  const command = changesEntry(supervised.name, set, checksum);
+  return { command, isBarrier, steps: recordings.length, recorded, supervised };
 }
 
 /** A machine that logs its commands gets the amended call, under the checksum of the original. */
