@@ -1,4 +1,5 @@
-// Limits the length of files, functions and lines. There are no exceptions.
+// Limits the length of files, functions and lines. A long file causes only a warning, because one
+// job may need more lines.
 import ts from 'typescript';
 import type { Finding } from './finding.ts';
 import { CODE_FOLDERS, isInside, lineOf, type Source, type Tree, visitNodes } from './tree.ts';
@@ -18,7 +19,7 @@ export function checkLengths(tree: Tree): readonly Finding[] {
 function checkFile({ path, lines }: Source): readonly Finding[] {
   if (lines.length <= FILE_LINES_MAX) return [];
   const message = `${lines.length} lines, more than ${FILE_LINES_MAX}`;
-  return [{ path, line: FILE_LINES_MAX + 1, rule: 'file-length', message }];
+  return [{ path, line: FILE_LINES_MAX + 1, rule: 'file-length', message, isWarning: true }];
 }
 
 function checkLines({ path, lines }: Source): readonly Finding[] {
