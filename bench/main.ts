@@ -3,16 +3,12 @@
 import { writeFileSync } from 'node:fs';
 import { cpus, loadavg } from 'node:os';
 import { archive } from './archive.ts';
-import { archiveNames } from './archive-names.ts';
-import { balancing } from './balancing.ts';
 import type { Bench, BenchReport } from './bench.ts';
 import { clients } from './clients.ts';
 import { cluster } from './cluster.ts';
-import { core } from './core.ts';
 import { databases } from './databases.ts';
 import { devices } from './devices.ts';
 import { failover } from './failover.ts';
-import { idle } from './idle.ts';
 import { keys } from './keys.ts';
 import { locks } from './locks.ts';
 import { machines, migration, outbox, queries } from './machines.ts';
@@ -37,7 +33,6 @@ import { sync } from './sync.ts';
 import { syncMirror } from './sync-mirror.ts';
 import { syncSplits } from './sync-splits.ts';
 import { transfers } from './transfers.ts';
-import { versions } from './versions.ts';
 
 const benches: readonly Bench[] = [
   keys,
@@ -45,13 +40,9 @@ const benches: readonly Bench[] = [
   memory,
   reads,
   snapshots,
-  core,
-  idle,
   store,
-  versions,
   sync,
   reconcile,
-  balancing,
   locks,
   registry,
   databases,
@@ -112,7 +103,6 @@ function chooseBenches(names: readonly string[]): readonly Bench[] | undefined {
   const all = [
     ...benches,
     archive,
-    archiveNames,
     restore,
     outbox,
     queries,

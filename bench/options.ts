@@ -35,9 +35,9 @@ export interface BenchOptions {
 }
 
 export const USAGE =
-  'npm run bench -- [keys] [clients] [memory] [reads] [snapshots] [core] [idle] [store] ' +
-  '[versions] [sync] [reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] ' +
-  '[transfers] [service] [archive] [archive-names] [restore] [outbox] [queries] [migration] ' +
+  'npm run bench -- [keys] [clients] [memory] [reads] [snapshots] [store] ' +
+  '[sync] [reconcile] [locks] [registry] [databases] [monitor] [machines] ' +
+  '[transfers] [service] [archive] [restore] [outbox] [queries] [migration] ' +
   '[sync-mirror] [sync-splits] [devices] ' +
   '[cluster] [failover] [overload] [restart] [shared] [on-disk] [pauses] [--smoke] ' +
   '[--brief] [--rounds N] [--megabytes N] [--keys N,…] [--rows NAME,…|N,…] [--kills N] ' +

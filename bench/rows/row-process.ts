@@ -1,10 +1,7 @@
 // The process of a row: it measures what it is told to, answers, and ends when nobody asks any
 // more.
-import { measureBalancing } from './balancing-row.ts';
 import { measureConflicts } from './conflicts-row.ts';
-import { measureCore } from './core-row.ts';
 import { measureEdits } from './edits-row.ts';
-import { measureIdle } from './idle-row.ts';
 import { measureKeyState } from './key-state-row.ts';
 import { measureLayout } from './layout-row.ts';
 import { measureLoad } from './load-row.ts';
@@ -16,8 +13,6 @@ import { measureRegistry } from './registry-row.ts';
 import type { RowReply, RowSpec } from './row-types.ts';
 import { measureStore } from './store-row.ts';
 import { measureSync } from './sync-row.ts';
-import { measureVersions } from './versions-row.ts';
-import { measureWatch } from './watch-row.ts';
 
 process.on('message', (spec: RowSpec) => {
   measure(spec).then(
@@ -29,15 +24,11 @@ process.on('message', (spec: RowSpec) => {
 
 async function measure(spec: RowSpec): Promise<object> {
   switch (spec.kind) {
-    case 'balancing':
-      return measureBalancing(spec);
     case 'registry':
       return measureRegistry(spec);
     case 'closed':
     case 'open':
       return measureLoad(spec);
-    case 'core':
-      return measureCore(spec);
     case 'fieldVersions':
       return measureFieldVersions(spec);
     case 'mirrorRestart':
@@ -46,8 +37,6 @@ async function measure(spec: RowSpec): Promise<object> {
       return measureConflicts(spec);
     case 'edits':
       return measureEdits(spec);
-    case 'idle':
-      return measureIdle(spec);
     case 'key-state':
       return measureKeyState(spec);
     case 'layout':
@@ -64,10 +53,6 @@ async function measure(spec: RowSpec): Promise<object> {
       return measureStore(spec);
     case 'sync':
       return measureSync(spec);
-    case 'versions':
-      return measureVersions(spec);
-    case 'watch':
-      return measureWatch(spec);
   }
 }
 

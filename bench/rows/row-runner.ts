@@ -7,9 +7,6 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { LEADER_CHANGED, type RowReply, type RowResults, type RowSpec } from './row-types.ts';
 
-/** The young generation is so large that no garbage collection happens during the core bench. */
-const CORE_FLAGS = ['--min-semi-space-size=256', '--max-semi-space-size=256'];
-
 const MAX_TRIES = 3;
 
 export class RowRunner {
@@ -39,7 +36,7 @@ export class RowRunner {
   }
 
   async #ask(spec: RowSpec): Promise<RowReply> {
-    const child = this.#child ?? startChild(this.#shared || spec.kind === 'core', this.#checkout);
+    const child = this.#child ?? startChild(this.#checkout);
     this.#child = this.#shared ? child : undefined;
     child.send(spec);
     const reply = await nextReply(child);
@@ -62,8 +59,8 @@ async function nextReply(child: ChildProcess): Promise<RowReply> {
 }
 
 /** Starts a process with the same flags as this one, which include those that load TypeScript. */
-function startChild(largeYoungGeneration: boolean, checkout?: string): ChildProcess {
-  const flags = ['--expose-gc', ...(largeYoungGeneration ? CORE_FLAGS : [])];
+function startChild(checkout?: string): ChildProcess {
+  const flags = ['--expose-gc'];
   if (checkout !== undefined) flags.push('--import', hookFor(checkout));
   return fork(new URL('./row-process.ts', import.meta.url), {
     execArgv: [...process.execArgv, ...flags],

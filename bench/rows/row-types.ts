@@ -1,5 +1,4 @@
 // The messages between the bench and the process that measures a row.
-import type { Strategy } from 'coxswain/services';
 
 export type Codec = 'raw' | 'msgpackr';
 
@@ -65,43 +64,6 @@ export interface LoadResult {
   readonly refused: number;
 }
 
-export type CoreRole = 'leader' | 'follower';
-
-export interface CoreSpec {
-  readonly kind: 'core';
-  readonly role: CoreRole;
-  /** The number of entries in one propose event, or in one append message. */
-  readonly batch: number;
-  readonly entries: number;
-}
-
-export interface CoreResult {
-  readonly nsPerEntry: number;
-  /** Bytes allocated on the heap, and how many of them remained after a garbage collection. */
-  readonly heapBytesPerEntry: number;
-  readonly keptBytesPerEntry: number;
-  /** The growth of buffers outside the heap: the core's ring of sizes. */
-  readonly bufferBytesPerEntry: number;
-}
-
-export interface IdleSpec {
-  readonly kind: 'idle';
-  readonly members: number;
-  readonly windowMs: number;
-}
-
-export interface IdleResult {
-  /** The highest value that was seen. */
-  readonly timersPerNode: number;
-  readonly immediatesPerNode: number;
-  readonly heapBytesPerNodeSecond: number;
-  /** This includes what the engine keeps about the code. */
-  readonly heapBytesPerNode: number;
-  readonly bufferBytesPerNode: number;
-  readonly cpuShare: number;
-  readonly entriesAdded: number;
-}
-
 /** LevelStorage, a plain file, or LevelDB with a key for each entry, in one of two ways. */
 export type LogWay = 'segments' | 'store' | 'file' | 'batch' | 'chained';
 
@@ -130,39 +92,6 @@ export interface LogResult {
 }
 
 export type StoreResult = Readonly<Record<LogWay, LogResult>>;
-
-/**
- * The work with versions: comparing those that 1, 3 or 10 sites have written, merging by field, or
- * writing.
- */
-export type VersionsWork = 'compare1' | 'compare3' | 'compare10' | 'merge' | 'apply';
-
-export interface VersionsSpec {
-  readonly kind: 'versions';
-  readonly work: VersionsWork;
-  /** How often. */
-  readonly count: number;
-}
-
-export interface VersionsResult {
-  /** By the clock, so it is less on a busy machine. */
-  readonly perSecond: number;
-}
-
-export interface WatchSpec {
-  readonly kind: 'watch';
-  /** The watchers of one key that changes. */
-  readonly watchers: number;
-  readonly changes: number;
-  /** The watchers of one key that never changes. */
-  readonly idle: number;
-}
-
-export interface WatchResult {
-  /** The time from applying a change until the last watcher has its event. */
-  readonly lastMs: number;
-  readonly bytesPerIdle: number;
-}
 
 export type SyncSystem = 'coxswain' | 'pouchdb';
 export type SyncMedium = 'memory' | 'disk';
@@ -277,20 +206,6 @@ export interface LayoutResult {
   readonly singleMs: number;
   /** How often the engines wrote while nobody else did. */
   readonly idleWrites: number;
-}
-
-export interface BalancingSpec {
-  readonly kind: 'balancing';
-  readonly strategy: Strategy;
-  readonly nodes: number;
-  /** How many calls. */
-  readonly count: number;
-}
-
-export interface BalancingResult {
-  /** In processor time. */
-  readonly nsPerCall: number;
-  readonly bytesPerCall: number;
 }
 
 export interface RegistrySpec {
@@ -414,12 +329,9 @@ export interface KeyStateResult {
 }
 
 export type RowSpec =
-  | BalancingSpec
   | RegistrySpec
   | ClosedSpec
   | OpenSpec
-  | CoreSpec
-  | IdleSpec
   | KeyStateSpec
   | ConflictsSpec
   | FieldVersionsSpec
@@ -431,17 +343,12 @@ export type RowSpec =
   | ReconcileSpec
   | SketchTaxSpec
   | StoreSpec
-  | SyncSpec
-  | VersionsSpec
-  | WatchSpec;
+  | SyncSpec;
 
 export interface RowResults {
-  readonly balancing: BalancingResult;
   readonly registry: RegistryResult;
   readonly closed: LoadResult;
   readonly open: LoadResult;
-  readonly core: CoreResult;
-  readonly idle: IdleResult;
   readonly 'key-state': KeyStateResult;
   readonly conflicts: ConflictsResult;
   readonly fieldVersions: { readonly cpuUs: number };
@@ -454,8 +361,6 @@ export interface RowResults {
   readonly 'sketch-tax': SketchTaxResult;
   readonly store: StoreResult;
   readonly sync: SyncResult;
-  readonly versions: VersionsResult;
-  readonly watch: WatchResult;
 }
 
 /** The error of a row whose leader was not the same all the time. */

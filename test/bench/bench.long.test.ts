@@ -72,8 +72,8 @@ describe('npm run bench -- --smoke', () => {
     expect(outcome.output).toMatch(
       /^node v.* as built in dist .* smoke: the numbers mean nothing$/m,
     );
-    const names = ['memory', 'reads', 'snapshots', 'core', 'idle', 'store', 'versions', 'sync'];
-    const services = ['reconcile', 'balancing', 'locks', 'registry', 'databases', 'monitor'];
+    const names = ['memory', 'reads', 'snapshots', 'store', 'sync'];
+    const services = ['reconcile', 'locks', 'registry', 'databases', 'monitor'];
     expect(Object.keys(output.reports)).toEqual([
       'keys',
       'clients',
@@ -165,33 +165,11 @@ describe('npm run bench -- --smoke', () => {
     expect(Number(table && column(table, '%')[0])).toBeLessThanOrEqual(5);
   });
 
-  it('has the core as leader and as follower, one entry at a time and 64', () => {
-    const [table] = tablesOf('core');
-    expect(table && column(table, 'batch')).toEqual(['1', '64', '1', '64']);
-  });
-
-  it('has clusters of one, three and five at rest', () => {
-    const [table] = tablesOf('idle');
-    expect(table && column(table, 'layout').map((text) => text[0])).toEqual(['1', '3', '5']);
-  });
-
   it('has a log on disk beside a file and LevelDB, with one entry a write and more', () => {
     expect(tablesOf('store').map(({ title }) => title)).toEqual(
       [1, 16, 256, 1024].map((n) => `store: ${n} entries a write, one durable write after another`),
     );
     for (const table of tablesOf('store')) expect(table.rows).toHaveLength(5);
-  });
-
-  it('has versions compared, merged, written and watched, each beside its target', () => {
-    const [rates, watchers] = tablesOf('versions');
-    expect(rates && column(rates, 'to reach')).toEqual([
-      '2.00 M',
-      '2.00 M',
-      '2.00 M',
-      '100 k',
-      '300 k',
-    ]);
-    expect(watchers && column(watchers, 'at most')).toEqual(['20', '1024']);
   });
 
   it('copies keys to a second site, in memory and on disk, and writes nothing for no news', () => {
@@ -230,12 +208,6 @@ describe('npm run bench -- --smoke', () => {
         expect(Number(sent.replace('▼ ', ''))).toBeGreaterThanOrEqual(Number(ideal[at]));
       }
     }
-  });
-
-  it('has every strategy of the load balancer, with few nodes and with many', () => {
-    const [table] = tablesOf('balancing');
-    const sizes = Array(4).fill(['10', '100', '10000']).flat();
-    expect(table && column(table, 'nodes')).toEqual([...sizes, '10', '100']);
   });
 
   it('has the registry at rest, and a change that many views want to know', () => {
