@@ -3,7 +3,7 @@ import { defineMachine, LargeMap } from 'coxswain';
 import { expect, test } from 'vitest';
 import { releasing } from '../support/cluster/releasing.ts';
 
-test('a step that creates a promise in two runs passes in the third, with its original input', async () => {
+test('a step that creates a promise twice runs again, with its original input', async () => {
   let runs = 0;
   const note = ({ seen }, input) => {
     seen.push(++input.count);
