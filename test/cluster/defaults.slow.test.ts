@@ -108,6 +108,7 @@ describe('a unique index on the field', () => {
     const constraints = { issues: ({ slug }) => slug !== '0' };
     await deploy('a', trackerWith(after, { defaults, constraints }));
     expect(await sizes()).not.toContain(1);
+    expect((await failureOf(box('a').list({ index: 'slug' })))?.message).toMatch(/cannot be read/);
     const put = (id, row) => failureOf(box('a').put([[id, row]]));
     expect((await put('new', { slug: '2' }))?.message).toMatch(/cannot be stored yet/);
     expect(await put('new', { slug: '2', size: 2 })).toBeUndefined();
