@@ -58,7 +58,7 @@ export async function backedWorld({ epochMs = 0, size = 3, settings = {} } = {})
       ...more,
     } as Backend;
     const extras = { handler: () => undefined, node: undefined, sync: undefined };
-    const cluster = new BackedCluster(backend, new Map(), extras);
+    const cluster = new BackedCluster(backend, { machines: new Map() }, extras);
     onTestFinished(() => settled(cluster.close()));
     return cluster;
   }
