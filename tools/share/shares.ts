@@ -12,7 +12,7 @@ export const SECONDS: Readonly<Record<string, number>> = {
   'test/cluster/member-changes.long.test.ts': 25,
   'test/databases/failover.long.test.ts': 25,
   'test/docs/api-comments.long.test.ts': 30,
-  'test/docs/api-reference.long.test.ts': 30,
+  'test/docs/site.long.test.ts': 60,
   'test/examples/bookings.long.test.ts': 50,
   'test/examples/flag-service.long.test.ts': 90,
   'test/examples/own-machine.long.test.ts': 25,
