@@ -1,12 +1,13 @@
 // Measures the longest gap between confirmed writes when a leader is killed or frozen, or its disk
-// hangs or fills, beside etcd, NATS and another build, all with their default timeouts.
+// hangs or fills, beside etcd, NATS and another build, all with their default timeouts. With read
+// leases, the loss of a follower causes a gap too.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
 import { findStores, type Store } from './clients/stores.ts';
 import { type CoxswainSetup, CoxswainSystem } from './failover/coxswain-system.ts';
-import { FailoverRow, type LeaderFault, type RowFigures } from './failover/failover-row.ts';
+import { FailoverRow, type MemberFault, type RowFigures } from './failover/failover-row.ts';
 import { PeerSystem } from './failover/peer-system.ts';
 import { canSickenDisks } from './failover/sick-disk.ts';
 import type { WriterResult } from './failover/steady-writer.ts';
@@ -15,10 +16,11 @@ import { compileScript } from './processes/compile-script.ts';
 import { formatNumber } from './report/numbers.ts';
 import { median, percentile } from './report/statistics.ts';
 import type { Table } from './report/table.ts';
+import { READ_LEASE_MS } from './service/systems.ts';
 
 interface PlannedRow {
   readonly store: Store;
-  readonly fault: LeaderFault;
+  readonly fault: MemberFault;
   readonly times: number;
   readonly label?: string;
   readonly setup?: Omit<CoxswainSetup, 'checkout'>;
@@ -54,12 +56,21 @@ function planGroups(
   options: BenchOptions,
   hasSickDisks: boolean,
 ): readonly PlannedRow[][] {
-  const { kills, otherKills: times, smoke } = options;
+  const { brief, kills, otherKills: times, smoke } = options;
   const [store, ...others] = stores as [Store, ...Store[]];
   if (smoke) return [[{ store, fault: 'kill', times: 1 }]];
   const builds = stores.filter(({ kind }) => kind === 'coxswain');
   const setup = { usesLease: true };
   const diskFaults = hasSickDisks ? (['hung disk', 'full disk'] as const) : [];
+  const leased = { store, times, label: ', read leases', setup: { readLeaseMs: READ_LEASE_MS } };
+  const ofLeases: PlannedRow[][] = [
+    ...(['kill a follower', 'freeze a follower'] as const).map((fault) => [
+      { store, fault, times },
+      { ...leased, fault },
+    ]),
+    [{ ...leased, fault: 'kill' }],
+  ];
+  if (brief) return [builds.map((build) => ({ store: build, fault: 'kill', times })), ...ofLeases];
   return [
     [
       { store, fault: 'kill', times: kills },
@@ -72,6 +83,7 @@ function planGroups(
     builds.map((build) => ({ store: build, fault: 'kill, lease reads', times, setup })),
     builds.map((build) => ({ store: build, fault: 'freeze', times })),
     diskFaults.map((fault) => ({ store, fault, times, setup: { hasSickDisks } })),
+    ...ofLeases,
   ];
 }
 
@@ -119,7 +131,7 @@ function tableOf(rows: readonly RowFigures[], notes: readonly string[]): Table {
     return [median(gaps), percentile(gaps, 0.9), Math.max(...gaps)].map((ms) => formatNumber(ms));
   };
   return {
-    title: 'failover: the longest gap between confirmed writes when the leader is lost, in ms',
+    title: 'failover: the longest gap between confirmed writes when a member is lost, in ms',
     columns: [
       'cluster',
       'fault',
@@ -144,7 +156,7 @@ function tableOf(rows: readonly RowFigures[], notes: readonly string[]): Table {
       'Three processes on disk with default timeouts. kill is SIGKILL, and freeze SIGSTOP. Each',
       'writer pauses 2 ms between writes. The clients of etcd and NATS call a follower, and give a',
       'write up after 100 ms, which counts as failed. On a hung disk, no durable write returns. A',
-      'full disk reports 50 MB of free space',
+      'full disk reports 50 MB of free space. A fault strikes the leader, unless it names a follower',
       ...notes,
     ],
   };

@@ -11,7 +11,7 @@ export interface BenchOptions {
    * Measures each row only for a moment. The tables look as usual, but the numbers mean nothing.
    */
   readonly smoke: boolean;
-  /** The benches transfers, queries, migration and pauses measure less, to save time. */
+  /** The benches transfers, queries, migration, pauses and failover measure less, to save time. */
   readonly brief: boolean;
   /** How often each row is measured. */
   readonly rounds: number;
@@ -28,6 +28,8 @@ export interface BenchOptions {
   readonly otherKills: number;
   /** Another built checkout, for the benches that can compare two builds. */
   readonly checkout: string | undefined;
+  /** More built checkouts, which the bench service runs with read leases. */
+  readonly withLeases: readonly string[];
   /** A checkout of github.com/hoytech/negentropy, to compare with. It is not on npm. */
   readonly negentropy: string | undefined;
   /** The file for all results. */
@@ -41,7 +43,7 @@ export const USAGE =
   '[sync-mirror] [sync-splits] [devices] ' +
   '[cluster] [failover] [overload] [restart] [shared] [on-disk] [pauses] [--smoke] ' +
   '[--brief] [--rounds N] [--megabytes N] [--keys N,…] [--rows NAME,…|N,…] [--kills N] ' +
-  '[--other-kills N] [--checkout PATH] [--negentropy PATH] [--json FILE]';
+  '[--other-kills N] [--checkout PATH] [--with-leases PATH,…] [--negentropy PATH] [--json FILE]';
 
 const MIN_KEYS = 10;
 
@@ -60,6 +62,7 @@ export function parseOptions(args: readonly string[]): BenchOptions {
       kills: { type: 'string', default: '40' },
       'other-kills': { type: 'string' },
       checkout: { type: 'string' },
+      'with-leases': { type: 'string' },
       negentropy: { type: 'string' },
       json: { type: 'string' },
     },
@@ -76,9 +79,9 @@ export function parseOptions(args: readonly string[]): BenchOptions {
   const hasSizes = positionals.includes('pauses');
   const rows = hasSizes ? undefined : given?.map(toRowName);
   const { brief, checkout, json, negentropy, smoke } = values;
-  if (checkout !== undefined && !existsSync(join(checkout, 'dist/cli/main.js'))) {
-    throw new RangeError(`--checkout is ${checkout}, which has no dist; run npm run build there`);
-  }
+  if (checkout !== undefined) requireBuilt('checkout', checkout);
+  const withLeases = values['with-leases']?.split(',') ?? [];
+  for (const folder of withLeases) requireBuilt('with-leases', folder);
   return {
     names: positionals,
     smoke,
@@ -91,9 +94,15 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     kills,
     otherKills,
     checkout,
+    withLeases,
     negentropy,
     json,
   };
+}
+
+function requireBuilt(name: string, folder: string): void {
+  if (existsSync(join(folder, 'dist/cli/main.js'))) return;
+  throw new RangeError(`--${name} is ${folder}, which has no dist; run npm run build there`);
 }
 
 function toCount(name: string, text: string): number {

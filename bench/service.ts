@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
-import { buildsOf, rotated } from './processes/builds.ts';
+import { buildIn, buildsOf, rotated } from './processes/builds.ts';
 import { ProcessGroup } from './processes/process-group.ts';
 import { formatNumber } from './report/numbers.ts';
 import { median, medianRatio } from './report/statistics.ts';
@@ -15,7 +15,13 @@ import {
   MAX_STALENESS_MS,
   type ServiceLoad,
 } from './service/http-load.ts';
-import { databases, embedded, type ServiceSystem } from './service/systems.ts';
+import {
+  databases,
+  embedded,
+  POSTGRES,
+  READ_LEASE_MS,
+  type ServiceSystem,
+} from './service/systems.ts';
 
 interface ServiceRow {
   readonly name: string;
@@ -37,26 +43,39 @@ const WARM_UPS: readonly ServiceLoad[] = [16, 2, 64, 2].map((connections, at) =>
   connections,
   isStale: at === 1,
 }));
-const WINDOW_MS = 1500;
+const FIGURES = ['perSecond', 'p50Ms', 'p99Ms', 'readMs', 'writeMs'] as const;
+const WINDOW_MS = 1000;
 const SMOKE_MS = 50;
 
 export const service: Bench = {
   name: 'service',
   async run(context: BenchContext): Promise<BenchReport> {
-    const builds = buildsOf(context.options);
-    const plain = builds.map((build) => embedded(build, 'transactional'));
-    const all = [...plain, embedded(builds[0], 'strict'), ...databases()];
+    const [own, ...others] = buildsOf(context.options);
+    const all = [
+      embedded(own, 'leases'),
+      ...[own, ...others].map((build) => embedded(build, 'default')),
+      ...context.options.withLeases.map((folder) => embedded(buildIn(folder), 'leases')),
+      ...databases(),
+    ];
     const systems = all.filter(({ isInstalled }) => isInstalled);
     const rows = await measure(context, systems);
     const table = {
       title: 'service: requests to three instances of an HTTP service',
-      columns: ['load', 'system', 'requests/s', 'median ms', 'p99 ms'],
+      columns: [
+        'load',
+        'system',
+        'requests/s',
+        'median ms',
+        'p99 ms',
+        'reads: median',
+        'writes: median',
+      ],
       rows: rows.flatMap((row) => cellsOf(systems, row)),
       notes: [
-        "in brackets: the first system's figure divided by this one",
-        'strict: the target for requests/s is a ratio of at most 1.11',
+        'in brackets: this figure divided by that of PostgreSQL, as a median of the rounds',
+        `the machine is strict; leases: readLeaseMs is ${READ_LEASE_MS}, and reads are by lease`,
         'a write is a transfer, and a read gets one balance; mixed: a tenth are writes',
-        `not linearizable: coxswain reads with maxStalenessMs ${MAX_STALENESS_MS}, others as usual`,
+        `not linearizable: coxswain reads with maxStalenessMs ${MAX_STALENESS_MS}`,
         'each instance has 8 connections to PostgreSQL, unless PGPOOL sets another number',
         ...all.flatMap(({ isInstalled, name }) => (isInstalled ? [] : `${name} is not installed`)),
       ],
@@ -90,6 +109,7 @@ async function measure(
       progress(`service, round ${round}`);
       for (const { load, results } of rows) {
         for (const { at, http } of rotated(running, round)) {
+          if (load.isStale && !systems[at]?.readsStale) continue;
           results[at]?.push(await http.measure(load, options.smoke ? SMOKE_MS : WINDOW_MS));
           group.check();
         }
@@ -103,12 +123,18 @@ async function measure(
 }
 
 function cellsOf(systems: readonly ServiceSystem[], { name, results }: ServiceRow): string[][] {
-  return systems.map((system, at) => {
-    const figures = (['perSecond', 'p50Ms', 'p99Ms'] as const).map((field) => {
-      const valuesAt = (place: number) => results[place]?.map((result) => result[field]) ?? [];
-      const ratio = at === 0 ? '' : ` (${medianRatio(valuesAt(0), valuesAt(at)).toFixed(2)})`;
-      return formatNumber(median(valuesAt(at))) + ratio;
+  const base = systems.findIndex((system) => system.name === POSTGRES);
+  return systems.flatMap((system, at) => {
+    if (results[at]?.length === 0) return [];
+    const figures = FIGURES.map((field) => {
+      const valuesAt = (place: number) => results[place]?.flatMap((it) => it[field] ?? []) ?? [];
+      const [own, other] = [valuesAt(at), valuesAt(base)];
+      if (own.length === 0) return '–';
+      const hasRatio = at !== base && other.length === own.length;
+      return (
+        formatNumber(median(own)) + (hasRatio ? ` (${medianRatio(own, other).toFixed(2)})` : '')
+      );
     });
-    return [name, system.name, ...figures];
+    return [[name, system.name, ...figures]];
   });
 }

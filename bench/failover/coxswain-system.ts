@@ -18,6 +18,8 @@ export interface CoxswainSetup {
   readonly size?: number;
   readonly hasTls?: boolean;
   readonly usesLease?: boolean;
+  /** Every member then keeps reading by a read lease. */
+  readonly readLeaseMs?: number;
   readonly hasSickDisks?: boolean;
 }
 
@@ -31,14 +33,14 @@ export class CoxswainSystem implements FailoverSystem {
 
   /** `script` is the compiled program of a member, and `root` an empty folder. */
   static async create(setup: CoxswainSetup, script: string, root: string): Promise<CoxswainSystem> {
-    const { checkout, hasTls = false, size = 3, usesLease = false } = setup;
+    const { checkout, hasTls = false, readLeaseMs, size = 3, usesLease = false } = setup;
     const addresses = await findAddresses(2 * size);
     const ids = Array.from({ length: size }, (_, at) => `m${at}`);
     const members = ids.map((id, at) => `${id}=${addresses[at]}`).join();
     const tls = hasTls ? certificateFor(ids, root) : undefined;
     const setups = ids.map((id, at) => {
       const options = { data: join(root, id), id, members, http: addresses[size + at], tls };
-      return { checkout, options, usesLease };
+      return { checkout, options: { ...options, readLeaseMs }, usesLease };
     });
     return new CoxswainSystem(script, setups, setup.hasSickDisks ? new SickDisks(root) : undefined);
   }

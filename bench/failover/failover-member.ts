@@ -26,10 +26,9 @@ const cluster = await openCluster({ ...options, logger });
 await cluster.ready();
 const keys = cluster.keys<number>('bench');
 const leads = () => cluster.node?.status().role === 'leader';
-if (usesLease) {
-  const read = () => keys.get('worker', { consistency: 'lease' }).catch(quiet);
-  setInterval(() => leads() && read(), LEASE_READ_MS);
-}
+const read = () => keys.get('worker', { consistency: 'lease' }).catch(quiet);
+if (usesLease) setInterval(() => leads() && read(), LEASE_READ_MS);
+if (options.readLeaseMs) setInterval(read, options.readLeaseMs / 5);
 
 let stop: StopWriter | undefined;
 const tasks = {

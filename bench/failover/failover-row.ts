@@ -1,14 +1,20 @@
-// One row: a cluster whose leader is killed, frozen or given a sick disk again and again.
+// One row: a cluster whose leader or follower is killed, frozen or given a sick disk repeatedly.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { DiskFault } from './sick-disk.ts';
 import { sharedMs, type WriterResult } from './steady-writer.ts';
 import type { FailoverSystem } from './systems.ts';
 
-export type LeaderFault = 'kill' | 'kill, lease reads' | 'freeze' | DiskFault;
+export type MemberFault =
+  | 'kill'
+  | 'kill, lease reads'
+  | 'freeze'
+  | 'kill a follower'
+  | 'freeze a follower'
+  | DiskFault;
 
 export interface RowFigures {
   readonly name: string;
-  readonly fault: LeaderFault;
+  readonly fault: MemberFault;
   readonly follower: WriterResult[];
   readonly worker: WriterResult[];
 }
@@ -25,7 +31,7 @@ export class FailoverRow {
   readonly #system: FailoverSystem;
   #restedMs = 0;
 
-  constructor(name: string, fault: LeaderFault, system: FailoverSystem) {
+  constructor(name: string, fault: MemberFault, system: FailoverSystem) {
     this.figures = { name, fault, follower: [], worker: [] };
     this.#system = system;
   }
@@ -36,15 +42,16 @@ export class FailoverRow {
     this.#restedMs = sharedMs() + REST_MS;
   }
 
-  /** Resolves when the former leader runs again. Other rows can use the rest that follows. */
+  /** Resolves when the struck member runs again. Other rows can use the rest that follows. */
   async measure(): Promise<void> {
     const { fault, follower, worker } = this.figures;
     const system = this.#system;
     await sleep(Math.max(0, this.#restedMs - sharedMs()));
     const leader = await this.#findLeader();
-    const writers = await system.writers(
-      (leader + 1 + (follower.length % (system.size - 1))) % system.size,
-    );
+    const followerAt = (turn: number) => (leader + 1 + (turn % (system.size - 1))) % system.size;
+    const writers = await system.writers(followerAt(follower.length));
+    const victim = fault.endsWith('follower') ? followerAt(follower.length + 1) : leader;
+    const isFreeze = fault.startsWith('freeze');
     await sleep(WARM_MS + Math.random() * RANDOM_MS);
     const faultMs = sharedMs();
     if (fault === 'hung disk' || fault === 'full disk') {
@@ -52,12 +59,12 @@ export class FailoverRow {
       // Writes succeed until the leader has noticed a full disk, so the gap may come late.
       await this.#findLeader(leader);
       await sleep(WARM_MS);
-    } else system.signal(leader, fault === 'freeze' ? 'SIGSTOP' : 'SIGKILL');
+    } else system.signal(victim, isFreeze ? 'SIGSTOP' : 'SIGKILL');
     const [own, remote] = await Promise.all([writers.follower(faultMs), writers.worker?.(faultMs)]);
     follower.push(own);
     if (remote !== undefined) worker.push(remote);
-    if (fault === 'freeze') system.signal(leader, 'SIGCONT');
-    else await system.start(leader);
+    if (isFreeze) system.signal(victim, 'SIGCONT');
+    else await system.start(victim);
     this.#restedMs = sharedMs() + REST_MS;
   }
 

@@ -11,14 +11,19 @@ export interface ComparedBuild {
 
 export function buildsOf({
   checkout,
+  withLeases,
 }: BenchOptions): readonly [own: ComparedBuild, ...others: ComparedBuild[]] {
   const own = { name: 'coxswain', folder: process.cwd() };
-  if (checkout === undefined) return [{ ...own, nodeFlags: [] }];
-  // Both builds load through the same hooks.
+  if (checkout === undefined && withLeases.length === 0) return [{ ...own, nodeFlags: [] }];
+  // All builds load through the same hooks.
   return [
-    { ...own, nodeFlags: ['--import', hookFor(own.folder)] },
-    { name: checkout, folder: checkout, nodeFlags: ['--import', hookFor(checkout)] },
+    { ...buildIn(own.folder), ...own },
+    ...(checkout === undefined ? [] : [buildIn(checkout)]),
   ];
+}
+
+export function buildIn(folder: string): ComparedBuild {
+  return { name: folder, folder, nodeFlags: ['--import', hookFor(folder)] };
 }
 
 /** The system that goes first is at a disadvantage, so the systems take turns in that. */

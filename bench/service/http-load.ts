@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LOOPBACK } from '../processes/addresses.ts';
 import type { ProcessResult } from '../processes/messages.ts';
 import { measureLoad } from '../processes/serve-loads.ts';
-import { percentile } from '../report/statistics.ts';
+import { median, percentile } from '../report/statistics.ts';
 
 export type ServiceLoad = {
   /** The share of the requests that are transfers. The others read a balance. */
@@ -13,7 +13,11 @@ export type ServiceLoad = {
   readonly isStale?: boolean;
 } & ({ readonly connections: number } | { readonly perSecond: number });
 
-export type LoadResult = Pick<ProcessResult, 'perSecond' | 'p50Ms' | 'p99Ms'>;
+export interface LoadResult extends Pick<ProcessResult, 'perSecond' | 'p50Ms' | 'p99Ms'> {
+  /** The medians of the reads and of the writes, if the load has any. */
+  readonly readMs?: number | undefined;
+  readonly writeMs?: number | undefined;
+}
 
 export const MAX_STALENESS_MS = 500;
 
@@ -34,10 +38,14 @@ export class HttpLoad {
   /** Rejects unless the service has stored exactly the transfers that it has confirmed. */
   async measure(load: ServiceLoad, windowMs: number): Promise<LoadResult> {
     const read = load.isStale ? 'GET /stale-balance' : 'GET /balance';
-    const act = () => {
-      if (Math.random() >= load.writes) return this.#request(read);
-      this.#transfers++;
-      return this.#request('POST /transfer');
+    const reads: number[] = [];
+    const writes: number[] = [];
+    const act = async () => {
+      const isWrite = Math.random() < load.writes;
+      if (isWrite) this.#transfers++;
+      const sentMs = performance.now();
+      await this.#request(isWrite ? 'POST /transfer' : read);
+      (isWrite ? writes : reads).push(performance.now() - sentMs);
     };
     const result = await ('connections' in load
       ? measureLoad(act, { clients: load.connections, settleMs: windowMs / 10, windowMs })
@@ -47,7 +55,8 @@ export class HttpLoad {
         .split('\r\n')
         .at(-1),
     );
-    if (stored === this.#transfers) return result;
+    const [readMs, writeMs] = [reads, writes].map((all) => (all.length ? median(all) : undefined));
+    if (stored === this.#transfers) return { ...result, readMs, writeMs };
     throw new Error(`${this.#transfers} transfers were confirmed, but ${stored} are stored`);
   }
 

@@ -1,10 +1,10 @@
-// One instance of the HTTP service: instance.ts MODE OPTIONS-AS-JSON, or postgres|redis PORT
+// One instance of the HTTP service: instance.ts member OPTIONS-AS-JSON, or postgres|redis PORT
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { LOOPBACK } from '../processes/addresses.ts';
 import { serveMeasurements } from '../processes/serve-loads.ts';
-import { type BankMode, bankOf, nextTransfer } from '../transfers/bank.ts';
+import { bankOf, nextTransfer } from '../transfers/bank.ts';
 import type { BankClient } from '../transfers/database-banks.ts';
 import { MAX_STALENESS_MS } from './http-load.ts';
 
@@ -16,8 +16,7 @@ const POOL = 8;
 const STALE = { consistency: { maxStalenessMs: MAX_STALENESS_MS } };
 
 const [system, settings = ''] = process.argv.slice(2);
-const isMember = system === 'transactional' || system === 'strict';
-const bank = await (isMember ? openMember(system) : openDatabase());
+const bank = await (system === 'member' ? openMember() : openDatabase());
 const { balance, staleBalance = balance } = bank;
 // A failed call ends the process, and so the benchmark.
 const server = createServer({ keepAliveTimeout: 0 }, async ({ url }, response) => {
@@ -36,9 +35,9 @@ function answer(path: string | undefined): Promise<unknown> {
   return path === '/stale-balance' ? staleBalance(transfer.from) : balance(transfer.from);
 }
 
-async function openMember(mode: BankMode): Promise<ServiceBank> {
+async function openMember(): Promise<ServiceBank> {
   const { openCluster } = await import('coxswain/cluster');
-  const machines = { bank: bankOf(mode) };
+  const machines = { bank: bankOf('strict') };
   const cluster = await openCluster({ ...(JSON.parse(settings) as object), machines });
   await cluster.ready();
   const { balance, count, transfer } = cluster.machines.bank;

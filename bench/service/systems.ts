@@ -13,25 +13,42 @@ export interface ServiceSystem {
   readonly isInstalled: boolean;
   /** V8 needs much longer to compile a member than a database's client. */
   readonly warmUpMs: number;
+  /** True if it takes part in the row that is not linearizable. */
+  readonly readsStale?: boolean;
   start(group: ProcessGroup, root: string): Promise<readonly BenchProcess[]>;
 }
 
+export const POSTGRES = 'PostgreSQL, two standbys';
+export const READ_LEASE_MS = 100;
+
+const LEASES = { readLeaseMs: READ_LEASE_MS, consistency: 'lease' };
 const INSTANCE = new URL('./instance.ts', import.meta.url);
 
 export function embedded(
   { name, nodeFlags }: ComparedBuild,
-  mode: 'strict' | 'transactional',
+  mode: 'default' | 'leases',
 ): ServiceSystem {
   const start: ServiceSystem['start'] = async (group, root) => {
     const folders = foldersIn(root);
     const addresses = await findAddresses(folders.length);
     const members = addresses.map((address, at) => ({ id: `m${at}`, address }));
     return folders.map((data, at) => {
-      const options = JSON.stringify({ id: `m${at}`, data, members });
-      return startScript(group, INSTANCE, [mode, options], nodeFlags);
+      const options = JSON.stringify({
+        id: `m${at}`,
+        data,
+        members,
+        ...(mode === 'leases' && LEASES),
+      });
+      return startScript(group, INSTANCE, ['member', options], nodeFlags);
     });
   };
-  return { name: `${name}, ${mode}`, isInstalled: true, warmUpMs: 24_000, start };
+  return {
+    name: `${name}, ${mode}`,
+    isInstalled: true,
+    warmUpMs: 24_000,
+    readsStale: mode === 'default',
+    start,
+  };
 }
 
 export function databases(): readonly ServiceSystem[] {
@@ -40,7 +57,7 @@ export function databases(): readonly ServiceSystem[] {
     [1, 2, 3].map(() => startScript(group, INSTANCE, [system, String(port)]));
   return [
     {
-      name: 'PostgreSQL, two standbys',
+      name: POSTGRES,
       isInstalled: programs !== undefined,
       warmUpMs: 12_000,
       start: async (group) =>
