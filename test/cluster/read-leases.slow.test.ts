@@ -5,6 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { changesEntry } from '../../src/cluster/machines/core/change-entries.ts';
 import { DefinedPart } from '../../src/cluster/machines/core/defined-part.ts';
 import { footprintOf, writtenFor } from '../../src/cluster/machines/core/footprints.ts';
+import { SupervisedMachine } from '../../src/cluster/machines/core/supervised-machine.ts';
 import {
   checkClusterOptions,
   checkWorkerOptions,
@@ -168,6 +169,17 @@ test('the entries for defaults and edited indexes conflict with all queries of t
 test('an unknown query conflicts, and so does one that reports no reads', () => {
   expect(writtenFor({ type: 'of a later release' }, [])).toBeUndefined();
   expect(readsNone([new Map()], () => undefined)).toBe(false);
+});
+
+test('the queries of a strict machine cause no digest of its state', async () => {
+  const { box, clock, run } = await leasing(Box, { size: 1 });
+  await run(box('a').bump());
+  await clock.advance(2000);
+  const capture = vi.spyOn(SupervisedMachine.prototype, 'capture');
+  onTestFinished(() => capture.mockRestore());
+  await run(box('a').field());
+  await clock.advance(2000);
+  expect(capture).not.toHaveBeenCalled();
 });
 
 test('steady reads renew the lease in time, also those of a worker', async () => {
