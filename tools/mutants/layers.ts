@@ -169,6 +169,7 @@ const TESTS = {
     'test/cluster/cluster-machine',
     'test/cluster/forgotten-version',
     'test/cluster/previous',
+    'test/cluster/read-leases',
     'test/cluster/repairs',
     'test/cluster/shared-calls',
     'test/cluster/stand-ins',

@@ -33,6 +33,7 @@ import { MERGES } from './merges.ts';
 import { NETWORKS } from './networks.ts';
 import { OUTBOX } from './outbox.ts';
 import { PATCHES } from './patches.ts';
+import { READ_LEASES } from './read-leases.ts';
 import { READS_MUTANTS } from './reads.ts';
 import { RECORDER } from './recorder.ts';
 import { RELEASES } from './releases.ts';
@@ -76,6 +77,7 @@ export const CATALOG: readonly Mutant[] = [
   ...CHANGING_MACHINES,
   ...DRIVER,
   ...READS_MUTANTS,
+  ...READ_LEASES,
   ...REQUESTS_MUTANTS,
   ...SESSIONS,
   ...SNAPSHOTS_CORE,
