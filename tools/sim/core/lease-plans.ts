@@ -7,6 +7,7 @@ import { READ_LEASE_LIMITS } from '../../../src/raft/internal.ts';
 import { drawPlan, type Plan, Random, registers } from '../../../src/testkit/simulator/index.ts';
 
 const STRETCHED = { perTimeout: 0.25, penalty: 0 };
+const MAX_SAVE_MS = 500;
 const NO_LIMIT = 1 << 24;
 /** A holder could hardly use a shorter lease. */
 const LEAST_LEASE_MS = 30;
@@ -83,6 +84,8 @@ function aimedPlan(plan: Plan, draw: Random): Plan {
     members: draw.pick(isChanging ? [2, 3] : [3, 3, 5]),
     durationMs: 8000,
     options,
+    // The usual plan has drawn this time for its own election timeout, which may be far longer.
+    snapshots: { ...plan.snapshots, saveMeanMs: Math.min(plan.snapshots.saveMeanMs, MAX_SAVE_MS) },
     stalls: scaled(plan.stalls, 0),
     network: {
       ...scaled(plan.network, 0),
