@@ -156,7 +156,7 @@ function tableOf(rows: readonly RowFigures[], notes: readonly string[]): Table {
       'Three processes on disk with default timeouts. kill is SIGKILL, and freeze SIGSTOP. Each',
       'writer pauses 2 ms between writes. The clients of etcd and NATS call a follower, and give a',
       'write up after 100 ms, which counts as failed. On a hung disk, no durable write returns. A',
-      'full disk reports 50 MB of free space. A fault strikes the leader, unless it names a follower',
+      'full disk reports 50 MB of free space. A fault strikes the leader by default',
       ...notes,
     ],
   };

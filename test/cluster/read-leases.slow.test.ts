@@ -136,7 +136,7 @@ test('a holder asks the leader about a tick, which may end a key', async () => {
   expect(byLease(member('b'))).toBe(1);
 });
 
-test("an index that only the holder's build declares conflicts with a write to its table", async () => {
+test("an index that only the holder's build declares conflicts with a write", async () => {
   const { box, clock, conflictsOf, deploy, run } = await leasing(trackerWith({ parent: 'org' }));
   await deploy('b', trackerWith({ parent: 'project' }, { defaults: { issues: { size: 1 } } }));
   await run(box('a').put(ISSUES));
@@ -149,7 +149,7 @@ test("an index that only the holder's build declares conflicts with a write to i
   expect(await conflictsOf(() => box('a').put([['new', { project: 2 }]]), reads)).toEqual(['list']);
 });
 
-test('the entries for defaults and edited indexes conflict with all queries of their machine', async () => {
+test('defaults and edited indexes conflict with all queries of their machine', async () => {
   const { box, clock, deploy, run } = await leasing(trackerWith({ parent: 'org' }), { size: 1 });
   await run(box('a').put(ISSUES));
   const commit = vi.spyOn(DefinedPart.prototype, 'commit');
@@ -207,7 +207,7 @@ test.each([
   expect(samples).toMatchObject([{ labels: { peer: 'b' }, value }]);
 });
 
-test('the option consistency applies to keys and machines, unless a call names its own', async () => {
+test('the option consistency is the default for the reads of keys and machines', async () => {
   const cluster = await open({ data: ':memory:', machines: { box: Box, total }, ...LEASE });
   const [keys, { box, total: own }] = [cluster.keys('k'), cluster.machines];
   await Promise.all([box.bump(), own.propose(1)]);

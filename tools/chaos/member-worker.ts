@@ -80,7 +80,7 @@ async function open<C, R, Q, A>(
     verifyEveryEntries: 200,
     minFreeBytes: 1 << 20,
     sessions: { idleMs: 60_000 },
-    lease: { readMs: setup.hasLeases ? 50 : 0 },
+    ...(setup.hasLeases && { lease: { readMs: 100 }, electionTimeoutMs: [1000, 1500] }),
   });
   if (setup.hasLeases) reportLeasedReads(node);
   node.on('role', ({ role, term }) => role === 'leader' && say({ type: 'leads', term }));

@@ -288,7 +288,7 @@ function peersOf(state: RaftState, meter: Meter, nowMs: number): PeerMetrics[] {
       snapshotStoredBytes: sending?.stored ?? 0,
       silentMs: Math.max(0, nowMs - contactMs),
       clockOffsetMs: wallOffsetMs,
-      ...(leaseWaitMs !== undefined && { leaseWaitMs }),
+      leaseWaitMs,
       replicationMs: histogram.snapshot(),
     });
   }

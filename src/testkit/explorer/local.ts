@@ -108,6 +108,8 @@ export function loadState(durable: Durable, restarted: boolean): RaftState {
     snapshot: undefined,
     repairFrom: 0,
     silentMs: restarted ? EXPLORER_OPTIONS.electionMinMs : 0,
+    // No move asks for a read lease. An assumed promise would only hide commits after a restart.
+    patienceMs: 0,
     seed: 1,
     now: 0,
   });

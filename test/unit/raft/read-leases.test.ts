@@ -71,7 +71,7 @@ test('a read that wants no lease asks for none, also after one that did', () => 
   expect(JSON.stringify(letters)).not.toMatch(/lease|promise/i);
 });
 
-test('a commit waits for a holder until its lease has ended, which then excludes the holder', () => {
+test('a commit waits for a holder until its lease has ended, and then bars the holder', () => {
   const { a, ask, b, give, pass, write } = clusterOf();
   ask(b);
   write('b');
@@ -168,7 +168,7 @@ test('a holder drops its lease when it is told to allow for more drift', () => {
   expect(leased(b)).toBeUndefined();
 });
 
-test('a lease ends with a change of members, after which a majority may have promised nothing', () => {
+test('a lease ends with a change of members, after which a majority has promised nothing', () => {
   const { a, b, c, deliver, give } = clusterOf('abc', 'de');
   const reply = requested(b, a);
   b.receive('a', reply);

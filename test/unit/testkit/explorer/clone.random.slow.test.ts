@@ -438,6 +438,8 @@ function shifted(state: RaftState, ms: number): RaftState {
   state.electionDueMs += ms;
   state.silentUntilMs += ms;
   state.following.contactMs += ms;
+  const { promise } = state.reading;
+  state.reading.promise = promise && { ...promise, untilMs: promise.untilMs + ms };
   if (state.leading === undefined) return state;
   state.leading.heartbeatDueMs += ms;
   state.leading.chunksDueMs += ms;
