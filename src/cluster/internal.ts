@@ -7,6 +7,7 @@ export { HistoryReplay } from './machines/history/history-replay.ts';
 export { MemberBackend } from './member/member-backend.ts';
 export type { MemberHost } from './member/member-host.ts';
 export { checkClusterOptions, checkWorkerOptions } from './options/check-options.ts';
+export { OPTION_ROWS } from './options/option-table.ts';
 export { readVariables } from './options/variables.ts';
 export type { SideFiles } from './side-files.ts';
 export { WorkerBackend } from './worker/worker-backend.ts';

@@ -6,7 +6,7 @@ import { X509Certificate } from 'node:crypto';
 import type { Clock } from '../../contracts/index.ts';
 import { pause } from '../../host/index.ts';
 import { EXPIRY_NOTICE_MS } from '../../monitor/internal.ts';
-import type { ClusterSettings } from '../options/check-options.ts';
+import type { ClusterSettings } from '../options/settings.ts';
 
 type WatchedSettings = Pick<ClusterSettings, 'https' | 'logger'> & {
   readonly tcp: Pick<ClusterSettings['tcp'], 'tls'>;

@@ -36,8 +36,8 @@ import {
 import { storeCall } from '../../host/index.ts';
 import { assert } from '../../lib/assert.ts';
 import { preloaded } from '../membership/start-member.ts';
-import type { ClusterSettings } from '../options/check-options.ts';
 import { checkStorageAbilities } from '../options/check-parts.ts';
+import type { ClusterSettings } from '../options/settings.ts';
 import { CustomErasure } from './custom-erasure.ts';
 import type { DataDirectory } from './data-directory.ts';
 import { FolderFiles } from './folder-files.ts';

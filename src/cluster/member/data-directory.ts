@@ -7,7 +7,7 @@ import {
   unfinishedRestore,
 } from '../../disk/index.ts';
 import { FileStorage } from '../../file-storage/index.ts';
-import type { ClusterSettings } from '../options/check-options.ts';
+import type { ClusterSettings } from '../options/settings.ts';
 import { warnOfDamagedCopies } from './damaged-copies.ts';
 import { FolderFiles } from './folder-files.ts';
 import type { MemberHost } from './member-host.ts';

@@ -9,7 +9,7 @@ import { reasonOf } from '../../lib/error-helpers.ts';
 import { TcpTransport } from '../../tcp/index.ts';
 import type { Endpoints } from '../endpoints.ts';
 import { identityWithoutStore } from '../membership/discovery.ts';
-import type { ClusterSettings } from '../options/check-options.ts';
+import type { ClusterSettings } from '../options/settings.ts';
 import { HttpServer } from './http-server.ts';
 import { HttpsServer } from './https-server.ts';
 

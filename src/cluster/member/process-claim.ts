@@ -7,7 +7,7 @@ import { realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { CoxswainError } from '../../errors.ts';
 import { type Address, parseAddress } from '../../host/index.ts';
-import type { ClusterSettings } from '../options/check-options.ts';
+import type { ClusterSettings } from '../options/settings.ts';
 import { SEVERAL_PROCESSES, takenPort } from './ports.ts';
 
 /** Other copies and releases of the package read these fields, so they must keep their meaning. */

@@ -1,5 +1,4 @@
 // Checks the option `shared`, and the options that it rules out.
-import { checkBoolean } from '../../host/index.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { ClusterOptions } from './options.ts';
 
@@ -9,7 +8,6 @@ export function checkShared(
   name: string,
   platform: string,
 ): boolean {
-  checkBoolean(name, shared);
   if (!shared) return false;
   if (data === ':memory:') {
     throw invalidArgument(

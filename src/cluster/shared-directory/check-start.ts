@@ -4,7 +4,7 @@ import { KvMachine, type KvProposer } from '../../kv/index.ts';
 import { TcpTransport } from '../../tcp/index.ts';
 import { ClusterMachine } from '../machines/core/cluster-machine.ts';
 import { loadSites } from '../member/load-sites.ts';
-import type { ClusterSettings } from '../options/check-options.ts';
+import type { ClusterSettings } from '../options/settings.ts';
 
 /** It opens nothing, and calls no factory. Rejects with ERR_INVALID_OPTION. */
 export async function checkStart(settings: ClusterSettings): Promise<void> {

@@ -6,7 +6,7 @@ import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { MemberBackend } from '../member/member-backend.ts';
 import { takenPort } from '../member/ports.ts';
 import { systemHost } from '../member/system-host.ts';
-import type { ClusterSettings } from '../options/check-options.ts';
+import type { ClusterSettings } from '../options/settings.ts';
 import type { OptionPrints } from './option-prints.ts';
 import { HEARTBEAT_MS, type HolderPhase, type Holding } from './process-state.ts';
 import { ShortLog } from './short-log.ts';

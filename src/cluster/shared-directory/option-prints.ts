@@ -7,7 +7,8 @@ import { secretDigest } from '../../http/common/index.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { MachineVersions } from '../machines/core/commands.ts';
 import { requireMachines } from '../machines/core/require-machine.ts';
-import type { ClusterSettings } from '../options/check-options.ts';
+import { OPTION_ROWS } from '../options/option-table.ts';
+import type { ClusterSettings } from '../options/settings.ts';
 
 export interface OptionPrints {
   readonly name: string;
@@ -17,37 +18,16 @@ export interface OptionPrints {
 }
 
 export function printOptions(settings: ClusterSettings): OptionPrints {
-  const { api, backups, sites, tcp } = settings;
+  const { backups } = settings;
+  const rows = OPTION_ROWS.flatMap(([option, { compared }]) =>
+    compared ? [[option, compared(settings)]] : [],
+  );
   const values = {
-    members: settings.listed,
-    listen: tcp.listen,
-    secret: tcp.secret,
-    tls: tcp.tls !== undefined,
-    compression: settings.compression,
-    insecure: api.insecure,
-    http: settings.http,
-    https: settings.https !== undefined,
-    showValues: settings.showValues,
-    edit: settings.edit,
-    token: api.token,
-    tokens: api.tokens,
-    httpUrls: api.urls,
+    ...Object.fromEntries(rows),
     machines: supportedBy(settings)
       .map(([name, version]) => `${name} ${version}`)
       .sort(),
-    settings: settings.kv,
-    memoryBytes: settings.memoryBytes,
-    backups: backups && [backups.everyMs, backups.keep, backups.timeoutMs],
     ...(backups?.logEveryMs !== undefined && { 'backups.logEveryMs': backups.logEveryMs }),
-    node: settings.node,
-    transport: settings.transport,
-    site: sites.site,
-    peers: sites.peers,
-    devices: sites.devices,
-    peerSecret: sites.secrets,
-    replicate: sites.namespaces,
-    preferredLeaders: settings.preferredLeaders,
-    replaceAfterMs: settings.replaceAfterMs,
     // Earlier releases do not know the option, so its default must look absent.
     ...(!settings.healFromPeers && { healFromPeers: false }),
   };

@@ -16,7 +16,7 @@ import { LOCKS_GRACE_MS } from '../member/close-node.ts';
 import type { HttpServer } from '../member/http-server.ts';
 import { OBSTACLE_LOOK_MS } from '../member/member-proposer.ts';
 import { closeServer } from '../member/ports.ts';
-import type { ClusterSettings } from '../options/check-options.ts';
+import type { ClusterSettings } from '../options/settings.ts';
 import { checkStart } from './check-start.ts';
 import { createProcessServer } from './process-server.ts';
 import { SharedHandler } from './shared-handler.ts';

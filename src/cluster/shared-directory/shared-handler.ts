@@ -20,7 +20,7 @@ import {
 import { Authenticator, isApiRequest, refuseRequest } from '../../http/internal.ts';
 import { type MetricSource, prometheusText } from '../../monitor/index.ts';
 import { Endpoints } from '../endpoints.ts';
-import type { ClusterSettings } from '../options/check-options.ts';
+import type { ClusterSettings } from '../options/settings.ts';
 import { bodyOf, describeRequest } from './relayed-request.ts';
 import type { Succession } from './succession.ts';
 

@@ -6,7 +6,7 @@ import type { KvProposer } from '../../kv/index.ts';
 import type { Backend } from '../backend.ts';
 import { Endpoints } from '../endpoints.ts';
 import { OpenLives } from '../keys/open-lives.ts';
-import type { WorkerSettings } from '../options/check-options.ts';
+import type { WorkerSettings } from '../options/settings.ts';
 
 export class WorkerBackend implements Backend {
   readonly proposer: Backend['proposer'];
