@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import type { Outcome } from '../../tools/processes/calls.ts';
 import { readHistory } from '../../tools/soak/history.ts';
 import type {
   CallKind,
@@ -7,7 +8,6 @@ import type {
   KeyVersion,
   LineOf,
   MachineEvent,
-  Outcome,
   Payment,
   Value,
 } from '../../tools/soak/journal.ts';

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { CallKind, Ending, JournalLine, MemberState } from '../../tools/upgrade/journal.ts';
+import type { Ending } from '../../tools/processes/calls.ts';
+import type { CallKind, JournalLine, MemberState } from '../../tools/upgrade/journal.ts';
 import { judgeStages, judgeStates } from '../../tools/upgrade/judge.ts';
 
 type End = Omit<Ending, 'type' | 'id'>;

@@ -13,6 +13,14 @@ export type Reply =
 
 const tell = (reply: Reply, then = () => {}) => process.send?.(reply, undefined, {}, then);
 
+const log = (level: string) => (fields: object, text: string) => {
+  const { err, ...rest } = fields as { err?: unknown };
+  console.error(new Date().toISOString(), level, text, JSON.stringify(rest), String(err ?? ''));
+};
+
+/** The parent keeps the output in a file. */
+export const logger = { debug() {}, info: log('info'), warn: log('warn'), error: log('error') };
+
 /** Ends the process. */
 export function fail(error: unknown): void {
   console.error(error);

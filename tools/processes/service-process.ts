@@ -4,7 +4,7 @@ import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Reply } from './answer-parent.ts';
 
-interface Named {
+export interface Named {
   /** No other process of the run has this name. */
   readonly name: string;
   /** The folder for its journal and its log. */

@@ -4,9 +4,9 @@
 // It has the code of the last release from the start, and runs the earlier ones through `previous`.
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { setTimeout } from 'node:timers/promises';
 import { canSickenDisks, type DiskFault, SickDisks } from '../../bench/failover/sick-disk.ts';
-import { ProcessEnded, ServiceProcess } from '../processes/service-process.ts';
+import { Harness } from '../processes/harness.ts';
+import type { ServiceProcess } from '../processes/service-process.ts';
 import type { ProcessSettings, ProcessStatus, Request } from './messages.ts';
 
 export const MEMBERS = ['a', 'b', 'c'] as const;
@@ -23,7 +23,6 @@ export const BACKUPS = 'backups';
 export type SoakProcess = ServiceProcess<ProcessSettings, Request>;
 
 const WAIT_MS = 120_000;
-const POLL_MS = 250;
 const NODE_FLAGS = ['--expose-gc', '--heapsnapshot-signal=SIGUSR2'];
 
 /** Everything that the cluster keeps reaches its limit within about three minutes. */
@@ -46,23 +45,16 @@ export const memberOf = (slot: Slot): string => slot.charAt(0);
 /** It is -1 for a worker. */
 const placeOf = (slot: Slot): number => (MEMBERS as readonly string[]).indexOf(memberOf(slot));
 
-export class Deployment {
-  readonly folder: string;
-  readonly #program: string;
+export class Deployment extends Harness<ProcessSettings, Request> {
   readonly #seed: number;
-  readonly #addresses: readonly string[];
-  readonly #secret = randomBytes(24).toString('hex');
   readonly #token = randomBytes(24).toString('hex');
   readonly #slots = new Map<string, SoakProcess>();
   readonly #disks: SickDisks | undefined;
-  #started = 0;
   #version = 1;
 
-  /** It needs two addresses for each member. */
-  constructor(program: string, folder: string, addresses: readonly string[], seed: number) {
-    this.#program = program;
-    this.folder = folder;
-    this.#addresses = addresses;
+  constructor(folder: string, seed: number) {
+    const script = new URL('soak-worker.ts', import.meta.url);
+    super(folder, { script, members: MEMBERS, waitMs: WAIT_MS });
     this.#seed = seed;
     this.#disks = canSickenDisks() ? new SickDisks(folder) : undefined;
   }
@@ -135,62 +127,34 @@ export class Deployment {
     return this.in(slot).ask({ type: 'status' });
   }
 
-  /** Repeats `attempt` while it rejects, unless a process has ended. */
-  async until<T>(failure: string, attempt: () => Promise<T>): Promise<T> {
-    for (const endMs = performance.now() + WAIT_MS; ; await setTimeout(POLL_MS)) {
-      try {
-        return await attempt();
-      } catch (error) {
-        if (error instanceof ProcessEnded) throw error;
-        if (performance.now() > endMs) throw new Error(`${failure}: ${error}`);
-      }
-    }
-  }
-
-  /** It sends all signals before it returns, so it also works while this process exits. */
-  async kill(): Promise<void> {
-    await Promise.all([...this.#slots.values()].map((each) => each.kill()));
-  }
-
   async #launch(slot: Slot): Promise<void> {
     const launched = this.#fork(slot, this.#optionsOf(slot));
+    this.#slots.set(slot, launched);
     await this.until(`${slot} did not start`, () => this.statusOf(slot));
     await this.until(`${slot} did not begin to watch`, () => launched.ask({ type: 'observe' }));
   }
 
   #fork(slot: Slot | 'restored', options: ProcessSettings['options']): SoakProcess {
     const isLongLived = LONG_LIVED.includes(slot as Slot);
-    const name = isLongLived ? slot : `${slot}-${++this.#started}`;
+    const name = isLongLived ? slot : this.nameFor(slot);
     const version = isLongLived ? LAST_VERSION : this.#version;
-    const settings = {
-      name,
-      journals: this.folder,
-      seed: this.#seed,
-      version,
-      isLongLived,
-      options,
-    };
+    const settings = { name, seed: this.#seed, version, isLongLived, options };
     const flags = [...NODE_FLAGS, `--diagnostic-dir=${this.folder}`];
     const isMember = slot !== 'restored' && placeOf(slot) >= 0;
     const env = isMember ? this.#disks?.prepare(placeOf(slot)) : undefined;
-    const forked: SoakProcess = new ServiceProcess(this.#program, settings, flags, env);
-    // Several restored clusters may run at once.
-    this.#slots.set(slot === 'restored' ? name : slot, forked);
-    return forked;
+    return this.fork(settings, flags, env);
   }
 
   #optionsOf(slot: Slot): ProcessSettings['options'] {
-    const ports = this.#addresses.slice(MEMBERS.length);
     const id = memberOf(slot);
-    const at = placeOf(slot);
-    if (at < 0) return { urls: ports.map((port) => `http://${port}`), token: this.#token };
+    if (placeOf(slot) < 0) return { urls: this.urlsOf(MEMBERS), token: this.#token };
     return {
       id,
       data: join(this.folder, id),
       shared: id === 'c',
-      members: MEMBERS.map((member, index) => `${member}=${this.#addresses[index]}`).join(),
-      http: ports[at],
-      secret: this.#secret,
+      members: this.listOf(MEMBERS),
+      http: this.httpOf(id),
+      secret: this.secret,
       token: this.#token,
       backups: { folder: join(this.folder, BACKUPS), ...SCHEDULE },
       ...RETENTION,

@@ -1,21 +1,14 @@
 // Prints what a soak test has done, and how its resources have developed.
+import { printCalls } from '../processes/calls.ts';
 import { groupBy } from '../processes/group-by.ts';
 import { formatAmount, type Growth, LEAST_MINUTES, MAY_RISE } from './growth.ts';
 import type { History } from './history.ts';
-import { CALL_KINDS, linesOf } from './journal.ts';
+import { linesOf } from './journal.ts';
 import { fencedAfterPause } from './judge.ts';
 
 export function printCounts(history: History): void {
   const { calls, events, journal } = history;
-  const rows = CALL_KINDS.map((kind) => {
-    const row = { confirmed: 0, 'not-applied': 0, unknown: 0, applied: 0 };
-    for (const { appliedAt, outcome } of calls.filter((call) => call.kind === kind)) {
-      row[outcome]++;
-      row.applied += appliedAt.length;
-    }
-    return [kind, row];
-  });
-  console.table(Object.fromEntries(rows));
+  printCalls(calls, (own) => ({ applied: own.flatMap(({ appliedAt }) => appliedAt).length }));
   const faults = groupBy(linesOf(journal, 'fault'), ({ action }) => action);
   const struck = [...faults].map(([action, { length }]) => `${length} ${action}`);
   const fired = events.filter(({ kind }) => kind === 'fire').length;

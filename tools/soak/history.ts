@@ -1,21 +1,17 @@
 // Puts the journals of a soak test together: every call with its outcome, every transaction on the
 // keys, every event and every payment. It uses nothing from src.
+import { type Ended, endedCalls } from '../processes/calls.ts';
 import { groupBy } from '../processes/group-by.ts';
 import {
+  type CallDetails,
   type JournalLine,
   type KeyVersion,
-  type LineOf,
   linesOf,
   type MachineEvent,
-  type Outcome,
   type Payment,
 } from './journal.ts';
 
-export interface EndedCall extends LineOf<'call'> {
-  readonly outcome: Outcome;
-  readonly code: string | undefined;
-  /** Infinity for a call that has not ended. */
-  readonly endedMs: number;
+export interface EndedCall extends Ended<CallDetails> {
   /** The revisions, or the numbers of the events or payments, at which it was applied. */
   readonly appliedAt: readonly number[];
 }
@@ -54,12 +50,10 @@ export function readHistory(journal: readonly JournalLine[]): History {
   const payments = distinct(paid, ({ number }) => number);
   const ofLedger = payments.map(({ id, number }) => ({ id, at: number }));
   const applied = groupBy([...ofKeys, ...ofMachine, ...ofLedger], ({ id }) => id);
-  const endings = new Map(linesOf(journal, 'ending').map((ending) => [ending.id, ending]));
-  const calls = linesOf(journal, 'call').map((call) => {
-    const { atMs = Infinity, code, outcome = 'unknown' } = endings.get(call.id) ?? {};
+  const calls = endedCalls<CallDetails>(journal).map((call) => {
     const appliedAt = applied.get(call.id)?.map(({ at }) => at) ?? [];
     applied.delete(call.id);
-    return { ...call, outcome, code, endedMs: atMs, appliedAt };
+    return { ...call, appliedAt };
   });
   return { journal, calls, writes, events, payments, strayIds: [...applied.keys()] };
 }

@@ -3,7 +3,9 @@
 // The data must stay bounded, so the cluster cannot keep a record of each call. Instead, every
 // process copies each version of a key, and each event and payment, to its journal, before the
 // cluster forgets it. Together the journals have the whole history.
-import { appendLine, readLines } from '../processes/journal-files.ts';
+
+import type { Call, Ending } from '../processes/calls.ts';
+import { journalOf, readLines, type Stamped } from '../processes/journal.ts';
 
 /** The namespace of all keys. */
 export const NAMESPACE = 'soak';
@@ -96,7 +98,13 @@ export const CALL_KINDS = [
 
 export type CallKind = (typeof CALL_KINDS)[number];
 
-export type Outcome = 'confirmed' | 'not-applied' | 'unknown';
+export interface CallDetails {
+  readonly kind: CallKind;
+  /** The fencing token of a fenced write. */
+  readonly token?: number | undefined;
+  /** True for a payment that is told to throw halfway. */
+  readonly throws?: boolean | undefined;
+}
 
 export interface State {
   readonly keys: readonly KeyVersion[];
@@ -125,22 +133,8 @@ export type Measure =
 export type Measures = Readonly<Partial<Record<Measure, number>>>;
 
 export type Entry =
-  /** It is written before the call is made. A call without an ending has an unknown outcome. */
-  | {
-      readonly type: 'call';
-      readonly id: string;
-      readonly kind: CallKind;
-      /** The fencing token of a fenced write. */
-      readonly token?: number | undefined;
-      /** True for a payment that is told to throw halfway. */
-      readonly throws?: boolean | undefined;
-    }
-  | {
-      readonly type: 'ending';
-      readonly id: string;
-      readonly outcome: Outcome;
-      readonly code?: string | undefined;
-    }
+  | Call<CallDetails>
+  | Ending
   /** The process has acquired the lock, for which it has asked at `askedMs`. */
   | { readonly type: 'grant'; readonly token: number; readonly askedMs: number }
   /** One event of the process's watch. */
@@ -176,16 +170,13 @@ export type Entry =
   /** Something has failed that must never fail, such as a watch. */
   | { readonly type: 'failure'; readonly message: string };
 
-/** `atMs` is from the wall clock, which all processes share. */
-export type JournalLine = Entry & { readonly process: string; readonly atMs: number };
+export type JournalLine = Stamped<Entry>;
 
 export type LineOf<Type> = JournalLine & { readonly type: Type };
 
 export type Journal = (entry: Entry) => void;
 
-export function openJournal(folder: string, process: string): Journal {
-  return (entry) => appendLine(folder, process, { ...entry, process, atMs: Date.now() });
-}
+export const openJournal = journalOf<Entry>;
 
 export function linesOf<Type extends Entry['type']>(
   journal: readonly JournalLine[],
@@ -194,4 +185,4 @@ export function linesOf<Type extends Entry['type']>(
   return journal.filter((line): line is LineOf<Type> => line.type === type);
 }
 
-export const readJournals = readLines<JournalLine>;
+export const readJournals = readLines<Entry>;

@@ -1,5 +1,6 @@
 // Checks the history of a soak test against what the guides promise. It uses nothing from src.
 import { isDeepStrictEqual } from 'node:util';
+import { fitsOutcome } from '../processes/calls.ts';
 import { groupBy } from '../processes/group-by.ts';
 import { byKey, type EndedCall, type History, keysAt, revisionOf } from './history.ts';
 import { CALL_KINDS, linesOf } from './journal.ts';
@@ -67,10 +68,8 @@ function* judgeCompleteness({ events, writes }: History): Generator<string> {
 
 function* judgeCalls({ calls, strayIds }: History): Generator<string> {
   for (const { appliedAt, id, kind, outcome } of calls) {
-    const [least, most] = [outcome === 'confirmed' ? 1 : 0, outcome === 'not-applied' ? 0 : 1];
     const count = appliedAt.length;
-    if (count < least || count > most)
-      yield `${kind} ${id} (${outcome}) was applied ${count} times`;
+    if (!fitsOutcome(outcome, count)) yield `${kind} ${id} (${outcome}) was applied ${count} times`;
   }
   for (const id of strayIds) yield `${id} was applied, and is in no journal`;
 }

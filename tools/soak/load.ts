@@ -6,7 +6,8 @@ import type { JobHandle } from 'coxswain/cluster';
 import type { KvClient } from 'coxswain/kv';
 import type { HeldLock } from 'coxswain/services';
 import { Random } from 'coxswain/testkit';
-import { type CallKind, type Journal, type LineOf, NAMESPACE, type Value } from './journal.ts';
+import { CallRecorder } from '../processes/calls.ts';
+import { type CallDetails, type CallKind, type Journal, NAMESPACE, type Value } from './journal.ts';
 import { LEDGER_ACCOUNTS, refusalOf } from './ledger.ts';
 import type { ProcessSettings } from './messages.ts';
 import type { SoakCluster } from './recorder.ts';
@@ -27,23 +28,21 @@ const ACCOUNTS = [0, 1, 2, 3, 4, 5, 6, 7].map((number) => `accounts/${number}`);
 const LOCK = 'report';
 const FENCED_ATTEMPTS = 5;
 
-type CallDetails = Pick<LineOf<'call'>, 'throws' | 'token'>;
-
 export class Load {
-  readonly #name: string;
+  readonly #calls: CallRecorder<CallDetails>;
   readonly #cluster: SoakCluster;
   readonly #keys: KvClient<Value>;
   readonly #journal: Journal;
   readonly #random: Random;
   readonly #stopping = new AbortController();
-  #lastId = 0;
+  #watches = 0;
   #lastTimer = '';
   #running: Promise<unknown> | undefined;
   #job: JobHandle | undefined;
   #kept: HeldLock | undefined;
 
   constructor({ name, seed }: ProcessSettings, cluster: SoakCluster, journal: Journal) {
-    this.#name = name;
+    this.#calls = new CallRecorder<CallDetails>(name, journal);
     this.#cluster = cluster;
     this.#keys = cluster.keys<Value>(NAMESPACE);
     this.#journal = journal;
@@ -69,7 +68,7 @@ export class Load {
     ]);
     this.#cluster.consume('recorder', 'letter', (id) => this.#deliver(id));
     this.#job = this.#cluster.every('job', JOB_PERIOD_MS, async (dueAt) => {
-      const value: Value = { id: this.#begin('job-run'), dueMs: dueAt.getTime() };
+      const value: Value = { id: this.#calls.begin({ kind: 'job-run' }), dueMs: dueAt.getTime() };
       await setTimeout(WORK_MS);
       const content = Buffer.from(JSON.stringify(value));
       return [{ namespace: NAMESPACE, key: 'job', content, contentType: 'application/json' }];
@@ -178,7 +177,7 @@ export class Load {
   async #deliver(id: string): Promise<string> {
     await setTimeout(WORK_MS);
     if (this.#random.unit() < 0.2) throw new Error('the recipient is busy');
-    const receipt = `${this.#name}.${++this.#lastId}`;
+    const receipt = this.#calls.nextId();
     this.#journal({ type: 'handled', id, receipt });
     return receipt;
   }
@@ -201,8 +200,8 @@ export class Load {
     const { eventsAfter } = this.#cluster.machines.recorder;
     const signal = AbortSignal.timeout(STEP_PAUSE_MS);
     const watches = [
-      this.#keys.watch({ prefix: `unused/${++this.#lastId}/` }, { signal }),
-      eventsAfter.watch(Number.MAX_SAFE_INTEGER - this.#lastId, { signal }),
+      this.#keys.watch({ prefix: `unused/${++this.#watches}/` }, { signal }),
+      eventsAfter.watch(Number.MAX_SAFE_INTEGER - this.#watches, { signal }),
     ];
     const drain = async (watch: AsyncIterable<unknown>) => {
       for await (const _ of watch);
@@ -252,25 +251,9 @@ export class Load {
   async #call(
     kind: CallKind,
     make: (id: string) => Promise<unknown>,
-    details?: CallDetails,
+    details?: Omit<CallDetails, 'kind'>,
   ): Promise<string | undefined> {
-    const id = this.#begin(kind, details);
-    try {
-      await make(id);
-    } catch (error) {
-      const { code = String(error), outcome } = error as CoxswainError;
-      const known = outcome === 'not-applied' ? outcome : 'unknown';
-      this.#journal({ type: 'ending', id, outcome: known, code });
-      return code;
-    }
-    this.#journal({ type: 'ending', id, outcome: 'confirmed' });
-    return undefined;
-  }
-
-  #begin(kind: CallKind, details?: CallDetails): string {
-    const id = `${this.#name}.${++this.#lastId}`;
-    this.#journal({ type: 'call', id, kind, ...details });
-    return id;
+    return (await this.#calls.make({ ...details, kind }, make)).code;
   }
 
   #failUnlessTransient(what: string, error: unknown): void {

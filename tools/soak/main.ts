@@ -1,10 +1,10 @@
 // npm run soak: runs a whole cluster for a long time, under a steady load and with faults.
 import { randomInt } from 'node:crypto';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { canSickenDisks } from '../../bench/failover/sick-disk.ts';
+import { printFindings, runInFolder } from '../processes/findings.ts';
 import { runCommand, UsageError, wholeNumber } from '../sim/command.ts';
 import { printCounts, printGrowth } from './figures.ts';
 import { judgeGrowth, LEAST_MINUTES } from './growth.ts';
@@ -27,18 +27,13 @@ It restores points in time and a backup, and checks the journals for broken prom
 
 To find the cause of a leak, send SIGUSR2 to a process. It writes a heap snapshot into the folder.`;
 
-const SHOWN_FINDINGS = 30;
-
-/** Returns the exit code. */
-function report(folder: string): number {
+/** Prints the figures, and returns the findings. */
+function report(folder: string): readonly string[] {
   const journal = readJournals(folder);
   const [history, growth] = [readHistory(journal), judgeGrowth(journal)];
   printCounts(history);
   printGrowth(growth);
-  const findings = [...(growth?.findings ?? []), ...judge(history)];
-  for (const finding of findings.slice(0, SHOWN_FINDINGS)) console.log(finding);
-  console.log(`Findings: ${findings.length}`);
-  return findings.length === 0 ? 0 : 1;
+  return [...(growth?.findings ?? []), ...judge(history)];
 }
 
 function chooseActions(list: string | undefined): readonly Action[] {
@@ -61,7 +56,8 @@ await runCommand(USAGE, async () => {
   });
   if (values.judge !== undefined) {
     if (Object.keys(values).length > 1) throw new UsageError('--judge takes no other option');
-    if (existsSync(join(values.judge, 'parent.journal'))) return report(values.judge);
+    if (existsSync(join(values.judge, 'parent.journal')))
+      return printFindings(report(values.judge));
     throw new UsageError(`${values.judge} has no journals of a soak test`);
   }
   const minutes = Number(values.minutes ?? 10);
@@ -70,11 +66,9 @@ await runCommand(USAGE, async () => {
   }
   const seed = wholeNumber('seed', values.seed) ?? randomInt(2 ** 31);
   const actions = chooseActions(values.faults);
-  const folder = mkdtempSync(join(tmpdir(), 'coxswain-soak-'));
-  console.log(`Seed ${seed}, ${minutes} minutes, in ${folder}`);
-  await soak(folder, { minutes, seed, actions });
-  const code = report(folder);
-  if (code !== 0 || values.keep) console.log(`Journals, logs and data: ${folder}`);
-  else rmSync(folder, { recursive: true, force: true });
-  return code;
+  return runInFolder('soak', values.keep, async (folder) => {
+    console.log(`Seed ${seed}, ${minutes} minutes, in ${folder}`);
+    await soak(folder, { minutes, seed, actions });
+    return report(folder);
+  });
 });

@@ -1,6 +1,6 @@
 // One process of a soak test: a member, a process on the shared folder, or a worker.
 import { openCluster } from 'coxswain/cluster';
-import { answerParent, fail } from '../processes/answer-parent.ts';
+import { answerParent, fail, logger } from '../processes/answer-parent.ts';
 import { openJournal } from './journal.ts';
 import { ledgerOf } from './ledger.ts';
 import { Load } from './load.ts';
@@ -13,11 +13,6 @@ const settings: ProcessSettings = JSON.parse(process.argv[2] as string);
 const journal = openJournal(settings.journals, settings.name);
 const meter = settings.isLongLived ? new ProcessMeter() : undefined;
 
-const log = (level: string) => (fields: object, text: string) => {
-  const { err, ...rest } = fields as { err?: unknown };
-  console.error(new Date().toISOString(), level, text, JSON.stringify(rest), String(err ?? ''));
-};
-const logger = { debug() {}, info: log('info'), warn: log('warn'), error: log('error') };
 const cluster = await openCluster({
   ...settings.options,
   machines: { recorder: recorderOf(settings.version), ledger: ledgerOf(settings.version) },

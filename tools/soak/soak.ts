@@ -2,8 +2,6 @@
 // goes into the journals.
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { findAddresses } from '../../bench/processes/addresses.ts';
-import { compileScript } from '../../bench/processes/compile-script.ts';
 import { Random } from '../../src/testkit/index.ts';
 import { BACKUPS, Deployment, LAST_VERSION, MEMBERS, SLOTS } from './deployment.ts';
 import { drawFaults, strike } from './faults.ts';
@@ -26,14 +24,10 @@ export interface SoakPlan {
 
 export async function soak(folder: string, plan: SoakPlan): Promise<void> {
   const { seed } = plan;
-  const program = await compileScript(new URL('soak-worker.ts', import.meta.url), folder);
-  const deployment = new Deployment(program, folder, await findAddresses(2 * MEMBERS.length), seed);
+  const deployment = new Deployment(folder, seed);
   const journal = openJournal(folder, 'parent');
-  // A paused process cannot notice that its parent has ended.
-  process.once('exit', () => void deployment.kill());
-  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1));
   const sampling = setInterval(() => sampleFolders(folder, journal), SAMPLE_PERIOD_MS);
-  try {
+  const play = async () => {
     await deployment.open();
     journal({ type: 'begin' });
     await strikeFor(deployment, journal, plan);
@@ -41,11 +35,13 @@ export async function soak(folder: string, plan: SoakPlan): Promise<void> {
     const random = new Random(seed, 'last restore');
     await Promise.all([restoreNextBackup(deployment), restorePoint(deployment, 'index', random)]);
     await recordStates(deployment);
+  };
+  try {
+    await deployment.run(play);
   } catch (error) {
     journal({ type: 'failure', message: `the run has stopped: ${(error as Error).message}` });
   } finally {
     clearInterval(sampling);
-    await deployment.kill();
   }
 }
 

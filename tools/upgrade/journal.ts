@@ -1,5 +1,7 @@
 // What the processes of an upgrade write down, and what the judge reads. It uses nothing from src.
-import { appendLine, readLines } from '../processes/journal-files.ts';
+
+import type { Call, Ending } from '../processes/calls.ts';
+import { journalOf, readLines, type Stamped } from '../processes/journal.ts';
 
 /** The namespace that both sites replicate. */
 export const SHARED = 'shop';
@@ -27,28 +29,13 @@ export type CallKind =
   /** A wait until another run of a job is recorded. */
   | 'job-wait';
 
-/** It is written before the call is made. */
-export interface Call {
-  readonly type: 'call';
-  readonly id: string;
-  readonly process: string;
+export interface CallDetails {
   readonly site: Site;
   readonly kind: CallKind;
   /** The key that it writes, as `NAMESPACE/KEY`, or the prefix that it deletes. */
   readonly key?: string | undefined;
   /** The stage whose check has made this call. The background load has none. */
   readonly stage?: string | undefined;
-}
-
-/** A call without an ending has an unknown outcome. */
-export interface Ending {
-  readonly type: 'ending';
-  readonly id: string;
-  readonly outcome: 'confirmed' | 'not-applied' | 'unknown';
-  readonly error?: string | undefined;
-  readonly code?: string | undefined;
-  /** The log index of a confirmed set. */
-  readonly index?: number | undefined;
 }
 
 /** A time at which all members run, and none is being replaced. */
@@ -62,7 +49,6 @@ export interface Stage {
 /** The ledger's length, as a read or an append has returned it. The times are the host's. */
 export interface Sighting {
   readonly type: 'sighting';
-  readonly process: string;
   readonly site: Site;
   readonly startMs: number;
   readonly endMs: number;
@@ -72,11 +58,12 @@ export interface Sighting {
 /** How many reads a new member has answered by a read lease so far. */
 export interface LeaseCount {
   readonly type: 'leases';
-  readonly process: string;
   readonly reads: number;
 }
 
-export type JournalLine = Call | Ending | Stage | Sighting | LeaseCount;
+type Entry = Call<CallDetails> | Ending | Stage | Sighting | LeaseCount;
+
+export type JournalLine = Stamped<Entry>;
 
 /** What one member has at the end. */
 export interface MemberState {
@@ -88,5 +75,5 @@ export interface MemberState {
   readonly ledger: readonly string[];
 }
 
-export const appendToJournal = appendLine<JournalLine>;
-export const readJournals = readLines<JournalLine>;
+export const openJournal = journalOf<Entry>;
+export const readJournals = readLines<Entry>;

@@ -1,6 +1,7 @@
 // Looks for stale reads. The ledger only grows, so no call may see it shorter than a call that had
 // ended before, in any process of that site.
 import { groupBy } from '../processes/group-by.ts';
+import type { Stamped } from '../processes/journal.ts';
 import type { JournalLine, Sighting } from './journal.ts';
 
 export function judgeReads(journal: readonly JournalLine[]): readonly string[] {
@@ -15,7 +16,7 @@ export function leasedReads(journal: readonly JournalLine[]): number {
   return [...latest.values()].reduce((sum, reads) => sum + reads, 0);
 }
 
-function staleAmong(sightings: readonly Sighting[]): readonly string[] {
+function staleAmong(sightings: readonly Stamped<Sighting>[]): readonly string[] {
   const unended = [...sightings].sort((one, other) => other.endMs - one.endMs);
   const started = [...sightings].sort((one, other) => one.startMs - other.startMs);
   let seen = 0;

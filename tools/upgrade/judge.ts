@@ -1,11 +1,11 @@
 // Compares the journals of an upgrade with what the members have at its end. It uses nothing from
 // src, so the versions below are repeated from docs/reference/formats.md.
 import { isDeepStrictEqual } from 'node:util';
+import { type Ended, endedCalls, fitsOutcome } from '../processes/calls.ts';
 import { groupBy } from '../processes/group-by.ts';
 import {
-  type Call,
+  type CallDetails,
   COUNTER,
-  type Ending,
   type JournalLine,
   LOCAL,
   type MemberState,
@@ -17,21 +17,14 @@ const TTL_SINCE = 7;
 const DELETE_PREFIX_SINCE = 10;
 const BATCH_SINCE = 10;
 
-export type EndedCall = Omit<Call, 'type'> & Omit<Ending, 'type'>;
-
-export function endedCalls(journal: readonly JournalLine[]): readonly EndedCall[] {
-  const endings = new Map(journal.flatMap((one) => (one.type === 'ending' ? [[one.id, one]] : [])));
-  return journal.flatMap((line) =>
-    line.type === 'call' ? [{ ...line, outcome: 'unknown' as const, ...endings.get(line.id) }] : [],
-  );
-}
+type EndedCall = Ended<CallDetails>;
 
 /** Returns a sentence for each broken promise about the data. */
 export function judgeStates(
   journal: readonly JournalLine[],
   states: readonly MemberState[],
 ): readonly string[] {
-  const calls = endedCalls(journal);
+  const calls = endedCalls<CallDetails>(journal);
   const ofMembers = states.flatMap((state) => {
     const own = calls.filter(({ key, site }) => site === state.site || isShared(key));
     const findings = [judgeKeys, judgeLedger, judgeCounter, judgeJobs].flatMap((judge) => [
@@ -44,7 +37,7 @@ export function judgeStates(
 
 /** Returns a sentence for each call that a stage has wrongly served or refused. */
 export function judgeStages(journal: readonly JournalLine[]): readonly string[] {
-  const calls = endedCalls(journal);
+  const calls = endedCalls<CallDetails>(journal);
   return journal.flatMap((stage) => {
     if (stage.type !== 'stage') return [];
     const own = calls.filter((call) => call.stage === stage.name);
@@ -106,8 +99,7 @@ function* judgeLedger(calls: readonly EndedCall[], { ledger }: MemberState): Gen
     if (kind !== 'append' && kind !== 'append-v2') continue;
     const count = unexplained.get(id)?.length ?? 0;
     unexplained.delete(id);
-    const [least, most] = [outcome === 'confirmed' ? 1 : 0, outcome === 'not-applied' ? 0 : 1];
-    if (count < least || count > most) yield `the ledger has ${id} (${outcome}) ${count} times`;
+    if (!fitsOutcome(outcome, count)) yield `the ledger has ${id} (${outcome}) ${count} times`;
   }
   for (const id of unexplained.keys()) yield `the ledger has ${id}, which is in no journal`;
 }

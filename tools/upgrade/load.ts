@@ -1,7 +1,7 @@
 // The calls of one process. Each is in its journal before it is made, and writes a key of its own.
 import { setTimeout } from 'node:timers/promises';
-import type { CoxswainError } from 'coxswain';
-import { appendToJournal, type CallKind, COUNTER, LOCAL, SHARED } from './journal.ts';
+import { CallRecorder } from '../processes/calls.ts';
+import { type CallDetails, type CallKind, COUNTER, LOCAL, openJournal, SHARED } from './journal.ts';
 import type { ProcessSettings } from './messages.ts';
 import type { Service } from './open-service.ts';
 
@@ -21,13 +21,16 @@ export class Load {
   readonly #settings: ProcessSettings;
   readonly #service: Service;
   readonly #steps: readonly Step[];
-  #lastId = 0;
+  readonly #journal: ReturnType<typeof openJournal>;
+  readonly #calls: CallRecorder<CallDetails>;
   #isStopped = false;
   #running: Promise<void> | undefined;
 
   constructor(settings: ProcessSettings, service: Service) {
     this.#settings = settings;
     this.#service = service;
+    this.#journal = openJournal(settings.journals, settings.name);
+    this.#calls = new CallRecorder<CallDetails>(settings.name, this.#journal);
     const { ledger } = service;
     const steps: Step[] = [(stage) => this.#set('set', stage, SHARED)];
     if (ledger) {
@@ -61,11 +64,11 @@ export class Load {
     for (const step of [...this.#steps, ...jobs]) {
       for (let attempt = 1; attempt <= ATTEMPTS; attempt++) if (await step(stage)) break;
     }
-    const { build, journals, name, site } = this.#settings;
+    const { build, site } = this.#settings;
     // The lone member of the other site proves nothing about leases.
     if (build.age === 'old' || !build.readsByLease || site !== 'eu') return;
     const reads = this.#service.node()?.metrics().counters.readsAnswered.lease ?? 0;
-    appendToJournal(journals, name, { type: 'leases', process: name, reads });
+    this.#journal({ type: 'leases', reads });
   }
 
   /** A read may fail, as during an election. */
@@ -78,10 +81,10 @@ export class Load {
   }
 
   async #sight(call: () => Promise<number>): Promise<void> {
-    const { journals, name, site } = this.#settings;
+    const { site } = this.#settings;
     const startMs = hostMs();
     const seen = { length: await call(), startMs, endMs: hostMs() };
-    appendToJournal(journals, name, { type: 'sighting', process: name, site, ...seen });
+    this.#journal({ type: 'sighting', site, ...seen });
   }
 
   #newSteps(): readonly Step[] {
@@ -110,7 +113,7 @@ export class Load {
   }
 
   async #deletePrefix(stage: string | undefined): Promise<boolean> {
-    const prefix = `deleted/${this.#nextId()}/`;
+    const prefix = `deleted/${this.#calls.nextId()}/`;
     if (!(await all(3, () => this.#set('set', stage, SHARED, prefix)))) return false;
     const remove = () => this.#service.keys(SHARED).deletePrefix(prefix);
     return this.#call('delete-prefix', stage, remove, () => `${SHARED}/${prefix}`);
@@ -119,7 +122,11 @@ export class Load {
   #schedule(job: string): void {
     this.#service.cluster?.every(job, JOB_PERIOD_MS, (dueAt) => {
       const keyOf = (id: string) => `job/${job}/${dueAt.getTime()}/${id}`;
-      const id = this.#begin('job-run', undefined, (own) => `${LOCAL}/${keyOf(own)}`);
+      const id = this.#calls.nextId();
+      this.#calls.begin(
+        { site: this.#settings.site, kind: 'job-run', key: `${LOCAL}/${keyOf(id)}` },
+        id,
+      );
       const content = Buffer.from(JSON.stringify(id));
       return [{ namespace: LOCAL, key: keyOf(id), content, contentType: 'application/json' }];
     });
@@ -145,34 +152,10 @@ export class Load {
     make: (id: string) => Promise<unknown>,
     keyOf?: (id: string) => string,
   ): Promise<boolean> {
-    const { journals, name } = this.#settings;
-    const id = this.#begin(kind, stage, keyOf);
-    const ending = await make(id).then(
-      (result) => {
-        const index = (result as { index?: number } | undefined)?.index;
-        return { outcome: 'confirmed', index, code: undefined } as const;
-      },
-      ({ code, message, outcome }: CoxswainError) =>
-        ({
-          outcome: outcome === 'not-applied' ? outcome : 'unknown',
-          code,
-          error: message,
-        }) as const,
-    );
-    appendToJournal(journals, name, { type: 'ending', id, ...ending });
+    const id = this.#calls.nextId();
+    const details = { site: this.#settings.site, kind, key: keyOf?.(id), stage };
+    const ending = await this.#calls.make(details, make, id);
     return ending.outcome === 'confirmed' || ending.code === 'ERR_VERSION_UNSUPPORTED';
-  }
-
-  #begin(kind: CallKind, stage: string | undefined, keyOf?: (id: string) => string): string {
-    const { journals, name, site } = this.#settings;
-    const id = this.#nextId();
-    const key = keyOf?.(id);
-    appendToJournal(journals, name, { type: 'call', id, process: name, site, kind, key, stage });
-    return id;
-  }
-
-  #nextId(): string {
-    return `${this.#settings.name}.${++this.#lastId}`;
   }
 }
 

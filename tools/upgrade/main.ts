@@ -1,15 +1,13 @@
 // npm run upgrade: takes real processes from an earlier build to this one, under load.
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { findAddresses } from '../../bench/processes/addresses.ts';
-import { buildMember } from '../chaos/build-member.ts';
+import { endedCalls, printCalls } from '../processes/calls.ts';
+import { runInFolder } from '../processes/findings.ts';
 import { runCommand, UsageError } from '../sim/command.ts';
 import { type Build, buildCommit, describeBuild, LAST_RELEASE, REPOSITORY } from './builds.ts';
-import { Deployment, MEMBERS } from './deployment.ts';
-import { type JournalLine, readJournals } from './journal.ts';
-import { endedCalls, judgeStages } from './judge.ts';
+import { Deployment } from './deployment.ts';
+import { type CallDetails, type JournalLine, readJournals } from './journal.ts';
+import { judgeStages } from './judge.ts';
 import { judgeReads, leasedReads } from './judge-reads.ts';
 import { RollingUpgrade } from './rolling-upgrade.ts';
 
@@ -29,19 +27,16 @@ Their defined machine is strict, or legacy if the earlier build has no strict ma
 
 /** The version of KvMachine in the first release with strict machines. */
 const STRICT_SINCE = 15;
-const SHOWN_FINDINGS = 30;
 const WITHOUT_CLUSTER = `The old build has no openCluster, so it runs plain RaftNodes. Left out:
   - old workers and their jobs, because it has neither
   - the defined machine on old members, because it has no defineMachine; the upgrade adds it
   - the checks of the new worker while all members are old, because those serve no workers`;
 
 async function upgrade(folder: string, old: Build, current: Build): Promise<readonly string[]> {
-  const program = await buildMember(folder, '../upgrade/service-worker.ts');
-  const deployment = new Deployment(program, folder, await findAddresses(2 * MEMBERS.length));
-  const findings = await new RollingUpgrade(deployment, folder, old, current)
-    .run()
+  const deployment = new Deployment(folder);
+  const findings = await deployment
+    .run(() => new RollingUpgrade(deployment, old, current).run())
     .catch((error: Error) => [`the upgrade has stopped: ${error.message}`]);
-  await deployment.kill();
   const journal = readJournals(folder);
   printFigures(journal);
   if (current.readsByLease) {
@@ -58,14 +53,9 @@ async function upgrade(folder: string, old: Build, current: Build): Promise<read
 }
 
 function printFigures(journal: readonly JournalLine[]): void {
-  const rows: Record<string, Record<string, number>> = {};
-  for (const { kind, outcome } of endedCalls(journal)) {
-    const row = rows[kind] ?? { confirmed: 0, 'not-applied': 0, unknown: 0 };
-    rows[kind] = { ...row, [outcome]: (row[outcome] ?? 0) + 1 };
-  }
-  const { 'job-run': runs, 'job-wait': _, ...calls } = rows;
-  console.table(calls);
-  console.log(`Jobs were run ${runs?.['unknown'] ?? 0} times.`);
+  const calls = endedCalls<CallDetails>(journal);
+  printCalls(calls.filter(({ kind }) => !kind.startsWith('job-')));
+  console.log(`Jobs were run ${calls.filter(({ kind }) => kind === 'job-run').length} times.`);
 }
 
 await runCommand(USAGE, async () => {
@@ -86,9 +76,7 @@ await runCommand(USAGE, async () => {
     throw new UsageError('--legacy and --transactional exclude each other');
   }
   const current = await describeBuild('new', REPOSITORY);
-  const folder = mkdtempSync(join(tmpdir(), 'coxswain-upgrade-'));
-  let findings: readonly string[] = [];
-  try {
+  return runInFolder('upgrade', values.keep, async (folder) => {
     const built = values.built ?? join(folder, 'old');
     if (values.built === undefined) buildCommit(positionals[0] ?? LAST_RELEASE, built);
     const old = await describeBuild('old', built);
@@ -99,16 +87,6 @@ await runCommand(USAGE, async () => {
     const to = values.transactional ? 'transactional' : from;
     console.log(`From a ${from} machine to a ${to} one.`);
     const both = { readsByLease: values.leases === true };
-    findings = await upgrade(
-      folder,
-      { ...old, ...both, mode: from },
-      { ...current, ...both, mode: to },
-    );
-  } finally {
-    if (findings.length > 0 || values.keep) console.log(`Journals, logs and data: ${folder}`);
-    else rmSync(folder, { recursive: true, force: true });
-  }
-  for (const finding of findings.slice(0, SHOWN_FINDINGS)) console.log(finding);
-  console.log(`Findings: ${findings.length}`);
-  return findings.length === 0 ? 0 : 1;
+    return upgrade(folder, { ...old, ...both, mode: from }, { ...current, ...both, mode: to });
+  });
 });

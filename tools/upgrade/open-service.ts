@@ -5,6 +5,7 @@ import { createServer } from 'node:http';
 import type { RaftNode } from 'coxswain';
 import type { Cluster } from 'coxswain/cluster';
 import type { KvAnswer, KvClient, KvCommand, KvQuery, KvResult } from 'coxswain/kv';
+import { logger } from '../processes/answer-parent.ts';
 import { type Build, importFrom } from './builds.ts';
 import { SHARED } from './journal.ts';
 import type { MemberSettings, ProcessSettings } from './messages.ts';
@@ -30,9 +31,6 @@ export interface Service {
 
 /** A short log, so that a member that was down needs a snapshot from the other build. */
 const SNAPSHOT = { keepEntries: 1 };
-const log = (fields: object, text: string) =>
-  console.error(new Date().toISOString(), text, JSON.stringify(fields));
-const logger = { debug() {}, info: log, warn: log, error: log };
 
 export async function openService(
   settings: ProcessSettings,

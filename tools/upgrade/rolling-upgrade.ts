@@ -4,7 +4,7 @@
 import { setTimeout } from 'node:timers/promises';
 import type { Build } from './builds.ts';
 import { type Deployment, MEMBERS, type MemberId, type Stop, siteOf } from './deployment.ts';
-import { appendToJournal, type MemberState, readJournals, type Site } from './journal.ts';
+import { type MemberState, openJournal, readJournals, type Site } from './journal.ts';
 import { judgeStates } from './judge.ts';
 
 /** The load runs for this long while a member is down, and in each stage before its check. */
@@ -15,14 +15,12 @@ const REFUSALS = ['ERR_STORE_FORMAT', 'ERR_VERSION_UNSUPPORTED'];
 
 export class RollingUpgrade {
   readonly #deployment: Deployment;
-  readonly #folder: string;
   readonly #old: Build;
   readonly #new: Build;
   readonly #startMs = performance.now();
 
-  constructor(deployment: Deployment, folder: string, old: Build, current: Build) {
+  constructor(deployment: Deployment, old: Build, current: Build) {
     this.#deployment = deployment;
-    this.#folder = folder;
     this.#old = old;
     this.#new = current;
   }
@@ -83,10 +81,14 @@ export class RollingUpgrade {
     await deployment.makeLeader(leader);
     for (const id of MEMBERS) {
       const { keys } = versions[siteOf(id)];
-      await deployment.until(id, `have version ${keys}`, (now) => now.machineVersion === keys);
+      await deployment.untilStatus(
+        id,
+        `have version ${keys}`,
+        (now) => now.machineVersion === keys,
+      );
     }
     await setTimeout(DWELL_MS);
-    appendToJournal(this.#folder, 'operator', { type: 'stage', name, versions });
+    openJournal(deployment.folder, 'operator')({ type: 'stage', name, versions });
     const servesWorkers = this.#buildsOf('eu').some(({ hasCluster }) => hasCluster);
     const checked = [...deployment.members.values(), ...(servesWorkers ? deployment.workers : [])];
     await Promise.all(checked.map((each) => each.ask({ type: 'check', stage: name })));
@@ -97,7 +99,7 @@ export class RollingUpgrade {
     const members = [...this.#deployment.members.values()];
     await this.#deployment.stopWorkers();
     await Promise.all(members.map((member) => member.ask({ type: 'stop-load' })));
-    const journal = readJournals(this.#folder);
+    const journal = readJournals(this.#deployment.folder);
     const endMs = performance.now() + SETTLE_MS;
     let findings: readonly string[];
     do {
