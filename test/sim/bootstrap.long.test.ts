@@ -11,8 +11,8 @@ test(`${SEEDS} seeds of listed members remain one cluster, and lose no write`, a
   for (let seed = 1; seed <= SEEDS; seed++) {
     const report = await simulateListed(drawListedPlan(seed));
     expect(report.broken, `npm run sim -- bootstrap --seed ${seed}`).toBeUndefined();
-    checked += report.checked;
-    for (const what of report.counts.keys()) seen.add(what);
+    checked += report.counts.checked;
+    for (const what of Object.keys(report.counts)) seen.add(what);
   }
   expect(checked).toBeGreaterThan(SEEDS * 10);
   expect([...seen]).toEqual(expect.arrayContaining(['added', 'replaced', 'duplicate']));
@@ -20,10 +20,6 @@ test(`${SEEDS} seeds of listed members remain one cluster, and lose no write`, a
 
 test('the same seed gives the same run of listed members', async () => {
   const plan = { ...drawListedPlan(2), durationMs: 6000 };
-  const traceOf = async () => {
-    const lines: unknown[] = [];
-    await simulateListed(plan, (line) => lines.push(line));
-    return lines;
-  };
+  const traceOf = async () => (await simulateListed(plan)).trace;
   expect(await traceOf()).toEqual(await traceOf());
 });

@@ -21,29 +21,19 @@ const QUIET = {
 };
 
 async function logOf(plan): Promise<string> {
-  const lines: string[] = [];
-  const report = await simulateAuthors({ ...QUIET, ...plan }, ({ detail, member, what }) => {
-    lines.push(`${member} ${what}: ${detail}`);
-  });
+  const report = await simulateAuthors({ ...QUIET, ...plan });
   expect(report.broken).toBeUndefined();
-  expect(report.checked).toBeGreaterThan(20);
-  return lines.join('\n');
+  expect(report.counts.checked).toBeGreaterThan(20);
+  return report.trace.join('\n');
 }
 
 test.each([
-  [
-    'throws on one member',
-    /a logs an error: .*'shop' has diverged.* on a .*the command 'order' at/,
-  ],
-  ['reads the clock', /logs an error: .*no majority is equal/, { seed: 3 }],
-  ['overflows the stack', /a logs an error: .*suspended.*a warns: .*has taken the state of/s],
+  ['throws on one member', /a error: .*'shop' has diverged.* on a .*the command 'order' at/],
+  ['reads the clock', /error: .*no majority is equal/, { seed: 3 }],
+  ['overflows the stack', /a error: .*suspended.*a warn: .*has taken the state of/s],
   ['adds a command', /an order fails with ERR_VERSION_UNSUPPORTED/],
-  ['migrate throws', /warns: version 2 of the machine 'shop' waits for [abc]/, { gapMs: 3000 }],
-  [
-    'query changes the state',
-    /logs an error: .*has changed without a command/,
-    { callEveryMs: 900 },
-  ],
+  ['migrate throws', /warn: version 2 of the machine 'shop' waits for [abc]/, { gapMs: 3000 }],
+  ['query changes the state', /error: .*has changed without a command/, { callEveryMs: 900 }],
 ])('when a release %s, the log says so, and the members recover', async (mistake, said, more) => {
   expect(said.test(await logOf({ mistake, ...more })), String(said)).toBe(true);
 });
@@ -59,8 +49,8 @@ test('a result that is merely random gives one warning on each member, and no re
     rollouts: ['crash of all', 'rolling'],
     gapMs: 0,
   });
-  expect(log).toMatch(/a warns: the command 'order' .* had another outcome/);
-  expect(log).not.toMatch(/logs an error|has taken the state/);
+  expect(log).toMatch(/a warn: the command 'order' .* had another outcome/);
+  expect(log).not.toMatch(/ error: |has taken the state/);
 });
 
 test('a leader whose machine fails hands over, and no call of that machine fails', async () => {
@@ -82,8 +72,8 @@ test('a member that a majority has outvoted answers no query until it is repaire
     callEveryMs: 15,
     delayMs: 20,
   });
-  expect(log).toMatch(/a a query fails with ERR_DIVERGED/);
-  expect(log).not.toMatch(/[bc] a query fails with ERR_DIVERGED/);
+  expect(log).toMatch(/a query fails with ERR_DIVERGED \(a\)/);
+  expect(log).not.toMatch(/a query fails with ERR_DIVERGED \([bc]\)/);
 });
 
 test('no call on a surviving member fails when members crash one after another', async () => {

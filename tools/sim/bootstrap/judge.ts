@@ -11,8 +11,8 @@ import type { LogWrite, MemberId } from '../../../src/contracts/index.ts';
 import { decodeMembers } from '../../../src/formats/index.ts';
 import type { NodeStatus } from '../../../src/node/index.ts';
 import type { Configuration } from '../../../src/raft/index.ts';
-import type { BrokenRule } from '../disk/nodes/index.ts';
-import type { Host } from './host.ts';
+import type { StoryRun } from '../swarm/story-run.ts';
+import type { ListedHost } from './listed-host.ts';
 import { ELECTION_MS, REPLACE_AFTER_MS } from './plan.ts';
 
 /** A store that has followed for this long has surely been heard, and before a removal began. */
@@ -36,19 +36,17 @@ interface FollowingSpan {
 }
 
 export class ListJudge {
-  broken: BrokenRule | undefined;
   /** The keys whose writes were confirmed. */
   readonly confirmed: string[] = [];
   /** The latest configuration that is seen committed. Undefined before the cluster begins. */
   config: Configuration | undefined;
-  readonly #now: () => number;
-  readonly #say: (what: string, member: string) => void;
+  readonly #run: StoryRun;
   readonly #commands = new Map<number, unknown>();
-  readonly #leaders = new Map<number, Host>();
+  readonly #leaders = new Map<number, ListedHost>();
   /** By host and index: the configurations in its log. */
-  readonly #written = new Map<Host, Map<number, WrittenConfiguration>>();
+  readonly #written = new Map<ListedHost, Map<number, WrittenConfiguration>>();
   readonly #spans: FollowingSpan[] = [];
-  readonly #openSpans = new Map<Host, FollowingSpan>();
+  readonly #openSpans = new Map<ListedHost, FollowingSpan>();
   /** By id: the stores that have voted under it, in order. */
   readonly #voted = new Map<MemberId, number[]>();
   /** The ids whose address has led to another process since their last removal. */
@@ -56,46 +54,40 @@ export class ListJudge {
   #configIndex = 0;
   #cluster: string | undefined;
 
-  constructor(now: () => number, say: (what: string, member: string) => void) {
-    this.#now = now;
-    this.#say = say;
-  }
-
-  /** Reports a broken rule. Only the first one counts. */
-  fail(message: string): void {
-    this.broken ??= { atMs: this.#now(), message };
+  constructor(run: StoryRun) {
+    this.#run = run;
   }
 
   rerouted(id: MemberId): void {
     this.#rerouted.add(id);
   }
 
-  applied({ endpoint }: Host, index: number, command: unknown): void {
+  applied({ id }: ListedHost, index: number, command: unknown): void {
     if (!this.#commands.has(index)) this.#commands.set(index, structuredClone(command));
     else if (!isDeepStrictEqual(this.#commands.get(index), structuredClone(command))) {
-      this.fail(`two clusters: ${endpoint} applies another command at ${index} than the others`);
+      this.#run.alarm(`two clusters: ${id} applies another command at ${index} than the others`);
     }
   }
 
-  wrote(host: Host, { entries = [], reset, truncateFrom = Infinity }: LogWrite): void {
+  wrote(host: ListedHost, { entries = [], reset, truncateFrom = Infinity }: LogWrite): void {
     const written = this.#written.get(host) ?? new Map<number, WrittenConfiguration>();
     this.#written.set(host, written);
     const from = reset === undefined ? Math.min(truncateFrom, entries[0]?.index ?? Infinity) : 0;
     for (const index of written.keys()) if (index >= from) written.delete(index);
     for (const { body, index, kind } of entries) {
       if (kind === 'members')
-        written.set(index, { config: decodeMembers(body).config, atMs: this.#now() });
+        written.set(index, { config: decodeMembers(body).config, atMs: this.#run.world.now });
     }
   }
 
   /** Called after every step of the clock. */
-  look(statuses: ReadonlyMap<Host, NodeStatus>): void {
+  look(statuses: ReadonlyMap<ListedHost, NodeStatus>): void {
     for (const [host, status] of statuses) if (status.role === 'leader') this.#leads(host, status);
     for (const [host, span] of this.#openSpans) {
       if (!statuses.has(host) || span.store !== storeOf(host.store)) this.#openSpans.delete(host);
     }
     const highest = Math.max(0, ...this.#leaders.keys());
-    const leader = statuses.get(this.#leaders.get(highest) as Host);
+    const leader = statuses.get(this.#leaders.get(highest) as ListedHost);
     for (const [host, status] of statuses) {
       const follows =
         status.role === 'follower' && status.term === highest && status.leader !== undefined;
@@ -109,28 +101,28 @@ export class ListJudge {
   }
 
   /** True if this host has the store with which its id votes. */
-  votes({ id, store }: Host): boolean {
+  votes({ member: id, store }: ListedHost): boolean {
     const { config } = this;
     if (config === undefined || store === undefined || !config.voters.includes(id)) return false;
     return storeOf(config.incarnations.get(id)) === storeOf(store);
   }
 
-  #leads(host: Host, { cluster, term }: NodeStatus): void {
+  #leads(host: ListedHost, { cluster, term }: NodeStatus): void {
     this.#cluster ??= cluster;
     const known = this.#leaders.get(term) ?? host;
     this.#leaders.set(term, known);
-    if (cluster !== this.#cluster) this.fail(`two clusters: ${host.endpoint} leads a second one`);
+    if (cluster !== this.#cluster) this.#run.alarm(`two clusters: ${host.id} leads a second one`);
     if (known === host) return;
-    this.fail(`two clusters: ${known.endpoint} and ${host.endpoint} both lead in term ${term}`);
+    this.#run.alarm(`two clusters: ${known.id} and ${host.id} both lead in term ${term}`);
   }
 
-  #follows(host: Host, isSo: boolean): void {
-    const nowMs = this.#now();
+  #follows(host: ListedHost, isSo: boolean): void {
+    const nowMs = this.#run.world.now;
     const open = this.#openSpans.get(host);
     if (!isSo) this.#openSpans.delete(host);
     else if (open !== undefined) open.untilMs = nowMs;
     else {
-      const span = { id: host.id, store: storeOf(host.store), fromMs: nowMs, untilMs: nowMs };
+      const span = { id: host.member, store: storeOf(host.store), fromMs: nowMs, untilMs: nowMs };
       this.#openSpans.set(host, span);
       this.#spans.push(span);
     }
@@ -149,15 +141,15 @@ export class ListJudge {
       const stores = this.#voted.get(id) ?? [];
       if (stores.at(-1) === store) continue;
       if (stores.includes(store) && !this.#rerouted.has(id)) {
-        this.fail(`two stores take turns: a replaced ${id} votes again`);
+        this.#run.alarm(`two stores take turns: a replaced ${id} votes again`);
       }
-      if (before !== undefined) this.#say(stores.length === 0 ? 'added' : 'replaced', id);
+      if (before !== undefined) this.#run.say(stores.length === 0 ? 'added' : 'replaced', id);
       this.#voted.set(id, [...stores, store]);
     }
   }
 
   #removed(id: MemberId, store: number, atMs: number): void {
-    this.#say('removed', id);
+    this.#run.say('removed', id);
     this.#rerouted.delete(id);
     const sinceMs = atMs - REPLACE_AFTER_MS;
     const wasHealthy = this.#spans.some(
@@ -166,7 +158,8 @@ export class ListJudge {
         span.store === store &&
         Math.min(span.untilMs, atMs) - Math.max(span.fromMs, sinceMs) >= HEALTHY_MS,
     );
-    if (wasHealthy) this.fail(`a healthy voter is evicted: ${id} has just followed its leader`);
+    if (wasHealthy)
+      this.#run.alarm(`a healthy voter is evicted: ${id} has just followed its leader`);
   }
 }
 

@@ -1,6 +1,6 @@
 // What happens to the hosts of a run: longer lists, crashes, cut links, lost disks, and second
 // processes under an id.
-import { Host } from './host.ts';
+import type { ListedHost } from './listed-host.ts';
 import type { ListedPlan } from './plan.ts';
 import type { ListedSite } from './site.ts';
 
@@ -14,7 +14,8 @@ export class Mishaps {
   }
 
   start(): void {
-    const { clock, draw, network, plan } = this.#site;
+    const { draw, plan } = this.#site;
+    const { clock, network } = this.#site.world;
     Object.assign(network, { drop: plan.drop, delayMs: [0, plan.delayMs] });
     const times = plan.sizes.slice(1).map(() => (draw.unit() * plan.durationMs) / 2);
     for (const [at, ms] of times.sort((a, b) => a - b).entries()) {
@@ -30,12 +31,13 @@ export class Mishaps {
 
   stop(): void {
     this.#isOver = true;
-    Object.assign(this.#site.network, { drop: 0, delayMs: [0, 0] });
-    this.#site.network.heal();
+    Object.assign(this.#site.world.network, { drop: 0, delayMs: [0, 0] });
+    this.#site.world.network.heal();
   }
 
   #repeat(name: keyof ListedPlan['rates'], strike: () => void): void {
-    const { clock, draw, plan } = this.#site;
+    const { draw, plan } = this.#site;
+    const { clock } = this.#site.world;
     if (plan.rates[name] === 0) return;
     clock.after(draw.exponential(1000 / plan.rates[name]), () => {
       if (this.#isOver) return;
@@ -47,19 +49,21 @@ export class Mishaps {
   /** The old members get the new list at their next restart, and may be down when it comes. */
   #grow(size: number): void {
     const site = this.#site;
-    const { clock, draw, hosts, plan } = site;
-    site.say('grows', '', String(size));
+    const { draw, hosts, plan } = site;
+    const { clock } = site.world;
+    site.say('grows', String(size));
     for (const host of site.lengthen(size)) site.startLater(host, plan.downMs / 4);
     for (const host of hosts) {
       clock.after(draw.chance(0.3) ? 0 : draw.exponential(plan.downMs), () => {
-        if (!this.#isOver && host.process?.list !== site.list) this.#kill(host);
+        if (!this.#isOver && host.list !== site.list) this.#kill(host);
       });
     }
   }
 
   /** Strikes just after a decision, while it is being carried out. */
-  #aimAt(host: Host): void {
-    const { clock, draw, plan } = this.#site;
+  #aimAt(host: ListedHost): void {
+    const { draw, plan } = this.#site;
+    const { clock } = this.#site.world;
     if (!draw.chance(plan.aimed)) return;
     const strike = draw.pick([
       () => this.#kill(host),
@@ -70,17 +74,19 @@ export class Mishaps {
     clock.after(draw.pick([0, 5, 30]) * draw.unit(), () => this.#isOver || strike());
   }
 
-  #kill(host: Host): void {
+  #kill(host: ListedHost): void {
     if (host.process === undefined) return;
-    this.#site.say('ends', host.endpoint);
-    host.end(this.#site.draw.chance(0.5));
+    this.#site.say('ends', host.id);
+    if (this.#site.draw.chance(0.5)) host.cutPower(this.#site.draw);
+    else host.kill();
     this.#site.startLater(host);
   }
 
   /** Parts some hosts from all others for a while. */
   #cut(): void {
-    const { clock, draw, hosts, network, plan } = this.#site;
-    const endpoints = draw.shuffle(hosts.map(({ endpoint }) => endpoint));
+    const { draw, hosts, plan } = this.#site;
+    const { clock, network } = this.#site.world;
+    const endpoints = draw.shuffle(hosts.map(({ id }) => id));
     const few = endpoints.splice(0, draw.integer(1, Math.ceil(endpoints.length / 2)));
     this.#site.say('cut', few.join());
     for (const one of few) for (const other of endpoints) network.cut(one, other);
@@ -93,7 +99,7 @@ export class Mishaps {
     const site = this.#site;
     const host = site.draw.pick(site.hosts);
     if (!this.#canSpare(host)) return;
-    site.say('loses its disk', host.endpoint);
+    site.say('loses its disk', host.id);
     host.loseDisk();
     site.startLater(host, site.plan.downMs / 4);
   }
@@ -103,10 +109,9 @@ export class Mishaps {
     const site = this.#site;
     const first = site.draw.pick(site.hosts);
     if (site.hosts.length > site.list.length || !this.#canSpare(first)) return;
-    const endpoint = `${first.id}2`;
+    const endpoint = `${first.member}2`;
     const isBehindSame = site.draw.chance(0.8);
-    const second = new Host(site, endpoint, isBehindSame ? first.id : endpoint);
-    site.hosts = [...site.hosts, second];
+    const second = site.addHost(endpoint, isBehindSame ? first.member : endpoint);
     site.say('duplicate', endpoint);
     second.start();
   }
@@ -116,15 +121,15 @@ export class Mishaps {
     const site = this.#site;
     const { addresses, draw, hosts } = site;
     const twins = hosts.filter((one) =>
-      hosts.some((other) => other !== one && other.id === one.id),
+      hosts.some((other) => other !== one && other.member === one.member),
     );
-    const reachable = twins.filter(({ address, id }) => address === id);
+    const reachable = twins.filter(({ address, member }) => address === member);
     if (reachable.length === 0) return;
     const chosen = draw.pick(reachable);
-    site.say('rerouted', chosen.endpoint);
-    site.judge.rerouted(chosen.id);
-    addresses.set(chosen.id, chosen.endpoint);
-    for (const host of hosts) if (draw.chance(0.8)) host.process?.transport?.hangUp(chosen.id);
+    site.say('rerouted', chosen.id);
+    site.judge.rerouted(chosen.member);
+    addresses.set(chosen.member, chosen.id);
+    for (const host of hosts) if (draw.chance(0.8)) host.transport?.hangUp(chosen.member);
     if (draw.chance(0.3)) this.#kill(draw.pick(twins));
   }
 
@@ -132,10 +137,11 @@ export class Mishaps {
    * True if a majority remains without this id. A reckless run only keeps one store that has been
    * in the cluster: without any, a new cluster rightly begins. So it does with a list of one.
    */
-  #canSpare({ id }: Host): boolean {
+  #canSpare({ member }: ListedHost): boolean {
     const { hosts, judge, list, plan } = this.#site;
-    const isSafe = (host: Host) =>
-      host.id !== id && hosts.every((other) => other === host || other.id !== host.id);
+    const isSafe = (host: ListedHost) =>
+      host.member !== member &&
+      hosts.every((other) => other === host || other.member !== host.member);
     if (judge.config === undefined) {
       return list.length > 2 && hosts.length === list.length && this.#spareOnceBeforeBeginning();
     }

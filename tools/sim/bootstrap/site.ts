@@ -1,91 +1,111 @@
 // The hosts of a run, their network, and the list with which they are started.
+import type { OwnMachines } from '../../../src/cluster/index.ts';
 import type { LogWrite, MemberId } from '../../../src/contracts/index.ts';
-import type { CoxswainError } from '../../../src/errors.ts';
-import { MemoryNetwork } from '../../../src/memory/index.ts';
 import type { NodeStatus } from '../../../src/node/index.ts';
-import { ManualClock } from '../../../src/testkit/manual-clock.ts';
 import { Random } from '../../../src/testkit/simulator/index.ts';
-import type { NodesLine } from '../disk/nodes/index.ts';
-import { Host, type HostSite } from './host.ts';
+import type { Stop } from '../swarm/history.ts';
+import { StoryRun } from '../swarm/story-run.ts';
+import type { LogLine } from '../swarm/world/environment.ts';
+import type { HostProcess, OwnParts } from '../swarm/world/host-process.ts';
 import { ListJudge } from './judge.ts';
-import type { ListedPlan } from './plan.ts';
+import { type HostSite, ListedHost } from './listed-host.ts';
+import { ELECTION_MS, HEARTBEAT_MS, type ListedPlan, REPLACE_AFTER_MS } from './plan.ts';
 
 const IDS = 'abcdefg';
 
-export class ListedSite implements HostSite {
+export class ListedSite extends StoryRun implements HostSite {
   readonly plan: ListedPlan;
-  readonly clock: ManualClock = new ManualClock();
-  readonly network: MemoryNetwork;
   readonly judge: ListJudge;
   readonly draw: Random;
   /** By id: the endpoint that has its address now, if that is not the first one. */
   readonly addresses: Map<MemberId, string> = new Map();
-  hosts: readonly Host[] = [];
   list: readonly MemberId[] = [];
   /** Set by the mishaps, which aim at such moments. */
-  decides: (host: Host) => void = () => undefined;
-  readonly #said: (line: NodesLine) => void;
+  decides: (host: ListedHost) => void = () => undefined;
 
-  constructor(plan: ListedPlan, said: (line: NodesLine) => void) {
-    const { clock } = this;
+  constructor(plan: ListedPlan) {
+    const node = {
+      checkInvariants: true,
+      heartbeatMs: HEARTBEAT_MS,
+      electionTimeoutMs: [ELECTION_MS, 2 * ELECTION_MS] as const,
+      requestTimeoutMs: 2 * ELECTION_MS,
+      snapshot: { everyEntries: plan.snapshotEvery, expansionFactor: 0, keepEntries: 3 },
+    };
+    const member = { node, replaceAfterMs: REPLACE_AFTER_MS };
+    super({ seed: plan.seed, size: 0, delayMs: [0, 0], member });
     this.plan = plan;
-    this.#said = said;
     this.draw = new Random(plan.seed, 'listed members');
-    this.network = new MemoryNetwork({ clock, seed: plan.seed });
-    this.judge = new ListJudge(
-      () => clock.now(),
-      (what, member) => this.say(what, member),
-    );
+    this.judge = new ListJudge(this);
+    this.onStart = (process) => this.#watchKeys(process);
   }
 
-  say(what: string, member: string, detail?: string): void {
-    this.#said({ atMs: this.clock.now(), what, member, detail });
+  get hosts(): readonly ListedHost[] {
+    return this.world.members as ListedHost[];
   }
 
-  statuses(): ReadonlyMap<Host, NodeStatus> {
+  addHost(id: string, address: string): ListedHost {
+    const host = new ListedHost(this, id, address);
+    this.world.hosts.set(id, host);
+    return host;
+  }
+
+  statuses(): ReadonlyMap<ListedHost, NodeStatus> {
     const own = this.hosts.filter(({ isOtherInstance }) => !isOtherInstance);
     return new Map(own.flatMap((host) => (host.node ? [[host, host.node.status()]] : [])));
   }
 
   /** The host that leads in the highest term. */
-  leader(): Host | undefined {
+  leader(): ListedHost | undefined {
     const leaders = [...this.statuses()].filter(([, { role }]) => role === 'leader');
     return leaders.sort(([, one], [, other]) => other.term - one.term)[0]?.[0];
   }
 
   /** Lengthens the list, and returns the new hosts. Running processes keep their old list. */
-  lengthen(size: number): readonly Host[] {
-    const added = [...IDS.slice(this.list.length, size)].map((id) => new Host(this, id, id));
+  lengthen(size: number): readonly ListedHost[] {
+    const added = [...IDS.slice(this.list.length, size)].map((id) => this.addHost(id, id));
     this.list = [...IDS.slice(0, size)];
-    this.hosts = [...this.hosts, ...added];
     return added;
   }
 
-  startLater(host: Host, meanMs: number = this.plan.downMs): void {
-    this.clock.after(this.draw.exponential(meanMs), () => {
-      if (host.process !== undefined || host.isRetired) return;
-      this.say('starts', host.endpoint);
-      host.start();
-    });
+  startLater(host: ListedHost, meanMs: number = this.plan.downMs): void {
+    this.world.clock.after(this.draw.exponential(meanMs), () => host.start());
   }
 
   resolve(id: MemberId): string {
     return this.addresses.get(id) ?? id;
   }
 
-  applied(host: Host, index: number, command: unknown): void {
-    if (!host.isOtherInstance) this.judge.applied(host, index, command);
-  }
-
-  wrote(host: Host, batch: LogWrite): void {
+  wrote(host: ListedHost, batch: LogWrite): void {
     if (!host.isOtherInstance) this.judge.wrote(host, batch);
   }
 
   /** A first member whose id has another store stops once. After a restart it waits. */
-  stopped(host: Host, { code, message, outcome }: CoxswainError): void {
-    host.end(false);
-    this.say('stops', host.endpoint, code);
-    if (code === 'ERR_IDENTITY_TAKEN' && outcome === 'not-applied') this.startLater(host);
-    else this.judge.fail(`${host.endpoint} stops: ${code}: ${message}`);
+  protected override expects({ code, outcome }: Stop): boolean {
+    return code === 'ERR_IDENTITY_TAKEN' && outcome === 'not-applied';
+  }
+
+  protected machinesOf(): OwnMachines {
+    return {};
+  }
+
+  protected override partsOf(process: HostProcess): OwnParts {
+    return (process.host as ListedHost).partsFor(process);
+  }
+
+  /** A member logs that it bootstraps, joins, adds or replaces. */
+  protected logged({ host: id, level, message }: LogLine): void {
+    const host = this.world.hosts.get(id) as ListedHost;
+    if (level !== 'info') host.warnings.push(message);
+    this.decides(host);
+  }
+
+  #watchKeys(process: HostProcess): void {
+    const [host, keys] = [process.host as ListedHost, process.backend?.member.keys];
+    if (keys === undefined || host.isOtherInstance) return;
+    const apply = keys.apply.bind(keys);
+    keys.apply = (command, context) => {
+      this.judge.applied(host, context.index, command);
+      return apply(command, context);
+    };
   }
 }

@@ -1,16 +1,14 @@
 // The application of a run: it calls both machines, writes keys and holds a lock, all the time.
 
 import type { CoxswainError } from '../../../src/errors.ts';
-import { KvClient, type KvMachine, type KvProposer } from '../../../src/kv/index.ts';
 import {
   isWithheld,
   type MachineCall,
   type MachineReply,
   RETURNED,
 } from '../../../src/machines/defined/index.ts';
-import { Locks } from '../../../src/services/index.ts';
-import { ELECTION_MS, type MemberProcess } from './process.ts';
-import type { AuthorsSite } from './site.ts';
+import type { MemberProcess } from './process.ts';
+import { type AuthorsSite, ELECTION_MS } from './site.ts';
 
 /** A call may fail if a member was away this shortly before it began. */
 const AFTERMATH_MS = 5 * ELECTION_MS;
@@ -33,16 +31,16 @@ export class Callers {
   }
 
   start(): void {
-    const { clock, draw, plan, running } = this.#site;
+    const { draw, plan, processes, world } = this.#site;
     if (!this.#isCalling) return;
-    const ready = running.filter(({ isPrepared, machine }) => {
-      return isPrepared && machine?.find('shop') !== undefined;
+    const ready = processes.filter(({ member }) => {
+      return member.proposer.isPrepared && member.machine.find('shop') !== undefined;
     });
     if (ready.length > 0) {
       this.#order(draw.pick(ready));
       this.#innocently(draw.pick(ready), draw.pick(['keys', 'ledger', 'lock'] as const));
     }
-    clock.after(draw.exponential(plan.callEveryMs), () => this.start());
+    world.clock.after(draw.exponential(plan.callEveryMs), () => this.start());
   }
 
   stop(): void {
@@ -51,7 +49,7 @@ export class Callers {
 
   /** Resolves with true if the command has returned. */
   async call(process: MemberProcess, machine: string, call: MachineCall): Promise<boolean> {
-    const { result } = await process.proposer.propose({ type: 'machine', machine, call });
+    const { result } = await process.member.proposer.propose({ type: 'machine', machine, call });
     if (isWithheld(result)) this.#site.say('an order fails without a result', process.id);
     return (result as MachineReply)[0] === RETURNED;
   }
@@ -61,7 +59,7 @@ export class Callers {
     const id = ++this.#count;
     if (draw.chance(0.2)) {
       const call = ['points', 0, undefined] as const;
-      process.proposer
+      process.member.proposer
         .read({ type: 'machine', machine: 'shop', call })
         .catch(({ code }: CoxswainError) =>
           this.#site.say(`a query fails with ${code}`, process.id),
@@ -81,23 +79,20 @@ export class Callers {
   /** Such a call has nothing to do with the faulty machine, so it must not fail because of it. */
   #innocently(process: MemberProcess, what: 'keys' | 'ledger' | 'lock'): void {
     const site = this.#site;
-    const [id, begunMs] = [++this.#count, site.clock.now()];
-    const proposer = process.proposer as unknown as KvProposer;
+    const [id, begunMs] = [++this.#count, site.world.now];
+    const { keys, locks } = process.cluster;
     const work = async () => {
-      if (what === 'keys') await new KvClient({ proposer, namespace: 'app' }).set(`${id}`, id);
+      if (what === 'keys') await keys('app').set(`${id}`, id);
       else if (what === 'lock') {
-        const locks = new Locks({
-          proposer,
-          grants: process.keys as KvMachine,
-          clock: process.clock,
-        });
         await (await locks.acquire(`lock ${id}`, { waitMs: 5000 })).release();
       } else if (!(await this.call(process, 'ledger', ['book', 1, id]))) throw new Error('refused');
       if (what !== 'lock') this.confirmed[what].push(id);
     };
     work().catch((error: Error) => {
-      if (process.isOver || site.disturbedMs + AFTERMATH_MS > begunMs) return;
-      site.fail(`a call of the ${what} on ${process.id} has noticed the mistake: ${error.message}`);
+      if (process.ended.aborted || site.disturbedMs + AFTERMATH_MS > begunMs) return;
+      site.alarm(
+        `a call of the ${what} on ${process.id} has noticed the mistake: ${error.message}`,
+      );
     });
   }
 }

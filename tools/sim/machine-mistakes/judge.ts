@@ -1,6 +1,6 @@
 // Judges a run by the states of the members' machines, and by their logs.
 import type { Callers } from './callers.ts';
-import type { MemberProcess } from './process.ts';
+import { type MemberProcess, stateOf } from './process.ts';
 import type { AuthorsSite } from './site.ts';
 
 const SILENCE_MS = 2000;
@@ -23,19 +23,19 @@ export class AuthorsJudge {
   /** No two members may answer differently for long, unless both have logged an error. */
   look(): void {
     const site = this.#site;
-    const { clock, plan, running } = site;
+    const { plan, processes, world } = site;
     this.#countUnchecked();
     if (!site.isWhole) {
-      site.disturbedMs = clock.now();
+      site.disturbedMs = world.now;
       this.#differing.clear();
       return;
     }
-    const views = running.map((process) => ({ process, ...viewOf(process) }));
+    const views = processes.map((process) => ({ process, ...viewOf(process) }));
     if (views.some(({ hasLeader }) => !hasLeader)) this.#differing.clear();
     for (const [at, one] of views.entries()) {
-      const extras = one.process.stateOf('shop')?.extras.length ?? 0;
+      const extras = stateOf(one.process, 'shop')?.extras.length ?? 0;
       if (plan.mistake === 'grows without end' && extras > MAX_EXTRAS + this.#unchecked) {
-        site.fail(`the state of ${one.process.id} has grown beyond its quota`);
+        site.alarm(`the state of ${one.process.id} has grown beyond its quota`);
       }
       for (const other of views.slice(at + 1)) {
         if (one.applied !== other.applied || one.isBusy || other.isBusy) continue;
@@ -49,47 +49,48 @@ export class AuthorsJudge {
 
   /** Says what keeps the members from being equal and sound. Undefined if nothing does. */
   obstacle(): string | undefined {
-    const { isWhole, running } = this.#site;
+    const { isWhole, processes } = this.#site;
     if (!isWhole) return 'not all members are ready';
-    const views = running.map((process) => ({ id: process.id, ...viewOf(process) }));
+    const views = processes.map((process) => ({ id: process.id, ...viewOf(process) }));
     const silent = views.find(({ answers, isBusy }) => !answers || isBusy);
     if (silent !== undefined) return `${silent.id} gives no results`;
     if (views.some(({ timers }) => timers !== 0)) return 'timers are still pending';
     if (new Set(views.map(({ applied, text }) => `${applied} ${text}`)).size > 1) {
       return 'the members differ';
     }
-    return running.map(({ machine }) => machine?.snapshotObstacle()?.message).find(Boolean);
+    return processes.map(({ member }) => member.machine.snapshotObstacle()?.message).find(Boolean);
   }
 
   /** Every confirmed call is applied once, as its timer is, and no refused one at all. */
   checkCalls({ confirmed, refused }: Callers): void {
-    for (const process of this.#site.running) {
-      const fail = (what: string) => this.#site.fail(`${what} on ${process.id}`);
-      const orders = process.stateOf('shop')?.orders ?? [];
+    for (const process of this.#site.processes) {
+      const fail = (what: string) => this.#site.alarm(`${what} on ${process.id}`);
+      const orders = stateOf(process, 'shop')?.orders ?? [];
       for (const [name, ids] of [
         ['shop', orders],
-        ['ledger', process.stateOf('ledger')],
+        ['ledger', stateOf(process, 'ledger')],
       ] as const) {
         const applied = new Set(ids);
         const lost = confirmed[name].find((id) => !applied.has(id));
         if (lost !== undefined) fail(`the confirmed call ${lost} of the ${name} is lost`);
         if (applied.size !== ids?.length) fail(`a call of the ${name} was applied twice`);
       }
-      const delivered = process.stateOf('shop')?.delivered;
+      const delivered = stateOf(process, 'shop')?.delivered;
       const odd = orders.find((id) => delivered?.get(`${id}`) !== 1);
       if (odd !== undefined) fail(`the timer of order ${odd} has not fired exactly once`);
       if (refused.some((id) => orders.includes(id))) fail('a refused order was applied');
       const lacks = (id: number) =>
-        process.keys?.query({ type: 'get', namespace: 'app', key: `${id}` }).versions.length !== 1;
+        process.member.keys.query({ type: 'get', namespace: 'app', key: `${id}` }).versions
+          .length !== 1;
       if (confirmed.keys.some(lacks)) fail('a confirmed key is lost');
     }
   }
 
   #countUnchecked(): void {
-    const { plan, running } = this.#site;
-    const old = running.filter(({ release }) => release === 'first');
-    const leader = old.find(({ node }) => node?.status().role === 'leader');
-    const orders = leader?.stateOf('shop')?.orders.length;
+    const { plan, processes } = this.#site;
+    const old = processes.filter(({ release }) => release === 'first');
+    const leader = old.find(({ member }) => member.node?.status().role === 'leader');
+    const orders = leader && stateOf(leader, 'shop')?.orders.length;
     if (orders === undefined) return;
     if (plan.rollouts[0] === 'rolling' && old.length === plan.size) this.#saved = orders;
     this.#unchecked = orders - this.#saved;
@@ -97,19 +98,19 @@ export class AuthorsJudge {
 
   #differ(pair: string, processes: readonly MemberProcess[]): void {
     const site = this.#site;
-    const sinceMs = this.#differing.get(pair) ?? site.clock.now();
+    const sinceMs = this.#differing.get(pair) ?? site.world.now;
     if (!this.#differing.has(pair)) site.say('differ', pair);
     this.#differing.set(pair, sinceMs);
     const silent = processes.find(({ errors }) => !errors.some((line) => line.includes("'shop'")));
-    if (silent === undefined || site.clock.now() - sinceMs <= SILENCE_MS) return;
-    site.fail(`${pair} have differed since ${sinceMs} ms, and ${silent.id} has logged no error`);
+    if (silent === undefined || site.world.now - sinceMs <= SILENCE_MS) return;
+    site.alarm(`${pair} have differed since ${sinceMs} ms, and ${silent.id} has logged no error`);
   }
 }
 
 function viewOf(process: MemberProcess) {
-  const own = process.machine?.find('shop');
-  const { applied, leader } = process.node?.status() ?? {};
-  const { delivered = [], extras = [], orders, padding, ...rest } = process.stateOf('shop') ?? {};
+  const own = process.member.machine.find('shop');
+  const { applied, leader } = process.member.node?.status() ?? {};
+  const { delivered = [], extras = [], orders, padding, ...rest } = stateOf(process, 'shop') ?? {};
   const shown = [
     rest,
     orders,

@@ -1,6 +1,5 @@
 // What a seed decides about a run in which the author of a machine makes a mistake.
 import { Random } from '../../../src/testkit/simulator/index.ts';
-import { type StorageName, storageOf } from '../disk/nodes/index.ts';
 
 export const MISTAKES = [
   'reads the clock',
@@ -24,7 +23,6 @@ export type Rollout = 'rolling' | 'rolling crashes' | 'crash of all';
 
 export interface AuthorsPlan {
   readonly seed: number;
-  readonly storage: StorageName;
   readonly size: number;
   readonly mistake: Mistake;
   /** The members on which a mistake shows that depends on the member. */
@@ -52,7 +50,6 @@ export function drawAuthorsPlan(seed: number): AuthorsPlan {
   const ids = draw.shuffle([...'abcde'.slice(0, size)]);
   return {
     seed,
-    storage: storageOf(2 * seed),
     size,
     mistake: MISTAKES[seed % MISTAKES.length] as Mistake,
     odd: ids.slice(0, draw.pick([1, 1, 1, 2, size])),

@@ -1,6 +1,5 @@
 // Runs a cluster through three releases of a machine, of which the second has a mistake.
-import { loadChecksum } from '../../../src/lib/checksum.ts';
-import type { BrokenRule, NodesLine } from '../disk/nodes/index.ts';
+import type { StoryReport } from '../story-command.ts';
 import { Callers } from './callers.ts';
 import { AuthorsJudge } from './judge.ts';
 import type { AuthorsPlan, Rollout } from './plan.ts';
@@ -13,31 +12,9 @@ const HEALING_MS = 20_000;
 /** An idle cluster whose machines are sound logs nothing for this long. */
 const IDLE_MS = 3000;
 
-export interface AuthorsReport {
-  readonly plan: AuthorsPlan;
-  readonly broken: BrokenRule | undefined;
-  readonly simulatedMs: number;
-  /** The number of confirmed calls that every member had in the end. */
-  readonly checked: number;
-  /** How often each kind of line was in the trace. */
-  readonly counts: ReadonlyMap<string, number>;
-}
-
-export async function simulateAuthors(
-  plan: AuthorsPlan,
-  trace?: (line: NodesLine) => void,
-): Promise<AuthorsReport> {
-  await loadChecksum();
-  const counts = new Map<string, number>();
-  const site = new AuthorsSite(plan, (line) => {
-    counts.set(line.what, (counts.get(line.what) ?? 0) + 1);
-    trace?.(line);
-  });
-  const run = new AuthorsRun(site);
-  await run.toTheEnd();
-  for (const { id } of site.running) site.kill(id);
-  const checked = Object.values(run.callers.confirmed).flat().length;
-  return { plan, broken: site.broken, simulatedMs: site.clock.now(), checked, counts };
+export function simulateAuthors(plan: AuthorsPlan): Promise<StoryReport> {
+  const site = new AuthorsSite(plan);
+  return site.report(() => new AuthorsRun(site).toTheEnd());
 }
 
 class AuthorsRun {
@@ -54,38 +31,40 @@ class AuthorsRun {
   async toTheEnd(): Promise<void> {
     const site = this.#site;
     const { faultyMs, rollouts } = site.plan;
-    for (const id of site.ids) site.start(id, 'first');
+    for (const host of site.world.members) site.start(host, 'first');
     await this.#settle('the first release does not start');
     this.callers.start();
     await this.#wait(1000);
     await this.#rollOut('faulty', rollouts[0]);
-    for (const endMs = site.clock.now() + faultyMs; site.clock.now() < endMs && !site.broken; ) {
+    for (const endMs = site.world.now + faultyMs; site.world.now < endMs && !site.isBroken; ) {
       await this.#wait(STEP_MS);
       if (site.draw.chance((site.plan.mishapRate * STEP_MS) / 1000)) await this.#mishap();
     }
     await this.#rollOut('corrected', rollouts[1]);
     await this.#wait(500);
     this.callers.stop();
+    if (site.isBroken) return;
     await this.#mend();
     await this.#settle('the members do not recover from the mistake');
     await this.#awaitIdleness();
     await this.#settle('the members do not stay sound');
     this.#judge.checkCalls(this.callers);
+    site.count('checked', Object.values(this.callers.confirmed).flat().length);
   }
 
   async #rollOut(release: Release, rollout: Rollout): Promise<void> {
     const site = this.#site;
     if (rollout === 'crash of all') {
-      for (const id of site.ids) site.kill(id);
-      for (const id of site.ids) site.start(id, release);
+      for (const host of site.world.members) site.kill(host);
+      for (const host of site.world.members) site.start(host, release);
       await this.#awaitWhole();
       return;
     }
-    for (const id of site.draw.shuffle(site.ids)) {
-      if (rollout === 'rolling') await this.#finish(site.close(id), `${id} does not close`);
-      site.kill(id);
+    for (const host of site.draw.shuffle(site.world.members)) {
+      if (rollout === 'rolling') await this.#finish(site.close(host), `${host.id} does not close`);
+      site.kill(host);
       await this.#wait(site.draw.pick([0, 500]));
-      site.start(id, release);
+      site.start(host, release);
       await this.#awaitWhole();
       await this.#wait(site.plan.gapMs);
     }
@@ -93,12 +72,12 @@ class AuthorsRun {
 
   async #mishap(): Promise<void> {
     const site = this.#site;
-    const [id, isCrash] = [site.draw.pick(site.ids), site.draw.chance(0.5)];
-    if (isCrash) site.kill(id);
-    else site.cutOff(id);
+    const [host, isCrash] = [site.draw.pick(site.world.members), site.draw.chance(0.5)];
+    if (isCrash) site.kill(host);
+    else site.cutOff(host);
     await this.#wait(site.draw.pick([100, 3000]));
-    if (isCrash) site.start(id, 'faulty');
-    else site.heal(id);
+    if (isCrash) site.start(host, 'faulty');
+    else site.heal(host);
     await this.#awaitWhole();
   }
 
@@ -107,36 +86,37 @@ class AuthorsRun {
     const site = this.#site;
     let isMended = false;
     const attempt = () => {
-      const process = site.draw.pick(site.running) as MemberProcess;
-      const again = () => void site.clock.after(500, attempt);
+      const process = site.draw.pick(site.processes) as MemberProcess;
+      const again = () => void site.world.clock.after(500, attempt);
       this.callers.call(process, 'shop', ['clear', 1, undefined]).then((isDone) => {
         isMended = isDone;
         if (!isDone) again();
       }, again);
     };
     attempt();
-    if (!(await this.#until(() => isMended, HEALING_MS))) site.fail('the machine takes no command');
+    if (!(await this.#until(() => isMended, HEALING_MS)))
+      site.alarm('the machine takes no command');
   }
 
   async #awaitIdleness(): Promise<void> {
-    const { clock, running } = this.#site;
+    const { processes, world } = this.#site;
     let [last, sinceMs] = [0, 0];
     const isIdle = () => {
-      const now = Math.max(...running.map(({ node }) => node?.status().last ?? 0));
-      if (now !== last) [last, sinceMs] = [now, clock.now()];
-      return clock.now() - sinceMs >= IDLE_MS;
+      const now = Math.max(...processes.map(({ member }) => member.node?.status().last ?? 0));
+      if (now !== last) [last, sinceMs] = [now, world.now];
+      return world.now - sinceMs >= IDLE_MS;
     };
-    if (!(await this.#until(isIdle, HEALING_MS))) this.#site.fail('an idle cluster keeps logging');
+    if (!(await this.#until(isIdle, HEALING_MS))) this.#site.alarm('an idle cluster keeps logging');
   }
 
   async #awaitWhole(): Promise<void> {
     const site = this.#site;
-    if (!(await this.#until(() => site.isWhole, HEALING_MS))) site.fail('a member is never ready');
+    if (!(await this.#until(() => site.isWhole, HEALING_MS))) site.alarm('a member is never ready');
   }
 
   async #settle(failure: string): Promise<void> {
     if (await this.#until(() => this.#judge.obstacle() === undefined, HEALING_MS)) return;
-    this.#site.fail(`${failure}: ${this.#judge.obstacle()}`);
+    this.#site.alarm(`${failure}: ${this.#judge.obstacle()}`);
   }
 
   async #finish(work: Promise<void>, failure: string): Promise<void> {
@@ -144,7 +124,7 @@ class AuthorsRun {
     void work.then(() => {
       isDone = true;
     });
-    if (!(await this.#until(() => isDone, HEALING_MS))) this.#site.fail(failure);
+    if (!(await this.#until(() => isDone, HEALING_MS))) this.#site.alarm(failure);
   }
 
   async #wait(ms: number): Promise<void> {
@@ -152,15 +132,11 @@ class AuthorsRun {
   }
 
   /** Resolves to false if the time is over, or a rule is broken. */
-  async #until(isSo: () => boolean, limitMs: number): Promise<boolean> {
-    const site = this.#site;
-    const { clock } = site;
-    for (const endMs = clock.now() + limitMs; clock.now() < endMs && site.broken === undefined; ) {
-      // The clock gives up when members answer each other without end.
-      await clock.advance(STEP_MS).catch((error) => site.fail(String(error)));
+  #until(isSo: () => boolean, limitMs: number): Promise<boolean> {
+    const look = () => {
       this.#judge.look();
-      if (isSo()) return site.broken === undefined;
-    }
-    return false;
+      return isSo();
+    };
+    return this.#site.watch(look, limitMs, STEP_MS);
   }
 }

@@ -1,97 +1,101 @@
-// The members of a run, with their disks and their network.
-import { MemoryNetwork } from '../../../src/memory/index.ts';
-import { MemoryDisk } from '../../../src/testkit/cluster/memory-disk.ts';
-import { SimulatedDisk } from '../../../src/testkit/disk/index.ts';
-import { ManualClock } from '../../../src/testkit/manual-clock.ts';
+// The members of a run, and the release that each of them has.
+import type { OwnMachines } from '../../../src/cluster/index.ts';
 import { Random } from '../../../src/testkit/simulator/index.ts';
-import type { BrokenRule, NodesLine } from '../disk/nodes/index.ts';
+import { StoryRun } from '../swarm/story-run.ts';
+import type { LogLine } from '../swarm/world/environment.ts';
+import type { Host } from '../swarm/world/host.ts';
+import type { HostProcess, OwnParts } from '../swarm/world/host-process.ts';
 import type { AuthorsPlan } from './plan.ts';
-import { MemberProcess, type ProcessSite } from './process.ts';
-import type { Release } from './releases.ts';
+import type { MemberProcess } from './process.ts';
+import { Ledger, type Release, shopOf } from './releases.ts';
 
-export class AuthorsSite implements ProcessSite {
+export const ELECTION_MS = 400;
+/** The machines of a member may take a quarter of this, less its base. */
+const MEMORY = { heapBytes: 16 * 1024 * 1024, totalBytes: 2 ** 30 };
+
+export class AuthorsSite extends StoryRun {
   readonly plan: AuthorsPlan;
-  readonly ids: readonly string[];
-  readonly clock: ManualClock = new ManualClock();
-  readonly network: MemoryNetwork;
   readonly draw: Random;
-  readonly processes: Map<string, MemberProcess> = new Map();
-  broken: BrokenRule | undefined;
   /** When a member was last down, closing, starting or cut off. */
   disturbedMs = 0;
-  readonly #disks = new Map<string, SimulatedDisk>();
-  readonly #sideFiles = new Map<string, MemoryDisk>();
-  readonly #said: (line: NodesLine) => void;
-  readonly #away = new Set<string>();
-  #starts = 0;
+  /** By host: the release of its latest process, and the errors that this process has logged. */
+  readonly #started = new Map<string, { readonly release: Release; readonly errors: string[] }>();
+  readonly #away = new Set<Host>();
 
-  constructor(plan: AuthorsPlan, said: (line: NodesLine) => void) {
-    const { clock } = this;
-    const { seed } = plan;
+  constructor(plan: AuthorsPlan) {
+    const { delayMs, maxCommandBytes, seed, size, snapshotEvery } = plan;
+    const node = {
+      electionTimeoutMs: [ELECTION_MS, 2 * ELECTION_MS] as const,
+      snapshot: { everyEntries: snapshotEvery, expansionFactor: 0, keepEntries: 5 },
+      limits: { maxCommandBytes },
+      verifyEveryEntries: 100,
+    };
+    super({ seed, size, delayMs: [0, delayMs], member: { node, replaceAfterMs: 60_000 } });
     this.plan = plan;
-    this.#said = said;
-    this.ids = [...'abcde'.slice(0, plan.size)];
     this.draw = new Random(seed, 'authors');
-    this.network = new MemoryNetwork({ clock, seed });
-    this.network.delayMs = [0, plan.delayMs];
-    for (const id of this.ids) this.#disks.set(id, new SimulatedDisk({ clock, seed }));
-    for (const id of this.ids) this.#sideFiles.set(id, new MemoryDisk());
   }
 
-  get running(): readonly MemberProcess[] {
-    return [...this.processes.values()].filter(({ isOver }) => !isOver);
+  /** Includes a process that is closing. */
+  get processes(): readonly MemberProcess[] {
+    return this.world.members.flatMap(({ id, process }) => {
+      const started = this.#started.get(id);
+      if (!started || !process?.cluster || !process.backend) return [];
+      const { backend, cluster, ended } = process;
+      return { ...started, id, cluster, ended, member: backend.member };
+    });
   }
 
   /** True if all members run, are ready, and can reach each other. */
   get isWhole(): boolean {
-    const ready = this.running.filter(({ isPrepared }) => isPrepared);
-    return this.#away.size === 0 && ready.length === this.ids.length;
+    const ready = this.processes.filter(({ member }) => member.proposer.isPrepared);
+    return this.#away.size === 0 && ready.length === this.plan.size;
   }
 
-  say(what: string, member: string, detail?: string): void {
-    this.#said({ atMs: this.clock.now(), what, member, detail });
+  start(host: Host, release: Release): void {
+    this.#started.set(host.id, { release, errors: [] });
+    this.#away.delete(host);
+    this.say(`starts the ${release} release`, host.id);
+    host.start();
   }
 
-  fail(message: string): void {
-    this.broken ??= { atMs: this.clock.now(), message };
+  kill(host: Host): void {
+    this.#leave(host, 'ends');
+    host.kill();
   }
 
-  start(id: string, release: Release): void {
-    const seed = (this.plan.seed % 1e9) * 1000 + ++this.#starts;
-    const process = new MemberProcess(this, id, release, seed);
-    this.processes.set(id, process);
-    this.#away.delete(id);
-    this.say('starts', id, release);
-    const sideFiles = this.#sideFiles.get(id) as MemoryDisk;
-    process.start(this.#disks.get(id) as SimulatedDisk, sideFiles).catch((error: Error) => {
-      if (!process.isOver) this.fail(`${id} does not start: ${error.message}`);
-    });
+  close(host: Host): Promise<void> {
+    this.#leave(host, 'closes');
+    return host.stop();
   }
 
-  kill(id: string): void {
-    this.#leave(id, 'ends');
-    this.processes.get(id)?.kill();
-    this.#disks.get(id)?.kill();
+  cutOff(host: Host): void {
+    this.#leave(host, 'is cut off');
+    this.world.network.isolate(host.id);
   }
 
-  async close(id: string): Promise<void> {
-    this.#leave(id, 'closes');
-    await this.processes.get(id)?.close();
+  heal(host: Host): void {
+    this.#away.delete(host);
+    this.world.network.heal();
   }
 
-  cutOff(id: string): void {
-    this.#leave(id, 'is cut off');
-    this.network.isolate(id);
+  protected machinesOf({ host: { id }, loop }: HostProcess): OwnMachines {
+    const { plan } = this;
+    const release = this.#started.get(id)?.release as Release;
+    const own = () => loop.now() + id.charCodeAt(0) / (plan.seed % 3 === 0 ? 1 : Infinity);
+    return { ledger: Ledger, shop: shopOf(plan, release, { isOdd: plan.odd.includes(id), own }) };
   }
 
-  heal(id: string): void {
-    this.#away.delete(id);
-    this.network.heal();
+  protected override partsOf(): OwnParts {
+    return { memory: MEMORY };
   }
 
-  #leave(id: string, how: string): void {
-    this.say(how, id);
-    this.#away.add(id);
-    this.disturbedMs = this.clock.now();
+  protected logged({ host, level, message }: LogLine): void {
+    if (level === 'error') this.#started.get(host)?.errors.push(message);
+  }
+
+  #leave(host: Host, how: string): void {
+    this.say(how, host.id);
+    this.#away.add(host);
+    this.disturbedMs = this.world.now;
   }
 }

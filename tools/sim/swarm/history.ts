@@ -106,6 +106,7 @@ export interface Start extends Moment {
 
 /** A process that has stopped by itself, or has failed to start. */
 export interface Stop extends Moment, Failure {
+  readonly outcome?: string | undefined;
   readonly faults: readonly Fault[];
   readonly isDamaged: boolean;
 }

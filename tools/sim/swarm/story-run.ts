@@ -15,7 +15,7 @@ import { type Kind, type PlannedEvent, VARIANTS } from './plans/plan.ts';
 import { describeEvent } from './plans/plan-text.ts';
 import type { LogLine, WorldSetup } from './world/environment.ts';
 import type { Application, Host } from './world/host.ts';
-import type { HostProcess } from './world/host-process.ts';
+import type { HostProcess, OwnParts } from './world/host-process.ts';
 import { withoutLeftovers } from './world/leftovers.ts';
 import { withSeededEntropy } from './world/seeded-entropy.ts';
 import { World } from './world/world.ts';
@@ -56,6 +56,7 @@ export abstract class StoryRun {
       { seed, size, ending: 'calm', features, events: [] },
       {
         machinesOf: (process) => this.machinesOf(process),
+        partsOf: (process) => this.partsOf(process),
         start: (process) => this.onStart(process as OpenProcess),
       },
       {
@@ -71,6 +72,10 @@ export abstract class StoryRun {
 
   protected abstract logged(line: LogLine): void;
 
+  protected partsOf(_: HostProcess): OwnParts {
+    return {};
+  }
+
   /** Whether the story has given a process a reason to stop by itself. */
   protected expects(_: Stop): boolean {
     return false;
@@ -78,6 +83,10 @@ export abstract class StoryRun {
 
   get running(): OpenProcess[] {
     return this.world.everyone.map(({ process }) => process).filter(isUp);
+  }
+
+  get isBroken(): boolean {
+    return this.#verdict() !== undefined;
   }
 
   processOn(id: string): OpenProcess | undefined {
@@ -88,16 +97,24 @@ export abstract class StoryRun {
   async report(play: () => Promise<void>): Promise<StoryReport> {
     await loadChecksum();
     const { world } = this;
-    const playToTheEnd = async () => {
-      const limit = world.wait(LIMIT_MS).then(() => this.alarm('the run does not end'));
-      await Promise.race([play().catch(this.#escaped), limit]);
+    const finish = () => {
       const report = { broken: this.#verdict(), counts: this.counts, trace: world.trace };
       for (const host of world.everyone) host.process?.end();
       return structuredClone(report);
     };
+    const playToTheEnd = async () => {
+      const limit = world.wait(LIMIT_MS).then(() => this.alarm('the run does not end'));
+      await Promise.race([play().catch(this.#escaped), limit]);
+      return finish();
+    };
+    // The clock gives up when members answer each other without end.
+    const gaveUp = (error: unknown) => {
+      this.#escaped(error);
+      return finish();
+    };
     process.on('unhandledRejection', this.#escaped);
     return withoutLeftovers(() =>
-      withSeededEntropy(world.plan.seed, () => world.run(playToTheEnd())),
+      withSeededEntropy(world.plan.seed, () => world.run(playToTheEnd()).catch(gaveUp)),
     ).finally(() => process.off('unhandledRejection', this.#escaped));
   }
 
@@ -154,6 +171,18 @@ export abstract class StoryRun {
     }
   }
 
+  /**
+   * Calls `isTrue` after each step of time. Resolves with false after `limitMs`, or as soon as a
+   * rule is broken.
+   */
+  async watch(isTrue: () => boolean, limitMs: number, stepMs: number): Promise<boolean> {
+    for (const dueMs = this.world.now + limitMs; this.world.now < dueMs && !this.isBroken; ) {
+      await this.wait(stepMs);
+      if (isTrue()) return !this.isBroken;
+    }
+    return false;
+  }
+
   random(): number {
     return this.#random.unit();
   }
@@ -169,6 +198,12 @@ export abstract class StoryRun {
 
   count(what: string, amount = 1): void {
     this.counts[what] = (this.counts[what] ?? 0) + amount;
+  }
+
+  /** Counts an event, and adds it to the trace. */
+  say(what: string, subject = ''): void {
+    this.count(what);
+    this.world.note(`EVENT ${what}${subject && ` (${subject})`}`);
   }
 
   alarm(text: string): void {

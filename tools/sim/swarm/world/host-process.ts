@@ -1,6 +1,6 @@
 // One process on a host, from its start to its end: the member or the worker of `openCluster`.
 import { setMaxListeners } from 'node:events';
-import type { Cluster, OwnMachines } from '../../../../src/cluster/index.ts';
+import type { Cluster, ClusterOptions, OwnMachines } from '../../../../src/cluster/index.ts';
 import {
   checkClusterOptions,
   checkWorkerOptions,
@@ -10,7 +10,8 @@ import {
   workerCluster,
 } from '../../../../src/cluster/internal.ts';
 import { dataDirectory } from '../../../../src/cluster/member/data-directory.ts';
-import type { Logger, Transport } from '../../../../src/contracts/index.ts';
+import { FolderFiles } from '../../../../src/cluster/member/folder-files.ts';
+import type { Logger, Storage, Transport } from '../../../../src/contracts/index.ts';
 import { pause } from '../../../../src/host/index.ts';
 import {
   type ListeningMember,
@@ -40,11 +41,19 @@ export interface ProcessWorld extends Environment {
   readonly hosts: ReadonlyMap<string, ProcessHost>;
 }
 
+/** What a story gives one member, in place of the parts that all others have. */
+export interface OwnParts {
+  readonly options?: ClusterOptions;
+  readonly memory?: typeof MEMORY;
+  readonly openStorage?: (usual: () => Promise<Storage>) => Promise<Storage>;
+  /** For a storage that is not in the data directory. */
+  readonly hasStore?: (() => boolean) | undefined;
+  readonly createTransport?: () => Transport;
+}
+
+const MEMORY = { heapBytes: 2 ** 32, totalBytes: 2 ** 33 };
 /** The members share one heap, so its use says nothing about any of them. */
-const GAUGE = {
-  limits: () => ({ heapBytes: 2 ** 32, totalBytes: 2 ** 33 }),
-  used: () => ({ heapBytes: 0, totalBytes: 0 }),
-};
+const UNUSED = { heapBytes: 0, totalBytes: 0 };
 
 export class HostProcess implements ListeningMember {
   readonly world: ProcessWorld;
@@ -77,13 +86,15 @@ export class HostProcess implements ListeningMember {
   }
 
   /** Rejects like `openCluster`. */
-  async open(machines: OwnMachines): Promise<Cluster<OwnMachines>> {
+  async open(machines: OwnMachines, own: OwnParts = {}): Promise<Cluster<OwnMachines>> {
     const line = (level: keyof Logger) => (fields: object, message: string) => {
       if (!this.ended.aborted) this.world.logged(this.host.id, level, fields, message);
     };
     const logger = { debug() {}, info: line('info'), warn: line('warn'), error: line('error') };
     const common = { machines, logger, clock: this.loop };
-    this.cluster = this.host.isMember ? await this.#openMember(common) : this.#openWorker(common);
+    this.cluster = this.host.isMember
+      ? await this.#openMember(common, own)
+      : this.#openWorker(common);
     return this.cluster;
   }
 
@@ -108,18 +119,23 @@ export class HostProcess implements ListeningMember {
     this.#block.endMs = loop.now();
   }
 
-  async #openMember(common: object): Promise<Cluster<OwnMachines>> {
+  async #openMember(common: object, own: OwnParts): Promise<Cluster<OwnMachines>> {
     const { host, loop, world } = this;
-    const options = { ...memberOptions(world, host.id, loop), ...common };
+    const options = { ...memberOptions(world, host.id, loop), ...common, ...own.options };
     const settings = { ...checkClusterOptions(options, {}), hasOwnLogger: false };
-    const { prepare, ...directory } = dataDirectory(DATA, settings, host.disk.mount(loop));
+    const system = host.disk.mount(loop);
+    const warn = (problem: string) => settings.logger.warn({}, problem);
+    const { prepare, ...directory } = dataDirectory(DATA, settings, system);
+    if (own.hasStore) await system.tree.makeFolders(DATA);
     this.backend = await MemberBackend.open(settings, {
       ...directory,
-      gauge: GAUGE,
+      ...(own.hasStore && { files: new FolderFiles(DATA, warn, system, own.hasStore) }),
+      openStorage: () => own.openStorage?.(directory.openStorage) ?? directory.openStorage(),
+      gauge: { limits: () => own.memory ?? MEMORY, used: () => UNUSED },
       apiClock: loop,
       occupy: (_, start) => prepare().then(start),
       createTransport: () => {
-        this.#transport = loop.gate(world.network.transport(host.id));
+        this.#transport = loop.gate(own.createTransport?.() ?? world.network.transport(host.id));
         return this.#transport;
       },
     });

@@ -7,11 +7,12 @@ import type { Build } from '../application/shop.ts';
 import { failureOf } from '../history.ts';
 import type { Fault } from '../plans/plan.ts';
 import { HostDisk, type Image } from './host-disk.ts';
-import { HostProcess, type ProcessWorld } from './host-process.ts';
+import { HostProcess, type OwnParts, type ProcessWorld } from './host-process.ts';
 
 /** The code that every process runs. */
 export interface Application {
   machinesOf(process: HostProcess): OwnMachines;
+  partsOf?(process: HostProcess): OwnParts;
   /** Is called once the process has opened its cluster. */
   start(process: HostProcess): void;
 }
@@ -96,7 +97,8 @@ export class Host {
     const hasMissedStep = this.offsetMs !== this.#seenOffsetMs;
     history.starts.push({ host: id, atMs: world.now, clockErrorMs, hasMissedStep });
     const failed = (error: unknown) => this.#failed(process, error);
-    void process.open(application.machinesOf(process)).then((cluster) => {
+    const own = application.partsOf?.(process);
+    void process.open(application.machinesOf(process), own).then((cluster) => {
       cluster.closed.catch(failed);
       if (!process.ended.aborted) application.start(process);
     }, failed);
@@ -151,6 +153,7 @@ export class Host {
     if (standing !== 'leaving' && standing !== 'removed') {
       world.history.stops.push({
         ...failure,
+        outcome: Object(error).outcome,
         host: id,
         atMs: world.now,
         faults: [...faults],
