@@ -85,7 +85,7 @@ export const DURABILITY: readonly Mutant[] = [
       {
         file: FOLLOWING,
         find: 'durable yet.\n  if (log.durable >= following.verified) acknowledgeLeader(state);',
-        replace: 'durable yet.\n  acknowledgeLeader(state);',
+        replace: 'durable yet.\n  if (true) acknowledgeLeader(state);',
       },
       {
         file: FOLLOWING,
