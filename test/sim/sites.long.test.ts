@@ -40,6 +40,8 @@ const CLONES = [126_000_035, 126_000_469, 126_000_623];
 const REMOVED_TWICE = 126_100_737;
 /** Here a deletion reaches a site only through a peer that copied all keys after the deletion. */
 const RELAYED_DELETION = 126_200_489;
+/** Here two members of an idle site tell its peer different checkpoints, by turns. */
+const TWO_CHECKPOINTS = 127_000_585;
 
 describe('sites that replicate to each other', () => {
   it('agree in the end and lose no write, whatever messages and processes suffer', async () => {
@@ -61,7 +63,7 @@ describe('sites that replicate to each other', () => {
   });
 
   it('keep both histories of a restored or cloned site, without the fallback', async () => {
-    for (const seed of [...Array(SEEDS).keys(), ...CLONES, REMOVED_TWICE]) {
+    for (const seed of [...Array(SEEDS).keys(), ...CLONES, REMOVED_TWICE, TWO_CHECKPOINTS]) {
       const { broken } = await simulateSites(drawImagesPlan(seed));
       expect(broken, `npm run sim -- sites --story images --seed ${seed}`).toBeUndefined();
     }

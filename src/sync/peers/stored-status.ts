@@ -1,6 +1,6 @@
 // The key `sent NAME` in `.sync`: what a member has last heard from a peer. It lets a device show
 // its status after a start without a network, and tells a hub's leader about the devices that call
-// other members. `client/status-keeper.ts` decides when it is written.
+// other members. `status/status-keeper.ts` decides when it is written.
 import type { SiteLog } from '../../versions/index.ts';
 import { readMetadata } from '../common/metadata-keys.ts';
 import type { PeerSession } from './peer-session.ts';

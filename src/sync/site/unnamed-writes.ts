@@ -1,7 +1,7 @@
 // Restamps the keys and deletions that were written before the site had a name, so that they can be
 // replicated. All unnamed sites share the same dots, so peers refuse such versions.
 import type { CoxswainError } from '../../errors.ts';
-import { pause } from '../../host/index.ts';
+import { nextTurn, pause } from '../../host/index.ts';
 import { DEFAULT_SITE, type Write } from '../../kv/index.ts';
 import type { Version } from '../../versions/index.ts';
 import type { LocalSite } from './local-site.ts';
@@ -58,7 +58,7 @@ async function* findKeys(
       if (found.length > 0) yield found;
       else if (afterKey !== undefined) {
         // Without other members, a refresh resolves within the same turn.
-        await new Promise<void>((resume) => site.clock.soon(resume));
+        await nextTurn(site.clock);
         await site.refresh();
       }
     }

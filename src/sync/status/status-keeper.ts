@@ -119,7 +119,9 @@ export class PeerStatusKeeper {
     if (!isLeaf) return false;
     const isClockSet =
       Math.abs(now.clockOffsetMs - stored.clockOffsetMs) > Math.max(maxAheadMs, DELAY_MS);
-    if (isClockSet || now.held !== stored.held || step < 0 || step > MAX_UNREAD) return true;
+    if (isClockSet || now.held !== stored.held || step > MAX_UNREAD) return true;
+    // A restored peer lacks changes. Another member of the peer only has an earlier checkpoint.
+    if (step < 0 && unsent.count() > 0) return true;
     if (unsent.wereAnyIn(Math.max(stored.revision, this.#readUpTo), acknowledged)) return true;
     this.#readUpTo = acknowledged;
     return false;
