@@ -330,7 +330,7 @@ test('onLiveState reports each end and start of an outage once, until cancelled'
   door.error = OUTAGE;
   const live = await settled(process().live('flags', { defaults: {} }));
   const errors = [];
-  onLiveState(live, () => Promise.reject(new Error('a mistake')));
+  onLiveState(live, (): unknown => Promise.reject(new Error('a mistake')));
   const cancel = onLiveState(live, ({ error }) => errors.push(error) === 3 && cancel());
   for (const error of [OUTAGE, undefined, OUTAGE, undefined, OUTAGE]) {
     door.error = error;

@@ -89,7 +89,7 @@ export function work(cluster: Cluster<Machines>) {
   cluster.consume('shop', 'mail', () => undefined);
   return [cluster.deadMessages('shop').retryAll(), cluster.scan('shop', 'placedAt')];
 }
-work(await openCluster({ data: ':memory:', machines: { shop: Shop } }));
+void work(await openCluster({ data: ':memory:', machines: { shop: Shop } }));
 
 export const respond = (options: ApiHandlerOptions) =>
   createHandler(options).respond(new Uint8Array(), Promise.resolve());
