@@ -33,12 +33,14 @@ const DEFAULT_MS = 10_000;
 
 export class WriteOrder {
   readonly #clock: Clock;
+  readonly #closing: AbortSignal | undefined;
   readonly #orders: Orders = new Map();
   /** On Node.js 20 and 22 it slows down every promise, so it is on only while a check runs. */
   readonly #callingCheck = new AsyncLocalStorage<Check>();
   #runningChecks = 0;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, closing: AbortSignal | undefined) {
+    this.#closing = closing;
     this.#clock = clock;
   }
 
@@ -80,7 +82,7 @@ export class WriteOrder {
       // If the signal is aborted already, nothing else handles a rejection of this promise.
       ready.catch(() => undefined);
       const cause = () => new Error('the schema is checking this value, or an earlier one');
-      const limits = { clock, cause, outcome: 'not-applied' } as const;
+      const limits = { clock, closing: this.#closing, cause, outcome: 'not-applied' } as const;
       return (await withWaitOptions(call, { signal, timeoutMs }, limits, () => ready))[0];
     };
     const sendInTime = (prepared: T) => {

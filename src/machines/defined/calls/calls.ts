@@ -6,7 +6,7 @@
 
 import type { Clock, Proposer, ReadOptions, WaitOptions } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
-import { pauseCall, SendOrder, systemClock } from '../../../host/index.ts';
+import { closeSignalOf, pauseCall, SendOrder, systemClock } from '../../../host/index.ts';
 import { checkArgument, checkOptions, WAIT, withMethods } from '../../../lib/check-arguments.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
 import type { WaitingVersion } from '../../abilities/index.ts';
@@ -57,7 +57,7 @@ export function createBinder({ commands, queries }: CheckedDefinition): (to: unk
     const caller = new MachineCaller(target as CallTarget);
     const { clock = systemClock, machineName } = target as CallTarget;
     const methods: [string, CallMethod][] = [];
-    const checks = new InputChecks(machineName, clock);
+    const checks = new InputChecks(machineName, clock, closeSignalOf(target as object));
     for (const [name, handler] of commands) {
       methods.push([name, checks.command(name, handler, caller.command)]);
     }

@@ -27,9 +27,11 @@ const READ = { ...WAIT, consistency: ANYTHING };
 export class InputChecks {
   readonly #machine: string | undefined;
   readonly #clock: Clock;
+  readonly #closing: AbortSignal | undefined;
   readonly #order = new SendOrder();
 
-  constructor(machine: string | undefined, clock: Clock) {
+  constructor(machine: string | undefined, clock: Clock, closing: AbortSignal | undefined) {
+    this.#closing = closing;
     this.#clock = clock;
     this.#machine = machine;
   }
@@ -48,7 +50,8 @@ export class InputChecks {
         if (!isThenable(call) && !this.#order.isBusy) return send(call, options);
         const startMs = this.#clock.now();
         return this.#order.send(
-          (earlier) => inTime(subject, Promise.all([call, earlier]), options, this.#clock),
+          (earlier) =>
+            inTime(subject, Promise.all([call, earlier]), options, this.#clock, this.#closing),
           ([checked]) => send(checked, remaining(options, startMs, this.#clock)),
         );
       } catch (error) {
@@ -67,7 +70,7 @@ export class InputChecks {
             if (!isThenable(checked)) return send(checked, options);
             const startMs = this.#clock.now();
             return send(
-              await inTime(subject, checked, options, this.#clock),
+              await inTime(subject, checked, options, this.#clock, this.#closing),
               remaining(options, startMs, this.#clock),
             );
           };
@@ -112,12 +115,13 @@ export function inTime<T>(
   checking: PromiseLike<T>,
   given: ReadOptions | undefined,
   clock: Clock,
+  closing?: AbortSignal,
 ): Promise<T> {
   // If the signal is aborted already, nothing else handles a rejection of this promise.
   checking.then(undefined, () => undefined);
   const options = { ...given, timeoutMs: given?.timeoutMs ?? CHECK_MS };
   const cause = () => new Error('the input of this call or of an earlier one is being checked');
-  const limits = { cause, clock, outcome: 'not-applied', rules: READ } as const;
+  const limits = { cause, clock, closing, outcome: 'not-applied', rules: READ } as const;
   return withWaitOptions(subject, options, limits, () => checking);
 }
 
