@@ -73,6 +73,7 @@ export class PeerStatusKeeper {
   async #store(): Promise<void> {
     const { logger } = this.#site;
     const { status } = this;
+    this.#readUpTo = 0;
     // After a failure, the next exchange tries again.
     await this.#site.propose(this.#commandFor(status)).catch((err: unknown) => {
       logger.debug({ err, peer: this.#link.peer.site }, 'the status of a peer was not stored');
