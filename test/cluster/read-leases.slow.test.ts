@@ -248,3 +248,39 @@ test('a member whose lease the leader refuses says why, once', async () => {
   expect(said(/no read lease.*a tenth of the leader's/)).toHaveLength(1);
   expect(byLease(member('b'))).toBe(0);
 });
+
+test('a loop of reads by lease lets the event loop turn', async () => {
+  const options = { node: {}, readLeaseMs: 100, consistency: 'lease', workers: 1 };
+  const { clock, lease, member, run, workers } = await leasing(Box, options);
+  await lease('a');
+  const before = byLease(member('a'));
+  let [reads, hasTurned] = [0, false];
+  const poll = async () => {
+    clock.soon(() => (hasTurned = true));
+    for (; !hasTurned && reads < 1000; reads++) await member('a').keys('k').get('k');
+  };
+  await run(poll());
+  expect(reads).toBeLessThan(1000);
+  await run(workers[0].keys('k').get('k'));
+  expect(byLease(member('a')) - before).toBe(reads + 1);
+});
+
+test('the discarded first run of a query is not reported as a bug', async () => {
+  const Rows = defineMachine({
+    strict: true,
+    state: () => ({ rows: new Map() }),
+    commands: { put: ({ rows }, key) => void rows.set(key, { n: 1 }) },
+    queries: { n: ({ rows }, key) => rows.get(key).n },
+  });
+  const { box, lease, member, run, said } = await leasing(Rows);
+  await run(box('a').put('first'));
+  await run(box('b').n('first'));
+  await lease('b');
+  const putAndRead = async () => {
+    await box('a').put('x');
+    const { applied, last } = member('b').node.status();
+    return [last > applied, await box('b').n('x', LEASE)];
+  };
+  expect(await run(putAndRead())).toEqual([true, 1]);
+  expect(said(/looks like a bug/)).toEqual([]);
+});

@@ -9,7 +9,14 @@ import { type MemberParts, TestProcess } from './test-process.ts';
 
 type MemberOptions = Pick<
   MemberParts,
-  'backups' | 'memoryBytes' | 'node' | 'replaceAfterMs' | 'settings' | 'snapshotParts'
+  | 'backups'
+  | 'consistency'
+  | 'memoryBytes'
+  | 'node'
+  | 'readLeaseMs'
+  | 'replaceAfterMs'
+  | 'settings'
+  | 'snapshotParts'
 >;
 
 export interface WorldOptions {
@@ -57,7 +64,7 @@ export class ClusterWorld {
       const disk = this.disks.get(id) ?? new MemoryDisk();
       this.disks.set(id, disk);
       process = await TestProcess.member({ ...parts, ...member, disk, network });
-    } else process = TestProcess.worker({ ...parts, endpointOf: this.#endpointOf });
+    } else process = TestProcess.worker({ ...parts, ...member, endpointOf: this.#endpointOf });
     this.running.set(id, process);
     // A test may also close the `Cluster` itself, and a member may stop after a fault.
     const forget = () => this.#forget(process);

@@ -24,7 +24,14 @@ import { ClusterWorld } from './cluster-world.ts';
 export interface TestClusterOptions<M extends OwnMachines = OwnMachines>
   extends Pick<
     ClusterOptions<M>,
-    'machines' | 'memoryBytes' | 'node' | 'replaceAfterMs' | 'settings' | 'snapshotParts'
+    | 'consistency'
+    | 'machines'
+    | 'memoryBytes'
+    | 'node'
+    | 'readLeaseMs'
+    | 'replaceAfterMs'
+    | 'settings'
+    | 'snapshotParts'
   > {
   /** The number of members, which are called `a`, `b`, `c` and so on. Default 3. */
   readonly size?: number | undefined;
@@ -94,6 +101,8 @@ const RULES: Rules = {
   machines: ANYTHING,
   memoryBytes: ANYTHING,
   node: ANYTHING,
+  consistency: ANYTHING,
+  readLeaseMs: ANYTHING,
   replaceAfterMs: ANYTHING,
   settings: ANYTHING,
   snapshotParts: ANYTHING,

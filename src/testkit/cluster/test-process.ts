@@ -34,13 +34,20 @@ export interface MemberParts
   extends ProcessParts,
     Pick<
       ClusterOptions,
-      'backups' | 'memoryBytes' | 'node' | 'replaceAfterMs' | 'settings' | 'snapshotParts'
+      | 'backups'
+      | 'consistency'
+      | 'memoryBytes'
+      | 'node'
+      | 'readLeaseMs'
+      | 'replaceAfterMs'
+      | 'settings'
+      | 'snapshotParts'
     > {
   readonly disk: MemoryDisk;
   readonly network: MemoryNetwork;
 }
 
-export interface WorkerParts extends ProcessParts {
+export interface WorkerParts extends ProcessParts, Pick<ClusterOptions, 'consistency'> {
   readonly endpointOf: (url: URL, process: TestProcess) => CallsEndpoint;
 }
 
@@ -73,6 +80,8 @@ export class TestProcess implements ListeningMember {
       replaceAfterMs,
       clock,
       backups: parts.backups,
+      consistency: parts.consistency,
+      readLeaseMs: parts.readLeaseMs,
       settings: parts.settings,
       snapshotParts: parts.snapshotParts,
       logger: process.#logger,
@@ -108,6 +117,7 @@ export class TestProcess implements ListeningMember {
     const options = {
       urls,
       insecure: true,
+      consistency: parts.consistency,
       machines: parts.machines,
       clock,
       logger: process.#logger,
