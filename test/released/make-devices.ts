@@ -1,7 +1,9 @@
 // Writes devices-0.7.json: the commands and the snapshots of a hub and of a device, after a refused
-// write and a purged tombstone. Run it only while version 16 of the keys is not released.
+// write, a purged tombstone and an unfinished scan.
+// Run it only while version 16 of the keys is not released.
 import { writeFileSync } from 'node:fs';
 import { msgpack } from 'coxswain';
+import { PushStrategy } from 'coxswain/sync';
 import { SyncWorld } from '../support/sync/sync-world.ts';
 
 const world = new SyncWorld({ hasTerms: true });
@@ -30,11 +32,22 @@ const grants = [
   { may: 'write', namespaces: ['shop'] },
 ];
 for (const name of ['till', 'stolen']) await hub.engine.devices.add(name, { grants });
-await hub.engine.devices.remove('stolen');
+const strategies = [new PushStrategy({ batchSize: 1 })];
+const peers = [{ site: 'hub', addresses: ['hub'], strategies }];
+const stolen = await world.unstarted('stolen', { peers });
+for (const key of 'abcdef') await stolen.keys().set(key, 1);
+const { propose } = hub.proposer;
+hub.proposer.propose = async (command) => {
+  const outcome = await propose(command);
+  if (command.by === 'sync stolen' && hub.get('a')) await hub.engine.devices.remove('stolen');
+  return outcome;
+};
+await world.value(stolen.engine.start());
+await world.clock.advance(3000);
 await hub.keys('prices').set('tea', 3);
 const till = await open('till', ['hub']);
 await till.keys().set('order', 1);
-await world.agree();
+await world.agree(hub, till);
 await till.keys('prices').set('tea', 0);
 await till.keys().delete('order');
 await world.clock.advance(30_000);

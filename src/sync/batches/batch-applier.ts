@@ -13,12 +13,13 @@ import {
 } from '../dead-letters/validate-versions.ts';
 import type { PeerSession } from '../peers/peer-session.ts';
 import {
+  changesIn,
   encodeRecord,
   forgottenIn,
   hasLines,
-  inferDeletions,
   isFromLostHistory,
   isSameCheckpoint,
+  isWholeCopy,
   keyOfPeer,
   knowledgeFromOldPeer,
   knownIn,
@@ -151,7 +152,7 @@ export class BatchApplier {
   async preview(peer: PeerSession, batch: VersionBatch): Promise<readonly PlannedVersion[]> {
     const site = this.#site;
     const validated = validateVersions(site, peer.site, batch.versions, true);
-    const versions = [...validated.versions, ...this.#deletionsIn(batch)];
+    const versions = changesIn(this.#site.metadata, batch, validated.versions);
     const { receptions } = await this.#plan(versions, batch);
     // The receptions are grouped by namespace, in the order of the planners.
     const inOrder = this.#plannersOf(versions).flatMap(({ namespace }) => {
@@ -163,13 +164,6 @@ export class BatchApplier {
       ...inOrder.map((version, at) => ({ version, outcome: receptions[at]?.type ?? 'known' })),
       ...refused.map((version) => ({ version, outcome: 'refused' as const })),
     ];
-  }
-
-  #deletionsIn({ page, ...batch }: VersionBatch): readonly Version[] {
-    if (page === undefined) return [];
-    const { log, metadata } = this.#site;
-    const versionVector = metadata.trusted(page.versionVector);
-    return inferDeletions({ ...batch, page: { ...page, versionVector } }, log);
   }
 
   async #apply(peer: PeerSession, batch: VersionBatch, runId: number): Promise<boolean> {
@@ -190,7 +184,7 @@ export class BatchApplier {
       }
       const validated = validateVersions(this.#site, peer.site, batch.versions, isThorough);
       checkDeadLetterLimit(this.#site, peer.site, validated.deadLetters);
-      const versions = [...validated.versions, ...this.#deletionsIn(batch)];
+      const versions = changesIn(this.#site.metadata, batch, validated.versions);
       try {
         checkConflictCount(this.#site.log, batch, validated.versions);
         return await this.#write(peer, batch, runId, { ...validated, versions });
@@ -223,7 +217,7 @@ export class BatchApplier {
       checkDeadLetterLimit(site, peer.site, validated.deadLetters);
       return (await this.#writeDetached(peer.site, validated, guard, batch)) !== undefined;
     };
-    const isWritten = await writeBisecting([...batch.versions, ...this.#deletionsIn(batch)], {
+    const isWritten = await writeBisecting(changesIn(site.metadata, batch, batch.versions), {
       write: (versions) => write(validateVersions(site, peer.site, versions, true)),
       setAside: async (version, cause) => {
         const refusal = refusalOf(version, cause, site.clock.wallMs());
@@ -299,7 +293,7 @@ export class BatchApplier {
     const lineage = lineageFieldFor(site.log, batch.heads);
     if (guards === undefined || lineage === undefined) return false;
     const writes = [...planned.writes, ...validated.deadLetters];
-    const basis = site.basisOf(peer);
+    const basis = site.basisOf(peer, batch.next);
     const isDue = writes.length > 0 || mustStore || this.#isWorthStoring(peer, batch);
     const isFromOldPeer = isDue && peer.header?.lines === undefined;
     const told = isFromOldPeer
@@ -366,6 +360,8 @@ export class BatchApplier {
     const record = { namespace: METADATA_NAMESPACE, key: keyOfPeer(site), revision };
     if (device === undefined) return [record];
     if (device.grantedAt !== batch.grantedAt) return undefined;
+    // The batch was built before a grant was widened, and would prove writes that were skipped.
+    if (isWholeCopy(batch.after) && !isWholeCopy(checkpoint)) return undefined;
     // This member may not have heard of a revocation yet.
     return [record, { ...record, key: device.grantsKey, revision: batch.grantedAt }];
   }

@@ -4,13 +4,21 @@
 import { isExpiry } from '../../kv/internal.ts';
 import { isGranted } from '../../lib/grants.ts';
 import { siteNameOf, type Version } from '../../versions/index.ts';
-import { covers, includes, knows, linesNamed, mapKnowledge } from '../../versions/internal.ts';
+import {
+  covers,
+  includes,
+  knowsWithRanges,
+  linesNamed,
+  mapKnowledge,
+} from '../../versions/internal.ts';
 import { metadataWrite } from '../common/metadata-keys.ts';
 import type { DeviceSession } from '../peers/device-session.ts';
 import {
+  copiedScope,
   hasLines,
   inferDeletions,
   knownIn,
+  knownInRanges,
   type SiteHeader,
   type VersionBatch,
 } from '../protocol/index.ts';
@@ -83,6 +91,7 @@ export async function admitBatch(
   await refuseChanges(site, device, batch, access.readOnly);
   const writable = new Set(namespaces.filter((each) => !access.readOnly.includes(each)));
   const versions = batch.versions.filter(({ namespace }) => writable.has(namespace));
+  const scopes = new Set(Array.from(writable, (namespace) => copiedScope(next, namespace)));
   // The fields are listed, so that a later one is not trusted by accident.
   return {
     after,
@@ -95,8 +104,8 @@ export async function admitBatch(
     block: versions.length === batch.versions.length ? block : undefined,
     page: page && writable.has(page.namespace) ? page : undefined,
     heads: linesNamed(heads, new Set([site.name, device.site])),
-    knowledge: mapKnowledge(knowledge, (revision, id, namespace) => {
-      const isOwn = writable.has(namespace) && siteNameOf(id) === device.site;
+    knowledge: mapKnowledge(knowledge, (revision, id, scope) => {
+      const isOwn = scopes.has(scope) && siteNameOf(id) === device.site;
       return isOwn && id in heads ? revision : 0;
     }),
   };
@@ -136,7 +145,10 @@ function isChange({ log, metadata }: LocalSite, version: Version): boolean {
   const { deleted, key, namespace, stamp } = version;
   const local = log.latest(namespace, key);
   if (deleted && local?.deleted !== false) return false;
-  if (local === undefined) return !knows(knownIn(metadata, namespace), version);
+  if (local === undefined) {
+    const ranges = knownInRanges(metadata, namespace);
+    return !knowsWithRanges(knownIn(metadata, namespace), ranges, version);
+  }
   // An expiry is a change only if the device has written the version that has expired.
   if (isExpiry(version)) return !version.parents.every((dot) => covers(local.stamp.ctx, dot));
   return !includes(local.stamp.ctx, stamp.ctx);

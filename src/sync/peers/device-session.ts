@@ -1,7 +1,7 @@
 // What a member of a hub keeps in memory about one device: where its grants are, and how much of
 // its limits the device has used. The limits keep one device from stopping the others.
 import { CoxswainError } from '../../errors.ts';
-import type { Grant } from '../../lib/grants.ts';
+import { type Grant, isGranted } from '../../lib/grants.ts';
 import type { SiteLog } from '../../versions/index.ts';
 import type { Lines } from '../../versions/internal.ts';
 import { metadataRevision, readMetadata } from '../common/metadata-keys.ts';
@@ -57,6 +57,10 @@ export class DeviceSession {
 
   get rescanAt(): number {
     return Math.max(this.grantedAt, metadataRevision(this.#log, this.rescanKey));
+  }
+
+  mayWrite(namespace: string): boolean {
+    return isGranted(this.grants, 'write', namespace);
   }
 
   countRestore(nowMs: number): void {

@@ -27,6 +27,7 @@
 // See `formats` for the messages and their field names on the wire, `batches/collect.ts` for what
 // is sent, and `fallback` for the restores that lines cannot show.
 
+export { changesIn } from './batches/batch-changes.ts';
 export {
   collectBatch,
   cursorAt,
@@ -34,6 +35,7 @@ export {
   isEmptyBatch,
   revisionAfter,
 } from './batches/collect.ts';
+export { copiedScope } from './batches/device-scan.ts';
 export { cameFrom, isWrittenHere } from './batches/log-tail.ts';
 export { MAX_PREFIXES, MAX_READER_BYTES, matcherOf } from './batches/prefixes.ts';
 export {
@@ -41,6 +43,7 @@ export {
   forgottenIn,
   knowledgeFromOldPeer,
   knownIn,
+  knownInRanges,
   newsIn,
   ownVector,
   purgedFor,

@@ -146,12 +146,15 @@ export class LocalSite {
     return true;
   }
 
-  basisOf({ device, header }: PeerSession): CheckpointBasis {
+  /** `reached` is the checkpoint to be stored with the result. */
+  basisOf({ device, header }: PeerSession, reached?: Checkpoint): CheckpointBasis {
+    const skipped = device && reached?.namespaces.filter((each) => !device.mayWrite(each));
     const forks = this.metadata.forks().length;
     return {
       ...(forks > 0 && { forks }),
       ...(header?.lines && hasLines(this.log) && { hasLines: true }),
       ...(device && { grantedAt: device.grantedAt }),
+      ...(skipped && skipped.length > 0 && { skipped }),
     };
   }
 
@@ -163,9 +166,12 @@ export class LocalSite {
     const { record, revision } = this.metadata.recordOf(peer.site);
     const { unstored } = peer;
     if (unstored === undefined || unstored.revision < revision) {
-      return { checkpoint: checkpointOf(record, this.basisOf(peer)), revision };
+      return { checkpoint: checkpointOf(record, this.basisOf(peer), peer.device), revision };
     }
-    return { checkpoint: checkpointOf(unstored, this.basisOf(peer)), revision: unstored.revision };
+    return {
+      checkpoint: checkpointOf(unstored, this.basisOf(peer), peer.device),
+      revision: unstored.revision,
+    };
   }
 
   /**
@@ -176,7 +182,7 @@ export class LocalSite {
     const { checkpoint, revision } = this.checkpointIn(peer);
     return revision <= this.log.revision
       ? checkpoint
-      : checkpointOf(this.metadata.recordOf(peer.site).record, this.basisOf(peer));
+      : checkpointOf(this.metadata.recordOf(peer.site).record, this.basisOf(peer), peer.device);
   }
 
   /** Builds the header for a message to a peer. A consistency check needs the whole vector. */

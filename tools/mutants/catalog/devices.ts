@@ -2,6 +2,7 @@
 import { fromRows, type Mutant } from '../mutant.ts';
 
 const ADMIT = 'src/sync/hub/admit.ts';
+const DEVICE_SCAN = 'src/sync/protocol/batches/device-scan.ts';
 
 export const DEVICES: readonly Mutant[] = fromRows('docs/guide/devices.md', [
   [
@@ -45,5 +46,47 @@ export const DEVICES: readonly Mutant[] = fromRows('docs/guide/devices.md', [
     'src/sync/protocol/lineage/sent-lines.ts',
     'others.length > 0 &&',
     'false &&',
+  ],
+  [
+    'unfinished-scan-proves-nothing',
+    'tombstones stay for the keys of a device that was revoked during a scan',
+    DEVICE_SCAN,
+    'epochs.some((site) => site in stamp.ctx)',
+    'false',
+  ],
+  [
+    'device-sends-keys-ahead-of-its-scan',
+    'a hub gets a write that no batch has proven',
+    DEVICE_SCAN,
+    'scope === namespace || rangeUpTo(namespace, key) <= scope',
+    'true',
+  ],
+  [
+    'range-covers-later-keys',
+    'keys that a scan has not reached count as deleted',
+    'src/versions/knowledge.ts',
+    '(scope <= range ? [known] : [])',
+    '[known]',
+  ],
+  [
+    'key-deleted-in-a-range-returns',
+    'a hub takes a key again whose tombstone it has purged by a range',
+    'src/sync/protocol/batches/batch-changes.ts',
+    'if (ranges.length === 0) return versions;',
+    'return versions;',
+  ],
+  [
+    'page-omits-its-ranges',
+    'a device keeps a key whose tombstone the hub has purged by a range',
+    'src/sync/protocol/batches/collect.ts',
+    'ranges.length > 0 &&',
+    'false &&',
+  ],
+  [
+    'widened-grant-keeps-the-copy-whole',
+    'a hub believes that it has the writes which it dropped under a read-only grant',
+    'src/sync/protocol/formats/peer-record.ts',
+    'isRescan && !hasGap',
+    'isRescan',
   ],
 ]);

@@ -1,13 +1,14 @@
 // Builds the next batch for a peer: the changes in the local log after the peer's checkpoint, minus
 // those that the peer already has. Without a usable checkpoint, it starts a scan of all keys.
-import type { SiteId, SiteLog, Vector, Version } from '../../../versions/index.ts';
+import type { SiteId, SiteLog, Version } from '../../../versions/index.ts';
 import { type Checkpoint, type LogCursor, type Scan, withRescan } from '../formats/checkpoint.ts';
 import type { BatchLimits, ScanPage, SiteHeader, VersionBatch } from '../formats/messages.ts';
 import { hasLines, placeOf } from '../lineage/own-lines.ts';
 import type { SyncMetadata } from '../metadata/sync-metadata.ts';
 import { readPage } from '../scans/read-page.ts';
+import { hasCopied, provenDuringScan } from './device-scan.ts';
 import { LogTail, MAX_REVISIONS } from './log-tail.ts';
-import { knowledgeFor, knownIn } from './site-knowledge.ts';
+import { knowledgeFor, knownIn, knownInRanges } from './site-knowledge.ts';
 
 /** Release 0.6 refuses a longer vector. */
 const OLD_MAX_SITES = 1000;
@@ -54,15 +55,16 @@ export function collectBatch(
   let scanned: readonly Version[] = [];
   // A large page and a large change may not fit into one command together.
   const isFull = limits.maxKeys === 1 && tail.versions.size > 0;
-  // A page ahead of the cursor would show parts of transactions. And in a read-only namespace, the
-  // older versions that follow would replace it.
-  const mustWait = isLagging && (checkpoint.isRescan === true || access !== undefined);
+  const isForHub = header.readOnly !== undefined;
+  // A page ahead of the cursor would show parts of transactions, and writes that the cursor does not
+  // prove. And in a read-only namespace, the older versions that follow would replace it.
+  const mustWait = isLagging && (checkpoint.isRescan === true || isForHub || access !== undefined);
   if (access && after < access.rescanAt && access.rescanAt <= tail.revision)
     next = withRescan(next);
   else if (next.scan !== undefined && !isFull && !mustWait) {
     const { keys, same, upTo, versions } = readPage(log, next.scan, limits, header.digests);
-    const versionVector = vectorOfPage(metadata, header, next.scan);
-    page = { ...next.scan, upTo, same, versionVector, revision: log.revision };
+    const known = knownInPage(metadata, header, next.scan);
+    page = { ...next.scan, upTo, same, ...known, revision: log.revision };
     scanned = versions;
     const scan = nextScan(next.scan, upTo, namespaces);
     const progress = progressOf(metadata, header, (next.progress?.done ?? 0) + keys);
@@ -72,13 +74,16 @@ export function collectBatch(
   if (tail.versions.size > 0) {
     for (const { key, namespace } of scanned) tail.versions.delete(`${namespace}/${key}`);
   }
-  const versions = [...tail.versions.values(), ...scanned];
+  const all = [...tail.versions.values(), ...scanned];
+  const isDeviceScan = isForHub && next.scan !== undefined;
+  const versions = isDeviceScan ? all.filter((version) => hasCopied(next, version)) : all;
   return {
     ...common,
     next,
     versions,
     ...(page ? { page } : versions.length > 1 && { transactions: tail.transactions }),
     ...(next.scan === undefined && provenBy(metadata, header, tail, page ? undefined : after)),
+    ...(isDeviceScan && { knowledge: provenDuringScan(metadata, next, versions) }),
     isMore: isLagging || next.scan !== undefined,
   };
 }
@@ -99,11 +104,20 @@ function provenBy(
   };
 }
 
-function vectorOfPage(metadata: SyncMetadata, header: SiteHeader, { namespace }: Scan): Vector {
+function knownInPage(
+  metadata: SyncMetadata,
+  header: SiteHeader,
+  { namespace }: Scan,
+): Pick<ScanPage, 'ranges' | 'versionVector'> {
   // A new device has no keys to delete, and a namespace may have a thousand writers.
-  if (header.digests?.runs.length === 0 && metadata.isOnlyRoute(header)) return {};
+  if (header.digests?.runs.length === 0 && metadata.isOnlyRoute(header))
+    return { versionVector: {} };
   const known = knownIn(metadata, namespace);
-  return header.lines ? known : Object.fromEntries(Object.entries(known).slice(0, OLD_MAX_SITES));
+  if (header.lines === undefined) {
+    return { versionVector: Object.fromEntries(Object.entries(known).slice(0, OLD_MAX_SITES)) };
+  }
+  const ranges = knownInRanges(metadata, namespace);
+  return { versionVector: known, ...(ranges.length > 0 && { ranges }) };
 }
 
 function progressOf(

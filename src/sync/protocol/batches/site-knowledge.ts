@@ -1,12 +1,14 @@
 // What this site knows in each namespace, and which part of that a batch passes on. See
 // `versions/knowledge.ts`. Stored entries count only below this site's dead letters and forks.
 import { joinVectors, type SiteId, type SiteLog, type Vector } from '../../../versions/index.ts';
-import { type Knowledge, mapKnowledge } from '../../../versions/internal.ts';
+import { type Knowledge, mapKnowledge, namespaceOfScope } from '../../../versions/internal.ts';
 import { forksIn, knowledgeOfForks } from '../fallback/forks.ts';
 import { VectorJoin } from '../formats/hashed-vector.ts';
 import type { SiteHeader, VersionBatch } from '../formats/messages.ts';
 import { exclude, type SyncMetadata } from '../metadata/sync-metadata.ts';
 import type { LogTail } from './log-tail.ts';
+
+type EntryFilter = (site: SiteId, at: number) => boolean;
 
 /** The writes that this site has made itself, up to `revision`. */
 export function ownVector(
@@ -28,6 +30,12 @@ export function knownIn(metadata: SyncMetadata, namespace: string): Vector {
   );
 }
 
+/** The further writes that this site knows in ranges of one namespace. */
+export function knownInRanges(metadata: SyncMetadata, namespace: string): Knowledge {
+  const ranges = metadata.log.knowledge?.rangesIn(namespace) ?? [];
+  return Array.from(ranges, (range) => [range, withEntries(metadata, range, {}, () => true)]);
+}
+
 /** The writes to one namespace that may have been deleted here without leaving a trace. */
 export function forgottenIn(metadata: SyncMetadata, namespace: string): Vector {
   return joinVectors(metadata.versionVector(), metadata.log.knowledge?.purgedIn(namespace) ?? {});
@@ -45,13 +53,16 @@ export function purgedFor(metadata: SyncMetadata, header: SiteHeader): Knowledge
 export function capsOf(metadata: SyncMetadata): Knowledge {
   const { knowledge } = metadata.log;
   if (knowledge === undefined) return [];
-  return [...knowledge.namespaces()].flatMap((namespace) => {
-    const known = withEntries(metadata, namespace, {}, () => true);
-    const caps = [...knowledge.entriesIn(namespace)]
-      .filter(([site, revision]) => known[site] !== revision)
-      .map(([site]) => [site, known[site] ?? 0]);
-    return caps.length === 0 ? [] : [[namespace, Object.fromEntries(caps)] as const];
-  });
+  const caps = new Map<string, Record<SiteId, number>>();
+  for (const scope of knowledge.scopes()) {
+    const namespace = namespaceOfScope(scope);
+    const known = withEntries(metadata, scope, {}, () => true);
+    for (const [site, revision] of knowledge.entriesIn(scope)) {
+      if (known[site] === revision) continue;
+      caps.set(namespace, Object.assign(caps.get(namespace) ?? {}, { [site]: known[site] ?? 0 }));
+    }
+  }
+  return [...caps];
 }
 
 /**
@@ -66,7 +77,12 @@ export function knowledgeFor(
   const { deadLetters, log } = metadata;
   const { echoes, named, revision, wholeRevision: end } = tail;
   const own = ownVector(log, revision);
-  const vectorIn = (namespace: string): Vector => {
+  const chosen = (namespace: string, base: Vector, isChosen: EntryFilter): Knowledge =>
+    [namespace, ...(log.knowledge?.rangesIn(namespace) ?? [])].map((scope) => [
+      scope,
+      withEntries(metadata, scope, scope === namespace ? base : {}, isChosen, revision),
+    ]);
+  const knowledgeIn = (namespace: string): Knowledge => {
     if (since === undefined) {
       // What this site has learned under release 0.6 is only in its version vector.
       const isGeneral = metadata.namespaces.includes(namespace);
@@ -75,7 +91,7 @@ export function knowledgeFor(
         metadata.isLeaf() && isOnlyRead(log, namespace)
           ? without(general, own)
           : joinVectors(general, own);
-      return withEntries(metadata, namespace, base, (_, at) => at <= end, revision);
+      return chosen(namespace, base, (_, at) => at <= end);
     }
     // An entry travels once, so it is sent again when a dead letter stops holding it back.
     const before = deadLetters.mayHaveFreed(namespace, since)
@@ -88,16 +104,16 @@ export function knowledgeFor(
     });
     const isNews = (site: SiteId, at: number) =>
       at <= end && ((at > since && !echoes.has(at)) || isFreed(site));
-    return withEntries(metadata, namespace, Object.fromEntries(written), isNews, revision);
+    return chosen(namespace, Object.fromEntries(written), isNews);
   };
-  const vectors = metadata.sharedWith(header).map((each) => [each, vectorIn(each)] as const);
+  const vectors = metadata.sharedWith(header).flatMap(knowledgeIn);
   return nonEmpty([...vectors, knowledgeOfForks(metadata.forks())]);
 }
 
 /** The entries that would raise the stored ones. */
 export function newsIn({ knowledge: stored, site: own }: SiteLog, knowledge: Knowledge): Knowledge {
-  return mapKnowledge(knowledge, (revision, site, namespace) => {
-    return site !== own && revision > (stored?.revisionOf(namespace, site) ?? 0) ? revision : 0;
+  return mapKnowledge(knowledge, (revision, site, scope) => {
+    return site !== own && revision > (stored?.revisionOf(scope, site) ?? 0) ? revision : 0;
   });
 }
 
@@ -121,17 +137,17 @@ export function knowledgeFromOldPeer(
 
 function withEntries(
   metadata: SyncMetadata,
-  namespace: string,
+  scope: string,
   base: Vector,
-  isChosen: (site: SiteId, at: number) => boolean,
+  isChosen: EntryFilter,
   revision?: number,
 ): Vector {
   const { deadLetters, log } = metadata;
   const sum = new VectorJoin().add({ versionVector: base });
-  for (const [site, known, at] of log.knowledge?.entriesIn(namespace) ?? []) {
+  for (const [site, known, at] of log.knowledge?.entriesIn(scope) ?? []) {
     if (isChosen(site, at) && known > (base[site] ?? 0)) sum.set(site, known);
   }
-  exclude(sum, deadLetters.lowestIn(namespace, revision), log.site);
+  exclude(sum, deadLetters.lowestIn(namespaceOfScope(scope), revision), log.site);
   return metadata.trusted(sum.versionVector);
 }
 

@@ -86,6 +86,8 @@ export interface ScanPage extends Scan {
   /** What the sender knows in this namespace, and the revision of its log. */
   readonly versionVector: Vector;
   readonly revision: number;
+  /** What else the sender knows in ranges of this namespace. */
+  readonly ranges?: Knowledge | undefined;
 }
 
 /**

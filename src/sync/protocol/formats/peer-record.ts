@@ -21,6 +21,8 @@ export interface CheckpointBasis {
   readonly hasLines?: true;
   /** The revision of a device's grants. */
   readonly grantedAt?: number;
+  /** The checkpoint's namespaces in which those grants have let the cursor skip the device's writes. */
+  readonly skipped?: readonly string[];
 }
 
 /** The end of the peer's log when it sent its last batch. */
@@ -46,14 +48,18 @@ export interface SyncPeerRecord extends HashedVector, CheckpointBasis {
 export function checkpointOf(
   reached: (CheckpointBasis & { readonly checkpoint: Checkpoint }) | undefined,
   now: CheckpointBasis,
+  device?: { mayWrite(namespace: string): boolean },
 ): Checkpoint | undefined {
   if (reached === undefined) return undefined;
-  const { checkpoint, forks = 0, grantedAt, hasLines } = reached;
+  const { checkpoint, forks = 0, grantedAt, hasLines, skipped } = reached;
   // A checkpoint from before the news of a fork has copied no namespace.
   if (forks < (now.forks ?? 0)) return { cursor: checkpoint.cursor, namespaces: [] };
   // Release 0.6 has sent no knowledge, and may have left deleted keys behind.
   const isUpgraded = now.hasLines === true && hasLines !== true;
-  return isUpgraded || grantedAt !== now.grantedAt ? withRescan(checkpoint) : checkpoint;
+  if (!isUpgraded && grantedAt === now.grantedAt) return checkpoint;
+  const { isRescan, ...scanning } = withRescan(checkpoint);
+  const hasGap = skipped?.some((namespace) => device?.mayWrite(namespace) ?? true);
+  return isRescan && !hasGap ? { ...scanning, isRescan } : scanning;
 }
 
 export function keyOfPeer(site: string): string {

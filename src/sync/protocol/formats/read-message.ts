@@ -129,6 +129,7 @@ const PACKED_BATCH = objectOf<Omit<VersionBatch, 'block' | 'versions'> & { versi
       ...SCAN,
       upTo: optional(NAME),
       same: SAME,
+      ranges: KNOWLEDGE,
       versionVector: vectorOf(isCount, MAX_WRITERS),
       revision: COUNT,
     }),

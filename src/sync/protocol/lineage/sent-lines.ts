@@ -5,6 +5,7 @@ import {
   type Lines,
   lastRunsOf,
   linesFor,
+  rangeUpTo,
   splitsAfter,
   withoutEmptyRun,
 } from '../../../versions/internal.ts';
@@ -63,10 +64,13 @@ export function withBatchHeads(
   const names = new Set([log.site, ...inHeaders].map(siteNameOf));
   const writers = new Set(sitesIn(page?.versionVector));
   for (const { stamp } of versions) for (const site in stamp.ctx) writers.add(site);
-  for (const [, vector] of knowledge) for (const site in vector) writers.add(site);
+  for (const [, vector] of [...knowledge, ...(page?.ranges ?? [])]) {
+    for (const site in vector) writers.add(site);
+  }
   // The peer may hold dots that have been renamed here since its checkpoint.
   for (const { from, to } of after ? splitsAfter(log.lineage?.splits, after.cursor.revision) : []) {
-    const isWriter = (namespace: string) => log.knowledge?.revisionOf(namespace, to) !== 0;
+    const isWriter = (namespace: string) =>
+      log.knowledge?.revisionOf(rangeUpTo(namespace, ''), to) !== 0;
     if (header.access === undefined || next.namespaces.some(isWriter)) writers.add(from);
   }
   const others = [...writers].filter((site) => !names.has(siteNameOf(site)));

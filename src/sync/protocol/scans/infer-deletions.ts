@@ -6,7 +6,7 @@ import {
   type SiteLog,
   type Version,
 } from '../../../versions/index.ts';
-import { knows } from '../../../versions/internal.ts';
+import { knowsWithRanges } from '../../../versions/internal.ts';
 import type { ScanPage, VersionBatch } from '../formats/messages.ts';
 
 /** The XXH64 checksum of empty content. */
@@ -23,7 +23,7 @@ export function inferDeletions(
   log: SiteLog,
 ): readonly Version[] {
   if (page === undefined) return [];
-  const { afterKey, namespace, same, upTo } = page;
+  const { afterKey, namespace, ranges = [], same, upTo } = page;
   /** Built lazily: a new site has no local keys, and never needs this set. */
   let sent: ReadonlySet<string> | undefined;
   const deletions: Version[] = [];
@@ -32,7 +32,7 @@ export function inferDeletions(
     if (upTo !== undefined && key > upTo) break;
     sent ??= keysIn(namespace, versions);
     if (deleted || sent.has(key)) continue;
-    const isKnown = knows(page.versionVector, local);
+    const isKnown = knowsWithRanges(page.versionVector, ranges, local);
     if (!isKnown && readOnly?.includes(namespace) !== true) continue;
     if (same.some(([from, end]) => key > from && key <= end)) continue;
     const deletion = deletionOf(local, page, next.cursor.site);

@@ -1,37 +1,9 @@
 // A hub and its devices: rights, refused writes, restores and the status of a device.
-import { PullStrategy, PushStrategy, VersionReceiver } from 'coxswain/sync';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { PullStrategy, PushStrategy } from 'coxswain/sync';
+import { expect, test, vi } from 'vitest';
 import { loadChecksum } from '../../../../src/lib/checksum.ts';
 import { MessageCodec } from '../../../../src/sync/codec/message-codec.ts';
-import { SyncWorld } from '../../../support/sync/sync-world.ts';
-
-const NAMESPACES = ['prices', 'shop'];
-const GRANTS = [
-  { may: 'read', namespaces: ['prices'] },
-  { may: 'write', namespaces: ['sh*'] },
-];
-
-async function openHub() {
-  const world = new SyncWorld({ hasTerms: true });
-  onTestFinished(async () => void (await world.close()));
-  const warnings = [];
-  const logger = { debug() {}, info() {}, error() {}, warn: (_, text) => warnings.push(text) };
-  async function start(machine) {
-    const receiverOf = (namespace) =>
-      new VersionReceiver({ proposer: site.proposer, machine: site.machine, namespace });
-    const site = await world.site('hub', {
-      namespaces: [],
-      machine,
-      engine: { logger, receiverOf },
-    });
-    return site;
-  }
-  const hub = await start();
-  await hub.engine.devices.add('till', { grants: GRANTS });
-  const openTill = (options) =>
-    world.site('till', { namespaces: NAMESPACES, peers: ['hub'], ...options });
-  return { world, hub, start, openTill, warnings, pass: (ms = 3000) => world.clock.advance(ms) };
-}
+import { GRANTS, NAMESPACES, openHub } from '../../../support/sync/open-hub.ts';
 
 async function refusalsAt(site, namespace) {
   const records = [];
