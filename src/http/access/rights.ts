@@ -123,6 +123,7 @@ export function checkCommandRights(principal: Principal, command: KvCommand): re
     case 'configure':
       requireRight(principal, 'admin');
       if ('adopts' in command) throw denied('only members adopt settings');
+      if ('lineage' in command) throw denied('only members change the history of a site');
       if (command.settings?.site === undefined) return NO_LEASES;
       throw denied('the setting site cannot be changed this way: it is an option of the members');
     default:

@@ -216,6 +216,7 @@ test.each(TABLES)(
       ['propose', { type: 'configure', settings: { keepVersions: 20 } }, ADMIN],
       ['propose', { type: 'configure', settings: { site: 'eu@1' } }, ''],
       ['propose', { type: 'configure', settings: {}, adopts: 1 }, ''],
+      ['propose', { type: 'configure', settings: {}, lineage: {} }, ''],
       ['read', { type: 'settings' }, ADMIN],
       ['read', { type: 'namespaces', limit: 1 }, `other ${READ}`],
       ['read', { type: 'changes', namespace: 'app', prefix: '' }, READ],
