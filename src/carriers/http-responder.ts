@@ -87,6 +87,8 @@ export class HttpResponder {
       const request = await parseRequest(incoming, body);
       if (request.buffer !== body?.bytes.buffer) reservation.add(request.length);
       signal.throwIfAborted();
+      // The secret may have been revoked while the body arrived.
+      identify();
       return { pending: handler(from, request, signal) };
     });
     const response = await pending;

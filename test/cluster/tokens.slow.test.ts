@@ -1,4 +1,6 @@
+import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
+import { request } from 'node:http';
 import { join } from 'node:path';
 import { defineMachine } from 'coxswain';
 import { nodeReadings } from 'coxswain/monitor';
@@ -6,6 +8,7 @@ import { ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { CLOSE, OPEN } from '../../src/http/protocol/index.ts';
 import { ask, listen, sendCalls, served, until } from '../support/http/served.ts';
+import { callsMessage, upgraded } from '../support/http/upgraded.ts';
 import { open, recordingLogger, tempFolder } from '../support/open-cluster/members.ts';
 
 const [token, next] = ['first-0123456789abcdef', 'second-0123456789abcdef'];
@@ -49,6 +52,30 @@ test.each(['call', 'poll'])(
     expect(lines).toEqual([expect.stringMatching(/previous token.*ENOENT/)]);
   },
 );
+
+test.each([
+  ['removed', [], 401, 'ERR_ACCESS_DENIED'],
+  ['narrowed', [{ name: 'ann', token, may: 'read' }], 503, 'ERR_CLOSED'],
+  ['kept', [{ token, name: 'ann', may: 'write' }], 200, undefined],
+])('a token that is %s during an upload is checked again', async (_, entries, status, code) => {
+  const [tokens, clock] = [join(tempFolder(), 'tokens.json'), new ManualClock()];
+  writeFileSync(tokens, JSON.stringify([{ name: 'ann', token, may: 'write' }]));
+  const { cluster, members, url } = await served({ handler: { tokens, clock } });
+  const headers = { authorization: `Bearer ${token}` };
+  const put = request(`${url}/v1/keys/flags/beta`, { method: 'PUT', headers });
+  put.write('tr');
+  await once(members.a.server, 'request');
+  const [{ call, socket }, message] = [await upgraded(url, headers), callsMessage([[OPEN, 0]])];
+  socket.write(message.subarray(0, 1));
+  await once(members.a.upgraded[0], 'data');
+
+  writeFileSync(tokens, JSON.stringify(entries));
+  await clock.advance(1000);
+  const [response] = await once(put.end('ue'), 'response');
+  const [, answer] = await call(message.subarray(1));
+  expect([response.resume().statusCode, answer.code]).toEqual([status, code]);
+  expect(cluster.machine('a').revision).toBe(status === 200 ? 1 : 0);
+});
 
 test('a star in namespaces is logged, and a broken file of tokens raises its metric', async () => {
   const tokens = join(tempFolder(), 'tokens.json');

@@ -11,12 +11,14 @@ import {
   isConfidential,
   isLocalRequest,
   RELAYED_FROM,
+  unavailable,
 } from '../common/index.ts';
 import {
   type AccessToken,
   type Principal,
   parseTokenFile,
   patternWarnings,
+  principalJson,
   readTokenFile,
   type TokenTable,
   tableOf,
@@ -98,6 +100,18 @@ export class Authenticator {
       ? 'the token is unknown to this member'
       : `the request has no token; ${advice}`;
     throw new HttpError(401, 'ERR_ACCESS_DENIED', message, { 'www-authenticate': 'Bearer' });
+  }
+
+  /**
+   * Call it when a body has arrived, which may be minutes after the permissions were checked.
+   * Throws ERR_ACCESS_DENIED if the token was removed, and a retryable error if it was changed.
+   */
+  requireUnchanged(request: IncomingMessage, principal: Principal): void {
+    // Only a file of tokens changes.
+    if (this.#cancel === undefined) return;
+    const current = this.principalOf(request);
+    if (current === principal || principalJson(current) === principalJson(principal)) return;
+    throw unavailable("the token's permissions changed while the request was arriving; try again");
   }
 
   /**

@@ -152,6 +152,10 @@ function principalWithGrants(place: string, token: AccessToken): Principal {
   return { name: token.name, may, namespaces: new Set(names), grants };
 }
 
+export function principalJson({ grants, may, name, namespaces }: Principal): string {
+  return JSON.stringify({ name, may, namespaces: namespaces && [...namespaces], grants });
+}
+
 /** A `*` in `namespaces` stays literal, so that no token gains permissions by an upgrade. */
 export function patternWarnings(table: TokenTable): ReadonlySet<string> {
   const warnings = [...table.values()].flatMap(({ name, namespaces = [] }) => {

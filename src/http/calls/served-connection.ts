@@ -105,6 +105,7 @@ export class ServedConnection {
     if (kind !== REQUEST) throw frameError(`a message of kind ${kind} is not a request`);
     const parts = this.#parts;
     const { principal, reservation } = current;
+    parts.authenticator.requireUnchanged(this.#request, principal);
     const ended = new Promise<void>((resolve) => {
       current.end = () => {
         reservation.release();

@@ -1,4 +1,5 @@
 // The path that tells a caller the name and the rights of its own token.
+import { principalJson } from '../access/tokens.ts';
 import type { OutgoingResponse } from '../common/index.ts';
 import type { ApiExchange } from '../exchange.ts';
 import { jsonResponse } from '../responses.ts';
@@ -7,8 +8,5 @@ import { requireBarePath } from './request-parts.ts';
 /** It needs no leader. On a member without tokens, a local program has no name. */
 export async function getToken(exchange: ApiExchange): Promise<OutgoingResponse> {
   requireBarePath(exchange);
-  const { grants, may, name, namespaces } = exchange.principal;
-  return jsonResponse(
-    JSON.stringify({ name, may, namespaces: namespaces && [...namespaces], grants }),
-  );
+  return jsonResponse(principalJson(exchange.principal));
 }

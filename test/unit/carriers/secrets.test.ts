@@ -1,7 +1,7 @@
 // Secrets that change while sites run, and the one rule for them.
 import { HttpCarrier } from 'coxswain/carriers';
 import { TcpTransport } from 'coxswain/tcp';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { askUs, curl, openCarrier, serve } from '../../support/carriers/sites.ts';
 
 const [OLD, NEW] = ['the-secret-of-last-year', 'the-secret-of-this-year'];
@@ -76,4 +76,15 @@ test('a request that waits gets no response once its secret was withdrawn', asyn
     return Buffer.from('written after the change');
   });
   await expect(askUs(eu, address)).rejects.toMatchObject({ code: 'ERR_PEER_REFUSED' });
+});
+
+test('a request is not handled if its secret is withdrawn while the body arrives', async () => {
+  const answer = vi.fn(async () => Buffer.from('applied'));
+  const { eu, us } = await pair(OLD, OLD, answer);
+  const address = await serve((request, response) => {
+    request.once('end', () => us.setSecrets({ eu: NEW }));
+    us.handler(request, response);
+  });
+  await expect(askUs(eu, address)).rejects.toMatchObject({ code: 'ERR_PEER_REFUSED' });
+  expect(answer).not.toHaveBeenCalled();
 });
