@@ -47,6 +47,74 @@ test('a long queue of short forwarded commands does not depose the leader', asyn
   expect(leader.status()).toMatchObject({ role: 'leader', term });
 });
 
+/** Only the link between the leader and `far` is narrow. */
+async function startFarSession() {
+  const started = await start();
+  const { cluster, far, run } = started;
+  const { network } = cluster;
+  const session = await run(cluster.node(far).openSession());
+  const uplink = { commandBytes: 0, losesNext: false };
+  const carry = network.carry.bind(network);
+  network.carry = (from, to, parts) => {
+    network.bytesPerSec = from === far || to === far ? 30_000 : Number.POSITIVE_INFINITY;
+    if (from !== far || parts[0].length < 1000) return carry(from, to, parts);
+    uplink.commandBytes += parts[0].length;
+    if (!uplink.losesNext) return carry(from, to, parts);
+    uplink.losesNext = false;
+    return true;
+  };
+  return { ...started, session, uplink };
+}
+
+test.each([
+  ['a long command', 1, 120_000],
+  ['a queue of short commands', 120, 1000],
+])('a session sends %s over a narrow link only once', async (_, count, bytes) => {
+  const { clock, run, session, uplink } = await startFarSession();
+  const calls = [];
+  while (calls.length < count) {
+    calls.push(session.propose(Buffer.alloc(bytes)));
+    await clock.advance(1);
+  }
+  await run(Promise.all(calls));
+  expect(uplink.commandBytes).toBeLessThan(140_000);
+});
+
+test('a session takes an answer that has waited behind long entries', async () => {
+  const { clock, leader, run, session } = await startFarSession();
+  await run(leader.propose(Buffer.alloc(120_000)));
+  const call = session.propose('short');
+  await clock.advance(1000);
+  await run(leader.propose(Buffer.alloc(300_000)));
+  await expect(run(call)).resolves.toMatchObject({ result: 0 });
+});
+
+test('a session repeats a lost command while later commands are answered', async () => {
+  const { clock, run, session, uplink } = await startFarSession();
+  uplink.losesNext = true;
+  const lost = session.propose(Buffer.alloc(1000), { timeoutMs: 3000 });
+  for (let count = 0; count < 6; count++) {
+    await clock.advance(400);
+    await run(session.propose('later'));
+  }
+  await expect(run(lost)).resolves.toMatchObject({ result: 0 });
+});
+
+test('a proposal on a busy link still ends at its timeout', async () => {
+  const { cluster, far, run } = await startFarSession();
+  const call = cluster.node(far).propose(Buffer.alloc(120_000), { timeoutMs: 3000 });
+  await expect(run(call)).rejects.toMatchObject({ code: 'ERR_TIMEOUT' });
+});
+
+test('a refused removal names the link of a voter that is receiving a long entry', async () => {
+  const { clock, far, leader, near, run } = await startFarSession();
+  await run(leader.propose(Buffer.alloc(300_000)));
+  await clock.advance(5500);
+  await expect(run(leader.removeMember(near))).rejects.toThrow(
+    `${far} has a hung disk or a slow link`,
+  );
+});
+
 test.each([
   ['by default', {}, {}, 12],
   ['with maxInflightChunks', { maxInflightChunks: 4 }, {}, 4],

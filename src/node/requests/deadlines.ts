@@ -6,7 +6,7 @@ export interface Expiring {
   readonly settled: boolean;
   /** When the item expires; `Deadlines.add` sets it. */
   dueMs: number;
-  /** Called once, if the item is not settled in time. */
+  /** Called once for each `add`, if the item is not settled in time. */
   expire(): void;
 }
 

@@ -119,6 +119,18 @@ export class Requests<C, R> implements TicketOwner {
     return this.#parts.reach.trouble;
   }
 
+  /**
+   * A session repeats an attempt that has timed out, and ignores that attempt's answer. On a slow
+   * link, the repeat would only wait behind the first copy. The call keeps its own deadline.
+   */
+  extendDeadline(ticket: Ticket & Expiring): boolean {
+    const { forwarding, state } = this.#parts;
+    const isInSession = ticket.kind !== 'command';
+    if (!isInSession || !forwarding.isInTransit(ticket)) return false;
+    this.later(ticket, state.options.heartbeatMs);
+    return true;
+  }
+
   ticketSettled(ticket: Ticket, begunMs: number | undefined, failure: unknown): void {
     this.#parts.meter.proposalSettled(begunMs, failure);
     this.#parts.proposals.settled(ticket);
