@@ -1,6 +1,7 @@
 // Renews all leases of one process with a single timer, and batches renewals that are close in
 // time.
 import type { Cancel, Clock } from '../../contracts/index.ts';
+import type { CoxswainError } from '../../errors.ts';
 import { backgroundClock, systemClock, whenAborted, withOutage } from '../../host/index.ts';
 import { type KvProposer, renewLeases, revokeLease } from '../../kv/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
@@ -147,7 +148,12 @@ export class LeaseKeeper {
         if (ended.has(each.id)) this.abandon(each, `lease ${each.id} ${ENDED}`);
         else each.renewed(sent);
       }
-    } catch {
+    } catch (error) {
+      // A member refuses the whole list if the token has lost the namespace of one lease.
+      if (holdings.length > 1 && (error as CoxswainError)?.code === 'ERR_ACCESS_DENIED') {
+        for (const each of holdings) if (this.#holdings.has(each)) void this.#renew([each]);
+        return;
+      }
       this.#failures++;
       const now = this.#clock.now();
       const draw = spread(this.#failures + (ids[0] ?? 0));

@@ -1,4 +1,5 @@
 // Several locks in one call, and locks within the work of locks.
+import { CoxswainError } from 'coxswain';
 import { proposeWrites } from 'coxswain/kv';
 import { type HeldLock, Locks } from 'coxswain/services';
 import { expect, test, vi } from 'vitest';
@@ -148,4 +149,18 @@ test('an error names the id that is no text, and a forgotten await', async () =>
   const { locks } = (await LeaseWorld.create()).process();
   await expect(locks.run(['a', 7], () => 0)).rejects.toThrow('run: name is 7;');
   await expect(locks.run('a', Promise.resolve())).rejects.toThrow('run: work is a promise;');
+});
+
+test('a process that may no longer renew one lock keeps its other locks', async () => {
+  const world = await LeaseWorld.create();
+  const { locks, proposer } = world.process();
+  const [kept, closed] = [await locks.acquire('dev/a'), await locks.acquire('prod/a')];
+  const { propose } = proposer;
+  vi.spyOn(proposer, 'propose').mockImplementation(async (command, wait) => {
+    const leases = 'leases' in command ? command.leases : [Reflect.get(command, 'lease')];
+    if (leases.includes(closed.lease)) throw new CoxswainError('ERR_ACCESS_DENIED', 'closed');
+    return propose(command, wait);
+  });
+  await world.clock.advance(60_000);
+  expect([kept.signal.aborted, closed.signal.aborted]).toEqual([false, true]);
 });
