@@ -1,7 +1,7 @@
 // The public client. It checks the arguments of each call, and passes the call on.
 import type { Proposed, Proposer, ReadOptions, WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { pause, randomOf, withDeadline, withWaitOptions } from '../host/index.ts';
+import { pause, randomOf, whenAborted, withDeadline, withWaitOptions } from '../host/index.ts';
 import { bearerDigest, secretDigest } from '../http/common/index.ts';
 import {
   CLOSE,
@@ -220,11 +220,12 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A>, Watcha
   eachMember(): readonly Proposer<C, R, Q, A>[] {
     return this.#link.endpoints.map((endpoint) => ({
       propose: (command, options) => this.propose(command, options),
-      read: async (query, { consistency, timeoutMs: waitMs = this.#timeoutMs } = {}) => {
+      read: async (query, { consistency, signal, timeoutMs: waitMs = this.#timeoutMs } = {}) => {
         this.#ended.signal.throwIfAborted();
         const calls = [[QUERY, 0, encodeValue([query, consistency])] as const];
         const sent = this.#link.send({ waitMs, session: 0, floor: 0, calls }, endpoint);
-        const [kind, value] = replyIn((await sent.replies)[0] as Uint8Array);
+        const replies = await sent.replies.finally(whenAborted(signal, sent.abort));
+        const [kind, value] = replyIn(replies[0] as Uint8Array);
         if (kind === RETURNED) return value as A;
         if (kind !== DEFERRED) throw errorIn(value);
         const message = `${endpoint.url.origin} has no room for the answer`;

@@ -1,4 +1,6 @@
+import { request as httpRequest } from 'node:http';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { createTestCluster, ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { ask, listen, served, until } from '../support/http/served.ts';
@@ -80,6 +82,33 @@ test('a worker passes over silent and lagging members, and curl reads locally', 
   expect((await get('k?consistency=local')).text).toBe('1');
   expect((await get('?consistency=local')).json().keys).toHaveLength(1);
   expect((await get('k?consistency=stale')).status).toBe(400);
+});
+
+test('a member that hangs behind a load balancer does not hide the keys of another', async () => {
+  const { cluster, members } = await served({ size: 3, handler: { urls: [] } });
+  await ask(members.c.url, 'PUT /v1/keys/flags/k', { body: '1' });
+  await ask(members.c.url, 'GET /v1/keys/flags/k');
+  for (const id of 'ab') cluster.network.isolate(id);
+  // The first attempt of each local read hangs, and so do all other requests.
+  const seen = new Set();
+  const hanging = new Set();
+  const balancer = await listen(async (request, response) => {
+    const body = await buffer(request);
+    if (!body.includes('local')) return;
+    if (seen.has(body.toString('hex'))) {
+      const options = { method: 'POST', headers: request.headers };
+      return void httpRequest(members.c.url + request.url, options, (answer) =>
+        answer.pipe(response.writeHead(answer.statusCode, answer.headers)),
+      )
+        .on('error', () => response.destroy())
+        .end(body);
+    }
+    seen.add(body.toString('hex'));
+    hanging.add(response.on('close', () => hanging.delete(response)));
+  });
+  const live = await (await open({ urls: balancer.url })).live('flags', { defaults: { k: 0 } });
+  expect([live.get('k'), live.state.source]).toEqual([1, 'disk']);
+  await until(() => expect(hanging.size).toBe(0));
 });
 
 test("live starts from its cache after a proxy's answer, but not a member's refusal", async () => {
