@@ -8,6 +8,8 @@ import { isJson, JSON_TYPE } from '../output.ts';
 type DifferenceSide = ImportDifference['stored'];
 
 const CONTEXT_LINES = 3;
+/** Characters without a width, those that look like a space, and a space at the end of a line. */
+const INVISIBLE = /[\p{Cf}\p{Default_Ignorable_Code_Point}\u2800]|[^\P{Zs} ]| $/gu;
 
 export function differenceText({ action, given, key, stored }: ImportDifference): string {
   const compare = (isIndented: boolean) =>
@@ -20,15 +22,26 @@ export function differenceText({ action, given, key, stored }: ImportDifference)
       .slice(Math.max(0, at - CONTEXT_LINES), at + CONTEXT_LINES + 1)
       .some(([mark]) => mark !== ' ');
   const shown = lines.flatMap(([mark, text], at) => {
-    if (isShown(at)) return `${mark} ${text}`;
+    if (isShown(at)) return `${mark} ${visible(text)}`;
     return at === 0 || isShown(at - 1) ? '  …' : [];
   });
-  return `${[`${action} ${key}`, ...shown].map(printable).join('\n')}\n`;
+  return `${[`${action} ${visible(key)}`, ...shown].join('\n')}\n`;
 }
 
 /** JSON comes as its text too, because parsing would round long numbers. */
 export function differenceJson({ action, given, key, stored }: ImportDifference): object {
   return { action, key, stored: stored && fieldsOf(stored), file: given && fieldsOf(given) };
+}
+
+/** Escapes what would make two different lines look the same. */
+function visible(line: string): string {
+  const text = printable(line).replace(INVISIBLE, escapeCodeUnits);
+  // A letter with a combining accent looks like the precomposed letter.
+  return line === line.normalize() ? text : text.replace(/\p{M}/gu, escapeCodeUnits);
+}
+
+function escapeCodeUnits(text: string): string {
+  return text.replace(/./gs, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
 function fieldsOf({ content, contentType }: NonNullable<DifferenceSide>) {

@@ -49,6 +49,19 @@ test('--diff prints both values, without distant lines and control characters', 
   });
 });
 
+test('--diff escapes what a reviewer cannot see, and no other text', async () => {
+  const { load } = await centre();
+  const diff = async (file) => (await load('a --dry-run --diff', JSON.stringify(file))).out;
+  const hidden = ['200b', '00a0', 'feff', '00ad', 'fe0f', '3164', '0301', 'db40\\udc41'];
+  for (const text of [...hidden.map((code) => `e\\u${code}`), 'é 用户 हिंदी 🚣']) {
+    const value = JSON.parse(`"${text}"`);
+    expect(await diff({ [value]: value })).toContain(`add ${text}\n+ "${text}"\n`);
+  }
+  expect(await diff({ 'k ': { $type: 'text/x', $text: ' a  \n\nb' } })).toContain(
+    'add k\\u0020\n+ (text/x)\n+  a \\u0020\n+ \n+ b\n',
+  );
+});
+
 test('--exit-code reports every kind of drift, and only with a dry run', async () => {
   const { load } = await centre();
   await load('a', '{ x: 1, z: 1 }');
