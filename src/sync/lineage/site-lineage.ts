@@ -150,17 +150,20 @@ export class SiteLineage {
   async verifyThirdSites(
     peer: PeerSession,
     device: DeviceSession,
-    lines: Lines,
+    { lines = {}, wantsLines }: SiteHeader,
     heads: Lines = {},
   ): Promise<boolean> {
     const log = this.#log;
     const isThird = (name: string) => name !== peer.site && name !== siteNameOf(log.site);
     const answered = linesNamed(lines, new Set([...peer.wantedLines].filter(isThird)));
     if (Object.keys(answered).length > 0) device.claimedLines = answered;
-    const names = new Set(unplacedIn(log, heads).map(siteNameOf).filter(isThird));
+    // The device cannot place this hub's lines of those sites, perhaps because of a split.
+    const disputed = linesNamed(lines, new Set(wantsLines));
+    const unplaced = [...unplacedIn(log, heads), ...unplacedIn(log, disputed)];
+    const names = new Set(unplaced.map(siteNameOf).filter(isThird));
     if (names.size > 0) await this.#store.refresh();
     const before = linesOf(log, names);
-    const claims = [device.claimedLines, heads].map((each) => linesNamed(each, names));
+    const claims = [device.claimedLines, disputed, heads].map((each) => linesNamed(each, names));
     const joined = claims.reduce((sum, each) => reconcile(sum, each, log.site).lines, before);
     for (const [site, { runs }] of Object.entries(joined)) {
       const head = site in before ? undefined : branchPointOf(site);

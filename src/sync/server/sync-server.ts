@@ -113,12 +113,7 @@ export class SyncServer {
       if (isCompareRequest(request)) throw device.refusal(ONLY_SYNC);
       const header = admitHeader(site, device, request.header);
       const heads = request.type === 'push' ? request.batch.heads : undefined;
-      const isPlaced = await site.lineage.verifyThirdSites(
-        peer,
-        device,
-        request.header.lines ?? {},
-        heads,
-      );
+      const isPlaced = await site.lineage.verifyThirdSites(peer, device, request.header, heads);
       const admitted = {
         ...request,
         ...(!isPlaced && { type: 'handshake' }),

@@ -186,6 +186,30 @@ test('a device tells the two histories of another, restored device apart', async
   }
 });
 
+test('a device that alone has seen both histories of another tells its restored hub', async () => {
+  const { hub, openTill, pass, start, world } = await openHub();
+  await hub.engine.devices.add('other', { grants: GRANTS });
+  const other = await world.site('other', { namespaces: NAMESPACES, peers: ['hub'] });
+  const till = await openTill();
+  await till.keys().set('early', 1);
+  await pass();
+  const [hubImage, tillImage] = [await hub.image(), await till.image()];
+  // The till's line grows at the other device, which keeps no key to send back.
+  await till.keys().set('lost', 1);
+  await pass();
+  await hub.keys().delete('lost');
+  await pass();
+  await other.proposer.propose({ type: 'compact', revision: other.machine.revision });
+  await pass(130_000);
+  for (const { engine } of [hub, till]) await world.value(engine.close());
+  await start(hubImage);
+  await pass(130_000);
+  const restored = await openTill({ machine: tillImage });
+  await restored.keys().set('new', 2);
+  await pass(130_000);
+  expect([other.get('new'), other.status().state]).toEqual([2, 'current']);
+});
+
 test('a restored hub gets its orders back, and its lost prices become records', async () => {
   const { hub, openTill, pass, start, warnings, world } = await openHub();
   await hub.keys('prices').set('tea', 3);
