@@ -107,5 +107,13 @@ export function receiveHybridTime(
 
 /** The wall-clock part of a hybrid time, in ms. */
 export function hybridTimeMs(time: HybridTime): number {
-  return Number.parseInt(time.slice(0, MS_DIGITS), 16);
+  // `parseInt` takes several times as long, and runs for each received version.
+  let ms = 0;
+  for (let at = 0; at < MS_DIGITS; at++) {
+    const code = time.charCodeAt(at);
+    if (code >= 0x30 && code <= 0x39) ms = ms * 16 + code - 0x30;
+    else if (code >= 0x61 && code <= 0x66) ms = ms * 16 + code - 0x57;
+    else return Number.parseInt(time.slice(0, MS_DIGITS), 16);
+  }
+  return ms;
 }

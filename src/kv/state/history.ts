@@ -1,10 +1,14 @@
 // The stored versions of each key, as objects. Version numbers have no gaps, so a lookup by number
 // takes constant time.
 import type { SiteId, Version } from '../../versions/index.ts';
+import type { KeyName } from '../commands/commands.ts';
 import { contextFilter } from './rows/context-filter.ts';
 import { NO_KEY } from './rows/hash-index.ts';
 import type { RowCursor } from './rows/row.ts';
 import type { RowStore } from './rows/row-store.ts';
+
+/** Skipping this many rows takes about as long as decoding one, so a caller can count its work. */
+const MAX_SKIPPED = 15;
 
 export class Histories {
   readonly #rows: RowStore;
@@ -18,9 +22,33 @@ export class Histories {
     return id === NO_KEY ? undefined : new KeyHistory(this.#rows, id);
   }
 
+  /** Like `get`, and faster, because it joins no strings. */
+  find(name: KeyName): KeyHistory | undefined {
+    const id = this.#rows.find(name);
+    return id === NO_KEY ? undefined : new KeyHistory(this.#rows, id);
+  }
+
   /** The histories from a name on, in ascending order. No key may be added or removed meanwhile. */
   *values(from: string = ''): Generator<KeyHistory, void, undefined> {
     for (const id of this.#rows.idsFrom(from)) yield new KeyHistory(this.#rows, id);
+  }
+
+  /** See `SiteLog.highestBehind`. Rows with equal attributes have one namespace and one writer. */
+  *highestFrom(from: string): Generator<KeyHistory, void, undefined> {
+    const rows = this.#rows;
+    let [highest, dot, attributes, room] = [NO_KEY, 0, -1, 0];
+    for (const id of rows.idsFrom(from)) {
+      const row = rows.latest(id);
+      if (room-- > 0 && row.isPlain && row.attributesNumber === attributes) {
+        if (row.dot > dot) [highest, dot] = [id, row.dot];
+        continue;
+      }
+      const last = highest;
+      [highest, dot, attributes] = [id, row.dot, row.attributesNumber];
+      room = row.isPlain && row.attributes.kind === 'write' ? MAX_SKIPPED : 0;
+      if (last !== NO_KEY) yield new KeyHistory(rows, last);
+    }
+    if (highest !== NO_KEY) yield new KeyHistory(rows, highest);
   }
 
   /** The keys that know a write of `site` after `revision`. It decodes hardly any other key. */

@@ -68,10 +68,19 @@ export function followEngine(
   checkArgument('followEngine: monitor', monitor, withMethods('recordStart', 'follow'));
   checkArgument('followEngine: engine', engine, withMethods('peers', 'on', 'off'));
   if (node !== undefined) checkArgument('followEngine: node', node, withMethods('metrics'));
+  const leads = () => node === undefined || node.metrics().role === 'leader';
+  return followWhileLeading(monitor, engine, leads);
+}
+
+/** Like `followEngine`. It calls `leads` twice for each write, so that function should be cheap. */
+export function followWhileLeading(
+  monitor: SyncMonitor,
+  engine: FollowedEngine,
+  leads: () => boolean,
+): Cancel {
   const seen = new Map<string, Seen>();
   const named = new Set(sitesOf(engine).map(({ site }) => site));
   const contacts = new ContactReporter(monitor);
-  const leads = () => node === undefined || node.metrics().role === 'leader';
   const leave = (site: string) => {
     seen.delete(site);
     monitor.recordStart(taskOf(site), { peer: site, direction: 'pull' });

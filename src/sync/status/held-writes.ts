@@ -88,9 +88,10 @@ export class HeldWrites {
 
   *#unread(progress: HeldProgress, shared: readonly string[]): Generator<Version, void, undefined> {
     const { log } = this.#metadata;
+    const behind = log.highestBehind ?? log.behind;
     let left = VERSIONS_PER_TURN;
     for (; progress.unread[0] !== undefined; progress.unread.shift()) {
-      for (const version of log.behind(progress.unread[0], progress.afterKey)) {
+      for (const version of behind.call(log, progress.unread[0], progress.afterKey)) {
         if (left-- <= 0) return this.#pause();
         progress.afterKey = version.key;
         yield version;

@@ -156,7 +156,7 @@ function isOnlyRead(log: SiteLog, namespace: string): boolean {
   // The site may have purged its tombstones.
   if (log.floor > 0) return false;
   const own = Object.keys(ownVector(log));
-  for (const { stamp } of log.behind(namespace, '')) {
+  for (const { stamp } of log.highestBehind?.(namespace, '') ?? log.behind(namespace, '')) {
     if (own.some((site) => site in stamp.ctx)) return false;
   }
   return true;
