@@ -142,7 +142,11 @@ function renameDots(state: KvState, split: Split): void {
   // No hash follows the last revision, so this only drops the versions that the log has cached.
   log.rehashAfter(revision);
   const { forgotten } = tombstones;
-  tombstones.forgotten = { ...forgotten, known: splitVector(forgotten.known, split) };
+  // The caps are dropped, because they would not hold for the renamed dots.
+  tombstones.forgotten = {
+    revision: forgotten.revision,
+    known: splitVector(forgotten.known, split),
+  };
 }
 
 /** The run may be one of this site, in its present epoch or in a closed one. */

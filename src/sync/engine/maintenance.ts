@@ -84,7 +84,7 @@ export class SyncMaintenance {
       ...live.map(({ acknowledged }) => acknowledged),
     );
     const revision = Math.max(acknowledgedByAll, machine.lastDeletionBeyond(maxTombstones));
-    // Only a command consults the knowledge, which may cover a tombstone by now.
+    // Only a command looks at the kept tombstones again, which the knowledge may cover by now.
     const mayCoverMore = log.revision > this.#lookedAt && machine.lastDeletionBeyond(0) > 0;
     const isFurther = revision > this.#forgotten;
     if (revision === 0 || !(isFurther || mayCoverMore)) return;

@@ -29,7 +29,7 @@ test('a restarted mirror is syncing while it reads in slices, and then current',
     turns.push(turn);
     turn.state = us.engine.peers()[0]?.state;
   };
-  vi.spyOn(machine.siteLog, 'behind').mockImplementation(function* (namespace, key) {
+  vi.spyOn(machine.siteLog, 'highestBehind').mockImplementation(function* (namespace, key) {
     for (const version of behind(namespace, key)) {
       if (namespace === 'shop' && keys++ === 0) world.clock.soon(endTurn);
       yield version;
