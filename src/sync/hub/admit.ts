@@ -1,12 +1,13 @@
 // Cuts a device's request down to what the device may say. All later code treats the rest as the
 // request of any peer. A device vouches only for its own writes, so its vectors lose all other
 // entries, and a dot that it forges can affect only the key that it writes.
-import { isExpiry } from '../../kv/internal.ts';
+import { hasTtl, isExpiry } from '../../kv/internal.ts';
 import { isGranted } from '../../lib/grants.ts';
 import { siteNameOf, type Version } from '../../versions/index.ts';
 import {
   covers,
   includes,
+  isSameDot,
   knowsWithRanges,
   linesNamed,
   mapKnowledge,
@@ -90,7 +91,10 @@ export async function admitBatch(
   if (access === undefined || isForeign) return undefined;
   await refuseChanges(site, device, batch, access.readOnly);
   const writable = new Set(namespaces.filter((each) => !access.readOnly.includes(each)));
-  const versions = batch.versions.filter(({ namespace }) => writable.has(namespace));
+  const isAdmitted = (version: Version) =>
+    writable.has(version.namespace) ||
+    (namespaces.includes(version.namespace) && endsOwnTtl(site, device, version));
+  const versions = batch.versions.filter(isAdmitted);
   const scopes = new Set(Array.from(writable, (namespace) => copiedScope(next, namespace)));
   // The fields are listed, so that a later one is not trusted by accident.
   return {
@@ -103,12 +107,22 @@ export async function admitBatch(
     grantedAt: access.grantedAt,
     block: versions.length === batch.versions.length ? block : undefined,
     page: page && writable.has(page.namespace) ? page : undefined,
-    heads: linesNamed(heads, new Set([site.name, device.site])),
+    heads: linesNamed(heads, new Set([site.name, device.site, ...site.lineage.awaitedIn(heads)])),
     knowledge: mapKnowledge(knowledge, (revision, id, scope) => {
       const isOwn = scopes.has(scope) && siteNameOf(id) === device.site;
       return isOwn && id in heads ? revision : 0;
     }),
   };
+}
+
+/** Only its writer deletes a key with a TTL, so a device may do that after it has lost its grant. */
+function endsOwnTtl({ log }: LocalSite, device: DeviceSession, version: Version): boolean {
+  const local = isExpiry(version) ? log.latest(version.namespace, version.key) : undefined;
+  if (local === undefined || !hasTtl(local)) return false;
+  const { dot } = local.stamp;
+  return (
+    siteNameOf(dot.site) === device.site && version.parents.some((each) => isSameDot(each, dot))
+  );
 }
 
 /**

@@ -16,6 +16,7 @@ import {
   reconcile,
   withHeads,
 } from '../../versions/internal.ts';
+import { metadataRevision } from '../common/metadata-keys.ts';
 import type { DeviceSession } from '../peers/device-session.ts';
 import type { PeerSession } from '../peers/peer-session.ts';
 import {
@@ -144,7 +145,8 @@ export class SiteLineage {
 
   /**
    * Compares the lines of third sites in a device's request with those of this hub. A device may
-   * reveal a split. It may not extend a line, whose site would take that for its own restore.
+   * reveal a split. It may not extend a line, whose site would take that for its own restore,
+   * except as `awaitedIn` allows.
    * Returns false if the device must first send more runs, or rename its dots.
    */
   async verifyThirdSites(
@@ -162,8 +164,9 @@ export class SiteLineage {
     const unplaced = [...unplacedIn(log, heads), ...unplacedIn(log, disputed)];
     const names = new Set(unplaced.map(siteNameOf).filter(isThird));
     if (names.size > 0) await this.#store.refresh();
-    const before = linesOf(log, names);
     const claims = [device.claimedLines, disputed, heads].map((each) => linesNamed(each, names));
+    for (const each of claims) await this.#take(linesNamed(each, this.awaitedIn(each)), peer);
+    const before = linesOf(log, names);
     const joined = claims.reduce((sum, each) => reconcile(sum, each, log.site).lines, before);
     for (const [site, { runs }] of Object.entries(joined)) {
       const head = site in before ? undefined : branchPointOf(site);
@@ -174,6 +177,18 @@ export class SiteLineage {
     for (const name of peer.wantedLines) if (isThird(name)) peer.wantedLines.delete(name);
     if (!arePlaced) for (const name of names) peer.wantedLines.add(name);
     return arePlaced;
+  }
+
+  /**
+   * The devices among these lines that have sent no batch since this hub's epoch began. After a
+   * restore, other devices return their writes, and the hub must take the lines of those dots too.
+   */
+  awaitedIn(lines: Lines): ReadonlySet<string> {
+    const beganAt = this.#log.closed.at(-1)?.end ?? 0;
+    const isAwaited = (name: string) =>
+      this.#store.metadata.recordOf(name).revision <= beganAt &&
+      metadataRevision(this.#log, `device ${name}`) > 0;
+    return new Set(Object.keys(lines).map(siteNameOf).filter(isAwaited));
   }
 
   /** Takes the runs in the heads of a batch. Returns false if the batch cannot be applied. */
@@ -233,9 +248,12 @@ export class SiteLineage {
       const before = withHeads(linesOf(log, Object.keys(lines)), heads);
       const { lines: after, splits } = reconcile(before, lines, log.site);
       if (after === before) continue;
-      // A device's own new runs are free.
+      // A device's own new runs are free, and so are those that it returns.
+      const awaited = this.awaitedIn(lines);
       const isRestore = (site: SiteId) =>
-        siteNameOf(site) === peer.site ? !(site in before) : after[site] !== before[site];
+        siteNameOf(site) === peer.site
+          ? !(site in before)
+          : after[site] !== before[site] && (splits.length > 0 || !awaited.has(siteNameOf(site)));
       if (Object.keys(after).some(isRestore)) peer.device?.countRestore(this.#options.clock.now());
       const known = log.lineage?.splits.length ?? 0;
       const announced = (mustAnnounce ?? isAnnounced) && ({ isAnnounced: true } as const);

@@ -210,6 +210,70 @@ test('a device that alone has seen both histories of another tells its restored 
   expect([other.get('new'), other.status().state]).toEqual([2, 'current']);
 });
 
+test.each([0, 6])(
+  'an order survives if hub and till are restored, %i starts later',
+  async (starts) => {
+    const { hub, openTill, pass, start, world } = await openHub();
+    await hub.engine.devices.add('other', { grants: GRANTS });
+    const other = await world.site('other', { namespaces: NAMESPACES, peers: ['hub'] });
+    let till = await openTill();
+    await till.keys().set('early', 1);
+    await pass();
+    const [hubImage, tillImage] = [await hub.image(), await till.image()];
+    for (let count = 0; count < starts; count++) {
+      await world.value(till.engine.close());
+      till = await openTill({ machine: till.machine });
+      await till.keys().set('early', 1);
+    }
+    await till.keys().set('lost', 1);
+    await pass();
+    for (const { engine } of [hub, till]) await world.value(engine.close());
+    const restoredHub = await start(hubImage);
+    await pass(70_000);
+    expect(restoredHub.get('lost')).toBe(1);
+    const restored = await openTill({ machine: tillImage, peers: [] });
+    for (let count = 0; count < 20; count++) await restored.keys().set('new', 2);
+    restored.engine.addPeer({ site: 'hub', addresses: ['hub'] });
+    await pass(70_000);
+    for (const site of [restoredHub, other, restored]) {
+      expect([site.get('lost'), site.get('new')]).toEqual([1, 2]);
+    }
+  },
+);
+
+test("a device's key expires everywhere after its grant was narrowed", async () => {
+  const { hub, openTill, pass, world } = await openHub();
+  const till = await openTill();
+  await till.keys().set('session', 1, { ttlMs: 5000 });
+  await till.keys().set('order', 1);
+  await pass();
+  await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
+  await till.keys().set('order', 2, { ttlMs: 1 });
+  await pass();
+  const { machine, machineVersion, term } = till;
+  machine.tick({ index: 0, term, timeMs: world.clock.wallMs(), machineVersion, random: () => 0 });
+  await pass();
+  for (const site of [hub, till]) {
+    expect([site.get('session'), site.get('order')]).toEqual([undefined, 1]);
+  }
+});
+
+test("compacting removes the name of a device's deleted key at once, as a purge needs", async () => {
+  const { hub, openTill, pass } = await openHub();
+  const till = await openTill();
+  await till.keys().set('ann', 1);
+  await pass();
+  await hub.keys().delete('ann');
+  await pass(70_000);
+  const machines = [hub.machine, await hub.image()];
+  const { machineVersion, term } = hub;
+  for (const machine of machines) {
+    const context = { index: 0, term, timeMs: 0, machineVersion, random: () => 0 };
+    machine.apply({ type: 'compact', revision: machine.revision }, context);
+    expect(machine.siteLog.latest('shop', 'ann')).toBeUndefined();
+  }
+});
+
 test('a restored hub gets its orders back, and its lost prices become records', async () => {
   const { hub, openTill, pass, start, warnings, world } = await openHub();
   await hub.keys('prices').set('tea', 3);
