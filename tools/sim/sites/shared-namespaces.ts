@@ -38,6 +38,12 @@ export class SharedNamespaces {
     return this.#rights.get(`${site} ${namespace}`) ?? 'read';
   }
 
+  /** A revoked device goes on treating a namespace as its last grant has said. */
+  isReadOnly(site: string, namespace: string): boolean {
+    const isReplicated = this.#world.extras.get(site)?.includes(namespace) === true;
+    return isReplicated && (this.#rights.get(`${site} ${namespace}`) ?? 'read') === 'read';
+  }
+
   /** Widens or narrows a grant, revokes the spare device, or adds that device again. */
   changeGrants(): void {
     const world = this.#world;
