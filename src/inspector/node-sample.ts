@@ -5,6 +5,7 @@ import type { InspectedNode } from './options.ts';
 
 /** Commit latency is measured over about this time. */
 const WINDOW_MS = 5000;
+const MAX_REPEAT_MS = 30_000;
 
 /** Takes the samples of one node. */
 export class NodeSampler {
@@ -13,12 +14,29 @@ export class NodeSampler {
    * The commit histograms at the last samples. Totals since the start would hide recent changes.
    */
   readonly #before: (readonly [atMs: number, HistogramSnapshot])[] = [];
+  #last: { readonly sample: MemberSample; readonly takenMs: number } | undefined;
 
   constructor(node: InspectedNode) {
     this.#node = node;
   }
 
+  /** Metrics would be a third of what an idle device costs, so its history repeats a sample. */
+  repeatIfIdle(atMs: number, nowMs: number): MemberSample | undefined {
+    if (this.#last === undefined || nowMs - this.#last.takenMs > MAX_REPEAT_MS) return undefined;
+    const { sample } = this.#last;
+    if (sample.voters.length + sample.learners.length > 1 || sample.p50 !== undefined)
+      return undefined;
+    const { commit, last, role, running } = this.#node.status();
+    const isIdle = running && role === sample.role && commit === last && last === sample.commit;
+    return isIdle ? { ...sample, atMs } : undefined;
+  }
+
   take(atMs: number, nowMs: number): MemberSample {
+    this.#last = { sample: this.#read(atMs, nowMs), takenMs: nowMs };
+    return this.#last.sample;
+  }
+
+  #read(atMs: number, nowMs: number): MemberSample {
     const status = this.#node.status();
     const { cluster, gauges, health, histograms } = this.#node.metrics();
     const { applied, base, commit, durable, last, leader, learners, role, term, terms } = status;

@@ -115,7 +115,8 @@ export class Observer {
     const isKept = nowMs - this.#keptMs > KEPT_MS - SAMPLE_MS / 2;
     if (isKept) this.#keptMs = nowMs;
     for (const { sampler } of this.#followed.values()) {
-      const sample = sampler.take(atMs, nowMs);
+      const sample =
+        (this.#isSlow && sampler.repeatIfIdle(atMs, nowMs)) || sampler.take(atMs, nowMs);
       if (isKept) this.#keep(sample);
       this.#publish('sample', sample);
     }
