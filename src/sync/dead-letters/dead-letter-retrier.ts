@@ -63,7 +63,7 @@ export class DeadLetterRetrier {
       if (dueMs > nowMs) untilMs = Math.min(untilMs, dueMs);
       else if (metadataRevision(metadata.log, `revoked ${deadLetter.from}`) === 0)
         due.push(deadLetter);
-      // A stolen device may have dated its writes ahead. They wait until it is added again.
+      // A stolen device may have dated its writes ahead. An operator must decide about them.
       else untilMs = Math.min(untilMs, nowMs + RETRY_MS);
     }
     this.#retries = retries;

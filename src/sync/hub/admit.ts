@@ -33,6 +33,9 @@ const REFUSED =
 const LOST =
   'a device has writes that this site has lost in a restore, to keys that the device may only ' +
   'read. The device drops them, and keeps them in its conflict records: write those keys again';
+const UNGRANTED =
+  'a device replicates a namespace that it was not granted, so its changes there stay on the ' +
+  'device. Grant that namespace, or stop replicating it';
 
 /** Throws ERR_PEER_REFUSED. */
 export function admitHeader(
@@ -53,6 +56,11 @@ export function admitHeader(
     .filter((each) => isForDevices(each) && isGranted(grants, 'read', each))
     .filter((each) => site.serves(each, () => device.countNewNamespace()))
     .sort();
+  const ungranted = header.namespaces.find((each) => !isGranted(grants, 'read', each));
+  if (ungranted !== undefined && device.warnedAt !== grantedAt) {
+    device.warnedAt = grantedAt;
+    site.logger.warn({ peer: device.site, namespace: ungranted }, UNGRANTED);
+  }
   const readOnly = namespaces.filter((each) => !isGranted(grants, 'write', each));
   const own = Object.entries(header.versionVector).filter(([id]) => siteNameOf(id) === device.site);
   return {
@@ -151,6 +159,10 @@ async function refuseChanges(
   for (const message of new Set(refused.map(messageOf))) {
     const versions = refused.filter((each) => messageOf(each) === message);
     const { key, namespace } = versions[0] as Version;
+    if (message === LOST) {
+      if (site.namespacesWithLosses.has(namespace)) continue;
+      site.namespacesWithLosses.add(namespace);
+    }
     site.logger.warn({ peer: device.site, namespace, key, count: versions.length }, message);
   }
 }

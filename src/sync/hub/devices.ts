@@ -87,6 +87,13 @@ export class Devices {
       const message = `${call}: every member of ${site.name} needs coxswain 0.7 or later`;
       throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { outcome: 'not-applied' });
     }
+    const held = site.metadata.deadLetters.countFrom(name);
+    if (held > 0 && metadataRevision(site.log, `revoked ${name}`) > 0) {
+      throw invalidArgument(
+        `${call}: the revoked device '${name}' has held changes (${held}), which would be applied. ` +
+          'Choose another name, or first retry or drop those dead letters',
+      );
+    }
     const { secret, write } = newSecret(name, []);
     await change(site, name, [
       metadataWrite(`device ${name}`, { grants }),

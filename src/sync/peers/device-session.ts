@@ -23,6 +23,8 @@ export class DeviceSession {
   claimedLines: Lines = {};
   /** The device is `syncing` until its cursor has this revision. See `SiteHeader.hasNews`. */
   announced = 0;
+  /** The revision of the grants under which the hub has warned of a missing one. */
+  warnedAt: number | undefined;
   /** Wakes the device's latest poll. */
   poll: { notify(): void } | undefined;
   readonly #log: SiteLog;

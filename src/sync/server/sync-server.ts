@@ -74,18 +74,18 @@ export class SyncServer {
     const { codec, peerOf, site } = this.#parts;
     const peer = peerOf(from);
     const { memory, longPolls } = peer === undefined ? this.#readers : this.#peers;
+    const isRevoked = () => metadataRevision(site.log, `revoked ${from}`) > 0;
     // A revoked device must not become a reader, which gets every namespace.
-    if (
-      isJson(bytes) &&
-      (peer !== undefined || metadataRevision(site.log, `revoked ${from}`) === 0)
-    ) {
+    if (isJson(bytes) && (peer !== undefined || !isRevoked())) {
       if (peer?.device) throw peer.device.refusal(ONLY_SYNC);
       return memory.run((charge) =>
         handleJson(this.#parts, { from, bytes, charge, longPolls, signal }),
       );
     }
-    const unknown = () =>
-      new CoxswainError('ERR_PEER_REFUSED', `${site.name} has no peer '${from}'`);
+    const unknown = () => {
+      const what = isRevoked() ? 'has revoked the device' : 'has no peer';
+      return new CoxswainError('ERR_PEER_REFUSED', `${site.name} ${what} '${from}'`);
+    };
     if (peer === undefined) throw unknown();
     const { device } = peer;
     return (device ? this.#memoryOfDevices : memory).run(async (charge) => {

@@ -66,6 +66,8 @@ export class LocalSite {
   readonly marker: VersionMarker;
   /** Set if the site name that this member was started with is not the one in effect. */
   nameWarning: string | undefined;
+  /** The namespaces whose lost writes this hub has warned of. All its devices report the same. */
+  readonly namespacesWithLosses: Set<string> = new Set();
   readonly #options: LocalSiteOptions;
   readonly #proposer: KvProposer;
   readonly #resolvers: ResolverSignatures;

@@ -136,6 +136,15 @@ test('a write that is dated ahead stays held once its device is revoked', async 
   await hub.engine.devices.remove('till');
   await pass(20_000);
   expect([hub.get('later'), hub.engine.deadLetters.list().length]).toEqual([undefined, 1]);
+  expect(till.status().reason).toContain("hub has revoked the device 'till'");
+  const add = () => hub.engine.devices.add('till', { grants: GRANTS });
+  await expect(add()).rejects.toThrow('has held changes (1)');
+  await hub.keys().set('later', 0);
+  await hub.engine.deadLetters.drop(hub.engine.deadLetters.list()[0].id, {
+    by: 'ann',
+    reason: 'stolen',
+  });
+  await add();
 });
 
 test('a held write returns to the device that has undone it under a narrowed grant', async () => {
@@ -272,6 +281,23 @@ test("compacting removes the name of a device's deleted key at once, as a purge 
     machine.apply({ type: 'compact', revision: machine.revision }, context);
     expect(machine.siteLog.latest('shop', 'ann')).toBeUndefined();
   }
+});
+
+test('a hub warns once of a missing grant, and once of a loss that all its devices report', async () => {
+  const { hub, openTill, pass, start, warnings, world } = await openHub();
+  const count = (text) => warnings.filter((each) => each.includes(text)).length;
+  await hub.engine.devices.add('other', { grants: GRANTS });
+  await world.site('other', { namespaces: [...NAMESPACES, 'notes'], peers: ['hub'] });
+  await openTill();
+  await pass();
+  const image = await hub.image();
+  await hub.keys('prices').set('tea', 3);
+  await pass();
+  expect(count('was not granted')).toBe(1);
+  await world.value(hub.engine.close());
+  await start(image);
+  await pass(70_000);
+  expect(count('lost in a restore')).toBe(1);
 });
 
 test('a restored hub gets its orders back, and its lost prices become records', async () => {
