@@ -21,8 +21,6 @@ export interface Dot {
 export type Vector = Readonly<Record<SiteId, number>>;
 
 const SITE = /^[^@\s]{1,60}@[^@\s]{1,60}$/;
-/** The last id that has matched. The thousand versions of a batch mostly have one writer. */
-let lastSiteId = 'site@1';
 
 /**
  * True for a string of the form `name@epoch`.
@@ -30,10 +28,7 @@ let lastSiteId = 'site@1';
  * @internal
  */
 export function isSiteId(text: string): boolean {
-  if (text === lastSiteId) return true;
-  if (!SITE.test(text)) return false;
-  lastSiteId = text;
-  return true;
+  return SITE.test(text);
 }
 
 /** Each part has 1 to 60 characters, without `@` and white space. Throws ERR_INVALID_OPTION. */

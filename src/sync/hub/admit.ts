@@ -123,7 +123,7 @@ export async function admitBatch(
   };
 }
 
-/** Only its writer deletes a key with a TTL, so a device may do that after it has lost its grant. */
+/** Only its writer deletes a key with a TTL, so a device may do that with a read grant too. */
 function endsOwnTtl({ log }: LocalSite, device: DeviceSession, version: Version): boolean {
   const local = isExpiry(version) ? log.latest(version.namespace, version.key) : undefined;
   if (local === undefined || !hasTtl(local)) return false;

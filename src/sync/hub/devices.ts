@@ -90,8 +90,8 @@ export class Devices {
     const held = site.metadata.deadLetters.countFrom(name);
     if (held > 0 && metadataRevision(site.log, `revoked ${name}`) > 0) {
       throw invalidArgument(
-        `${call}: the revoked device '${name}' has held changes (${held}), which would be applied. ` +
-          'Choose another name, or first retry or drop those dead letters',
+        `${call}: the revoked device '${name}' has held changes (${held}), which would ` +
+          'be applied. Choose another name, or first retry or drop those dead letters',
       );
     }
     const { secret, write } = newSecret(name, []);

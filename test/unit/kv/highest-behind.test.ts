@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { SyncWorld } from '../../support/sync/sync-world.ts';
 
-test("from any key on, highestBehind has each writer's highest dot, and every other kind of version", async () => {
+test("highestBehind has each writer's highest dot, and all but plain writes", async () => {
   const world = new SyncWorld();
   const [eu, us] = [
     await world.site('eu', { peers: ['us'] }),

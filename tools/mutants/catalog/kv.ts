@@ -120,9 +120,9 @@ export const KV: readonly Mutant[] = [
     source: 'couchbase/sync_gateway#426',
     edits: [
       {
-        file: 'src/kv/state/tombstones.ts',
-        find: 'revision <= last && includes(known, stamp.ctx)',
-        replace: 'revision <= last',
+        file: 'src/kv/state/retention.ts',
+        find: 'if (includes(known, stamp.ctx)) return true;',
+        replace: 'return true;',
       },
     ],
   },

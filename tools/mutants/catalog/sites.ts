@@ -47,7 +47,7 @@ export const SITES: readonly Mutant[] = [
     edits: [
       {
         file: 'src/sync/protocol/scans/infer-deletions.ts',
-        find: 'knows(page.versionVector, local)',
+        find: 'knowsWithRanges(page.versionVector, ranges, local)',
         replace: 'true',
       },
     ],

@@ -56,8 +56,8 @@ export function collectBatch(
   // A large page and a large change may not fit into one command together.
   const isFull = limits.maxKeys === 1 && tail.versions.size > 0;
   const isForHub = header.readOnly !== undefined;
-  // A page ahead of the cursor would show parts of transactions, and writes that the cursor does not
-  // prove. And in a read-only namespace, the older versions that follow would replace it.
+  // A page ahead of the cursor would show parts of transactions, and writes that the cursor does
+  // not prove. And in a read-only namespace, the older versions that follow would replace it.
   const mustWait = isLagging && (checkpoint.isRescan === true || isForHub || access !== undefined);
   if (access && after < access.rescanAt && access.rescanAt <= tail.revision)
     next = withRescan(next);

@@ -21,7 +21,7 @@ export interface CheckpointBasis {
   readonly hasLines?: true;
   /** The revision of a device's grants. */
   readonly grantedAt?: number;
-  /** The checkpoint's namespaces in which those grants have let the cursor skip the device's writes. */
+  /** The namespaces in which those grants have let the cursor skip the device's writes. */
   readonly skipped?: readonly string[];
 }
 

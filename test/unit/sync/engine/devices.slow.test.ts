@@ -267,7 +267,7 @@ test("a device's key expires everywhere after its grant was narrowed", async () 
   }
 });
 
-test("compacting removes the name of a device's deleted key at once, as a purge needs", async () => {
+test("compacting removes the name of a device's deleted key at once", async () => {
   const { hub, openTill, pass } = await openHub();
   const till = await openTill();
   await till.keys().set('ann', 1);
@@ -283,7 +283,7 @@ test("compacting removes the name of a device's deleted key at once, as a purge 
   }
 });
 
-test('a hub warns once of a missing grant, and once of a loss that all its devices report', async () => {
+test('a hub warns once of a missing grant, and once of a loss that all devices have', async () => {
   const { hub, openTill, pass, start, warnings, world } = await openHub();
   const count = (text) => warnings.filter((each) => each.includes(text)).length;
   await hub.engine.devices.add('other', { grants: GRANTS });

@@ -39,7 +39,7 @@ async function deleteAndPurge(pass, hub, ...others) {
   await pass(130_000);
 }
 
-test('the tombstones of its keys are purged, and its return revives none and loses none', async () => {
+test("its keys' tombstones are purged, and its return revives and loses nothing", async () => {
   const { hub, pass, world } = await openHub();
   await hub.engine.devices.add('other', { grants: GRANTS });
   const other = await world.site('other', { namespaces: NAMESPACES, peers: ['hub'] });
@@ -86,7 +86,7 @@ test.each([
   expect([liveKeysAt(hub), liveKeysAt(other)]).toEqual([[], left]);
 });
 
-test('a scan after a widened grant does not vouch for the writes that it has yet to bring', async () => {
+test('a scan after a widened grant vouches for no write that it has yet to bring', async () => {
   const { hub, pass, world } = await openHub();
   await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
   // Without pulls, the till does not undo its refused writes.
