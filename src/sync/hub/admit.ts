@@ -1,38 +1,17 @@
 // Cuts a device's request down to what the device may say. All later code treats the rest as the
 // request of any peer. A device vouches only for its own writes, so its vectors lose all other
 // entries, and a dot that it forges can affect only the key that it writes.
-import { hasTtl, isExpiry } from '../../kv/internal.ts';
 import { isGranted } from '../../lib/grants.ts';
-import { siteNameOf, type Version } from '../../versions/index.ts';
-import {
-  covers,
-  includes,
-  isSameDot,
-  knowsWithRanges,
-  linesNamed,
-  mapKnowledge,
-} from '../../versions/internal.ts';
-import { metadataWrite } from '../common/metadata-keys.ts';
+import { siteNameOf } from '../../versions/index.ts';
+import { linesNamed, mapKnowledge } from '../../versions/internal.ts';
+import { returnedLines } from '../lineage/returned-lines.ts';
 import type { DeviceSession } from '../peers/device-session.ts';
-import {
-  copiedScope,
-  hasLines,
-  inferDeletions,
-  knownIn,
-  knownInRanges,
-  type SiteHeader,
-  type VersionBatch,
-} from '../protocol/index.ts';
+import { copiedScope, hasLines, type SiteHeader, type VersionBatch } from '../protocol/index.ts';
 import type { LocalSite } from '../site/local-site.ts';
+import { refuseChanges, repeatExpiries } from './read-only.ts';
 
 const MAX_NAMESPACES = 256;
 const MAX_NAMESPACE_BYTES = 1000;
-const REFUSED =
-  'a device has changed keys that it may only read. The device undoes those changes, and keeps ' +
-  'them in its conflict records';
-const LOST =
-  'a device has writes that this site has lost in a restore, to keys that the device may only ' +
-  'read. The device drops them, and keeps them in its conflict records: write those keys again';
 const UNGRANTED =
   'a device replicates a namespace that it was not granted, so its changes there stay on the ' +
   'device. Grant that namespace, or stop replicating it';
@@ -97,12 +76,10 @@ export async function admitBatch(
     next.namespaces.length > namespaces.length ||
     next.namespaces.some((each) => !namespaces.includes(each));
   if (access === undefined || isForeign) return undefined;
+  await repeatExpiries(site, device, batch, access.readOnly);
   await refuseChanges(site, device, batch, access.readOnly);
   const writable = new Set(namespaces.filter((each) => !access.readOnly.includes(each)));
-  const isAdmitted = (version: Version) =>
-    writable.has(version.namespace) ||
-    (namespaces.includes(version.namespace) && endsOwnTtl(site, device, version));
-  const versions = batch.versions.filter(isAdmitted);
+  const versions = batch.versions.filter(({ namespace }) => writable.has(namespace));
   const scopes = new Set(Array.from(writable, (namespace) => copiedScope(next, namespace)));
   // The fields are listed, so that a later one is not trusted by accident.
   return {
@@ -115,67 +92,13 @@ export async function admitBatch(
     grantedAt: access.grantedAt,
     block: versions.length === batch.versions.length ? block : undefined,
     page: page && writable.has(page.namespace) ? page : undefined,
-    heads: linesNamed(heads, new Set([site.name, device.site, ...site.lineage.awaitedIn(heads)])),
+    heads: {
+      ...linesNamed(heads, new Set([site.name, device.site])),
+      ...returnedLines(site.metadata, device, heads, versions),
+    },
     knowledge: mapKnowledge(knowledge, (revision, id, scope) => {
       const isOwn = scopes.has(scope) && siteNameOf(id) === device.site;
       return isOwn && id in heads ? revision : 0;
     }),
   };
-}
-
-/** Only its writer deletes a key with a TTL, so a device may do that with a read grant too. */
-function endsOwnTtl({ log }: LocalSite, device: DeviceSession, version: Version): boolean {
-  const local = isExpiry(version) ? log.latest(version.namespace, version.key) : undefined;
-  if (local === undefined || !hasTtl(local)) return false;
-  const { dot } = local.stamp;
-  return (
-    siteNameOf(dot.site) === device.site && version.parents.some((each) => isSameDot(each, dot))
-  );
-}
-
-/**
- * Orders the scan that undoes changes in read-only namespaces, before the checkpoint passes them.
- */
-async function refuseChanges(
-  site: LocalSite,
-  device: DeviceSession,
-  batch: VersionBatch,
-  readOnly: readonly string[],
-): Promise<void> {
-  const isScanned = readOnly.includes(batch.page?.namespace ?? '');
-  const changes = [...batch.versions, ...(isScanned ? inferDeletions(batch, site.log) : [])];
-  const refused = changes.filter(
-    (each) => readOnly.includes(each.namespace) && isChange(site, each),
-  );
-  if (refused.length === 0) return;
-  await site.propose({
-    type: 'write',
-    by: `sync ${device.site}`,
-    writes: [metadataWrite(device.rescanKey, {})],
-  });
-  await site.refresh();
-  const messageOf = ({ stamp }: Version) =>
-    siteNameOf(stamp.dot.site) === device.site ? REFUSED : LOST;
-  for (const message of new Set(refused.map(messageOf))) {
-    const versions = refused.filter((each) => messageOf(each) === message);
-    const { key, namespace } = versions[0] as Version;
-    if (message === LOST) {
-      if (site.namespacesWithLosses.has(namespace)) continue;
-      site.namespacesWithLosses.add(namespace);
-    }
-    site.logger.warn({ peer: device.site, namespace, key, count: versions.length }, message);
-  }
-}
-
-function isChange({ log, metadata }: LocalSite, version: Version): boolean {
-  const { deleted, key, namespace, stamp } = version;
-  const local = log.latest(namespace, key);
-  if (deleted && local?.deleted !== false) return false;
-  if (local === undefined) {
-    const ranges = knownInRanges(metadata, namespace);
-    return !knowsWithRanges(knownIn(metadata, namespace), ranges, version);
-  }
-  // An expiry is a change only if the device has written the version that has expired.
-  if (isExpiry(version)) return !version.parents.every((dot) => covers(local.stamp.ctx, dot));
-  return !includes(local.stamp.ctx, stamp.ctx);
 }

@@ -91,7 +91,7 @@ export class Devices {
     if (held > 0 && metadataRevision(site.log, `revoked ${name}`) > 0) {
       throw invalidArgument(
         `${call}: the revoked device '${name}' has held changes (${held}), which would ` +
-          'be applied. Choose another name, or first retry or drop those dead letters',
+          'be applied. Choose another name, or write those keys here and drop the dead letters',
       );
     }
     const { secret, write } = newSecret(name, []);

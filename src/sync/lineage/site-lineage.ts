@@ -16,7 +16,6 @@ import {
   reconcile,
   withHeads,
 } from '../../versions/internal.ts';
-import { metadataRevision } from '../common/metadata-keys.ts';
 import type { DeviceSession } from '../peers/device-session.ts';
 import type { PeerSession } from '../peers/peer-session.ts';
 import {
@@ -29,7 +28,9 @@ import {
   type SiteHeader,
   type SyncMetadata,
   unplacedIn,
+  type VersionBatch,
 } from '../protocol/index.ts';
+import { returnedLines } from './returned-lines.ts';
 
 /** Reports that a site began a new epoch, and why. */
 export interface EpochEvent {
@@ -55,6 +56,11 @@ interface LineageStore {
   readonly metadata: SyncMetadata;
   propose(command: KvCommand): Promise<{ readonly revision: number }>;
   refresh(): Promise<void>;
+}
+
+interface TakeOptions {
+  readonly isReturned?: boolean;
+  readonly mustAnnounce?: boolean | undefined;
 }
 
 /** About 4 kB, so that a command fits even a low `limits.maxCommandBytes`. */
@@ -146,14 +152,14 @@ export class SiteLineage {
   /**
    * Compares the lines of third sites in a device's request with those of this hub. A device may
    * reveal a split. It may not extend a line, whose site would take that for its own restore,
-   * except as `awaitedIn` allows.
+   * except as `returnedLines` allows.
    * Returns false if the device must first send more runs, or rename its dots.
    */
   async verifyThirdSites(
     peer: PeerSession,
     device: DeviceSession,
     { lines = {}, wantsLines }: SiteHeader,
-    heads: Lines = {},
+    { heads = {}, versions = [] }: Partial<VersionBatch> = {},
   ): Promise<boolean> {
     const log = this.#log;
     const isThird = (name: string) => name !== peer.site && name !== siteNameOf(log.site);
@@ -165,7 +171,10 @@ export class SiteLineage {
     const names = new Set(unplaced.map(siteNameOf).filter(isThird));
     if (names.size > 0) await this.#store.refresh();
     const claims = [device.claimedLines, disputed, heads].map((each) => linesNamed(each, names));
-    for (const each of claims) await this.#take(linesNamed(each, this.awaitedIn(each)), peer);
+    for (const each of claims) {
+      const returned = returnedLines(this.#store.metadata, device, each, versions);
+      await this.#take(returned, peer, { isReturned: true });
+    }
     const before = linesOf(log, names);
     const joined = claims.reduce((sum, each) => reconcile(sum, each, log.site).lines, before);
     for (const [site, { runs }] of Object.entries(joined)) {
@@ -177,18 +186,6 @@ export class SiteLineage {
     for (const name of peer.wantedLines) if (isThird(name)) peer.wantedLines.delete(name);
     if (!arePlaced) for (const name of names) peer.wantedLines.add(name);
     return arePlaced;
-  }
-
-  /**
-   * The devices among these lines that have sent no batch since this hub's epoch began. After a
-   * restore, other devices return their writes, and the hub must take the lines of those dots too.
-   */
-  awaitedIn(lines: Lines): ReadonlySet<string> {
-    const beganAt = this.#log.closed.at(-1)?.end ?? 0;
-    const isAwaited = (name: string) =>
-      this.#store.metadata.recordOf(name).revision <= beganAt &&
-      metadataRevision(this.#log, `device ${name}`) > 0;
-    return new Set(Object.keys(lines).map(siteNameOf).filter(isAwaited));
   }
 
   /** Takes the runs in the heads of a batch. Returns false if the batch cannot be applied. */
@@ -239,7 +236,11 @@ export class SiteLineage {
   }
 
   /** Logs only the lines that change something. Where two lines part, a run becomes an epoch. */
-  async #take(theirs: Lines, peer: PeerSession, mustAnnounce?: boolean): Promise<void> {
+  async #take(
+    theirs: Lines,
+    peer: PeerSession,
+    { isReturned, mustAnnounce }: TakeOptions = {},
+  ): Promise<void> {
     const log = this.#log;
     if (!hasLines(log)) return;
     const names = new Set(unplacedIn(log, theirs).map(siteNameOf));
@@ -249,11 +250,10 @@ export class SiteLineage {
       const { lines: after, splits } = reconcile(before, lines, log.site);
       if (after === before) continue;
       // A device's own new runs are free, and so are those that it returns.
-      const awaited = this.awaitedIn(lines);
       const isRestore = (site: SiteId) =>
-        siteNameOf(site) === peer.site
+        isReturned || siteNameOf(site) === peer.site
           ? !(site in before)
-          : after[site] !== before[site] && (splits.length > 0 || !awaited.has(siteNameOf(site)));
+          : after[site] !== before[site];
       if (Object.keys(after).some(isRestore)) peer.device?.countRestore(this.#options.clock.now());
       const known = log.lineage?.splits.length ?? 0;
       const announced = (mustAnnounce ?? isAnnounced) && ({ isAnnounced: true } as const);
@@ -286,7 +286,8 @@ export class SiteLineage {
     const isCounted = type === 'epoch' || (type === 'split' && peer.device === undefined);
     const restores = isCounted ? this.#oneMoreRestore(peer) : undefined;
     if (type === 'record') await this.#record(remedy, `sync ${peer.site}`);
-    else if (type === 'split') await this.#take(remedy.lines, peer, remedy.isAnnounced);
+    else if (type === 'split')
+      await this.#take(remedy.lines, peer, { mustAnnounce: remedy.isAnnounced });
     else if (type === 'ask' || !(await this.beginEpoch(remedy.since, 'restored', remedy.forkAt))) {
       return false;
     }

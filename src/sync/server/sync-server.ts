@@ -112,8 +112,8 @@ export class SyncServer {
     try {
       if (isCompareRequest(request)) throw device.refusal(ONLY_SYNC);
       const header = admitHeader(site, device, request.header);
-      const heads = request.type === 'push' ? request.batch.heads : undefined;
-      const isPlaced = await site.lineage.verifyThirdSites(peer, device, request.header, heads);
+      const pushed = request.type === 'push' ? request.batch : undefined;
+      const isPlaced = await site.lineage.verifyThirdSites(peer, device, request.header, pushed);
       const admitted = {
         ...request,
         ...(!isPlaced && { type: 'handshake' }),

@@ -16,7 +16,7 @@ export const DEVICES: readonly Mutant[] = fromRows('docs/guide/devices.md', [
     'device-writes-what-it-may-only-read',
     'a hub applies the changes that a device has made to a read-only namespace',
     ADMIT,
-    'batch.versions.filter(isAdmitted)',
+    'batch.versions.filter(({ namespace }) => writable.has(namespace))',
     'batch.versions',
   ],
   [

@@ -265,6 +265,12 @@ test("a device's key expires everywhere after its grant was narrowed", async () 
   for (const site of [hub, till]) {
     expect([site.get('session'), site.get('order')]).toEqual([undefined, 1]);
   }
+  await pass(70_000);
+  for (const site of [hub, till]) {
+    await site.proposer.propose({ type: 'compact', revision: site.machine.revision });
+    await pass(70_000);
+    expect(site.latest('session')).toBeUndefined();
+  }
 });
 
 test("compacting removes the name of a device's deleted key at once", async () => {
@@ -363,6 +369,20 @@ test('a device whose clock is behind is complete only once it has the keys', asy
   till.skewMs = 0;
   await pass();
   expect([till.status().isComplete, till.get('tea', 'prices')]).toEqual([true, 3]);
+});
+
+test('a device cannot invent the history of one that has yet to call', async () => {
+  const { hub, openTill, pass, world } = await openHub();
+  await hub.engine.devices.add('new', { grants: GRANTS });
+  const codec = new MessageCodec(await loadChecksum());
+  world.lines.onRequest = ({ bytes }) => {
+    const request = codec.decodeRequest(bytes);
+    const lines = { ...request.header.lines, 'new@1': { head: 9, runs: [[0, '', 0]] } };
+    return codec.encode({ ...request, header: { ...request.header, lines, wantsLines: ['new'] } });
+  };
+  await (await openTill()).keys().set('order', 1);
+  await pass();
+  expect([hub.get('order'), hub.machine.siteLog.epochsOf('new')]).toEqual([1, []]);
 });
 
 const FAR = 1_000_000;
