@@ -313,7 +313,8 @@ export class BatchApplier {
     const key = keyOfPeer(peer.site);
     // Knowledge alone does not raise the version vector: a check repairs no key that it covers.
     const stored = isDue ? batch : { ...batch, versionVector: {} };
-    const content = encodeRecord({ ...nextRecord(site.metadata, peer, stored), ...basis });
+    const record = { ...nextRecord(site.metadata, peer, stored), ...basis };
+    const content = encodeRecord(record);
     const command = counted({
       type: 'write',
       by: `sync ${peer.site}`,
@@ -329,6 +330,7 @@ export class BatchApplier {
     const isShort = block !== undefined && site.supportsBlocks;
     const result = await site.propose(isShort ? closeCommand(command, block, versions) : command);
     peer.unstored = { checkpoint: batch.next, revision: result.revision, ...basis };
+    peer.committed = { record, revision: result.revision };
     peer.hasMore = batch.isMore;
     for (const [planner, open] of planned.renewals) await planner.renew(open);
     return true;

@@ -1,6 +1,6 @@
 // This member's in-memory replication state for one peer. It is safe to lose in a crash, because
 // the stored checkpoint is enough to resume.
-import type { Checkpoint, CheckpointBasis, SiteHeader } from '../protocol/index.ts';
+import type { Checkpoint, CheckpointBasis, SiteHeader, SyncPeerRecord } from '../protocol/index.ts';
 import type { DeviceSession } from './device-session.ts';
 import type { ResolverMismatch } from './resolver-signatures.ts';
 
@@ -24,6 +24,8 @@ export class PeerSession {
   /** True if the peer has never read this site's log, and lacks nothing in it. */
   isMirrored: () => boolean = () => false;
   unstored: UnstoredCheckpoint | undefined;
+  /** The last record that this member has stored. A follower may not have applied it yet. */
+  committed: { readonly record: SyncPeerRecord; readonly revision: number } | undefined;
   /** The latest header from the peer. */
   header: SiteHeader | undefined;
   /** This site does not recognise the peer's checkpoint, and needs its cursor history. */

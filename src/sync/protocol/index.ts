@@ -116,6 +116,7 @@ export {
   encodeRecord,
   keyOfPeer,
   METADATA_NAMESPACE,
+  type SyncPeerRecord,
 } from './formats/peer-record.ts';
 export { readRequest, readResponse } from './formats/read-message.ts';
 export { toWireMessage, wireNameOf } from './formats/wire-names.ts';

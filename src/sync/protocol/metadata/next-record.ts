@@ -5,12 +5,20 @@ import type { SiteHeader, VersionBatch } from '../formats/messages.ts';
 import { addToCursorHistory, type SyncPeerRecord } from '../formats/peer-record.ts';
 import type { SyncMetadata } from './sync-metadata.ts';
 
+interface RecordedPeer {
+  readonly site: string;
+  readonly header: SiteHeader | undefined;
+  readonly committed: { readonly record: SyncPeerRecord; readonly revision: number } | undefined;
+}
+
 export function nextRecord(
   metadata: SyncMetadata,
-  peer: { readonly site: string; readonly header: SiteHeader | undefined },
+  peer: RecordedPeer,
   { after, grantedAt, heads, historyHashes, next, readOnly, versionVector = {} }: VersionBatch,
 ): SyncPeerRecord {
-  const { record: before, revision } = metadata.recordOf(peer.site);
+  const { committed } = peer;
+  const isLagging = committed !== undefined && committed.revision > metadata.log.revision;
+  const { record: before, revision } = isLagging ? committed : metadata.recordOf(peer.site);
   const isSameSet = before !== undefined && metadata.isSameSet(before.namespaces);
   const earlier: HashedVector = isSameSet ? before : { versionVector: {} };
   const { site } = next.cursor;
