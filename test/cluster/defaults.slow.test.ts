@@ -81,6 +81,42 @@ test('an index on the field answers with all rows', async () => {
   expect(said(/threw|cannot/)).toEqual([]);
 });
 
+describe('an index on an earlier default', () => {
+  const indexes = { size: 'size', slug: { fields: ['size', 'slug'], unique: true } };
+  const later = { defaults: { issues: { size: 1, rank: 2 } } };
+  const range = { index: 'size', equals: 1 };
+
+  test('answers during the rollout of another default, unless a row lacks its field', async () => {
+    const { box, deploy, failureOf, lead, run, sizes } = await openTracker(indexes, rowsOf(3000), {
+      size: 3,
+    });
+    await deploy('b', trackerWith(indexes, { defaults }));
+    await lead('b');
+    expect(await sizes()).not.toContain(undefined);
+    await lead('a');
+    await deploy('b', trackerWith({ ...indexes, both: ['size', 'rank'] }, later));
+    expect(await run(box('b').list(range))).toHaveLength(3000);
+    expect((await failureOf(box('b').list({ index: 'both' })))?.message).toMatch(/not created/);
+    await run(box('a').put([['2999', {}]]));
+    expect((await failureOf(box('b').list(range)))?.message).toMatch(/not created/);
+    await run(box('a').remove(['2999']));
+    expect(await run(box('b').list(range))).toHaveLength(2999);
+  });
+
+  test('serves reads and writes while another default is blocked', async () => {
+    const rows = rowsOf(3000).map(([slug]) => [slug, { slug, size: 1 }]);
+    const { box, deploy, failureOf, member, run, sizes } = await openTracker(indexes, rows);
+    const constraints = { issues: ({ slug }) => slug !== '0' };
+    await deploy('a', trackerWith(indexes, { ...later, constraints }));
+    expect(await run(box('a').list(range))).toHaveLength(3000);
+    await sizes();
+    expect(blockedOn(member('a'))).toEqual([REWRITE]);
+    const put = (slug) => failureOf(box('a').put([['new', { slug }]]));
+    expect(await put('2999')).toMatchObject({ uniqueIndex: 'slug' });
+    expect(await put('free')).toBeUndefined();
+  });
+});
+
 describe('a unique index on the field', () => {
   const before = { slug: unique('slug') };
   const after = { slug: { fields: ['size', 'slug'], unique: true } };

@@ -20,14 +20,14 @@ export class LackingRows {
   readonly table: unknown;
   readonly store: EntryStore | undefined;
   readonly keys: Set<unknown> = new Set();
-  readonly #filler: RowFiller;
+  readonly filler: RowFiller;
   /** Each step looks at one row. */
   #walk: Iterator<void> | undefined;
 
   /** Anything but a `Map` or a `LargeMap` has no such rows. */
   constructor(filler: RowFiller, table: unknown) {
     const shape = tableShapeOf(table);
-    this.#filler = filler;
+    this.filler = filler;
     this.table = table;
     this.store = shape === 'largeMap' ? LargeMap.storeOf(table as object) : undefined;
     if (shape === 'map' || shape === 'largeMap') this.#walk = this.#rows();
@@ -49,14 +49,19 @@ export class LackingRows {
     }
   }
 
+  /** Call it if no row can lack a default. */
+  skipWalk(): void {
+    this.#walk = undefined;
+  }
+
   /** Gets each committed change to the table. Returns true if that stores a lacking row. */
   note(change: RowChange): boolean {
     const isLacking =
       change.kind === 'putEntry'
-        ? this.#filler.isLackingInEntry(change.entry, 0)
+        ? this.filler.isLackingInEntry(change.entry, 0)
         : change.kind === 'put' &&
           tableShapeOf(this.table) === 'map' &&
-          this.#filler.isLackingIn(change.row);
+          this.filler.isLackingIn(change.row);
     if (change.kind === 'clear') this.keys.clear();
     if (!isLacking && this.keys.size === 0) return false;
     if (!('entry' in change || 'key' in change)) return false;
@@ -70,13 +75,13 @@ export class LackingRows {
   *#rows(): Generator<void> {
     const { keys, store } = this;
     for (const [key, row] of store ? [] : (this.table as Map<unknown, unknown>)) {
-      if (this.#filler.isLackingIn(row)) keys.add(key);
+      if (this.filler.isLackingIn(row)) keys.add(key);
       yield;
     }
     for (let place = store?.from(0); place !== undefined; ) {
       const { page, slot } = place;
       const [start, next] = [page.startOf(slot), page.sequenceAt(slot) + 1];
-      if (this.#filler.isLackingInEntry(page.bytes, start)) keys.add(decodeKey(page.bytes, start));
+      if (this.filler.isLackingInEntry(page.bytes, start)) keys.add(decodeKey(page.bytes, start));
       yield;
       place = store?.from(next);
     }

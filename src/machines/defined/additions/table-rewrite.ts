@@ -29,6 +29,8 @@ export class TableRewrite implements DefaultsGuard {
   readonly title: string;
   readonly #pace: AdditionPace;
   #rows: LackingRows;
+  /** The same rows for each default of a `LargeMap`: an index waits only for its own fields. */
+  #byField: readonly LackingRows[] = [];
   #portion = ROWS_AHEAD;
   #refused: BlockingRow | undefined;
   /** Says which quota is full. */
@@ -36,6 +38,7 @@ export class TableRewrite implements DefaultsGuard {
   /** True if the last news of a lacking row was that it has gained the defaults. */
   #isAdvancing = false;
   #wasStored = true;
+  #storedFields = 0;
   #hasLacked = false;
 
   constructor(field: string | null, filler: RowFiller, pace: AdditionPace) {
@@ -51,11 +54,11 @@ export class TableRewrite implements DefaultsGuard {
   }
 
   get isWalking(): boolean {
-    return this.#rows.isWalking;
+    return this.#rows.isWalking || this.#byField.some(({ isWalking }) => isWalking);
   }
 
   get isDue(): boolean {
-    if (this.isStored || this.isWalking || this.#fullQuota !== undefined) return false;
+    if (this.isStored || this.#rows.isWalking || this.#fullQuota !== undefined) return false;
     return this.#refused === undefined || this.#refused.retry === 'due';
   }
 
@@ -69,14 +72,19 @@ export class TableRewrite implements DefaultsGuard {
   /** Call it with each committed state. */
   compare(state: unknown): void {
     const table = valueIn(state, this.field);
-    if (table !== this.#rows.table) this.#rows = new LackingRows(this.filler, table);
+    if (table !== this.#rows.table) this.#follow(table);
     if (!this.#rows.keys.has(this.#refused?.key)) this.#refused = undefined;
     do this.walk();
     while (this.isWalking && !this.#pace.walksAhead);
   }
 
   walk(): void {
-    this.#rows.walk();
+    if (this.#rows.isWalking) this.#rows.walk();
+    else this.#byField.find(({ isWalking }) => isWalking)?.walk();
+    if (this.isStored) for (const rows of this.#byField) rows.skipWalk();
+    const storedFields = this.#byField.filter(({ isEmpty }) => isEmpty).length;
+    if (storedFields !== this.#storedFields) this.#pace.progress++;
+    this.#storedFields = storedFields;
     this.#hasLacked ||= this.#rows.keys.size > 0;
     if (this.isStored && !this.#wasStored) this.#pace.progress++;
     this.#wasStored = this.isStored;
@@ -87,13 +95,15 @@ export class TableRewrite implements DefaultsGuard {
     if (this.#refused?.retry === 'useless') this.#refused.retry = 'possible';
     if (change.field !== this.field) return;
     const { size } = this.#rows.keys;
+    const { isStored: wasStored } = this;
     if (this.#rows.note(change)) this.#isAdvancing = false;
     else if (this.#rows.keys.size < size) this.#isAdvancing = true;
+    if (!wasStored || !this.isStored) for (const rows of this.#byField) rows.note(change);
   }
 
   /** Any row may have changed, as by a patch. */
   forget(): void {
-    this.#rows = new LackingRows(this.filler, undefined);
+    this.#follow(undefined);
   }
 
   retry(): void {
@@ -138,9 +148,11 @@ export class TableRewrite implements DefaultsGuard {
   }
 
   unfilled({ definition }: MapIndex): Error | undefined {
-    if (this.isStored || !this.filler.feeds(definition)) return undefined;
+    if (this.isStored) return undefined;
+    const awaited = this.#byField.filter((rows) => !rows.isEmpty && rows.filler.feeds(definition));
+    if (awaited.length === 0) return undefined;
     const title = titleOfIndex(this.field, definition);
-    const { obstacle } = this;
+    const obstacle = awaited.some(({ keys }) => keys.size > 0) && this.obstacle;
     if (obstacle) return invalidArgument(`${title} cannot be read: ${obstacle.message}`);
     return new NotCreated(`${title} with its defaults`, this.isWalking || this.#isAdvancing);
   }
@@ -152,6 +164,12 @@ export class TableRewrite implements DefaultsGuard {
     const stored = old && copyEntry(old.page.bytes, old.page.startOf(old.slot));
     const filled = stored && (this.filler.entry(stored, 0) ?? stored);
     return index.hasNewFields(entry, 0, filled) ? this.unfilled(index) : undefined;
+  }
+
+  #follow(table: unknown): void {
+    this.#rows = new LackingRows(this.filler, table);
+    const fillers = this.#rows.store ? this.filler.split() : [];
+    this.#byField = fillers.map((filler) => new LackingRows(filler, table));
   }
 
   /** A draft adds the defaults to each row that it is given. */

@@ -18,6 +18,11 @@ export class RowFiller {
     this.#names = Object.keys(values).flatMap(namesOf);
   }
 
+  /** Returns a filler for each field. */
+  split(): RowFiller[] {
+    return Object.entries(this.#values).map(([name, value]) => new RowFiller({ [name]: value }));
+  }
+
   isLackingIn(row: unknown): boolean {
     return isPlainObject(row) && this.#names.some(({ text }) => !Object.hasOwn(row, text));
   }
