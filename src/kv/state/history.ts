@@ -40,11 +40,14 @@ export class Histories {
     for (const id of rows.idsFrom(from)) {
       const row = rows.latest(id);
       if (room-- > 0 && row.isPlain && row.attributesNumber === attributes) {
-        if (row.dot > dot) [highest, dot] = [id, row.dot];
+        if (row.dot > dot) highest = id;
+        dot = Math.max(dot, row.dot);
         continue;
       }
       const last = highest;
-      [highest, dot, attributes] = [id, row.dot, row.attributesNumber];
+      highest = id;
+      dot = row.dot;
+      attributes = row.attributesNumber;
       room = row.isPlain && row.attributes.kind === 'write' ? MAX_SKIPPED : 0;
       if (last !== NO_KEY) yield new KeyHistory(rows, last);
     }

@@ -171,9 +171,7 @@ export class VersionReceiver<V> implements VersionPlanner {
     isReadOnly = false,
   ): Promise<VersionPlan> {
     checkPlan(versions, known);
-    for (const version of versions) {
-      this.#checkOrigin(isWhole(version) ? version : checkVersion(version));
-    }
+    this.#checkOrigins(versions);
     const work = this.#shared ?? workAlone();
     const decider = isReadOnly ? this.#planner.readOnly() : this.#planner;
     const batch = await decideBatch(versions, known, decider, this.#localKeys, work);
@@ -181,6 +179,12 @@ export class VersionReceiver<V> implements VersionPlanner {
     const conditions = [...this.conflicts.conditionsFor(records), ...batch.conditions];
     this.#maxNew = Math.max(this.#maxNew, countNew(records));
     return { writes, conditions, receptions, open };
+  }
+
+  #checkOrigins(versions: readonly Version[]): void {
+    for (const version of versions) {
+      this.#checkOrigin(isWhole(version) ? version : checkVersion(version));
+    }
   }
 
   /** @internal */

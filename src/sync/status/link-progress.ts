@@ -64,8 +64,8 @@ export class LinkProgress {
 
   /** True if this site has never read the peer's log, and the peer says that it need not. */
   hasMirror(): boolean {
-    const { checkpoint } = this.#site.checkpointIn(this.#peer);
-    return this.#peer.header?.isMirror === true && checkpoint === undefined;
+    if (this.#peer.header?.isMirror !== true) return false;
+    return this.#site.checkpointIn(this.#peer).checkpoint === undefined;
   }
 
   /** Like `hasAll`, but by any route, and false while a namespace gap withholds keys. */

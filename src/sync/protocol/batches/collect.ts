@@ -145,6 +145,7 @@ export function isEmptyBatch({ isMore, next, page, versions }: VersionBatch): bo
 
 /** True if there is anything to send to the peer that sent this header. */
 export function hasChanges(metadata: SyncMetadata, header: SiteHeader): boolean {
+  if (header.checkpoint?.scan !== undefined) return metadata.sharedWith(header).length > 0;
   const first = collectBatch(metadata, header, { maxKeys: 1, maxBytes: 1 });
   // A longer batch leaves out a settled version if the peer has its successor, so it may be empty.
   const mayDropOut = ({ key, namespace, revision, settled }: Version) =>

@@ -1,6 +1,6 @@
 // Chooses the lines for a message. A hub may know thousands of sites, so a message has lines only
 // for the sites that it mentions. The receiver asks for the runs that it cannot place.
-import { type SiteLog, siteNameOf, type Vector } from '../../../versions/index.ts';
+import { type SiteLog, siteNameOf, type Vector, type Version } from '../../../versions/index.ts';
 import {
   type Lines,
   lastRunsOf,
@@ -63,7 +63,7 @@ export function withBatchHeads(
   const inHeaders = [header.site, ...sitesIn(header.versionVector, versionVector)];
   const names = new Set([log.site, ...inHeaders].map(siteNameOf));
   const writers = new Set(sitesIn(page?.versionVector));
-  for (const { stamp } of versions) for (const site in stamp.ctx) writers.add(site);
+  addWriters(writers, versions);
   for (const [, vector] of [...knowledge, ...(page?.ranges ?? [])]) {
     for (const site in vector) writers.add(site);
   }
@@ -79,6 +79,11 @@ export function withBatchHeads(
     ...lastRunsOf(sentLines(log, names), 1),
   };
   return { ...batch, heads };
+}
+
+/** Inside its caller, this hot loop would make V8 optimise all the code for lines. */
+function addWriters(writers: Set<string>, versions: readonly Version[]): void {
+  for (const { stamp } of versions) for (const site in stamp.ctx) writers.add(site);
 }
 
 function sentLines(log: SiteLog, sites: Iterable<string>): Lines {
