@@ -2,7 +2,14 @@
 // those that the peer already has. Without a usable checkpoint, it starts a scan of all keys.
 import type { SiteId, SiteLog, Version } from '../../../versions/index.ts';
 import { type Checkpoint, type LogCursor, type Scan, withRescan } from '../formats/checkpoint.ts';
-import type { BatchLimits, ScanPage, SiteHeader, VersionBatch } from '../formats/messages.ts';
+import {
+  type BatchLimits,
+  MAX_DEAD_KEYS,
+  MAX_NAME,
+  type ScanPage,
+  type SiteHeader,
+  type VersionBatch,
+} from '../formats/messages.ts';
 import { hasLines, placeOf } from '../lineage/own-lines.ts';
 import type { SyncMetadata } from '../metadata/sync-metadata.ts';
 import { readPage } from '../scans/read-page.ts';
@@ -63,7 +70,7 @@ export function collectBatch(
     next = withRescan(next);
   else if (next.scan !== undefined && !isFull && !mustWait) {
     const { keys, same, upTo, versions } = readPage(log, next.scan, limits, header.digests);
-    const known = knownInPage(metadata, header, next.scan);
+    const known = knownInPage(metadata, header, next.scan, upTo);
     page = { ...next.scan, upTo, same, ...known, revision: log.revision };
     scanned = versions;
     const scan = nextScan(next.scan, upTo, namespaces);
@@ -107,8 +114,9 @@ function provenBy(
 function knownInPage(
   metadata: SyncMetadata,
   header: SiteHeader,
-  { namespace }: Scan,
-): Pick<ScanPage, 'ranges' | 'versionVector'> {
+  { afterKey, namespace }: Scan,
+  upTo: string | undefined,
+): Pick<ScanPage, 'deadKeys' | 'ranges' | 'versionVector'> {
   // A new device has no keys to delete, and a namespace may have a thousand writers.
   if (header.digests?.runs.length === 0 && metadata.isOnlyRoute(header))
     return { versionVector: {} };
@@ -117,7 +125,17 @@ function knownInPage(
     return { versionVector: Object.fromEntries(Object.entries(known).slice(0, OLD_MAX_SITES)) };
   }
   const ranges = knownInRanges(metadata, namespace);
-  return { versionVector: known, ...(ranges.length > 0 && { ranges }) };
+  const deadKeys = metadata
+    .deadLetterKeysIn(namespace)
+    .filter(
+      (key) => key.length <= MAX_NAME && key > afterKey && (upTo === undefined || key <= upTo),
+    )
+    .slice(0, MAX_DEAD_KEYS);
+  return {
+    versionVector: known,
+    ...(ranges.length > 0 && { ranges }),
+    ...(deadKeys.length > 0 && { deadKeys }),
+  };
 }
 
 function progressOf(

@@ -88,7 +88,13 @@ export interface ScanPage extends Scan {
   readonly revision: number;
   /** What else the sender knows in ranges of this namespace. */
   readonly ranges?: Knowledge | undefined;
+  /** The keys with dead letters. The sender may know their earlier versions without having them. */
+  readonly deadKeys?: readonly string[] | undefined;
 }
+
+export const MAX_DEAD_KEYS = 1000;
+/** The most characters that a key or another name may have in a message. */
+export const MAX_NAME = 2048;
 
 /**
  * All transactions between two checkpoints, with only the latest version of each key. A batch ends

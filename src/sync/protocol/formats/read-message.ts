@@ -34,10 +34,10 @@ import type {
   SyncResponse,
   VersionBatch,
 } from './messages.ts';
+import { MAX_DEAD_KEYS, MAX_NAME } from './messages.ts';
 import { wireTypeOf } from './wire-names.ts';
 
 /** In UTF-16 units. A key or a namespace has at most 1,400 bytes. */
-const MAX_NAME = 2048;
 const MAX_NAMESPACES = 10_000;
 const MAX_SITES = 1000;
 const MAX_WRITERS = 100_000;
@@ -130,6 +130,7 @@ const PACKED_BATCH = objectOf<Omit<VersionBatch, 'block' | 'versions'> & { versi
       upTo: optional(NAME),
       same: SAME,
       ranges: KNOWLEDGE,
+      deadKeys: optional(listOf(NAME, MAX_DEAD_KEYS)),
       versionVector: vectorOf(isCount, MAX_WRITERS),
       revision: COUNT,
     }),

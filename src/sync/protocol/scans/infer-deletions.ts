@@ -26,13 +26,14 @@ export function inferDeletions(
   const { afterKey, namespace, ranges = [], same, upTo } = page;
   /** Built lazily: a new site has no local keys, and never needs this set. */
   let sent: ReadonlySet<string> | undefined;
+  const deadKeys = new Set(page.deadKeys);
   const deletions: Version[] = [];
   for (const local of log.behind(namespace, afterKey)) {
     const { deleted, key } = local;
     if (upTo !== undefined && key > upTo) break;
     sent ??= keysIn(namespace, versions);
     if (deleted || sent.has(key)) continue;
-    const isKnown = knowsWithRanges(page.versionVector, ranges, local);
+    const isKnown = !deadKeys.has(key) && knowsWithRanges(page.versionVector, ranges, local);
     if (!isKnown && readOnly?.includes(namespace) !== true) continue;
     if (same.some(([from, end]) => key > from && key <= end)) continue;
     const deletion = deletionOf(local, page, next.cursor.site);

@@ -306,6 +306,22 @@ test('a hub warns once of a missing grant, and once of a loss that all devices h
   expect(count('lost in a restore')).toBe(1);
 });
 
+test('a key that a device has only as a dead letter does not count as deleted', async () => {
+  const { hub, pass, start, world } = await openHub();
+  await hub.keys().set('order', 1);
+  const image = await hub.image();
+  await hub.keys().set('order', 2);
+  const till = await world.unstarted('till', { namespaces: NAMESPACES, peers: ['hub'] });
+  till.skewMs = -86_400_000;
+  await world.value(till.engine.start());
+  await pass();
+  expect(till.status().deadLetters).toBe(1);
+  await world.value(hub.engine.close());
+  const restored = await start(image);
+  await pass(70_000);
+  expect(restored.get('order')).toBe(1);
+});
+
 test('a restored hub gets its orders back, and its lost prices become records', async () => {
   const { hub, openTill, pass, start, warnings, world } = await openHub();
   await hub.keys('prices').set('tea', 3);
