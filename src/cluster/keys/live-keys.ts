@@ -61,8 +61,7 @@ export interface LiveState {
   readonly revision: number;
   /**
    * Why the values do not follow the cluster: a refused token, an outage of a few seconds or more,
-   * ERR_WRONG_CLUSTER for a cluster that has lost its keys, or ERR_CLOSED after `close`. It is
-   * absent while all is well.
+   * or ERR_WRONG_CLUSTER for a cluster that has lost its keys. It is absent while all is well.
    */
   readonly error?: Error;
   /**

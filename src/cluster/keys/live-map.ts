@@ -17,7 +17,6 @@ import { KvClient, type KvProposer, type KvVersion, orderedJsonValues } from '..
 import { FailureLog, isRefusal, KeyFollower, revisionQuery } from '../../kv/internal.ts';
 import { isPlainObject, type Rules, TEXT, WAIT, withMethods } from '../../lib/check-arguments.ts';
 import { textStart } from '../../lib/clip.ts';
-import { asError } from '../../lib/error-helpers.ts';
 import type { Backend } from '../backend.ts';
 import { isRecreated } from '../origin.ts';
 import { processName } from '../process-name.ts';
@@ -168,7 +167,6 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
         context.saving.delete(saving as Promise<void>);
       });
       if (saving !== undefined) context.saving.add(saving);
-      this.#announceStaleness();
     });
   }
 
@@ -197,17 +195,11 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
   }
 
   get state(): LiveState {
-    const error = this.#error;
+    const { error } = this.#log;
     const source = this.#source ?? 'disk';
     const state = { source, ageMs: this.ageMs, revision: this.#revision, ...(error && { error }) };
     const errors = [...this.#values.ignored].map(([key, each]) => [key, each.error] as const);
     return errors.length === 0 ? state : { ...state, ignored: Object.fromEntries(errors) };
-  }
-
-  /** Why the values do not follow the cluster. */
-  get #error(): Error | undefined {
-    const { ended } = this.#follower;
-    return ended.aborted ? asError(ended.reason) : this.#log.error;
   }
 
   close(): void {
@@ -443,7 +435,7 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
   }
 
   #announceStaleness(): void {
-    if (this.#isStale === (this.#error !== undefined)) return;
+    if (this.#isStale === (this.#log.error !== undefined)) return;
     this.#isStale = !this.#isStale;
     this.announceState(this.state);
   }

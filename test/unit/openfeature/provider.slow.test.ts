@@ -128,15 +128,6 @@ test('a worker is stale on its defaults, then ready, and stale again when refuse
   await becomes('STALE', { value: 'stored', reason: 'STALE' });
 });
 
-test.each(['live', 'cluster'])('a provider is stale after %s.close()', async (closed) => {
-  const parts = await provided({ a: 'last' });
-  await parts[closed].close();
-  expect(parts.live.state.error).toMatchObject({ code: 'ERR_CLOSED' });
-  expect(client.providerStatus).toBe('STALE');
-  const details = await client.getStringDetails('a', 'own');
-  expect(details).toMatchObject({ value: 'last', reason: 'STALE' });
-});
-
 test('a provider refuses a promise in place of live', () => {
   expect(() => new CoxswainProvider(Promise.resolve())).toThrow(/await cluster\.live/);
 });
