@@ -49,6 +49,9 @@ export interface SearchOptions {
   readonly pause?: WorkPause;
 }
 
+/** By revision. Each deeper round of a search reads the newest records again. */
+type DecodedRecords = Map<number, ConflictRecord | undefined>;
+
 export class BaseFinder<V> {
   readonly #codec: ValueCodec<V>;
   readonly #keys: KvClient<Uint8Array>;
@@ -93,8 +96,9 @@ export class BaseFinder<V> {
       return [a, b].every(({ stamp }) => includes(stamp.ctx, writesIn(version)));
     };
     let versions: readonly Version[] = [];
+    const decoded: DecodedRecords = new Map();
     for (const depth of isQuick ? QUICK_DEPTHS : [DEPTH]) {
-      const read = await this.#versionsOf(a.key, depth, pause);
+      const read = await this.#versionsOf(a.key, depth, pause, decoded);
       versions = read.versions;
       if (read.oldest.every(isShared)) break;
       if (isOptional && versions.some((each) => each.kind === 'merge' && !isShared(each))) break;
@@ -108,7 +112,7 @@ export class BaseFinder<V> {
     // A virtual merge decodes and encodes its versions.
     const bytes = other === undefined ? 0 : 4 * (other.content?.length ?? 0);
     await pause(bytes + versions.length * STAMP_BYTES);
-    return { base: baseOf(a, b, search, missing), isExact };
+    return { base: baseOf(a, b, search, { latest, missing }), isExact };
   }
 
   /** `oldest` has the last version that was read from each history that goes further back. */
@@ -116,18 +120,22 @@ export class BaseFinder<V> {
     key: string,
     limit: number,
     pause: WorkPause,
+    decoded: DecodedRecords,
   ): Promise<{ readonly versions: readonly Version[]; readonly oldest: readonly Version[] }> {
     const versions: Version[] = [];
     for await (const version of pagedHistory(this.#keys, { key }, pause)) {
       if (versions.push(version) === limit) break;
     }
     const oldest = versions.slice(limit - 1);
-    for await (const { content, key: id } of recordsNear(this.#records, key)) {
+    for await (const { content, key: id, revision } of recordsNear(this.#records, key)) {
       if (content?.conflict.key !== key) continue;
+      decoded.set(revision, content);
       let left = limit;
       for await (const stored of pagedHistory(this.#recordBytes, { key: id }, pause)) {
-        const { base, source, target } =
-          decodeAmongOthers(stored, this.#recordCodec).content?.conflict ?? {};
+        const record =
+          decoded.get(stored.revision) ?? decodeAmongOthers(stored, this.#recordCodec).content;
+        decoded.set(stored.revision, record);
+        const { base, source, target } = record?.conflict ?? {};
         versions.push(...[source, target, base].flatMap((side) => side ?? []));
         if (--left > 0) continue;
         if (source !== undefined) oldest.push(source);
@@ -142,7 +150,7 @@ function baseOf<V>(
   a: Version<unknown>,
   b: Version<unknown>,
   search: AncestorSearch<V>,
-  missing: readonly Dot[],
+  { latest, missing }: { readonly latest: readonly Version[]; readonly missing: readonly Dot[] },
 ): Base<Version> {
   // If nothing was written on top of a missing ancestor, both sides still have its value, and an
   // older base is enough. Otherwise a change back to an older value would look like no change.
@@ -150,7 +158,7 @@ function baseOf<V>(
   if (!isEnough) return { type: 'pruned' };
   let version: Version | undefined;
   try {
-    version = search.newest(a, b);
+    version = search.mergeAll(latest);
   } catch {
     // One of the versions that were merged cannot be decoded.
     return { type: 'pruned' };
@@ -171,16 +179,16 @@ class AncestorSearch<V> {
     this.versions = versions;
   }
 
-  /** Returns the newest stored version that is an ancestor of both. */
-  newest(a: Version<unknown>, b: Version<unknown>): Version | undefined {
-    const [newest, ...others] = findShared(a, b, this.versions).latest;
+  /** Makes one ancestor of the latest versions that two sides share. */
+  mergeAll([newest, ...others]: readonly Version[]): Version | undefined {
     return newest && others.reduce((base, other) => this.#merge(base, other), newest);
   }
 
   #merge(source: Version, target: Version): Version {
     if (++this.#merges > MAX_MERGES) return source;
     const { key, namespace } = source;
-    const base = this.newest(source, target) ?? { ...source, content: undefined, deleted: true };
+    const { latest } = findShared(source, target, this.versions);
+    const base = this.mergeAll(latest) ?? { ...source, content: undefined, deleted: true };
     const conflict = { id: '', type: 'concurrentModification', key, namespace } as const;
     const { lastWriterWins, threeWayJson } = resolvers;
     const decision = decide(threeWayJson<V>({ onOverlap: lastWriterWins() }), {
