@@ -12,7 +12,7 @@ import { keyBuilds } from './keys/key-builds.ts';
 import { etcdStarter, startCoxswain } from './keys/key-clusters.ts';
 import { keyPlans } from './keys/key-plans.ts';
 import { callsTable, type KeyRow, type KeyStateRow, stateTable } from './keys/key-tables.ts';
-import { type KeySystem, measureCluster } from './keys/measure-cluster.ts';
+import { type KeySystem, measureClusters } from './keys/measure-cluster.ts';
 import { findPeers, noPeers } from './processes/peers.ts';
 
 const IMPORT_SCRIPT = `const startMs = performance.now();
@@ -47,7 +47,7 @@ async function measureAll(context: BenchContext, folder: string): Promise<BenchR
     for (const [at, rows] of plans.entries()) {
       for (const system of systems) {
         progress(`keys, round ${round}: ${system[0]}, cluster ${at + 1} of ${plans.length}`);
-        await measureCluster(rows, system, folder);
+        await measureClusters([[rows, system]], folder);
       }
     }
     systems.reverse();

@@ -1,4 +1,5 @@
-// The keys bench beside another build of coxswain. The two builds take turns in going first.
+// The keys bench beside another build of coxswain. Both builds run at the same time, because the
+// speed of a shared host drifts by more than they differ.
 import type { BenchContext, BenchReport } from '../bench.ts';
 import { buildsOf, rotated } from '../processes/builds.ts';
 import { formatNumber, formatRate, formatRatio } from '../report/numbers.ts';
@@ -6,7 +7,7 @@ import { median, medianRatio } from '../report/statistics.ts';
 import { coxswainStarter } from './key-clusters.ts';
 import { comparisonPlan } from './key-plans.ts';
 import type { KeyResult, KeyRow } from './key-tables.ts';
-import { measureCluster } from './measure-cluster.ts';
+import { measureClusters } from './measure-cluster.ts';
 
 export async function keyBuilds(
   { options, progress }: BenchContext,
@@ -18,10 +19,11 @@ export async function keyBuilds(
     return { ...build, rows: steps.map((step): KeyRow => ({ step, coxswain: [], etcd: [] })) };
   });
   for (let round = 0; round < options.rounds; round++) {
-    for (const { name, nodeFlags, rows } of rotated(builds, round)) {
-      progress(`keys, round ${round + 1}: ${name}`);
-      await measureCluster(rows, ['coxswain', coxswainStarter(nodeFlags)], folder);
-    }
+    progress(`keys, round ${round + 1}: both builds`);
+    const plans = rotated(builds, round).map(
+      ({ nodeFlags, rows }) => [rows, ['coxswain', coxswainStarter(nodeFlags)]] as const,
+    );
+    await measureClusters(plans, folder);
   }
   const rows = steps.flatMap(({ at, load, phase }, index) => {
     const cellsOf = (figure: (result: KeyResult) => number, format: (value: number) => string) => {
@@ -46,7 +48,10 @@ export async function keyBuilds(
       '× there',
     ],
     rows,
-    notes: ['cpu: of all members for one call. Ratios are medians of the rounds'],
+    notes: [
+      'cpu: of all members for one call. Ratios are medians of the rounds',
+      'both builds share the host, so each reaches about half of its own rate',
+    ],
   };
   return { tables: [table], records: builds };
 }
