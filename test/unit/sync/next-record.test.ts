@@ -2,7 +2,7 @@ import { KvMachine } from 'coxswain/kv';
 import { expect, test } from 'vitest';
 import { nextRecord, SyncMetadata } from '../../../src/sync/protocol/index.ts';
 
-test('a lagging follower knows since when the batches have come from one copy of a site', async () => {
+test('a lagging follower knows since when its batches have come from one copy', async () => {
   const { siteLog } = await KvMachine.create({ site: 'hub@1' });
   const metadata = new SyncMetadata(siteLog, ['shop']);
   const peer = { site: 'eu' };
