@@ -1,6 +1,7 @@
 // Cuts a device's request down to what the device may say. All later code treats the rest as the
 // request of any peer. A device vouches only for its own writes, so its vectors lose all other
-// entries, and a dot that it forges can affect only the key that it writes.
+// entries, and a dot that it forges can affect only the key that it writes. `returnedLines` makes
+// one exception, after a restore of the hub.
 import { isGranted } from '../../lib/grants.ts';
 import { siteNameOf } from '../../versions/index.ts';
 import { linesNamed, mapKnowledge } from '../../versions/internal.ts';
