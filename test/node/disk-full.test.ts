@@ -34,6 +34,16 @@ function healthOf(id: string) {
   return [health.reasons, gauges.freeBytes, gauges.lastSyncMs];
 }
 
+test('busy followers soon notice that another program has taken the room', async () => {
+  const { free, leader } = await start();
+  for (const id of 'abc') free.set(id, 1024 ** 4);
+  await world.clock.advance(400);
+  for (const id of 'bc') free.set(id, MIN_FREE_BYTES - 1);
+  await world.settled(leader.propose('unaware'));
+  await world.clock.advance(400);
+  await expect(world.value(leader.propose('x'))).rejects.toMatchObject(refused);
+});
+
 describe('a leader whose disk is almost full, like those of its followers,', () => {
   test('refuses commands of all members, and accepts them when there is room again', async () => {
     const { free, leader } = await start();

@@ -22,14 +22,17 @@ export interface LowDiskParts {
 
 /** The least time between two looks at the free space, each of which starts a system call. */
 const LOOK_MS = 200;
-const ROOMY_LOOK_MS = 2000;
+/** The time between two looks while the disk is roomy, and the log does not grow. */
+const IDLE_LOOK_MS = 2000;
 const ROOMY_BYTES = 1024 ** 3;
 /** A disk counts as low for this long after it last was: free space may hover at the limit. */
 const RECOVERY_MS = 10_000;
 
 export class LowDisk {
   readonly #parts: LowDiskParts;
-  #lookAtMs = Number.NEGATIVE_INFINITY;
+  #lookedAtMs = Number.NEGATIVE_INFINITY;
+  /** The last index of the log at the last look, if the disk was roomy. */
+  #roomyAt: number | undefined;
   /** When the disk was last low. Undefined while the member is not impaired by it. */
   #lowAtMs: number | undefined;
   /** When this leader last found no room on its followers. */
@@ -40,7 +43,9 @@ export class LowDisk {
   }
 
   endTurn(): void {
-    if (this.#parts.state.now >= this.#lookAtMs) this.#look();
+    const { log, now } = this.#parts.state;
+    const pauseMs = log.last === this.#roomyAt ? IDLE_LOOK_MS : LOOK_MS;
+    if (now >= this.#lookedAtMs + pauseMs) this.#look();
   }
 
   /**
@@ -100,7 +105,8 @@ export class LowDisk {
     const { options, state } = this.#parts;
     const disk = diskOf(options);
     const isRoomy = (disk.freeBytes ?? 0) - options.minFreeBytes > ROOMY_BYTES;
-    this.#lookAtMs = state.now + (isRoomy ? ROOMY_LOOK_MS : LOOK_MS);
+    this.#lookedAtMs = state.now;
+    this.#roomyAt = isRoomy ? state.log.last : undefined;
     if (disk.isLow) {
       if (this.#lowAtMs === undefined) this.#report(disk);
       this.#lowAtMs = state.now;
