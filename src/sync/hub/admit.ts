@@ -77,7 +77,7 @@ export async function admitBatch(
     next.namespaces.length > namespaces.length ||
     next.namespaces.some((each) => !namespaces.includes(each));
   if (access === undefined || isForeign) return undefined;
-  await repeatExpiries(site, device, batch, access.readOnly);
+  await repeatExpiries(site, device, batch, access);
   await refuseChanges(site, device, batch, access.readOnly);
   const writable = new Set(namespaces.filter((each) => !access.readOnly.includes(each)));
   const versions = batch.versions.filter(({ namespace }) => writable.has(namespace));

@@ -1,12 +1,20 @@
 // What a hub does about a device's changes in the namespaces that the device may only read.
-import { hasTtl, isExpiry } from '../../kv/internal.ts';
+import { EXPIRY, hasTtl, isExpiry } from '../../kv/internal.ts';
 import { siteNameOf, type Version } from '../../versions/index.ts';
 import { covers, includes, isSameDot, knowsWithRanges } from '../../versions/internal.ts';
 import { metadataWrite } from '../common/metadata-keys.ts';
 import type { DeviceSession } from '../peers/device-session.ts';
-import { inferDeletions, knownIn, knownInRanges, type VersionBatch } from '../protocol/index.ts';
+import {
+  inferDeletions,
+  knownIn,
+  knownInRanges,
+  METADATA_NAMESPACE,
+  type SiteHeader,
+  type VersionBatch,
+} from '../protocol/index.ts';
 import type { LocalSite } from '../site/local-site.ts';
 
+const EXPIRIES_PER_COMMAND = 200;
 const REFUSED =
   'a device has changed keys that it may only read. The device undoes those changes, and keeps ' +
   'them in its conflict records';
@@ -19,20 +27,25 @@ export async function repeatExpiries(
   site: LocalSite,
   device: DeviceSession,
   { versions }: VersionBatch,
-  readOnly: readonly string[],
+  { grantedAt, readOnly }: NonNullable<SiteHeader['access']>,
 ): Promise<void> {
-  for (const { createdBy: by, key, namespace, parents } of versions.filter(isExpiry)) {
+  const expired = versions.filter(isExpiry).flatMap(({ key, namespace, parents }) => {
     const local = readOnly.includes(namespace) ? site.log.latest(namespace, key) : undefined;
-    if (local === undefined || !hasTtl(local)) continue;
+    if (local === undefined || !hasTtl(local)) return [];
     const { dot } = local.stamp;
-    if (siteNameOf(dot.site) !== device.site || !parents.some((each) => isSameDot(each, dot)))
-      continue;
-    const conditions = [{ namespace, key, revision: local.revision }];
+    const isOwn = siteNameOf(dot.site) === device.site;
+    const isCurrent = parents.some((each) => isSameDot(each, dot));
+    return isOwn && isCurrent ? { namespace, key, revision: local.revision } : [];
+  });
+  // This member may not have heard of a revocation yet.
+  const granted = { namespace: METADATA_NAMESPACE, key: device.grantsKey, revision: grantedAt };
+  for (let at = 0; at < expired.length; at += EXPIRIES_PER_COMMAND) {
+    const keys = expired.slice(at, at + EXPIRIES_PER_COMMAND);
     await site.propose({
       type: 'write',
-      by,
-      writes: [{ namespace, key, delete: true }],
-      conditions,
+      by: EXPIRY.by,
+      writes: keys.map(({ key, namespace }) => ({ namespace, key, delete: true })),
+      conditions: [...keys, granted],
     });
   }
 }

@@ -273,6 +273,38 @@ test("a device's key expires everywhere after its grant was narrowed", async () 
   }
 });
 
+/** A device that may only read is about to report that its keys have expired. */
+async function withExpiredKeys(count) {
+  const { hub, openTill, pass, world } = await openHub();
+  const till = await openTill();
+  for (let at = 0; at < count; at++) await till.keys().set(`session-${at}`, 1, { ttlMs: 5000 });
+  await pass();
+  await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
+  await pass();
+  const { machine, machineVersion, term } = till;
+  machine.tick({ index: 0, term, timeMs: world.clock.wallMs(), machineVersion, random: () => 0 });
+  return { hub, pass };
+}
+
+test("the hub deletes a former writer's expired keys in one command", async () => {
+  const { hub, pass } = await withExpiredKeys(50);
+  const propose = vi.spyOn(hub.proposer, 'propose');
+  await pass();
+  expect(propose.mock.calls.filter(([{ by }]) => by === 'expiry')).toHaveLength(1);
+  expect(hub.get('session-49')).toBeUndefined();
+});
+
+test('a revocation that overtakes the report of an expiry keeps the key', async () => {
+  const { hub, pass } = await withExpiredKeys(1);
+  const propose = hub.proposer.propose.bind(hub.proposer);
+  vi.spyOn(hub.proposer, 'propose').mockImplementation(async (command) => {
+    if (command.by === 'expiry') await hub.engine.devices.remove('till');
+    return propose(command);
+  });
+  await pass();
+  expect([await hub.engine.devices.list(), hub.get('session-0')]).toEqual([[], 1]);
+});
+
 test("compacting removes the name of a device's deleted key at once", async () => {
   const { hub, openTill, pass } = await openHub();
   const till = await openTill();
