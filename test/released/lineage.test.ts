@@ -49,6 +49,7 @@ test.each(Object.entries(OPENERS))(
       2,
       3,
     ]);
+    expect(hub.latest('session')).toMatchObject({ deleted: true, createdBy: 'expiry' });
     expect([...hub.machine.siteLog.knowledge.rangesIn('shop')]).toEqual(['shop/a']);
     expect(await hub.engine.devices.list()).toMatchObject([{ site: 'till', secrets: 1 }]);
     await world.close();

@@ -1,5 +1,5 @@
 // Writes devices-0.7.json: the commands and the snapshots of a hub and of a device, after a refused
-// write, a purged tombstone and an unfinished scan.
+// write, a purged tombstone, a repeated expiry and an unfinished scan.
 // Run it only while version 16 of the keys is not released.
 import { writeFileSync } from 'node:fs';
 import { msgpack } from 'coxswain';
@@ -53,6 +53,16 @@ await till.keys().delete('order');
 await world.clock.advance(30_000);
 await hub.proposer.propose({ type: 'compact', revision: hub.machine.revision });
 await world.clock.advance(40_000);
+await hub.engine.devices.add('former', { grants });
+const former = await open('former', ['hub']);
+await former.keys().set('session', 1, { ttlMs: 5000 });
+await world.clock.advance(3000);
+await hub.engine.devices.update('former', { grants: [{ may: 'read', namespaces: ['*'] }] });
+await world.clock.advance(3000);
+const { machine, machineVersion, term } = former;
+machine.tick({ index: 0, term, timeMs: world.clock.wallMs(), machineVersion, random: () => 0 });
+await world.clock.advance(3000);
+await hub.engine.devices.remove('former');
 await world.close();
 
 const text = JSON.stringify({ hub: hub.stored(), till: till.stored() }, null, 2);

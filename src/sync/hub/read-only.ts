@@ -8,6 +8,7 @@ import {
   inferDeletions,
   knownIn,
   knownInRanges,
+  lineageFieldFor,
   METADATA_NAMESPACE,
   type SiteHeader,
   type VersionBatch,
@@ -43,7 +44,8 @@ export async function repeatExpiries(
     const keys = expired.slice(at, at + EXPIRIES_PER_COMMAND);
     await site.propose({
       type: 'write',
-      by: EXPIRY.by,
+      ...EXPIRY,
+      ...lineageFieldFor(site.log),
       writes: keys.map(({ key, namespace }) => ({ namespace, key, delete: true })),
       conditions: [...keys, granted],
     });

@@ -93,7 +93,7 @@ export interface ScanPage extends Scan {
 }
 
 export const MAX_DEAD_KEYS = 1000;
-/** The most characters that a key or another name may have in a message. */
+/** The longest name in a message, in UTF-16 units. A key has at most 1,400 bytes. */
 export const MAX_NAME = 2048;
 
 /**

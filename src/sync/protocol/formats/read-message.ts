@@ -37,7 +37,6 @@ import type {
 import { MAX_DEAD_KEYS, MAX_NAME } from './messages.ts';
 import { wireTypeOf } from './wire-names.ts';
 
-/** In UTF-16 units. A key or a namespace has at most 1,400 bytes. */
 const MAX_NAMESPACES = 10_000;
 const MAX_SITES = 1000;
 const MAX_WRITERS = 100_000;

@@ -13,6 +13,10 @@ async function refusalsAt(site, namespace) {
   return records.sort();
 }
 
+function expireKeys(world, { machine, machineVersion, term }) {
+  machine.tick({ index: 0, term, timeMs: world.clock.wallMs(), machineVersion, random: () => 0 });
+}
+
 test('refused changes are undone and recorded, and the device stays complete', async () => {
   const { hub, openTill, pass, warnings } = await openHub();
   for (const key of ['coffee', 'tea']) await hub.keys('prices').set(key, 3);
@@ -86,8 +90,7 @@ test('a read-only key returns after a local write of it has expired offline', as
   till.engine.pause();
   await till.keys('prices').set('tea', 0, { ttlMs: 1000 });
   await pass();
-  const { machine, machineVersion, term } = till;
-  machine.tick({ index: 0, term, timeMs: world.clock.wallMs(), machineVersion, random: () => 0 });
+  expireKeys(world, till);
   expect(till.get('tea', 'prices')).toBeUndefined();
   till.engine.resume();
   await pass();
@@ -259,8 +262,7 @@ test("a device's key expires everywhere after its grant was narrowed", async () 
   await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
   await till.keys().set('order', 2, { ttlMs: 1 });
   await pass();
-  const { machine, machineVersion, term } = till;
-  machine.tick({ index: 0, term, timeMs: world.clock.wallMs(), machineVersion, random: () => 0 });
+  expireKeys(world, till);
   await pass();
   for (const site of [hub, till]) {
     expect([site.get('session'), site.get('order')]).toEqual([undefined, 1]);
@@ -273,6 +275,28 @@ test("a device's key expires everywhere after its grant was narrowed", async () 
   }
 });
 
+test.each([
+  ['old', 'new'],
+  [{ items: 1 }, { items: 2 }],
+])('an expiry that the hub repeats spares an unseen write: %j', async (first, second) => {
+  const { hub, openTill, pass, world } = await openHub();
+  await hub.engine.devices.add('other', { grants: GRANTS });
+  const other = await world.site('other', { namespaces: NAMESPACES, peers: ['hub'] });
+  const till = await openTill();
+  await till.keys().set('cart', first, { ttlMs: 5000 });
+  await pass();
+  await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
+  other.engine.pause();
+  await other.keys().set('cart', second);
+  await pass();
+  expireKeys(world, till);
+  await pass();
+  expect(hub.get('cart')).toBeUndefined();
+  other.engine.resume();
+  await pass();
+  for (const site of [hub, till, other]) expect(site.get('cart')).toEqual(second);
+});
+
 /** A device that may only read is about to report that its keys have expired. */
 async function withExpiredKeys(count) {
   const { hub, openTill, pass, world } = await openHub();
@@ -281,8 +305,7 @@ async function withExpiredKeys(count) {
   await pass();
   await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
   await pass();
-  const { machine, machineVersion, term } = till;
-  machine.tick({ index: 0, term, timeMs: world.clock.wallMs(), machineVersion, random: () => 0 });
+  expireKeys(world, till);
   return { hub, pass };
 }
 
