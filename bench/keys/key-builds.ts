@@ -9,6 +9,9 @@ import { comparisonPlan } from './key-plans.ts';
 import type { KeyResult, KeyRow } from './key-tables.ts';
 import { measureClusters } from './measure-cluster.ts';
 
+/** Each cluster runs the loads this often, because one window varies by a fifth. */
+const PASSES = 4;
+
 export async function keyBuilds(
   { options, progress }: BenchContext,
   keys: number,
@@ -20,9 +23,11 @@ export async function keyBuilds(
   });
   for (let round = 0; round < options.rounds; round++) {
     progress(`keys, round ${round + 1}: both builds`);
-    const plans = rotated(builds, round).map(
-      ({ nodeFlags, rows }) => [rows, ['coxswain', coxswainStarter(nodeFlags)]] as const,
-    );
+    const plans = rotated(builds, round).map(({ nodeFlags, rows }) => {
+      const loads = rows.slice(rows.findIndex(({ step }) => step.phase === 'warm'));
+      const repeats = Array.from({ length: options.smoke ? 0 : PASSES - 1 }, () => loads);
+      return [rows.concat(...repeats), ['coxswain', coxswainStarter(nodeFlags)]] as const;
+    });
     await measureClusters(plans, folder);
   }
   const rows = steps.flatMap(({ at, load, phase }, index) => {
@@ -49,7 +54,7 @@ export async function keyBuilds(
     ],
     rows,
     notes: [
-      'cpu: of all members for one call. Ratios are medians of the rounds',
+      'cpu: of all members for one call. Ratios are medians of all pairs of windows',
       'both builds share the host, so each reaches about half of its own rate',
     ],
   };
