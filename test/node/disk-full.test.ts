@@ -39,7 +39,7 @@ test('busy followers soon notice that another program has taken the room', async
   for (const id of 'abc') free.set(id, 1024 ** 4);
   await world.clock.advance(400);
   for (const id of 'bc') free.set(id, MIN_FREE_BYTES - 1);
-  await world.settled(leader.propose('unaware'));
+  await world.settled(leader.propose('x'.repeat(200_000)));
   await world.clock.advance(400);
   await expect(world.value(leader.propose('x'))).rejects.toMatchObject(refused);
 });

@@ -5,6 +5,7 @@
 import type { Logger, MemberId } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { RaftState } from '../../raft/index.ts';
+import { bytesOf } from '../../raft/internal.ts';
 import { type Disk, type DiskOptions, diskOf } from '../log/disk.ts';
 import { lowMajority } from '../peers/voter-faults.ts';
 import type { Proposals } from '../requests/proposals.ts';
@@ -22,8 +23,9 @@ export interface LowDiskParts {
 
 /** The least time between two looks at the free space, each of which starts a system call. */
 const LOOK_MS = 200;
-/** The time between two looks while the disk is roomy, and the log does not grow. */
-const IDLE_LOOK_MS = 2000;
+/** A roomy disk gets a look after this time, or once the log has grown by `QUIET_BYTES`. */
+const QUIET_LOOK_MS = 2000;
+const QUIET_BYTES = 128 * 1024;
 const ROOMY_BYTES = 1024 ** 3;
 /** A disk counts as low for this long after it last was: free space may hover at the limit. */
 const RECOVERY_MS = 10_000;
@@ -44,8 +46,10 @@ export class LowDisk {
 
   endTurn(): void {
     const { log, now } = this.#parts.state;
-    const pauseMs = log.last === this.#roomyAt ? IDLE_LOOK_MS : LOOK_MS;
-    if (now >= this.#lookedAtMs + pauseMs) this.#look();
+    if (now < this.#lookedAtMs + LOOK_MS) return;
+    const roomyAt = this.#roomyAt;
+    const isQuiet = roomyAt !== undefined && bytesOf(log, roomyAt + 1, log.last + 1) < QUIET_BYTES;
+    if (!isQuiet || now >= this.#lookedAtMs + QUIET_LOOK_MS) this.#look();
   }
 
   /**
