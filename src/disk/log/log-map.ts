@@ -69,7 +69,8 @@ export class LogMap<Place> {
     if (compactTo > last) {
       throw refused(`${compactTo} cannot be the base of a log that ends at ${last}`);
     }
-    const entry = entries[compactTo - from];
+    // V8 would look up a negative index as a named property, which is slow.
+    const entry = compactTo < from ? undefined : entries[compactTo - from];
     const term = entry?.term ?? (compactTo > start.index ? this.termAt(compactTo) : 0);
     const base = compactTo > start.index ? { index: compactTo, term } : start;
     const kept = this.#spans.find(({ from: first }, place) => {
