@@ -28,8 +28,8 @@ export async function search(workshop: Workshop, limits: SearchLimits): Promise<
     counts.set(name, (counts.get(name) ?? 0) + count);
   const started = performance.now();
   let [next, done, failures, shown] = [from, 0, 0, started];
-  // The budget includes the start of the servers.
-  const hasTime = () => performance.now() < budgetMs && !workshop.isInterrupted;
+  // On a busy host, the start of the servers alone would use up the budget.
+  const hasTime = () => performance.now() - started < budgetMs && !workshop.isInterrupted;
   const work = async () => {
     while (next < from + seeds && failures < maxFailures && hasTime()) {
       const seed = next++;
