@@ -54,7 +54,7 @@ export async function keyBuilds(
     ],
     rows,
     notes: [
-      'cpu: of all members for one call. Ratios are medians of all pairs of windows',
+      'cpu: of all members for one call. Ratios are medians of simultaneous windows',
       'both builds share the host, so each reaches about half of its own rate',
     ],
   };

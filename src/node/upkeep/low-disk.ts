@@ -23,7 +23,10 @@ export interface LowDiskParts {
 
 /** The least time between two looks at the free space, each of which starts a system call. */
 const LOOK_MS = 200;
-/** A roomy disk gets a look after this time, or once the log has grown by `QUIET_BYTES`. */
+/**
+ * A roomy disk gets a look after this time, or once the log has grown by `QUIET_BYTES`. A store
+ * answers with its previous measurement, so a change takes two looks to show.
+ */
 const QUIET_LOOK_MS = 2000;
 const QUIET_BYTES = 128 * 1024;
 const ROOMY_BYTES = 1024 ** 3;
