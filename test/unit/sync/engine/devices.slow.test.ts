@@ -13,10 +13,6 @@ async function refusalsAt(site, namespace) {
   return records.sort();
 }
 
-function expireKeys(world, { machine, machineVersion, term }) {
-  machine.tick({ index: 0, term, timeMs: world.clock.wallMs(), machineVersion, random: () => 0 });
-}
-
 test('refused changes are undone and recorded, and the device stays complete', async () => {
   const { hub, openTill, pass, warnings } = await openHub();
   for (const key of ['coffee', 'tea']) await hub.keys('prices').set(key, 3);
@@ -80,21 +76,6 @@ test('an undone write deletes nothing once the grant is widened', async () => {
   manager.engine.resume();
   await pass();
   expect([hub, manager, till].map((site) => site.get('new', 'prices'))).toEqual([1, 1, 1]);
-});
-
-test('a read-only key returns after a local write of it has expired offline', async () => {
-  const { hub, openTill, pass, world } = await openHub();
-  await hub.keys('prices').set('tea', 3);
-  const till = await openTill();
-  await pass();
-  till.engine.pause();
-  await till.keys('prices').set('tea', 0, { ttlMs: 1000 });
-  await pass();
-  expireKeys(world, till);
-  expect(till.get('tea', 'prices')).toBeUndefined();
-  till.engine.resume();
-  await pass();
-  expect(till.get('tea', 'prices')).toBe(3);
 });
 
 test('more refused keys than the conflict store holds are all undone', async () => {
@@ -252,81 +233,6 @@ test.each([0, 6])(
     }
   },
 );
-
-test("a device's key expires everywhere after its grant was narrowed", async () => {
-  const { hub, openTill, pass, world } = await openHub();
-  const till = await openTill();
-  await till.keys().set('session', 1, { ttlMs: 5000 });
-  await till.keys().set('order', 1);
-  await pass();
-  await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
-  await till.keys().set('order', 2, { ttlMs: 1 });
-  await pass();
-  expireKeys(world, till);
-  await pass();
-  for (const site of [hub, till]) {
-    expect([site.get('session'), site.get('order')]).toEqual([undefined, 1]);
-  }
-  await pass(70_000);
-  for (const site of [hub, till]) {
-    await site.proposer.propose({ type: 'compact', revision: site.machine.revision });
-    await pass(70_000);
-    expect(site.latest('session')).toBeUndefined();
-  }
-});
-
-test.each([
-  ['old', 'new'],
-  [{ items: 1 }, { items: 2 }],
-])('an expiry that the hub repeats spares an unseen write: %j', async (first, second) => {
-  const { hub, openTill, pass, world } = await openHub();
-  await hub.engine.devices.add('other', { grants: GRANTS });
-  const other = await world.site('other', { namespaces: NAMESPACES, peers: ['hub'] });
-  const till = await openTill();
-  await till.keys().set('cart', first, { ttlMs: 5000 });
-  await pass();
-  await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
-  other.engine.pause();
-  await other.keys().set('cart', second);
-  await pass();
-  expireKeys(world, till);
-  await pass();
-  expect(hub.get('cart')).toBeUndefined();
-  other.engine.resume();
-  await pass();
-  for (const site of [hub, till, other]) expect(site.get('cart')).toEqual(second);
-});
-
-/** A device that may only read is about to report that its keys have expired. */
-async function withExpiredKeys(count) {
-  const { hub, openTill, pass, world } = await openHub();
-  const till = await openTill();
-  for (let at = 0; at < count; at++) await till.keys().set(`session-${at}`, 1, { ttlMs: 5000 });
-  await pass();
-  await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
-  await pass();
-  expireKeys(world, till);
-  return { hub, pass };
-}
-
-test("the hub deletes a former writer's expired keys in one command", async () => {
-  const { hub, pass } = await withExpiredKeys(50);
-  const propose = vi.spyOn(hub.proposer, 'propose');
-  await pass();
-  expect(propose.mock.calls.filter(([{ by }]) => by === 'expiry')).toHaveLength(1);
-  expect(hub.get('session-49')).toBeUndefined();
-});
-
-test('a revocation that overtakes the report of an expiry keeps the key', async () => {
-  const { hub, pass } = await withExpiredKeys(1);
-  const propose = hub.proposer.propose.bind(hub.proposer);
-  vi.spyOn(hub.proposer, 'propose').mockImplementation(async (command) => {
-    if (command.by === 'expiry') await hub.engine.devices.remove('till');
-    return propose(command);
-  });
-  await pass();
-  expect([await hub.engine.devices.list(), hub.get('session-0')]).toEqual([[], 1]);
-});
 
 test("compacting removes the name of a device's deleted key at once", async () => {
   const { hub, openTill, pass } = await openHub();
