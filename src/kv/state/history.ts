@@ -54,6 +54,18 @@ export class Histories {
     if (highest !== NO_KEY) yield new KeyHistory(rows, highest);
   }
 
+  /** See `SiteLog.mentioning`. */
+  *mentioningFrom(site: SiteId, from: string): Generator<KeyHistory, void, undefined> {
+    const rows = this.#rows;
+    const mentions = contextFilter(site, 0);
+    let skipped = 0;
+    for (const id of rows.idsFrom(from)) {
+      if (skipped++ < MAX_SKIPPED && !mentions(rows.latest(id))) continue;
+      skipped = 0;
+      yield new KeyHistory(rows, id);
+    }
+  }
+
   /** The keys that know a write of `site` after `revision`. It decodes hardly any other key. */
   knowingAfter(site: SiteId, revision: number): readonly KeyHistory[] {
     const rows = this.#rows;

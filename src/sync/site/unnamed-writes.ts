@@ -9,14 +9,13 @@ import type { LocalSite } from './local-site.ts';
 /** After a restart, the leader raises the version of the machine within a few entries. */
 const MAX_ATTEMPTS = 10;
 const RETRY_MS = 100;
-/** The maximum number of keys to read before yielding to other work. */
+/** The maximum number of keys to decode before yielding to other work. */
 const SLICE_KEYS = 4096;
 const MAX_WRITES = 512;
 const REASON = 'written again under the name of the site';
 
 /** Rejects with ERR_INVALID_OPTION before machine version 3. */
 export async function nameEarlierWrites(site: LocalSite, signal: AbortSignal): Promise<void> {
-  if (site.log.mentions?.(DEFAULT_SITE) === false) return;
   // No peer has a version from this site yet, so later versions can drop the default site, too.
   const isUnsent = site.log.cluster === undefined;
   const isOld = (each: Version) => isUnnamed(each) || (isUnsent && DEFAULT_SITE in each.stamp.ctx);
@@ -38,14 +37,16 @@ function isUnnamed({ stamp }: Version): boolean {
   return stamp.dot.site === DEFAULT_SITE;
 }
 
-/** Yields the latest versions that match `isWanted`, in groups. */
+/** Yields the latest versions that name the default site and match `isWanted`, in groups. */
 async function* findKeys(
   site: LocalSite,
   isWanted: (version: Version) => boolean,
 ): AsyncGenerator<readonly Version[], void, undefined> {
   for (const namespace of site.metadata.namespaces) {
     for (let afterKey: string | undefined = ''; afterKey !== undefined; ) {
-      const versions: Iterable<Version> = site.log.behind(namespace, afterKey);
+      const versions: Iterable<Version> =
+        site.log.mentioning?.(DEFAULT_SITE, namespace, afterKey) ??
+        site.log.behind(namespace, afterKey);
       const found: Version[] = [];
       let count = 0;
       afterKey = undefined;
