@@ -42,17 +42,17 @@ async function* findKeys(
   site: LocalSite,
   isWanted: (version: Version) => boolean,
 ): AsyncGenerator<readonly Version[], void, undefined> {
+  let count = 0;
   for (const namespace of site.metadata.namespaces) {
     for (let afterKey: string | undefined = ''; afterKey !== undefined; ) {
       const versions: Iterable<Version> =
         site.log.mentioning?.(DEFAULT_SITE, namespace, afterKey) ??
         site.log.behind(namespace, afterKey);
       const found: Version[] = [];
-      let count = 0;
       afterKey = undefined;
       for (const version of versions) {
         if (isWanted(version)) found.push(version);
-        if (++count < SLICE_KEYS && found.length < MAX_WRITES) continue;
+        if (++count % SLICE_KEYS !== 0 && found.length < MAX_WRITES) continue;
         afterKey = version.key;
         break;
       }

@@ -9,12 +9,12 @@ const KEYS = 100_000;
 test('the search yields to other work, and finds an unnamed key in its last slice', async () => {
   const world = new SyncWorld();
   const machine = await KvMachine.create();
-  const eu = await world.unstarted('eu', { machine, peers: [] });
+  const eu = await world.unstarted('eu', { machine, namespaces: ['a', 'shop'], peers: [] });
   await eu.keys().set('last', 1);
   await changeSettings(eu.proposer, { site: 'eu@1' });
   for (let from = 0; from < KEYS; from += 100) {
     const writes = Array.from({ length: 100 }, (_, at) => ({
-      namespace: 'shop',
+      namespace: from < KEYS / 2 ? 'a' : 'shop',
       key: `k${from + at}`,
       content: Buffer.from('1'),
     }));
