@@ -291,10 +291,13 @@ export class PeerLink {
   status(): SyncPeerStatus {
     const status = this.quickStatus();
     const { clockOffsetMs, held, lastSyncedAt } = this.keeper.status;
-    const unsent = this.pushes && {
-      unsent: status.state === 'current' ? 0 : this.unsent.count(),
-    };
+    const unsent = this.pushes && { unsent: this.countUnsent(status.state) };
     return { ...status, clockOffsetMs, held, lastSyncedAt, ...unsent };
+  }
+
+  /** `unsent` also counts the versions that the peer does not need, because it has later ones. */
+  countUnsent(state: SyncPeerState = this.#state()): number {
+    return state === 'current' ? 0 : this.unsent.count();
   }
 
   /** Without the fields that are stored or counted. It is taken after every exchange. */
