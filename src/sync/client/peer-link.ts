@@ -112,7 +112,8 @@ export class PeerLink {
       },
     };
     const connection = new SiteConnection({ carrier, clock, site, addresses, failureDetector });
-    this.#client = new SyncClient(parts, peer, connection, this.#limiter);
+    const clientParts = { ...parts, unsent: this.unsent };
+    this.#client = new SyncClient(clientParts, peer, connection, this.#limiter);
     const onChange = () => {
       parts.onChange(this);
       this.#followPeer();
@@ -291,13 +292,10 @@ export class PeerLink {
   status(): SyncPeerStatus {
     const status = this.quickStatus();
     const { clockOffsetMs, held, lastSyncedAt } = this.keeper.status;
-    const unsent = this.pushes && { unsent: this.countUnsent(status.state) };
+    const unsent = this.pushes && {
+      unsent: status.state === 'current' ? 0 : this.unsent.count(),
+    };
     return { ...status, clockOffsetMs, held, lastSyncedAt, ...unsent };
-  }
-
-  /** `unsent` also counts the versions that the peer does not need, because it has later ones. */
-  countUnsent(state: SyncPeerState = this.#state()): number {
-    return state === 'current' ? 0 : this.unsent.count();
   }
 
   /** Without the fields that are stored or counted. It is taken after every exchange. */

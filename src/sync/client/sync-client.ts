@@ -22,12 +22,14 @@ import {
   isEmptyBatch,
   isSameCheckpoint,
   type RequestBody,
+  type SiteHeader,
   type SyncResponse,
   unplacedIn,
   type VersionBatch,
   withBatchHeads,
 } from '../protocol/index.ts';
 import type { LocalSite } from '../site/local-site.ts';
+import type { UnsentChanges } from '../status/unsent-changes.ts';
 import type { BandwidthLimiter } from './bandwidth-limiter.ts';
 
 export interface ExchangeResult {
@@ -61,6 +63,7 @@ export class SyncClient {
   readonly #site: LocalSite;
   readonly #applier: BatchApplier;
   readonly #codec: MessageCodec;
+  readonly #unsent: UnsentChanges;
   readonly #peer: PeerSession;
   readonly #connection: SiteConnection;
   readonly #limiter: BandwidthLimiter | undefined;
@@ -68,9 +71,11 @@ export class SyncClient {
   readonly #pushes = new RequestTuning(MIN_BATCH_BYTES);
   readonly #watches = new RequestTuning(MIN_BATCH_BYTES);
   #idle = 0;
+  /** The last push that the peer may have applied said that more would follow. */
+  #hasAnnouncedMore = false;
 
   constructor(
-    parts: { site: LocalSite; applier: BatchApplier; codec: MessageCodec },
+    parts: { site: LocalSite; applier: BatchApplier; codec: MessageCodec; unsent: UnsentChanges },
     peer: PeerSession,
     connection: SiteConnection,
     limiter: BandwidthLimiter | undefined,
@@ -79,6 +84,7 @@ export class SyncClient {
     this.#site = parts.site;
     this.#applier = parts.applier;
     this.#codec = parts.codec;
+    this.#unsent = parts.unsent;
     this.#peer = peer;
     this.#connection = connection;
   }
@@ -160,17 +166,29 @@ export class SyncClient {
     const limits = within(this.#pushes, wanted);
     // A peer with an open long poll gets the same batch as the response to that poll.
     const batch = peer.waiting > 0 ? undefined : collectBatch(this.#site.metadata, header, limits);
-    if (batch === undefined || !isWorthPushing(batch)) {
+    if (batch === undefined || !this.#isWorthPushing(batch, header)) {
       peer.checked = this.#site.log.revision;
       return DONE;
     }
     const marked = await this.#site.marker.mark(withBatchHeads(this.#site.log, batch, header));
     const push = () => ({ type: 'push', batch: marked, to: header.runId }) as const;
+    this.#hasAnnouncedMore ||= batch.isMore;
     const response = await this.#sendBatch(this.#pushes, push, limits.maxBytes, 0, signal);
     if (!(await this.#completeHandshake(response))) return this.#repeat();
     if (!isSameCheckpoint(response.header.checkpoint, batch.next)) return this.#repeat();
+    this.#hasAnnouncedMore = batch.isMore;
     this.#recordProgress();
     return { isMore: batch.isMore, versions: batch.versions.length };
+  }
+
+  /**
+   * Even an empty batch is pushed if either site would otherwise stay `syncing`: the peer because
+   * it expects more, or this site because of a change that the peer has in a later version.
+   */
+  #isWorthPushing(batch: VersionBatch, header: SiteHeader): boolean {
+    const skipped = batch.next.cursor.revision - (batch.after?.cursor.revision ?? 0);
+    if (!isEmptyBatch(batch) || skipped > MAX_REREAD) return true;
+    return this.#hasAnnouncedMore || this.#unsent.areAnyFor(header);
   }
 
   /**
@@ -280,11 +298,6 @@ export class SyncClient {
 
 function within({ size }: RequestTuning, { maxBytes, maxKeys }: BatchLimits): BatchLimits {
   return { maxKeys, maxBytes: size.limit(maxBytes) };
-}
-
-function isWorthPushing(batch: VersionBatch): boolean {
-  const { after, next } = batch;
-  return !isEmptyBatch(batch) || next.cursor.revision - (after?.cursor.revision ?? 0) > MAX_REREAD;
 }
 
 /** The peer claims to have more, but its batch does not advance the checkpoint. */

@@ -19,7 +19,6 @@ import { knowledgeFor, knownIn, knownInRanges } from './site-knowledge.ts';
 
 /** Release 0.6 refuses a longer vector. */
 const OLD_MAX_SITES = 1000;
-const SHORT_BATCH: BatchLimits = { maxKeys: 1, maxBytes: 1 };
 const LONG_BATCH: BatchLimits = { maxKeys: MAX_REVISIONS, maxBytes: Number.POSITIVE_INFINITY };
 
 /**
@@ -165,19 +164,12 @@ export function isEmptyBatch({ isMore, next, page, versions }: VersionBatch): bo
 /** True if there is anything to send to the peer that sent this header. */
 export function hasChanges(metadata: SyncMetadata, header: SiteHeader): boolean {
   if (header.checkpoint?.scan !== undefined) return metadata.sharedWith(header).length > 0;
-  const first = collectBatch(metadata, header, SHORT_BATCH);
-  // A longer batch has only the latest version of each key, so it may be empty.
-  const [version] = first.versions;
-  const isUnclear = version !== undefined && !needsLatestOf(version, metadata, header);
+  const first = collectBatch(metadata, header, { maxKeys: 1, maxBytes: 1 });
+  // A longer batch leaves out a settled version if the peer has its successor, so it may be empty.
+  const mayDropOut = ({ key, namespace, revision, settled }: Version) =>
+    settled === true && metadata.log.latest(namespace, key)?.revision !== revision;
+  const isUnclear = first.versions.length > 0 && first.versions.every(mayDropOut);
   return !isEmptyBatch(isUnclear ? collectBatch(metadata, header, LONG_BATCH) : first);
-}
-
-/** For a version that the peer lacks: true if the peer lacks the key's latest version, too. */
-function needsLatestOf(version: Version, metadata: SyncMetadata, header: SiteHeader): boolean {
-  const { key, namespace, revision } = version;
-  const latest = metadata.log.latest(namespace, key)?.revision ?? revision;
-  if (latest === revision) return true;
-  return new LogTail(metadata, header, latest - 1, SHORT_BATCH).versions.has(`${namespace}/${key}`);
 }
 
 export function cursorAt(log: SiteLog, revision: number): LogCursor {

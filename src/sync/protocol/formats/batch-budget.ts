@@ -39,7 +39,7 @@ export class BatchBudget {
 
   /**
    * Adds all of these versions, or none if they would exceed a limit. An empty batch accepts any
-   * versions. A full batch accepts an empty list, so that it announces no more than there is.
+   * versions.
    */
   tryAdd(versions: readonly Version[]): boolean {
     const { maxBytes, maxKeys } = this.#limits;
@@ -52,7 +52,7 @@ export class BatchBudget {
     }
     const isTooLong = messageBytes > MAX_MESSAGE_BYTES && maxBytes !== Number.POSITIVE_INFINITY;
     const isOver = keys > Math.min(maxKeys, MAX_BATCH_VERSIONS) || bytes > maxBytes || isTooLong;
-    if (isOver && !this.isEmpty && versions.length > 0) return false;
+    if (isOver && !this.isEmpty) return false;
     this.#keys = keys;
     this.#bytes = bytes;
     this.#messageBytes = messageBytes;
