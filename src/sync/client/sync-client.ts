@@ -49,6 +49,8 @@ export interface Traffic {
 const MIN_BATCH_BYTES = 1024;
 /** The maximum number of consecutive responses without progress. */
 const MAX_IDLE = 8;
+/** A batch is offered to at most this many members behind one address. */
+const MAX_MEMBERS = 32;
 /** Each exchange reads the log from the peer's cursor on, even if the peer needs none of it. */
 const MAX_REREAD = 256;
 
@@ -170,15 +172,37 @@ export class SyncClient {
       peer.checked = this.#site.log.revision;
       return DONE;
     }
-    const marked = await this.#site.marker.mark(withBatchHeads(this.#site.log, batch, header));
-    const push = () => ({ type: 'push', batch: marked, to: header.runId }) as const;
     this.#hasAnnouncedMore ||= batch.isMore;
-    const response = await this.#sendBatch(this.#pushes, push, limits.maxBytes, 0, signal);
-    if (!(await this.#completeHandshake(response))) return this.#repeat();
-    if (!isSameCheckpoint(response.header.checkpoint, batch.next)) return this.#repeat();
+    if (!(await this.#deliver(batch, header, limits, signal))) return this.#repeat();
     this.#hasAnnouncedMore = batch.isMore;
     this.#recordProgress();
     return { isMore: batch.isMore, versions: batch.versions.length };
+  }
+
+  /**
+   * Returns true if the peer has applied the batch. Only the member that sent `header` accepts the
+   * batch. Behind a round-robin balancer, a batch for the member that answered last would always
+   * reach the next member. So the same batch is sent again, until some member answers twice.
+   */
+  async #deliver(
+    batch: VersionBatch,
+    header: SiteHeader,
+    { maxBytes }: BatchLimits,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { log, marker, runId } = this.#site;
+    const marked = await marker.mark(withBatchHeads(log, batch, header));
+    const push = () => ({ type: 'push', batch: marked, to: header.runId }) as const;
+    const answered = new Set([header.runId]);
+    while (runId === this.#site.runId && answered.size <= MAX_MEMBERS) {
+      const response = await this.#sendBatch(this.#pushes, push, maxBytes, 0, signal);
+      if (!(await this.#completeHandshake(response))) return false;
+      if (isSameCheckpoint(response.header.checkpoint, batch.next)) return true;
+      if (answered.has(response.header.runId)) return false;
+      answered.add(response.header.runId);
+      await this.#limiter?.wait(signal);
+    }
+    return false;
   }
 
   /**
