@@ -8,7 +8,7 @@ import { TcpWan } from '../support/sync/wans.ts';
 
 const { SEED } = process.env;
 const SEEDS = SEED === undefined ? [1, 2, 3, 4, 5, 6] : [Number(SEED)];
-const STEPS = 400;
+const STEPS = 600;
 
 async function play(storm: Storm): Promise<void> {
   const wrong = await storm.play(STEPS);
