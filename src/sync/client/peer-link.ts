@@ -95,7 +95,7 @@ export class PeerLink {
     const hasDelivered = (revision: number) => this.progress.hasDelivered('push', revision);
     const common = { site: parts.site, peer, members };
     this.receipts = new DeliveryReceipts({ ...common, hasDelivered });
-    this.unsent = new UnsentChanges(parts.site.metadata, peer);
+    this.unsent = new UnsentChanges(parts.site.metadata, parts.site.lineage, peer);
     this.progress = new LinkProgress(parts.site, peer, this.unsent);
     this.keeper = new PeerStatusKeeper(parts.site, this);
     this.#openConflicts = parts.openConflicts;

@@ -1,9 +1,11 @@
 // Counts the changes at this site that a peer has not confirmed. They are lost if this site is.
 //
 // A difference of revisions would not do: it includes the namespaces that are not replicated, and
-// the changes that came from the peer itself.
+// the changes that came from the peer itself. And after a restore, the revisions in a peer's header
+// may mean other writes, so that header confirms nothing until both sites agree on their lines.
 import type { Vector } from '../../versions/index.ts';
 import { covers } from '../../versions/internal.ts';
+import type { SiteLineage } from '../lineage/site-lineage.ts';
 import type { PeerSession } from '../peers/peer-session.ts';
 import { storedStatus } from '../peers/stored-status.ts';
 import {
@@ -32,17 +34,20 @@ interface RunningCount {
 
 export class UnsentChanges {
   readonly #metadata: SyncMetadata;
+  readonly #lineage: SiteLineage;
   readonly #peer: PeerSession;
   #running: RunningCount | undefined;
   #last: { readonly header: SiteHeader; readonly at: string; readonly areAny: boolean } | undefined;
 
-  constructor(metadata: SyncMetadata, peer: PeerSession) {
+  constructor(metadata: SyncMetadata, lineage: SiteLineage, peer: PeerSession) {
     this.#metadata = metadata;
+    this.#lineage = lineage;
     this.#peer = peer;
   }
 
   /** Every status and every wait asks, and an answer may take reading thousands of revisions. */
   areAnyFor(header: SiteHeader): boolean {
+    if (!this.#lineage.agreesWith(header)) return true;
     const { floor, revision } = this.#metadata.log;
     const at = `${namingOf(this.#metadata.log)} ${floor} ${revision}`;
     if (this.#last?.header !== header || this.#last.at !== at) {
@@ -54,10 +59,11 @@ export class UnsentChanges {
   /** A revision that has not been read, or is no longer stored, counts as a change. */
   count(): number {
     const { log } = this.#metadata;
-    const { header } = this.#peer;
+    const { header: latest } = this.#peer;
+    const header = latest && this.#lineage.agreesWith(latest) ? latest : undefined;
     const last = this.#running;
     const isValid = last !== undefined && last.header === header && last.site === log.site;
-    const running = isValid ? last : this.#begin();
+    const running = isValid ? last : this.#begin(header);
     this.#running = running;
     running.count += Math.max(0, log.floor - running.revision);
     running.revision = Math.max(log.floor, running.revision);
@@ -94,10 +100,10 @@ export class UnsentChanges {
     }
   }
 
-  /** Without a header in this process, only the stored records say what the peer had. */
-  #begin(): RunningCount {
+  /** Without a usable header, only the stored records say what the peer had. */
+  #begin(header: SiteHeader | undefined): RunningCount {
     const { log } = this.#metadata;
-    const { header, site: peer } = this.#peer;
+    const { site: peer } = this.#peer;
     const known = (header ?? this.#metadata.recordOf(peer).record)?.versionVector ?? {};
     // During a scan, the cursor says nothing about the keys that are still to be copied.
     const checkpoint = isWholeCopy(header?.checkpoint) ? header?.checkpoint : undefined;
