@@ -91,7 +91,7 @@ export class BatchApplier {
         if (isApplied) resumeReceiving(this.#site, peer);
         return isApplied;
       } catch (error) {
-        peer.hasMore = true;
+        peer.expectMore(true);
         throw isOverQuota(error) ? pauseReceiving(this.#site, peer, error) : error;
       } finally {
         peer.isApplying = false;
@@ -139,7 +139,8 @@ export class BatchApplier {
     const versionVector = { [log.site]: header.versionVector[log.site] ?? 0 };
     return peer.inTurn(async () => {
       const { checkpoint } = site.checkpointIn(peer);
-      if (checkpoint === undefined || peer.hasMore || !lineage.fallback.maySendTo(header)) return;
+      if (checkpoint === undefined || peer.moreUpTo !== undefined) return;
+      if (!lineage.fallback.maySendTo(header)) return;
       if (peer.device || !metadata.isSameSet(header.namespaces)) return;
       if (!lineage.fallback.takesVector(peer.site, versionVector, site.clock.now())) return;
       const batch = { after: checkpoint, next: checkpoint, versions: [], floor: 0, isMore: false };
@@ -307,7 +308,7 @@ export class BatchApplier {
         revision: site.checkpointIn(peer).revision,
         ...basis,
       };
-      peer.hasMore = batch.isMore;
+      peer.expectMore(batch.isMore);
       return true;
     }
     const key = keyOfPeer(peer.site);
@@ -331,7 +332,7 @@ export class BatchApplier {
     const result = await site.propose(isShort ? closeCommand(command, block, versions) : command);
     peer.unstored = { checkpoint: batch.next, revision: result.revision, ...basis };
     peer.committed = { record, revision: result.revision };
-    peer.hasMore = batch.isMore;
+    peer.expectMore(batch.isMore);
     for (const [planner, open] of planned.renewals) await planner.renew(open);
     return true;
   }

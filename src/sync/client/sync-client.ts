@@ -75,6 +75,8 @@ export class SyncClient {
   #idle = 0;
   /** The last push that the peer may have applied said that more would follow. */
   #hasAnnouncedMore = false;
+  /** The run id of the member that has sent the last response. */
+  #responder: number | undefined;
 
   constructor(
     parts: { site: LocalSite; applier: BatchApplier; codec: MessageCodec; unsent: UnsentChanges },
@@ -172,6 +174,8 @@ export class SyncClient {
       peer.checked = this.#site.log.revision;
       return DONE;
     }
+    // The header may be from a request, of a member that this site's requests never reach.
+    if (header.runId !== (this.#responder ?? header.runId)) return this.handshake(signal);
     this.#hasAnnouncedMore ||= batch.isMore;
     if (!(await this.#deliver(batch, header, limits, signal))) return this.#repeat();
     this.#hasAnnouncedMore = batch.isMore;
@@ -290,6 +294,7 @@ export class SyncClient {
         const message = `${address} belongs to the site ${name}, not to ${peer.site}`;
         throw new CoxswainError('ERR_PEER_REFUSED', message);
       }
+      this.#responder = response.header.runId;
       this.#site.recordHeader(peer, response.header);
       return response;
     };

@@ -46,8 +46,11 @@ export class PeerSession {
   acknowledged = 0;
   /** The peer lacks nothing up to this revision, although its checkpoint is not there yet. */
   checked = 0;
-  /** The last batch from the peer was not all that it had, or could not be applied. */
-  hasMore = false;
+  /**
+   * The peer's revision at the last batch, if that batch was not all that the peer had, or could
+   * not be applied. Another member of this site may apply the rest.
+   */
+  moreUpTo: number | undefined;
   /** A batch from the peer has arrived, and is not stored yet. */
   isApplying = false;
   /** The last batch exceeded a quota of this site, whose checkpoint was stored at `revision`. */
@@ -73,6 +76,10 @@ export class PeerSession {
   constructor(site: string, unshared: readonly string[] = []) {
     this.site = site;
     this.unshared = unshared;
+  }
+
+  expectMore(isExpected: boolean): void {
+    this.moreUpTo = isExpected ? (this.header?.revision ?? Number.POSITIVE_INFINITY) : undefined;
   }
 
   /** Runs `work` when earlier work for this peer has ended. */

@@ -87,12 +87,13 @@ export class LinkProgress {
   }
 
   hasReceivedAll(): boolean {
-    const { hasMore, header } = this.#peer;
+    const { header, moreUpTo } = this.#peer;
     if (this.hasMirror()) return true;
     if (!this.applied().isWhole || isCutOff(this.#site, this.#peer, 'pull')) return false;
     if (header !== undefined && !knowsHistoryOf(this.#site.log, header)) return false;
-    // Another member of this site may have applied the rest.
-    return !(hasMore || header?.hasNews) || this.hasAll('pull', header?.revision);
+    if (header?.hasNews) return this.hasAll('pull', header.revision);
+    // A restored peer has fewer revisions than it has announced.
+    return moreUpTo === undefined || this.hasAll('pull', Math.min(moreUpTo, header?.revision ?? 0));
   }
 
   applied(): { readonly revision: number; readonly isWhole: boolean } {

@@ -1,5 +1,5 @@
 // A peer of three members, each of which remembers its own exchanges.
-import { SyncEngine, VersionReceiver } from 'coxswain/sync';
+import { PushStrategy, SyncEngine, VersionReceiver } from 'coxswain/sync';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
@@ -10,6 +10,7 @@ async function openMembers(peers) {
   const world = new SyncWorld({ hasTerms: true });
   onTestFinished(async () => void (await world.close()));
   const eu = await world.site('eu', { peers });
+  const followers = [];
   for (const address of MEMBERS.slice(1)) {
     const proposer = { ...eu.proposer, whileLeader: async () => {} };
     const shared = { proposer, machine: eu.machine, clock: world.clock };
@@ -21,8 +22,9 @@ async function openMembers(peers) {
     });
     await world.value(engine.start());
     onTestFinished(() => world.value(engine.close()));
+    followers.push(engine);
   }
-  return { eu, world };
+  return { eu, followers, world };
 }
 
 test('a push arrives through a balancer that gives each request to the next member', async () => {
@@ -56,4 +58,44 @@ test('a site that asks a follower is current after both have decided a conflict'
     await world.clock.advance(3000);
     expect(us.status().state).toBe('current');
   }
+});
+
+test('a member is current once another member has applied the rest of a backlog', async () => {
+  const { eu, followers, world } = await openMembers([{ site: 'us' }]);
+  const carry = world.lines.carry.bind(world.lines);
+  const statesMeanwhile = new Set();
+  vi.spyOn(world.lines, 'carry').mockImplementation((from, request, signal) => {
+    const isInBacklog = eu.get('photo-0') !== undefined && eu.get('photo-3') === undefined;
+    if (isInBacklog) statesMeanwhile.add(followers[0].peers()[0].state);
+    return carry(from, { ...request, address: isInBacklog ? 'eu-3' : 'eu-2' }, signal);
+  });
+  const us = await world.site('us', { peers: ['eu'] });
+  await world.clock.advance(3000);
+  us.engine.pause();
+  for (let at = 0; at < 4; at++) await us.keys().set(`photo-${at}`, 'x'.repeat(600_000));
+  us.engine.resume();
+  await world.clock.advance(10_000);
+  // Receiving this write raises the revision of `us`, and causes no push.
+  await eu.keys().set('price', 1);
+  await world.clock.advance(60_000);
+  expect([...statesMeanwhile]).toEqual(['syncing']);
+  expect(followers[0].peers()).toMatchObject([{ state: 'current' }]);
+});
+
+test('a push to a follower travels once, although the leader sends requests too', async () => {
+  const pushingTo = (site, address) => [
+    { site, addresses: [address], strategies: [new PushStrategy()] },
+  ];
+  const { eu, world } = await openMembers(pushingTo('us', 'us'));
+  const us = await world.site('us', { peers: pushingTo('eu', 'eu-2') });
+  await world.clock.advance(3000);
+  const carry = vi.spyOn(world.lines, 'carry');
+  for (const value of [1, 2, 3]) {
+    await eu.keys().set('price', value);
+    await world.clock.advance(500);
+    await us.keys().set(`photo-${value}`, 'x'.repeat(20_000));
+    await world.clock.advance(500);
+  }
+  expect(eu.text()).toBe(us.text());
+  expect(carry.mock.calls.filter(([, { bytes }]) => bytes.length > 10_000)).toHaveLength(3);
 });
