@@ -112,7 +112,9 @@ export class SyncClient {
   async watch(above: number, signal: AbortSignal): Promise<void> {
     const handshake = (waitMs: number) => ({ type: 'handshake', above, waitMs }) as const;
     await this.#limiter?.wait(signal);
-    await this.#sendBatch(this.#watches, handshake, MIN_BATCH_BYTES, MAX_LONG_POLL_MS, signal);
+    await this.#completeHandshake(
+      await this.#sendBatch(this.#watches, handshake, MIN_BATCH_BYTES, MAX_LONG_POLL_MS, signal),
+    );
   }
 
   /**
@@ -158,8 +160,16 @@ export class SyncClient {
   }
 
   async push(wanted: BatchLimits, signal: AbortSignal): Promise<ExchangeResult> {
-    const peer = this.#peer;
     if (await this.#waitForNextPull(signal)) return MORE;
+    return this.#push(wanted, signal, { mayAskFirst: true });
+  }
+
+  async #push(
+    wanted: BatchLimits,
+    signal: AbortSignal,
+    { mayAskFirst }: { readonly mayAskFirst: boolean },
+  ): Promise<ExchangeResult> {
+    const peer = this.#peer;
     const lastHeader = peer.header;
     if (lastHeader === undefined || peer.owesCursorHistory || peer.wantsCursorHistory)
       return this.handshake(signal);
@@ -175,7 +185,11 @@ export class SyncClient {
       return DONE;
     }
     // The header may be from a request, of a member that this site's requests never reach.
-    if (header.runId !== (this.#responder ?? header.runId)) return this.handshake(signal);
+    if (mayAskFirst && this.#responder !== undefined && this.#responder !== header.runId) {
+      // As an exchange of its own, this handshake would end the backoff of a push that fails.
+      await this.handshake(signal);
+      return this.#push(wanted, signal, { mayAskFirst: false });
+    }
     this.#hasAnnouncedMore ||= batch.isMore;
     if (!(await this.#deliver(batch, header, limits, signal))) return this.#repeat();
     this.#hasAnnouncedMore = batch.isMore;

@@ -79,7 +79,7 @@ export class PeerSession {
   }
 
   expectMore(isExpected: boolean): void {
-    this.moreUpTo = isExpected ? (this.header?.revision ?? Number.POSITIVE_INFINITY) : undefined;
+    this.moreUpTo = isExpected ? this.header?.revision : undefined;
   }
 
   /** Runs `work` when earlier work for this peer has ended. */

@@ -90,10 +90,11 @@ export class LinkProgress {
     const { header, moreUpTo } = this.#peer;
     if (this.hasMirror()) return true;
     if (!this.applied().isWhole || isCutOff(this.#site, this.#peer, 'pull')) return false;
-    if (header !== undefined && !knowsHistoryOf(this.#site.log, header)) return false;
-    if (header?.hasNews) return this.hasAll('pull', header.revision);
+    if (header === undefined) return true;
+    if (!knowsHistoryOf(this.#site.log, header)) return false;
+    const awaited = header.hasNews ? header.revision : moreUpTo;
     // A restored peer has fewer revisions than it has announced.
-    return moreUpTo === undefined || this.hasAll('pull', Math.min(moreUpTo, header?.revision ?? 0));
+    return awaited === undefined || this.hasAll('pull', Math.min(awaited, header.revision));
   }
 
   applied(): { readonly revision: number; readonly isWhole: boolean } {

@@ -1,8 +1,8 @@
 // Counts the changes at this site that a peer has not confirmed. They are lost if this site is.
 //
 // A difference of revisions would not do: it includes the namespaces that are not replicated, and
-// the changes that came from the peer itself. And after a restore, the revisions in a peer's header
-// may mean other writes, so that header confirms nothing until both sites agree on their lines.
+// the changes that came from the peer itself. And a peer's header confirms nothing until this site
+// has placed the header's lines, because after a restore its revisions may mean other writes.
 import type { Vector } from '../../versions/index.ts';
 import { covers } from '../../versions/internal.ts';
 import type { SiteLineage } from '../lineage/site-lineage.ts';

@@ -1,4 +1,5 @@
 // A restored site reuses revisions, so the peer's checkpoint says nothing about its new writes.
+import { PullStrategy } from 'coxswain/sync';
 import { expect, onTestFinished, test } from 'vitest';
 import { seededRandom } from '../../../support/seed.ts';
 import { SyncWorld, TERM_MODES } from '../../../support/sync/sync-world.ts';
@@ -25,4 +26,22 @@ test.each(TERM_MODES)('a restored site counts its new write as unsent, $mode', a
   expect(eu.get('new')).toBe(1);
   expect(beforeArrival).not.toEqual([]);
   expect(beforeArrival.filter(({ state, unsent }) => state === 'current' || !unsent)).toEqual([]);
+});
+
+test("a site that only watches its peer's revision takes no restart for a restore", async () => {
+  const world = new SyncWorld({ hasTerms: true });
+  onTestFinished(async () => void (await world.close()));
+  const hourly = (site, options) => {
+    const strategies = [new PullStrategy({ pullIntervalMs: 3_600_000, ...options })];
+    return { peers: [{ site, addresses: [site], strategies }] };
+  };
+  const before = await world.site('eu', hourly('us'));
+  const us = await world.site('us', hourly('eu', { maxLag: 100 }));
+  await world.clock.advance(60_000);
+  await world.value(before.engine.close());
+  const eu = await world.site('eu', { ...hourly('us'), machine: before.machine });
+  await world.clock.advance(60_000);
+  await eu.keys('local').set('draft', 1);
+  await world.clock.advance(60_000);
+  expect(us.status().state).toBe('current');
 });

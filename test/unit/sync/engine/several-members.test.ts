@@ -1,4 +1,5 @@
 // A peer of three members, each of which remembers its own exchanges.
+import { CoxswainError } from 'coxswain';
 import { PushStrategy, SyncEngine, VersionReceiver } from 'coxswain/sync';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
@@ -82,13 +83,19 @@ test('a member is current once another member has applied the rest of a backlog'
   expect(followers[0].peers()).toMatchObject([{ state: 'current' }]);
 });
 
-test('a push to a follower travels once, although the leader sends requests too', async () => {
+/** Both sites only push, and `us` calls a follower. */
+async function openPushers() {
   const pushingTo = (site, address) => [
     { site, addresses: [address], strategies: [new PushStrategy()] },
   ];
   const { eu, world } = await openMembers(pushingTo('us', 'us'));
   const us = await world.site('us', { peers: pushingTo('eu', 'eu-2') });
   await world.clock.advance(3000);
+  return { eu, us, world };
+}
+
+test('a push to a follower travels once, although the leader sends requests too', async () => {
+  const { eu, us, world } = await openPushers();
   const carry = vi.spyOn(world.lines, 'carry');
   for (const value of [1, 2, 3]) {
     await eu.keys().set('price', value);
@@ -98,4 +105,21 @@ test('a push to a follower travels once, although the leader sends requests too'
   }
   expect(eu.text()).toBe(us.text());
   expect(carry.mock.calls.filter(([, { bytes }]) => bytes.length > 10_000)).toHaveLength(3);
+});
+
+test('a failing push to a follower backs off, although the leader sends requests too', async () => {
+  const { eu, us, world } = await openPushers();
+  let uploads = 0;
+  world.lines.onRequest = ({ bytes }) => {
+    if (bytes.length < 10_000) return bytes;
+    uploads++;
+    throw new CoxswainError('ERR_TRANSPORT', 'a proxy has reset the connection');
+  };
+  await us.keys().set('photo', 'x'.repeat(20_000));
+  for (let value = 0; value < 80; value++) {
+    await eu.keys().set('price', value);
+    await world.clock.advance(250);
+  }
+  expect(uploads).toBeLessThan(15);
+  expect(us.status().reason).toContain('a proxy has reset');
 });
