@@ -81,26 +81,25 @@ export class PeerLink {
 
   constructor(options: SyncPeer, parts: PeerLinkParts, device?: DeviceSession) {
     const { addresses = [], expiryMs = EXPIRY_MS, maxBytesPerSec: rate, site } = options;
-    this.peer = new PeerSession(site, options.unsharedNamespaces);
-    this.peer.device = device;
+    const peer = Object.assign(new PeerSession(site, options.unsharedNamespaces), { device });
+    this.peer = peer;
     this.expiryMs = expiryMs;
     this.#site = parts.site;
     this.#applier = parts.applier;
     const strategies = addresses.length === 0 ? [] : (options.strategies ?? parts.defaults());
     this.hasAddress = addresses.length > 0;
-    const { clock } = parts.site;
+    const { clock, lineage, metadata } = parts.site;
     this.#limiter = rate === undefined ? undefined : new BandwidthLimiter(clock, rate);
     const { carrier, members, random } = parts;
-    const { peer } = this;
     const hasDelivered = (revision: number) => this.progress.hasDelivered('push', revision);
     const common = { site: parts.site, peer, members };
     this.receipts = new DeliveryReceipts({ ...common, hasDelivered });
-    this.unsent = new UnsentChanges(parts.site.metadata, parts.site.lineage, peer);
+    this.unsent = new UnsentChanges(metadata, lineage, peer);
     this.progress = new LinkProgress(parts.site, peer, this.unsent);
     this.keeper = new PeerStatusKeeper(parts.site, this);
     this.#openConflicts = parts.openConflicts;
     this.pushes = strategies.some(({ direction }) => direction === 'push');
-    this.#held = new HeldWrites(parts.site.metadata, clock, () => this.#readOn());
+    this.#held = new HeldWrites(metadata, clock, () => this.#readOn());
     if (!this.pushes) peer.isMirrored = this.#mirrorCheck(this.#held);
     this.#ownTaken = this.progress.applied().revision;
     this.#failureDetector = new FailureDetector(clock, addresses);
