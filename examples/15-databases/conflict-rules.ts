@@ -1,4 +1,5 @@
 // Two sites change the same customer at once. Each rule makes something else of it.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type ConflictResolver, resolvers } from 'coxswain/conflicts';
 import type { JsonValue } from 'coxswain/versions';
 import type { Output } from '../01-memory-cluster/terminal/output.ts';
@@ -16,6 +17,8 @@ async function resolve(resolver: ConflictResolver<JsonValue>): Promise<string> {
   await using primary = await Site.open('primary', resolver);
   await using secondary = await Site.open('secondary', resolver);
   await primary.versions.createVersion('customer', ofPrimary);
+  // Each site has its own clock, so of two writes within a millisecond either may count as later.
+  await sleep(50);
   await secondary.versions.createVersion('customer', ofSecondary);
   const sent = [await primary.send('customer'), await secondary.send('customer')] as const;
   await Promise.all([sent[0](secondary), sent[1](primary)]);
