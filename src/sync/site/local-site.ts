@@ -258,8 +258,11 @@ export class LocalSite {
     }
     peer.clockOffsetMs = clockOffsetMs;
     peer.checked = 0;
-    if (checkpoint === undefined || isWholeCopy(checkpoint))
-      peer.acknowledged = revisionAfter(this.log, checkpoint) ?? 0;
+    if (checkpoint === undefined || isWholeCopy(checkpoint)) {
+      // After a restore, the peer's cursor may count revisions that now mean other writes.
+      const limit = this.lineage.fallback.recognises(header) ? Infinity : peer.acknowledged;
+      peer.acknowledged = Math.min(revisionAfter(this.log, checkpoint) ?? 0, limit);
+    }
     const gap = describeGap(this, peer);
     if (gap !== undefined && gap !== peer.gapWarning) this.logger.warn({ peer: peer.site }, gap);
     peer.gapWarning = gap;
