@@ -123,7 +123,7 @@ export class PeerLink {
     const watchers = strategies.flatMap(({ batch, direction, maxLag, maxRetries }) => {
       if (direction !== 'pull' || maxLag === undefined) return [];
       const exchange = async (_maxKeys: number, signal: AbortSignal) => {
-        const above = Math.min(Number.MAX_SAFE_INTEGER, this.progress.applied().revision + maxLag);
+        const above = Math.min(Number.MAX_SAFE_INTEGER, this.progress.pulledUpTo() + maxLag);
         await this.#client.watch(above, signal);
         return { isMore: false };
       };

@@ -111,6 +111,12 @@ export class SiteLineage {
     return unplacedIn(this.#log, header.lines).length === 0 && this.fallback.recognises(header);
   }
 
+  /** Like `agreesWith`, but only for the revisions of this site. */
+  agreesOnOwnWrites(header: SiteHeader): boolean {
+    const own = linesNamed(header.lines ?? {}, new Set([siteNameOf(this.#log.site)]));
+    return unplacedIn(this.#log, own).length === 0 && this.fallback.recognises(header);
+  }
+
   /**
    * Takes the lines in a peer's header. Returns false if the exchange must be repeated: because one
    * of the sites needs more of the other's history, or has yet to rename its dots.

@@ -146,6 +146,14 @@ export class LinkProgress {
       return { idleMs, revisions: Math.max(0, this.#site.log.revision - known) };
     }
     const there = peer.header?.revision ?? 0;
-    return { idleMs, revisions: Math.max(0, there - this.applied().revision) };
+    return { idleMs, revisions: Math.max(0, there - this.pulledUpTo()) };
+  }
+
+  /** How far this site has read the peer's log. 0 if the peer has lost that history since. */
+  pulledUpTo(): number {
+    const { header } = this.#peer;
+    const { cursor } = this.#site.checkpointIn(this.#peer).checkpoint ?? {};
+    if (cursor === undefined) return 0;
+    return !header || knowsHistoryOf(this.#site.log, header, cursor) ? cursor.revision : 0;
   }
 }

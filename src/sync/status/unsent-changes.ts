@@ -1,8 +1,8 @@
 // Counts the changes at this site that a peer has not confirmed. They are lost if this site is.
 //
 // A difference of revisions would not do: it includes the namespaces that are not replicated, and
-// the changes that came from the peer itself. And a peer's header confirms nothing until this site
-// has placed the header's lines, because after a restore its revisions may mean other writes.
+// the changes that came from the peer itself. And after a restore of this site, the revisions in a
+// peer's header may mean other writes, so that header confirms nothing.
 import type { Vector } from '../../versions/index.ts';
 import { covers } from '../../versions/internal.ts';
 import type { SiteLineage } from '../lineage/site-lineage.ts';
@@ -60,7 +60,7 @@ export class UnsentChanges {
   count(): number {
     const { log } = this.#metadata;
     const { header: latest } = this.#peer;
-    const header = latest && this.#lineage.agreesWith(latest) ? latest : undefined;
+    const header = latest && this.#lineage.agreesOnOwnWrites(latest) ? latest : undefined;
     const last = this.#running;
     const isValid = last !== undefined && last.header === header && last.site === log.site;
     const running = isValid ? last : this.#begin(header);

@@ -1,4 +1,5 @@
 // A restored site reuses revisions, so the peer's checkpoint says nothing about its new writes.
+import { PullStrategy, PushStrategy } from 'coxswain/sync';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { seededRandom } from '../../../support/seed.ts';
 import { SyncWorld, TERM_MODES } from '../../../support/sync/sync-world.ts';
@@ -52,4 +53,57 @@ describe.each(TERM_MODES)('a restored site, $mode', (mode) => {
     await world.clock.advance(180_000);
     expect(us.latest('shared')).toBeUndefined();
   });
+});
+
+/** `eu` calls `us` with this strategy, and pushes to `ap`. `us` calls nobody. */
+async function openCaller(strategy) {
+  const world = new SyncWorld({ hasTerms: true });
+  onTestFinished(async () => void (await world.close()));
+  const options = { peers: [{ site: 'eu' }], engine: { random: seededRandom() } };
+  let us = await world.site('us', options);
+  await world.site('ap', options);
+  const eu = await world.site('eu', {
+    peers: [
+      { site: 'us', addresses: ['us'], strategies: [strategy] },
+      { site: 'ap', addresses: ['ap'], strategies: [new PushStrategy()] },
+    ],
+  });
+  const restartUs = async (machine) => {
+    await world.value(us.engine.close());
+    us = await world.site('us', { ...options, machine });
+    return us;
+  };
+  return { world, eu, us, restartUs };
+}
+
+async function fill(world, site, prefix, count) {
+  for (let at = 0; at < count; at++) await site.keys().set(`${prefix}-${at}`, 1);
+  await world.clock.advance(60_000);
+}
+
+test('maxLag counts in the history that a restored peer has now', async () => {
+  const strategy = new PullStrategy({ pullIntervalMs: 3_600_000, maxLag: 10 });
+  const { eu, restartUs, us, world } = await openCaller(strategy);
+  await fill(world, us, 'shared', 20);
+  const image = await us.image();
+  await fill(world, us, 'lost', 100);
+  expect(eu.get('lost-80')).toBe(1);
+  await fill(world, await restartUs(image), 'new', 30);
+  expect(eu.get('new-15')).toBe(1);
+});
+
+test("a peer's restart does not make confirmed writes unsent again", async () => {
+  const { eu, restartUs, us, world } = await openCaller(new PushStrategy());
+  await fill(world, eu, 'confirmed', 50);
+  await (await restartUs(us.machine)).keys().set('own', 1);
+  const counts = new Set();
+  const { proposer } = eu;
+  const read = proposer.read;
+  // The engine reads while it takes the peer's new run.
+  proposer.read = (...args) => {
+    counts.add(eu.status('us').unsent);
+    return read(...args);
+  };
+  await fill(world, eu, 'new', 1);
+  expect([...counts]).toEqual([1]);
 });
