@@ -299,7 +299,7 @@ export class PeerLink {
 
   /** Without the fields that are stored or counted. It is taken after every exchange. */
   quickStatus(): SyncPeerStatus {
-    const { clockOffsetMs, device, lastContactMs, site } = this.peer;
+    const { clockOffsetMs, device, header, lastContactMs, site } = this.peer;
     const { clock } = this.#site;
     const { revision } = this.progress.applied();
     const { isComplete, ...copy } = this.progress.firstCopy();
@@ -322,7 +322,9 @@ export class PeerLink {
       deadLetters: this.#site.metadata.deadLetters.countFrom(site),
       openConflicts: this.#openConflicts().get(site) ?? 0,
       resolverMismatches: this.peer.resolverMismatches,
-      lag: { revisions: this.#awaitsNothing() ? 0 : this.progress.lagOf('pull').revisions },
+      lag: {
+        revisions: this.#awaitsNothing() ? 0 : Math.max(0, (header?.revision ?? 0) - revision),
+      },
       clockOffsetMs,
       heardAt: hasContact ? Math.round(clock.wallMs() - (clock.now() - lastContactMs)) : 0,
     };

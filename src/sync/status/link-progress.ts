@@ -136,7 +136,7 @@ export class LinkProgress {
     return shared.every((namespace) => checkpoint.namespaces.includes(namespace));
   }
 
-  /** The lag of the receiver in this direction. */
+  /** The lag of the receiver in this direction, which decides when a stream is due. */
   lagOf(direction: Direction): Lag {
     const peer = this.#peer;
     const idleMs = this.#site.clock.now() - peer.lastBatchMs;

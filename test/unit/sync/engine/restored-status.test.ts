@@ -92,6 +92,19 @@ test('maxLag counts in the history that a restored peer has now', async () => {
   expect(eu.get('new-15')).toBe(1);
 });
 
+test("a site that only pushes does not report a restored peer's whole log as its lag", async () => {
+  const { eu, restartUs, us, world } = await openCaller(new PushStrategy());
+  us.engine.removePeer('eu');
+  us.engine.addPeer({ site: 'eu', addresses: ['eu'] });
+  await fill(world, us, 'shared', 50);
+  const image = await us.image();
+  await fill(world, us, 'lost', 20);
+  const restored = await restartUs(image);
+  await fill(world, eu, 'new', 1);
+  expect(restored.text()).toBe(eu.text());
+  expect(eu.status('us').lag.revisions).toBeLessThan(10);
+});
+
 test("a peer's restart does not make confirmed writes unsent again", async () => {
   const { eu, restartUs, us, world } = await openCaller(new PushStrategy());
   await fill(world, eu, 'confirmed', 50);
