@@ -120,3 +120,21 @@ test("a peer's restart does not make confirmed writes unsent again", async () =>
   await fill(world, eu, 'new', 1);
   expect([...counts]).toEqual([1]);
 });
+
+test("a site that only watches its peer's revision takes no restart for a restore", async () => {
+  const world = new SyncWorld({ hasTerms: true });
+  onTestFinished(async () => void (await world.close()));
+  const hourly = (site, options) => {
+    const strategies = [new PullStrategy({ pullIntervalMs: 3_600_000, ...options })];
+    return { peers: [{ site, addresses: [site], strategies }] };
+  };
+  const before = await world.site('eu', hourly('us'));
+  const us = await world.site('us', hourly('eu', { maxLag: 100 }));
+  await world.clock.advance(60_000);
+  await world.value(before.engine.close());
+  const eu = await world.site('eu', { ...hourly('us'), machine: before.machine });
+  await world.clock.advance(60_000);
+  await eu.keys('local').set('draft', 1);
+  await world.clock.advance(60_000);
+  expect(us.status().state).toBe('current');
+});
