@@ -74,3 +74,30 @@ test('scrubbing does not take a segment that is removed meanwhile for damage', a
   };
   expect(await problemsIn(storage, 2, remove)).toEqual([]);
 });
+
+test('a damaged record fails only the reads that need one of its entries', async () => {
+  const folder = tempFolder();
+  const { storage } = await opened(folder, [write(1), write(2, 'victim'), write(3), write(4)]);
+  const read = async (from, until) =>
+    (await storage.log.read(from, until, Infinity)).map(({ index }) => index);
+  flipText(folder, 'victim');
+  expect(await read(1, 2)).toEqual([1]);
+  expect(await read(3, 5)).toEqual([3, 4]);
+  await expect(read(2, 5)).rejects.toMatchObject({ code: 'ERR_STORE_CORRUPT' });
+  await expect(read(1, 5)).rejects.toMatchObject({ code: 'ERR_STORE_CORRUPT' });
+});
+
+test('a read that skips damage never returns an entry that the damaged record had replaced', async () => {
+  const folder = tempFolder();
+  const writes = [
+    write(1),
+    write(2, 'replaced'),
+    { truncateFrom: 2, ...write(2, 'victim') },
+    write(3),
+  ];
+  const { storage } = await opened(folder, writes);
+  flipText(folder, 'victim');
+  await expect(storage.log.read(2, 4, Infinity)).rejects.toMatchObject({
+    code: 'ERR_STORE_CORRUPT',
+  });
+});
