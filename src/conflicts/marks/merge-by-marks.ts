@@ -109,7 +109,11 @@ class MarkMerge {
     }
     if (x && y && this.#comparer.isEqual(x.value, y.value)) {
       const kept = this.#ofEqual(x, y);
-      return kept === x ? winnerOver(x, y, this.#a) : winnerOver(y, x, this.#b);
+      const [dropped, side, other] = kept === x ? [y, this.#a, this.#b] : [x, this.#b, this.#a];
+      // The other side may have removed the kept write, which would now outlive the dropped one.
+      const isGuess = !mayShareHistory(x.mark, y.mark) && mayBeReissued(kept, other);
+      if (isGuess) this.guesses.add(path);
+      return winnerOver(kept, dropped, side);
     }
     const ofA = { side: this.#a, part: x, news: this.#newsFor(this.#b, x, base) };
     const ofB = { side: this.#b, part: y, news: this.#newsFor(this.#a, y, base) };
@@ -192,7 +196,7 @@ class MarkMerge {
     if (news === NEWS.known || part === undefined) return undefined;
     const ancestor = this.#ancestor;
     const isSure = news === NEWS.certain || (news === NEWS.perhaps && ancestor?.isExact === true);
-    if (!isSure || mayBeReissued(has, lacks)) this.guesses.add(path);
+    if (!isSure || mayBeReissued(part, lacks.side)) this.guesses.add(path);
     if (ancestor === undefined || base === undefined) return part;
     if (!isSure && !ancestor.mayRemove) return part;
     if (news !== NEWS.certain && this.#comparer.isEqual(part.value, base)) return undefined;
@@ -208,7 +212,8 @@ class MarkMerge {
     base: unknown,
     path: PartPath,
   ): MarkedPart | undefined {
-    const isReissued = mayBeReissued(first, second) || mayBeReissued(second, first);
+    const isReissued =
+      mayBeReissued(first.part, second.side) || mayBeReissued(second.part, first.side);
     if (isReissued) this.guesses.add(path);
     if (first.news >= NEWS.perhaps && second.news === NEWS.known) return first.part;
     const ancestor = this.#ancestor;
@@ -272,7 +277,7 @@ function mayShareHistory(x: FieldMark, y: FieldMark): boolean {
  * other side may have seen such a write under its old dot, and changed or removed the field.
  * A split reissues nothing: a branch and the epoch that it has left share only revision numbers.
  */
-function mayBeReissued({ part }: FieldSide, { side: { stamp } }: FieldSide): boolean {
+function mayBeReissued(part: MarkedPart | undefined, { stamp }: MarkedObject): boolean {
   if (part === undefined) return false;
   const seen = Object.entries(stamp.ctx);
   return marksIn(part).some(({ revision, site }) => {
