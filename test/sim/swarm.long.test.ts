@@ -22,6 +22,16 @@ test.each([9, 10, 21, 32, 37, 43, 54])(
   },
 );
 
+test.each([
+  ['short', 97700149, 'a backup is late after a clock fault'],
+  ['long', 138001117, 'a repair waits for commits'],
+  ['long', 138001491, 'a write that a majority needs is not erased'],
+])('the profile %s with seed %i records that %s', async (profile, seed, excuse) => {
+  const { history, violations } = await simulateSwarm(drawPlan(seed, profile));
+  expect(violations).toEqual([]);
+  expect(history.excuses).toContain(excuse);
+});
+
 test('a power cut can undo a move, and the next start sets the whole store aside', async () => {
   const names = ['segments/1.seg', 'snapshots/1.snapshot', 'vote'];
   const image = new Map(names.map((name) => [`${DATA}/${name}`, Buffer.from(name)]));

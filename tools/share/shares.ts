@@ -24,7 +24,7 @@ export const SECONDS: Readonly<Record<string, number>> = {
   'test/sim/releases.long.test.ts': 40,
   'test/sim/simulator.long.test.ts': 50,
   'test/sim/sites.long.test.ts': 25,
-  'test/sim/swarm.long.test.ts': 35,
+  'test/sim/swarm.long.test.ts': 55,
   'test/unit/inspector/data-tabs.long.test.ts': 25,
   'test/unit/inspector/editor.long.test.ts': 25,
 };

@@ -174,6 +174,8 @@ export class History {
   readonly rollbacks: Span[] = [];
   /** When a power cut has damaged the last write of a member. */
   readonly tornWrites: number[] = [];
+  /** The documented limits for which this run has waited longer, or has left out a fault. */
+  readonly excuses: Set<string> = new Set();
   readonly calls: Call[] = [];
   readonly additions: Addition[] = [];
   readonly turns: Turn[] = [];

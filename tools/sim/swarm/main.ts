@@ -80,11 +80,13 @@ async function search(
 ): Promise<number> {
   const startedMs = performance.now();
   const seedsByName = new Map<string, number[]>();
+  const excused = new Map<string, number>();
   let [runs, failures] = [0, 0];
   for (const seed of seeds) {
     runs++;
     const profile = chosen ?? profileOf(seed);
-    const { violations } = await simulateSwarm(drawPlan(seed, profile));
+    const { history, violations } = await simulateSwarm(drawPlan(seed, profile));
+    for (const excuse of history.excuses) excused.set(excuse, (excused.get(excuse) ?? 0) + 1);
     if (violations.length === 0) continue;
     failures++;
     for (const violation of violations) {
@@ -96,6 +98,7 @@ async function search(
   }
   console.log(`${runs} seeds in ${secondsSince(startedMs)} s: ${failures} failed`);
   for (const [name, failed] of [...seedsByName].sort()) console.log(`  ${name}: ${failed}`);
+  for (const [excuse, count] of excused) console.log(`  excused in ${count} seeds: ${excuse}`);
   return failures === 0 ? 0 : 1;
 }
 
