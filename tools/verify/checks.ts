@@ -22,6 +22,10 @@ export const CHECKS: Readonly<Record<string, Check>> = {
   },
   structure: { commands: ['tsx tools/tidy/main.ts', 'knip'] },
   released: { commands: ['tsx tools/verify/released-programs.ts'], readsDist: true },
+  declarations: {
+    commands: ['tsx --max-semi-space-size=64 tools/verify/declarations.ts'],
+    readsDist: true,
+  },
   signatures: {
     commands: ['tsx --max-semi-space-size=64 tools/signatures/main.ts --check'],
     readsDist: true,

@@ -49,6 +49,7 @@ export {
   linesNamed,
   raisedLines,
   runAt,
+  type SiteLine,
   withHeads,
   withoutEmptyRun,
   withRun,
