@@ -1,6 +1,6 @@
 // Writes devices-0.7.json: the commands and the snapshots of a hub and of a device, after a refused
 // write, a purged tombstone, a repeated expiry and an unfinished scan.
-// Run it only while version 16 of the keys is not released.
+// Version 16 of the keys is released, so run this only in a checkout of 4cfa235.
 import { writeFileSync } from 'node:fs';
 import { msgpack } from 'coxswain';
 import { PushStrategy } from 'coxswain/sync';

@@ -5,7 +5,16 @@ import { expect, test } from 'vitest';
 import { LAST_RELEASE, REPOSITORY } from '../../tools/upgrade/builds.ts';
 import { exportedApi } from './exported-api.ts';
 
-const RELEASES = ['5c687ee', '4f8cccd', 'd436425', '905ca93', '3696cf0', '5f560c5', '4bc354e'];
+const RELEASES = [
+  '5c687ee',
+  '4f8cccd',
+  'd436425',
+  '905ca93',
+  '3696cf0',
+  '5f560c5',
+  '4bc354e',
+  '4cfa235',
+];
 
 const namesOf = (release: string, list = 'names') =>
   readFileSync(new URL(`${release}-${list}.txt`, import.meta.url), 'utf8')
