@@ -1,6 +1,6 @@
 // What holders, voters and the leader remember about read leases. The rules are in read-leases.ts.
 
-/** @internal */
+/** How long a read lease may be, and what a late holder pays. */
 export interface ReadLeaseLimits {
   /**
    * This many of the longest leases fit into `electionMinMs`. A store remembers that timeout, so a

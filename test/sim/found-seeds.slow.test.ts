@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { drawPlan } from '../../tools/sim/sites/draw-plan.ts';
 import { simulateMerges } from '../../tools/sim/sites/simulate-merges.ts';
 
-test('a field that returns after a restore and two equal creations has a recorded guess', async () => {
+test('a field that returns after a restore and equal creations has a recorded guess', async () => {
   const { broken, events } = await simulateMerges(drawPlan(1798981667872, true));
   expect(broken).toBeUndefined();
   expect(events).toHaveProperty(['fields revived by a recorded guess, with a restore']);

@@ -10,6 +10,7 @@ export interface SiteLine {
   readonly runs: readonly Run[];
 }
 
+/** The line of each site id. */
 export type Lines = Readonly<Record<SiteId, SiteLine>>;
 
 /** The run that has written `revision`. */

@@ -87,7 +87,7 @@ test('a damaged record fails only the reads that need one of its entries', async
   await expect(read(1, 5)).rejects.toMatchObject({ code: 'ERR_STORE_CORRUPT' });
 });
 
-test('a read that skips damage never returns an entry that the damaged record had replaced', async () => {
+test('a read never returns an entry that a damaged record had replaced', async () => {
   const folder = tempFolder();
   const writes = [
     write(1),
