@@ -25,7 +25,9 @@ import { retryDelayMs } from '../lib/retry-delay.ts';
 import { ClientSession, rewind } from './client-session.ts';
 import { type ClusterLink, isMemberFault } from './cluster-link.ts';
 import { CongestionControl, FIRST_WAIT_MS } from './congestion-control.ts';
+import type { CopyListener } from './hedger.ts';
 import type { CallsEndpoint } from './options.ts';
+import { RefusalCount } from './refusal-count.ts';
 import { NO_GAP, type RemoteCall } from './remote-call.ts';
 
 const MAX_REQUESTS = 4;
@@ -188,7 +190,10 @@ export class CallBatcher {
       Math.max(1, Math.min(longestMs, Math.max(leftMs - MARGIN_MS, leftMs / 2))),
     );
     const { floor = 0, id: session = 0, proof } = this.session ?? {};
-    const { endpoint, replies } = this.#link.send({ waitMs, session, proof, floor, calls });
+    const { endpoint, replies } = this.#link.sendHedged(
+      { waitMs, session, proof, floor, calls },
+      this.#listenerFor(batch),
+    );
     this.#batches.add(batch);
     if (this.#cautiousRequests > 0) this.#cautiousRequests--;
     const ended = (hasFailed: boolean) => {
@@ -213,19 +218,48 @@ export class CallBatcher {
     return isPatient ? Math.max(...times) : Math.min(...times);
   }
 
-  /** Returns true if the member has failed. */
-  #answered(batch: readonly RemoteCall[], bodies: readonly Uint8Array[]): boolean {
-    let hasFailed = false;
-    this.#isLeaderless = false;
+  /** Takes the results from any copy of a request. Only the last copy can fail a command. */
+  #listenerFor(batch: readonly RemoteCall[]): CopyListener {
+    return {
+      answered: (bodies) => {
+        for (const [call, [kind, value]] of this.#unresolved(batch, bodies)) {
+          if (kind === DEFERRED) continue;
+          const error = errorIn(value);
+          call.copyFailed(error);
+          if (call.kind !== COMMAND && !isMemberFault(error)) call.failWith(error);
+        }
+        return batch.every(({ isSettled }) => isSettled);
+      },
+      failed: (error) => {
+        for (const call of batch) call.copyFailed(error);
+      },
+    };
+  }
+
+  /** Resolves the calls that have a result, and yields the others with their replies. */
+  *#unresolved(
+    batch: readonly RemoteCall[],
+    bodies: readonly Uint8Array[],
+  ): Iterable<readonly [RemoteCall, WireReply]> {
     let at = 0;
     for (const call of batch) {
       // If a fence has failed, the call behind it is refused, and sent again.
       at += call.gap.length;
-      const [kind, value] = replyIn(bodies[at++] as Uint8Array);
+      const reply = replyIn(bodies[at++] as Uint8Array);
+      const [kind, value] = reply;
       if (kind === RETURNED) {
         if (call.kind === COMMAND) this.#link.saw((value as readonly number[])[1] ?? 0);
         call.resolve(value);
-      } else if (kind === DEFERRED) {
+      } else yield [call, reply];
+    }
+  }
+
+  /** Returns true if the member has failed. */
+  #answered(batch: readonly RemoteCall[], bodies: readonly Uint8Array[]): boolean {
+    let hasFailed = false;
+    this.#isLeaderless = false;
+    for (const [call, [kind, value]] of this.#unresolved(batch, bodies)) {
+      if (kind === DEFERRED) {
         call.attempts--;
         this.#repeats.push(call);
       } else {
@@ -235,6 +269,8 @@ export class CallBatcher {
         if (isExpired && call.session === this.session) this.session = undefined;
         hasFailed ||= isMemberFault(error);
         this.#isLeaderless ||= error.code === 'ERR_NO_LEADER';
+        // More time would not have helped, and the next member may be one that hangs.
+        if (error.code === 'ERR_NO_LEADER') call.attempts = 1;
         if (isOutOfOrder(error)) {
           call.attempts--;
           this.#cautiousRequests = CAUTIOUS_REQUESTS;
@@ -246,12 +282,13 @@ export class CallBatcher {
     return hasFailed;
   }
 
-  /** The whole request has failed. A refusal is final once as many came as there are members. */
+  /** The whole request has failed. */
   #refused(batch: readonly RemoteCall[], error: CoxswainError): true {
     for (const call of batch) {
       call.attemptFailed(error);
+      call.refusals ??= new RefusalCount();
       const isTransient =
-        error.retryable || isMemberFault(error) || ++call.refusals < this.#link.size;
+        error.retryable || isMemberFault(error) || !call.refusals.add(error, this.#link);
       if (isTransient) this.#repeat(call);
       else call.failWith(error);
     }

@@ -39,6 +39,7 @@ import {
   checkConnectOptions,
 } from './options.ts';
 import { PollingFeed } from './polling-feed.ts';
+import { RefusalCount } from './refusal-count.ts';
 import { RemoteCall } from './remote-call.ts';
 import { RemoteQueries } from './remote-queries.ts';
 import { RemoteScan } from './remote-scan.ts';
@@ -259,13 +260,14 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A>, Watcha
     let failure: CoxswainError | undefined;
     const limits = { clock: this.#link.clock, closing: this.#ended.signal, cause: () => failure };
     return withWaitOptions('connect', options, limits, async (signal) => {
-      for (let failures = 1, refusals = 0; !signal.aborted; failures++) {
+      const refusals = new RefusalCount();
+      for (let failures = 1; !signal.aborted; failures++) {
         try {
           return await this.#link.greet();
         } catch (error) {
           failure = error as CoxswainError;
           const isTransient = failure.retryable || isMemberFault(failure);
-          if (!isTransient && ++refusals >= this.#link.size) throw failure;
+          if (!isTransient && refusals.add(failure, this.#link)) throw failure;
         }
         const delays = this.#link.retryDelays;
         await pause(
@@ -274,6 +276,8 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A>, Watcha
           signal,
         );
       }
+    }).catch((error: CoxswainError) => {
+      throw error.code === 'ERR_TIMEOUT' && failure?.code === 'ERR_ACCESS_DENIED' ? failure : error;
     });
   }
 

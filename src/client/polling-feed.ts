@@ -20,6 +20,7 @@ import { retryDelayMs } from '../lib/retry-delay.ts';
 import { errorIn, replyIn } from './call-batcher.ts';
 import { type ChangeWindow, ChangeWindows, idOf } from './change-windows.ts';
 import { type ClusterLink, isMemberFault, type LinkExchange } from './cluster-link.ts';
+import { RefusalCount } from './refusal-count.ts';
 
 export const POLL_MS = 4000;
 /** An idle client asks for the revision this often, because a new watch begins there. */
@@ -50,7 +51,7 @@ export class PollingFeed {
   #confirmDueMs = 0;
   #isScheduled = false;
   #failures = 0;
-  #refusals = 0;
+  readonly #refusals = new RefusalCount();
   #cancelPause: Cancel | undefined;
   #cancelHeartbeat: Cancel;
 
@@ -194,7 +195,7 @@ export class PollingFeed {
     // A claim whose token has lost its rights waits until its lease ends.
     if (isRefused) return this.#pause();
     this.#failures = 0;
-    this.#refusals = 0;
+    this.#refusals.reset();
     this.#schedule();
   }
 
@@ -203,7 +204,7 @@ export class PollingFeed {
     this.#latest = undefined;
     const isTransient =
       (error.retryable && error.code !== 'ERR_QUEUE_FULL') || isMemberFault(error);
-    if (!isTransient && ++this.#refusals >= this.#link.size) {
+    if (!isTransient && this.#refusals.add(error, this.#link)) {
       for (const window of poll.windows.keys()) this.#fail(window, error);
     }
     this.#pause();

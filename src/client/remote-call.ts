@@ -5,6 +5,7 @@ import { CoxswainError, type ErrorCode } from '../errors.ts';
 import { whenAborted } from '../host/index.ts';
 import { COMMAND } from '../http/protocol/index.ts';
 import type { ClientSession } from './client-session.ts';
+import type { RefusalCount } from './refusal-count.ts';
 
 export const NO_GAP: readonly number[] = [];
 const EARLIER = '; before that, a member answered: ';
@@ -22,8 +23,8 @@ export class RemoteCall {
   /** The sequence numbers whose fences go before it in this attempt. */
   gap: readonly number[] = NO_GAP;
   attempts = 0;
-  /** The members that have refused the whole request, for example its token: a count. */
-  refusals = 0;
+  /** The refusals of the whole request, for example of its token. */
+  refusals: RefusalCount | undefined;
   /** True if the command has the id of a lease, which means nothing in another cluster. */
   namesLease = false;
   isSent = false;
@@ -68,6 +69,11 @@ export class RemoteCall {
   /** Notes why an attempt has failed. */
   attemptFailed(error: CoxswainError): void {
     this.isSent = false;
+    this.copyFailed(error);
+  }
+
+  /** Notes why one copy of a request has failed, while another may be under way. */
+  copyFailed(error: CoxswainError): void {
     this.mayBeApplied ||= error.outcome !== 'not-applied';
     this.noteFailure(error);
   }
@@ -96,7 +102,8 @@ export class RemoteCall {
   giveUp(): void {
     const { failure } = this;
     const isUnknown = this.kind === COMMAND && (this.mayBeApplied || this.isSent);
-    if (failure?.code === 'ERR_NO_LEADER' && !isUnknown) return this.failWith(failure);
+    const isTelling = failure?.code === 'ERR_NO_LEADER' || failure?.code === 'ERR_ACCESS_DENIED';
+    if (isTelling && !isUnknown) return this.failWith(failure);
     const why = failure === undefined ? '' : `; the last attempt: ${failure.message}`;
     this.fail('ERR_TIMEOUT', `no result in time${why}`, true, failure);
   }

@@ -17,6 +17,9 @@ export const MAX_RESPONSE_BYTES: number = 1024 * 1024 * 1024;
 /** An idle client asks for the revision every few seconds, which keeps one connection open. */
 const IDLE_MS = 10_000;
 
+/** The cause of the error for a request whose member has sent nothing for too long. */
+export class MemberSilence extends Error {}
+
 export interface ConnectionOwner {
   /** The connection can take the next request. */
   idle(connection: UpgradedConnection): void;
@@ -28,6 +31,7 @@ export interface ConnectionOwner {
 interface PendingResponse {
   readonly resolve: (body: Uint8Array) => void;
   readonly reject: (error: Error) => void;
+  isArriving: boolean;
 }
 
 export class UpgradedConnection {
@@ -53,12 +57,13 @@ export class UpgradedConnection {
     if (socket.timeout !== silentMs) socket.setTimeout(silentMs);
     socket.ref();
     const body = new Promise<Uint8Array>((resolve, reject) => {
-      this.#pending = { resolve, reject };
+      this.#pending = { resolve, reject, isArriving: false };
     });
     const pending = this.#pending;
     sendMessage(socket, REQUEST, bytes);
     // After the response, the connection may carry another caller's request.
-    return { body, abort: () => void (this.#pending === pending && this.close()) };
+    const abort = () => void (this.#pending === pending && this.close());
+    return { body, abort, isStuck: () => pending?.isArriving === false };
   }
 
   close(cause?: Error): void {
@@ -69,6 +74,7 @@ export class UpgradedConnection {
   }
 
   #receive(bytes: Uint8Array): void {
+    if (this.#pending !== undefined) this.#pending.isArriving = true;
     try {
       this.#reader.push(plainView(bytes), this.#take);
     } catch (error) {
@@ -97,6 +103,6 @@ export class UpgradedConnection {
   #timedOut(): void {
     const { timeout } = this.#socket;
     if (this.#pending === undefined && timeout !== IDLE_MS) this.#socket.setTimeout(IDLE_MS);
-    else this.close(new Error(`it was silent for ${timeout} ms`));
+    else this.close(new MemberSilence(`it was silent for ${timeout} ms`));
   }
 }

@@ -17,7 +17,6 @@ import type { Authenticator } from './access/authenticator.ts';
 import type { AccessToken } from './access/tokens.ts';
 import { parseHttpUrl } from './common/index.ts';
 import type { ScanChannel } from './protocol/index.ts';
-import type { ServedReaders } from './readers/reader-table.ts';
 import type { ServedMachines } from './served-machines.ts';
 
 /** The methods of a `RaftNode` that the handler calls. */
@@ -90,8 +89,12 @@ export interface ApiHandlerOptions {
   readonly clock?: Clock | undefined;
   /** @internal */
   readonly authenticator?: Authenticator | undefined;
-  /** @internal */
-  readonly readers?: ServedReaders | undefined;
+  /**
+   * A `ServedReaders`, which a library that spreads these options could not name.
+   *
+   * @internal
+   */
+  readonly readers?: object | undefined;
   /** @internal */
   readonly lineage?: Lineage | undefined;
   /** @internal */
@@ -100,6 +103,12 @@ export interface ApiHandlerOptions {
   readonly scans?: ScanChannel | undefined;
   /** @internal */
   readonly sharing?: SharingParts | undefined;
+  /**
+   * False while the member fails `/ready`.
+   *
+   * @internal
+   */
+  readonly isReady?: (() => boolean) | undefined;
 }
 
 const NODE = withMethods('propose', 'read', 'status', 'members');
@@ -122,6 +131,7 @@ const RULES: Rules = {
   machines: ANYTHING,
   scans: ANYTHING,
   sharing: ANYTHING,
+  isReady: ANYTHING,
 };
 
 /** Throws ERR_INVALID_OPTION. */

@@ -1,3 +1,4 @@
+import { readFileSync, writeFileSync } from 'node:fs';
 import { request as httpRequest } from 'node:http';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -24,18 +25,26 @@ test("without a leader, a worker takes its cache, a member's keys, or its defaul
   await clock.run(first.keys('flags').set('payments', 'cached'));
   (await follow(first, 'flags', { cache })).close();
   await clock.run(first.keys('flags').set('payments', 'stored'));
+  const foreign = join(tempFolder(), 'foreign.json');
+  writeFileSync(foreign, readFileSync(cache, 'utf8').replace(/"birth": ?"/, '$&1'));
+  const current = join(tempFolder(), 'current.json');
+  (await follow(first, 'flags', { cache: current })).close();
   await clock.advance(1000);
   for (const id of 'abc') await clock.run(world.crash(id));
 
   const lives = [
     await follow(second, 'flags'),
     await follow(second, 'flags', { cache }),
+    await follow(second, 'flags', { cache: current }),
+    await follow(second, 'flags', { cache: foreign }),
     await follow(second, 'empty'),
     await follow(world.members.at(-1), 'flags'),
   ];
   const seen = () => lives.map((live) => `${live.get('payments')} from ${live.state.source}`);
   expect(seen()).toEqual([
     'stored from disk',
+    'stored from disk',
+    'stored from cache',
     'cached from cache',
     'default from defaults',
     'stored from disk',
@@ -45,6 +54,8 @@ test("without a leader, a worker takes its cache, a member's keys, or its defaul
     clock.advance(500).then(() => expect(lives.filter(({ state }) => state.error)).toEqual([])),
   );
   expect(seen()).toEqual([
+    'stored from cluster',
+    'stored from cluster',
     'stored from cluster',
     'stored from cluster',
     'undefined from cluster',

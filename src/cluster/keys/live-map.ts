@@ -27,7 +27,7 @@ import type { LiveKeys, LiveOptions, LiveState } from './live-keys.ts';
 import { LiveLoader } from './live-loader.ts';
 import { LiveSchema, type SchemaOptions } from './live-schema.ts';
 import { LiveValues } from './live-values.ts';
-import { membersWithKeys } from './members-with-keys.ts';
+import { type MemberWithKeys, membersWithKeys } from './members-with-keys.ts';
 import { type FallbackSource, planStart } from './start-plan.ts';
 import { andThen, type MaybeAsync } from './value-schema.ts';
 
@@ -268,28 +268,30 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
   }
 
   /** The members whose stored keys this process can read without a leader, the best one first. */
-  async #findMembers(): Promise<readonly KvProposer[]> {
+  async #findMembers(maxMs = SEARCH_MS): Promise<readonly MemberWithKeys[]> {
     const { backend, failing } = this.#context;
-    if (backend.hasStoredState) return [backend.proposer];
+    if (backend.hasStoredState)
+      return [{ member: backend.proposer, revision: backend.feed.revision }];
     const areSilent = failing.size > 0 && outageOf(backend.proposer) === undefined;
-    const ms = areSilent ? KNOWN_OUTAGE_MS : SEARCH_MS;
+    const ms = areSilent ? KNOWN_OUTAGE_MS : maxMs;
     const wait = { clock: backend.clock, ms, closing: this.#follower.ended };
     const members = backend.eachMember?.() ?? [backend.proposer];
     return membersWithKeys(members, this.#reader.namespace, wait);
   }
 
   /** Takes the values from the first fallback that has any, unless the cluster answers first. */
-  async #fallBack(failure: unknown, members: Promise<readonly KvProposer[]>): Promise<void> {
+  async #fallBack(failure: unknown, members: Promise<readonly MemberWithKeys[]>): Promise<void> {
     const { clock, eachMember, hasStoredState } = this.#context.backend;
     const [hasLostKeys, isWorker] = [this.#loss !== undefined, eachMember !== undefined];
     const hasDefaults = this.#loader.defaults !== undefined;
     const situation = { failure, hasDefaults, hasLostKeys, hasStoredState, isWorker };
     const { otherwise, sources } = planStart(situation);
-    for (const source of sources) {
-      const found = await this.#load(source, members);
+    for (const planned of sources) {
+      const found = await this.#load(planned, members);
       if (this.#source !== undefined || this.#follower.ended.aborted) return;
       if (found === undefined) continue;
       const { confirmedAt = Number.NEGATIVE_INFINITY } = found;
+      const source = planned === 'later-disk' ? 'disk' : planned;
       this.#source = source;
       this.#values = found.values;
       this.#revision = found.revision;
@@ -303,18 +305,35 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
 
   async #load(
     source: FallbackSource,
-    members: Promise<readonly KvProposer[]>,
+    members: Promise<readonly MemberWithKeys[]>,
   ): Promise<Fallback<V, Out> | undefined> {
     const loader = this.#loader;
     if (source === 'disk') return this.#readDisk(await members);
+    if (source === 'later-disk') return this.#readLaterDisk(members);
     if (source === 'defaults') return loader.defaults && { revision: 0, values: loader.defaults };
     const cached = await loader.readCache();
     return cached && { ...cached, values: await loader.fromCache(cached) };
   }
 
-  async #readDisk(members: readonly KvProposer[]): Promise<Fallback<V, Out> | undefined> {
+  async #readLaterDisk(
+    members: Promise<readonly MemberWithKeys[]>,
+  ): Promise<Fallback<V, Out> | undefined> {
+    // The next source reports a cache that cannot be read.
+    const cached = await this.#cache?.read(1).catch(() => undefined);
+    if (cached === undefined) return undefined;
+    // With a cache at hand, only the first namespace waits long for members that are silent.
+    const isKnownOutage = [...this.#context.failing].some((other) => other !== this);
+    const search = isKnownOutage ? this.#findMembers(KNOWN_OUTAGE_MS) : members;
+    const later = (await search).filter(({ revision }) => revision > cached.revision);
+    const found = await this.#readDisk(later);
+    // Behind a load balancer, another member may have answered by now.
+    const isLater = found !== undefined && found.revision > cached.revision;
+    return isLater && found.birth === cached.birth ? found : undefined;
+  }
+
+  async #readDisk(members: readonly MemberWithKeys[]): Promise<Fallback<V, Out> | undefined> {
     const read = { consistency: 'local', signal: this.#follower.ended } as const;
-    for (const client of members.map(this.#clientOf)) {
+    for (const client of members.map(({ member }) => this.#clientOf(member))) {
       const versions = client.list('', read);
       try {
         const revision = await versions.revision();

@@ -10,12 +10,17 @@ const MAX_ATTEMPTS = 16;
 const HEDGE_MS = { search: 250, page: 1000 };
 const MAX_HEDGES = 7;
 
+export interface MemberWithKeys {
+  readonly member: KvProposer;
+  readonly revision: number;
+}
+
 /** Asks all members at once. The one with the highest revision comes first. It never rejects. */
 export async function membersWithKeys(
   members: readonly KvProposer[],
   namespace: string,
   wait: { readonly clock: Clock; readonly ms: number; readonly closing: AbortSignal },
-): Promise<readonly KvProposer[]> {
+): Promise<readonly MemberWithKeys[]> {
   const query = { type: 'list', namespace, prefix: '', limit: 1 } as const;
   const late = () => new Error('the member did not answer in time');
   const ask = async (member: KvProposer) => {
@@ -29,7 +34,10 @@ export async function membersWithKeys(
   const found = results.flatMap((each) => (each.status === 'fulfilled' ? each.value : []));
   return found
     .sort((one, other) => other.revision - one.revision)
-    .map(({ member }) => hedged(member, wait.clock, HEDGE_MS.page));
+    .map(({ member, revision }) => ({
+      member: hedged(member, wait.clock, HEDGE_MS.page),
+      revision,
+    }));
 }
 
 /**

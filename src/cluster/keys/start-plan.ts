@@ -2,7 +2,8 @@
 import type { CoxswainError } from '../../errors.ts';
 import { isRefusal } from '../../kv/internal.ts';
 
-export type FallbackSource = 'disk' | 'cache' | 'defaults';
+/** `later-disk` is a member of the cache's own cluster that has a later revision than the cache. */
+export type FallbackSource = 'disk' | 'later-disk' | 'cache' | 'defaults';
 
 export interface StartSituation {
   readonly failure: unknown;
@@ -34,5 +35,5 @@ export function planStart(situation: StartSituation): StartPlan {
   // A new member may still be catching up. So its keys only take the place of defaults.
   if (!isWorker && !hasDefaults) return { sources: ['cache'], otherwise };
   // A new member, or the one that a worker reaches, may be far behind the cache.
-  return { sources: ['cache', 'disk', 'defaults'], otherwise };
+  return { sources: ['later-disk', 'cache', 'disk', 'defaults'], otherwise };
 }

@@ -37,7 +37,7 @@ export class CoreMeter {
   /** The leader known last, and its term. */
   #lastLeader: MemberId | undefined;
   #lastLeaderTerm = 0;
-  #leaderlessSinceMs: number;
+  leaderlessSinceMs: number;
   #standingSinceMs = 0;
 
   constructor(state: RaftState, counting: Counting) {
@@ -48,7 +48,7 @@ export class CoreMeter {
     this.#leader = state.leader;
     this.#candidacy = state.candidacy;
     this.#commit = state.commit;
-    this.#leaderlessSinceMs = state.now;
+    this.leaderlessSinceMs = state.now;
   }
 
   /** Of a follower of this leader. */
@@ -174,10 +174,10 @@ export class CoreMeter {
     const before = this.#leader;
     this.#leader = leader;
     if (leader === undefined) {
-      this.#leaderlessSinceMs = now;
+      this.leaderlessSinceMs = now;
       return;
     }
-    if (before === undefined) this.leaderlessMs.record(now - this.#leaderlessSinceMs);
+    if (before === undefined) this.leaderlessMs.record(now - this.leaderlessSinceMs);
     if (leader === this.#lastLeader && term === this.#lastLeaderTerm) return;
     this.#counting.leaderChanges++;
     this.#lastLeader = leader;

@@ -20,7 +20,7 @@ afterEach(() => {
 /** The member takes `delayMs(calls)` for a request, or times out. */
 function clientOf(delayMs: (calls: number) => number) {
   const sizes: number[] = [];
-  const send = ({ calls, waitMs }: LinkRequest) => {
+  const sendHedged = ({ calls, waitMs }: LinkRequest) => {
     const ms = delayMs(calls.length);
     sizes.push(calls.length);
     const replies = new Promise((resolve, reject) => {
@@ -32,7 +32,7 @@ function clientOf(delayMs: (calls: number) => number) {
     return { replies };
   };
   const [clock, retryDelays] = [systemClock, { firstMs: 10, maxMs: 10 }];
-  const link = { clock, retryDelays, send, saw() {}, avoid() {}, refusalOf() {}, size: 3 };
+  const link = { clock, retryDelays, sendHedged, saw() {}, avoid() {}, refusalOf() {}, size: 3 };
   const batcher = new CallBatcher(link as never, async () => [1, '']);
   const write = async (count: number) => {
     const add = () => batcher.add(new RemoteCall(clock, COMMAND, new Uint8Array(200), 10_000));

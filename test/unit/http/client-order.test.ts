@@ -18,7 +18,7 @@ import { ORDERED_FLOOR } from '../../../src/raft/internal.ts';
 function clientOf(keepsOrder: boolean) {
   const clock = new ManualClock();
   const requests: (LinkRequest & { answer(error?: CoxswainError): Promise<void> })[] = [];
-  const send = (request: LinkRequest) => ({
+  const sendHedged = (request: LinkRequest) => ({
     replies: new Promise((resolve) => {
       const answer = async (error?: CoxswainError) => {
         const replyTo = (sequence: number) =>
@@ -30,7 +30,7 @@ function clientOf(keepsOrder: boolean) {
     }),
   });
   const retryDelays = { firstMs: 1, maxMs: 1 };
-  const link = { clock, keepsOrder, retryDelays, send, saw() {}, avoid() {}, refusalOf() {} };
+  const link = { clock, keepsOrder, retryDelays, sendHedged, saw() {}, avoid() {}, refusalOf() {} };
   const batcher = new CallBatcher(link as never, async () => [1, '']);
   const write = (timeoutMs = 10_000) =>
     batcher

@@ -10,7 +10,7 @@ import { encodeValue } from '../../../src/http/protocol/index.ts';
 function client(given: string, down: string, env = {}) {
   const clock = new ManualClock();
   const urlsOf = (ids: string) => [...ids].map((id) => `https://${id}`);
-  const world = { down, leaderless: '' };
+  const world = { down, leaderless: '', unready: '' };
   const answer = async (id: string) => {
     if (world.down.includes(id)) throw new Error('no answer');
     const outage = world.leaderless.includes(id) && { outage: 'no leader' };
@@ -21,6 +21,7 @@ function client(given: string, down: string, env = {}) {
       replies: [],
       urls: urlsOf('abc'),
       isLeader: id === 'c',
+      isUnready: world.unready.includes(id),
       ...outage,
     });
   };
@@ -91,4 +92,14 @@ test('without followLeader, a client leaves a member while only others know a le
   expect(await calls(4)).toBe('abbb');
   world.leaderless = '';
   expect(await calls(3)).toBe('baa');
+});
+
+test('without followLeader, a client leaves an unready member only for a ready one', async () => {
+  const { calls, world } = client('ab', '', STAYING);
+  world.unready = 'abc';
+  expect(await calls(3)).toBe('aaa');
+  world.unready = 'ab';
+  expect(await calls(4)).toBe('accc');
+  world.unready = 'b';
+  expect(await calls(3)).toBe('caa');
 });

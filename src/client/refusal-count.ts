@@ -1,0 +1,35 @@
+// Decides when a refusal of whole requests is final. One member may be misconfigured, so each URL
+// is tried. And one URL may be several members, of which one has an old file of tokens.
+import type { Clock } from '../contracts/index.ts';
+import type { CoxswainError } from '../errors.ts';
+
+/** One member of three gets this many requests in a row in 2 of a million cases. */
+const TOKEN_ATTEMPTS = 12;
+/** On a far link, a wrong token fails after this time instead. */
+const TOKEN_MS = 1000;
+
+interface RefusingMembers {
+  readonly clock: Pick<Clock, 'now'>;
+  /** The number of URLs. */
+  readonly size: number;
+  readonly mayBeBalanced: boolean;
+}
+
+export class RefusalCount {
+  #count = 0;
+  #firstMs = 0;
+
+  /** Counts a refusal. Returns true if the caller should give up. */
+  add({ code }: CoxswainError, { clock, mayBeBalanced, size }: RefusingMembers): boolean {
+    if (this.#count++ === 0) this.#firstMs = clock.now();
+    if (this.#count < size) return false;
+    if (code !== 'ERR_ACCESS_DENIED' || !mayBeBalanced) return true;
+    // The time alone proves nothing: an attempt in between may have met a silent member.
+    const isLate = clock.now() - this.#firstMs >= TOKEN_MS && this.#count >= TOKEN_ATTEMPTS / 3;
+    return this.#count >= TOKEN_ATTEMPTS || isLate;
+  }
+
+  reset(): void {
+    this.#count = 0;
+  }
+}
