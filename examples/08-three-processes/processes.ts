@@ -103,7 +103,7 @@ export class Processes {
 }
 
 /** The file behind `npx coxswain`. Without npx in between, signals reach the member itself. */
-function findCommand(): string {
+export function findCommand(): string {
   const require = createRequire(import.meta.url);
   const manifest = require.resolve('coxswain/package.json');
   return join(dirname(manifest), require(manifest).bin.coxswain);

@@ -16,11 +16,15 @@ export async function makeAuthority(folder: string): Promise<void> {
   await run('openssl', ['req', '-x509', ...NEW_KEY, ...DAYS, ...names], { cwd: folder });
 }
 
-/** For the member `id`, or anew for it. */
-export async function makeCertificate(folder: string, id: string): Promise<void> {
+/** Writes ID.pem and ID.key, or replaces them. */
+export async function makeCertificate(
+  folder: string,
+  id: string,
+  altNames = `DNS:${id}`,
+): Promise<void> {
   const [key, pem, request, names] = [`${id}.key`, `${id}.pem`, `${id}.csr`, `${id}.names`];
   // A member is called and calls others: its certificate has to be good for both.
-  const lines = [`subjectAltName=DNS:${id}`, 'extendedKeyUsage=serverAuth,clientAuth', ''];
+  const lines = [`subjectAltName=${altNames}`, 'extendedKeyUsage=serverAuth,clientAuth', ''];
   await writeFile(join(folder, names), lines.join('\n'));
   const files = ['-keyout', key, '-out', request];
   await run('openssl', ['req', ...NEW_KEY, '-subj', `/CN=${id}`, ...files], { cwd: folder });

@@ -3,6 +3,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { runCommand } from '../sim/command.ts';
 import { commit } from '../sim/commit.ts';
+import { drill } from './deployment/drill.ts';
 import { Figures } from './figures.ts';
 import { HttpTrial } from './http-trial.ts';
 import { compareLogs } from './logs.ts';
@@ -25,6 +26,7 @@ async function main(): Promise<number> {
     return 0;
   }
   endWithParent();
+  if (options.isDeployment) process.exit(await drill(options));
   if (options.hasNamespaces && !isIsolated()) return runIsolated();
   const figures = new Figures();
   if (options.isShared) return runShared(figures, options);

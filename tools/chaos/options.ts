@@ -1,6 +1,7 @@
 // The options of npm run chaos.
 import { parseArgs } from 'node:util';
 import { UsageError, wholeNumber } from '../sim/command.ts';
+import { deploymentFaults } from './deployment/faults.ts';
 import { faults } from './faults.ts';
 import { type Canary, canaries } from './messages.ts';
 import { sharedFaults } from './shared-site.ts';
@@ -15,6 +16,9 @@ export const usage = `npm run chaos -- OPTIONS
   --shared          like --http, but the calls go through three processes on each member's folder;
                     --members is 1 to 7 (1), and --faults are among these:
                     ${Object.keys(sharedFaults).join(', ')}
+  --deployment      the example of a deployment behind nginx, with one round for each fault. It
+                    needs a build, and takes only --seed and --faults, which are among these:
+                    ${Object.keys(deploymentFaults).join(', ')}
   --leases          the members have read leases, and all reads use them; not with --shared
   --canary NAME     plants a bug that must be found: ${canaries.join(', ')}`;
 
@@ -27,9 +31,12 @@ const options = {
   http: { type: 'boolean' },
   namespaces: { type: 'boolean' },
   shared: { type: 'boolean' },
+  deployment: { type: 'boolean' },
   leases: { type: 'boolean' },
   help: { type: 'boolean' },
 } as const;
+
+const DEPLOYMENT_OPTIONS = ['deployment', 'faults', 'seed'];
 
 export interface Options {
   readonly minutes: number;
@@ -40,6 +47,7 @@ export interface Options {
   readonly isHttp: boolean;
   readonly hasNamespaces: boolean;
   readonly isShared: boolean;
+  readonly isDeployment: boolean;
   readonly hasLeases: boolean;
 }
 
@@ -51,7 +59,12 @@ export function readOptions(): Options | undefined {
   if (!(minutes > 0)) throw new UsageError(`--minutes is ${values.minutes}; accepted: above 0`);
   const isShared = values.shared === true;
   const members = wholeNumber('members', values.members) ?? (isShared ? 1 : 3);
-  const [fewest, known] = isShared ? [1, sharedFaults] : [2, faults];
+  const isDeployment = values.deployment === true;
+  const stray = Object.keys(values).find((name) => !DEPLOYMENT_OPTIONS.includes(name));
+  if (isDeployment && stray) throw new UsageError(`--deployment excludes --${stray}`);
+  const [fewest, known] = isShared
+    ? [1, sharedFaults]
+    : [2, isDeployment ? deploymentFaults : faults];
   if (members < fewest || members > 7) {
     throw new UsageError(`--members is ${members}; accepted: ${fewest} to 7`);
   }
@@ -71,5 +84,16 @@ export function readOptions(): Options | undefined {
     throw new UsageError(`the canary '${canary}' works only ${isHttp ? 'without' : 'with'} --http`);
   }
   const seed = wholeNumber('seed', values.seed) ?? Math.floor(Date.now() / 1000);
-  return { minutes, seed, members, families, canary, isHttp, hasNamespaces, isShared, hasLeases };
+  return {
+    minutes,
+    seed,
+    members,
+    families,
+    canary,
+    isHttp,
+    hasNamespaces,
+    isShared,
+    isDeployment,
+    hasLeases,
+  };
 }

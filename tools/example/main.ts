@@ -7,6 +7,7 @@ import { chooseExample, nameOf } from './choose-example.ts';
 const EXAMPLES = new URL('../../examples/', import.meta.url);
 /** These examples need built files: the inspector's page, and the package's command. */
 const BUILDS: Readonly<Record<string, string>> = {
+  deployment: '../prepare/main.js',
   inspector: '../page/main.js',
   'three-processes': '../prepare/main.js',
 };
