@@ -5,7 +5,7 @@ import { catchingSeeds } from '../../tools/mutants/catching-seeds.ts';
 import { runInTurn } from '../../tools/sim/run-in-turn.ts';
 import { nightlyRuns, smokeRuns } from '../../tools/sim/runs.ts';
 
-test('every simulator runs for each commit, and at night', () => {
+test('every simulator has fixed seeds, and runs at night', () => {
   const programs = readdirSync('tools/sim').filter((name) =>
     existsSync(`tools/sim/${name}/main.ts`),
   );
@@ -38,6 +38,19 @@ test('each seed that catches a mutant runs once, with the profile of that mutant
     'swarm --only 0 --profile disks',
     'swarm --only 0 --profile clocks',
   ]);
+});
+
+test('the shares together run each fixed seed, and each runs those that catch mutants', () => {
+  const seedsIn = (runs) =>
+    runs.flatMap(([name, flag, first, , count]) => {
+      const range = () => Array.from({ length: count }, (_, at) => Number(first) + at);
+      return (flag === '--only' ? first.split(',') : range()).map((seed) => `${name} ${seed}`);
+    });
+  const catching = [{ simulator: 'core', seed: 3 }];
+  const shares = [1, 2, 3, 4, 5, 6, 7, 8].map((share) => seedsIn(smokeRuns(catching, share)));
+  for (const seeds of shares) expect(seeds).toContain('core 3');
+  expect(new Set(shares.flat())).toEqual(new Set(seedsIn(smokeRuns(catching))));
+  expect(shares.flat()).toHaveLength(seedsIn(smokeRuns(catching)).length + 7);
 });
 
 test('a slow host still gives each nightly run a seed', () => {

@@ -1,11 +1,11 @@
 // Divides the long tests into shares of similar length. Each commit runs one share.
+import { spawnSync } from 'node:child_process';
 import { UsageError } from '../sim/command.ts';
 
 export const SHARES = 8;
 
 /** Rough seconds for the longest files. A missing figure only makes the shares less even. */
 export const SECONDS: Readonly<Record<string, number>> = {
-  'test/bench/bench.long.test.ts': 300,
   'test/chaos/chaos.long.test.ts': 80,
   'test/chaos/healing.long.test.ts': 100,
   'test/chaos/soak.long.test.ts': 80,
@@ -14,6 +14,7 @@ export const SECONDS: Readonly<Record<string, number>> = {
   'test/docs/api-comments.long.test.ts': 30,
   'test/docs/site.long.test.ts': 60,
   'test/examples/bookings.long.test.ts': 50,
+  'test/examples/deployment.long.test.ts': 30,
   'test/examples/flag-service.long.test.ts': 90,
   'test/examples/own-machine.long.test.ts': 25,
   'test/examples/processes.long.test.ts': 25,
@@ -29,6 +30,23 @@ export const SECONDS: Readonly<Record<string, number>> = {
   'test/unit/inspector/editor.long.test.ts': 25,
 };
 const USUAL_SECONDS = 8;
+
+/** This file would make its share three times as long as the others, so only the search runs it. */
+export const SEARCH_ONLY = 'test/bench/bench.long.test.ts';
+
+/** The slow and end-to-end files that CI divides among the shares too. */
+const ROTATED = [
+  // Each dialect keeps one file for each commit.
+  /^test\/databases\/(?!(sync-tables|mariadb|sqlite)\.test|cut-over\.e2e)/,
+  // The search runs these with more cases.
+  /\.random\./,
+  /^test\/gates\/tidy-/,
+  // stores.slow.test.ts opens the data of each release since 0.2.0 for each commit.
+  /^test\/released\/(?!stores\.).*\.slow\./,
+  /\/(page|s3-store|hand-written)\.e2e\./,
+];
+
+export const isRotated = (path: string): boolean => ROTATED.some((pattern) => pattern.test(path));
 
 export const secondsOf = (path: string): number => SECONDS[path] ?? USUAL_SECONDS;
 
@@ -54,4 +72,10 @@ export function chooseShare(given: string | undefined, commit: string | undefine
   const share = Number(given);
   if (Number.isInteger(share) && share >= 1 && share <= SHARES) return share;
   throw new UsageError(`SHARE is ${given}; accepted: a whole number from 1 to ${SHARES}`);
+}
+
+/** The share that SHARE names, or else that of the checked-out commit. */
+export function shareOfCommit(): number {
+  const git = spawnSync('git', ['rev-parse', 'HEAD'], { encoding: 'utf8' });
+  return chooseShare(process.env['SHARE'], git.status === 0 ? git.stdout : undefined);
 }

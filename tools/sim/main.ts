@@ -2,6 +2,7 @@
 import { constants, setPriority } from 'node:os';
 import { join } from 'node:path';
 import { compiledPathOf } from '../compile/compile-sources.ts';
+import { shareOfCommit } from '../share/shares.ts';
 import { runCommand, slowdown, UsageError } from './command.ts';
 import { runInTurn, runProgram } from './run-in-turn.ts';
 import { nightlyRuns, type Run, smokeRuns } from './runs.ts';
@@ -14,6 +15,7 @@ const names = Object.entries(SIMULATORS).map(
 const usage = `npm run sim -- [NAME] OPTIONS   runs one simulator, by default core
 npm run sim -- NAME --help      lists the options of that simulator
 npm run sim -- --smoke          runs all simulators briefly, with fixed seeds
+npm run sim -- --share          runs the seeds that catch mutants, and a share of the others
 npm run sim -- --nightly        runs all simulators with fresh seeds; SLOWDOWN=2 halves the seeds
 
 ${names.join('\n')}`;
@@ -45,12 +47,12 @@ function startAll(runs: readonly Run[]): Promise<number> {
 
 async function startWithoutName(first: string, rest: readonly string[]): Promise<number> {
   if (!first.startsWith('-')) throw new UsageError(`there is no simulator ${first}`);
-  if (first !== '--smoke' && first !== '--nightly') return start(['core', first, ...rest]);
+  if (!['--smoke', '--share', '--nightly'].includes(first)) return start(['core', first, ...rest]);
   if (rest.length > 0) throw new UsageError(`${first} takes no further arguments`);
   if (first === '--nightly') return startAll(nightlyRuns(slowdown()));
   // Only this run needs the large catalog of mutants.
   const { catchingSeeds } = await import('../mutants/catching-seeds.ts');
-  return startAll(smokeRuns(catchingSeeds()));
+  return startAll(smokeRuns(catchingSeeds(), first === '--share' ? shareOfCommit() : undefined));
 }
 
 const [first = 'core', ...rest] = process.argv.slice(2);

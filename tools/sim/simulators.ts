@@ -5,7 +5,7 @@ export type Search = readonly [seeds: number, ...args: string[]];
 
 export interface Simulator {
   readonly purpose: string;
-  /** For each commit: this many seeds from 0 on, besides those that catch a mutant. */
+  /** This many seeds from 0 on are divided among the shares. */
   readonly smoke: number;
   /** For the search, with fresh seeds. */
   readonly nightly: readonly Search[];

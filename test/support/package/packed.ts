@@ -1,6 +1,5 @@
-// Packs the package in a copy of the repository that was never built, and unpacks it where a host
-// would have it. Nothing comes from the registry: what it depends on is linked to the repository's
-// copies.
+// Packs the package in a copy of the repository, and unpacks it where a host would have it. Nothing
+// comes from the registry: what it depends on is linked to the repository's copies.
 import { execFileSync } from 'node:child_process';
 import {
   cpSync,
@@ -84,7 +83,11 @@ export function runFirstExample(host: string): string {
 }
 
 function packInto(copy: string, folder: string): string {
-  execFileSync('npm', ['pack', '--pack-destination', folder], { cwd: copy, stdio: 'pipe' });
+  // CI has just built dist, whereas a developer's may be stale.
+  const isBuilt = process.env['CI'] !== undefined && existsSync(join(REPOSITORY, 'dist'));
+  if (isBuilt) cpSync(join(REPOSITORY, 'dist'), join(copy, 'dist'), { recursive: true });
+  const flags = [`--ignore-scripts=${isBuilt}`, '--pack-destination', folder];
+  execFileSync('npm', ['pack', ...flags], { cwd: copy, stdio: 'pipe' });
   const [tarball = ''] = readdirSync(folder).filter((name) => name.endsWith('.tgz'));
   return join(folder, tarball);
 }
