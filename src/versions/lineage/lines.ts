@@ -3,6 +3,7 @@
 import { type SiteId, siteNameOf } from '../vector.ts';
 import { ROOT, type Run } from './runs.ts';
 
+/** The runs to which the revisions of one site id belong. */
 export interface SiteLine {
   /** The last revision that is known to exist. No dot or vector at this site goes beyond it. */
   readonly head: number;

@@ -11,6 +11,7 @@ export interface Split {
   readonly since: number;
 }
 
+/** A split that this site has applied. */
 export interface StoredSplit extends Split {
   /** The revision of this site at the split. Contents from until then have the former dots. */
   readonly at: number;
