@@ -5,13 +5,20 @@ import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { lookupOptions, systemClock } from '../host/index.ts';
 import { type HttpHeaders, nodeHttp, readStream } from '../http/common/index.ts';
 import type { HttpClient, IncomingResponse } from './messages.ts';
+import type { HttpCarrierOptions } from './options.ts';
+import { trustingContext } from './trusting-context.ts';
 
 /** A later reset has another cause, such as a proxy's idle timeout, and must be reported. */
 const STALE_MS = 400;
 
 export class NodeHttpClient implements HttpClient {
   readonly #http = new nodeHttp.Agent({ keepAlive: true, ...lookupOptions() });
-  readonly #https = new HttpsAgent({ keepAlive: true, ...lookupOptions() });
+  readonly #https: HttpsAgent;
+
+  constructor(ca?: HttpCarrierOptions['ca']) {
+    const trust = ca === undefined ? {} : { secureContext: trustingContext(ca) };
+    this.#https = new HttpsAgent({ keepAlive: true, ...lookupOptions(), ...trust });
+  }
 
   async post(
     url: URL,
@@ -23,7 +30,10 @@ export class NodeHttpClient implements HttpClient {
       const request = this.#request(url, headers, signal);
       const startMs = systemClock.now();
       try {
-        return toIncomingResponse(await send(request, body));
+        const response = await send(request, body);
+        // Behind a TCP load balancer, only a new connection can reach another member.
+        if (response.statusCode === 401) request.shouldKeepAlive = false;
+        return toIncomingResponse(response);
       } catch (error) {
         // The server may close an idle connection just as a request is sent. It has then not seen
         // the request, and requests are idempotent. The loop ends once a new connection is used.

@@ -1,5 +1,6 @@
 // The options of HttpCarrier and their validation.
 import { checkBoolean, checkObject, checkText, invalidOption } from '../host/index.ts';
+import { checkAuthorities } from '../http/common/index.ts';
 import { checkKnown } from '../lib/check-arguments.ts';
 
 /** The options of `HttpCarrier`. */
@@ -16,6 +17,11 @@ export interface HttpCarrierOptions {
    * `node:https` with keep-alive connections, which need less than half the CPU time.
    */
   readonly fetch?: typeof fetch;
+  /**
+   * Authorities to trust for `https:` addresses in addition to the usual ones, as PEM contents.
+   * It cannot be combined with `fetch`. Default: none.
+   */
+  readonly ca?: string | Buffer | readonly (string | Buffer)[] | undefined;
   /** The path at which the carrier is mounted. Default `/sync`. */
   readonly path?: string;
   /**
@@ -34,10 +40,14 @@ export function checkCarrierOptions(options: HttpCarrierOptions): void {
   checkObject('options', options);
   // A misspelt option may hold a secret, so the error shows no values.
   const names = Object.fromEntries(Object.keys(options).map((name) => [name, '(not shown)']));
-  checkKnown('', names, ['secrets', 'fetch', 'path', 'insecure']);
-  const { fetch, insecure, path } = options;
+  checkKnown('', names, ['secrets', 'fetch', 'path', 'insecure', 'ca']);
+  const { ca, fetch, insecure, path } = options;
   if (fetch !== undefined && typeof fetch !== 'function') {
     throw invalidOption('fetch', fetch, 'a function like the global fetch');
+  }
+  if (ca !== undefined) checkAuthorities('ca', ca);
+  if (ca !== undefined && fetch !== undefined) {
+    throw invalidOption('ca', '(not shown)', 'none beside fetch, which has its own authorities');
   }
   if (insecure !== undefined) checkBoolean('insecure', insecure);
   if (path === undefined) return;

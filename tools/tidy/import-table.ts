@@ -223,6 +223,7 @@ export const IMPORT_TABLE: ImportTable = {
   carriers: {
     imports: ['http/common', 'contracts', 'host', 'versions', ...LEAVES],
     packages: ['node:crypto', 'node:http', 'node:https', 'node:stream', 'node:util', 'node:zlib'],
+    filePackages: { 'trusting-context.ts': ['node:fs', 'node:tls'] },
   },
   monitor: {
     imports: ['contracts', 'host', ...LEAVES],

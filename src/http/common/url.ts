@@ -30,13 +30,13 @@ function isLoopback(hostname: string): boolean {
 export type Authorities = string | Buffer | readonly (string | Buffer)[];
 
 /** Throws ERR_INVALID_OPTION. Node.js would take a path in silence, and then trust nobody. */
-export function checkAuthorities(name: string, ca: Authorities, urls: readonly URL[]): void {
+export function checkAuthorities(name: string, ca: Authorities, urls?: readonly URL[]): void {
   const isPem = (one: unknown) =>
     (typeof one === 'string' || Buffer.isBuffer(one)) && one.includes('BEGIN CERTIFICATE');
   const all = [ca].flat();
   if (all.length === 0 || !all.every(isPem)) {
     throw invalidOption(name, '(not shown)', 'the contents of a PEM file with certificates');
   }
-  if (urls.some(({ protocol }) => protocol === 'https:')) return;
+  if (urls === undefined || urls.some(({ protocol }) => protocol === 'https:')) return;
   throw invalidOption(name, '(not shown)', "none, unless a URL begins with 'https:'");
 }

@@ -100,5 +100,5 @@ test('paths in place of contents, and options that would do nothing, are refused
   const paths = { cert: CA, key: CA };
   await expect(openCluster({ ...member, http, https: paths })).rejects.toThrow('PEM files');
   await expect(openCluster({ ...member, https: { cert, key } })).rejects.toThrow('needs a port');
-  await expect(openCluster({ ...member, ca })).rejects.toThrow('ca is for workers');
+  await expect(openCluster({ ...member, ca: CA })).rejects.toThrow('contents of a PEM file');
 });
