@@ -3,11 +3,13 @@ import type { IncomingMessage } from 'node:http';
 import type { Invocation } from '../argument-parser/index.ts';
 import { callsUrlOf, isTimeout, MemberEndpoint, type PathRequest } from '../client/internal.ts';
 import { CoxswainError } from '../errors.ts';
+import { systemClock, whenAborted } from '../host/index.ts';
 import { parseHttpUrl, readStream } from '../http/common/index.ts';
 import { CALLS_TYPE, decodeError, decodeResponse, encodeValue } from '../http/protocol/index.ts';
 import { isPlainObject } from '../lib/check-arguments.ts';
 import type { NodeStatus } from '../node/index.ts';
 import { type CliConnection, connectionOf } from './connection.ts';
+import { type FirstAnswer, firstAnswer, mayOthersAnswer, moreTelling } from './first-answer.ts';
 import { JSON_TYPE } from './output.ts';
 
 const ANSWER_LIMITS = { maxBytes: 64 * 1024 * 1024 };
@@ -18,32 +20,94 @@ const LEADER_URL_ADVICE =
 export const NO_LEADER_ADVICE =
   'If this lasts, start the members that are down: an election needs a majority of the voters';
 const STATUS_TIMEOUT_MS = 2000;
+/** The limit for a request without which the command can go on. */
+const LOOKUP_TIMEOUT_MS = 4000;
+const REPEAT_MS = 400;
+/** A backup or an export is slower to begin, and each attempt costs a member more. */
+const REPEAT_DOWNLOAD_MS = 1250;
 
-/**
- * Tries the next member only if that is safe. If a follower refuses a change, the members that it
- * knows are tried too.
- */
-export async function request(call: Invocation, sent: PathRequest): Promise<IncomingMessage> {
+interface CommandRequest extends PathRequest {
+  /** Only for a request that changes nothing. Default: `REPEAT_MS` if there is no body. */
+  readonly repeatAfterMs?: number | undefined;
+}
+
+/** If only followers refuse a change, the members that they know are tried too. */
+async function request(call: Invocation, sent: CommandRequest): Promise<IncomingMessage> {
   const connection = connectionOf(call);
-  const urls = new Set(connection.urls);
-  let failure: CoxswainError | undefined;
-  for (const url of urls) {
-    try {
-      return await requestOne(url, connection, sent);
-    } catch (caught) {
-      const error = await explainTimeout(caught as CoxswainError, url, connection);
-      sent.signal?.throwIfAborted();
-      const isFollower = error.code === 'ERR_NOT_LEADER';
-      const mayOthersAnswer = error.retryable || isFollower || error.code === 'ERR_TRANSPORT';
-      if (error.outcome === 'unknown' || !mayOthersAnswer) throw error;
-      if (isFollower) for (const other of await urlsKnownTo(url, connection)) urls.add(other);
-      if (failure === undefined || weightOf(error) >= weightOf(failure)) failure = error;
+  let result = await ask(connection, sent, (response) => response);
+  if ('error' in result && isFromFollower(result.error)) {
+    const known = await urlsKnownTo(result.url, connection);
+    const urls = known.filter((url) => !connection.urls.includes(url));
+    if (urls.length > 0) {
+      const next = await ask({ ...connection, urls }, sent, (response) => response);
+      const isFinal = 'answer' in next || !mayOthersAnswer(next.error, false);
+      result = isFinal ? next : moreTelling(result, next);
     }
   }
-  if (failure?.code !== 'ERR_NOT_LEADER') throw failure;
-  const details = { outcome: 'not-applied', cause: failure } as const;
-  const advice = failure.leader === undefined ? NO_LEADER_ADVICE : LEADER_URL_ADVICE;
-  throw new CoxswainError(failure.code, `${failure.message}. ${advice}`, details);
+  if ('answer' in result) return result.answer;
+  sent.signal?.throwIfAborted();
+  const { error, url } = result;
+  if (!isFromFollower(error)) throw await explainTimeout(error, url, connection);
+  const details = { outcome: 'not-applied', cause: error } as const;
+  const advice = error.leader === undefined ? NO_LEADER_ADVICE : LEADER_URL_ADVICE;
+  throw new CoxswainError(error.code, `${error.message}. ${advice}`, details);
+}
+
+function isFromFollower(error: CoxswainError): boolean {
+  return error.code === 'ERR_NOT_LEADER' && mayOthersAnswer(error, false);
+}
+
+function ask<T>(
+  connection: CliConnection,
+  sent: CommandRequest,
+  read: (response: IncomingMessage) => T | Promise<T>,
+): Promise<FirstAnswer<T>> {
+  return firstAnswer({
+    urls: connection.urls,
+    clock: systemClock,
+    timeoutMs: connection.requestTimeoutMs,
+    repeatAfterMs: sent.repeatAfterMs ?? (sent.body === undefined ? REPEAT_MS : undefined),
+    async send(url, attempt) {
+      if (sent.signal?.aborted)
+        throw new CoxswainError('ERR_ABORTED', 'interrupted', { retryable: false });
+      const either = new AbortController();
+      for (const signal of [attempt, sent.signal]) whenAborted(signal, () => either.abort());
+      return read(await requestOne(url, connection, { ...sent, signal: either.signal }));
+    },
+  });
+}
+
+function forLookup(connection: CliConnection): CliConnection {
+  const requestTimeoutMs = Math.min(connection.requestTimeoutMs, LOOKUP_TIMEOUT_MS);
+  return { ...connection, requestTimeoutMs };
+}
+
+export function requestDownload(
+  call: Invocation,
+  path: string,
+  signal: AbortSignal,
+): Promise<IncomingMessage> {
+  return request(call, { path, signal, repeatAfterMs: REPEAT_DOWNLOAD_MS });
+}
+
+/**
+ * Reads a path that each member answers for itself, until an answer has the leader's view. Failing
+ * that, prefers an answer that names a leader. Resolves with undefined if no member answers.
+ */
+export async function requestLeaderView<T extends { readonly leader?: string | undefined }>(
+  call: Invocation,
+  path: string,
+  isLeaderView: (answer: T) => boolean,
+): Promise<T | undefined> {
+  let best: T | undefined;
+  const result = await ask(forLookup(connectionOf(call)), { path }, async (response) => {
+    const answer = await readJson<T>(response, { path });
+    if (isLeaderView(answer)) return answer;
+    const { leader } = answer;
+    if (leader || !best?.leader) best = answer;
+    throw new CoxswainError('ERR_NOT_LEADER', 'a follower has answered', leader ? { leader } : {});
+  });
+  return 'answer' in result ? result.answer : best;
 }
 
 /** A member that waits for a leader is as silent as one that hangs, but it reports its status. */
@@ -63,13 +127,6 @@ async function explainTimeout(
   return new CoxswainError('ERR_TIMEOUT', `no answer in time: ${message}`, details);
 }
 
-/** Any answer says more than a lost connection, and one that names the leader says most. */
-function weightOf({ code, leader }: CoxswainError): number {
-  if (code === 'ERR_TRANSPORT') return 0;
-  if (code !== 'ERR_NOT_LEADER') return 1;
-  return leader === undefined ? 2 : 3;
-}
-
 /** Bytes are sent as they are. */
 export async function requestJson<T>(call: Invocation, path: string, change?: object): Promise<T> {
   const bytes = change instanceof Uint8Array ? change : Buffer.from(JSON.stringify(change ?? {}));
@@ -87,15 +144,26 @@ export async function requestDeletion(call: Invocation, path: string): Promise<u
 /** Calls a command or a query of a machine. Rejects with what that has thrown. */
 export async function requestCall(
   call: Invocation,
-  path: string,
+  machine: string,
+  name: string,
   input: string,
 ): Promise<{ readonly result?: unknown }> {
   const body = { type: JSON_TYPE, bytes: Buffer.from(input) };
-  const sent = { path, body, alsoStatus: THREW_STATUS };
+  const machinePath = `machines/${encodeURIComponent(machine)}`;
+  const path = `${machinePath}/${encodeURIComponent(name)}?typed`;
+  const repeatAfterMs = (await isQuery(call, machinePath, name)) ? REPEAT_MS : undefined;
+  const sent = { path, body, alsoStatus: THREW_STATUS, repeatAfterMs };
   const response = await request(call, sent);
   const reply = await readJson<{ result?: unknown; error?: unknown } | null>(response, sent);
   if (response.statusCode === THREW_STATUS) throw thrownError(reply?.error);
   return reply ?? {};
+}
+
+/** False if that is unknown. The call itself then reports what is wrong. */
+async function isQuery(call: Invocation, path: string, name: string): Promise<boolean> {
+  const result = await ask(forLookup(connectionOf(call)), { path }, jsonIn);
+  const queries = 'answer' in result && isPlainObject(result.answer) && result.answer['queries'];
+  return Array.isArray(queries) && queries.includes(name);
 }
 
 function thrownError(error: unknown): Error {
@@ -126,14 +194,14 @@ async function readJson<T>(response: IncomingMessage, { body, path }: PathReques
 
 /** It leaves out plain `http:` to other machines, unless the token may be sent that way. */
 async function urlsKnownTo(url: string, connection: CliConnection): Promise<readonly string[]> {
-  const found: string[] = [];
-  try {
-    const body = { type: CALLS_TYPE, bytes: encodeValue(NO_CALLS) };
-    const response = await requestOne(url, connection, { path: 'calls', body });
-    found.push(...(decodeResponse(await bytesIn(response), 0).urls ?? []));
-  } catch {
-    // The caller still has the follower's refusal to report.
-  }
+  const body = { type: CALLS_TYPE, bytes: encodeValue(NO_CALLS) };
+  const result = await ask(
+    forLookup({ ...connection, urls: [url] }),
+    { path: 'calls', body, repeatAfterMs: REPEAT_MS },
+    async (response) => decodeResponse(await bytesIn(response), 0).urls ?? [],
+  );
+  // After a failure, the caller still has the follower's refusal to report.
+  const found = 'answer' in result ? result.answer : [];
   return found.filter((other) => {
     try {
       return Boolean(parseHttpUrl('urls', other, connection.insecure));

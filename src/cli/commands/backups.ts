@@ -15,7 +15,7 @@ import { parseAddress } from '../../host/index.ts';
 import { shellWord } from '../../lib/shell-word.ts';
 import type { RecoverProgress } from '../../maintenance/index.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
-import { request } from '../request.ts';
+import { requestDownload } from '../request.ts';
 import { writeNewFile } from '../write-new-file.ts';
 
 const STEPS = {
@@ -85,7 +85,7 @@ async function withTemporaryFile<T>(work: (path: string) => Promise<T>): Promise
 }
 
 async function* download(call: Invocation, signal: AbortSignal): AsyncIterable<Uint8Array> {
-  const response = await request(call, { path: 'backup', signal });
+  const response = await requestDownload(call, 'backup', signal);
   try {
     yield* response;
   } catch (cause) {

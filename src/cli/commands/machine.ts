@@ -17,7 +17,7 @@ import type {
 } from '../../machines/defined/index.ts';
 import { CONNECTION_FLAGS, connectionFlags } from '../connection.ts';
 import { printableLines } from '../output.ts';
-import { request, requestCall, requestJson } from '../request.ts';
+import { requestCall, requestDownload, requestJson } from '../request.ts';
 import { writeNewFile } from '../write-new-file.ts';
 
 /** In a response, `value` and `old` are JSON themselves. */
@@ -107,9 +107,8 @@ export const machineCall: CliCommand = {
   notes: TYPED,
   async run(call) {
     const [machine = '', name = '', input] = call.args;
-    const path = `machines/${encodeURIComponent(machine)}/${encodeURIComponent(name)}?typed`;
     const body = input === undefined ? '' : jsonIn('INPUT', intact('INPUT', input));
-    const reply = await requestCall(call, path, body);
+    const reply = await requestCall(call, machine, name, body);
     const text = 'result' in reply ? JSON.stringify(reply.result, undefined, 2) : 'done';
     return call.report(reply, printableLines(text));
   },
@@ -292,7 +291,7 @@ async function download(
   signal: AbortSignal,
   write: (text: string) => Promise<unknown>,
 ): Promise<number> {
-  const response = await request(call, { path: pathOf(call, 'export'), signal });
+  const response = await requestDownload(call, pathOf(call, 'export'), signal);
   const cut = (cause?: unknown) =>
     new CoxswainError('ERR_TRANSPORT', 'the export is not complete; try again', { cause });
   async function* texts(): AsyncIterable<string> {

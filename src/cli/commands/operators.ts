@@ -7,9 +7,10 @@ import { printable } from '../../errors.ts';
 import type { LockState } from '../../kv/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
-import { NO_LEADER_ADVICE, requestJson } from '../request.ts';
+import { NO_LEADER_ADVICE, requestJson, requestLeaderView } from '../request.ts';
 
 type NamedLock = LockState & { readonly name: string };
+type MembersAnswer = Membership & { readonly leader?: string };
 
 interface LockPage {
   readonly locks: readonly NamedLock[];
@@ -48,13 +49,24 @@ export const locks: CliCommand = {
   },
 };
 
-async function reportMembers(call: Invocation, change?: object): Promise<undefined> {
-  const membership = await requestJson<Membership & { leader?: string }>(call, 'members', change);
+async function changeMembers(call: Invocation, change: object): Promise<undefined> {
+  return reportMembers(call, await requestJson(call, 'members', change));
+}
+
+async function reportMembers(call: Invocation, membership: MembersAnswer): Promise<undefined> {
   const { learners, voters } = membership.effective;
   const rows = Object.entries({ voter: voters, learner: learners }).flatMap(([role, all]) => {
     return all.map(({ address, id }) => [id, address, id === membership.leader ? 'leader' : role]);
   });
   return call.report(membership, table([['ID', 'ADDRESS', 'ROLE'], ...rows]));
+}
+
+/** A member that is cut off may list an earlier leader, or earlier members. */
+function agrees({ effective, leader }: MembersAnswer, status: NodeStatus): boolean {
+  const isSame = (role: 'voters' | 'learners') =>
+    effective[role].length === status[role].length &&
+    effective[role].every(({ id }) => status[role].includes(id));
+  return leader === status.leader && isSame('voters') && isSame('learners');
 }
 
 /** Only the leader hears from every member. */
@@ -75,10 +87,18 @@ export const members: CliCommand = {
   summary: 'lists the members; the leader also says which are down',
   flags: CONNECTION_FLAGS,
   async run(call) {
-    await reportMembers(call);
+    const first = await requestJson<MembersAnswer>(call, 'members');
+    const view = await requestLeaderView<NodeStatus>(
+      call,
+      'status',
+      (one) => one.leader === one.id,
+    );
+    const isCurrent = (list: MembersAnswer) => view?.leader === undefined || agrees(list, view);
+    const later = isCurrent(first) ? first : await requestLeaderView(call, 'members', isCurrent);
+    await reportMembers(call, later ?? first);
     if (call.has('json')) return undefined;
     // Scripts read the table, so the notes go to standard error.
-    for (const note of livenessNotes(await requestJson<NodeStatus>(call, 'status'))) {
+    for (const note of livenessNotes(view ?? (await requestJson(call, 'status')))) {
       await call.terminal.complain(`${printable(note)}\n`);
     }
     return undefined;
@@ -89,7 +109,7 @@ export const addMember: CliCommand = {
   takes: 'ID HOST:PORT',
   summary: 'adds a running member, which votes once it has caught up',
   flags: CONNECTION_FLAGS,
-  run: (call) => reportMembers(call, { add: [{ id: call.args[0], address: call.args[1] }] }),
+  run: (call) => changeMembers(call, { add: [{ id: call.args[0], address: call.args[1] }] }),
 };
 
 export const removeMember: CliCommand = {
@@ -101,7 +121,7 @@ export const removeMember: CliCommand = {
   },
   // Earlier releases refuse the field `force`, so it is sent only when it is needed.
   run: (call) =>
-    reportMembers(call, { remove: call.args, ...(call.has('force') && { force: true }) }),
+    changeMembers(call, { remove: call.args, ...(call.has('force') && { force: true }) }),
 };
 
 export const transfer: CliCommand = {
