@@ -3,6 +3,7 @@
 //
 // - After any failure: fail over to the next address, and send the next request without long
 //   polling.
+// - After an unknown secret: repeat the request at once, since another member may know the secret.
 // - After a reset or a proxy error: shrink the batch.
 // - After a timeout: shrink the batch, and raise the timeout if a handshake succeeds.
 // - After an interrupted long poll: repeat the request at once without waiting, then shorten later
@@ -46,12 +47,18 @@ const REQUEST_ERRORS: readonly unknown[] = [
   'ERR_COMPACTED',
   'ERR_QUOTA_EXCEEDED',
 ];
+/** One address may be several members, of which one has old secrets or lacks a new device. */
+const SECRET_ATTEMPTS = 12;
+/** After that many refusals, the secret is probably wrong. A revoked device must cost little. */
+const LATER_SECRET_ATTEMPTS = 3;
 
 export class SiteConnection {
   readonly #parts: SiteConnectionParts;
   /** The index of the current address. */
   #at = 0;
   #handshakeMs = HANDSHAKE_MS;
+  /** It spans requests, so that an address that is down cannot hide the refusals of the others. */
+  #secretAttemptsLeft = SECRET_ATTEMPTS;
 
   constructor(parts: SiteConnectionParts) {
     this.#parts = parts;
@@ -59,12 +66,16 @@ export class SiteConnection {
 
   /** Sends a request that does not use long polling and cannot be made smaller. */
   async request<T>(request: SiteRequest<T>, timeoutMs: number = RESPONSE_MS): Promise<T> {
-    const at = this.#at;
-    try {
-      return await this.#send(at, request, 0, timeoutMs);
-    } catch (error) {
-      if (!request.signal.aborted) this.#failed(at, error);
-      throw error;
+    for (;;) {
+      const at = this.#at;
+      try {
+        return await this.#send(at, request, 0, timeoutMs);
+      } catch (error) {
+        if (request.signal.aborted) throw error;
+        if (this.#turnsToAnotherMember(at, error)) continue;
+        this.#failed(at, error);
+        throw error;
+      }
     }
   }
 
@@ -73,7 +84,7 @@ export class SiteConnection {
     const { clock } = this.#parts;
     const { tuning, signal, size } = request;
     if (tuning.hasTimedOut) await this.#probe(request);
-    // The retry after an interrupted long poll does not wait, so there is at most one retry.
+    // The retry after an interrupted long poll does not wait, so there is at most one such retry.
     for (;;) {
       const at = this.#at;
       const startMs = clock.now();
@@ -85,6 +96,7 @@ export class SiteConnection {
         return response;
       } catch (error) {
         if (signal.aborted) throw error;
+        if (this.#turnsToAnotherMember(at, error)) continue;
         const { code = 'ERR_TRANSPORT', retryAfterMs } = (error ?? {}) as Partial<CoxswainError>;
         const tookMs = clock.now() - startMs;
         const hasTimedOut = code === 'ERR_TIMEOUT' || tookMs >= timeoutMs;
@@ -118,17 +130,38 @@ export class SiteConnection {
     const options = { timeoutMs: Math.ceil(timeoutMs), signal };
     const response = decode(await carrier.ask(site, address, encode(waitMs), options), address);
     failureDetector.recordContact();
+    this.#secretAttemptsLeft = SECRET_ATTEMPTS;
     return response;
+  }
+
+  #turnsToAnotherMember(at: number, error: unknown): boolean {
+    if (!isUnknownSecret(error)) return false;
+    if (--this.#secretAttemptsLeft === 0) {
+      this.#secretAttemptsLeft = LATER_SECRET_ATTEMPTS;
+      return false;
+    }
+    this.#leave(at);
+    return true;
+  }
+
+  #leave(at: number): void {
+    // Concurrent requests may fail at one address. If each advanced, they could wrap around to it.
+    if (this.#at === at) this.#at = (at + 1) % this.#parts.addresses.length;
   }
 
   #failed(at: number, error: unknown): void {
     const { addresses, failureDetector } = this.#parts;
     const { code, message = String(error) } = (error ?? {}) as Partial<CoxswainError>;
     if (REQUEST_ERRORS.includes(code)) return;
-    // Concurrent requests may fail at one address. If each advanced, they could wrap around to it.
-    if (this.#at === at) this.#at = (at + 1) % addresses.length;
+    this.#leave(at);
     if (code !== 'ERR_QUEUE_FULL') failureDetector.failed(addresses[at] ?? '', message);
   }
+}
+
+/** Other refusals have the same code, so only the message tells them apart. */
+function isUnknownSecret(error: unknown): boolean {
+  const { code, message = '' } = (error ?? {}) as Partial<CoxswainError>;
+  return code === 'ERR_PEER_REFUSED' && message.startsWith('the secret is unknown');
 }
 
 /** A custom carrier may pass through socket errors, such as ECONNRESET. */
