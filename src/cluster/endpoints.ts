@@ -36,6 +36,7 @@ export interface EndpointsParts {
   readonly isMember: boolean;
   readonly inspected?: Pick<InspectorOptions, 'edit' | 'keys' | 'showValues'>;
   readonly machines?: InspectorOptions['machines'];
+  readonly leaderSample?: InspectorOptions['leaderSample'];
 }
 
 const PLAIN_TEXT = 'text/plain; charset=utf-8';
@@ -70,6 +71,7 @@ export class Endpoints {
       conflicts: sites?.conflicts,
       hub: sites?.engine,
       machines: parts.machines && { ...parts.machines, hasTokens: tokens !== undefined },
+      leaderSample: parts.leaderSample,
       ...parts.inspected,
     });
   }

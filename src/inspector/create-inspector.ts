@@ -63,7 +63,7 @@ export function createInspector(options: InspectorOptions): Inspector {
   const find = typeof nodes === 'function' ? nodes : () => nodes;
   const isWatched = () => !streams.isEmpty;
   const publish: Publish = (event, message) => streams.send(event, message);
-  const observer = new Observer(find, clock, publish, isWatched);
+  const observer = new Observer(find, clock, publish, isWatched, options.leaderSample);
   const reporter = new Reporter({
     alerts,
     conflicts,

@@ -63,6 +63,8 @@ export interface MemberSample {
   /** The recent commit latency, in ms; undefined if nothing was committed. */
   readonly p50?: number | undefined;
   readonly p99?: number | undefined;
+  /** On a follower: a recent sample of its leader, with a time on the follower's clock. */
+  readonly relayed?: MemberSample | undefined;
 }
 
 export interface UpgradeSample {

@@ -27,6 +27,9 @@ const MAX_MEMBERS = 100;
 
 export type Publish = <E extends keyof Messages>(event: E, message: Messages[E]) => void;
 
+/** Returns a recent sample of the leader that the member with this sample follows. */
+export type LeaderSample = (own: MemberSample) => MemberSample | undefined;
+
 interface Followed {
   readonly sampler: NodeSampler;
   readonly leave: () => void;
@@ -41,6 +44,7 @@ export class Observer {
   readonly #happened: Happened[] = [];
   readonly #mistakes = new HostMistakes(silentLogger);
   readonly #isWatched: () => boolean;
+  readonly #leaderSample: LeaderSample | undefined;
   #keptMs = Number.NEGATIVE_INFINITY;
   #isSlow = false;
   #cancel: Cancel;
@@ -50,7 +54,9 @@ export class Observer {
     clock: Clock,
     publish: Publish,
     isWatched: () => boolean,
+    leaderSample?: LeaderSample | undefined,
   ) {
+    this.#leaderSample = leaderSample;
     this.#isWatched = isWatched;
     this.#nodes = nodes;
     this.#clock = clock;
@@ -118,7 +124,8 @@ export class Observer {
       const sample =
         (this.#isSlow && sampler.repeatIfIdle(atMs, nowMs)) || sampler.take(atMs, nowMs);
       if (isKept) this.#keep(sample);
-      this.#publish('sample', sample);
+      const relayed = this.#isWatched() ? this.#leaderSample?.(sample) : undefined;
+      this.#publish('sample', relayed === undefined ? sample : { ...sample, relayed });
     }
   }
 

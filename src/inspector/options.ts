@@ -17,7 +17,7 @@ import type { AlertManager, SyncMonitor } from '../monitor/index.ts';
 import type { MachineStats } from '../monitor/internal.ts';
 import type { MetricsSnapshot, NodeEvents, NodeStatus } from '../node/index.ts';
 import type { ConflictStore, SyncEngine } from '../sync/index.ts';
-import type { MachineDataAccess } from './messages.ts';
+import type { MachineDataAccess, MemberSample } from './messages.ts';
 
 /** The part of a `RaftNode` that the inspector reads. It changes nothing. */
 export interface InspectedNode extends Pick<EventEmitter<NodeEvents>, 'on' | 'off'> {
@@ -121,6 +121,8 @@ export interface InspectorOptions {
   readonly machines?:
     | { readonly member: string; readonly hasTokens?: boolean; read(): readonly MachineStats[] }
     | undefined;
+  /** @internal */
+  readonly leaderSample?: ((own: MemberSample) => MemberSample | undefined) | undefined;
   /** Buttons for the chosen member. Default: none. */
   readonly actions?: readonly InspectorAction[];
   /** Replaces the system clock in tests. */
@@ -140,6 +142,7 @@ const NAMES: readonly string[] = [
   'edit',
   'alerts',
   'machines',
+  'leaderSample',
   'actions',
   'clock',
 ];

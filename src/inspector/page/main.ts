@@ -211,8 +211,7 @@ class InspectorPage {
     const verdict = includeMachines(judge(view), machinesOf(reports));
     const samples = view.members.flatMap(({ sample }) => sample ?? []);
     const cluster = samples[0]?.cluster ?? '';
-    const isStarting = samples.length === 0 && view.isConnecting;
-    const mark = verdict.level === 'good' || isStarting ? '' : '⚠';
+    const mark = verdict.level === 'warn' || verdict.level === 'bad' ? '⚠' : '';
     document.title = printable(`${mark} ${cluster} – ${verdict.title}`);
     const happened = this.#model.happened();
     const stories = storiesOf(happened, MAX_STORIES);

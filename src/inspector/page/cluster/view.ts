@@ -143,13 +143,14 @@ function memberOf(id: string, parts: MemberViewParts): MemberView {
   const { heard, leading, nowMs, voters } = parts;
   const { heardMs, moments, sample } = heard.known(id);
   const isHeard = nowMs - heardMs <= SILENT_MS;
-  const log = sample ?? lastLog(moments.at(-1), leading);
+  const isExpected = heard.expected().has(id);
+  const log = sample ?? (isExpected ? lastLog(moments.at(-1), leading) : undefined);
   const peer = leading?.peers.find((each) => each.id === id);
   return {
     id,
     state: stateOf(id, parts),
     isVoter: voters.includes(id),
-    isExpected: heard.expected().has(id),
+    isExpected,
     sample,
     isHeard,
     unheardMs: nowMs - heardMs,

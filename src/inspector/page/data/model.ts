@@ -35,6 +35,8 @@ interface SampleSource {
   aheadMs: number;
   /** Since when the page has been trying to receive from it, without a pause. */
   sinceMs: number;
+  /** The leader whose sample came with the source's latest sample. */
+  relayed?: string | undefined;
 }
 
 const NOTHING: KnownMember = { sample: undefined, heardMs: -Infinity, moments: [] };
@@ -85,8 +87,13 @@ export class PageModel {
     const aheadMs = theirMs - nowMs;
     const before = this.#sources.get(source);
     const events = happened.map((event) => ({ ...event, atMs: event.atMs - aheadMs }));
+    const earlier = before?.members ?? [];
+    // A load balancer has chosen another process, which says nothing about the earlier one.
+    const isOther = members.length > 0 && !members.some((id) => earlier.includes(id));
+    if (isOther) for (const id of earlier) this.#forget(id);
+    this.#forget(before?.relayed);
     this.#sources.set(source, {
-      members: [...new Set([...(before?.members ?? []), ...members])],
+      members: isOther ? members : [...new Set([...earlier, ...members])],
       happened: [...older(before?.happened ?? [], events), ...events].slice(-MAX_EVENTS),
       aheadMs,
       sinceMs: before?.sinceMs ?? nowMs,
@@ -105,11 +112,25 @@ export class PageModel {
     if (from === undefined) return;
     // A sample that was slow to arrive seems to come from a clock that is behind.
     from.aheadMs = Math.max(from.aheadMs - 1, sample.atMs - nowMs);
+    const { relayed } = sample;
+    if (from.relayed !== relayed?.member) this.#forget(from.relayed);
+    from.relayed = relayed?.member;
+    if (relayed !== undefined) this.#record(from, relayed, nowMs);
+    this.#record(from, sample, nowMs);
+    if (!from.members.includes(sample.member)) from.members = [...from.members, sample.member];
+  }
+
+  /** Drops a sample that nothing will renew, and keeps the member's history. */
+  #forget(id: string | undefined): void {
+    if (id === undefined || !this.#known.has(id)) return;
+    this.#known.set(id, { ...NOTHING, moments: this.known(id).moments });
+  }
+
+  #record(from: SampleSource, sample: MemberSample, nowMs: number): void {
     const known = this.known(sample.member);
     const moment = { ...momentOf(sample), atMs: sample.atMs - from.aheadMs };
     const moments = withMoment(known.moments, moment, nowMs);
     this.#known.set(sample.member, { sample, heardMs: nowMs, moments });
-    if (!from.members.includes(sample.member)) from.members = [...from.members, sample.member];
   }
 
   /** Returns true for the first report of a process, which may bring new tabs. */
