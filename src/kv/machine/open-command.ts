@@ -37,12 +37,23 @@ export function openCommand(
       : findFault(command, machineVersion);
   if (message !== undefined) return { reason: 'invalid', message };
   const due = machineVersion < KV_SINCE.ifExists ? command : withoutSkipped(state, command);
-  return { command: due, own, names: [], received: [], parts: composed.parts };
+  const leased = machineVersion < KV_SINCE.keepsLease ? due : withKeptLeases(state, due);
+  return { command: leased, own, names: [], received: [], parts: composed.parts };
 }
 
 /** Leaves out the deletions with `ifExists` whose keys are gone. No write may be left. */
 function withoutSkipped(state: KvState, command: KvCommand): KvCommand {
   if (command.type !== 'write' || !command.writes.some(({ ifExists }) => ifExists)) return command;
   const writes = command.writes.filter((it) => !it.ifExists || state.revisionOf(nameOf(it)) > 0);
+  return { ...command, writes };
+}
+
+/** Gives each write with `keepsLease` the present lease of its key. */
+function withKeptLeases({ leases }: KvState, command: KvCommand): KvCommand {
+  if (command.type !== 'write' || !command.writes.some((it) => it.keepsLease)) return command;
+  const writes = command.writes.map((write) => {
+    const lease = write.keepsLease ? leases.of(nameOf(write)) : undefined;
+    return lease === undefined ? write : { ...write, lease };
+  });
   return { ...command, writes };
 }
