@@ -222,7 +222,8 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
    * Closes in this order: `/ready` fails, `signal` aborts, watches end, `drain` runs while jobs
    * and handlers of messages end, services are deregistered, locks are released, leadership is
    * handed over, and the ports close. Close your server in `drain`: until it has settled, reads and
-   * writes still work.
+   * writes still work. Before `drain` runs, this process's registrations become `draining`, and
+   * their clients get half a second to notice.
    *
    * Rejects only with the error of `drain`, after everything is closed. It may be called again.
    */

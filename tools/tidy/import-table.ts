@@ -357,6 +357,7 @@ export const IMPORT_TABLE: ImportTable = {
       'machines/defined',
       'maintenance',
       'purge',
+      'services',
       ...LEAVES,
     ],
     types: ['contracts', 'job-status', 'node', 'sync', 'versions'],

@@ -73,10 +73,12 @@ export class Jobs {
   readonly #closing: AbortSignal;
   /** The jobs that have not been stopped. */
   readonly #handles = new Map<string, JobHandle>();
+  readonly #ttlMs: number | undefined;
   /** The loops that have not ended, also those of stopped jobs. */
   readonly #loops = new Set<Promise<void>>();
 
-  constructor(backend: Backend, grants: GrantFeed, closing: AbortSignal) {
+  constructor(backend: Backend, grants: GrantFeed, closing: AbortSignal, ttlMs?: number) {
+    this.#ttlMs = ttlMs;
     this.#backend = backend;
     this.#grants = grants;
     this.#closing = closing;
@@ -131,7 +133,14 @@ export class Jobs {
       onClosing: (listener: (reason: unknown) => unknown) =>
         whenAborted(endWork.signal, () => void releases.push(listener(endWork.signal.reason))),
     };
-    const locks = new Locks({ proposer, grants, clock, logger, about: processName() });
+    const locks = new Locks({
+      proposer,
+      grants,
+      clock,
+      logger,
+      ttlMs: this.#ttlMs,
+      about: processName(),
+    });
     const job = new Job({ ...plan, locks, signal: endLoop.signal, interrupted: endWork.signal });
     const leave = whenAborted(this.#closing, () => stopNow(this.#closing.reason));
     const loop: Promise<void> = job.run().then(async () => {

@@ -2,13 +2,14 @@
 // budget protects a service that fails as a whole, so it applies only when all other nodes have
 // just failed too. While one of them works, the fault lies with single nodes.
 import type { Clock } from '../../contracts/index.ts';
-import { withWaitOptions } from '../../host/index.ts';
+import { whenAborted, withWaitOptions } from '../../host/index.ts';
 import { isObject, MILLISECONDS, type Rules, SIGNAL, TEXT } from '../../lib/check-arguments.ts';
 import type { NodeInfo } from '../registry/node-info.ts';
 import { type NextAttempt, type RetryOptions, retryOrFailOver } from '../resilience/retry.ts';
 import { isGivenUp } from '../resilience/waiting.ts';
 import { isNotConnected, isSafeToRepeat } from './call-errors.ts';
 import type { PickedNode } from './call-tracker.ts';
+import { followWeakly } from './follow-weakly.ts';
 
 /** Makes the call to `node`. `signal` aborts when the result is no longer needed. */
 export type NodeCall<T> = (node: NodeInfo, signal: AbortSignal) => T | PromiseLike<T>;
@@ -19,7 +20,7 @@ export interface CallOptions {
   readonly key?: string | undefined;
   /**
    * Aborts the call with ERR_ABORTED. A deadline, such as `AbortSignal.timeout`, counts against the
-   * node.
+   * node. It still aborts the work's signal after the call, which ends a body that is read later.
    */
   readonly signal?: AbortSignal | undefined;
   /** How long each attempt may take, in ms. Default: no limit. */
@@ -78,10 +79,14 @@ export function runCall<T>(
     if (other === undefined) failed.clear();
     const pick = other ?? select();
     const wait = { signal: context.signal, timeoutMs };
+    const lasting = signal && new AbortController();
     try {
       const result = await withWaitOptions('run', wait, { clock, outcome: 'unknown' }, (stop) => {
-        return work(pick.node, stop);
+        if (lasting === undefined) return work(pick.node, stop);
+        whenAborted(stop, () => lasting.abort(stop.reason));
+        return work(pick.node, lasting.signal);
       });
+      if (lasting !== undefined) followWeakly(context.signal, lasting);
       pick.done('ok');
       return result;
     } catch (error) {

@@ -36,7 +36,7 @@ export class Hold {
     this.#stopListening = whenAborted(this.#activity.closing, () => {
       this.isClosed = true;
       const { code, message } = this.#activity.closing.reason;
-      const closed = `the member that holds the lock '${name}' was closed`;
+      const closed = `this process is closing, and gives up the lock '${name}'`;
       this.abandon(code === 'ERR_CLOSED' ? closed : message);
       if (!this.isAttended) this.#activity.end();
     });

@@ -1,5 +1,6 @@
 // Keeps one node in the registry for as long as its process runs, and registers it again after an
-// outage that outlasted its lease.
+// outage that outlasted its lease. An operator may edit the node's state or weight, which the
+// registration then adopts.
 
 import { randomUUID } from 'node:crypto';
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
@@ -12,7 +13,7 @@ import {
   whenAborted,
   withWaitOptions,
 } from '../../host/index.ts';
-import type { KvProposer } from '../../kv/index.ts';
+import type { KvProposer, KvVersion } from '../../kv/index.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { KeptLease } from '../locks/kept-lease.ts';
@@ -21,6 +22,7 @@ import {
   checkChanges,
   keyOf,
   type NodeChanges,
+  type NodeRecord,
   type NodeRegistration,
   nodeOf,
   recordOf,
@@ -48,6 +50,8 @@ export interface RegistrationParts extends ViewParts {
   readonly given: Clock | undefined;
   /** All active registrations of this process. */
   readonly open: Set<Registration>;
+  /** Aborts when the process begins to close. Its nodes are `draining` from then on. */
+  readonly draining: AbortSignal;
 }
 
 /** A caller that waits until its change is stored in the registry. */
@@ -76,13 +80,19 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
   #change = 1;
   /** The number of the change that the registry has stored; 0 if that is unknown. */
   #written = 0;
-  /** How often another writer may have changed the key. */
-  #doubts = 0;
+  /** The latest revision of the key that the watch has seen since the last write began. */
+  #seen = 0;
+  /** What this process may have written since it last set `#node`. Finding that is no edit. */
+  readonly #unconfirmed = new Set<string>();
+  /** True from `drain` until the next update of the state. No edit of the state counts then. */
+  #isLeaving = false;
   readonly #waiting = new Set<PendingUpdate>();
   #node: NodeInfo | undefined;
   /** The revision of this process's last write; Infinity before the first. */
   #revision = Number.POSITIVE_INFINITY;
   #lease: KeptLease | undefined;
+  /** The lease and the revision of the last write that was refused. */
+  #refused: string | undefined;
   #isLost = false;
   #lastError: unknown;
   #wake: () => void = () => undefined;
@@ -142,6 +152,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     checkOptions('update', options, WAIT);
     const given = Object.entries(changes).filter(([, value]) => value !== undefined);
     this.#desired = { ...this.#desired, ...Object.fromEntries(given) };
+    if (changes.state !== undefined) this.#isLeaving &&= changes.state === 'draining';
     this.#change++;
     this.#wake();
     await this.#confirmed('update', options);
@@ -152,6 +163,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
    * call `deregister`. Rejects like `update`.
    */
   drain(options: WaitOptions = {}): Promise<void> {
+    this.#isLeaving = true;
     return this.update({ state: 'draining' }, options);
   }
 
@@ -199,15 +211,19 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     const { signal } = this.#over;
     for (let failures = 0; !signal.aborted; ) {
       try {
-        while (this.#written !== this.#change && !signal.aborted) await this.#write();
+        while (this.#isOutdated && !signal.aborted) await this.#write();
         failures = 0;
         await this.#changed();
       } catch (error) {
         failures++;
-        this.#failed(error, failures);
+        this.#failed(error);
         await pause(this.#parts.background, this.#delayMs(failures), signal);
       }
     }
+  }
+
+  get #isOutdated(): boolean {
+    return this.#written !== this.#change || this.#seen > this.#revision;
   }
 
   #delayMs(failures: number): number {
@@ -218,18 +234,14 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
   #changed(): Promise<void> {
     return new Promise((resolve) => {
       this.#wake = resolve;
-      if (this.#written !== this.#change || this.#over.signal.aborted) resolve();
+      if (this.#isOutdated || this.#over.signal.aborted) resolve();
     });
   }
 
-  #failed(error: unknown, failures: number): void {
+  #failed(error: unknown): void {
     this.#lastError = error;
     const { code, outcome, retryable } = error as Partial<CoxswainError>;
-    if (code === 'ERR_CONDITION') {
-      // Another writer has changed the key, which the next attempt will see. If that one fails too,
-      // the lease has expired.
-      if (failures > 1) this.#lose(error as CoxswainError);
-    } else if (retryable === false && outcome === 'not-applied') {
+    if (code !== 'ERR_CONDITION' && retryable === false && outcome === 'not-applied') {
       for (const { reject } of this.#waiting) reject(error);
     }
   }
@@ -237,7 +249,8 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
   async #write(): Promise<void> {
     const { kv } = this.#parts;
     const { signal } = this.#over;
-    const doubts = this.#doubts;
+    this.#written = 0;
+    this.#seen = 0;
     const lease = await this.#leased();
     const present = await kv.get(this.#key, { signal });
     if (this.#lease !== lease) return;
@@ -246,23 +259,69 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     if (present !== undefined && !isOwn && present.revision > this.#revision) {
       return this.#replacedBy(nodeOf(present));
     }
+    if (isOwn) this.#adoptEdit(present);
     const change = this.#change;
-    const earlier = isOwn ? present.content?.registeredAt : undefined;
-    const registeredAt = earlier ?? Math.floor(this.#parts.clock.wallMs());
-    const record = recordOf(this.#desired, { process: this.#process, registeredAt });
-    const { incarnation = present?.revision } = present?.content ?? {};
-    const value = isOwn && incarnation !== undefined ? { ...record, incarnation } : record;
+    const value = this.#recordAfter(isOwn ? present : undefined);
     const ifRevision = present?.revision ?? 0;
-    const { revision } = await kv.set(this.#key, value, { ifRevision, lease: lease.id, signal });
+    const revision = await this.#store(value, ifRevision, lease);
     const node = nodeOf({ key: this.#key, revision, content: value });
     if (node === undefined || signal.aborted || this.#lease !== lease) return;
     this.#node = node;
     this.#revision = revision;
-    this.#written = doubts === this.#doubts ? change : 0;
+    this.#written = change;
+    this.#unconfirmed.clear();
     for (const each of this.#waiting) if (each.change <= change) each.resolve();
     if (!this.#isLost) return;
     this.#isLost = false;
     this.emit('again', node);
+  }
+
+  async #store(value: NodeRecord, ifRevision: number, lease: KeptLease): Promise<number> {
+    const options = { ifRevision, lease: lease.id, signal: this.#over.signal };
+    try {
+      const { revision } = await this.#parts.kv.set(this.#key, value, options);
+      this.#unconfirmed.add(editableIn(value));
+      return revision;
+    } catch (thrown) {
+      const error = thrown as CoxswainError;
+      if (error.outcome !== 'not-applied') this.#unconfirmed.add(editableIn(value));
+      // If no other writer has changed the key since the last refusal, the lease has expired.
+      if (error.code === 'ERR_CONDITION') {
+        const attempt = `${lease.id} ${ifRevision}`;
+        if (attempt === this.#refused && this.#lease === lease) this.#lose(error);
+        this.#refused = attempt;
+      }
+      throw error;
+    }
+  }
+
+  /** An update that is not stored yet wins over an edit of the same field. */
+  #adoptEdit(present: KvVersion<NodeRecord>): void {
+    const [stored, edited] = [this.#node, nodeOf(present)];
+    if (stored === undefined || edited === undefined) return;
+    if (this.#unconfirmed.has(editableIn(edited))) return;
+    const { state, weight } = recordOf(this.#desired, { process: this.#process });
+    this.#desired = {
+      ...this.#desired,
+      state: state === stored.state && !this.#isLeaving ? edited.state : state,
+      weight: weight === stored.weight ? edited.weight : weight,
+    };
+    // The next edit may come before this one is written back.
+    this.#node = { ...stored, state: edited.state, weight: edited.weight };
+  }
+
+  /** `own` is the present version of the key, if that names this process. */
+  #recordAfter(own: KvVersion<NodeRecord> | undefined): NodeRecord {
+    const { clock, draining } = this.#parts;
+    // An edit of the first version would otherwise look like a later incarnation.
+    const isKnown = own !== undefined && own.content?.registeredAt === this.#node?.registeredAt;
+    const earlier = isKnown ? this.#node : own && nodeOf(own);
+    const registeredAt = earlier?.registeredAt ?? Math.floor(clock.wallMs());
+    return {
+      ...recordOf(this.#desired, { process: this.#process, registeredAt }),
+      ...(earlier && { incarnation: earlier.incarnation }),
+      ...(draining.aborted && { state: 'draining' }),
+    };
   }
 
   /** Returns the current lease, or a new one. */
@@ -291,7 +350,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     if (isNews) this.emit('lost', error);
   }
 
-  /** Watches the key for other writers: a later process may take it over, or it may be deleted. */
+  /** Watches the key for other writers: it may be taken over, edited or deleted. */
   async #guard(): Promise<void> {
     const { background, kv } = this.#parts;
     const { signal } = this.#over;
@@ -299,19 +358,18 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
       try {
         for await (const { versions } of kv.watch({ key: this.#key }, { signal })) {
           failures = 1;
-          if (versions.at(-1)?.content?.process !== this.#process) this.#doubt();
+          this.#saw(versions.at(-1)?.revision ?? 0);
         }
       } catch {
         // The next changes were compacted. One of them may have come from another writer.
-        this.#doubt();
+        this.#saw(Number.POSITIVE_INFINITY);
       }
       await pause(background, this.#delayMs(failures), signal);
     }
   }
 
-  #doubt(): void {
-    this.#doubts++;
-    this.#written = 0;
+  #saw(revision: number): void {
+    this.#seen = Math.max(this.#seen, revision);
     this.#wake();
   }
 
@@ -326,4 +384,8 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     this.#over.abort(new CoxswainError('ERR_CLOSED', message, { outcome: 'not-applied' }));
     this.#wake();
   }
+}
+
+function editableIn({ state, weight }: Pick<NodeInfo, 'state' | 'weight'>): string {
+  return `${state} ${weight}`;
 }

@@ -67,6 +67,7 @@ const OPTIONS = {
 export class ServiceRegistry implements AsyncDisposable {
   readonly #parts: RegistrationParts & ViewParts;
   readonly #closing = new AbortController();
+  readonly #draining = new AbortController();
   readonly #views = new Map<string, ServiceView>();
 
   /** Throws ERR_INVALID_OPTION. */
@@ -86,6 +87,7 @@ export class ServiceRegistry implements AsyncDisposable {
       closing: this.#closing.signal,
       logger: logger === undefined ? silentLogger : guardLogger(logger),
       open: new Set(),
+      draining: this.#draining.signal,
     };
   }
 
@@ -118,6 +120,18 @@ export class ServiceRegistry implements AsyncDisposable {
     const view = new ServiceView(service, this.#parts);
     this.#views.set(service, view);
     return view;
+  }
+
+  /**
+   * Makes the nodes of this process `draining` for good. Undefined if there are none. It never
+   * rejects.
+   *
+   * @internal
+   */
+  drainForClosing(): Promise<unknown> | undefined {
+    const { open } = this.#parts;
+    this.#draining.abort();
+    return open.size === 0 ? undefined : Promise.allSettled([...open].map((each) => each.drain()));
   }
 
   /** Deregisters the nodes of this process, and ends its views. It never rejects. */
