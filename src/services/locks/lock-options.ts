@@ -117,7 +117,7 @@ const MAX_BYTES = 1024;
 const MAX_NAMES = 1000;
 
 /** Timers and the network are not precise enough for a shorter TTL. */
-const TTL: Rule = wholeNumber(100, DAY_MS);
+export const TTL: Rule = wholeNumber(100, DAY_MS);
 export const PROPOSER: Rule = withMethods('propose', 'read');
 export const NAME: Rule = {
   accepted: `a string of 1 to ${MAX_BYTES} bytes`,

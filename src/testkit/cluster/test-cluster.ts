@@ -25,6 +25,7 @@ export interface TestClusterOptions<M extends OwnMachines = OwnMachines>
   extends Pick<
     ClusterOptions<M>,
     | 'consistency'
+    | 'lockTtlMs'
     | 'machines'
     | 'memoryBytes'
     | 'node'
@@ -102,6 +103,7 @@ const RULES: Rules = {
   memoryBytes: ANYTHING,
   node: ANYTHING,
   consistency: ANYTHING,
+  lockTtlMs: ANYTHING,
   readLeaseMs: ANYTHING,
   replaceAfterMs: ANYTHING,
   settings: ANYTHING,
