@@ -1,4 +1,4 @@
-// The rounds of the drill. Each strikes the member to which nginx sends the device.
+// The rounds of the drill. A member that is lost is the one to which nginx sends the device.
 import { equal } from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -7,6 +7,7 @@ import { openCluster } from '../../../src/cluster/index.ts';
 import { KvClient } from '../../../src/kv/index.ts';
 import { type Activities, within } from './activities.ts';
 import type { DeployedSite } from './deployed-site.ts';
+import { shutDownServers } from './shutdowns.ts';
 
 type Round = (site: DeployedSite, activities: Activities) => Promise<void>;
 /** Resolves with the function that ends the loss. */
@@ -83,6 +84,7 @@ const lateToken: Round = async (site) => {
 export const deploymentFaults: Readonly<Record<string, Round>> = {
   'rolling-restart': rollingRestart,
   'late-token': lateToken,
+  shutdowns: shutDownServers,
   'kill-leader': lose(kill, 'leader'),
   'kill-follower': lose(kill, 'follower'),
   'freeze-leader': lose(freeze, 'leader'),

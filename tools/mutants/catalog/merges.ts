@@ -95,14 +95,14 @@ export const MERGES: readonly Mutant[] = fromRows('docs/guide/conflicts.md', [
     'guess-is-not-recorded',
     'a field is kept on a vague mark in silence',
     MERGE,
-    'if (!isSure || mayBeReissued(has, lacks))',
-    'if (mayBeReissued(has, lacks))',
+    'if (!isSure || mayBeReissued(part, lacks.side))',
+    'if (mayBeReissued(part, lacks.side))',
   ],
   [
     'reissued-write-is-no-guess',
     'a restored site brings a removed field back in silence',
     MERGE,
-    'if (!isSure || mayBeReissued(has, lacks))',
+    'if (!isSure || mayBeReissued(part, lacks.side))',
     'if (!isSure)',
   ],
   [
