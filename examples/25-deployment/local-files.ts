@@ -1,8 +1,9 @@
 // Writes the files of the deployment into one directory, with loopback addresses and new secrets.
 import { randomBytes } from 'node:crypto';
-import { copyFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { findCommand, freePort } from '../08-three-processes/processes.ts';
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { prometheusRules } from 'coxswain/monitor';
+import { freePort } from '../08-three-processes/processes.ts';
 import { makeAuthority, makeCertificate } from '../09-tls/certificates.ts';
 
 export const IDS = ['a', 'b', 'c'] as const;
@@ -61,5 +62,5 @@ export async function writeLocalFiles(folder: string, ports: Ports): Promise<voi
   write('nginx.conf', `daemon off; master_process off; pid nginx.pid; ${events} ${http}`);
 
   write('prometheus.yml', local('prometheus.yml'));
-  copyFileSync(join(dirname(findCommand()), '../monitor/alerts.yml'), join(folder, 'alerts.yml'));
+  write('alerts.yml', prometheusRules({ by: ['job'] }));
 }

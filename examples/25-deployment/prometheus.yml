@@ -3,7 +3,8 @@ global:
   evaluation_interval: 15s
 
 rule_files:
-  # A copy of node_modules/coxswain/dist/monitor/alerts.yml
+  # These rules keep the label job, so give each cluster a job of its own. To write the file:
+  #   node -e "import('coxswain/monitor').then((m) => console.log(m.prometheusRules({ by: ['job'] })))" >alerts.yml
   - /etc/coxswain/alerts.yml
 
 scrape_configs:

@@ -16,7 +16,7 @@ import {
   prometheusText,
   prometheusType,
 } from '../monitor/index.ts';
-import { machineMetrics, tokenMetrics } from '../monitor/internal.ts';
+import { machineMetrics } from '../monitor/internal.ts';
 import type { MemberNode } from './member/member-proposer.ts';
 import type { Sites } from './member/sites.ts';
 
@@ -27,7 +27,7 @@ export interface EndpointsParts {
   readonly obstacle: () => string | undefined;
   readonly sites: Sites | undefined;
   readonly backups?: () => MetricSource | undefined;
-  readonly certificates?: (node: MemberNode) => MetricSource;
+  readonly monitors?: (node: MemberNode) => readonly MetricSource[];
   readonly lives?: MetricSource;
   /** Undefined if there are no tokens. */
   readonly tokens: Authenticator | undefined;
@@ -42,7 +42,7 @@ export interface EndpointsParts {
 const PLAIN_TEXT = 'text/plain; charset=utf-8';
 const ELSEWHERE = 'Only requests from this host are accepted. The option `token` changes that.';
 const OF_WORKER = "A request from another host needs this worker's token as its bearer token.";
-const NO_TOKEN = 'Send a bearer token that is not limited to namespaces.';
+const NO_TOKEN = 'Send a bearer token that has `metrics: true`, or is not limited to namespaces.';
 
 export class Endpoints {
   readonly #parts: EndpointsParts;
@@ -131,12 +131,11 @@ export class Endpoints {
       // The reason names members and their addresses.
       const shown = this.#isAllowed(request) ? `not ready: ${why}` : 'not ready';
       say(response, why === undefined ? 200 : 503, why === undefined ? 'ready' : shown);
-    } else if (this.#isAllowed(request)) {
+    } else if (tokens?.bearerOf(request)?.metrics ?? this.#isAllowed(request)) {
       const monitors = [sites?.monitor ?? [], backups?.() ?? [], lives ?? []].flat();
       const ofNode = (member: MemberNode) => [
         nodeMetrics(member),
-        tokenMetrics(member, tokens),
-        ...[this.#parts.certificates?.(member) ?? []].flat(),
+        ...(this.#parts.monitors?.(member) ?? []),
         ...(machines ? [machineMetrics(member, machines.read)] : []),
       ];
       const sources = [...[node() ?? []].flat().flatMap(ofNode), ...monitors];

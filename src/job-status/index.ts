@@ -1,6 +1,6 @@
 // What the processes record about recurring jobs, and the status that the library, the paths under
 // `/v1/` and the inspector derive from it.
 
-export { type JobPage, listJobs, pageOfJobs } from './list-jobs.ts';
+export { allJobs, type JobPage, listJobs, pageOfJobs } from './list-jobs.ts';
 export { type JobRun, jobKeys, type RunRecord, type StoredSchedule } from './records.ts';
 export type { JobStatus } from './status.ts';

@@ -39,6 +39,17 @@ export function pageOfJobs(machine: KvMachine, { after, namespaces, nowMs }: Job
   return { jobs, more: false };
 }
 
+export function allJobs(machine: KvMachine, nowMs: number): readonly JobStatus[] {
+  const jobs: JobStatus[] = [];
+  for (let more = true; more; ) {
+    const after = jobs.at(-1)?.name ?? '';
+    const page = pageOfJobs(machine, { after, namespaces: undefined, nowMs });
+    jobs.push(...page.jobs);
+    more = page.more;
+  }
+  return jobs;
+}
+
 export async function listJobs(
   proposer: KvProposer,
   nowMs: number,

@@ -1,20 +1,50 @@
-// Builds a Grafana dashboard. Each panel shows one metric, with its help text as the description.
-import { ALERTS, SYNC, SYSTEM } from './monitors/monitor-table.ts';
+// Builds a Grafana dashboard. Most panels show one metric, and are described by its help text.
+import { SYNC } from './monitors/monitor-table.ts';
 import { nodeMetricHelp } from './node-metrics.ts';
 
 interface Panel {
   readonly title: string;
-  /** The name of the metric without `coxswain_`. */
-  readonly metric: string;
-  /**
-   * The aggregation. All members count the same entries, so nothing is summed over members: `now`,
-   * `rate` and `increase` take the maximum. `times` shows two percentiles.
-   */
-  readonly as: 'now' | 'rate' | 'increase' | 'times';
-  /** The label that has one line per value. */
-  readonly by: 'cluster_name' | 'member' | 'peer' | 'rule';
+  readonly description: string | undefined;
   readonly unit: string;
+  readonly queries: readonly PanelQuery[];
 }
+
+type PanelQuery = readonly [legend: string, expression: string];
+/**
+ * All members count the same entries, so nothing is summed over members: `now`, `rate` and
+ * `increase` take the maximum. `times` shows two percentiles.
+ */
+type Aggregation = 'now' | 'rate' | 'increase' | 'times';
+/** The label that has one line per value. */
+type LineLabel = 'cluster_name' | 'member' | 'peer';
+
+const CLUSTER = 'cluster_name="$cluster"';
+const RANGE = '[$__rate_interval]';
+
+const CPU: Panel = {
+  title: 'CPU',
+  description: 'CPU time of the process, as a share of one core',
+  unit: 'percentunit',
+  queries: [
+    [
+      '{{member}}',
+      `max by (member) (rate(coxswain_process_cpu_user_seconds_total{${CLUSTER}}${RANGE})` +
+        ` + rate(coxswain_process_cpu_system_seconds_total{${CLUSTER}}${RANGE}))`,
+    ],
+  ],
+};
+
+const FIRING = `ALERTS{${CLUSTER}, alertstate="firing"}`;
+const NO_ALERT = 'label_replace(vector(0), "alertname", "none", "", "")';
+const ALERTS: Panel = {
+  title: 'Alerts',
+  description: 'Firing alerts, from the rules for Prometheus and from each AlertManager',
+  unit: 'none',
+  queries: [
+    ['{{alertname}}', `count by (alertname) (${FIRING}) or on () ${NO_ALERT}`],
+    ['{{rule}}', `max by (rule) (coxswain_alerts_active{${CLUSTER}}) > 0`],
+  ],
+};
 
 const PANELS: readonly Panel[] = [
   panel('Writes accepted', 'cluster_can_commit', 'now', 'cluster_name', 'bool_yes_no'),
@@ -29,9 +59,13 @@ const PANELS: readonly Panel[] = [
   panel('Apply latency', 'apply_seconds', 'times', 'member', 's'),
   panel('Event loop delay', 'turn_lateness_seconds', 'times', 'member', 's'),
   panel('Free space', 'free_bytes', 'now', 'member', 'bytes'),
-  panel('CPU', 'system_cpu_ratio', 'now', 'member', 'percentunit'),
-  panel('Memory', 'system_memory_ratio', 'now', 'member', 'percentunit'),
-  panel('Alerts', 'alerts_active', 'now', 'rule', 'none'),
+  CPU,
+  panel('Memory', 'process_resident_bytes', 'now', 'member', 'bytes'),
+  ALERTS,
+];
+
+/** These panels have data only if the cluster has peers or devices. */
+const SITE_PANELS: readonly Panel[] = [
   panel('Sync: age of missing changes', 'sync_lag_seconds', 'now', 'peer', 's'),
   panel('Sync: records', 'sync_records_total', 'rate', 'peer', 'ops'),
   panel('Sync: success', 'sync_success_ratio', 'now', 'peer', 'percentunit'),
@@ -70,19 +104,30 @@ export function grafanaDashboard(): string {
         },
       ],
     },
-    panels: [leaderPanel(), ...PANELS.map((each, at) => graph(each, at + 1))],
+    panels: [leaderPanel(), ...PANELS.map((each, at) => graph(each, at + 1)), sitesRow()],
   };
   return `${JSON.stringify(dashboard, undefined, 2)}\n`;
 }
 
-function panel(
-  title: string,
-  metric: string,
-  as: Panel['as'],
-  by: Panel['by'],
-  unit: string,
-): Panel {
-  return { title, metric, as, by, unit };
+function panel(title: string, metric: string, as: Aggregation, by: LineLabel, unit: string): Panel {
+  const legend = by === 'cluster_name' ? title : `{{${by}}}`;
+  const queries = queriesOf(metric, as, by).map(([name, expression]): PanelQuery => {
+    return [`${legend} ${name}`.trim(), expression];
+  });
+  return { title, description: helpOf(`coxswain_${metric}`), unit, queries };
+}
+
+/** A folded row holds its own panels. */
+function sitesRow(): object {
+  const at = Math.ceil((PANELS.length + 1) / COLUMNS) * COLUMNS;
+  return {
+    id: at + SITE_PANELS.length + 1,
+    type: 'row',
+    title: 'Sites',
+    collapsed: true,
+    gridPos: { ...placeOf(at), w: WIDTH * COLUMNS, h: 1 },
+    panels: SITE_PANELS.map((each, place) => graph(each, at + place)),
+  };
 }
 
 /** Shows a name instead of a number. */
@@ -101,19 +146,17 @@ function leaderPanel(): object {
   };
 }
 
-function graph(panel: Panel, at: number): object {
-  const { by, metric, title, unit } = panel;
-  const legend = by === 'cluster_name' ? title : `{{${by}}}`;
-  const targets = queriesOf(panel).map(([name, expr], number) => {
-    return targetOf(expr, [legend, name].join(' ').trim(), 'AB'[number] ?? 'C');
-  });
+function graph({ description, queries, title, unit }: Panel, at: number): object {
+  const targets = queries.map(([legend, expr], number) =>
+    targetOf(expr, legend, 'AB'[number] ?? 'C'),
+  );
   return {
     id: at + 1,
     type: 'timeseries',
     title,
     datasource: SOURCE,
     gridPos: placeOf(at),
-    description: helpOf(`coxswain_${metric}`),
+    description,
     // Gaps stay gaps: 0 would mean something else.
     fieldConfig: {
       defaults: { unit, min: 0, noValue: 'no data', custom: { spanNulls: false } },
@@ -124,19 +167,18 @@ function graph(panel: Panel, at: number): object {
 }
 
 /** Returns the queries of a panel, each with the name that distinguishes it in the legend. */
-function queriesOf({ as, by, metric }: Panel): readonly (readonly [name: string, query: string])[] {
-  const series = (suffix = '') => `coxswain_${metric}${suffix}{cluster_name="$cluster"}`;
-  const range = '[$__rate_interval]';
+function queriesOf(metric: string, as: Aggregation, by: LineLabel): readonly PanelQuery[] {
+  const series = (suffix = '') => `coxswain_${metric}${suffix}{${CLUSTER}}`;
   switch (as) {
     case 'now':
       return [['', `max by (${by}) (${series()})`]];
     case 'rate':
-      return [['', `max by (${by}) (rate(${series()}${range}))`]];
+      return [['', `max by (${by}) (rate(${series()}${RANGE}))`]];
     case 'increase':
-      return [['', `max by (${by}) (increase(${series()}${range}))`]];
+      return [['', `max by (${by}) (increase(${series()}${RANGE}))`]];
     case 'times':
       return ['0.5', '0.99'].map((share) => {
-        const buckets = `sum by (${by}, le) (rate(${series('_bucket')}${range}))`;
+        const buckets = `sum by (${by}, le) (rate(${series('_bucket')}${RANGE}))`;
         return [`p${Number(share) * 100}`, `histogram_quantile(${share}, ${buckets})`];
       });
     default:
@@ -153,6 +195,6 @@ function placeOf(at: number): object {
 }
 
 function helpOf(name: string): string | undefined {
-  const row = [...SYNC, ...SYSTEM, ...ALERTS].find((each) => each.name === name);
+  const row = SYNC.find((each) => each.name === name);
   return row?.help ?? nodeMetricHelp().get(name);
 }

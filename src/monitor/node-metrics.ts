@@ -88,6 +88,7 @@ export function nodeMetricHelp(): ReadonlyMap<string, string> {
     ...names('gauge', '', GAUGES),
     ...names('gauge', 'cluster', CLUSTER),
     ...names('histogram', '', HISTOGRAMS),
+    ...names('gauge', 'process', PROCESS),
     ...PEERS.flatMap((row) => names(peerTypeOf(row), 'peer', [row])),
   ]);
 }

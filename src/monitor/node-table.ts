@@ -18,6 +18,7 @@ export const COUNTERS: readonly MetricRow<MetricsCounters>[] = [
   ['electionsLost', 'Elections that this member lost to another member, or gave up'],
   ['leadershipsLost', 'How often this member lost leadership'],
   ['leaderChanges', 'How often this member learned of a new leader, or of a leader in a new term'],
+  ['unplannedLeaderChanges', 'Leader changes that no planned transfer caused, as a voter saw them'],
   ['termChanges', 'How often the term of this member rose'],
   ['appendedEntries', "Entries added to this member's log"],
   ['appendedBytes', "Size of the entries added to this member's log"],
@@ -34,6 +35,7 @@ export const COUNTERS: readonly MetricRow<MetricsCounters>[] = [
   ['appliedEntries', 'Entries applied by the state machine, or by the library itself'],
   ['appliedBytes', 'Size of the applied entries'],
   ['applyFailures', 'Exceptions thrown by the state machine; the node stops at the first'],
+  ['divergences', 'How often the state machine was found to have diverged'],
   ['appendsSent', 'Append messages with entries that this leader sent'],
   [
     'appendsSentAgain',

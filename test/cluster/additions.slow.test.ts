@@ -4,6 +4,7 @@ import { nodeReadings } from 'coxswain/monitor';
 import { expect, test } from 'vitest';
 import { CITY, EMAIL, openShop, shopWith } from '../support/cluster/growing-shop.ts';
 import { releasing } from '../support/cluster/releasing.ts';
+import { expectAlert, metricsPage } from '../support/scrapes.ts';
 
 const blockedOn = ({ node }) => node.metrics().health.blockedAdditions;
 const NEWS = { invoice: 1000, reviews: new Map() };
@@ -52,6 +53,7 @@ test('an index over duplicates refuses new ones, and is unique after their repai
   await run(box('w1').put(['cy', 'a@x', 'Paris']));
   expect(blockedOn(member('b'))).toMatchObject([{ machine: 'box', reason: 'duplicates' }]);
   expect(nodeReadings(member('b').node).read()).toContainEqual(['blocked_additions', 1, 'box']);
+  await expectAlert('addition-blocked', metricsPage(member('b')));
   expect(said(/email.*duplicates.*cy.*ann/)).toHaveLength(1);
   await run(box('w1').put(['cy', 'c@x']));
   await clock.advance(600);

@@ -12,6 +12,7 @@ import {
   recordingLogger,
   tempFolder,
 } from '../support/open-cluster/members.ts';
+import { expectAlert } from '../support/scrapes.ts';
 
 const DAY_MS = 86_400_000;
 const onDay = (day: number) => ({
@@ -58,6 +59,7 @@ test('a backup that fails is logged and shows in /metrics, and writes go on', as
   const metrics = await (await fetch(`http://${http}/metrics`)).text();
   expect(metrics).toMatch(/^coxswain_backup_age_seconds\{.*member="a"\} \d{10}/m);
   expect(metrics).toMatch(/^coxswain_backup_period_seconds\{.*\} 86400$/m);
+  await expectAlert('backup-overdue', metrics);
 });
 
 test('openCluster refuses wrong backups, and creates nothing', async () => {

@@ -22,6 +22,7 @@ import {
   recordingLogger,
   tempFolder,
 } from '../support/open-cluster/members.ts';
+import { expectAlert, metricsPage } from '../support/scrapes.ts';
 
 const CORRUPT = { code: 'ERR_STORE_CORRUPT' };
 const value = (at) => `order-${at}-`;
@@ -94,6 +95,7 @@ describe('a running member', () => {
     const file = flipText(dataOf('a'), value(part === 'segments' ? 15 : 5), part);
     await expect.poll(() => existsSync(file), PATIENTLY).toBe(false);
     expect(counters().storeDamages).toBe(1);
+    await expectAlert('store-damaged', metricsPage(member));
     await member.close();
     expect(await countKeys(await open(optionsOf('a')))).toBe(20);
   });

@@ -3,6 +3,7 @@ import { defineMachine, FinalError, partsOf } from 'coxswain';
 import { expect, test } from 'vitest';
 import { withKeysVersion } from '../support/cluster/earlier-keys.ts';
 import { releasing } from '../support/cluster/releasing.ts';
+import { expectAlert, metricsPage } from '../support/scrapes.ts';
 
 const holdsOf = (hasBug) =>
   defineMachine({
@@ -50,6 +51,7 @@ test('it is kept over snapshots, fires the alert, and runs once after a fix', as
   const letter = { id: 'timer-1', name: 'expire', timer: 1, input: 'a', attempts: 2, error };
   expect(await list()).toMatchObject([letter]);
   expect(member('b').node.metrics().health.reasons).toContain('messages-stuck');
+  await expectAlert('messages-stuck', metricsPage(member('b')));
   expect(said(/dead letters 'expire'/)).not.toEqual([]);
   await run(member('a').node.takeSnapshot());
   lines.length = 0;

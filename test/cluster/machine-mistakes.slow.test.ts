@@ -13,6 +13,7 @@ import {
   recordingLogger,
   tempFolder,
 } from '../support/open-cluster/members.ts';
+import { expectAlert, metricsPage } from '../support/scrapes.ts';
 
 const shopOf = (commands, more = {}) =>
   defineInMode({
@@ -120,6 +121,7 @@ legacyTest(
     expect(await first.cluster.machines.other.order()).toBe(1);
     await first.cluster.keys('app').set('a', 1);
     expect(first.cluster.node.metrics().health.reasons).toEqual(['machine-suspended']);
+    await expectAlert('machine-faulty', metricsPage(first.cluster));
     await first.cluster.close();
     const corrected = migrating((state) => ({ ...state, points: 100 }));
     expect(await (await start(data, { shop: corrected, other: One })).shop.order()).toBe(101);

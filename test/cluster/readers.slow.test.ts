@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { ask, listen, until } from '../support/http/served.ts';
 import { allReady, listOf, open, tempFolder } from '../support/open-cluster/members.ts';
+import { expectAlert } from '../support/scrapes.ts';
 
 const urlOf = async ({ handler }) => (await listen(handler)).url;
 const readersAt = async (url) => (await ask(url, 'GET /v1/readers/shop')).json();
@@ -59,6 +60,8 @@ test.each(['member', 'worker', 'sharing process'])(
     ]);
     if (kind === 'member')
       expect([...nodeReadings(member.node).read()]).toContainEqual(['live_ignored_keys', 1, 'a']);
+    if (kind === 'worker')
+      await expectAlert('live-ignores-keys', (await ask(own, 'GET /metrics')).text);
     for (const live of lives) live.close();
     expect(await samples()).toBeNull();
   },

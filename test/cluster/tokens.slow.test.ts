@@ -10,6 +10,7 @@ import { CLOSE, OPEN } from '../../src/http/protocol/index.ts';
 import { ask, listen, sendCalls, served, until } from '../support/http/served.ts';
 import { callsMessage, upgraded } from '../support/http/upgraded.ts';
 import { open, recordingLogger, tempFolder } from '../support/open-cluster/members.ts';
+import { expectAlert } from '../support/scrapes.ts';
 
 const [token, next] = ['first-0123456789abcdef', 'second-0123456789abcdef'];
 const DENIED = { code: 'ERR_ACCESS_DENIED' };
@@ -96,6 +97,8 @@ test('a star in namespaces is logged, and a broken file of tokens raises its met
     await until(async () =>
       expect((await ask(url, 'GET /metrics', { token: next })).text).toMatch(sample),
     );
+    const { text: page } = await ask(url, 'GET /metrics', { token: next });
+    if (value === 1) await expectAlert('tokens-unreadable', page);
     expect([...nodeReadings(member.node).read()]).toContainEqual([
       'tokens_file_failing',
       value,
@@ -172,4 +175,55 @@ test("a forwarded request for a worker's metrics needs the worker's token", asyn
     const { url } = await listen((await open({ urls, token: own })).handler);
     expect((await ask(url, 'GET /metrics', { token: sent, headers })).status).toBe(status);
   }
+});
+
+test('the field metrics decides who reads /metrics, and opens nothing else', async () => {
+  const forms = {
+    scraper: { namespaces: [], metrics: true },
+    granted: { grants: [{ may: 'read', namespaces: ['dev.*'] }], metrics: true },
+    limited: { namespaces: [] },
+    reader: {},
+    barred: { metrics: false },
+  };
+  const tokenOf = (name) => `${token}-${name}`;
+  const entries = Object.entries(forms);
+  const tokens = entries.map(([name, form]) => ({
+    name,
+    token: tokenOf(name),
+    may: 'read',
+    ...form,
+  }));
+  const member = await open({ data: ':memory:', tokens });
+  await member.keys('secrets').set('password', 'hunter2');
+  const { url } = await listen(member.handler);
+  const get = (name, path) => ask(url, `GET ${path}`, { token: tokenOf(name) });
+  const statuses = entries.map(async ([name]) => (await get(name, '/metrics')).status);
+  expect(await Promise.all(statuses)).toEqual([200, 200, 401, 200, 401]);
+  for (const path of ['keys/secrets/password', 'export/secrets', 'status', 'members', 'backup']) {
+    expect((await get('scraper', `/v1/${path}`)).status, path).toBe(403);
+  }
+  expect(JSON.parse((await get('scraper', '/v1/token')).text).metrics).toBe(true);
+  await member.close(async () => {
+    expect((await get('scraper', '/ready')).text).toBe('not ready\n');
+  });
+  const wrong = open({ data: ':memory:', tokens: [{ ...tokens[0], metrics: 'yes' }] });
+  await expect(wrong).rejects.toThrow('tokens[0].metrics');
+});
+
+test('each reload of the tokens is logged with the names that differ, and no secret', async () => {
+  const [tokens, clock, news] = [join(tempFolder(), 'tokens.json'), new ManualClock(), []];
+  const ann = { name: 'ann', token, may: 'write' };
+  const rotated = JSON.stringify([{ ...ann, token: next, may: 'read' }]);
+  writeFileSync(tokens, JSON.stringify([ann]));
+  const logger = { ...recordingLogger().logger, info: (fields) => void news.push(fields) };
+  await served({ handler: { tokens, clock, logger } });
+  for (const text of [JSON.stringify([ann, { ...ann, token: next }]), rotated, '[', rotated]) {
+    writeFileSync(tokens, text);
+    await clock.advance(3000);
+  }
+  expect(news).toEqual([
+    { added: ['ann'], changed: [], removed: [] },
+    { added: [], changed: ['ann'], removed: ['ann'] },
+    { added: [], changed: [], removed: [] },
+  ]);
 });

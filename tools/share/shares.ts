@@ -28,6 +28,7 @@ export const SECONDS: Readonly<Record<string, number>> = {
   'test/sim/swarm.long.test.ts': 55,
   'test/unit/inspector/data-tabs.long.test.ts': 25,
   'test/unit/inspector/editor.long.test.ts': 25,
+  'test/unit/monitor/alerts/real-faults.long.test.ts': 40,
 };
 const USUAL_SECONDS = 8;
 

@@ -3,13 +3,7 @@
 // and so is `/ready` while it closes, or has no member to ask.
 import type { ClientRequest, IncomingMessage, RequestOptions, ServerResponse } from 'node:http';
 import { CoxswainError, type Outcome } from '../../errors.ts';
-import {
-  backgroundClock,
-  HostMistakes,
-  pause,
-  systemClock,
-  whenAborted,
-} from '../../host/index.ts';
+import { backgroundClock, pause, systemClock, whenAborted } from '../../host/index.ts';
 import {
   Connections,
   type NodeHandler,
@@ -65,9 +59,7 @@ export class SharedHandler {
       isLive: parts.isLive,
       obstacle: () => this.#obstacle(),
       sites: undefined,
-      tokens: hasTokens
-        ? new Authenticator(api, backgroundClock, new HostMistakes(logger))
-        : undefined,
+      tokens: hasTokens ? new Authenticator(api, backgroundClock, logger) : undefined,
       isMember: true,
     });
   }

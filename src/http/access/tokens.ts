@@ -1,7 +1,7 @@
 // Tokens and their rights, from an option or from a file.
 import { readFileSync } from 'node:fs';
 import { checkText, invalidOption } from '../../host/index.ts';
-import { checkArgument, isPlainObject, oneOf } from '../../lib/check-arguments.ts';
+import { BOOLEAN, checkArgument, isPlainObject, oneOf } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import { checkGrants, type Grant, isPattern } from '../../lib/grants.ts';
 import { explainJson } from '../../lib/json-syntax.ts';
@@ -28,6 +28,11 @@ export interface AccessToken {
   readonly namespaces?: readonly string[] | undefined;
   /** In place of `namespaces`: permissions that differ between namespaces, or that use patterns. */
   readonly grants?: readonly Grant[] | undefined;
+  /**
+   * Whether it may read `/metrics`. With `namespaces: []`, the token reads no data. Default: true
+   * only for a token with neither `namespaces` nor `grants`.
+   */
+  readonly metrics?: boolean | undefined;
 }
 
 /** The sender of a request. */
@@ -39,6 +44,7 @@ export interface Principal {
   /** The namespaces that its token names exactly. Undefined if it is not limited to namespaces. */
   readonly namespaces: ReadonlySet<string> | undefined;
   readonly grants?: readonly Grant[];
+  readonly metrics?: boolean;
   /**
    * A process that shares the member's data directory. It may do all that the member's own code
    * may.
@@ -49,7 +55,15 @@ export interface Principal {
 /** Principals by the digests of their tokens. */
 export type TokenTable = ReadonlyMap<string, Principal>;
 
-const FIELDS: readonly string[] = ['name', 'token', 'sha256', 'may', 'namespaces', 'grants'];
+const FIELDS: readonly string[] = [
+  'name',
+  'token',
+  'sha256',
+  'may',
+  'namespaces',
+  'grants',
+  'metrics',
+];
 const RIGHT = oneOf('read', 'write', 'admin');
 const HIDDEN = '(not shown)';
 
@@ -80,7 +94,9 @@ export function tableOf(tokens: unknown): TokenTable {
       const accepted = 'a token that no other entry has; for several permissions, use grants';
       throw invalidOption(place, HIDDEN, accepted);
     }
-    table.set(digest, principalOf(place, given));
+    const { metrics } = given;
+    if (metrics !== undefined) checkArgument(`${place}.metrics`, metrics, BOOLEAN);
+    table.set(digest, { ...principalOf(place, given), ...(metrics !== undefined && { metrics }) });
   }
   return table;
 }
@@ -152,8 +168,22 @@ function principalWithGrants(place: string, token: AccessToken): Principal {
   return { name: token.name, may, namespaces: new Set(names), grants };
 }
 
-export function principalJson({ grants, may, name, namespaces }: Principal): string {
-  return JSON.stringify({ name, may, namespaces: namespaces && [...namespaces], grants });
+export function principalJson({ grants, may, metrics, name, namespaces }: Principal): string {
+  return JSON.stringify({ name, may, namespaces: namespaces && [...namespaces], grants, metrics });
+}
+
+/** The names of the entries that differ. A token that was replaced is both added and removed. */
+export function tableChanges(
+  before: TokenTable,
+  after: TokenTable,
+): Record<'added' | 'changed' | 'removed', readonly (string | undefined)[]> {
+  const onlyIn = (one: TokenTable, other: TokenTable) =>
+    [...one].filter(([digest]) => !other.has(digest)).map(([, { name }]) => name);
+  const changed = [...after].flatMap(([digest, principal]) => {
+    const isSame = principalJson(before.get(digest) ?? principal) === principalJson(principal);
+    return isSame ? [] : [principal.name];
+  });
+  return { added: onlyIn(after, before), changed, removed: onlyIn(before, after) };
 }
 
 /** A `*` in `namespaces` stays literal, so that no token gains permissions by an upgrade. */

@@ -21,7 +21,7 @@ export interface AlertRulesOptions {
 
 export interface ReadyRule {
   readonly rule: AlertRule;
-  /** The reading in PromQL, with times in seconds. */
+  /** The reading in PromQL, with times in seconds. Each grouping begins with `cluster_name`. */
   readonly query: string;
   /** The alert only starts to fire while this query has a value too. */
   readonly only?: string;
@@ -38,7 +38,7 @@ const TIMEOUTS: Rule = {
   accepted: 'a pair of whole numbers, as for a RaftNode',
   accepts: (value) => Array.isArray(value) && value.length === 2 && value.every(Number.isInteger),
 };
-const OPTIONS: Rules = {
+export const RULE_OPTIONS: Rules = {
   electionTimeoutMs: TIMEOUTS,
   minFreeBytes: wholeNumber(0),
   maxSilenceMs: wholeNumber(1),
@@ -46,12 +46,11 @@ const OPTIONS: Rules = {
 
 /** Returns the built-in rules for `AlertManager`. Throws ERR_INVALID_OPTION. */
 export function alertRules(options: AlertRulesOptions = {}): readonly AlertRule[] {
-  return readyRules('alertRules', options).map(({ rule }) => rule);
+  checkOptions('alertRules', options, RULE_OPTIONS);
+  return readyRules(options).map(({ rule }) => rule);
 }
 
-/** Throws ERR_INVALID_OPTION, which names the call. */
-export function readyRules(call: string, options: AlertRulesOptions): readonly ReadyRule[] {
-  checkOptions(call, options, OPTIONS);
+export function readyRules(options: AlertRulesOptions): readonly ReadyRule[] {
   const { electionTimeoutMs = [1000, 2000], minFreeBytes = 64 * 1024 * 1024 } = options;
   const [timeoutMs] = electionTimeoutMs;
   return [
@@ -59,6 +58,7 @@ export function readyRules(call: string, options: AlertRulesOptions): readonly R
     ...replicationRules(),
     ...memberRules(),
     ...RELEASE_RULES,
+    ...JOB_RULES,
     ...slownessRules(timeoutMs),
     ...capacityRules(minFreeBytes),
     BACKUP_RULE,
@@ -126,7 +126,7 @@ function replicationRules(): readonly ReadyRule[] {
     {
       rule: {
         name: 'leader-changes',
-        metric: 'leader_changes_per_voter',
+        metric: 'unplanned_leader_changes_per_voter',
         when: '>',
         threshold: 1,
         over: { ms: CHANGES_MS, as: 'increase' },
@@ -135,7 +135,7 @@ function replicationRules(): readonly ReadyRule[] {
       },
       // `increase` extrapolates, so it is not a whole number.
       query:
-        `max by (cluster_name) (round(increase(coxswain_leader_changes_total` +
+        `max by (cluster_name) (round(increase(coxswain_unplanned_leader_changes_total` +
         `[${CHANGES_MS / 1000}s])) / coxswain_voters)`,
     },
     {
@@ -193,6 +193,8 @@ function memberRules(): readonly ReadyRule[] {
         advice: 'It is repaired automatically; find out why the state machine diverged.',
       },
       query: 'max by (cluster_name, member) (coxswain_health_reason{reason="machine-differs"})',
+      // A repair may begin and end between two scrapes.
+      also: 'max by (cluster_name, member) (increase(coxswain_divergences_total[5m])) > 0',
     },
     {
       rule: {
@@ -244,6 +246,34 @@ const RELEASE_RULES: readonly ReadyRule[] = [
       advice: 'A new field or unique index cannot be added: the log output says what to do.',
     },
     query: 'max by (cluster_name, machine) (coxswain_custom_machine_blocked_additions)',
+  },
+];
+
+/** The hold times outlast the retries of a run, and the first runs after an outage. */
+const JOB_RULES: readonly ReadyRule[] = [
+  {
+    rule: {
+      name: 'job-failed',
+      metric: 'job_failed',
+      when: '>',
+      threshold: 0,
+      holdMs: MINUTE_MS,
+      severity: 'warning',
+      advice: 'The last run of a job failed: the command coxswain jobs shows the error.',
+    },
+    query: 'max by (cluster_name, job_name) (coxswain_job_failed)',
+  },
+  {
+    rule: {
+      name: 'job-overdue',
+      metric: 'job_overdue',
+      when: '>',
+      threshold: 0,
+      holdMs: MINUTE_MS,
+      severity: 'warning',
+      advice: 'No process runs the job: start one, or delete the schedule of a retired job.',
+    },
+    query: 'max by (cluster_name, job_name) (coxswain_job_overdue)',
   },
 ];
 

@@ -34,9 +34,12 @@ export class CoreMeter {
   #leader: MemberId | undefined;
   #candidacy: Candidacy | undefined;
   #commit: number;
+  #isDiverged: boolean;
   /** The leader known last, and its term. */
   #lastLeader: MemberId | undefined;
   #lastLeaderTerm = 0;
+  /** The latest term that a planned transfer began. */
+  #transferTerm = 0;
   leaderlessSinceMs: number;
   #standingSinceMs = 0;
 
@@ -48,6 +51,7 @@ export class CoreMeter {
     this.#leader = state.leader;
     this.#candidacy = state.candidacy;
     this.#commit = state.commit;
+    this.#isDiverged = state.snapshots.repairFrom > 0;
     this.leaderlessSinceMs = state.now;
   }
 
@@ -60,6 +64,7 @@ export class CoreMeter {
   stepped(event: RaftInput, effects: readonly Effect[]): void {
     const { candidacy, commit, leader, role, term } = this.#state;
     const isStanding = role === this.#role && candidacy === this.#candidacy;
+    if (term !== this.#term && this.#isPlannedTransfer(event)) this.#transferTerm = term;
     // First: what a new leader appends and sends is its own.
     if (!isStanding || term !== this.#term) this.#stand(event);
     if (leader !== this.#leader) this.#follow();
@@ -67,6 +72,9 @@ export class CoreMeter {
     if (event.type === 'receive') this.#received(event);
     else this.#lookAtSnapshot(event);
     if (commit !== this.#commit) this.#committed();
+    const isDiverged = this.#state.snapshots.repairFrom > 0;
+    if (isDiverged && !this.#isDiverged) this.#counting.divergences++;
+    this.#isDiverged = isDiverged;
   }
 
   #lookAt(effect: Effect): void {
@@ -168,9 +176,18 @@ export class CoreMeter {
     this.#candidacy = candidacy;
   }
 
+  /** Only the leader knows that it has offered its leadership because it is in trouble. */
+  #isPlannedTransfer(event: RaftInput): boolean {
+    if (event.type !== 'receive') return false;
+    const { hasOffered, impairment } = this.#state.stalling;
+    if (this.#role === 'leader' && (hasOffered || impairment !== undefined)) return false;
+    const { message } = event;
+    return message.type === 'timeout-now' || (message.type === 'vote-request' && message.forced);
+  }
+
   /** It knows of another leader, or of none any more. */
   #follow(): void {
-    const { leader, now, term } = this.#state;
+    const { config, id, leader, now, term } = this.#state;
     const before = this.#leader;
     this.#leader = leader;
     if (leader === undefined) {
@@ -180,6 +197,9 @@ export class CoreMeter {
     if (before === undefined) this.leaderlessMs.record(now - this.leaderlessSinceMs);
     if (leader === this.#lastLeader && term === this.#lastLeaderTerm) return;
     this.#counting.leaderChanges++;
+    // Nobody asks a learner for its vote, so a learner cannot tell a transfer from a failover.
+    const couldTell = this.#lastLeader !== undefined && config.voters.includes(id);
+    if (couldTell && term !== this.#transferTerm) this.#counting.unplannedLeaderChanges++;
     this.#lastLeader = leader;
     this.#lastLeaderTerm = term;
   }

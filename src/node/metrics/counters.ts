@@ -32,6 +32,11 @@ export interface PlainCounters {
   readonly leadershipsLost: number;
   /** How often this member learned of a new leader, or of the same one in a new term. */
   readonly leaderChanges: number;
+  /**
+   * The leader changes that this member saw as a voter, without transfers and the first leader
+   * after its start. A leader that gives way because of its disk or a stall counts that transfer.
+   */
+  readonly unplannedLeaderChanges?: number;
   /** How often the term of this member rose. */
   readonly termChanges: number;
   /** Entries appended to the log of this member, by itself as the leader or by another leader. */
@@ -48,6 +53,8 @@ export interface PlainCounters {
   readonly appliedBytes: number;
   /** Errors that the state machine threw. The node stops at the first one. */
   readonly applyFailures: number;
+  /** How often the state machine was found to have diverged, and had to be repaired. */
+  readonly divergences?: number;
   /** Append messages with entries that this leader sent, and how many of them were repeats. */
   readonly appendsSent: number;
   readonly appendsSentAgain: number;
@@ -106,6 +113,7 @@ export function createCounting(): Counting {
     electionsLost: 0,
     leadershipsLost: 0,
     leaderChanges: 0,
+    unplannedLeaderChanges: 0,
     termChanges: 0,
     appendedEntries: 0,
     appendedBytes: 0,
@@ -116,6 +124,7 @@ export function createCounting(): Counting {
     appliedEntries: 0,
     appliedBytes: 0,
     applyFailures: 0,
+    divergences: 0,
     appendsSent: 0,
     appendsSentAgain: 0,
     appendRejectsSent: 0,

@@ -22,6 +22,7 @@ import {
   recordingLogger,
   tempFolder,
 } from '../../support/open-cluster/members.ts';
+import { expectAlert, metricsPage } from '../../support/scrapes.ts';
 
 const HOUR_MS = 3_600_000;
 const note = (notes, id, { index }) => void notes.set(id, index);
@@ -468,13 +469,21 @@ test('a download that keeps breaking off causes no advice to restore less', asyn
   await expect(previewRestore(store)).rejects.toThrow(/aborted$/);
 });
 
-test('a member has a reading for every ready-made rule but those of sites', async () => {
+test('a member has a reading for every ready-made rule but those of sites and jobs', async () => {
   const { call, world } = await archiving({ size: 3 });
   await call('note', 'first');
   const readings = [...world.running.values()].flatMap(({ cluster }) => [
     ...nodeReadings(cluster.node).read(),
   ]);
   const unread = alertRules().filter(({ metric }) => !readings.some(([name]) => name === metric));
-  expect(unread.filter(({ name }) => !name.startsWith('sync-'))).toEqual([]);
+  expect(unread.filter(({ name }) => !/^(sync|job)-/.test(name))).toEqual([]);
   expect(readings).toContainEqual(['backup_log_overdue', 0, 'a']);
+});
+
+test('a store that refuses the log files raises an alert', async () => {
+  const { call, clock, member, store } = await archiving();
+  store.isDown = true;
+  await call('note', 'first');
+  await clock.advance(70_000);
+  await expectAlert('backup-log-overdue', metricsPage(member()));
 });

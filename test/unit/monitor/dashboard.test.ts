@@ -22,7 +22,9 @@ interface Panel {
   readonly targets: readonly { readonly expr: string }[];
 }
 
-const { panels } = JSON.parse(grafanaDashboard()) as { readonly panels: readonly Panel[] };
+const panels: readonly Panel[] = JSON.parse(grafanaDashboard()).panels.flatMap(
+  (each) => each.panels ?? each,
+);
 const queries = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
 const world = new World('ab');
 let text = '';
@@ -73,7 +75,10 @@ describe('the dashboard', () => {
     });
     const name = /cluster_name="([^"]+)"/.exec(text)?.[1] ?? '';
     const tests = queries.map((query) => {
-      const known = query.replaceAll('$cluster', name).replaceAll('$__rate_interval', '2m');
+      const known = query
+        .replace(/ > 0$/, '')
+        .replaceAll('$cluster', name)
+        .replaceAll('$__rate_interval', '2m');
       const expected = { labels: '{}', value: 1 };
       return { expr: `count(${known}) > bool 0`, eval_time: '2m', exp_samples: [expected] };
     });

@@ -82,11 +82,11 @@ const cases: readonly RulesTest[] = [
     }),
   },
   {
-    name: 'leader-changes does not fire for a restart of all three members, one by one',
+    name: 'leader-changes does not fire for a crash of all three members, one by one',
     interval: '15s',
     input_series: [
       series('voters', a, '3x200'),
-      series('leader_changes_total', a, '1x21', '2x21', '3x21', '4x60', '5 6 7 8x70'),
+      series('unplanned_leader_changes_total', a, '1x21', '2x21', '3x21', '4x60', '5 6 7 8x70'),
     ],
     alert_rule_test: expecting('leader-changes', {
       '16m': undefined,
@@ -220,7 +220,9 @@ const cases: readonly RulesTest[] = [
 
 describe.skipIf(!hasPromtool)('Prometheus', () => {
   test('accepts the rules', async () => {
-    expect(await promtool(prometheusRules())).toContain(`${alertRules().length} rules found`);
+    const found = `${alertRules().length + 1} rules found`;
+    expect(await promtool(prometheusRules())).toContain(found);
+    expect(await promtool(prometheusRules({ by: ['job', 'env'] }))).toContain(found);
   });
 
   // In one run, because each one takes a second.
@@ -238,3 +240,14 @@ test('the defaults are those of a node', () => {
   expect(prometheusRules({ electionTimeoutMs })).not.toBe(prometheusRules());
   expect(() => prometheusRules(presets.wan)).toThrow("there is no option 'heartbeatMs'");
 });
+
+test('by adds its labels to every grouping and every match', () => {
+  const groups = prometheusRules({ by: ['job', 'cluster_name'] }).match(/(?<= (by|on) \().*?\)/g);
+  expect(groups.filter((labels) => !labels.startsWith('cluster_name, job'))).toEqual([]);
+  expect(prometheusRules({ by: [] })).toBe(prometheusRules());
+});
+
+test.each(['job', ['instance'], ['a b'], ['job) or ('], ['__name__'], [1]].map((by) => [by]))(
+  'by refuses %j',
+  (by) => expect(() => prometheusRules({ by })).toThrow('a list of label names'),
+);

@@ -10,6 +10,7 @@ import {
 } from 'coxswain/monitor';
 import { ConsistencyChecker } from 'coxswain/sync';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { expectAlert } from '../../../support/scrapes.ts';
 import { Forgetful } from '../../../support/sync/forgetful.ts';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
@@ -132,6 +133,7 @@ describe('a monitor that follows a ConsistencyChecker', () => {
     const { alerts, lossy, us } = await start();
     const last = { equal: false, missing: 1, keys: [expect.stringMatching(/\/tea$/)] };
     expect(monitor.checks()).toMatchObject([{ peer: 'us', last, failure: undefined }]);
+    await expectAlert('sync-differs', prometheusText([monitor]));
     world.lines.cut('us');
     await world.clock.advance(180_000);
     expect(monitor.checks()).toMatchObject([{ last, failure: { code: expect.any(String) } }]);
