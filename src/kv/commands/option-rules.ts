@@ -63,6 +63,7 @@ export const PREFIX_OPTIONS: Rules = {
   onProgress: FUNCTION,
   ...WAIT,
 };
+export const ROLLBACK_OPTIONS: Rules = { ...PREFIX_OPTIONS, restoreExpired: BOOLEAN };
 
 /**
  * Checks the arguments of `changeAfter` and `onChange`. A string would compare as a much later

@@ -1,6 +1,7 @@
 // Answers the queries with which operators list namespaces, and plan deletions and rollbacks. Each
 // does a bounded amount of work, however many keys exist.
 import { invalidArgument } from '../../lib/error-helpers.ts';
+import type { Mutable } from '../../lib/short-lived.ts';
 import type { Version } from '../../versions/index.ts';
 import type { HousekeepingQuery } from '../commands/check-query.ts';
 import type {
@@ -25,6 +26,13 @@ const MAX_CHANGES = 1024;
 const MAX_COMPARED_BYTES = 16 * 1024 * 1024;
 /** The authors of the deletions that the machine makes by itself. They are stored, and frozen. */
 const EXPIRY_AUTHOR = /^(expiry|lease \d+)$/;
+
+interface RollbackVerdict {
+  /** An object stands for a key that differs, and has its earlier state. */
+  readonly verdict: 'absent' | 'unchanged' | 'expired' | Pick<KeyChange, 'earlier'>;
+  /** True if the key differs, and its earlier value comes back only with `restoreExpired`. */
+  readonly hasExpired?: boolean;
+}
 
 type HousekeepingOf<T extends HousekeepingQuery['type']> = HousekeepingQuery & { readonly type: T };
 
@@ -77,12 +85,19 @@ function sortedAfter(names: readonly string[], after: string | undefined): reado
 }
 
 function findChanges(state: KvState, query: HousekeepingOf<'changes'>): KeyChangePage {
-  const { after, namespace, prefix } = query;
+  const { after, namespace, prefix, restoreExpired = false } = query;
   const since = query.since === undefined ? undefined : wholeRevision(state, query.since);
   const beginning = `${namespace}/${prefix}`;
   const from = after === undefined ? beginning : `${namespace}/${after}\0`;
   const keys: KeyChange[] = [];
-  const found = { since: since ?? 0, keys, unchanged: 0, expired: 0, lastRevision: 0 };
+  const expiredKeys: string[] = [];
+  const found: Mutable<KeyChangePage> = {
+    since: since ?? 0,
+    keys,
+    unchanged: 0,
+    expired: 0,
+    lastRevision: 0,
+  };
   let scanned = 0;
   let scannedVersions = 0;
   let comparedBytes = 0;
@@ -94,9 +109,17 @@ function findChanges(state: KvState, query: HousekeepingOf<'changes'>): KeyChang
     if (isFull || isLong) return { ...found, after: last };
     last = name.slice(namespace.length + 1);
     const { contentBytes: bytes, isDeletion, revision } = state.rows.latest(history.id);
-    found.lastRevision = Math.max(found.lastRevision, revision);
+    if (revision > found.lastRevision) {
+      found.lastRevision = revision;
+      found.lastKey = last;
+    }
     const isTemporary = state.expiries.has(name) || state.leases.of(name) !== undefined;
-    const verdict = compare(history, since, { isDeleted: isDeletion, isTemporary });
+    const now = { isDeleted: isDeletion, isTemporary };
+    const { hasExpired, verdict } = compare(history, since, now, restoreExpired);
+    if (hasExpired) {
+      expiredKeys.push(last);
+      found.expiredKeys = expiredKeys;
+    }
     if (since !== undefined && revision > since) scannedVersions += history.countAfter(since);
     if (verdict === 'unchanged') comparedBytes += revision > found.since ? bytes : 0;
     if (verdict === 'unchanged' || verdict === 'expired') found[verdict]++;
@@ -107,25 +130,31 @@ function findChanges(state: KvState, query: HousekeepingOf<'changes'>): KeyChang
   return found;
 }
 
-/** Returns the earlier state of a key that differs from it. */
 function compare(
   history: KeyHistory,
   since: number | undefined,
   { isDeleted, isTemporary }: { readonly isDeleted: boolean; readonly isTemporary: boolean },
-): 'absent' | 'unchanged' | 'expired' | Pick<KeyChange, 'earlier'> {
-  if (since !== undefined && history.revision <= since) return isDeleted ? 'absent' : 'unchanged';
+  restoreExpired: boolean,
+): RollbackVerdict {
+  if (since !== undefined && history.revision <= since)
+    return { verdict: isDeleted ? 'absent' : 'unchanged' };
   const then = since === undefined ? undefined : history.at(since);
-  if (then === undefined || then.deleted) return isDeleted ? 'absent' : {};
-  // Without its lease, the earlier version would stay for ever.
+  if (then === undefined || then.deleted) return { verdict: isDeleted ? 'absent' : {} };
   const next = history.get(then.version + 1);
-  if (next?.deleted && EXPIRY_AUTHOR.test(next.createdBy)) return isDeleted ? 'expired' : {};
-  if (!isDeleted && isSameContent(then, history.latest)) return 'unchanged';
+  const hasEnded = next?.deleted === true && EXPIRY_AUTHOR.test(next.createdBy);
+  if ((restoreExpired || !hasEnded) && !isDeleted && isSameContent(then, history.latest))
+    return { verdict: 'unchanged' };
   // A key is written again to prolong it, so its end need not be the next version.
-  if ((isDeleted || isTemporary) && hasExpired(history, then)) return isDeleted ? 'expired' : {};
-  return { earlier: { version: then.version, bytes: lengthOf(then) ?? 0 } };
+  const hasExpired = hasEnded || ((isDeleted || isTemporary) && hasExpiryAfter(history, then));
+  // Without its lease, the earlier version would stay for ever.
+  if (hasExpired && !restoreExpired) return { verdict: isDeleted ? 'expired' : {}, hasExpired };
+  return {
+    verdict: { earlier: { version: then.version, bytes: lengthOf(then) ?? 0 } },
+    hasExpired,
+  };
 }
 
-function hasExpired(history: KeyHistory, { revision }: Version): boolean {
+function hasExpiryAfter(history: KeyHistory, { revision }: Version): boolean {
   for (const { createdBy } of history.deletionsAfter(revision)) {
     if (EXPIRY_AUTHOR.test(createdBy)) return true;
   }

@@ -1,10 +1,11 @@
 // Summarises the latest transactions that wrote keys with a prefix. It reads the change log
 // backwards, for a bounded time, so a page may be short or empty before the end.
+import type { Mutable } from '../../lib/short-lived.ts';
 import type { ChangeLog } from '../state/change-log.ts';
 
 /** @internal */
 export interface ChangeSummary {
-  /** A transaction has one summary for each of its namespaces. */
+  /** A transaction has one summary for each namespace, author, reason and time. */
   readonly namespace: string;
   /** The last revision of the transaction. */
   readonly revision: number;
@@ -18,6 +19,8 @@ export interface ChangeSummary {
   readonly deleted: number;
   /** The first of these keys. */
   readonly keys: readonly string[];
+  /** The transaction has other summaries in this namespace, and an undo takes back all of them. */
+  readonly sharesRevision?: true;
 }
 
 /** @internal */
@@ -42,6 +45,8 @@ export interface ChangeRange {
   readonly limit: number;
 }
 
+type OriginSummary = Mutable<Omit<ChangeSummary, 'namespace' | 'revision' | 'undoRevision'>>;
+
 const NAMED_KEYS = 3;
 /** In revisions that are skipped. One that matches counts as `MATCH_WORK`. */
 const MAX_WORK = 50_000;
@@ -62,8 +67,11 @@ export function recentChanges(log: ChangeLog, range: ChangeRange): ChangeSummari
     if (found.length === 0) continue;
     for (const [namespace, revisions] of byNamespace(log, found.reverse(), prefix)) {
       if (!isVisible(namespace)) continue;
-      const change = { revision: end, undoRevision: at, namespace, ...describe(log, revisions) };
-      if (change.createdAt >= sinceMs) changes.push(change);
+      const parts = byOrigin(log, revisions);
+      const shared = parts.length > 1 && { sharesRevision: true as const };
+      for (const part of parts.filter(({ createdAt }) => createdAt >= sinceMs)) {
+        changes.push({ revision: end, undoRevision: at, namespace, ...part, ...shared });
+      }
     }
   }
   const { floor } = log;
@@ -91,9 +99,23 @@ function byNamespace(
   return groups;
 }
 
-function describe(log: ChangeLog, revisions: readonly number[]) {
-  const { createdAt, createdBy, reason } = log.rowAt(revisions[0] as number).version();
-  const deleted = revisions.filter((revision) => log.rowAt(revision).isDeletion).length;
-  const keys = revisions.slice(0, NAMED_KEYS).map((revision) => log.rowAt(revision).version().key);
-  return { createdAt, createdBy, reason, written: revisions.length - deleted, deleted, keys };
+/** A batch from another site is one transaction here, but has the writes of many. Latest first. */
+function byOrigin(log: ChangeLog, revisions: readonly number[]): OriginSummary[] {
+  const parts = new Map<string, OriginSummary>();
+  for (const revision of revisions) {
+    const { createdAt, createdBy, deleted, key, reason } = log.rowAt(revision).version();
+    const origin = JSON.stringify([createdAt, createdBy, reason]);
+    const part = parts.get(origin) ?? {
+      createdAt,
+      createdBy,
+      reason,
+      written: 0,
+      deleted: 0,
+      keys: [],
+    };
+    parts.set(origin, part);
+    part[deleted ? 'deleted' : 'written']++;
+    if (part.keys.length < NAMED_KEYS) part.keys = [...part.keys, key];
+  }
+  return [...parts.values()].reverse().sort((one, other) => other.createdAt - one.createdAt);
 }
