@@ -43,18 +43,7 @@ test.each([
     { state: stateWith(unique, { limits: { daily: 5, weekly: 9 } }) },
     /state.limits.weekly.*Add it/,
   ],
-  [
-    'rebuilds a map',
-    replacing('users', () => new LargeMap()),
-    /index "email" on state.users.*addIndex/,
-  ],
   ['returns a Map', replacing('users', () => new Map()), /Make it a LargeMap/],
-  ['does not sort', { state: stateWith({ ...unique, sorted: true }) }, /setSorted\(true\)/],
-  [
-    'keeps other options',
-    { state: stateWith({ indexes: { email: 'email' } }) },
-    /dropIndex\("email"\) and addIndex/,
-  ],
   ['keeps a unique index', { state: stateWith() }, /no longer declares the index "email"/],
 ])('releaseSuite finds a migration that %s', async (_, more, words) => {
   expect(await faultOf(second(more))).toMatch(words);
@@ -69,6 +58,17 @@ test.each([
 });
 
 legacyTest.each([
+  [
+    'rebuilds a map',
+    replacing('users', () => new LargeMap()),
+    /index "email" on state.users.*addIndex/,
+  ],
+  ['does not sort', { state: stateWith({ ...unique, sorted: true }) }, /setSorted\(true\)/],
+  [
+    'keeps other options',
+    { state: stateWith({ indexes: { email: 'email' } }) },
+    /dropIndex\("email"\) and addIndex/,
+  ],
   ['rebuilds a map in a list', replacing('shards', () => [new LargeMap()]), /on state.shards\[0\]/],
   [
     "lacks an index, with previous: 'self'",

@@ -69,7 +69,8 @@ export class Report {
     const half = Math.ceil(this.#latenciesMs.length / 2);
     const rows = [
       rateOf('before the stop', this.#latenciesMs.slice(0, half), this.#stoppedMs),
-      rateOf('after the election', this.#latenciesMs.slice(half), tookMs - this.#electedMs),
+      // Most of these keys were sent before the election, so their time says nothing.
+      rateOf('after the election', this.#latenciesMs.slice(half)),
       rateOf('in all', this.#latenciesMs, tookMs),
     ];
     this.#out.table(['', 'keys', 'ms', 'keys/s', 'p50 ms', 'p99 ms'], rows, [1, 2, 3, 4, 5]);
@@ -148,11 +149,18 @@ export class Report {
 }
 
 /** One row of the table of throughput and latency. */
-function rateOf(name: string, latenciesMs: readonly number[], tookMs: number): Row {
+function rateOf(name: string, latenciesMs: readonly number[], tookMs?: number): Row {
   const sorted = [...latenciesMs].sort((a, b) => a - b);
   const keys = sorted.length;
-  const rate = keys === 0 ? '-' : grouped((keys / tookMs) * 1000);
-  return [name, grouped(keys), tookMs.toFixed(0), rate, rank(sorted, 0.5), rank(sorted, 0.99)];
+  const rate = keys === 0 || tookMs === undefined ? '-' : grouped((keys / tookMs) * 1000);
+  return [
+    name,
+    grouped(keys),
+    tookMs?.toFixed(0) ?? '-',
+    rate,
+    rank(sorted, 0.5),
+    rank(sorted, 0.99),
+  ];
 }
 
 function rank(sorted: readonly number[], share: number): string {

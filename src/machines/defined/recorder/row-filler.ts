@@ -18,6 +18,10 @@ export class RowFiller {
     this.#names = Object.keys(values).flatMap(namesOf);
   }
 
+  get fields(): readonly string[] {
+    return Object.keys(this.#values);
+  }
+
   /** Returns a filler for each field. */
   split(): RowFiller[] {
     return Object.entries(this.#values).map(([name, value]) => new RowFiller({ [name]: value }));
