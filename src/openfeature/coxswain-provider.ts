@@ -4,10 +4,13 @@ import {
   type EvaluationContext,
   type FlagValueType,
   type JsonValue,
+  NOOP_PROVIDER,
+  OpenFeature,
   OpenFeatureEventEmitter,
   type Provider,
   ProviderEvents,
   type ProviderMetadata,
+  ProviderStatus,
   type ResolutionDetails,
   StandardResolutionReasons,
 } from '@openfeature/server-sdk';
@@ -15,6 +18,9 @@ import { type LiveKeys, onLiveState } from '../cluster/index.ts';
 import { checkArgument, withMethods } from '../lib/check-arguments.ts';
 import { loadChecksum } from '../lib/checksum.ts';
 import { evaluateFlag, type FlagFailure } from './evaluate-flag.ts';
+
+/** One of these follows the SDK's wait for a provider. */
+const SETTLED = [ProviderEvents.Ready, ProviderEvents.Error] as const;
 
 /**
  * An OpenFeature provider for the keys of a namespace. It evaluates flags in memory, and keeps
@@ -38,13 +44,13 @@ export class CoxswainProvider implements Provider {
   }
 
   /** The SDK calls it when the provider is set. */
-  async initialize(): Promise<void> {
+  async initialize(_context?: EvaluationContext, domain?: string): Promise<void> {
     this.#unsubscribe?.();
     const live = this.#live;
     let isStale = false;
     const reportState = () => {
       const { error } = live.state;
-      if (isStale === (error !== undefined)) return;
+      if (isStale === (error !== undefined) || isInitializing(domain)) return;
       isStale = !isStale;
       if (error === undefined) this.events.emit(ProviderEvents.Ready);
       else this.events.emit(ProviderEvents.Stale, { message: error.message });
@@ -54,10 +60,22 @@ export class CoxswainProvider implements Provider {
     };
     live.on('change', reportChange);
     const stopStates = onLiveState(live, reportState);
-    // The SDK sets READY when this call resolves, which would overwrite an earlier STALE.
-    const firstState = setImmediate(reportState);
+    let isOpen = true;
+    const onSettled = (details?: { readonly domain?: string }) => {
+      setImmediate(() => {
+        if (!isOpen) return;
+        // For a further domain, the SDK sets READY without a call of `initialize`.
+        const { provider, status } = bindingOf(details?.domain);
+        if (provider === this && status === ProviderStatus.READY && live.state.error)
+          isStale = false;
+        reportState();
+      });
+    };
+    onSettled();
+    for (const event of SETTLED) OpenFeature.addHandler(event, onSettled);
     this.#unsubscribe = () => {
-      clearImmediate(firstState);
+      for (const event of SETTLED) OpenFeature.removeHandler(event, onSettled);
+      isOpen = false;
       stopStates();
       live.off('change', reportChange);
     };
@@ -121,6 +139,21 @@ export class CoxswainProvider implements Provider {
     const isStale = error !== undefined || rejection !== undefined;
     return { ...outcome, value, ...(isStale && { reason: StandardResolutionReasons.STALE }) };
   }
+}
+
+/**
+ * The SDK sets READY when a provider has started, which overwrites an earlier STALE. Inside a
+ * `MultiProvider`, that happens only when the slowest provider has started.
+ */
+function isInitializing(domain: string | undefined): boolean {
+  const { provider, status } = bindingOf(domain);
+  return provider !== NOOP_PROVIDER && status === ProviderStatus.NOT_READY;
+}
+
+/** The SDK takes an empty domain for the default one. */
+function bindingOf(domain: string = ''): { provider: Provider; status: ProviderStatus } {
+  const { providerStatus } = OpenFeature.getClient(domain);
+  return { provider: OpenFeature.getProvider(domain), status: providerStatus };
 }
 
 function absence(key: string, rejection: Error | undefined): FlagFailure {

@@ -21,3 +21,5 @@
  */
 
 export { CoxswainProvider } from './coxswain-provider.ts';
+export type { FlagRollout } from './flag-form.ts';
+export { flagSchema, type StoredFlag } from './flag-schema.ts';

@@ -342,7 +342,7 @@ export const IMPORT_TABLE: ImportTable = {
       'formats/yaml.ts': ['yaml'],
     },
   },
-  openfeature: { imports: ['cluster', ...LEAVES], packages: ['@openfeature/server-sdk'] },
+  openfeature: { imports: ['cluster', 'host', ...LEAVES], packages: ['@openfeature/server-sdk'] },
   cli: {
     imports: [
       'argument-parser',

@@ -1,9 +1,16 @@
 // The provider, as the real SDK sees it.
-import { NOOP_PROVIDER, OpenFeature, ProviderEvents } from '@openfeature/server-sdk';
+import {
+  InMemoryProvider,
+  MultiProvider,
+  NOOP_PROVIDER,
+  OpenFeature,
+  ProviderEvents,
+} from '@openfeature/server-sdk';
 import { byteValues } from 'coxswain/kv';
-import { CoxswainProvider } from 'coxswain/openfeature';
+import { CoxswainProvider, flagSchema } from 'coxswain/openfeature';
 import { afterEach, expect, test, vi } from 'vitest';
 import xxhash from 'xxhash-wasm';
+import { z } from 'zod';
 import { listen, until } from '../../support/http/served.ts';
 import { open } from '../../support/open-cluster/members.ts';
 
@@ -130,4 +137,63 @@ test('a worker is stale on its defaults, then ready, and stale again when refuse
 
 test('a provider refuses a promise in place of live', () => {
   expect(() => new CoxswainProvider(Promise.resolve())).toThrow(/await cluster\.live/);
+});
+
+test('a provider is stale inside a slow MultiProvider, and in a further domain', async () => {
+  const { url } = await listen((_request, response) => response.writeHead(503).end());
+  const live = await (await open({ urls: url, token })).live('flags', { defaults: {} });
+  const provider = new CoxswainProvider(live);
+  const becomesStale = (domain) =>
+    until(() => expect(OpenFeature.getClient(domain).providerStatus).toBe('STALE'));
+  const slow = Object.assign(new InMemoryProvider({}), { initialize: () => becomesStale('first') });
+  const multi = new MultiProvider([{ provider: new CoxswainProvider(live) }, { provider: slow }]);
+  const starting = OpenFeature.setProviderAndWait('multi', multi);
+  await OpenFeature.setProviderAndWait('first', provider);
+  await starting;
+  await becomesStale('multi');
+  await OpenFeature.setProviderAndWait('second', provider);
+  await becomesStale('second');
+});
+
+const limits = z.object({ max: z.number().default(1) });
+
+test.each([
+  ['a plain value', z.boolean(), true, true],
+  ['an ended release', z.boolean(), { value: false }, false],
+  ['an ended release, with coercion', z.coerce.boolean(), { value: false }, false],
+  ['a missing key', z.boolean().default(true), undefined, true],
+  [
+    'a rollout of objects',
+    limits,
+    { value: {}, rollout: { value: { max: 5 }, percent: 100 } },
+    { max: 5 },
+  ],
+  ['the outside of a rollout', limits, { value: {}, rollout: { value: { max: 5 } } }, { max: 1 }],
+  ['an ended release of an object', limits, { value: { max: 5 } }, { max: 5 }],
+  ['an object with the field value', z.object({ value: z.number() }), { value: 5 }, { value: 5 }],
+  [
+    'an asynchronous schema',
+    z.boolean().refine(async () => true),
+    { value: false, rollout: { value: true, percent: 100 } },
+    true,
+  ],
+])('flagSchema passes %s on to the provider', async (_, schema, stored, wanted) => {
+  const { cluster } = await provided({ other: 1, ...(stored !== undefined && { flag: stored }) });
+  const live = await cluster.live('flags', { schemas: { flag: flagSchema(schema) } });
+  await OpenFeature.setProviderAndWait(new CoxswainProvider(live));
+  const details = await (typeof wanted === 'boolean'
+    ? client.getBooleanDetails('flag', !wanted)
+    : client.getObjectDetails('flag', {}));
+  expect(details.value).toEqual(wanted);
+  expect(details.reason).not.toBe('STALE');
+});
+
+test.each([
+  [limits, { value: {}, rollout: { value: {}, percent: '10' } }, ['rollout']],
+  [limits, { value: {}, rollout: { value: { max: 'x' } } }, ['rollout', 'value', 'max']],
+  [limits, { value: { max: 'x' } }, ['value', 'max']],
+  [z.boolean(), { value: 1, rollout: { value: true } }, ['value']],
+  [z.boolean(), { value: false, rolout: { value: true } }, []],
+])('flagSchema names the place of a mistake, case %#', (schema, stored, path) => {
+  expect(flagSchema(schema)['~standard'].validate(stored).issues).toMatchObject([{ path }]);
 });
