@@ -2,7 +2,13 @@ import { nodeReadings } from 'coxswain/monitor';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { ask, listen, until } from '../support/http/served.ts';
-import { allReady, listOf, open, tempFolder } from '../support/open-cluster/members.ts';
+import {
+  allReady,
+  listOf,
+  open,
+  recordingLogger,
+  tempFolder,
+} from '../support/open-cluster/members.ts';
 import { expectAlert } from '../support/scrapes.ts';
 
 const urlOf = async ({ handler }) => (await listen(handler)).url;
@@ -66,3 +72,26 @@ test.each(['member', 'worker', 'sharing process'])(
     expect(await samples()).toBeNull();
   },
 );
+
+test('a missing required key is logged once, and listed until it exists again', async () => {
+  const { lines, logger } = recordingLogger();
+  const member = await open({ data: ':memory:' });
+  const url = await urlOf(member);
+  const shop = member.keys('shop');
+  await shop.set('pool', 5);
+  const schemas = { pool: z.number(), retries: z.number().default(2), note: z.string().optional() };
+  const worker = await open({ urls: url, logger });
+  await worker.live('shop', { name: 'early', schemas });
+  const becomes = (wanted) =>
+    until(async () => {
+      const { readers } = await readersAt(url);
+      expect(readers.map(({ isCurrent, missingKeys }) => isCurrent && missingKeys)).toEqual(wanted);
+    });
+  await shop.delete('pool');
+  await shop.set('other', 1);
+  await member.live('shop', { name: 'late', schemas });
+  await becomes([['pool'], ['pool']]);
+  expect(JSON.stringify(lines).match(/required 'pool'\./g)).toHaveLength(1);
+  await shop.set('pool', 6);
+  await becomes([undefined, undefined]);
+});

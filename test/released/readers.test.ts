@@ -3,6 +3,7 @@ import { ManualClock } from 'coxswain/testkit';
 import { expect, test, vi } from 'vitest';
 import { ReaderExchange } from '../../src/cluster/member/reader-exchange.ts';
 import { AnnouncingTransport } from '../../src/cluster/membership/announcing-transport.ts';
+import { isReaderReport } from '../../src/http/protocol/index.ts';
 import { ReaderTable } from '../../src/http/readers/reader-table.ts';
 
 const REPORT =
@@ -31,4 +32,12 @@ test('members exchange their readers in the frames of 0.7.0, and answer no outsi
     ['b', ANSWER],
   ]);
   expect(await asked).toMatchObject(table.list('shop'));
+});
+
+test('a member keeps the missing keys in a report of 0.8.0', () => {
+  const report = JSON.parse(`{${REPORT},"missingKeys":["timeoutMs"],"missingCount":1}`);
+  const table = new ReaderTable(new ManualClock());
+  expect(isReaderReport(report)).toBe(true);
+  table.note('app', report);
+  expect(table.list('shop').readers).toMatchObject([report]);
 });

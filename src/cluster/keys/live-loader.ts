@@ -4,6 +4,7 @@
 // gets the last good value from the first of these that has one: the key's history, the memory of
 // this process, the cache file, the defaults. So old and new processes usually agree.
 import type { Logger, ReadOptions } from '../../contracts/index.ts';
+import { printable } from '../../errors.ts';
 import { isThenable } from '../../host/index.ts';
 import type { KvClient, KvVersion } from '../../kv/index.ts';
 import type { FailureLog } from '../../kv/internal.ts';
@@ -39,6 +40,8 @@ export class LiveLoader<V, Out> {
   defaults: LiveValues<V, Out> | undefined;
   readonly #parts: LoaderParts<V, Out>;
   #fills: ReadonlyMap<string, Out> | undefined;
+  #required: readonly string[] = [];
+  #missing: readonly string[] = [];
 
   constructor(parts: LoaderParts<V, Out>) {
     this.#parts = parts;
@@ -108,6 +111,24 @@ export class LiveLoader<V, Out> {
     this.#parts.logger.warn({ err: error }, `live ignores a value that ${why}`);
   }
 
+  /** The required keys that the cluster lacked at the last call of `findMissing`. */
+  get missing(): readonly string[] {
+    return this.#missing;
+  }
+
+  /** Logs the required keys that are newly missing. Call it after each change. */
+  findMissing({ ignored, stored }: LiveValues<V, Out>): void {
+    if (this.#required.length === 0) return;
+    const known = new Set(this.#missing);
+    this.#missing = this.#required.filter((key) => !stored.has(key) && !ignored.has(key));
+    const keys = this.#missing.filter((key) => !known.has(key));
+    if (keys.length === 0) return;
+    const { logger, subject } = this.#parts;
+    const names = printable(keys.map((key) => `'${key}'`).join(', '));
+    const advice = 'Write each key, or give its schema a default, or make that schema optional';
+    logger.warn({ keys }, `${subject} has no value for the required ${names}. ${advice}`);
+  }
+
   async #takeLastGood(
     values: LiveValues<V, Out>,
     { key, version: before }: KvVersion<V>,
@@ -131,7 +152,11 @@ export class LiveLoader<V, Out> {
   async #checkDefaults(): Promise<void> {
     const { options, schema } = this.#parts;
     const given = options.defaults && Object.entries(options.defaults);
-    if (!schema.isEmpty) this.#fills = await schema.defaults();
+    if (!schema.isEmpty) {
+      const { defaults, required } = await schema.absentKeys();
+      this.#fills = defaults;
+      this.#required = required;
+    }
     if (given === undefined) return;
     this.defaults = await this.#checked(given, 'the default for', (error) => {
       throw error;

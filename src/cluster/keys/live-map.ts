@@ -209,6 +209,7 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
   /** What the list of readers says about this one. */
   report(): ReaderReport {
     const { ignored } = this.#values;
+    const { missing } = this.#loader;
     const { id, name, namespace } = this.#reader;
     return {
       id,
@@ -219,6 +220,10 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
       isStale: this.#log.error !== undefined,
       ignored: reportedKeys(ignored.keys()),
       ignoredCount: ignored.size,
+      ...(missing.length > 0 && {
+        missingKeys: reportedKeys(missing),
+        missingCount: missing.length,
+      }),
     };
   }
 
@@ -370,6 +375,7 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
     this.#instanceId = birth;
     this.#loss = undefined;
     this.#source = 'cluster';
+    this.#loader.findMissing(values);
     this.#writer?.changed(revision);
     this.announce(changed);
   }
@@ -422,6 +428,7 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
       for (const [at, version] of versions.entries()) {
         this.#loader.take(this.#values, version, checked[at] as KvVersion<Out>);
       }
+      this.#loader.findMissing(this.#values);
       this.#revision = revision;
       this.#writer?.changed(revision);
       if (findChanged !== undefined) this.announce(findChanged());

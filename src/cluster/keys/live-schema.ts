@@ -47,13 +47,19 @@ export class LiveSchema<In, Out> {
     return schema === undefined ? (value as unknown as Out) : schema.readValue(subject, value);
   }
 
-  /** A Standard Schema shows its default only as its output for `undefined`. */
-  async defaults(): Promise<ReadonlyMap<string, Out>> {
+  /**
+   * A Standard Schema shows its default only as its output for `undefined`. A key whose schema
+   * refuses `undefined` is required.
+   */
+  async absentKeys(): Promise<{ defaults: ReadonlyMap<string, Out>; required: readonly string[] }> {
     const entryOf = async ([key, schema]: [string, ValueSchema<In, Out>]) =>
       [key, await schema.readValue(key, undefined)] as const;
     const results = await Promise.allSettled([...this.#byKey].map(entryOf));
     const entries = results.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
-    return new Map(entries.filter(([, value]) => value !== undefined));
+    return {
+      defaults: new Map(entries.filter(([, value]) => value !== undefined)),
+      required: [...this.#byKey.keys()].filter((_, at) => results[at]?.status === 'rejected'),
+    };
   }
 
   #of(key: string): ValueSchema<In, Out> | undefined {

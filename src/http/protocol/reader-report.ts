@@ -18,6 +18,9 @@ export interface ReaderReport {
   /** The first few keys whose values the reader cannot use. */
   readonly ignored: readonly string[];
   readonly ignoredCount: number;
+  /** The first few keys that a schema requires, and that do not exist. Absent if there are none. */
+  readonly missingKeys?: readonly string[];
+  readonly missingCount?: number;
 }
 
 export const MAX_READER_NAME = 200;
@@ -44,6 +47,7 @@ export function reportedKeys(keys: Iterable<string>): readonly string[] {
 export function isReaderReport(value: unknown): value is ReaderReport {
   if (!isPlainObject(value)) return false;
   const { id, ignored, ignoredCount, isStale, name, namespace, revision, source } = value;
+  const { missingCount = 0, missingKeys = [] } = value;
   return (
     isText(id, 64) &&
     isText(namespace, 1024) &&
@@ -52,10 +56,15 @@ export function isReaderReport(value: unknown): value is ReaderReport {
     isCount(revision) &&
     isCount(ignoredCount) &&
     typeof isStale === 'boolean' &&
-    Array.isArray(ignored) &&
-    ignored.length <= MAX_KEYS &&
-    ignored.every((key) => isText(key, MAX_KEY_LENGTH))
+    areKeys(ignored) &&
+    areKeys(missingKeys) &&
+    isCount(missingCount)
   );
+}
+
+function areKeys(keys: unknown): boolean {
+  const isList = Array.isArray(keys) && keys.length <= MAX_KEYS;
+  return isList && keys.every((key) => isText(key, MAX_KEY_LENGTH));
 }
 
 function isText(value: unknown, maxLength: number): boolean {

@@ -53,7 +53,19 @@ export class ReaderTable {
     if (atMs - this.#sweptMs >= SWEEP_EVERY_MS) this.#sweep(atMs);
     // Further fields could have any size.
     const { id, ignored, ignoredCount, isStale, name, namespace, revision, source } = sent;
-    const report = { id, namespace, name, source, revision, isStale, ignored, ignoredCount };
+    const { missingKeys, missingCount = missingKeys?.length ?? 0 } = sent;
+    const missing = missingKeys && { missingKeys, missingCount };
+    const report = {
+      id,
+      namespace,
+      name,
+      source,
+      revision,
+      isStale,
+      ignored,
+      ignoredCount,
+      ...missing,
+    };
     const ofToken = this.#heard.get(token) ?? new Map();
     if (!ofToken.has(id)) {
       if (this.#size >= MAX_READERS || ofToken.size >= MAX_READERS / 2) {
