@@ -96,8 +96,8 @@ export function isSameContent(one: StoredContent, other: StoredContent): boolean
 
 /** A nested export keeps `log.level` whole if it stands beside a value called `log`. */
 function willBeSplit(name: string, siblings: TreeMap['fields']): boolean {
-  const dot = name.lastIndexOf('.');
-  if (dot === -1) return false;
+  const dot = separatorsIn(name).at(-1);
+  if (dot === undefined) return false;
   const sibling = siblings.get(name.slice(0, dot));
   return sibling === undefined || hasKeys(sibling.tree);
 }
@@ -219,4 +219,14 @@ export function jsonIn(value: JsonValue): JsonValue | undefined {
   if ($type !== JSON_TYPE || $text === undefined) return $value;
   const bytes = encodeUtf8($text);
   return isSameJson(bytes, bytes) ? (JSON.parse($text) as JsonValue) : undefined;
+}
+
+/**
+ * The places of the dots at which a nested export may split a name. Brackets protect their dots, as
+ * in Spring. So does an open bracket, because keys with the same beginning must be split alike.
+ */
+export function separatorsIn(name: string): readonly number[] {
+  if (!name.includes('.')) return [];
+  const found = Array.from(name.matchAll(/\[[^\]]*|\./g));
+  return found.filter(([text]) => text === '.').map(({ index }) => index);
 }

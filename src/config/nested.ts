@@ -3,8 +3,9 @@
 //
 // An import must give the same keys again. So a name is not split where another key ends (`log`
 // beside `log.level`), and a key that cannot be nested stays whole, at the end of the file.
+// A name in brackets is not split either.
 import type { JsonValue } from '../versions/index.ts';
-import { fitsDepth, MARKERS } from './entries.ts';
+import { fitsDepth, MARKERS, separatorsIn } from './entries.ts';
 import type { Nesting } from './formats/format.ts';
 import { MAX_DEPTH } from './tree.ts';
 
@@ -56,7 +57,7 @@ class NestedPrinter {
     this.#prefixes = [...prefixes, key];
     const path: string[] = [];
     let start = 0;
-    for (let dot = key.indexOf('.'); dot !== -1; dot = key.indexOf('.', dot + 1)) {
+    for (const dot of separatorsIn(key)) {
       if (prefixes.some(({ length }) => length === dot)) continue;
       path.push(key.slice(start, dot));
       start = dot + 1;

@@ -424,6 +424,8 @@ export interface RecentChange {
   readonly deleted: number;
   /** The first few. */
   readonly keys: readonly string[];
+  /** Other changes in this namespace have the same revision, and are undone with this one. */
+  readonly sharesRevision?: true;
 }
 
 /** The latest change comes first. */

@@ -7,13 +7,18 @@ import {
   parseTime,
   printTable,
 } from '../../argument-parser/index.ts';
+import { printable } from '../../errors.ts';
 import type { ChangeSummaries, ChangeSummary } from '../../kv/internal.ts';
 import { parseDuration } from '../../lib/parse-duration.ts';
+import { visibleName } from '../../lib/visible.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
 import { requestJson } from '../request.ts';
 
 const DEFAULT_LIMIT = 20;
 const PAGE_CHANGES = 100;
+const SHARED =
+  'changes from another site can share a revision, because they arrive together. An undo takes ' +
+  'back all changes with that revision in its namespace, also those that are not listed here';
 
 export const changes: CliCommand = {
   takes: '[NAMESPACE[/PREFIX]]',
@@ -26,8 +31,9 @@ export const changes: CliCommand = {
     },
     ...CONNECTION_FLAGS,
   },
-  notes: `A change is one transaction. To undo it and all later ones in its namespace, pass the
-number in its column UNDO to: rollback NAMESPACE --revision N`,
+  notes: `A change is what one author has written in one transaction. To undo that transaction and
+all later ones in its namespace, pass the number in its column UNDO to:
+rollback NAMESPACE --revision N`,
   async run(call): Promise<undefined> {
     const { complain, print } = call.terminal;
     const notes: string[] = [];
@@ -37,7 +43,15 @@ number in its column UNDO to: rollback NAMESPACE --revision N`,
       for await (const change of found) {
         const { createdAt, createdBy, namespace, reason = '', revision, undoRevision } = change;
         const time = new Date(createdAt).toISOString();
-        yield [revision, undoRevision, time, createdBy, namespace, keysOf(change), reason];
+        yield [
+          revision,
+          undoRevision,
+          time,
+          createdBy,
+          visibleName(namespace),
+          keysOf(change),
+          reason,
+        ];
       }
     }
     if (call.has('json')) for await (const one of found) await print(jsonLine(JSON.stringify(one)));
@@ -58,12 +72,15 @@ async function* readChanges(
   if (left === 0) throw new CommandUsageError('--limit takes a number from 1');
   const query = new URLSearchParams({ limit: `${PAGE_CHANGES}`, ...(prefix && { prefix }) });
   if (since !== undefined) query.set('since', `${Math.max(0, timeIn(since))}`);
+  let isShared = false;
   for (let isEmpty = true; ; ) {
     const path = `changes/${encodeURIComponent(namespace)}?${query}`;
     const page = await requestJson<ChangeSummaries>(call, path);
     isEmpty &&= page.changes.length === 0;
     for (const change of page.changes) {
       if (left-- === 0) return note('there are earlier changes; raise --limit to see them');
+      if (change.sharesRevision && !isShared) note(SHARED);
+      isShared ||= change.sharesRevision === true;
       // A member of 0.6.0 does not name the namespace.
       yield { ...change, namespace: namespace || change.namespace };
     }
@@ -71,12 +88,24 @@ async function* readChanges(
       note(`the changes up to revision ${page.compactedRevision} are no longer stored`);
     }
     if (page.next === undefined) {
-      if (isEmpty && namespace !== '')
-        note(`no change was found in a namespace with the exact name ${JSON.stringify(namespace)}`);
+      if (isEmpty && namespace !== '') note(await whyNoChange(call, namespace, prefix));
       return;
     }
     query.set('revision', `${page.next}`);
   }
+}
+
+/** Blames the name only if the namespace has no keys. */
+async function whyNoChange(call: Invocation, namespace: string, prefix: string): Promise<string> {
+  const since = call.text('since');
+  const time = since === undefined ? '' : ` with --since ${printable(since)}`;
+  const name = JSON.stringify(namespace);
+  const path = `keys/${encodeURIComponent(namespace)}/?limit=1`;
+  const listed = await requestJson<{ keys: unknown[] }>(call, path).catch(() => undefined);
+  if (!listed?.keys.length)
+    return `no change was found${time} in a namespace with the exact name ${name}`;
+  const keys = prefix === '' ? '' : ` to keys with the prefix ${JSON.stringify(prefix)}`;
+  return `the namespace ${name} exists, but no change${keys} was found${time}`;
 }
 
 function timeIn(text: string): number {
@@ -86,6 +115,6 @@ function timeIn(text: string): number {
 
 function keysOf({ deleted, keys, written }: ChangeSummary): string {
   const others = written + deleted - keys.length;
-  const names = `${keys.join(', ')}${others > 0 ? ` and ${others} more` : ''}`;
+  const names = `${keys.map(visibleName).join(', ')}${others > 0 ? ` and ${others} more` : ''}`;
   return deleted === 0 ? names : `${names} (${deleted} deleted)`;
 }

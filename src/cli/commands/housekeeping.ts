@@ -1,4 +1,4 @@
-// The commands for whole namespaces, and for the cluster's settings and history.
+// The commands for the list of namespaces, and for the cluster's settings and history.
 import {
   type CliCommand,
   CommandUsageError,
@@ -7,17 +7,10 @@ import {
   printTable,
   table,
 } from '../../argument-parser/index.ts';
-import { CoxswainError, printable } from '../../errors.ts';
-import { changeSettings, KvClient, type KvSettings, type PrefixResult } from '../../kv/index.ts';
+import { changeSettings, type KvSettings } from '../../kv/index.ts';
 import { compactHistory, listNamespaces, readSettings } from '../../kv/internal.ts';
-import { lacksSeparator } from '../../lib/lacks-separator.ts';
-import { CONNECTION_FLAGS, connectionFlags, withClient } from '../connection.ts';
-import { hooksOf, reportBulk } from './bulk-output.ts';
-
-export const PREFIX_FLAGS: Flags = {
-  'dry-run': { help: 'for many keys: shows what would change, and writes nothing' },
-  atomic: { help: 'for many keys: writes nothing unless one transaction is enough' },
-};
+import { visibleName } from '../../lib/visible.ts';
+import { CONNECTION_FLAGS, withClient } from '../connection.ts';
 
 const SETTING_FLAGS: Flags = {
   'keep-revisions': {
@@ -32,9 +25,6 @@ const SETTING_FLAGS: Flags = {
   'max-clock-ahead-ms': { value: 'N', help: "how far another site's clock may be ahead" },
   'checksum-algorithm': { value: 'NAME', help: 'xxh64 or sha256' },
 };
-
-/** The library's advice on retention, which does not know the cluster's URL. */
-const ENDS_WITH_COMMAND = /coxswain settings( --[a-z-]+ \d+)+$/;
 
 const SIZE_UNITS: Readonly<Record<string, number>> = {
   '': 1,
@@ -53,7 +43,7 @@ export const namespaces: CliCommand = {
   async run(call) {
     const all = await withClient(call, (proposer) => listNamespaces(proposer));
     if (call.has('json')) return call.report(all, '');
-    const rows = all.map(({ keys, name }) => [name, keys]);
+    const rows = all.map(({ keys, name }) => [visibleName(name), keys]);
     await printTable(call.terminal.print, [['NAMESPACE', 'KEYS'], ...rows]);
   },
 };
@@ -119,51 +109,3 @@ its last versions: see settings --keep-versions.`,
     return call.report(result, `The oldest revision is now ${oldestRevision}. ${sizes}.`);
   },
 };
-
-/** Deletes the keys with the prefix, or rolls them back to `revision`. */
-export async function rewritePrefix(
-  call: Invocation,
-  revision: number | undefined,
-): Promise<undefined> {
-  const { key: prefix, namespace } = call.prefix();
-  const countOf = ({ changed, created, deleted }: PrefixResult) => created + changed + deleted;
-  const options = {
-    dryRun: call.has('dry-run'),
-    atomic: call.has('atomic'),
-    ifRevision: call.number('if-revision'),
-    reason: call.text('reason'),
-    ...hooksOf(call, countOf),
-  };
-  const result = await withClient(call, (proposer) => {
-    const keys = new KvClient({ proposer, namespace });
-    if (revision === undefined) return keys.deletePrefix(prefix, options);
-    return keys.rollbackPrefix(prefix, revision, options);
-  }).catch((error: unknown) => {
-    if (error instanceof CoxswainError && ENDS_WITH_COMMAND.test(error.message)) {
-      error.message += ` ${connectionFlags(call)}`;
-    }
-    throw error;
-  });
-  const { changed, changes, created, deleted, expired, unchanged } = result;
-  const count = countOf(result);
-  return reportBulk(call, result, {
-    target: call.args[0] ?? '',
-    rows: changes.map(({ action, key }) => [action, key] as const),
-    rowCount: count,
-    writeCount: count,
-    counts: revision === undefined ? { deleted } : { created, changed, deleted, unchanged },
-    notes: [
-      siblingNote(prefix, result),
-      expired > 0 && `${expired} stay deleted, because their lease or their time has ended`,
-    ],
-  });
-}
-
-/** People who type the prefix `db` often mean `db/` or `db.`, and not `db2`. */
-function siblingNote(prefix: string, { changes }: PrefixResult): string | false {
-  if (!lacksSeparator(prefix)) return false;
-  const sibling = changes.find(({ key }) => /^[^/.:]/.test(key.slice(prefix.length)));
-  return (
-    sibling !== undefined && printable(`The prefix '${prefix}' also matches '${sibling.key}'.`)
-  );
-}

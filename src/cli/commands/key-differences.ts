@@ -1,15 +1,13 @@
-// What `import --diff` prints for a key. No changed line is shortened, because people approve it.
+// What `--diff` prints for a key. No changed line is shortened, because people approve it.
 import { isUtf8 } from 'node:buffer';
 import type { ImportDifference } from '../../config/internal.ts';
-import { printable } from '../../errors.ts';
 import { diffLines, jsonLines } from '../../lib/diff.ts';
+import { visible, visibleName } from '../../lib/visible.ts';
 import { isJson, JSON_TYPE } from '../output.ts';
 
 type DifferenceSide = ImportDifference['stored'];
 
 const CONTEXT_LINES = 3;
-/** Characters without a width, those that look like a space, and a space at the end of a line. */
-const INVISIBLE = /[\p{Cf}\p{Default_Ignorable_Code_Point}\u2800]|[^\P{Zs} ]| $/gu;
 
 export function differenceText({ action, given, key, stored }: ImportDifference): string {
   const compare = (isIndented: boolean) =>
@@ -25,23 +23,17 @@ export function differenceText({ action, given, key, stored }: ImportDifference)
     if (isShown(at)) return `${mark} ${visible(text)}`;
     return at === 0 || isShown(at - 1) ? '  …' : [];
   });
-  return `${[`${action} ${visible(key)}`, ...shown].join('\n')}\n`;
+  return `${[`${action} ${visibleName(key)}`, ...shown].join('\n')}\n`;
 }
 
 /** JSON comes as its text too, because parsing would round long numbers. */
-export function differenceJson({ action, given, key, stored }: ImportDifference): object {
+export function differenceJson({
+  action,
+  given,
+  key,
+  stored,
+}: ImportDifference): Record<'action' | 'file' | 'key' | 'stored', unknown> {
   return { action, key, stored: stored && fieldsOf(stored), file: given && fieldsOf(given) };
-}
-
-/** Escapes what would make two different lines look the same. */
-function visible(line: string): string {
-  const text = printable(line).replace(INVISIBLE, escapeCodeUnits);
-  // A letter with a combining accent looks like the precomposed letter.
-  return line === line.normalize() ? text : text.replace(/\p{M}/gu, escapeCodeUnits);
-}
-
-function escapeCodeUnits(text: string): string {
-  return text.replace(/./gs, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
 function fieldsOf({ content, contentType }: NonNullable<DifferenceSide>) {

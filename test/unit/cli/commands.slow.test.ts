@@ -301,7 +301,7 @@ describe('rights', () => {
   const TABLE: Record<string, [string, string[]]> = {
     status: ['', ['admin']],
     get: ['a/x', readers],
-    set: ['a/x 2', writers],
+    set: ['a/x two', writers],
     delete: ['a/x', writers],
     list: ['a', readers],
     history: ['a/x', readers],

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { createHandler } from 'coxswain/http';
 import { createInspector } from 'coxswain/inspector';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { z } from 'zod';
 import { Browser, findBrowser } from '../../support/browser/browser.ts';
 import { ask, listen, served } from '../../support/http/served.ts';
 import { tourCentre } from '../../support/inspector/centre-tour.ts';
@@ -142,6 +143,30 @@ test('an undo says first that it takes several transactions', async () => {
   await confirm(ben, 'wrong import');
   await ben.sees(/1 100 keys are back/);
   expect((await curl('GET /v1/keys/shop/')).json().keys).toHaveLength(1);
+});
+
+test('an undo names expired keys, and restores them only when the box is ticked', async () => {
+  const { cluster, put, url } = await editable();
+  const shop = cluster.keys('shop');
+  const { revision } = (await put('level', '1')).json();
+  await shop.set('level ', 1);
+  const lease = await shop.grant(60_000);
+  await shop.set('level', 2, { lease });
+  await shop.revoke(lease);
+  await cluster.live('shop', { schemas: { level: z.number(), 'level ': z.string() } });
+  const ben = await visit(url, 'ben', { namespace: 'shop' });
+  await ben.sees(/1 without a required key.*level\\u0020 ignored by readers/);
+  await ben.press('Undo');
+  await ben.fill('Back to revision', String(revision));
+  await ben.enter();
+  await ben.sees(/have expired since.* level /);
+  await ben.press('Back');
+  await ben.check('Restore expired keys, as permanent keys');
+  await ben.press('Review');
+  await ben.sees(/come back as permanent keys.* level /);
+  await confirm(ben, 'override');
+  await ben.sees(/2 keys are back/);
+  expect((await shop.get('level')).content).toBe(1);
 });
 
 test('typed text outlasts Escape, going back, a revoked token and a lost request', async () => {

@@ -1,6 +1,7 @@
 // What the dialog shows before it writes many keys: their numbers, and the difference of each.
 
 import { printable } from '../../../errors.ts';
+import { visibleName } from '../../../lib/visible.ts';
 import { amount, count, list } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
 import { type BulkEdit, type ReviewedPlan, sizeOf } from './bulk-edit.ts';
@@ -33,7 +34,7 @@ export function bulkReview(
     };
     return html`<div class="row">${choice?.one(key)}
       <details .open=${differences.has(key)} @toggle=${toggle}>
-      <summary><span class="action ${action}">${action}</span> ${printable(key)}</summary>
+      <summary><span class="action ${action}">${action}</span> ${visibleName(key)}</summary>
       ${typeof sides === 'string' ? html`<p class="soft">${sides}</p>` : difference(...sides)}
     </details></div>`;
   };

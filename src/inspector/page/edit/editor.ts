@@ -22,7 +22,7 @@ import { keyForm } from './key-form.ts';
 import type { KeyPrefix, ReadersView } from './keys-api.ts';
 import { NamespaceUndo } from './namespace-undo.ts';
 import { PrefixDeletion } from './prefix-deletion.ts';
-import { readersPanel } from './readers-panel.ts';
+import { ignoredKeys, readersPanel } from './readers-panel.ts';
 import type { ApiError } from './send-request.ts';
 import { signInForm } from './sign-in-form.ts';
 import { undoForm } from './undo-form.ts';
@@ -81,6 +81,7 @@ export class Editor {
       tools: (view) => html`${tools(view)}
         ${namespace && readersPanel(this.#readers.read(namespace))}
         <p class="notice" role="status" tabindex="-1">${this.#notice.text}</p>`,
+      ignoredKeys: namespace ? ignoredKeys(this.#readers.read(namespace)) : [],
       versionAction: mayWrite ? (version) => this.#rollBack(version, place) : undefined,
     });
     return { ...tab, body };

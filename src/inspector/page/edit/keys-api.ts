@@ -28,6 +28,9 @@ export interface ReaderSample {
   /** The first few. */
   readonly ignored: readonly string[];
   readonly ignoredCount: number;
+  /** The first few keys that it requires, and that do not exist. */
+  readonly missingKeys?: readonly string[];
+  readonly missingCount?: number;
 }
 
 export interface ReadersView {
@@ -66,6 +69,8 @@ export interface RollbackPlan {
   readonly deleted: number;
   /** The keys that stay deleted, because their lease or their TTL has ended. */
   readonly expired: number;
+  /** The keys that come back only with `restoresExpired`. */
+  readonly expiredKeys?: readonly string[];
   readonly atomic: boolean;
   readonly changes: readonly { readonly key: string; readonly action: string }[];
   readonly undoRevision?: number;
@@ -80,6 +85,7 @@ export interface KeyPrefix {
 
 export interface RollbackTarget extends KeyPrefix {
   readonly revision: number;
+  readonly restoresExpired?: boolean;
 }
 
 export interface FileUpload extends KeyPrefix {
@@ -212,8 +218,9 @@ export class KeysApi {
 
   /** Without `terms` it only compares. */
   rollBackAll(target: RollbackTarget, terms?: WriteTerms): Promise<RollbackPlan> {
-    const { namespace, prefix, revision } = target;
-    const request = bulk({ ...posting({ revision }), query: { prefix } }, terms);
+    const { namespace, prefix, restoresExpired, revision } = target;
+    const query = { prefix, ...(restoresExpired && { restoreExpired: '' }) };
+    const request = bulk({ ...posting({ revision }), query }, terms);
     return this.#json(`rollback/${segment(namespace)}/`, request);
   }
 

@@ -9,6 +9,7 @@ import type { RollbackTarget, WriteTerms } from './keys-api.ts';
 export class NamespaceUndo extends BulkEdit<RollbackTarget> {
   /** The revision to go back to, as it was chosen or typed. */
   revision = '';
+  restoresExpired = false;
   /** A page of changes, the latest first. Undefined until it has been read. */
   changes: readonly RecentChange[] | undefined;
   /** The revisions at which this page and the next one begin. Undefined: the log's ends. */
@@ -44,15 +45,21 @@ export class NamespaceUndo extends BulkEdit<RollbackTarget> {
     if (!/^\d{1,15}$/.test(digits)) {
       throw new Error('Choose a change, or type a revision, which is a whole number.');
     }
-    return { namespace: this.namespace, prefix: this.prefix, revision: Number(digits) };
+    const { namespace, prefix, restoresExpired } = this;
+    return { namespace, prefix, revision: Number(digits), restoresExpired };
   }
 
   protected override send(target: RollbackTarget, terms?: WriteTerms): Promise<ReviewedPlan> {
     return this.parts.api.rollBackAll(target, terms);
   }
 
-  protected override wanted(target: RollbackTarget, key: string): Promise<KeyContent | undefined> {
-    return this.contentAt(target, key, target.revision);
+  protected override async wanted(
+    target: RollbackTarget,
+    key: string,
+  ): Promise<KeyContent | undefined> {
+    // A key that has expired since existed then, and is deleted all the same.
+    const change = this.reviewed?.plan.changes.find((one) => one.key === key);
+    return change?.action === 'delete' ? undefined : this.contentAt(target, key, target.revision);
   }
 
   protected override summary({ revision }: RollbackTarget, plan: ReviewedPlan): string {

@@ -1,4 +1,5 @@
 // Shows which processes have the present values of a namespace. Those with a problem come first.
+import { visibleName } from '../../../lib/visible.ts';
 import type { LoadedView } from '../data/view-loader.ts';
 import { amount, count, list, span } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
@@ -11,22 +12,32 @@ export function readersPanel({ error, view }: LoadedView<ReadersView>): Template
   const { isTruncated = false, missing = [], readers = [] } = view ?? {};
   const behind = readers.filter(({ isCurrent }) => !isCurrent).length;
   const ignoring = readers.filter(({ ignoredCount }) => ignoredCount > 0).length;
+  const lacking = readers.filter(({ missingCount }) => missingCount).length;
   const problems = [
     behind > 0 && `${count(behind)} behind`,
     ignoring > 0 && `${count(ignoring)} with ignored values`,
+    lacking > 0 && `${count(lacking)} without a required key`,
     missing.length > 0 && `no answer from ${list(missing)}`,
     isTruncated && 'the list is not complete',
     error,
   ].filter(Boolean);
   const state = problems.join(', ') || (readers.length > 0 ? 'up to date' : '');
   const title = view ? amount(readers.length, 'reader', 'readers') : 'Readers';
-  const rank = ({ ignoredCount, isCurrent }: ReaderSample) =>
-    Number(isCurrent && ignoredCount === 0);
+  const rank = ({ ignoredCount, isCurrent, missingCount = 0 }: ReaderSample) =>
+    Number(isCurrent && ignoredCount + missingCount === 0);
   const rows = [...readers]
     .sort((a, b) => rank(a) - rank(b))
     .slice(0, MAX_ROWS)
     .map(rowOf);
-  const head = ['Reader', 'State', 'Revision', 'Ignored keys', 'Token', 'Last heard'];
+  const head = [
+    'Reader',
+    'State',
+    'Revision',
+    'Ignored keys',
+    'Missing keys',
+    'Token',
+    'Last heard',
+  ];
   return html`<details class="readers">
     <summary class=${problems.length > 0 ? 'alarm' : 'soft'}
       >${title}${state && `: ${state}`}</summary>
@@ -37,14 +48,26 @@ export function readersPanel({ error, view }: LoadedView<ReadersView>): Template
 
 function rowOf(reader: ReaderSample): readonly string[] {
   const { ageMs, ignored, ignoredCount, isCurrent, isStale, member, name, revision } = reader;
-  const others = ignoredCount - ignored.length;
-  const current = ignoredCount > 0 ? 'ignores values' : 'up to date';
+  const { missingCount = 0, missingKeys = [] } = reader;
+  const complete = missingCount > 0 ? 'lacks keys' : 'up to date';
+  const current = ignoredCount > 0 ? 'ignores values' : complete;
   return [
     name,
     isCurrent ? current : isStale ? 'stale' : 'behind',
     `${revision}`,
-    list(others > 0 ? [...ignored, `${count(others)} more`] : ignored),
+    keyList(ignored, ignoredCount),
+    keyList(missingKeys, missingCount),
     reader.token ?? '',
     `${span(ageMs)} ago, by ${member}`,
   ];
+}
+
+function keyList(first: readonly string[], total: number): string {
+  const names = first.map(visibleName);
+  return list(total > names.length ? [...names, `${count(total - names.length)} more`] : names);
+}
+
+/** The keys whose present values some reader ignores. */
+export function ignoredKeys({ view }: LoadedView<ReadersView>): readonly string[] {
+  return [...new Set(view?.readers.flatMap(({ ignored }) => ignored))].sort();
 }

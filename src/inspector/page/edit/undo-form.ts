@@ -2,16 +2,21 @@
 
 import { live } from 'lit-html/directives/live.js';
 import { printable } from '../../../errors.ts';
+import { visibleName } from '../../../lib/visible.ts';
 import type { RecentChange } from '../../messages.ts';
 import { count, dateAndTime, list } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
+import { SHARED_REVISION } from '../tabs/changes-tab.ts';
 import { bulkReview, titleOfPrefix } from './bulk-review.ts';
 import type { DialogForm } from './dialog-form.ts';
 import type { NamespaceUndo } from './namespace-undo.ts';
-import { textField } from './text-field.ts';
+import { checkbox, textField } from './text-field.ts';
+
+const RESTORE_EXPIRED = 'Restore expired keys, as permanent keys';
 
 export function undoForm(undo: NamespaceUndo): DialogForm {
   const target = undo.step === 'review' ? undo.reviewed?.target : undefined;
+  const review = bulkReview(undo);
   const setPrefix = (text: string) => void undo.setPrefix(text);
   return {
     title: target
@@ -22,22 +27,35 @@ export function undoForm(undo: NamespaceUndo): DialogForm {
     input: html`<p>Choose the earliest change to undo. All later ones are undone with it.</p>
       ${changeList(undo)}
       <div class="fields">${textField('Only keys with the prefix', undo.prefix, setPrefix)}
-      ${textField('Back to revision', undo.revision, undo.setter('revision'), 'numeric')}</div>`,
-    review: bulkReview(undo),
+      ${textField('Back to revision', undo.revision, undo.setter('revision'), 'numeric')}</div>
+      ${checkbox(RESTORE_EXPIRED, undo.restoresExpired, undo.setter('restoresExpired'))}`,
+    review: review && html`${review}${expiredKeys(undo)}`,
   };
+}
+
+function expiredKeys({ reviewed }: NamespaceUndo): TemplateResult | '' {
+  const keys = reviewed?.plan.expiredKeys ?? [];
+  if (keys.length === 0) return '';
+  const text = reviewed?.target.restoresExpired
+    ? 'These keys had expired, and come back as permanent keys, without a TTL or a lease:'
+    : `These keys have expired since. To bring them back, go back and tick “${RESTORE_EXPIRED}”:`;
+  return html`<div class="warning"><p>${text}</p>
+    <ul>${keys.map((key) => html`<li>${visibleName(key)}</li>`)}</ul></div>`;
 }
 
 function changeList(undo: NamespaceUndo): TemplateResult {
   const { changes, from, next, revision } = undo;
   const chosen = Number(revision.replace(/\s/g, '') || Number.NaN);
-  const row = (change: RecentChange) => {
-    const { createdAt, createdBy, reason, undoRevision } = change;
+  // The changes with one revision are undone together, so they are one choice.
+  const row = (change: RecentChange, at: number, all: readonly RecentChange[]) => {
+    const { undoRevision } = change;
+    if (all[at - 1]?.revision === change.revision) return '';
+    const together = all.filter((other) => other.revision === change.revision);
     const isChosen = undoRevision === chosen;
-    const origin = [dateAndTime(createdAt), createdBy, reason].filter(Boolean).join(' · ');
     return html`<label class=${change.revision > chosen ? 'pick undone' : 'pick'}>
       <input type="radio" name="change" .checked=${live(isChosen)} ?data-first=${isChosen}
         @change=${() => undo.setter('revision')(`${undoRevision}`)}>
-      <span>${printable(describe(change))}<span class="soft">${printable(origin)}</span></span>
+      <span>${together.map(linesOf)}</span>
     </label>`;
   };
   // The button that was pressed may be gone afterwards.
@@ -46,7 +64,9 @@ function changeList(undo: NamespaceUndo): TemplateResult {
     document.querySelector<HTMLElement>('dialog [type=radio]')?.focus();
   };
   const none = next === undefined ? 'The history has no change of these keys.' : 'None so far.';
-  return html`<div class="changes" role="radiogroup" aria-label="Recent changes">
+  const isShared = changes?.some(({ sharesRevision }) => sharesRevision);
+  return html`${isShared ? html`<p class="warning">${SHARED_REVISION}</p>` : ''}
+    <div class="changes" role="radiogroup" aria-label="Recent changes">
     ${changes?.map(row)}${changes?.length === 0 ? html`<p class="soft">${none}</p>` : ''}</div>
     <p class="buttons" ?hidden=${from === undefined && next === undefined}>
       <button type="button" ?hidden=${from === undefined} @click=${turn(undefined)}
@@ -55,7 +75,14 @@ function changeList(undo: NamespaceUndo): TemplateResult {
         >Earlier changes</button></p>`;
 }
 
-function describe({ deleted, keys, written }: RecentChange): string {
+function linesOf(change: RecentChange): TemplateResult {
+  const { createdAt, createdBy, reason } = change;
+  const origin = [dateAndTime(createdAt), createdBy, reason].filter(Boolean).join(' · ');
+  return html`${describe(change)}<span class="soft">${printable(origin)}</span>`;
+}
+
+function describe({ deleted, keys: given, written }: RecentChange): string {
+  const keys = given.map(visibleName);
   const others = written + deleted - keys.length;
   const names = list(others > 0 ? [...keys, `${count(others)} more`] : keys);
   if (deleted === 0 || written === 0) return `${written === 0 ? 'Deleted' : 'Wrote'} ${names}`;

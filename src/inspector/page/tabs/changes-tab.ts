@@ -1,4 +1,5 @@
 // The tab that lists who has changed which keys, in one namespace or in all.
+import { visibleName } from '../../../lib/visible.ts';
 import type { RecentChange, RecentChanges } from '../../messages.ts';
 import { listChanges } from '../data/list-changes.ts';
 import { inspectorViews, type LoadView, type ViewLoader } from '../data/view-loader.ts';
@@ -11,6 +12,10 @@ import type { Tab } from './tabs.ts';
 
 type ReadChanges = (namespace: string, revision: number | undefined) => Promise<RecentChanges>;
 type ChangeAction = (namespace: string, undoRevision: number) => TemplateResult | '';
+
+export const SHARED_REVISION: string =
+  'Changes from another site can share a revision, because they arrive together. An undo takes ' +
+  'back all changes with that revision in its namespace.';
 
 export function changesViews(read: ReadChanges): LoadView<RecentChanges> {
   return (query) => {
@@ -63,7 +68,7 @@ function changeTable(
     return [
       dateAndTime(createdAt),
       createdBy,
-      html`<a href=${linkTo({ namespace, after: undefined })}>${namespace}</a>`,
+      html`<a href=${linkTo({ namespace, after: undefined })}>${visibleName(namespace)}</a>`,
       keysOf(change, namespace),
       reason,
       `${revision}`,
@@ -71,7 +76,9 @@ function changeTable(
     ];
   });
   const head = ['Written', 'By', 'Namespace', 'Changed', 'Reason', 'Revision'];
-  return table(action ? [...head, 'Restore'] : head, rows);
+  const isShared = changes.some(({ sharesRevision }) => sharesRevision);
+  return html`${isShared ? html`<p class="soft">${SHARED_REVISION}</p>` : ''}
+    ${table(action ? [...head, 'Restore'] : head, rows)}`;
 }
 
 function keysOf({ deleted, keys, written }: RecentChange, namespace: string): TemplateResult {

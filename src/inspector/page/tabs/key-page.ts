@@ -1,7 +1,7 @@
 // One key: the difference between two of its versions, and its history.
 
-import { printable } from '../../../errors.ts';
 import { type DiffLine, diffLines, jsonLines } from '../../../lib/diff.ts';
+import { visible } from '../../../lib/visible.ts';
 import type { KeyHistoryView, VersionSample } from '../../messages.ts';
 import { amount, dateAndTime } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
@@ -41,7 +41,7 @@ export function keyPage(
 export function preview(sample: VersionSample): TemplateResult {
   const { isTruncated, text } = sample;
   if (text === undefined) return html`<span class="soft">${describe(sample)}</span>`;
-  return masked(sample, html`<code>${printable(text)}${isTruncated ? '…' : ''}</code>`);
+  return masked(sample, html`<code>${visible(text)}${isTruncated ? '…' : ''}</code>`);
 }
 
 function describe({ bytes, type }: VersionSample): string {
@@ -66,7 +66,7 @@ function difference(
 }
 
 export function diffLine([mark, text]: DiffLine): TemplateResult {
-  const shown = text.split('\t').map(printable).join('\t');
+  const shown = text.split('\t').map(visible).join('\t');
   return html`<code class=${MARKS[mark]}>${mark} ${shown}</code>`;
 }
 

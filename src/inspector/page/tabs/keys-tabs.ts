@@ -2,6 +2,7 @@
 
 import { guard } from 'lit-html/directives/guard.js';
 import { printable } from '../../../errors.ts';
+import { visibleName } from '../../../lib/visible.ts';
 import type {
   ClaimSample,
   KeysView,
@@ -22,6 +23,8 @@ const HIDDEN = 'Values are hidden. The option showValues of the host shows them.
 /** What the editor adds to the views of keys. */
 export interface EditControls {
   readonly tools: (view: KeysView | LocksView | undefined) => TemplateResult;
+  /** The keys of this namespace whose present values some reader ignores. */
+  readonly ignoredKeys: readonly string[];
   readonly versionAction: ((version: VersionSample) => TemplateResult) | undefined;
 }
 
@@ -62,7 +65,7 @@ export function browser(
     ${field('search', 'Search', 'Search in names')}${field('prefix', 'Prefix', 'Only this prefix')}
     </div>${controls?.tools(view)}
     ${error === undefined ? '' : html`<p class="alarm">${error}</p>`}
-    ${guard([view], loaded)}</section>`;
+    ${guard([view, JSON.stringify(controls?.ignoredKeys)], loaded)}</section>`;
 }
 
 function breadcrumbs(tab: string, place: URLSearchParams): TemplateResult {
@@ -70,13 +73,14 @@ function breadcrumbs(tab: string, place: URLSearchParams): TemplateResult {
   const key = place.get('key');
   if (tab === 'Locks') return html`<strong>Locks in use</strong>`;
   if (namespace === null) return html`<strong>Namespaces</strong>`;
-  const parent = key === null ? printable(namespace) : keysLink(namespace, { namespace });
+  const parent = key === null ? visibleName(namespace) : keysLink(namespace, { namespace });
   return html`<strong>${keysLink('Namespaces', {})} / ${parent}
-    ${key === null ? '' : `/ ${printable(key)}`}</strong>`;
+    ${key === null ? '' : `/ ${visibleName(key)}`}</strong>`;
 }
 
 export function keysLink(text: string, place: Readonly<Record<string, string>>): TemplateResult {
-  return html`<a href="#${new URLSearchParams({ tab: 'Keys', ...place })}">${printable(text)}</a>`;
+  const target = new URLSearchParams({ tab: 'Keys', ...place });
+  return html`<a href="#${target}">${visibleName(text)}</a>`;
 }
 
 /** No list has a deleted key, or a namespace without keys, but both have a past. */
@@ -118,7 +122,9 @@ function contents(
   const namespace = place.get('namespace') ?? '';
   const rows = view.items.map((one) => {
     const { atMs, by, key, revision, version } = one;
-    const name = keysLink(key, { namespace, key });
+    const link = keysLink(key, { namespace, key });
+    const isIgnored = controls?.ignoredKeys.includes(key);
+    const name = isIgnored ? html`${link} <span class="alarm">ignored by readers</span>` : link;
     return [name, preview(one), `${version}`, `${revision}`, dateAndTime(atMs), by];
   });
   return table(['Key', 'Value', 'Version', 'Revision', 'Written', 'By'], rows);

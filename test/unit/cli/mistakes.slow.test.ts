@@ -1,0 +1,151 @@
+// What the commands for keys say about likely mistakes, and about what an undo will do.
+import { KvClient, proposeWrites } from 'coxswain/kv';
+import { expect, test } from 'vitest';
+import { start } from '../../support/cli.ts';
+import { served } from '../../support/http/served.ts';
+
+async function centre() {
+  const { leader, url } = await served();
+  const run = (line, input = '') =>
+    start(line.split(' '), { env: { COXSWAIN_URLS: url }, stdin: Buffer.from(input) }).ended;
+  const shop = new KvClient({ proposer: leader, namespace: 'prod.shop' });
+  await shop.set('beta', true);
+  return { leader, run, shop };
+}
+
+test('set and rollback warn of another type, and only of that', async () => {
+  const { run } = await centre();
+  expect(await run('set prod.shop/beta false')).toMatchObject({ code: 0, complaint: '' });
+  const typed = await run('set prod.shop/beta False --json');
+  expect(typed.code).toBe(0);
+  expect(JSON.parse(typed.out).version).toBe(3);
+  expect(typed.complaint).toMatch(/^warning: .*'beta'.* from a boolean to a string/);
+  expect((await run('rollback prod.shop/beta 1')).complaint).toMatch(/a string to a boolean/);
+  await run('delete prod.shop/beta');
+  expect((await run('set prod.shop/beta 1')).complaint).toBe('');
+});
+
+test('set --ttl warns only when it replaces a permanent key', async () => {
+  const { run } = await centre();
+  const { complaint } = await run('set prod.shop/beta false --ttl 1h');
+  expect(complaint).toMatch(/was a permanent key.*rollback prod.shop\/beta 1 /);
+  expect((await run('set prod.shop/beta false --ttl 1h')).complaint).toBe('');
+  expect((await run('set prod.shop/new false --ttl 1h')).complaint).toBe('');
+});
+
+test.each([
+  ['rollback NS --revision 1', 0],
+  ['rollback NS --revision 1 --dry-run --diff --json', 0],
+  ['rollback NS/beta 1', 1],
+  ['delete NS --prefix', 0],
+  ['delete NS/beta', 1],
+  ['list NS', 0],
+  ['get NS/beta', 1],
+  ['history NS/beta', 1],
+  ['set NS/beta true', 0],
+  ['import - --format env --into NS', 0],
+])('%s warns of a misspelt namespace, and keeps its exit code', async (line, code) => {
+  const { run } = await centre();
+  const misspelt = await run(line.replace('NS', 'prod.shpo'), 'a=1');
+  expect(misspelt.code).toBe(code);
+  expect(misspelt.complaint).toMatch(/^warning: .*prod\.shpo.*prod\.shop/);
+  expect((await run(line.replace('NS', 'prod.shop'), 'a=1')).complaint).toBe('');
+});
+
+test('a new namespace with an ordinary name causes no warning', async () => {
+  const { run } = await centre();
+  for (const name of ['dev.shop', 'prod.shop2', 'prod.shop3', 'a', 'b']) {
+    expect((await run(`set ${name}/beta true`)).complaint).toBe('');
+  }
+});
+
+test('changes blames the name only if the namespace has no keys', async () => {
+  const { run } = await centre();
+  expect((await run('changes prod.shop --since 2099-01-01T00:00Z')).complaint).toMatch(
+    /exists, but no change was found with --since 2099/,
+  );
+  expect((await run('changes prod-shop')).complaint).toMatch(/exact name/);
+});
+
+test('list shows invisible characters, but --json and get do not', async () => {
+  const { run, shop } = await centre();
+  for (const key of ['beta ', ' beta', 'beta\u200b']) await shop.set(key, 'a\u00a0b');
+  const { out } = await run('list prod.shop');
+  for (const text of ['beta\\u0020', '\\u0020beta', 'beta\\u200b', 'a\\u00a0b']) {
+    expect(out).toContain(text);
+  }
+  expect((await run('list prod.shop --json')).out).toContain('"beta "');
+  expect((await run('get prod.shop/beta\u200b')).out).toBe('a\u00a0b\n');
+});
+
+test('changes has a line for each author, and says what an undo takes back', async () => {
+  const { leader, run } = await centre();
+  expect((await run('changes')).complaint).toBe('');
+  const write = (key, by) => ({ namespace: 'prod.shop', key, content: Buffer.from('1'), by });
+  await proposeWrites(leader, {
+    writes: [write('a', 'anna'), write('b', 'ci'), write('c', 'anna')],
+  });
+  const { out } = await run('changes prod.shop');
+  expect(out).toMatch(/^4 +1 .* anna .* a, c$/m);
+  expect(out).toMatch(/^4 +1 .* ci .* b$/m);
+  expect((await run('changes --limit 1')).complaint).toMatch(/undo takes back all/);
+});
+
+test('rollback --diff prints both values, and writes them without --dry-run', async () => {
+  const { run, shop } = await centre();
+  await shop.set('gone', 1);
+  await shop.set('beta', false);
+  await shop.delete('gone');
+  await shop.set('new', 2);
+  const diff = 'change beta\n- false\n+ true\nadd gone\n+ 1\ndelete new\n- 2\n';
+  const line = 'rollback prod.shop --revision 2 --diff';
+  const { out } = await run(`${line} --dry-run`);
+  expect(out).toContain(diff);
+  expect(out).toMatch(/--if-revision 5\n$/);
+  const { differences } = JSON.parse((await run(`${line} --dry-run --json`)).out);
+  expect(differences[0]).toMatchObject({ stored: { text: 'false' }, restored: { text: 'true' } });
+  expect((await run(line)).out).toContain(diff);
+  expect((await shop.get('beta')).content).toBe(true);
+  expect((await run('rollback prod.shop/beta 1 --diff')).code).toBe(2);
+});
+
+test('a rollback names expired keys, and restores them for good only with its flag', async () => {
+  const { run, shop } = await centre();
+  await shop.set('level', 'info');
+  const lease = await shop.grant(60_000);
+  for (const key of ['beta', 'level']) await shop.set(key, 'override', { lease });
+  await shop.revoke(lease);
+  await shop.set('level', 'again', { ttlMs: 60_000 });
+  const line = 'rollback prod.shop --revision 2';
+  const plain = (await run(`${line} --dry-run`)).out;
+  expect(plain).toMatch(
+    /^delete +level\n.*1 stay deleted.*--restore-expired.*\n +beta\n +level\n/s,
+  );
+  expect((await run(`${line} --restore-expired --dry-run`)).out).toMatch(
+    /permanent.*\n +beta\n +level/,
+  );
+  await run(`${line} --restore-expired`);
+  expect(JSON.parse((await run('export prod.shop')).out)).toEqual({ beta: true, level: 'info' });
+  expect((await run('set prod.shop/level x --ttl 1h')).complaint).toMatch(/was a permanent key/);
+  await expect(shop.deletePrefix('', { restoreExpired: true })).rejects.toThrow(/restoreExpired/);
+});
+
+test('restoreExpired names more than the first 1,000 keys', async () => {
+  const { leader, shop } = await centre();
+  const lease = await shop.grant(60_000);
+  const writes = Array.from({ length: 1010 }, (_, at) => {
+    return { namespace: 'prod.shop', key: `k${at}`, content: Buffer.from('1'), lease };
+  });
+  const { revision } = await proposeWrites(leader, { writes });
+  await shop.revoke(lease);
+  const named = async (restoreExpired) =>
+    (await shop.rollbackPrefix('', revision, { dryRun: true, restoreExpired })).expiredKeys.length;
+  expect([await named(false), await named(true)]).toEqual([1000, 1010]);
+});
+
+test('a nested export keeps names in brackets whole, and can be imported again', async () => {
+  const { run } = await centre();
+  const file = { hosts: { '[a.b]': { port: 1 }, '[a.c': 2, '[a.d]': 3, '[a.e': 4 } };
+  expect((await run('import - --format json --into s', JSON.stringify(file))).complaint).toBe('');
+  expect(JSON.parse((await run('export s --nested')).out)).toEqual(file);
+});
