@@ -196,7 +196,7 @@ legacyTest('a first state from before nested indexes keeps only its other indexe
   expect(own.machine.digest()).toEqual(old.own.machine.digest());
 });
 
-test('a migration that lacks a nested index is told the call that adds it', async () => {
+legacyTest('a migration that lacks a nested index is told the call that adds it', async () => {
   const { clock, deploy, said } = await releasing(Plain);
   await deploy('abc', second({ indexes: { n: UNIQUE, city: NESTED } }));
   await clock.advance(2000);

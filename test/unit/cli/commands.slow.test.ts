@@ -330,6 +330,7 @@ describe('rights', () => {
     'rollback --revision 0': ['a', writers],
     'import --delete-missing': ['- --format env --into a --overwrite', writers],
     'export --revision 1': ['a', readers],
+    'rollback --revision 0 --dry-run --diff': ['a', readers],
   };
 
   it('are tested for every command that calls a member', () => {

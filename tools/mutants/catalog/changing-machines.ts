@@ -130,7 +130,7 @@ const DEFAULTS: readonly Row[] = [
     'index-answers-before-its-defaults',
     'an index on a new field misses the rows that the rewrite has not reached',
     'src/machines/defined/recorder/store-draft.ts',
-    'this.#defaults?.unfilled(index)',
+    'this.#defaults?.filled(index, this.#store)',
     'undefined',
   ],
   [

@@ -35,6 +35,6 @@ export const MANY_KEYS: readonly Mutant[] = [
     name: 'rollback-ignores-a-later-deletion',
     bug: 'a rollback with ifRevision undoes a deletion that its caller has not seen',
     source: 'docs/guide/kv-retention.md',
-    edits: [{ file: REWRITE, find: 'lastRevision > ifRevision', replace: 'lastRevision < 0' }],
+    edits: [{ file: REWRITE, find: 'revision > ifRevision', replace: 'revision < 0' }],
   },
 ];
