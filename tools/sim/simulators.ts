@@ -32,6 +32,7 @@ export const SIMULATORS: Readonly<Record<string, Simulator>> = {
       [100, '--story', 'images'],
       [100, '--story', 'unequal'],
       [100, '--story', 'devices'],
+      [100, '--story', 'links'],
       [1000, '--story', 'merges'],
     ],
   },

@@ -1,0 +1,83 @@
+// The writes that one member has really stored, by key. It reads the member's versions as they are
+// applied, and trusts no checkpoint, no vector of a site, and no status.
+import { isGranted } from '../../../src/lib/grants.ts';
+import { readMetadata } from '../../../src/sync/common/metadata-keys.ts';
+import type { StoredGrants } from '../../../src/sync/peers/device-session.ts';
+import { SyncMetadata } from '../../../src/sync/protocol/index.ts';
+import type { Dot, SiteLog, Vector, Version } from '../../../src/versions/index.ts';
+import { addVector, covers } from '../../../src/versions/internal.ts';
+import { inRuns, vectorInRuns } from './in-runs.ts';
+
+/** A user's write. Its dot and its context name runs, so no restore renames them. */
+export interface UserChange {
+  readonly namespace: string;
+  readonly key: string;
+  readonly site: string;
+  readonly dot: Dot;
+  readonly ctx: Vector;
+  readonly isDeletion: boolean;
+  /** The devices that could only read the namespace at some time since the write. */
+  readonly readers: Set<string>;
+}
+
+export class Holdings {
+  readonly #log: SiteLog;
+  readonly #metadata: SyncMetadata;
+  /** For each key, the writes in all versions that it has ever had here. */
+  readonly #seen = new Map<string, Record<string, number>>();
+  #revision = 0;
+
+  constructor(log: SiteLog) {
+    this.#log = log;
+    this.#metadata = new SyncMetadata(log, []);
+  }
+
+  /** Call it after each entry, before the log is pruned. Returns the new versions of users' keys. */
+  follow(): readonly Version[] {
+    const log = this.#log;
+    const versions: Version[] = [];
+    const start = Math.max(log.floor, this.#revision);
+    for (let next = log.after(start); next; next = log.after(next.revision)) {
+      for (const stored of next.versions.filter(({ namespace }) => !namespace.includes('.'))) {
+        const version = inRuns(stored, log);
+        const seen = this.#seen.get(nameOf(version)) ?? {};
+        addVector(seen, version.stamp.ctx);
+        this.#seen.set(nameOf(version), seen);
+        versions.push(version);
+      }
+    }
+    this.#revision = log.revision;
+    return versions;
+  }
+
+  /** True if this member has applied the change, or a version that has replaced it. */
+  hasApplied(change: UserChange): boolean {
+    return covers(this.#seen.get(nameOf(change)) ?? {}, change.dot);
+  }
+
+  holdsDeadLetterOf(change: UserChange): boolean {
+    const isOf = ({ ctx }: { readonly ctx: Vector }) =>
+      covers(vectorInRuns(ctx, this.#log), change.dot);
+    return this.#metadata.deadLetters.about(change).some(isOf);
+  }
+
+  /** True if the key's value here is one that the change has replaced. */
+  showsValueBefore(change: UserChange): boolean {
+    const latest = this.#log.latest(change.namespace, change.key);
+    return latest?.deleted === false && covers(change.ctx, inRuns(latest, this.#log).stamp.dot);
+  }
+}
+
+export function nameOf({ key, namespace }: Pick<Version, 'key' | 'namespace'>): string {
+  return `${namespace}/${key}`;
+}
+
+/** Those of the namespaces that a hub with this log lets a device read. */
+export function grantedBy(
+  log: SiteLog,
+  device: string,
+  namespaces: readonly string[],
+): readonly string[] {
+  const grants = readMetadata<StoredGrants>(log, `device ${device}`).value?.grants;
+  return namespaces.filter((namespace) => isGranted(grants ?? [], 'read', namespace));
+}
