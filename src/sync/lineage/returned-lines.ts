@@ -6,7 +6,7 @@ import type { DeviceSession } from '../peers/device-session.ts';
 import type { SyncMetadata } from '../protocol/index.ts';
 
 /** A line must still fit into a message, whatever a device has claimed. */
-const MAX_RUNS = 8000;
+export const MAX_RUNS = 8000;
 
 /**
  * Those of `lines` that the hub takes with these versions: the lines of their writers, if those

@@ -102,7 +102,11 @@ test('over maxTombstones the oldest deletions go, and their keys do not come bac
   await eu.keys().set('last', 1);
   await world.clock.advance(180_000);
   expect(keys.filter((key) => eu.latest(key) !== undefined)).toEqual(keys.slice(-5));
-  expect(warnings).toMatchObject([{ peer: 'us' }, { peers: ['us'], maxTombstones: 5 }]);
+  expect(warnings).toMatchObject([
+    { keepRevisions: 1 },
+    { peer: 'us' },
+    { peers: ['us'], maxTombstones: 5 },
+  ]);
   world.lines.heal();
   await world.agree();
   expect(keys.filter((key) => us.get(key) !== undefined)).toEqual([]);
