@@ -1,12 +1,17 @@
-// The default logger: one line on stderr for each warning, each error and each recovery.
+// The default logger: one line on stderr for each warning, each error and each recovery, and
+// for each notice: a change that is no fault, but that an operator may have to look up later.
 import type { Logger } from '../contracts/index.ts';
 import { printable } from '../errors.ts';
 import { mayBeBug, placeOfBug } from './place-of-bug.ts';
 
 export const stderrLogger: Logger = {
   debug: () => undefined,
-  info(fields: { readonly recovered?: unknown } | undefined, message: string): void {
-    if (fields?.recovered === true) writeLine({ ...fields, recovered: undefined }, message);
+  info(
+    fields: Partial<Record<'notice' | 'recovered', unknown>> | undefined,
+    message: string,
+  ): void {
+    const { notice, recovered, ...others } = fields ?? {};
+    if (notice === true || recovered === true) writeLine(others, message);
   },
   warn: writeLine,
   error: writeLine,

@@ -122,6 +122,7 @@ export class Load {
   async #sync(witness: Cluster): Promise<void> {
     const { credentials, deployment, urls } = this.#site;
     const grants = ['--read', 'prices', '--write', 'orders'];
+    await witness.keys('prices').set('first', 1);
     const till = await this.#open({
       data: ':memory:',
       site: 'till',
@@ -142,6 +143,8 @@ export class Load {
     this.activities.repeat("the device's status", 100, async () => {
       const [least, status] = [ordered, till.sync?.peers()[0]];
       ok(status?.state !== 'refused', status?.reason);
+      if (status?.isComplete)
+        ok(await till.keys('prices').get('first'), 'the copy is not complete');
       if (status?.state !== 'current' && status?.unsent !== 0) return;
       ok((await valueAt(witness, 'orders')) >= least, `it is wrong: ${JSON.stringify(status)}`);
     });

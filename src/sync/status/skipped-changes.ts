@@ -1,0 +1,74 @@
+// This site's own changes in one namespace that a peer has not confirmed, although the peer's
+// cursor may have passed them: the namespace was not shared at that time. Each version is read once.
+import { type Dot, type SiteLog, siteNameOf, type Version } from '../../versions/index.ts';
+import { isWrittenHere } from '../protocol/index.ts';
+
+/** The part of a version that decides whether a peer lacks it. */
+export interface OwedChange {
+  readonly namespace: string;
+  readonly revision: number;
+  readonly dot: Dot;
+  readonly deleted: boolean;
+}
+
+export class SkippedChanges {
+  /** The peer has the namespace's changes up to this revision. Undefined if it never had any. */
+  readonly confirmed: number | undefined;
+  readonly #log: SiteLog;
+  readonly #namespace: string;
+  /** The latest change of each key. */
+  readonly #changes = new Map<string, OwedChange>();
+  /** The keys after this one are still to be read. Undefined if the log has all that is left. */
+  #afterKey: string | undefined;
+  #revision: number;
+
+  constructor(log: SiteLog, namespace: string, confirmed: number | undefined) {
+    this.confirmed = confirmed;
+    this.#log = log;
+    this.#namespace = namespace;
+    this.#revision = confirmed ?? 0;
+  }
+
+  get changes(): Iterable<OwedChange> {
+    return this.#changes.values();
+  }
+
+  /** Reads about `limit` versions at most. Returns false if more are left. */
+  readOn(limit: number): boolean {
+    const log = this.#log;
+    const isLogLonger = log.revision - this.#revision > (log.sizeOf?.(this.#namespace) ?? 0);
+    if (this.#afterKey === undefined && (this.#revision < log.floor || isLogLonger)) {
+      this.#afterKey = '';
+      this.#revision = log.revision;
+    }
+    let left = limit;
+    if (this.#afterKey !== undefined) {
+      for (const version of log.behind(this.#namespace, this.#afterKey)) {
+        if (left-- <= 0) return false;
+        this.#afterKey = version.key;
+        this.#take(version);
+      }
+      this.#afterKey = undefined;
+    }
+    for (let next = log.after(this.#revision); next; next = log.after(next.revision)) {
+      if (left <= 0) return false;
+      left -= next.versions.length;
+      for (const version of next.versions) this.#take(version);
+      this.#revision = next.revision;
+    }
+    return true;
+  }
+
+  #take(version: Version): void {
+    const { deleted, key, namespace, revision, stamp } = version;
+    if (namespace !== this.#namespace || revision <= (this.confirmed ?? 0)) return;
+    const name = siteNameOf(this.#log.site);
+    // Nobody needs the deletion of a key that has never left this site.
+    const isPrivate =
+      deleted &&
+      this.confirmed === undefined &&
+      Object.keys(stamp.ctx).every((site) => siteNameOf(site) === name);
+    if (isPrivate || !isWrittenHere(this.#log, version)) this.#changes.delete(key);
+    else this.#changes.set(key, { namespace, revision, dot: stamp.dot, deleted });
+  }
+}

@@ -1,0 +1,26 @@
+// What 0.8.0 stores and sends about the changes that a peer has confirmed.
+import { expect, test } from 'vitest';
+import { readRequest } from '../../src/sync/protocol/index.ts';
+import { openHub } from '../support/sync/open-hub.ts';
+
+const SENT = `{"format":1,"revision":REVISION,"lastSyncedAt":0,"clockOffsetMs":0,"held":0,
+"confirmed":[["shop",REVISION],["north",1]],"deleted":[["north",1,7]]}`;
+const REQUEST = `{"type":"meet","standing":{"site":"us@1","known":{},"namespaces":["shop"],
+"revision":3,"wallMs":0,"isDrained":true}}`;
+
+test("a device's record of 0.8.0 has the unsent deletions of each namespace", async () => {
+  const { openTill, pass, world } = await openHub();
+  const namespaces = ['north', 'shop'];
+  const { engine, machine, proposer } = await openTill({ namespaces });
+  await pass();
+  await world.value(engine.close());
+  const content = Buffer.from(SENT.replaceAll('REVISION', `${machine.revision}`));
+  const writes = [{ namespace: '.sync', key: 'sent hub', content }];
+  await proposer.propose({ type: 'write', writes });
+  world.lines.cut('hub');
+  expect((await openTill({ machine, namespaces })).status().unsent).toBe(7);
+});
+
+test('a header of 0.8.0 says that no batch follows', () => {
+  expect(readRequest(JSON.parse(REQUEST), () => []).header.isDrained).toBe(true);
+});

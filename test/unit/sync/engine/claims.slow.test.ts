@@ -1,0 +1,257 @@
+// Each status and each wait is compared with the data at the moment when it is given.
+import { PushStrategy } from 'coxswain/sync';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { openHub } from '../../../support/sync/open-hub.ts';
+import { SyncWorld } from '../../../support/sync/sync-world.ts';
+
+const mayWrite = (...namespaces) => ({ grants: [{ may: 'write', namespaces }] });
+const sizeOf = (site, namespace) => site.machine.siteLog.sizeOf(namespace);
+
+/** A laptop that has delivered one customer of the north, and has received two. */
+async function openLaptop(settings = {}) {
+  const parts = await openHub();
+  const { hub, pass, world } = parts;
+  const warnings = [];
+  const logger = { debug() {}, info() {}, error() {}, warn: (_, text) => warnings.push(text) };
+  const open = (machine?) =>
+    world.site('ann', {
+      namespaces: ['north', 'south'],
+      peers: ['hub'],
+      engine: { logger },
+      machine,
+      settings,
+    });
+  await hub.engine.devices.add('ann', mayWrite('north', 'south'));
+  for (const key of ['a', 'b']) await hub.keys('north').set(key, 1);
+  const laptop = await open();
+  await laptop.keys('north').set('c', 1);
+  await pass();
+  const grant = (...namespaces) => hub.engine.devices.update('ann', mayWrite(...namespaces));
+  return { ...parts, grant, laptop, open, warnings };
+}
+
+describe('a device that has lost a grant', () => {
+  test('is current with the keys that were delivered, also after a restart', async () => {
+    const { grant, laptop, open, pass, world } = await openLaptop();
+    await grant('south');
+    await laptop.keys('south').set('job', 1);
+    await pass();
+    const expected = { state: 'current', unsent: 0, namespacesOnlyHere: ['north'] };
+    expect(laptop.status()).toMatchObject(expected);
+    await world.value(laptop.engine.waitFor('hub'));
+    await world.value(laptop.engine.close());
+    world.lines.cut('hub');
+    expect((await open(laptop.machine)).status().unsent).toBe(0);
+  });
+
+  test('counts its deletions as unsent until a grant sends them, and warns once', async () => {
+    const { grant, hub, laptop, pass, warnings } = await openLaptop();
+    await grant('south');
+    await pass();
+    for (const key of ['a', 'c']) {
+      await laptop.keys('north').delete(key);
+      await pass();
+    }
+    expect(laptop.status()).toMatchObject({ state: 'syncing', unsent: 2 });
+    expect(warnings.filter((text) => text.includes('keys were deleted'))).toHaveLength(1);
+    await grant('north', 'south');
+    await pass();
+    expect(laptop.status()).toMatchObject({ state: 'current', unsent: 0 });
+    expect(sizeOf(hub, 'north')).toBe(1);
+  });
+
+  test('still counts those deletions after a purge of their tombstones and a restart', async () => {
+    const { grant, laptop, open, pass, world } = await openLaptop({ keepRevisions: 20 });
+    await grant('south');
+    await pass();
+    await laptop.keys('north').deletePrefix('');
+    for (let round = 0; round < 6; round++) {
+      for (let at = 0; at < 10; at++) await laptop.keys('south').set('job', at);
+      await pass(61_000);
+    }
+    expect(laptop.latest('a', 'north')).toBeUndefined();
+    await world.value(laptop.engine.close());
+    const restarted = await open(laptop.machine);
+    expect(restarted.status().unsent).toBe(3);
+    await pass();
+    expect(restarted.status()).toMatchObject({ state: 'syncing', unsent: 3 });
+  });
+
+  test('counts none of more delivered keys than one turn reads', async () => {
+    const { grant, laptop, pass } = await openLaptop({ keepRevisions: 1000 });
+    const keys = laptop.keys('north');
+    await Promise.all(Array.from({ length: 10_100 }, (_, at) => keys.set(`${at}`, at)));
+    await pass();
+    await grant('south');
+    await pass();
+    const south = laptop.keys('south');
+    await Promise.all(Array.from({ length: 1100 }, (_, at) => south.set(`${at}`, at)));
+    await pass();
+    expect(laptop.status()).toMatchObject({ state: 'current', unsent: 0 });
+  });
+
+  test('drops those keys without deleting them if it starts empty, as the guide says', async () => {
+    const { grant, hub, laptop, open, pass, world } = await openLaptop();
+    await grant('south');
+    await laptop.keys('south').set('job', 1);
+    const isSafe = ({ held, state, unsent }) => state === 'current' && unsent === 0 && held === 0;
+    await world.clock.until(() => isSafe(laptop.status()), 5000);
+    await world.value(laptop.engine.close());
+    const wiped = await open();
+    await pass();
+    expect([sizeOf(wiped, 'north'), sizeOf(wiped, 'south')]).toEqual([0, 1]);
+    await grant('north', 'south');
+    await pass();
+    expect([hub, wiped].map((site) => sizeOf(site, 'north'))).toEqual([3, 3]);
+  });
+});
+
+describe('a new grant', () => {
+  test('leaves unsent above 0 until the hub has the earlier writes', async () => {
+    const { grant, hub, laptop, pass } = await openLaptop();
+    await grant('south');
+    await pass();
+    await laptop.keys('north').set('report', 1);
+    await laptop.keys('south').set('job', 1);
+    await pass();
+    const lies = [];
+    laptop.engine.on('status', ({ unsent }) => {
+      if (unsent === 0 && hub.get('report', 'north') === undefined) lies.push(unsent);
+    });
+    expect(laptop.status().unsent).toBe(1);
+    await grant('north', 'south');
+    await pass();
+    expect([lies, laptop.status().unsent]).toEqual([[], 0]);
+  });
+
+  test("keeps the hub's wait open until the device has the namespace", async () => {
+    const { grant, hub, laptop, pass, world } = await openLaptop();
+    await grant('south');
+    await hub.keys('north').set('d', 1);
+    await hub.keys('south').set('job', 1);
+    await pass();
+    laptop.engine.pause();
+    await grant('north', 'south');
+    const waiting = hub.engine.waitFor('ann').then(() => laptop.get('d', 'north'));
+    await pass();
+    laptop.engine.resume();
+    expect(await world.value(waiting)).toBe(1);
+  });
+});
+
+test('an offline upgrade keeps isComplete, and names the namespace that is not copied', async () => {
+  const { openTill, pass, world } = await openHub();
+  const till = await openTill({ namespaces: ['shop'] });
+  await pass();
+  await world.value(till.engine.close());
+  world.lines.cut('hub');
+  const upgraded = await openTill({ machine: till.machine });
+  expect(upgraded.status()).toMatchObject({ isComplete: true, namespacesNotCopied: ['prices'] });
+  world.lines.heal();
+  await pass(10_000);
+  expect(upgraded.status()).not.toHaveProperty('namespacesNotCopied');
+});
+
+test('a site that does not pull is current if its peer restarts before an empty push', async () => {
+  const world = new SyncWorld({ hasTerms: true });
+  onTestFinished(async () => void (await world.close()));
+  const eu = await world.site('eu', { peers: [{ site: 'us' }] });
+  const peers = [{ site: 'eu', addresses: ['eu'], strategies: [new PushStrategy()] }];
+  const us = await world.site('us', { peers });
+  await world.clock.advance(3000);
+  us.engine.pause();
+  await us.keys().set('photo', 'x'.repeat(600_000));
+  await us.keys('local').set('draft', 1);
+  world.lines.onResponse = ({ bytes }) => {
+    if (eu.get('photo') !== undefined) world.lines.cut('us');
+    return bytes;
+  };
+  us.engine.resume();
+  await world.clock.advance(3000);
+  await world.value(us.engine.close());
+  world.lines.heal();
+  expect(eu.status().state).toBe('syncing');
+  await world.site('us', { peers, machine: us.machine });
+  await world.clock.advance(21_000);
+  expect(eu.status()).toMatchObject({ state: 'current', lag: { revisions: 0 } });
+});
+
+describe('a wrong clock', () => {
+  test.each([
+    [3_600_000, 'dead letters at hub keep the two sites different, because the clock of till was'],
+    [-3_600_000, 'dead letters at till keep the two sites different, because the clock of hub was'],
+  ])("is named in a device's reason and in the hub's list: %i ms", async (skewMs, reason) => {
+    const { hub, openTill, pass } = await openHub();
+    const till = await openTill();
+    till.skewMs = skewMs;
+    await till.keys().set('order', 1);
+    await hub.keys('prices').set('tea', 1);
+    await pass(30_000);
+    expect(till.status().reason).toContain(reason);
+    const [{ clockOffsetMs }] = await hub.engine.devices.list();
+    expect(Math.round(clockOffsetMs / 1000)).toBe(skewMs / 1000);
+  });
+
+  test('holds a deletion until the key is written and deleted again', async () => {
+    const { hub, openTill, pass } = await openHub();
+    const till = await openTill();
+    await till.keys().set('order', 1);
+    await pass();
+    till.skewMs = 3_600_000;
+    await till.keys().delete('order');
+    await pass();
+    expect(hub.get('order')).toBe(1);
+    till.skewMs = 0;
+    await till.keys().set('order', null);
+    await till.keys().delete('order');
+    await pass(30_000);
+    expect([hub.get('order'), till.status().state]).toEqual([undefined, 'current']);
+  });
+});
+
+test('a reassigned job keeps the notes of a technician who was offline', async () => {
+  const { hub, pass, world } = await openHub();
+  const open = async (name) => {
+    const grants = [
+      { may: 'read', namespaces: [`jobs.${name}`] },
+      { may: 'write', namespaces: [`reports.${name}`] },
+    ];
+    await hub.engine.devices.add(name, { grants });
+    return world.site(name, { namespaces: [`jobs.${name}`, `reports.${name}`], peers: ['hub'] });
+  };
+  const [ann, bob] = [await open('ann'), await open('bob')];
+  await hub.keys('jobs.ann').set('42', 'Mill Lane');
+  await pass();
+  ann.engine.pause();
+  await ann.keys('reports.ann').set('42', 'needs a pump');
+  await hub.keys('jobs.bob').set('42', 'Mill Lane');
+  await hub.keys('jobs.ann').delete('42');
+  ann.engine.resume();
+  await pass();
+  expect([ann.get('42', 'jobs.ann'), bob.get('42', 'jobs.bob')]).toEqual([undefined, 'Mill Lane']);
+  expect(hub.get('42', 'reports.ann')).toBe('needs a pump');
+});
+
+test("the wait for one device is not checked at another device's requests", async () => {
+  const { hub, openTill, pass, world } = await openHub();
+  const till = await openTill();
+  const checksWith = async (count) => {
+    const names = Array.from({ length: count }, (_, at) => `absent-${count}-${at}`);
+    for (const name of names) await hub.engine.devices.add(name, mayWrite('shop'));
+    const stop = new AbortController();
+    const waits = names.map((name) => hub.engine.waitFor(name, {}, { signal: stop.signal }));
+    await pass(10_000);
+    const latest = vi.spyOn(hub.machine.siteLog, 'latest');
+    for (let order = 0; order < 50; order++) {
+      await till.keys().set('order', order);
+      await pass(10);
+    }
+    const checks = latest.mock.calls.filter(([, key]) => key.startsWith('receipt absent')).length;
+    latest.mockRestore();
+    stop.abort();
+    await world.value(Promise.allSettled(waits));
+    return checks;
+  };
+  // Each wait looks by itself once a second.
+  expect(await checksWith(100)).toBeLessThanOrEqual(200);
+});
