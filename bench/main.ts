@@ -7,7 +7,7 @@ import type { Bench, BenchReport } from './bench.ts';
 import { clients } from './clients.ts';
 import { cluster } from './cluster.ts';
 import { databases } from './databases.ts';
-import { devices } from './devices.ts';
+import { devices, hubOfDevices, usedDevice } from './devices.ts';
 import { failover } from './failover.ts';
 import { keys } from './keys.ts';
 import { locks } from './locks.ts';
@@ -112,6 +112,8 @@ function chooseBenches(names: readonly string[]): readonly Bench[] | undefined {
     syncMirror,
     syncSplits,
     devices,
+    usedDevice,
+    hubOfDevices,
   ];
   const unknown = names.find((name) => !all.some((bench) => bench.name === name));
   if (unknown !== undefined) {

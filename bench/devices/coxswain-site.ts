@@ -90,6 +90,8 @@ export async function openClusterSite(spec: SiteSpec): Promise<Site> {
       ] as const;
       return (await engine.devices.add(device, { grants })).secret;
     },
+    waitFor: (device) => engine.waitFor(device, {}, { timeoutMs: CATCH_UP_MS }),
+    entries: () => cluster.node?.status().applied ?? 0,
     close: () => cluster.close(),
   };
 }
@@ -107,7 +109,9 @@ function callsOf(
     load: (docs) => Promise.all([...docs].map(([key, doc]) => catalogue.set(key, doc))),
     get: async (key) => (await catalogue.get(key))?.content,
     set: (namespace, key, doc) => keysOf(namespace).set(key, doc),
+    pause: () => engine.pause(),
     async catchUp() {
+      engine.resume();
       const signal = AbortSignal.timeout(CATCH_UP_MS);
       while (!engine.peers().every(({ isComplete, state }) => isComplete && state === 'current')) {
         await sleep(25, undefined, { signal });

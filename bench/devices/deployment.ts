@@ -68,8 +68,13 @@ export async function startHub(
 export async function usageOf(child: SitesProcess, work: () => Promise<unknown>): Promise<Usage> {
   const before = await child.call('usage');
   await work();
-  const { bytes, cpuMs, ms } = await child.call('usage');
-  return { ms: ms - before.ms, cpuMs: cpuMs - before.cpuMs, bytes: bytes - before.bytes };
+  const { bytes, cpuMs, entries, ms } = await child.call('usage');
+  return {
+    ms: ms - before.ms,
+    cpuMs: cpuMs - before.cpuMs,
+    bytes: bytes - before.bytes,
+    entries: entries - before.entries,
+  };
 }
 
 function startProcess(script: string, kind: SiteKind): SitesProcess {

@@ -16,12 +16,19 @@ export interface HubCosts {
   readonly orderCpuMs: number;
   /** In each second. */
   readonly idleCpuMs: number;
+  readonly idleEntries: number;
+  /** In each second in which the hub only holds the polls of its devices. */
+  readonly holdCpuMs: number;
+  /** For one write, and the waits for a tenth of the devices, or for all. */
+  readonly fewWaitsCpuMs: number;
+  readonly allWaitsCpuMs: number;
   readonly usedBytes: number;
   readonly residentBytes: number;
 }
 
 const PRODUCTS = 100;
 const TILLS_PER_PROCESS = 500;
+const PAUSE_MS = 500;
 
 /** Resolves with the process that runs all tills, once they have caught up. */
 export async function startTills(deployment: Deployment, count: number): Promise<SitesProcess> {
@@ -59,7 +66,7 @@ export async function measureHub(
   for (let from = 2; from < devices; from += TILLS_PER_PROCESS) {
     others.push(startDevices(from, TILLS_PER_PROCESS, 'bare'));
   }
-  await Promise.all(others);
+  const fleet = await Promise.all(others);
   await shop.call('watch', ordersOf(0));
   // Without a warm-up, only the hub of the large fleet would run optimised code.
   await shop.call('sell', ordersOf(0), orders, 0);
@@ -68,13 +75,47 @@ export async function measureHub(
   const busy = await usageOf(hub, () => shop.call('sell', ordersOf(0), orders, idleMs / orders));
   const perOrder = (cost: 'bytes' | 'cpuMs') =>
     (busy[cost] - (idle[cost] * busy.ms) / idle.ms) / orders;
+  const memory = await hub.call('memory');
+  const waits = await measureWaits(hub, fleet, devices - 2);
+  // The last wait has just made all devices begin a new poll.
+  await hub.call('memory');
+  await sleep(settleMs);
+  const held = await usageOf(hub, () => sleep(idleMs / 5));
   return {
     devices,
     orderBytes: perOrder('bytes'),
     orderCpuMs: perOrder('cpuMs'),
     idleCpuMs: (1000 * idle.cpuMs) / idle.ms,
-    ...(await hub.call('memory')),
+    idleEntries: idle.entries,
+    holdCpuMs: (1000 * held.cpuMs) / held.ms,
+    ...waits,
+    ...memory,
   };
+}
+
+/** The devices are away while the hub writes, and then return at once. */
+async function measureWaits(
+  hub: SitesProcess,
+  fleet: readonly SitesProcess[],
+  devices: number,
+): Promise<Pick<HubCosts, 'allWaitsCpuMs' | 'fewWaitsCpuMs'>> {
+  const cpuMsFor = async (count: number) => {
+    for (const tills of fleet) await tills.call('pause');
+    const names = Array.from({ length: count }, (_, at) => tillOf(2 + at));
+    const resume = (tills: SitesProcess, at: number) =>
+      tills.call('resume', Math.max(0, count - at * TILLS_PER_PROCESS));
+    await sleep(PAUSE_MS);
+    const work = () =>
+      Promise.all([
+        hub.call('deliver', names),
+        sleep(PAUSE_MS).then(() => Promise.all(fleet.map(resume))),
+      ]);
+    return (await usageOf(hub, work)).cpuMs;
+  };
+  const few = Math.ceil(devices / 10);
+  // The first round warms the hub up.
+  await cpuMsFor(few);
+  return { fewWaitsCpuMs: await cpuMsFor(few), allWaitsCpuMs: await cpuMsFor(devices) };
 }
 
 function tillOf(number: number): string {

@@ -3,7 +3,7 @@ import { cpSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { median } from '../report/statistics.ts';
 import { type Deployment, type SitesProcess, startHub } from './deployment.ts';
-import { CATALOGUE } from './site.ts';
+import { CATALOGUE, type SiteSpec } from './site.ts';
 
 export interface TillLoad {
   readonly products: number;
@@ -30,27 +30,38 @@ export async function measureTill(deployment: Deployment, load: TillLoad): Promi
   await till.kill();
   // A till must also start offline. The hub keeps its port, but refuses all requests.
   await hub.call('close');
-  const timeStart = async (folder: string) => {
-    const forkedMs = performance.now();
-    const again = deployment.start();
-    await again.call('open', { ...spec, folder });
-    await again.call('read', load.products - 1);
-    const ms = performance.now() - forkedMs;
-    await again.call('close');
-    await again.kill();
-    return ms;
-  };
   const [killed, closed]: [number[], number[]] = [[], []];
   for (let round = 0; round < load.starts; round++) {
     const { folder } = deployment.site(`copy-${round}`);
     cpSync(spec.folder, folder, { recursive: true });
-    killed.push(await timeStart(folder));
-    closed.push(await timeStart(folder));
+    killed.push((await timeStart(deployment, { ...spec, folder }, load.products)).ms);
+    closed.push((await timeStart(deployment, { ...spec, folder }, load.products)).ms);
   }
   return { copyMs, liveMs: (downMs + upMs) / 2, startMs: median(closed), killedMs: median(killed) };
 }
 
-async function timeChanges(from: SitesProcess, to: SitesProcess, count: number): Promise<number> {
+/** From the fork of a process until its first read. `bytes` is its resident memory then. */
+export async function timeStart(
+  deployment: Deployment,
+  spec: SiteSpec,
+  products: number,
+): Promise<{ readonly ms: number; readonly bytes: number }> {
+  const forkedMs = performance.now();
+  const till = deployment.start();
+  await till.call('open', spec);
+  await till.call('read', products - 1);
+  const ms = performance.now() - forkedMs;
+  const { residentBytes: bytes } = await till.call('memory');
+  await till.call('close');
+  await till.kill();
+  return { ms, bytes };
+}
+
+export async function timeChanges(
+  from: SitesProcess,
+  to: SitesProcess,
+  count: number,
+): Promise<number> {
   await to.call('watch', CATALOGUE);
   const delays: number[] = [];
   while (delays.length < count) {

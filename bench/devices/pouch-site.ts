@@ -31,11 +31,13 @@ export async function openPouchSite({ folder, url }: SiteSpec): Promise<Site> {
     get: (key) => database.get(key),
     set: (_namespace, _id, doc) => database.put({ ...doc, _id }),
     async catchUp() {
+      live?.cancel();
       const hub = `${url}/${CATALOGUE}`;
       // In the second round, each direction passes over what the other one has brought.
       for (let round = 0; round < 2; round++) await database.sync(hub, BATCHES);
       live = database.sync(hub, { ...BATCHES, live: true, retry: true });
     },
+    pause: () => live?.cancel(),
     watch(_namespace, changed) {
       database.changes({ live: true, since: 'now' }).on('change', changed);
     },

@@ -31,9 +31,15 @@ export interface Site {
   set(namespace: string, key: string, doc: Doc): Promise<unknown>;
   /** Resolves when a till has everything. The till then follows its hub. */
   catchUp(): Promise<void>;
+  /** Stops syncing until the next `catchUp`. */
+  pause(): void;
   watch(namespace: string, changed: () => void): void;
   /** Resolves with the device's secret. */
   addDevice?(name: string, orders: string): Promise<string>;
+  /** Resolves when the device has all writes of this hub. */
+  waitFor?(name: string): Promise<unknown>;
+  /** The number of entries in the log of this hub. */
+  entries?(): number;
   close(): Promise<void>;
 }
 

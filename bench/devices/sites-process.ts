@@ -58,6 +58,27 @@ const calls = {
   async catchUp() {
     for (const site of sites) await site.catchUp();
   },
+  pause() {
+    for (const site of sites) site.pause();
+  },
+  /** Lets the first `count` tills sync again, all at once. */
+  async resume(count: number) {
+    await Promise.all(sites.slice(0, count).map((site) => site.catchUp()));
+  },
+  /** Writes a product, and waits until each of these devices has it. */
+  async deliver(devices: readonly string[]) {
+    await calls.edit(0);
+    await Promise.all(devices.map((name) => first().waitFor?.(name)));
+  },
+  /** Resolves with the time that the edits of the first `count` products have taken. */
+  async editMany(count: number, atOnce: number) {
+    const beganMs = nowMs();
+    for (let from = 0; from < count; from += atOnce) {
+      const length = Math.min(atOnce, count - from);
+      await Promise.all(Array.from({ length }, (_, at) => calls.edit(from + at)));
+    }
+    return nowMs() - beganMs;
+  },
   async read(number: number) {
     const key = productKey(number);
     if ((await first().get(key)) === undefined) throw new Error(`${key} is missing`);
@@ -82,7 +103,7 @@ const calls = {
   usage() {
     const { system, user } = process.cpuUsage();
     const bytes = [...sockets].reduce((sum, socket) => sum + bytesOf(socket), closedBytes);
-    return { ms: nowMs(), cpuMs: (system + user) / 1000, bytes };
+    return { ms: nowMs(), cpuMs: (system + user) / 1000, bytes, entries: first().entries?.() ?? 0 };
   },
   memory() {
     globalThis.gc?.();

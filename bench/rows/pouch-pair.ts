@@ -1,6 +1,10 @@
-// Two PouchDB databases for the sync bench. PouchDB is installed in a folder of its own.
+// Two PouchDB databases for the sync bench. PouchDB is installed in a folder of its own. As with
+// coxswain, the second database pulls: directly in memory, and through HTTP on disk.
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { SyncMedium } from './row-types.ts';
@@ -19,7 +23,7 @@ interface Written {
 }
 
 interface Database {
-  readonly replicate: { to(target: Database, options: object): Replication };
+  readonly replicate: { from(source: Database | string, options: object): Replication };
   bulkDocs(docs: readonly object[]): Promise<readonly Written[]>;
   get(id: string): Promise<Readonly<Record<string, unknown>>>;
   close(): Promise<void>;
@@ -28,6 +32,7 @@ interface Database {
 interface PouchDB {
   new (name: string, options: { readonly adapter: string }): Database;
   plugin(plugin: unknown): void;
+  defaults(options: { readonly prefix: string }): PouchDB;
 }
 
 /** As many as coxswain sends at once. PouchDB's own default of 100 makes it slower. */
@@ -44,15 +49,25 @@ export async function openPouchPair(medium: SyncMedium): Promise<SyncPair> {
   PouchDB.plugin(memory);
   const folder = mkdtempSync(join(tmpdir(), 'coxswain-pouchdb-'));
   const adapter = medium === 'memory' ? 'memory' : 'leveldb';
-  const [source, target] = ['a', 'b'].map((name) => new PouchDB(join(folder, name), { adapter }));
-  if (source === undefined || target === undefined) throw new Error('there are no databases');
-  return new PouchPair(source, target, folder);
+  const Local = PouchDB.defaults({ prefix: `${folder}/` });
+  const [source, target] = [new Local('a', { adapter }), new Local('b', { adapter })];
+  const remove = () => rmSync(folder, { recursive: true, force: true });
+  if (medium === 'memory') return new PouchPair(source, target, source, remove);
+  const server = createServer(require('express-pouchdb')(Local, { mode: 'minimumForPouchDB' }));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/a`;
+  return new PouchPair(source, target, url, () => {
+    server.close().closeAllConnections();
+    remove();
+  });
 }
 
 class PouchPair implements SyncPair {
   readonly #source: Database;
   readonly #target: Database;
-  readonly #folder: string;
+  /** How the target reaches the source. */
+  readonly #address: Database | string;
+  readonly #cleanUp: () => void;
   /** The latest revision of each document, without which it cannot be written again. */
   readonly #revisions = new Map<string, string>();
   #replication: Replication | undefined;
@@ -61,10 +76,11 @@ class PouchPair implements SyncPair {
   #arrived: () => void = () => undefined;
   #failed: (error: Error) => void = () => undefined;
 
-  constructor(source: Database, target: Database, folder: string) {
+  constructor(source: Database, target: Database, address: Database | string, cleanUp: () => void) {
     this.#source = source;
     this.#target = target;
-    this.#folder = folder;
+    this.#address = address;
+    this.#cleanUp = cleanUp;
   }
 
   async write(docs: readonly SyncDoc[]): Promise<void> {
@@ -80,8 +96,8 @@ class PouchPair implements SyncPair {
   }
 
   async connect(): Promise<void> {
-    this.#replication = this.#source.replicate
-      .to(this.#target, { ...OPTIONS, live: true })
+    this.#replication = this.#target.replicate
+      .from(this.#address, { ...OPTIONS, live: true })
       .on('change', ({ docs_written }) => {
         this.#copied = docs_written;
         if (docs_written >= this.#written) this.#arrived();
@@ -101,12 +117,12 @@ class PouchPair implements SyncPair {
     this.#replication?.cancel();
     await this.#replication;
     for (let round = 0; round < rounds; round++) {
-      await this.#source.replicate.to(this.#target, OPTIONS);
+      await this.#target.replicate.from(this.#address, OPTIONS);
     }
   }
 
   async catchUp(): Promise<void> {
-    await this.#source.replicate.to(this.#target, OPTIONS);
+    await this.#target.replicate.from(this.#address, OPTIONS);
   }
 
   bytes(): number {
@@ -124,6 +140,6 @@ class PouchPair implements SyncPair {
   async close(): Promise<void> {
     this.#replication?.cancel();
     for (const database of [this.#source, this.#target]) await database.close();
-    rmSync(this.#folder, { recursive: true, force: true });
+    this.#cleanUp();
   }
 }

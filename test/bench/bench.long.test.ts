@@ -343,7 +343,8 @@ it('npm run bench -- devices measures one till, idle tills and a hub', async () 
   const args = ['bench/main.ts', 'devices', '--smoke', '--json', 'devices.json'];
   expect(await run('npx', ['tsx', ...args], folder)).toMatchObject({ code: 0 });
   const { reports }: Output = JSON.parse(readFileSync(join(folder, 'devices.json'), 'utf8'));
-  const [till, idle, hub] = reports.devices.tables;
+  const [till, used, idle, hub] = reports.devices.tables;
+  expect(column(used, 'work')).toContain('start, all edited');
   expect(new Set(column(till, 'work')).size).toBe(4);
   expect(idle.rows).toHaveLength(2);
   expect(column(hub, 'cost')).toContain('bytes for one order');
