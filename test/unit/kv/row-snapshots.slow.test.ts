@@ -1,7 +1,9 @@
-// Snapshots of format 6, which hold plain rows as they are.
+// Snapshots from format 6 on, which hold rows as they are.
 import { Readable } from 'node:stream';
 import { KvMachine } from 'coxswain/kv';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { RowCursor } from '../../../src/kv/state/rows/row.ts';
+import { RowStore } from '../../../src/kv/state/rows/row-store.ts';
 import { TestMachine } from '../../support/kv/machine.ts';
 
 const bytesOf = ({ machine }: TestMachine) => Buffer.concat([...machine.snapshot()]);
@@ -90,4 +92,46 @@ test.each([
   const bytes = bytesOf(site);
   bytes[bytes.indexOf('n/keytext') - 56 + offset] = byte;
   await expect(restored(bytes)).rejects.toMatchObject({ code: 'ERR_STORE_CORRUPT' });
+});
+
+/** One key that another site has written, and this site has edited. */
+async function edited(machineVersion?: number) {
+  const site = new TestMachine(await KvMachine.create({ site: 'eu@1' }), machineVersion);
+  site.set('key', 'first');
+  site.apply({ type: 'epoch', from: 'eu@1', epoch: '2', since: 1, cluster: 'c' });
+  site.write([{ key: 'key', content: Buffer.from('second') }], { labels: { ticket: 'T-1' } });
+  return site;
+}
+
+test.each([
+  [16, 1],
+  [17, 0],
+])('a restore under version %i encodes %i edited versions again', async (version, count) => {
+  const site = await edited(version);
+  const bytes = bytesOf(site);
+  const [push, decode] = [
+    vi.spyOn(RowStore.prototype, 'push'),
+    vi.spyOn(RowCursor.prototype, 'version'),
+  ];
+  const copy = await restored(bytes);
+  const counts = [push.mock.calls.length, decode.mock.calls.length];
+  vi.restoreAllMocks();
+  expect(counts).toEqual([count, 0]);
+  expect(copy.digest()).toBe(site.machine.digest());
+});
+
+test('damage to any byte of the extras is refused, or changes the digest', async () => {
+  const site = await edited();
+  const bytes = bytesOf(site);
+  const [from, end] = [bytes.indexOf('second') + 6, bytes.indexOf('T-1') + 5];
+  expect(end - from).toBeGreaterThan(80);
+  for (let at = from; at < end; at++) {
+    const damaged = Buffer.from(bytes);
+    damaged[at] ^= 1;
+    const outcome = await restored(damaged).then(
+      (machine) => machine.digest(),
+      (error) => expect(error.code).toBe('ERR_STORE_CORRUPT'),
+    );
+    expect(outcome, `byte ${at - from}`).not.toBe(site.machine.digest());
+  }
 });

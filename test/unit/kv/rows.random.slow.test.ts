@@ -6,6 +6,7 @@ import { AttributeTable, attributesOf } from '../../../src/kv/state/rows/attribu
 import { NO_KEY } from '../../../src/kv/state/rows/hash-index.ts';
 import { RowStore } from '../../../src/kv/state/rows/row-store.ts';
 import { Slabs } from '../../../src/kv/state/rows/slabs.ts';
+import { StateHash } from '../../../src/kv/state/state-hash.ts';
 import { Random } from '../../../src/testkit/index.ts';
 import { TestMachine } from '../../support/kv/machine.ts';
 
@@ -149,4 +150,37 @@ test('a transaction that was read before an epoch has its new dots afterwards', 
   expect(writer()).toBe('eu@1');
   site.apply({ type: 'epoch', from: 'eu@1', epoch: '2', since: 0, cluster: '' });
   expect(writer()).toBe('eu@2');
+});
+
+test('a row has the hash of its version, whichever fields it has', () => {
+  const text = fc.string({ unit: 'binary-ascii', maxLength: 300, size: 'max' });
+  const site = fc.constantFrom('eu@1', 'eu@10', 'e@1', 'us@0123456789abcdef0123456789abcdef.7');
+  const revision = fc.oneof(count, fc.integer({ min: 1, max: 70_000 }), fc.constant(127));
+  const anyDot = fc.oneof(
+    fc.tuple(site, revision).map(([site, revision]) => ({ site, revision })),
+    fc.tuple(site, revision).map(([site, revision]) => ({ revision, site })),
+  );
+  const shared = fc
+    .tuple(anyDot, fc.dictionary(site, revision), digits(8))
+    .map(([dot, others, hlc]) => ({ hlc, ctx: { ...others, [dot.site]: dot.revision }, dot }));
+  const usual = fc.record(
+    {
+      stamp: shared,
+      parents: fc.array(anyDot, { maxLength: 3 }),
+      labels: fc.dictionary(fc.constantFrom('a', 'ab', 'b', '10', '9', '', 'ü'), text),
+      settled: fc.boolean(),
+      rolledBackTo: revision,
+    },
+    { requiredKeys: [] },
+  );
+  const property = fc.property(usual, fc.option(change), (fields, other) => {
+    const version = { ...PLAIN, ...fields, ...other };
+    const rows = new RowStore();
+    const [ofRow, ofVersion] = [new StateHash(), new StateHash()];
+    ofRow.loose = ofVersion.loose = undefined;
+    ofRow.row(1, rows.latest(add(rows, version)));
+    ofVersion.version(1, version);
+    expect(ofRow.text).toBe(ofVersion.text);
+  });
+  fc.assert(property, { numRuns: 1000 });
 });

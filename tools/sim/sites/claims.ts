@@ -22,6 +22,7 @@ export class Claims {
   readonly #sites: () => readonly SimSite[];
   /** The waits have their own random numbers. */
   readonly #prng: Prng;
+  readonly #entries = new WeakSet<object>();
   readonly #changes: UserChange[] = [];
   /** For each key, the writes that some site has deleted. */
   readonly #deleted = new Map<string, Record<string, number>>();
@@ -38,7 +39,10 @@ export class Claims {
   }
 
   /** Notes the versions of a new entry. `writer` is the site, if one of its users has written. */
-  stored(versions: readonly Version[], writer: string | undefined): void {
+  stored(entry: object, versions: readonly Version[], writer: string | undefined): void {
+    // A site that starts applies its last entry again.
+    if (this.#entries.has(entry)) return;
+    this.#entries.add(entry);
     for (const { deleted: isDeletion, key, namespace, stamp } of versions) {
       if (isDeletion) {
         const deleted = this.#deleted.get(nameOf({ key, namespace })) ?? {};

@@ -1,5 +1,5 @@
 // Reads and writes one version as a row of bytes. `../kv-state.ts` has a picture of the layout.
-// Snapshots of format 6 hold plain rows as they are, so their layout must not change.
+// Snapshots hold rows as they are, so their layout must not change.
 
 import { MsgpackReader } from '../../../encoding/msgpack/index.ts';
 import type { Checksum } from '../../../lib/checksum.ts';
@@ -154,7 +154,11 @@ export class RowCursor {
     return this.#end - this.#extrasBytes;
   }
 
-  /** True if the content of a plain row has the checksum that the row stores. */
+  get extrasEnd(): number {
+    return this.#end - EXTRAS_LENGTH_BYTES;
+  }
+
+  /** True if the content of a row that is no object has the checksum that the row stores. */
   matchesChecksum(checksum: Checksum): boolean {
     if (this.attributes.checksumAlgorithm !== 'xxh64') return false;
     return checksum(this.#content(false), 0n) === this.slab.view.getBigUint64(this.checksumAt);
@@ -207,7 +211,7 @@ export class RowCursor {
     };
     if (attributes.reason !== undefined) version.reason = attributes.reason;
     if (this.isPlain) return version;
-    const extras = bytes.subarray(this.extrasAt, this.#end - EXTRAS_LENGTH_BYTES);
+    const extras = bytes.subarray(this.extrasAt, this.extrasEnd);
     return Object.assign(version, reader.read(extras));
   }
 
