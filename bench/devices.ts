@@ -55,7 +55,9 @@ const USED_ROWS = [
   ['allMs', 'start, all edited', 0.55],
   ['allMiB', 'MiB after that start', 1.15],
 ] as const;
-/** The targets are ratios of the large fleet: to the small fleet, and to the build in `--checkout`. */
+/**
+ * The targets are ratios of the large fleet: to the small fleet, and to the build in `--checkout`.
+ */
 const HUB_ROWS = [
   ['orderBytes', 'bytes for one order', 1.1, undefined],
   ['orderCpuMs', 'cpu ms for one order', 2, 1.1],
@@ -159,9 +161,7 @@ async function usedTill(context: BenchContext, load: Load): Promise<BenchReport>
       ];
     }),
   );
-  const notes = [
-    `some are ${edited} documents; the backlog has ${backlog} offline edits; changes go to the hub`,
-  ];
+  const notes = [`some are ${edited} documents, and the backlog has ${backlog} offline edits`];
   const title = `devices: a used till with ${products} documents`;
   const columns = ['work', 'system', 'ms', '× PouchDB', '× --checkout', 'target'];
   return { tables: [{ title, columns, rows, notes }], records };

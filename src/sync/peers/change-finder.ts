@@ -1,6 +1,6 @@
 // Tells whether a peer lacks anything. Every status and every wait asks, and the peer's cursor may
-// be thousands of revisions behind although the peer needs none of them, because they came from that
-// peer. So a search continues where the last one has ended.
+// be thousands of revisions behind although the peer needs none of them, because they came from
+// that peer. So a search continues where the last one has ended.
 import {
   cursorAt,
   hasChanges,
@@ -11,7 +11,7 @@ import {
   type SyncMetadata,
 } from '../protocol/index.ts';
 
-interface Search {
+interface ChangeSearch {
   readonly header: SiteHeader;
   readonly naming: string;
   readonly floor: number;
@@ -20,7 +20,7 @@ interface Search {
 }
 
 export class ChangeFinder {
-  #last: Search | undefined;
+  #last: ChangeSearch | undefined;
 
   /** The caller must have verified the header. */
   areAnyFor(metadata: SyncMetadata, header: SiteHeader): boolean {

@@ -1,5 +1,6 @@
 // This site's own changes in one namespace that a peer has not confirmed, although the peer's
-// cursor may have passed them: the namespace was not shared at that time. Each version is read once.
+// cursor may have passed them: the namespace was not shared at that time. Each version is read
+// once.
 import { type Dot, type SiteLog, siteNameOf, type Version } from '../../versions/index.ts';
 import { isWrittenHere } from '../protocol/index.ts';
 

@@ -205,7 +205,9 @@ export class Claims {
     return isKnown ? peer : undefined;
   }
 
-  /** A grant counts once the hub has applied it, and a peer's `replicate` once it has been heard. */
+  /**
+   * A grant counts once the hub has applied it, and a peer's `replicate` once it has been heard.
+   */
   #sharedBy(member: SimMember, peer: string): readonly string[] {
     const { hub } = this.#world.plan;
     const heard = member.heard.get(peer);
@@ -245,7 +247,7 @@ export class Claims {
 }
 
 function textOf(changes: readonly UserChange[]): string {
-  const describe = (change: UserChange) =>
-    `${change.isDeletion ? 'the deletion of ' : ''}${nameOf(change)} (${change.site}:${change.dot.revision})`;
+  const describe = ({ dot, isDeletion, site, ...name }: UserChange) =>
+    `${isDeletion ? 'the deletion of ' : ''}${nameOf(name)} (${site}:${dot.revision})`;
   return [...new Set(changes.map(describe))].slice(0, 3).join(', ');
 }

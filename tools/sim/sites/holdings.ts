@@ -32,7 +32,9 @@ export class Holdings {
     this.#metadata = new SyncMetadata(log, []);
   }
 
-  /** Call it after each entry, before the log is pruned. Returns the new versions of users' keys. */
+  /**
+   * Call it after each entry, before the log is pruned. Returns the new versions of users' keys.
+   */
   follow(): readonly Version[] {
     const log = this.#log;
     const versions: Version[] = [];

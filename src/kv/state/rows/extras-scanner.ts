@@ -1,5 +1,5 @@
-// Finds the fields in the extras of a row, without creating objects or strings. A start hashes every
-// row, and on a device that has been used, most rows have extras.
+// Finds the fields in the extras of a row, without creating objects or strings. A start hashes
+// every row, and on a device that has been used, most rows have extras.
 //
 // It knows only the usual extras, with ASCII texts. For any others, the caller decodes the version.
 import type { RowCursor } from './row.ts';
@@ -12,7 +12,7 @@ const [TEXT8, TEXT16, MAP16] = [0xd9, 0xda, 0xde];
 const UNUSUAL = -1;
 
 /** A text in the row's slab, and a value: a revision, or another text. */
-export interface Entry {
+export interface ScannedText {
   from: number;
   end: number;
   revision: number;
@@ -21,16 +21,16 @@ export interface Entry {
 }
 
 /** A list that keeps its entries for the next row. */
-export class Entries {
-  readonly #all: Entry[] = [];
+export class ScannedTexts {
+  readonly #all: ScannedText[] = [];
   length = 0;
 
-  at(index: number): Entry {
-    return this.#all[index] as Entry;
+  at(index: number): ScannedText {
+    return this.#all[index] as ScannedText;
   }
 
-  add(): Entry {
-    if (this.length === this.#all.length) this.#all.push(newEntry());
+  add(): ScannedText {
+    if (this.length === this.#all.length) this.#all.push(newText());
     return this.at(this.length++);
   }
 
@@ -46,13 +46,13 @@ export class Entries {
 
 export class ExtrasScanner {
   /** Empty if the head has the parents. */
-  readonly parents: Entries = new Entries();
+  readonly parents: ScannedTexts = new ScannedTexts();
   /** Sorted, and empty if the head has the whole stamp. */
-  readonly ctx: Entries = new Entries();
+  readonly ctx: ScannedTexts = new ScannedTexts();
   /** Sorted. */
-  readonly labels: Entries = new Entries();
-  readonly dot: Entry = newEntry();
-  readonly hlc: Entry = newEntry();
+  readonly labels: ScannedTexts = new ScannedTexts();
+  readonly dot: ScannedText = newText();
+  readonly hlc: ScannedText = newText();
   isSettled = false;
   rolledBackTo = 0;
   #bytes: Uint8Array = new Uint8Array(0);
@@ -103,7 +103,7 @@ export class ExtrasScanner {
     return true;
   }
 
-  #dot(dot: Entry): boolean {
+  #dot(dot: ScannedText): boolean {
     if (this.#mapSize() !== 2) return false;
     const isSiteFirst = this.#isKey('site');
     if ((isSiteFirst && !this.#text(dot)) || !this.#isKey('revision')) return false;
@@ -112,7 +112,7 @@ export class ExtrasScanner {
   }
 
   /** The values of `ctx` are numbers, and those of `labels` are texts. */
-  #map(entries: Entries): boolean {
+  #map(entries: ScannedTexts): boolean {
     const size = this.#mapSize();
     for (let left = size; left > 0; left--) {
       const entry = entries.add();
@@ -141,7 +141,7 @@ export class ExtrasScanner {
     return true;
   }
 
-  #text(entry: Entry): boolean {
+  #text(entry: ScannedText): boolean {
     entry.from = this.#skipText();
     entry.end = this.#at;
     return entry.from !== UNUSUAL;
@@ -191,11 +191,11 @@ export class ExtrasScanner {
   }
 }
 
-function newEntry(): Entry {
+function newText(): ScannedText {
   return { from: 0, end: 0, revision: 0, valueFrom: 0, valueEnd: 0 };
 }
 
-function isAfter(bytes: Uint8Array, one: Entry, other: Entry): boolean {
+function isAfter(bytes: Uint8Array, one: ScannedText, other: ScannedText): boolean {
   const length = Math.min(one.end - one.from, other.end - other.from);
   for (let at = 0; at < length; at++) {
     const difference = (bytes[one.from + at] as number) - (bytes[other.from + at] as number);

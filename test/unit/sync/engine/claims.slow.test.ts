@@ -139,7 +139,7 @@ describe('a new grant', () => {
   });
 });
 
-test('an offline upgrade keeps isComplete, and names the namespace that is not copied', async () => {
+test('an offline upgrade keeps isComplete, and names the missing namespace', async () => {
   const { openTill, pass, world } = await openHub();
   const till = await openTill({ namespaces: ['shop'] });
   await pass();

@@ -51,7 +51,7 @@ test.each([
   expect(Math.max(...counts)).toBeLessThan(BACKLOG / 2);
 });
 
-test('the count of unsent changes reads a backlog once, in however many batches it goes', async () => {
+test('the count of unsent changes reads a backlog once, despite many batches', async () => {
   const { decodedBy, till, world } = await openPair([new PushStrategy({ batchSize: 50 })]);
   till.engine.pause();
   for (let at = 0; at < BACKLOG; at++) await till.keys().set(`order-${at}`, 1);

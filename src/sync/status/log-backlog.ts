@@ -5,7 +5,7 @@ import type { OwedChange } from './skipped-changes.ts';
 
 export type IsKnown = (change: OwedChange) => boolean;
 
-export class Backlog {
+export class LogBacklog {
   readonly #metadata: SyncMetadata;
   readonly #namespaces: readonly string[];
   readonly #peer: string;
@@ -40,7 +40,9 @@ export class Backlog {
     this.#isKnown = isKnown;
   }
 
-  /** Reads at most `limit` revisions. One that is unread, or no longer stored, counts as a change. */
+  /**
+   * Reads at most `limit` revisions. One that is unread, or no longer stored, counts as a change.
+   */
   count(limit: number): number {
     const { log } = this.#metadata;
     // Without this, the list would outgrow the log while the peer is away.
