@@ -219,8 +219,8 @@ async function fleets(context: BenchContext, load: Load): Promise<BenchReport> {
     'an order goes from a till to the hub, and on to the other till of its shop',
     'the hub and that shop are on disk; the other devices, which only poll, are in memory',
     'bytes include HTTP headers; what the idle hub costs in the same time is subtracted',
-    `the waits for all cost ${formatRatio(many.allWaitsCpuMs / many.fewWaitsCpuMs)} × those for a ` +
-      `tenth; to reach: at most ${MAX_WAITS_RATIO}`,
+    `the waits for all cost ${formatRatio(many.allWaitsCpuMs / many.fewWaitsCpuMs)} × those ` +
+      `for a tenth; to reach: at most ${MAX_WAITS_RATIO}`,
     `memory for each device: ${perDevice('usedBytes')} of heap and buffers, ` +
       `${perDevice('residentBytes')} resident`,
   ];

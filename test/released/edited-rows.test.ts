@@ -13,6 +13,7 @@ test('a snapshot of format 7 and its changes open with their stamps and labels',
     chain.map((part) => Buffer.from(part, 'base64')),
   );
   expect(site.machine.digest()).toBe(digest);
+  expect(site.machine.siteLog.after(4).versions.map(({ key }) => key)).toEqual(['a', 'b', 'c']);
   const versions = [2, 3].map((revision) => site.machine.siteLog.latest('n', 'tea', revision));
   expect(versions).toMatchObject([
     { labels: { ticket: 'second' }, stamp: { ctx: { 'eu@1': 1, 'eu@2': 2 } } },

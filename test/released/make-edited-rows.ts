@@ -12,6 +12,7 @@ site.apply({ type: 'epoch', from: 'eu@1', epoch: '2', since: 1, cluster: 'c' });
 edit('second');
 const whole = bytesOf(site.machine.snapshot());
 edit('third');
+site.write([...'abc'].map((key) => ({ key, content: Buffer.from(key) })));
 const parts = [whole, bytesOf(site.machine.changesSince(LATEST))];
 const chain = parts.map((part) => Buffer.from(part).toString('base64'));
 const text = JSON.stringify({ chain, digest: site.machine.digest() }, undefined, 2);

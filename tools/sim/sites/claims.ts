@@ -138,7 +138,11 @@ export class Claims {
       for (const status of site.leader?.engine.peers() ?? []) {
         const { deadLetters, held, namespacesOnlyHere, site: peer, state, unsent } = status;
         const isRevoked = site.name === SPARE && state === 'refused';
-        if (namespacesOnlyHere.length > 0 || isRevoked || !site.peers.includes(peer)) continue;
+        // A wait is meant to time out while this site has keys in a namespace that the peer lacks.
+        const { extras, plan } = this.#world;
+        const isOnlyHere = (each: string) => !plan.hub && !extras.get(peer)?.includes(each);
+        const hasGap = namespacesOnlyHere.length > 0 || extras.get(site.name)?.some(isOnlyHere);
+        if (hasGap || isRevoked || !site.peers.includes(peer)) continue;
         // A dead letter keeps the sites different.
         if (deadLetters > 0 || held !== 0 || this.#world.plan.extremes) continue;
         if (this.#world.calls(site.name, peer) && (state !== 'current' || unsent)) {
