@@ -51,7 +51,7 @@ export class Claims {
       }
       if (writer === undefined) continue;
       const readers = new Set<string>();
-      this.#changes.push({ namespace, key, site: writer, ...stamp, isDeletion, readers });
+      this.#changes.push({ namespace, key, site: writer, entry, ...stamp, isDeletion, readers });
     }
   }
 
@@ -74,7 +74,7 @@ export class Claims {
     // A device also owes what it has written outside its grants.
     const owed = site === this.#world.plan.hub ? member.namespaces : shared;
     const missing = this.#lacking(peer, member.site, this.#appliedBy(member.holdings, owed));
-    const own = missing.filter((change) => change.site === member.site);
+    const own = missing.filter(({ entry }) => member.entries.includes(entry));
     const says = `${member.name} says ${state}, with ${unsent} unsent, but ${site} lacks`;
     if (new Set(own.map(nameOf)).size > (unsent ?? Infinity)) this.#fail(`${says} ${textOf(own)}`);
     const due = [...own, ...missing.filter(({ namespace }) => shared.includes(namespace))];

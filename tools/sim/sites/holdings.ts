@@ -13,6 +13,8 @@ export interface UserChange {
   readonly namespace: string;
   readonly key: string;
   readonly site: string;
+  /** The entry in the log of that site. A restore may have removed it. */
+  readonly entry: object;
   readonly dot: Dot;
   readonly ctx: Vector;
   readonly isDeletion: boolean;
