@@ -66,8 +66,8 @@ export const HTTP: readonly Mutant[] = fromRows('docs/guide/http.md', [
     'withdrawn-token-stays-valid',
     'a token works on after it has been removed from the file',
     AUTHENTICATOR,
-    'this.#use(parseTokenFile(bytes));\n        known',
-    'this.#use(new Map([...this.#table, ...parseTokenFile(bytes)]));\n        known',
+    'this.#use(parseTokenFile(bytes));\n        logger',
+    'this.#use(new Map([...this.#table, ...parseTokenFile(bytes)]));\n        logger',
   ],
   [
     'web-page-is-a-local-program',
