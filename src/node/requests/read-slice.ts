@@ -1,0 +1,70 @@
+// Lets the event loop turn during a loop of reads from memory.
+//
+// The problem: such a read is answered in a microtask. A caller that awaits one after another
+// starves timers, sockets and writes, and a leader is deposed.
+//
+// The rule: once reads have kept the event loop for a slice of time, the answers to further reads
+// wait for its next turn, in their order. A count of reads would not do, because a test with a
+// `ManualClock` would have to move that clock for a read.
+import { setImmediate } from 'node:timers';
+import type { Clock } from '../../contracts/index.ts';
+
+/** Delays a function that settles a read, if the next turn has not come by then. */
+export type AfterTurn = <T>(settle: (value: T) => void) => (value: T) => void;
+
+const SLICE_MS = 2;
+/** Reading the clock costs a tenth of a read. So while reads are quick, only some of them do. */
+const QUICK_MS = 0.1;
+const UNTIMED_READS = 7;
+/** Taken now, since a test may replace the module's exports too. */
+const realSetImmediate = setImmediate;
+
+export class ReadSlice {
+  readonly #clock: Pick<Clock, 'now' | 'soon'>;
+  /** When the first read since the last turn began. */
+  #beganMs: number | undefined;
+  #timedMs = 0;
+  #untimed = 0;
+  #afterTurn: AfterTurn | undefined;
+
+  constructor(clock: Pick<Clock, 'now' | 'soon'>) {
+    this.#clock = clock;
+  }
+
+  /** Call it when a read begins. Undefined if that read may be answered at once. */
+  begin(): AfterTurn | undefined {
+    if (this.#afterTurn !== undefined || this.#untimed-- > 0) return this.#afterTurn;
+    const nowMs = this.#clock.now();
+    const isQuick = this.#beganMs !== undefined && nowMs - this.#timedMs < QUICK_MS;
+    this.#untimed = isQuick ? UNTIMED_READS : 0;
+    this.#timedMs = nowMs;
+    if (this.#beganMs === undefined) {
+      this.#beganMs = nowMs;
+      this.#clock.soon(this.#turned);
+    } else if (nowMs - this.#beganMs > SLICE_MS) this.#afterTurn = this.#awaitTurn();
+    return this.#afterTurn;
+  }
+
+  readonly #turned = (): void => {
+    this.#beganMs = undefined;
+    this.#untimed = 0;
+  };
+
+  #awaitTurn(): AfterTurn {
+    let waiting: (() => void)[] | undefined = [];
+    const release = () => {
+      const due = waiting ?? [];
+      waiting = undefined;
+      this.#afterTurn = undefined;
+      this.#turned();
+      for (const settle of due) settle();
+    };
+    // Fake timers hold back the system clock's `soon`, while its time goes on.
+    if (globalThis.setImmediate === realSetImmediate) this.#clock.soon(release);
+    else realSetImmediate(release);
+    return (settle) => (value) => {
+      if (waiting === undefined) settle(value);
+      else waiting.push(() => settle(value));
+    };
+  }
+}
