@@ -18,6 +18,7 @@
 // one as a did, and b says how much of it is there already.
 
 import { commitConfigurations, installConfiguration } from './active-configuration.ts';
+import { noteFrameEnd } from './congestion.ts';
 import type {
   Repair,
   Restored,
@@ -37,6 +38,7 @@ import { transferIfDiverged } from './transfer.ts';
 
 export function receiveSnapshotChunk(state: RaftState, from: MemberId, chunk: SnapshotChunk): void {
   if (!followLeader(state, from, chunk.term)) return;
+  noteFrameEnd(state);
   const { snapshots } = state;
   if (isHeld(state, chunk.head)) return acknowledgeUpTo(state, chunk.stream, chunk.head.index);
   if (snapshots.installing !== undefined) return;

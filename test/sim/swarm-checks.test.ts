@@ -279,6 +279,11 @@ const CASES: [string, Change, Change?][] = [
     (h) => h.disturbances.push(8000),
   ],
   [
+    'congested-step-aside (leads)',
+    (h) => setMembers(h, 'a', { faults: ['congested-links'] }),
+    (h) => h.samples.map((sample, term) => set(sample, { term })),
+  ],
+  [
     'leader-stays-near (flapping)',
     (h) => prefer(h).elections.push(...[...'cacacbca'].map((host, atMs) => ({ host, atMs }))),
     (h) => h.disturbances.push(4),

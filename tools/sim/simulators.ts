@@ -50,6 +50,7 @@ export const SIMULATORS: Readonly<Record<string, Simulator>> = {
       [10, '--profile', 'links'],
       [15, '--profile', 'regions'],
       [15, '--profile', 'leases'],
+      [10, '--profile', 'congestion'],
       [20, '--profile', 'elections'],
       [20, '--profile', 'replacements'],
       [26, '--profile', 'gray'],

@@ -128,3 +128,28 @@ test('the window of a snapshot widens only if both sides allow that', () => {
   expect([sendSnapshot(3200, 0), sendSnapshot(0, 3200)]).toEqual([narrowMs, narrowMs]);
   expect(sendSnapshot(3200, 3200)).toBeLessThan(narrowMs / 2);
 });
+
+test('a follower that doubts its leader keeps its last promise, and makes no other', () => {
+  const member = follower();
+  const { electionMinMs } = member.state.options;
+  const beat = { type: 'heartbeat', term: 1, stream: 1, round: 1, commit: 0, sent: 0, leaseMs: 5 };
+  const ask = { type: 'pre-vote-request', term: 1, campaign: 2, lastIndex: 9, lastTerm: 1 };
+  const isGranted = (to: string) => {
+    member.receive(to, { ...ask, wallMs: 0 });
+    return member.only('pre-vote-reply').message.granted;
+  };
+  const beganMs = member.now;
+  let promisedMs = 0;
+  while (promisedMs === 0 || member.now === promisedMs) {
+    member.pass(10);
+    arriving(member, 'a');
+    member.receive('a', beat);
+    if (member.effects.length > 0) promisedMs = member.now;
+  }
+  expect(promisedMs - beganMs).toBe(10_010);
+  expect(member.state.reading.promise).toEqual({ term: 1, untilMs: promisedMs + 5 });
+  member.pass(electionMinMs - 11);
+  expect(isGranted('c')).toBe(false);
+  member.pass(1);
+  expect([isGranted('c'), isGranted('a')]).toEqual([true, false]);
+});

@@ -27,6 +27,7 @@ export const readRegisters: typeof registers = {
 export function drawLeasePlan(seed: number): Plan {
   const plan = drawPlan(seed);
   const draw = new Random(seed, 'leases');
+  if (new Random(seed, 'congestion').chance(0.08)) return congestedPlan(aimedPlan(plan, draw));
   return (draw.chance(0.3) && calmedPlan(plan, draw)) || aimedPlan(plan, draw);
 }
 
@@ -126,6 +127,25 @@ function aimedPlan(plan: Plan, draw: Random): Plan {
       readLeaseMs: options.electionMinMs / STRETCHED.perTimeout,
       queryMeanMs: maybe(5),
     },
+  };
+}
+
+/** The first leader stays until its followers doubt it, while it holds and grants leases. */
+function congestedPlan(plan: Plan): Plan {
+  const { changes, clock, network, process, workload } = plan;
+  return {
+    ...plan,
+    members: Math.max(3, plan.members),
+    options: { ...plan.options, congestionMs: 500 },
+    network: {
+      ...scaled(network, 0.1, ['partitionRate', 'oneWayRate', 'clogRate']),
+      bytesPerMs: 1,
+      congestsLeader: true,
+    },
+    changes: scaled(changes, 0.02, ['transferRate', 'changeRate']),
+    clock: scaled(clock, 0.1, ['suspendRate', 'stallRate']),
+    process: scaled(process, 0.1, ['crashRate']),
+    workload: { ...workload, maxPaddingBytes: 1000 },
   };
 }
 

@@ -1,4 +1,4 @@
-// Notices the situations of quick elections.
+// Notices the situations of quick elections and congested links.
 import type { RaftInput } from '../../../raft/index.ts';
 import type { Summary } from '../../../raft/internal.ts';
 import type { SimMember } from '../member/sim-member.ts';
@@ -11,6 +11,8 @@ export function observeSignals(
   say: RecordMark,
 ): void {
   const { following, now, role, term } = state;
+  const isDoubting = now < (state.stalling.congestion?.doubt?.untilMs ?? now);
+  if (isDoubting && role === 'candidate') say('a follower campaigns against a congested leader');
   if (following.gone === undefined) return;
   if (event.type === 'peer-gone' && now < following.promisedUntilMs) {
     say('a signal waits for the end of a promise');

@@ -11,6 +11,8 @@ export class SimNetwork {
   readonly #cut: Uint8Array;
   readonly #clogUntilUs: Float64Array;
   readonly #freeAtUs: Float64Array;
+  /** The first member that has sent entries. */
+  #firstLeader: number | undefined;
   #calm = false;
   #calmDelayUs = 0;
 
@@ -26,11 +28,13 @@ export class SimNetwork {
 
   /** Queues a message on its link, and returns when its first and its last byte leave. */
   occupy({ entries, from, message, to }: Envelope, nowUs: number): readonly [number, number] {
-    const { bytesPerMs } = this.#plan;
+    const { bytesPerMs, congestsLeader } = this.#plan;
     if (!bytesPerMs || this.#calm || this.isCut(from, to)) return [nowUs, nowUs];
     const link = from * this.#size + to;
     const chunkBytes = message.type === 'snapshot-chunk' ? message.until - message.from : 0;
     const bytes = entries.reduce((sum, { size }) => sum + size, chunkBytes);
+    if (bytes > 0) this.#firstLeader ??= from;
+    if (congestsLeader && (from !== this.#firstLeader || bytes === 0)) return [nowUs, nowUs];
     const startUs = Math.max(nowUs, this.#freeAtUs[link] ?? 0);
     const endUs = startUs + Math.ceil((1000 * bytes) / bytesPerMs);
     this.#freeAtUs[link] = endUs;

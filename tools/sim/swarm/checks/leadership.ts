@@ -1,5 +1,5 @@
-// The promises of regions.md: a narrow link deposes nobody, and leadership returns to a preferred
-// member without flapping.
+// The promises of regions.md: a transfer of under 10 s deposes nobody, a congested leader is
+// replaced, and leadership returns to a preferred member without flapping.
 import type { History, Sample } from '../history.ts';
 import { hasFeature, PREFERRED } from '../plans/plan.ts';
 import { describeSample, type Finding, seconds } from './check.ts';
@@ -8,6 +8,7 @@ import { describeSample, type Finding, seconds } from './check.ts';
 const SETTLED_MS = 6000;
 /** One election may need no transfer, and the first two transfers come after 10 and 40 s. */
 const MOST_RETURNS = 3;
+const CONGESTED_MS = 20_000;
 
 export function* slowIsNotDead(history: History): Iterable<Finding> {
   const { disturbances, elections, plan, samples } = history;
@@ -19,6 +20,19 @@ export function* slowIsNotDead(history: History): Iterable<Finding> {
     const isDisturbed = disturbances.some((ms) => ms <= atMs && ms > atMs - SETTLED_MS);
     if (before === undefined || isDisturbed || !isOnlyNarrow(before)) continue;
     yield ['election', `${host} is elected at ${seconds(atMs)}, although links are only narrow`];
+  }
+}
+
+export function* congestedStepAside({ samples }: History): Iterable<Finding> {
+  let since: Sample | undefined;
+  for (const sample of samples) {
+    const { atMs, leader, members, term, well } = sample;
+    const isOnlyCongested = members.every(({ faults, id }) =>
+      id === leader ? faults.join() === 'congested-links' : well.includes(id),
+    );
+    if (!isOnlyCongested || leader === undefined || members.length < 3) since = undefined;
+    else if (since === undefined || since.term !== term) since = sample;
+    else if (atMs - since.atMs > CONGESTED_MS) return yield ['leads', describeSample(sample)];
   }
 }
 

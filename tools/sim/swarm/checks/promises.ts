@@ -43,6 +43,7 @@ export const PROMISES: Readonly<Record<string, Check>> = {
   'locks-are-kept': sickness.locksAreKept,
   'sick-step-aside': sickness.sickStepAside,
   'slow-is-not-dead': leadership.slowIsNotDead,
+  'congested-step-aside': leadership.congestedStepAside,
   'leader-stays-near': leadership.leaderStaysNear,
   'no-stray-error': ({ errors }) => errors.map(({ code, message }) => [code, message]),
 };

@@ -15,6 +15,8 @@ const LOAD_BYTES = 192 * 1024;
 const LOAD_PAUSE_MS = 200;
 /** `LOAD_BYTES` then take longer than any election timeout. */
 const NARROW_BYTES_PER_SEC = 64 * 1024;
+/** A value of this size after each pause is over twice what a narrow link carries. */
+const OVERLOAD_BYTES = 32 * 1024;
 const ARRIVALS_MS = 200;
 
 export const FAULT_HANDLERS = {
@@ -61,6 +63,11 @@ export const FAULT_HANDLERS = {
     await Promise.all(everyone.map((host) => during({ ...strike, host })));
     if (!strike.host.faults.includes('narrow-links'))
       network.bytesPerSec = Number.POSITIVE_INFINITY;
+  },
+  'congested-links': async (strike) => {
+    const restore = narrowLinksOf(strike);
+    await during(strike, () => void overloadLinks(strike));
+    restore();
   },
   'false-arrivals': (strike) => during(strike, () => void reportFalseArrivals(strike)),
   'slow-disk': slowDownSyncs,
@@ -163,6 +170,31 @@ async function writeSlowValue({ event, random, world }: Strike<Fault>): Promise<
   await world.wait(event.forMs / 2);
   const keys = random.pick(world.members).process?.cluster?.keys('files');
   keys?.set(`slow-${event.seed}`, 'x'.repeat(LOAD_BYTES)).catch(ignoreFailedCall);
+}
+
+/** The network has one speed for all links, so that speed is set for each frame. */
+function narrowLinksOf({ host, world: { network } }: Strike<Fault>): () => void {
+  const carry = network.carry.bind(network);
+  let isOver = false;
+  network.carry = (from, to, parts) => {
+    const usual = network.bytesPerSec;
+    if (!isOver && [from, to].includes(host.id)) network.bytesPerSec = NARROW_BYTES_PER_SEC;
+    const isSent = carry(from, to, parts);
+    network.bytesPerSec = usual;
+    return isSent;
+  };
+  return () => {
+    isOver = true;
+  };
+}
+
+async function overloadLinks({ host, world }: Strike<Fault>): Promise<void> {
+  const value = 'x'.repeat(OVERLOAD_BYTES);
+  while (host.faults.includes('congested-links')) {
+    const keys = world.leader?.process?.cluster?.keys('files');
+    keys?.set('overload', value).catch(ignoreFailedCall);
+    await world.wait(LOAD_PAUSE_MS);
+  }
 }
 
 async function reportFalseArrivals({ host, world }: Strike<Fault>): Promise<void> {

@@ -243,6 +243,18 @@ const CHOICES = {
     durationsMs: [100, 100, 1000, 3000],
     stormMs: 6000,
   },
+  congestion: {
+    ...NARROW,
+    sizes: [3, 3, 5],
+    always: ['machine'],
+    often: ['read-leases', 'latency', 'locks'],
+    required: [['congested-links']],
+    kinds: ['crash', 'restart', 'freeze', 'cut-link', 'transfer-to'],
+    eventCount: [0, 1],
+    targets: ['leader', 'leader', 'leader', 'follower'],
+    durationsMs: [8000, 30_000, 30_000, 30_000],
+    stormMs: 6000,
+  },
 } satisfies Record<string, Choices>;
 
 export type Profile = keyof typeof CHOICES | 'gray';
@@ -253,6 +265,7 @@ export const BY_NAME_ONLY: readonly Profile[] = [
   'links',
   'regions',
   'leases',
+  'congestion',
 ];
 /** Another profile here would change the profile of most seeds. */
 const IN_TURN = PROFILES.filter((profile) => !BY_NAME_ONLY.includes(profile));
@@ -275,7 +288,7 @@ export function drawPlan(seed: number, profile: Profile): Plan {
   const features = FEATURES.filter(
     (each) =>
       always.includes(each) ||
-      (!BY_PROFILE_ONLY.includes(each) &&
+      ((!BY_PROFILE_ONLY.includes(each) || often.includes(each)) &&
         new Random(seed, `${profile} ${each}`).chance(often.includes(each) ? 0.5 : otherShare)),
   );
   const events = drawEvents(choices, random);
