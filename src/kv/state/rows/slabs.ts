@@ -28,8 +28,9 @@ export class Slab {
   used = 0;
   live = 0;
 
-  constructor(size: number) {
-    this.memory = new ArrayBuffer(size);
+  /** A slab on given memory lets a cursor read the rows of a snapshot where they are. */
+  constructor(memory: number | ArrayBuffer) {
+    this.memory = typeof memory === 'number' ? new ArrayBuffer(memory) : memory;
     this.bytes = Buffer.from(this.memory);
     this.view = new DataView(this.memory);
   }
