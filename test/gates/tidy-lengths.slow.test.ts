@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import {
   checkLengths,
-  FILE_LINES_MAX,
   FUNCTION_LINES_MAX,
   LINE_CHARACTERS_MAX,
 } from '../../tools/tidy/lengths.ts';
@@ -31,9 +30,8 @@ describe('limits on length', () => {
     (folder) => {
       const path = `${folder}/a.ts`;
       const width = '/'.repeat(LINE_CHARACTERS_MAX);
-      expect(placesIn({ [path]: [width, ...lines(FILE_LINES_MAX - 1)] })).toEqual([]);
-      expect(placesIn({ [path]: [`${width}/`, ...lines(FILE_LINES_MAX)] })).toEqual([
-        `${path}:${FILE_LINES_MAX + 1} file-length`,
+      expect(placesIn({ [path]: [width, ...lines(600)] })).toEqual([]);
+      expect(placesIn({ [path]: [`${width}/`] })).toEqual([
         `${path}:1 line-length`,
       ]);
     },
@@ -61,6 +59,13 @@ describe('limits on length', () => {
     expect(placesIn({ [path]: [open, ...lines(FUNCTION_LINES_MAX - 1), close] })).toEqual([
       `${path}:1 function-length`,
     ]);
+  });
+
+  it('of a function is lifted by a comment that gives the reason', () => {
+    const [, ...long] = functionOf(FUNCTION_LINES_MAX + 1);
+    const placesWith = (comment) => placesIn({ 'src/raft/a.ts': [comment, ...long] });
+    expect(placesWith('// Long, because it only wires the parts of a node.')).toEqual([]);
+    expect(placesWith('// Long.')).toHaveLength(1);
   });
 
   it('of functions are free in tests, where a describe holds the whole file', () => {

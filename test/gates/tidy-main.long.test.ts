@@ -81,12 +81,6 @@ describe.concurrent('tidy', () => {
     expect(code).toBe(0);
   });
 
-  it('only warns of a long file', async () => {
-    const { code, output } = await runTidy({ ...ENOUGH, 'src/raft/a.ts': Array(501).fill('//') });
-    expect(output).toContain('src/raft/a.ts:501: warning: file-length');
-    expect(code).toBe(0);
-  });
-
   it('exits with 1 and prints the findings in order', async () => {
     const { code, output } = await runTidy({
       ...ENOUGH,

@@ -18,8 +18,10 @@ const API = 'tools/site/api.md';
 /** Other pages keep their paths within docs, so a link in an error message is easy to find. */
 const RENAMED = { 'README.md': 'overview', [API]: 'reference/api' };
 const SOURCE_FILE = /\.(ts|yaml)$|\/(Dockerfile|LICENSE)$/;
-/** These repeat the doc comments, or describe earlier releases. */
-const MINOR_PAGE = /changelog|older-programs|reference\/types/i;
+/** These repeat the doc comments, or list changes. */
+const MINOR_PAGE = /changelog|reference\/types/i;
+/** A new user has never run an earlier release, so the search leaves those pages out. */
+const HISTORY = 'docs/history/';
 
 const textOf = (page) => Comment.combineDisplayParts(page.content);
 const pathOf = (page) =>
@@ -34,7 +36,9 @@ export function load(app) {
   app.converter.on(Converter.EVENT_RESOLVE_BEGIN, ({ project }) => {
     for (const page of project.documents) {
       page.name = /^# (.+)/.exec(textOf(page))[1];
-      page.relevanceBoost = MINOR_PAGE.test(pathOf(page)) ? 1 : 10;
+      // TypeDoc does not index a page whose boost is 0.
+      const boost = MINOR_PAGE.test(pathOf(page)) ? 1 : 10;
+      page.relevanceBoost = pathOf(page).startsWith(HISTORY) ? 0 : boost;
     }
     addSourcePages(project);
   });

@@ -5,8 +5,6 @@ export interface Finding {
   readonly line: number;
   readonly rule: string;
   readonly message: string;
-  /** A warning is printed, but does not fail the check. */
-  readonly isWarning?: boolean;
 }
 
 export function sortFindings(findings: readonly Finding[]): readonly Finding[] {
@@ -19,8 +17,8 @@ export function sortFindings(findings: readonly Finding[]): readonly Finding[] {
   );
 }
 
-export function formatFinding({ path, line, rule, message, isWarning }: Finding): string {
-  return `${path}:${line}: ${isWarning ? 'warning: ' : ''}${rule}: ${message}`;
+export function formatFinding({ path, line, rule, message }: Finding): string {
+  return `${path}:${line}: ${rule}: ${message}`;
 }
 
 function compareText(a: string, b: string): number {

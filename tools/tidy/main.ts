@@ -11,4 +11,4 @@ const tree = readTree(root);
 const findings = checkTree(tree);
 for (const finding of findings) console.log(formatFinding(finding));
 console.log(`tidy: ${findings.length} findings; ${describeCounts(tree)}`);
-process.exitCode = findings.every(({ isWarning }) => isWarning) ? 0 : 1;
+process.exitCode = findings.length === 0 ? 0 : 1;

@@ -37,6 +37,8 @@ const ROOT_PAGES = new Set([
   'CHANGELOG.md',
   'CONTRIBUTING.md',
   'SECURITY.md',
+  'bench/README.md',
+  'src/README.md',
 ]);
 
 export function readTree(root: string): Tree {
