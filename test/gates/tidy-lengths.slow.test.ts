@@ -1,9 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import {
-  checkLengths,
-  FUNCTION_LINES_MAX,
-  LINE_CHARACTERS_MAX,
-} from '../../tools/tidy/lengths.ts';
+import { checkLengths, FUNCTION_LINES_MAX, LINE_CHARACTERS_MAX } from '../../tools/tidy/lengths.ts';
 import type { Files } from '../support/gates/temp-package.ts';
 import { places, writeTree } from '../support/gates/temp-tree.ts';
 
@@ -31,9 +27,7 @@ describe('limits on length', () => {
       const path = `${folder}/a.ts`;
       const width = '/'.repeat(LINE_CHARACTERS_MAX);
       expect(placesIn({ [path]: [width, ...lines(600)] })).toEqual([]);
-      expect(placesIn({ [path]: [`${width}/`] })).toEqual([
-        `${path}:1 line-length`,
-      ]);
+      expect(placesIn({ [path]: [`${width}/`] })).toEqual([`${path}:1 line-length`]);
     },
   );
 

@@ -1,4 +1,5 @@
-// Draws the plots of the page on performance from that page's own tables, so each figure stands once.
+// Draws the plots of the page on performance from that page's own tables, so each figure stands
+// once.
 import { init } from 'echarts';
 
 interface PlotSpec {

@@ -29,6 +29,16 @@ interface ClockEntry {
   readonly originMs: number;
 }
 
+/** How far the wall clock is ahead of log time, and what the log says about that. */
+interface KnownOffsets {
+  /** The latest entry of this term. */
+  readonly told: Omit<ClockEntry, 'ticket'> | undefined;
+  /** The offset with which the next leader would begin. */
+  readonly inheritedMs: number;
+  readonly lastAheadMs: number;
+  readonly originMs: number;
+}
+
 /** An idle leader logs the gradual shrinking of the offset only in steps of this size. */
 const IDLE_TOLERANCE_MS = 60_000;
 
@@ -57,21 +67,23 @@ export class TimeOfDay {
   }
 
   /** Called just before the leader appends the proposals that wait. */
-  tell(): void {
-    this.stepDown();
+  logIfOutdated(): void {
+    this.#settlePending();
     const { clock, offset, proposals, state, upgrades } = this.#parts;
     // Each leader begins log time with its own clock, so an entry counts for its own term only.
     const told = this.#told?.ticket.term === state.term ? this.#told : undefined;
-    const toldMs = told?.aheadMs;
-    const toleranceMs = told === undefined ? TOLERANCE_MS : IDLE_TOLERANCE_MS;
-    const wasSet = told !== undefined && Math.abs(offset.originMs - told.originMs) > TOLERANCE_MS;
     // Until this term has a second entry, the next leader would begin with the earlier offset.
-    const inheritedMs = toldMs ?? state.loggedAheadMs ?? 0;
-    const isOutdated =
-      wasSet || Math.abs(offset.lastAheadMs - inheritedMs) > toleranceMs || this.#isCatchingUp();
-    const isIdle = proposals.queued().length === 0;
-    const isClose = Math.abs(offset.lastAheadMs - (toldMs ?? 0)) <= toleranceMs;
-    if (!isOutdated && ((isIdle && isClose) || !offset.differsFrom(toldMs ?? 0))) return;
+    const inheritedMs = told?.aheadMs ?? state.loggedAheadMs ?? 0;
+    const { lastAheadMs, originMs } = offset;
+    const need = needOfEntry(
+      { told, inheritedMs, lastAheadMs, originMs },
+      proposals.queued().length === 0,
+    );
+    const isDue =
+      need === 'now' ||
+      this.#isCatchingUp() ||
+      (need === 'if it differs' && offset.differsFrom(told?.aheadMs ?? 0));
+    if (!isDue) return;
     const { features: known, machineVersion } = upgrades.inLog;
     // A log with an offset has features 2, even if this member has not replayed it that far.
     const features = inheritedMs === 0 ? known : Math.max(known, 2);
@@ -93,10 +105,26 @@ export class TimeOfDay {
     return isLate && clock.wallMs() > state.log.lastTimeMs - halfGapMs;
   }
 
-  /** An entry that has not entered the log by now is out of date. */
   stepDown(): void {
+    this.#settlePending();
+  }
+
+  /** An entry that has not entered the log by now is out of date. */
+  #settlePending(): void {
     if (this.#next?.ticket.place === 'queued') this.#next.ticket.fail();
     else this.#told = this.#next ?? this.#told;
     this.#next = undefined;
   }
+}
+
+/** `if it differs`: only if a fresh reading of the clock differs from what the log says. */
+function needOfEntry(
+  { inheritedMs, lastAheadMs, originMs, told }: KnownOffsets,
+  isIdle: boolean,
+): 'now' | 'if it differs' | 'none' {
+  const toleranceMs = told === undefined ? TOLERANCE_MS : IDLE_TOLERANCE_MS;
+  const wasSet = told !== undefined && Math.abs(originMs - told.originMs) > TOLERANCE_MS;
+  if (wasSet || Math.abs(lastAheadMs - inheritedMs) > toleranceMs) return 'now';
+  const isClose = Math.abs(lastAheadMs - (told?.aheadMs ?? 0)) <= toleranceMs;
+  return isIdle && isClose ? 'none' : 'if it differs';
 }

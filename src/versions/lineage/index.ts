@@ -60,9 +60,11 @@ export {
   createRunId,
   isHashOf,
   isRoot,
+  isSameRun,
   ROOT,
   type Run,
   siteOfRun,
+  startOfRun,
   taggedHash,
 } from './runs.ts';
 export {

@@ -22,6 +22,17 @@ export function isRoot(run: Run): boolean {
   return run[1] === '';
 }
 
+/** A missing run is not the same as any other. */
+export function isSameRun(one: Run | undefined, [, otherId]: Run): boolean {
+  const [, id] = one ?? [];
+  return id === otherId;
+}
+
+/** The revision after which a run begins. */
+export function startOfRun([since]: Run): number {
+  return since;
+}
+
 /**
  * The time comes first, so that of two runs which begin at one revision, the younger one is split.
  */

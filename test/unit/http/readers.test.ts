@@ -97,10 +97,8 @@ test("a member's answer fits into a frame, and a silent member is given up", asy
   const [first, second, silent] = await clock.run(
     Promise.all([...'bbc'].map((id) => asker.ask(id, 'shop'))),
   );
-  expect([first.isTruncated, first.readers.length > 40, second, silent]).toEqual([
-    true,
-    true,
-    first,
-    undefined,
-  ]);
+  expect(first.isTruncated).toBe(true);
+  expect(first.readers.length).toBeGreaterThan(40);
+  expect(second).toEqual(first);
+  expect(silent).toBeUndefined();
 });

@@ -5,6 +5,7 @@ import {
   branchPointOf,
   isHashOf,
   isRoot,
+  isSameRun,
   type Lines,
   linesNamed,
   type Run,
@@ -41,7 +42,7 @@ export function findBranchPoint(log: SiteLog, theirs: Lines = {}): BranchPoint |
   const { head, runs } = theirs[site];
   // The peer may have sent only its last runs, but each run's hash names the run before.
   const isContinued =
-    (head > revision && runs.at(-1)?.[1] === shared[1]) ||
+    (head > revision && isSameRun(runs.at(-1), shared)) ||
     runs.some(([since, , historyHash]) => since > revision && isHashOf(shared, historyHash));
   return { revision, isOwn: isSplit && isContinued };
 }
@@ -74,7 +75,7 @@ export function isOvertaken({ lineage, revision, site }: SiteLog, theirs: Lines 
   const { runs = [] } = theirs[site] ?? {};
   return (
     own !== undefined &&
-    runs.some(([since], at) => since > revision && runs[at - 1]?.[1] === own[1])
+    runs.some(([since], at) => since > revision && isSameRun(runs[at - 1], own))
   );
 }
 
