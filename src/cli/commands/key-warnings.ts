@@ -1,5 +1,5 @@
-// Warnings about likely mistakes in the commands for keys. They go to stderr, and change neither the
-// output nor the exit code. So a read that fails here only leaves its warning out.
+// Warnings about likely mistakes in the commands for keys. They go to stderr, and change neither
+// the output nor the exit code. So a read that fails here only leaves its warning out.
 import type { Invocation } from '../../argument-parser/index.ts';
 import { printable } from '../../errors.ts';
 import type { KvClient, KvProposer, Written } from '../../kv/index.ts';
