@@ -370,6 +370,8 @@ export type ErrorCode =
    * - no command, retryable: The source is still being written. Stop its writers, and call again.
    * - no command: Rows are rejected or differ. The message names one, and `rejected()` and
    *   `verify()` list the others.
+   * - no command: The source is read-only for the stream as well, or `strict` has found something
+   *   that the target lacks. The message has the remedy.
    */
   | 'ERR_CUT_OVER'
   /**

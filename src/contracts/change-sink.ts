@@ -108,6 +108,18 @@ export interface ChangeSink {
   /** Whether a cursor is stored for the stream. It writes nothing, and claims nothing. */
   hasCursor?(stream: string, signal: AbortSignal): Promise<boolean>;
 
+  /**
+   * The stored cursor. It writes nothing, and claims nothing. With this method, `uninstall` cleans
+   * the source before it calls `forget`, and can therefore be repeated after a failure.
+   */
+  readCursor?(stream: string, signal: AbortSignal): Promise<string | undefined>;
+
+  /**
+   * Rejects with a retryable error if the sink no longer has `cursor`, or has lost rows, so that
+   * the stream is opened again. It is called every few seconds, and before `caughtUp` resolves.
+   */
+  checkPosition?(cursor: string, signal: AbortSignal): Promise<void>;
+
   readRejected(stream: string, signal: AbortSignal): Promise<readonly RejectedRow[]>;
 
   /** Removes what is stored about the stream, but no rows. Returns its last cursor. */

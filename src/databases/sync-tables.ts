@@ -1,4 +1,5 @@
 // The entry to this folder: builds a source, a sink and the pipeline between them.
+
 import type { ChangeSink, ChangeSource, Clock, Logger } from '../contracts/index.ts';
 import { guardLogger, stderrLogger, systemClock } from '../host/index.ts';
 import { checkArgument, checkOptions } from '../lib/check-arguments.ts';
@@ -16,6 +17,7 @@ import type { DatabaseProbe } from './shared/database-probe.ts';
 import { detectSilence } from './shared/detect-silence.ts';
 import { isMysqlDatabase } from './shared/sql-database.ts';
 import { SqlSink } from './sink/sql-sink.ts';
+import { readersOf } from './source-readers.ts';
 import { SqliteProbe } from './sqlite/sqlite-probe.ts';
 import {
   REQUIRED_RULES,
@@ -87,6 +89,8 @@ export async function assembleStream(
   const isResynced = options.onLost !== 'stop';
   const isTimed = options.capture === 'timestamps';
   const { sweepMs = HOUR_MS, pollMs = isTimed ? 1000 : 100 } = options;
+  const { from } = options;
+  const hasTriggers = !isTimed && ('connect' in from || 'transact' in from);
   const sync = new TableSync({
     source,
     sink,
@@ -98,6 +102,7 @@ export async function assembleStream(
     objections,
     converters,
     probes: { source: createProbe(options.from, clock), target: createProbe(options.to, clock) },
+    readers: hasTriggers ? readersOf(from, clock, logger) : undefined,
     pollMs,
     pace: new CopyPace(clock, options),
     firstPhase: isSwept ? 'sweep' : 'rows',

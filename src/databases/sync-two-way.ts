@@ -123,6 +123,7 @@ async function assembleDirection(
   const source = new VersionedSource(
     { ...common, database: from, notify, clock, isPacked: false },
     { rule, isPrimary },
+    to,
   );
   const name = shared.name ?? `${identity}: ${shared.tables.toSorted().join(', ')}`;
   const sink = new SqlSink(twoWayDialect(to, isPrimary, clock), {

@@ -69,11 +69,13 @@ describe.skipIf(server === undefined)('a DualWriter', () => {
     await pair.to.query("update c set name = 'other'");
     expect((await writer.read(read)).rows).toEqual([{ id: 1, name: 'x' }]);
     expect(await writer.shadowReads()).toMatchObject({ equal: 1, different: 1 });
-    await pair.to.query('alter table c rename to gone');
-    await writer.read(read);
+    await pair.from.query('create view only_here as select * from c');
+    await writer.read((client) => client.query('select * from only_here'));
     expect(await writer.shadowReads()).toMatchObject({ equal: 1, different: 2 });
     expect(differences).toHaveLength(2);
-    expect(differences.map(({ error }) => error?.message)).toContain('relation "c" does not exist');
+    expect(differences.map(({ error }) => error?.message)).toContain(
+      'relation "only_here" does not exist',
+    );
   });
 
   test('lets no more than a thousand reads wait for a slow secondary', async () => {

@@ -406,6 +406,11 @@ export const OPTIONS_TABLES: Readonly<Record<string, readonly OptionsTable[]>> =
       type: 'CutOverOptions',
     },
     {
+      title: 'sourceReaders',
+      about: 'Lists the streams that read a database, and removes their triggers.',
+      type: 'SourceReadersOptions',
+    },
+    {
       title: 'new KvSink',
       about: 'Writes the rows of tables into replicated keys. Pass it to `syncTables` as `to`.',
       type: 'KvSinkOptions',

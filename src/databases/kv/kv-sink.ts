@@ -218,6 +218,11 @@ export class KvSink implements ChangeSink {
   }
 
   /** @internal */
+  async readCursor(stream: string, signal: AbortSignal): Promise<string | undefined> {
+    const metadata = new StreamMetadata(this.#options.proposer, stream);
+    return (await metadata.read<StreamCursor>(CURSOR, signal)).value?.cursor;
+  }
+
   async forget(stream: string, signal: AbortSignal): Promise<string | undefined> {
     const { proposer } = this.#options;
     const metadata = new StreamMetadata(proposer, stream);

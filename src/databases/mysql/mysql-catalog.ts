@@ -33,6 +33,15 @@ export function quoteMysqlName(name: string): string {
   return `\`${name.replaceAll('`', '``')}\``;
 }
 
+/** For `information_schema.statistics`. Each server reads only the comment that is meant for it. */
+export const IS_VISIBLE =
+  "true /*!80000 and is_visible = 'YES' */ /*M!100600 and ignored = 'NO' */";
+
+/** With outdated statistics, the server would scan the whole table for each row of a batch. */
+export function forceIndex(name: string | undefined): string {
+  return name === undefined ? '' : `force index (${quoteMysqlName(name)})`;
+}
+
 export function quoteMysqlText(text: string): string {
   return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;
 }

@@ -1,6 +1,8 @@
-// The foreign keys of a source that delete or change rows automatically. MariaDB and MySQL run no
-// triggers for those rows.
+// Foreign keys in MariaDB and MySQL: those of a source that delete or change rows without running a
+// trigger, and those of a target that `cutOver` checks.
+import type { ForeignKeyCheck } from '../shared/database-probe.ts';
 import type { SqlConnection } from '../shared/sql-database.ts';
+import { list } from '../shared/sql-text.ts';
 import { quoteMysqlName } from './mysql-catalog.ts';
 
 export interface MysqlTableName {
@@ -79,5 +81,35 @@ async function readCascades(
       onDelete: ON_DELETE[String(onDelete)],
       isUpdated: onUpdate === 'CASCADE' || onUpdate === 'SET NULL',
     };
+  });
+}
+
+const ALL_COLUMNS = `
+  select constraint_name, table_name, column_name, referenced_column_name,
+    referenced_table_schema, referenced_table_name from information_schema.key_column_usage
+  where table_schema = database() and referenced_table_name is not null
+  order by table_name, constraint_name, ordinal_position`;
+
+/** The foreign keys from and to these tables. The server may ignore the case of their names. */
+export async function readForeignKeyChecks(
+  connection: SqlConnection,
+  tables: readonly string[],
+): Promise<readonly ForeignKeyCheck[]> {
+  const wanted = new Set(tables.map((name) => name.toLowerCase()));
+  const keys = new Map<string, readonly (readonly string[])[]>();
+  for (const row of (await connection.query(ALL_COLUMNS)).rows) {
+    const id = JSON.stringify(row.slice(0, 2));
+    keys.set(id, [...(keys.get(id) ?? []), row.map(String)]);
+  }
+  return [...keys.values()].flatMap((rows) => {
+    const [, child = '', , , schema = '', parent = ''] = rows[0] ?? [];
+    if (![child, parent].some((name) => wanted.has(name.toLowerCase()))) return [];
+    const pairs = rows.map((row) => row.slice(2, 4).map(quoteMysqlName));
+    const isSet = list(pairs, ([own]) => `c.${own} is not null`, ' and ');
+    const isSame = list(pairs, ([own, other]) => `p.${other} = c.${own}`, ' and ');
+    const parents = `select 1 from ${qualifiedName({ schema, name: parent })} p where ${isSame}`;
+    const isOrphan = `${isSet} and not exists (${parents})`;
+    const query = `select 1 from ${quoteMysqlName(child)} c where ${isOrphan}`;
+    return [{ child, parent, query }];
   });
 }

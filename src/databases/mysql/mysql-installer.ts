@@ -1,9 +1,11 @@
 // Creates, replaces and removes the triggers of a reader in MariaDB and MySQL.
+
 import type { Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import { reasonOf } from '../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
+import { type ReaderRegistry, readerOf, type SourceReaderInfo } from '../shared/reader-registry.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { withConnection } from '../shared/transaction.ts';
 import { errorNumberOf } from './from-mysql2.ts';
@@ -12,6 +14,7 @@ import { avoidGapLocks, readAccount } from './mysql-server.ts';
 import type { MysqlTable } from './mysql-source-table.ts';
 import { LOCK_WAIT_TIMEOUT, runExclusively } from './mysql-table-lock.ts';
 import { MYSQL_TABLES, type MysqlTrigger, triggerPrefix } from './mysql-triggers.ts';
+import { writeSource } from './write-source.ts';
 
 export interface InstalledTrigger {
   readonly name: string;
@@ -27,6 +30,18 @@ const CHANGE_TABLE = "concat('`', replace(database(), '`', '``'), '`.`coxswain_c
 const WRITES_HERE = `(event_object_schema = database()
   or locate(${CHANGE_TABLE}, action_statement) > 0)`;
 
+/** A trigger for a cascade into another database belongs to a reader of that database. */
+const TRIGGER_OWNERS = `
+  select distinct substr(trigger_name, 10, 16) from information_schema.triggers
+  where event_object_schema = database() and trigger_name regexp '^coxswain_[0-9a-f]{16}_'
+    and (locate('into \`coxswain_change\`', action_statement) > 0
+      or locate(${CHANGE_TABLE}, action_statement) > 0)`;
+export const READERS: string = `
+  select id, stream, cast(timestampdiff(second, seen_at, now()) * 1000 as char)
+  from coxswain_reader`;
+/** In `coxswain_reader.done`: a dump has brought the reader's triggers, but not its row. */
+export const ADOPTED = -3;
+
 const NO_SUCH_TRIGGER = 1360;
 const NEEDS_SUPER = 1419;
 const DENIED = 1142;
@@ -34,7 +49,7 @@ const DENIED = 1142;
 const CAREFUL_TRIES = 5;
 const MAX_TRIES = 10;
 
-async function hasTable(connection: SqlConnection, name: string): Promise<boolean> {
+export async function hasTable(connection: SqlConnection, name: string): Promise<boolean> {
   const text = `select 1 from information_schema.tables
     where table_schema = database() and table_name = ?`;
   return (await connection.query(text, [name])).rows.length > 0;
@@ -46,6 +61,27 @@ export async function createTables(connection: SqlConnection): Promise<void> {
   if (hasReaders && (await hasTable(connection, 'coxswain_change'))) return;
   if (hasReaders) await connection.query('update coxswain_reader set done = -2');
   for (const statement of MYSQL_TABLES) await connection.query(statement);
+}
+
+/** Those that have no row in `coxswain_reader` come last, and have no `idleMs`. */
+async function listReaders(connection: SqlConnection): Promise<readonly SourceReaderInfo[]> {
+  const hasRows = await hasTable(connection, 'coxswain_reader');
+  // A reader has its row before its first trigger, so this order finds the row of a new one.
+  const owners = (await connection.query(TRIGGER_OWNERS)).rows.map(String);
+  const rows = hasRows ? (await connection.query(`${READERS} order by stream, id`)).rows : [];
+  const lost = owners.filter((owner) => !rows.some(([id]) => id === owner));
+  return [
+    ...rows.map(readerOf),
+    ...lost.map((id) => ({ id, stream: undefined, idleMs: undefined })),
+  ];
+}
+
+/** Gives a row to each reader that has only triggers, so that it is removed as idle. */
+export async function adoptReaders(connection: SqlConnection): Promise<void> {
+  const text = `insert ignore into coxswain_reader (id, stream, done) values (?, '', ${ADOPTED})`;
+  for (const { id, idleMs } of await listReaders(connection)) {
+    if (idleMs === undefined) await connection.query(text, [id]);
+  }
 }
 
 /** The triggers of a reader in these databases. */
@@ -81,19 +117,29 @@ export async function removeReader(
   reader: string,
   mayQueue = false,
 ): Promise<void> {
-  for (const trigger of await selectTriggers(connection, WRITES_HERE, [triggerPrefix(reader)])) {
-    await dropTrigger(connection, trigger, mayQueue);
-  }
+  await dropTriggers(connection, reader, mayQueue);
   await discardRecords(connection, reader);
   await connection.query('delete from coxswain_reader where id = ?', [reader]);
 }
 
 /** Flags the reader first, so that it copies its tables again if it comes back. */
 export async function discardRecords(connection: SqlConnection, reader: string): Promise<void> {
-  await connection.query('update coxswain_reader set done = -2 where id = ?', [reader]);
+  await connection.query('update coxswain_reader set done = least(done, -2) where id = ?', [
+    reader,
+  ]);
   await avoidGapLocks(connection);
   const records = 'delete c from coxswain_change c force index (reader) where reader = ?';
   await connection.query(records, [reader]);
+}
+
+async function dropTriggers(
+  connection: SqlConnection,
+  reader: string,
+  mayQueue: boolean,
+): Promise<void> {
+  for (const trigger of await selectTriggers(connection, WRITES_HERE, [triggerPrefix(reader)])) {
+    await dropTrigger(connection, trigger, mayQueue);
+  }
 }
 
 async function dropTrigger(
@@ -121,7 +167,7 @@ export interface MysqlInstallerOptions {
   readonly logger: Logger;
 }
 
-export class MysqlInstaller {
+export class MysqlInstaller implements ReaderRegistry {
   readonly #options: MysqlInstallerOptions;
 
   constructor(options: MysqlInstallerOptions) {
@@ -160,7 +206,7 @@ export class MysqlInstaller {
         await this.#create(trigger, present.get(trigger.name), 1, signal);
       }
       for (const trigger of installed.filter(({ name }) => !names.has(name))) {
-        await withConnection(database, signal, (each) => dropTrigger(each, trigger));
+        await writeSource(database, signal, (each) => dropTrigger(each, trigger));
       }
     } catch (error) {
       if (errorNumberOf(error) === undefined) throw error;
@@ -228,7 +274,7 @@ export class MysqlInstaller {
     const { clock, database } = this.#options;
     for (let tries = 1; ; tries++) {
       try {
-        return await withConnection(database, signal, (each) => work(each, tries > CAREFUL_TRIES));
+        return await writeSource(database, signal, (each) => work(each, tries > CAREFUL_TRIES));
       } catch (error) {
         if (errorNumberOf(error) !== LOCK_WAIT_TIMEOUT || tries >= maxTries) throw error;
         const delayMs = retryDelayMs(tries, { firstMs: 200, maxMs: 2000 }, Math.random());
@@ -237,12 +283,16 @@ export class MysqlInstaller {
     }
   }
 
-  /** Removes a reader, and the tables of change records after the last one. */
-  uninstall(reader: string | undefined, signal: AbortSignal): Promise<void> {
+  listReaders(signal: AbortSignal): Promise<readonly SourceReaderInfo[]> {
+    return withConnection(this.#options.database, signal, listReaders);
+  }
+
+  removeReaders(ids: readonly string[], signal: AbortSignal): Promise<void> {
     return this.whenFree(MAX_TRIES, signal, async (connection, mayQueue) => {
+      for (const id of ids) await dropTriggers(connection, id, mayQueue);
       if (!(await hasTable(connection, 'coxswain_reader'))) return;
       await createTables(connection);
-      if (reader !== undefined) await removeReader(connection, reader, mayQueue);
+      for (const id of ids) await removeReader(connection, id, mayQueue);
       const { rows } = await connection.query('select id from coxswain_reader limit 1');
       if (rows.length === 0) await connection.query('drop table coxswain_change, coxswain_reader');
     });

@@ -90,10 +90,16 @@ export function proposeTable(
   const short = columns.map(lengthOf).filter((length) => length !== undefined && length <= 1000);
   const total = short.reduce((sum: number, length = 0) => sum + length, 0);
   const maxLength = total <= MAX_ROW_CHARACTERS ? 1000 : MAX_ROW_CHARACTERS / short.length;
-  const first = key.find(({ constant }) => constant === undefined);
+  // A table has one counter, and that would replace null by a number.
+  const numbered = [...key, ...columns].find(
+    (column) =>
+      column.native?.isIdentity === true &&
+      (column.isKey || !column.isNullable) &&
+      /^(\w*int|float|double)\b/.test(typeOf(column, target, maxLength)),
+  );
   const definitions = list(columns, (column) => {
     const type = typeOf(column, target, column.isKey ? keyLength : maxLength);
-    const isNumbered = column.native?.isIdentity && column === first && /^\w*int\b/.test(type);
+    const isNumbered = column === numbered;
     // Only a column that begins an index can be numbered.
     const index = isNumbered && column !== key[0] ? `, key (${quoteMysqlName(column.target)})` : '';
     // Without `null`, older servers make a `timestamp` required.

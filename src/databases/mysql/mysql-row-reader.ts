@@ -160,7 +160,7 @@ async function readByKeys(
   const paths = list(key, (_, at) => `c${at} longtext character set utf8mb4 path '$[${at}]'`);
   const same = list(key, (each, at) => `${nameOf(each)} = ${fromText(each, `x.c${at}`)}`, ' and ');
   const from = `json_table(?, '$[*]' columns (n for ordinality, ${paths})) x
-    left join ${table.rows} t on ${same}`;
+    left join ${table.byKey} on ${same}`;
   const rows = await select(connection, read, 'cast(x.n as char)', from, [JSON.stringify(keys)]);
   const numberOf = (row: KeyTuple) => Number(row[read.length]);
   const indexes = key.map((column) => read.indexOf(column));

@@ -18,7 +18,7 @@ import type {
 import { Savepoints } from '../sink/savepoint.ts';
 import { keyedByConstants, type TargetTable } from '../sink/schema.ts';
 import type { SinkWork } from '../sink/work.ts';
-import { asText, fromText, isBinary, quoteMysqlName } from './mysql-catalog.ts';
+import { asText, forceIndex, fromText, isBinary, quoteMysqlName } from './mysql-catalog.ts';
 import { fitterFor, type MysqlTargetColumn, spellForSource } from './mysql-fit.ts';
 import { type KeyComparison, keyEquals, keyOrder, keyRange } from './mysql-keys.ts';
 import type { MysqlStoredColumn } from './mysql-schema.ts';
@@ -165,7 +165,7 @@ export class MysqlRows implements RowWriter<MysqlStoredColumn> {
       const [first] = table.key.map(nameOf);
       return [
         `select cast(x.n as char) from ${input.from}
-        left join ${table.sql} t on ${isSameKey(table, input)}${isEqual}
+        left join ${byKey(table)} on ${isSameKey(table, input)}${isEqual}
         where ${type === 'delete' ? 'not ' : ''}${isNull(first ?? '')}`,
       ];
     };
@@ -214,8 +214,8 @@ export class MysqlRows implements RowWriter<MysqlStoredColumn> {
     );
     const query = (input: Input) => [
       `select ${selectKey(child, 'c')} from ${input.from}
-      join ${parent.sql} t on ${isSameKey(parent, input)} join ${child.sql} c on ${isChild}
-      limit ${limit}`,
+      straight_join ${byKey(parent)} on ${isSameKey(parent, input)}
+      join ${child.sql} c on ${isChild} limit ${limit}`,
     ];
     const children: Row[] = [];
     await this.#run(parent.key, parents, query, (rows) => {
@@ -372,10 +372,18 @@ function isSameKey({ key }: MysqlTargetTable, input: Input): string {
   return list(key, isSame, ' and ');
 }
 
+/** The table as `t`, for a join by its key. */
+function byKey({ key, sql, stored: { keyNames, keys } }: MysqlTargetTable): string {
+  const isKey = (columns: readonly string[] = []) =>
+    columns.length === key.length && key.every(({ name }) => columns.includes(name));
+  return `${sql} t ${forceIndex(keyNames?.find((name, at) => name && isKey(keys[at])))}`;
+}
+
 function statementsOf({ table, type }: MysqlStep, input: Input): readonly string[] {
   const { columns, sql, stored } = table;
   const same = isSameKey(table, input);
-  if (type === 'delete') return [`delete t from ${input.from} straight_join ${sql} t on ${same}`];
+  const joined = `${input.from} straight_join ${byKey(table)} on ${same}`;
+  if (type === 'delete') return [`delete t from ${joined}`];
   // The key is written as well: it may have changed from 'a' to 'A'.
   const written = columns.flatMap((column, at) => {
     if (column.isGenerated) return [];
@@ -386,12 +394,12 @@ function statementsOf({ table, type }: MysqlStep, input: Input): readonly string
   });
   // The server skips a row that is equal already, but only after it has run the triggers.
   const isChanged = stored.triggers.length === 0 ? 'true' : `not (${isEqualRow(columns, input)})`;
-  const update = `update ${input.from} straight_join ${sql} t on ${same}
+  const update = `update ${joined}
     set ${list(written, ({ name, value }) => `t.${name} = ${value}`)}
     where ${isChanged}`;
   const insert = `insert into ${sql} (${list(written, ({ name }) => name)})
     select ${list(written, ({ value }) => value)} from ${input.from}
-    where not exists (select 1 from ${sql} t where ${same}) order by x.n`;
+    where not exists (select 1 from ${byKey(table)} where ${same}) order by x.n`;
   if (type === 'insert') return [insert];
   return type === 'update' ? [update] : [update, insert];
 }

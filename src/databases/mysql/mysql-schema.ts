@@ -15,6 +15,7 @@ import type {
 } from '../sink/schema.ts';
 import {
   COLUMN_FIELDS,
+  IS_VISIBLE,
   type MysqlColumn,
   quoteMysqlName,
   readMysqlColumn,
@@ -37,7 +38,8 @@ export interface MysqlStoredColumn extends MysqlColumn, StoredColumn {
 /** MySQL also writes DEFAULT_GENERATED, for an ordinary column whose default is an expression. */
 const COLUMNS = `
   select ${COLUMN_FIELDS}, extra regexp '(VIRTUAL|STORED|PERSISTENT) GENERATED',
-    column_default is not null, extra like '%auto_increment%', cast(character_octet_length as char)
+    column_default is not null, extra like '%auto_increment%' or column_default like 'nextval(%',
+    cast(character_octet_length as char)
   from information_schema.columns where table_schema = database() and table_name = ?
   order by ordinal_position`;
 /** The third column has the engine if it cannot roll back. */
@@ -46,7 +48,8 @@ const TABLE = `
       where e.engine = t.engine and e.transactions = 'NO') from information_schema.tables t
   where table_schema = database() and table_name = ?`;
 const UNIQUES = `
-  select index_name, column_name, sub_part is null from information_schema.statistics
+  select index_name, column_name, sub_part is null, ${IS_VISIBLE}
+  from information_schema.statistics
   where table_schema = database() and table_name = ? and non_unique = 0`;
 const TRIGGERS = `
   select trigger_name, convert(action_statement using utf8mb4) from information_schema.triggers
@@ -107,6 +110,9 @@ export async function readMysqlTables(
       sql: quoteMysqlName(name),
       columns: (await read(COLUMNS)).map((row) => columnOf(row, limits)),
       keys: indexes.filter(isWhole).map(namesOf),
+      keyNames: indexes
+        .filter(isWhole)
+        .map(([row]) => (row?.[3] === '1' ? String(row[0]) : undefined)),
       primaryKey: namesOf(indexes.flat().filter(([index]) => index === 'PRIMARY')),
       uniques: indexes.map(namesOf),
       triggers: (await read(TRIGGERS)).map(triggerOf),

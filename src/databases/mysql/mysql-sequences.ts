@@ -1,13 +1,25 @@
 // The counter of a table's `auto_increment` column, and the sequences of MariaDB.
 import { CoxswainError } from '../../errors.ts';
-import { maxOf, type SequenceValues } from '../shared/database-probe.ts';
+import {
+  type FreeSequence,
+  maxOf,
+  NO_SUCH_SEQUENCE,
+  type Numbering,
+  type SequenceValues,
+} from '../shared/database-probe.ts';
 import type { SqlConnection } from '../shared/sql-database.ts';
 import { errorNumberOf } from './from-mysql2.ts';
 import { quoteMysqlName } from './mysql-catalog.ts';
+import { readAccount } from './mysql-server.ts';
 
 const COLUMNS = `
   select column_name, extra like '%auto_increment%', column_default from information_schema.columns
-  where table_schema = database() and table_name = ? and data_type like '%int'`;
+  where table_schema = database() and table_name = ?
+    and (data_type like '%int' or data_type in ('float', 'double', 'decimal'))`;
+const SEQUENCES = `select table_name from information_schema.tables
+  where table_schema = database() and table_type = 'SEQUENCE' order by 1`;
+const DEFAULTS = `select column_default from information_schema.columns
+  where table_schema = database() and column_default like 'nextval(%'`;
 const NEXT_VALUE = /^nextval\((`(?:[^`]|``)+`\.`(?:[^`]|``)+`)\)$/;
 const DENIED = 1142;
 
@@ -32,7 +44,7 @@ async function readNumbered(
 async function readLast(
   connection: SqlConnection,
   table: string,
-  { sequence }: NumberedColumn,
+  { sequence }: Pick<NumberedColumn, 'sequence'>,
 ): Promise<bigint> {
   if (sequence !== undefined) {
     const text = `select concat(next_not_cached_value - 1) from ${sequence}`;
@@ -43,20 +55,65 @@ async function readLast(
   return BigInt(/^\) ENGINE=\w+ AUTO_INCREMENT=(\d+)/m.exec(rows[0]?.[1] ?? '')?.[1] ?? 1) - 1n;
 }
 
-/** Leaves out a sequence that this role may not read. */
+async function readNumbering(
+  connection: SqlConnection,
+  table: string,
+  column: Pick<NumberedColumn, 'sequence'>,
+): Promise<Numbering> {
+  try {
+    return { last: await readLast(connection, table, column) };
+  } catch (error) {
+    if (errorNumberOf(error) !== DENIED) throw error;
+    const name = column.sequence ?? quoteMysqlName(table);
+    return {
+      last: undefined,
+      grant: `grant select on ${name} to ${await readAccount(connection)}`,
+    };
+  }
+}
+
 export async function readMysqlSequences(
   connection: SqlConnection,
   table: string,
-): Promise<SequenceValues> {
-  const values = new Map<string, bigint>();
+): Promise<ReadonlyMap<string, Numbering>> {
+  const found = new Map<string, Numbering>();
   for (const column of await readNumbered(connection, table)) {
-    try {
-      values.set(column.name, await readLast(connection, table, column));
-    } catch (error) {
-      if (errorNumberOf(error) !== DENIED) throw error;
-    }
+    found.set(column.name, await readNumbering(connection, table, column));
   }
-  return values;
+  return found;
+}
+
+export async function readFreeMysqlSequences(
+  connection: SqlConnection,
+): Promise<readonly FreeSequence[]> {
+  const defaults = (await connection.query(DEFAULTS)).rows.map(String);
+  const found: FreeSequence[] = [];
+  for (const name of (await connection.query(SEQUENCES)).rows.map(String)) {
+    const sequence = quoteMysqlName(name);
+    if (defaults.some((value) => value.endsWith(`.${sequence})`))) continue;
+    found.push({
+      ...(await readNumbering(connection, name, { sequence })),
+      name,
+      schema: undefined,
+    });
+  }
+  return found;
+}
+
+export async function advanceFreeMysqlSequence(
+  connection: SqlConnection,
+  { last, name, schema }: FreeSequence,
+): Promise<string | undefined> {
+  const names = (await connection.query(SEQUENCES)).rows.map(String);
+  if (schema !== undefined || !names.includes(name)) return NO_SUCH_SEQUENCE;
+  const sql = quoteMysqlName(name);
+  try {
+    if (last !== undefined) await connection.query(`do setval(${sql}, ${last})`);
+    return undefined;
+  } catch (error) {
+    if (errorNumberOf(error) !== DENIED) throw error;
+    return `this role cannot set it: grant insert on ${sql} to ${await readAccount(connection)}`;
+  }
 }
 
 export async function advanceMysqlSequences(
@@ -86,7 +143,10 @@ export async function advanceMysqlSequences(
       if (errorNumberOf(error) !== DENIED) throw error;
       const grant = sequence === undefined ? `alter on ${sql}` : `select, insert on ${sequence}`;
       const message = `${database}: this role cannot set the next ${name} of ${table}`;
-      throw new CoxswainError('ERR_SCHEMA', `${message}: grant ${grant} to current_user`);
+      throw new CoxswainError(
+        'ERR_SCHEMA',
+        `${message}: grant ${grant} to ${await readAccount(connection)}`,
+      );
     }
   }
   return values;

@@ -72,11 +72,15 @@ export async function queryIfAllowed(
   }
 }
 
-export async function isReplica(connection: SqlConnection, server: MysqlServer): Promise<boolean> {
+/** Returns undefined if MySQL does not tell this account. */
+export async function isReplica(
+  connection: SqlConnection,
+  server: MysqlServer,
+): Promise<boolean | undefined> {
   const text = server.isMariadb ? 'show all replicas status' : 'show replica status';
   const sources = await queryIfAllowed(connection, text);
   if (sources !== undefined) return sources.length > 0;
-  if (!server.isMariadb) return server.isReadOnly;
+  if (!server.isMariadb) return undefined;
   const [row] =
     (await queryIfAllowed(connection, "show global status like 'Slaves_running'")) ?? [];
   return Number(row?.[1]) > 0;

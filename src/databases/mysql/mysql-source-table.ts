@@ -13,7 +13,9 @@ import { conditionSuffix } from '../shared/table-traits.ts';
 import { errorNumberOf } from './from-mysql2.ts';
 import {
   COLUMN_FIELDS,
+  forceIndex,
   fromText,
+  IS_VISIBLE,
   type MysqlColumn,
   postgresType,
   quoteMysqlName,
@@ -31,6 +33,8 @@ export interface MysqlTable extends MysqlTableName {
   readonly sql: string;
   /** The table, or a subquery with those of its rows that are replicated. */
   readonly rows: string;
+  /** `rows` as `t`, for a join by the key. */
+  readonly byKey: string;
   /** Those that are replicated. */
   readonly columns: readonly MysqlColumn[];
   readonly key: readonly MysqlColumn[];
@@ -56,7 +60,7 @@ const COLUMNS = `
 /** The fields before this one make up the layout. */
 const IS_PRIMARY = 10;
 const UNIQUES = `
-  select index_name, column_name, nullable = 'YES' or column_name is null
+  select index_name, column_name, nullable = 'YES' or column_name is null, ${IS_VISIBLE}
   from information_schema.statistics ${OF_TABLE} and non_unique = 0
   order by index_name, seq_in_index`;
 const DENIED = [1142, 1143];
@@ -89,8 +93,8 @@ export async function readMysqlTable(
   const columns = all.filter((_, at) => isUsed[at]);
   const condition = mysqlCondition(database, mapping, all);
   const names = list(columns, (column) => quoteMysqlName(column.name));
-  // The server might prefer to test the condition on all rows, for each key or page.
-  const hint = condition ? `force index (${quoteMysqlName(String(index[0]?.[0]))})` : '';
+  const hint = forceIndex(index[0]?.[3] === '1' ? String(index[0][0]) : undefined);
+  // Without the hint, the server might test the condition on all rows, for each key or page.
   const select = `select ${names} from ${sql} ${hint} where ${condition ?? 'true'}`;
   await checkReading(connection, select, sql, refuse);
   const cascades = await readCascadesInto(connection, { schema, name: actual });
@@ -105,6 +109,7 @@ export async function readMysqlTable(
     mapping,
     sql,
     rows: condition === undefined ? sql : `(${select})`,
+    byKey: condition === undefined ? `${sql} t ${hint}` : `(${select}) t`,
     columns,
     key,
     cascades,

@@ -4,6 +4,7 @@
 // The change records are a queue: those that were read are deleted once the sink has the rows.
 // Remembering the last id instead would skip transactions, because they do not commit in the order
 // of their ids.
+
 import { randomBytes } from 'node:crypto';
 import type {
   Change,
@@ -25,6 +26,7 @@ import { Backlog, NEWEST_RECORDS } from '../shared/backlog.ts';
 import { PageSize } from '../shared/page-size.ts';
 import { keysIn } from '../shared/row-name.ts';
 import { changesLost, openCursor, storedCursor } from '../shared/source-cursor.ts';
+import { migratedSource, readOnlySource, schemaOnlySource } from '../shared/source-errors.ts';
 import type { SqlConnection, SqlDatabase, SqlResult } from '../shared/sql-database.ts';
 import { type DescribedTables, describeEach } from '../shared/suspended-tables.ts';
 import type { TableMapping } from '../shared/table-options.ts';
@@ -32,7 +34,7 @@ import { withConnection } from '../shared/transaction.ts';
 import { UnreadableRows } from '../shared/unreadable-rows.ts';
 import { errorNumberOf } from './from-mysql2.ts';
 import { quoteMysqlText } from './mysql-catalog.ts';
-import { createTables, MysqlInstaller, removeReader } from './mysql-installer.ts';
+import { adoptReaders, createTables, MysqlInstaller, removeReader } from './mysql-installer.ts';
 import {
   isIntact,
   type MysqlLayouts,
@@ -46,6 +48,8 @@ import { type MysqlTable, readMysqlTable } from './mysql-source-table.ts';
 import { LOCK_WAIT_TIMEOUT } from './mysql-table-lock.ts';
 import { GAP, MYSQL_TABLES, type MysqlTrigger, planTriggers } from './mysql-triggers.ts';
 import { OtherReaders } from './other-readers.ts';
+import { isSchemaOnly } from './schema-only.ts';
+import { STOP_WRITERS_OTHERWISE, writeOwnTables, writeSource } from './write-source.ts';
 
 interface MysqlCursor extends MysqlLayouts {
   readonly mysqlReader: string;
@@ -115,12 +119,21 @@ export class MysqlSource implements ChangeSource {
   /** A replica that takes writes may have this database for itself, so it is only an objection. */
   async #checkServer(connection: SqlConnection): Promise<readonly string[]> {
     const server = await readServer(connection);
-    if (!(await isReplica(connection, server))) return [];
-    const fact = 'this server is a replica, and runs no triggers for the rows that it receives';
+    const { label } = this.#options.database;
+    const isFed = await isReplica(connection, server);
+    if (isFed === undefined && server.isReadOnly) {
+      const doubt = 'without the privilege `replication client`, it cannot be told from a replica';
+      throw readOnlySource(
+        `${label}: this server is read-only, and ${doubt}`,
+        STOP_WRITERS_OTHERWISE,
+      );
+    }
+    if (isFed !== true) return [];
+    const effect = 'runs no triggers for the rows that it receives';
+    const fact = `${label}: this server is a replica, and ${effect}`;
     const remedy = 'connect to the primary, or run `reset replica all` if it has been promoted';
-    const message = `${this.#options.database.label}: ${fact}; ${remedy}`;
-    if (server.isReadOnly) throw new CoxswainError('ERR_DATABASE', message, { retryable: true });
-    return [message];
+    if (server.isReadOnly) throw readOnlySource(fact, remedy);
+    return [`${fact}; ${remedy}`];
   }
 
   #readTables(
@@ -155,17 +168,23 @@ export class MysqlSource implements ChangeSource {
     const { database } = this.#options;
     const known = storedCursor(database, cursor, readCursor);
     const reader = known?.mysqlReader ?? randomBytes(8).toString('hex');
-    const done = await withConnection(database, signal, async (connection) => {
+    const done = await writeSource(database, signal, async (connection) => {
+      if (known !== undefined && (await isSchemaOnly(connection, this.#tables, reader, known))) {
+        throw schemaOnlySource(database);
+      }
       await createTables(connection);
-      if (known !== undefined) return resume(connection, known);
+      if (known !== undefined) return writeOwnTables(database, resume(connection, known));
+      await adoptReaders(connection);
       const text = 'insert into coxswain_reader (id, stream) values (?, ?)';
       await connection.query(text, [reader, stream]);
       return 0;
     });
-    // No stream will read what this reader's triggers record. If this fails, it is reported as
+    // No stream will read what the triggers of that reader record. If this fails, it is reported as
     // idle.
-    const abandon = () =>
-      withConnection(database, signal, (each) => removeReader(each, reader)).catch(() => undefined);
+    const abandon = (id = reader) =>
+      writeSource(database, signal, (each) => removeReader(each, id)).catch(() => undefined);
+    // The target no longer has the cursor of this process's earlier reader, and nobody else does.
+    if (known === undefined && this.#cursor !== undefined) await abandon(this.#cursor.mysqlReader);
     if (typeof done === 'string') {
       await abandon();
       throw changesLost(database, done);
@@ -292,16 +311,10 @@ export class MysqlSource implements ChangeSource {
     if (stored !== cursor.done) throw this.#stale('the database is not as this reader has left it');
     if (this.#delivered === undefined) return cursor;
     const { done, ids } = this.#delivered;
-    await avoidGapLocks(connection);
-    await connection.query('start transaction');
-    // For a list of ids, the server may scan the table, and wait for records that are uncommitted.
-    await connection.query(`delete c
-      from json_table('[${ids.join()}]', '$[*]' columns (id bigint unsigned path '$')) x
-        straight_join coxswain_change c force index (primary) on c.id = x.id`);
-    // A leader that was replaced may come late.
-    await connection.query(`update coxswain_reader set done = greatest(done, ${done}),
-      seen_at = now() where id = '${cursor.mysqlReader}' and done >= 0`);
-    await connection.query('commit');
+    await writeOwnTables(
+      this.#options.database,
+      deleteRecords(connection, cursor.mysqlReader, ids, done),
+    );
     this.#delivered = undefined;
     this.#cursor = { ...cursor, done };
     return this.#cursor;
@@ -366,7 +379,10 @@ export class MysqlSource implements ChangeSource {
       (name) => !Object.hasOwn(now.layouts, name) || !isIntact(name, known, now),
     );
     if (altered !== undefined) {
-      throw this.#stale(`table ${altered} or its triggers have been altered`);
+      throw migratedSource(
+        this.#options.database,
+        `table ${altered} or its triggers have been altered`,
+      );
     }
     this.#definitions = definitions;
     this.#cursor = { ...openCursor(this.#cursor), traits: now.traits };
@@ -375,14 +391,13 @@ export class MysqlSource implements ChangeSource {
   async release(cursor: string, signal: AbortSignal): Promise<string> {
     const { database } = this.#options;
     const { mysqlReader } = openCursor(this.#cursor);
-    await withConnection(database, signal, async (connection) => {
+    await writeSource(database, signal, async (connection) => {
       await this.#deleteDelivered(connection);
       await this.#checkLayout(connection);
       const [objection] = await this.#checkServer(connection);
       if (objection !== undefined && !this.#isReplica) this.#options.logger.warn({}, objection);
       this.#isReplica = objection !== undefined;
-      const text = 'update coxswain_reader set seen_at = now() where id = ?';
-      await connection.query(text, [mysqlReader]);
+      await writeOwnTables(database, markSeen(connection, mysqlReader));
     });
     await this.#others.tidy(mysqlReader, signal);
     return this.#write(readCursor(cursor) ?? openCursor(this.#cursor));
@@ -401,8 +416,8 @@ export class MysqlSource implements ChangeSource {
   }
 
   forget(cursor: string | undefined, signal: AbortSignal): Promise<void> {
-    const reader = cursor === undefined ? undefined : readCursor(cursor)?.mysqlReader;
-    return this.#installer.uninstall(reader, signal);
+    const reader = (cursor === undefined ? this.#cursor : readCursor(cursor))?.mysqlReader;
+    return this.#installer.removeReaders(reader === undefined ? [] : [reader], signal);
   }
 
   /** Each reader has triggers of its own, so they are known once the stream is open. */
@@ -431,9 +446,31 @@ async function resume(connection: SqlConnection, known: MysqlCursor): Promise<nu
   if (done > known.done) return 'the target was restored to an older state';
   // The sink may have stored a batch whose records are still here. They are read again.
   if (done < known.done - 1) return 'the database was restored to an older state';
-  const text = 'update coxswain_reader set seen_at = now() where id = ?';
-  await connection.query(text, [known.mysqlReader]);
+  await markSeen(connection, known.mysqlReader);
   return done;
+}
+
+async function markSeen(connection: SqlConnection, reader: string): Promise<void> {
+  await connection.query('update coxswain_reader set seen_at = now() where id = ?', [reader]);
+}
+
+/** Deletes the change records of a batch, and counts that batch as the number `done`. */
+async function deleteRecords(
+  connection: SqlConnection,
+  reader: string,
+  ids: readonly string[],
+  done: number,
+): Promise<void> {
+  await avoidGapLocks(connection);
+  await connection.query('start transaction read write');
+  // For a list of ids, the server may scan the table, and wait for records that are uncommitted.
+  await connection.query(`delete c
+    from json_table('[${ids.join()}]', '$[*]' columns (id bigint unsigned path '$')) x
+      straight_join coxswain_change c force index (primary) on c.id = x.id`);
+  // A leader that was replaced may come late.
+  await connection.query(`update coxswain_reader set done = greatest(done, ${done}),
+    seen_at = now() where id = '${reader}' and done >= 0`);
+  await connection.query('commit');
 }
 
 /** How many batches a reader has deleted; undefined if there is no such reader. */

@@ -33,7 +33,8 @@ const IS_INSTALLED = `
 /** Parameters: the hashes of keys, the stream and the table. */
 const LISTED = `
   json_table(?, '$[*]' columns (key_id char(16) character set ascii path '$')) x
-  straight_join coxswain_rejected r on r.id = ? and r.tab = ? and r.key_id = x.key_id`;
+  straight_join coxswain_rejected r force index (primary)
+    on r.id = ? and r.tab = ? and r.key_id = x.key_id`;
 
 const ADD_REJECTED = `
   insert into coxswain_rejected (id, tab, key_id, row_key, code, message)

@@ -15,10 +15,14 @@ import {
   readLimits,
   readMysqlTables,
 } from './mysql-schema.ts';
+import { readServer, readStorageIds } from './mysql-server.ts';
 
 const TRIGGERS = `
   select concat_ws('/', @@max_allowed_packet, sum(crc32(trigger_name)))
   from information_schema.triggers where event_object_schema = database() and event_object_table =`;
+
+const CREATED = `select table_name, cast(create_time as char) from information_schema.tables
+  where table_schema = database() and table_name in`;
 
 const TABLE_EXISTS = 1050;
 const DENIED = [1142, 1143];
@@ -50,6 +54,23 @@ export class MysqlTarget implements TargetCatalog<MysqlStoredColumn> {
       layouts.push(`${hashText(definition)} ${triggers.rows[0]}`);
     }
     return layouts;
+  }
+
+  /** The time of creation is the second choice, because more kinds of `alter table` change it. */
+  async readMarks(tables: readonly MysqlTargetTable[]): Promise<readonly (readonly string[])[]> {
+    const connection = this.#connection;
+    const server = await readServer(connection);
+    const names = tables.map(({ stored }) => ({ schema: server.schema, name: stored.id }));
+    const ids = await readStorageIds(connection, server, names);
+    if (ids.every(({ length }) => length > 0)) return ids;
+    const { rows } = await connection.query(
+      `${CREATED} (${list(names, ({ name }) => quoteMysqlText(name))})`,
+    );
+    return names.map(({ name }, at) =>
+      ids[at]?.length
+        ? ids[at]
+        : rows.flatMap(([table, time]) => (table === name ? [`${time}`] : [])),
+    );
   }
 
   async findObstacle(table: MysqlTargetTable): Promise<string | undefined> {

@@ -5,15 +5,19 @@ import { reasonOf } from '../../lib/error-helpers.ts';
 import { IdleReaders } from '../shared/idle-readers.ts';
 import type { SqlRows } from '../shared/sql-database.ts';
 import { withConnection } from '../shared/transaction.ts';
-import { discardRecords, type MysqlInstallerOptions, removeReader } from './mysql-installer.ts';
+import {
+  discardRecords,
+  type MysqlInstallerOptions,
+  READERS,
+  removeReader,
+} from './mysql-installer.ts';
+import { writeSource } from './write-source.ts';
 
 /** A reader that is silent for so long must copy again, and no longer collects change records. */
 const MAX_IDLE_MS = 7 * 86_400_000;
 /** The same for a reader that this one has replaced. A running one reports every ten seconds. */
 const MAX_REPLACED_MS = 30_000;
-const OTHER_READERS = `
-  select id, stream, cast(timestampdiff(second, seen_at, now()) * 1000 as char)
-  from coxswain_reader where id <> ?`;
+const OTHER_READERS = `${READERS} where id <> ?`;
 
 export class OtherReaders {
   readonly #options: MysqlInstallerOptions;
@@ -62,9 +66,9 @@ export class OtherReaders {
   async #remove(id: string, stream: string, signal: AbortSignal): Promise<void> {
     const { database, logger } = this.#options;
     try {
-      await withConnection(database, signal, (each) => removeReader(each, id));
+      await writeSource(database, signal, (each) => removeReader(each, id));
     } catch (error) {
-      await withConnection(database, signal, (each) => discardRecords(each, id));
+      await writeSource(database, signal, (each) => discardRecords(each, id));
       if (this.#stuck.has(id)) return;
       this.#stuck.add(id);
       const fact = `the triggers of the abandoned stream "${stream}" cannot be dropped yet`;

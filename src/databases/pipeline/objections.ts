@@ -18,11 +18,10 @@ export class Objections {
     const all = [...(description.objections ?? []), ...(sink.objections ?? [])];
     const [first, ...others] = all;
     if (first !== undefined && !hasCursor) {
-      // A message ends with its statement, so that it can be pasted. Several would not fit.
       const errors = others.map((other) => new CoxswainError('ERR_SCHEMA', other));
       if (errors.length === 0) throw new CoxswainError('ERR_SCHEMA', first);
       const cause = new AggregateError(errors, 'the other reasons');
-      throw new CoxswainError('ERR_SCHEMA', `(1 of ${all.length} reasons) ${first}`, { cause });
+      throw new CoxswainError('ERR_SCHEMA', combine(all), { cause });
     }
     const blindSpots = description.blindSpots?.map(({ reason }) => reason) ?? [];
     for (const objection of [...all, ...blindSpots]) {
@@ -30,4 +29,15 @@ export class Objections {
       this.#logged.add(objection);
     }
   }
+}
+
+const STATEMENTS = /^(.*?): ((?:create|alter|drop|grant) .*)$/s;
+
+/** An objection may end with its statements. So does the result, to be pasted at once. */
+function combine(objections: readonly string[]): string {
+  const parts = objections.map((objection) => STATEMENTS.exec(objection)?.slice(1) ?? [objection]);
+  const reasons = parts.map(([reason], at) => `(${at + 1}) ${reason}.`).join(' ');
+  const statements = [...new Set(parts.flatMap(([, statement]) => statement ?? []))];
+  const remedy = statements.length === 0 ? '' : ` The statements are: ${statements.join('; ')}`;
+  return `there are ${objections.length} reasons. ${reasons}${remedy}`;
 }

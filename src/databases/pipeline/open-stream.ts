@@ -1,5 +1,6 @@
 // Opens a stream: checks the tables, claims the stream at the sink, and continues the source from
 // the cursor that the sink has stored.
+
 import type { DescribeOptions, OpenedSource, SuspendedTable } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { type ConversionRules, RowConverter } from '../shared/converters.ts';
@@ -9,6 +10,7 @@ import {
   suspendCopies,
   writeProgress,
 } from '../shared/copy-progress.ts';
+import { sourceErrorKind } from '../shared/source-errors.ts';
 import type { Objections } from './objections.ts';
 import { type PreparedTables, prepareTables } from './prepare-tables.ts';
 import { type SessionParts, StreamSession } from './stream-session.ts';
@@ -86,7 +88,7 @@ async function openSource(
     return await source.open(cursor, stream, signal, options);
   } catch (error) {
     const isLost = error instanceof CoxswainError && error.code === 'ERR_COMPACTED';
-    if (!isLost || !isResynced) throw error;
+    if (!isLost || !isResynced || sourceErrorKind(error) === 'schema only') throw error;
     logger.warn({ stream }, `all tables are copied again: ${error.message}`);
     return source.open(undefined, stream, signal, options);
   }

@@ -71,9 +71,11 @@ export type ChangeObserver = (
 
 /** How often the sink's cursor is acknowledged to the source. */
 const RELEASE_MS = 10_000;
+/** How often the sink is asked whether it was restored. A copy then begins within ten seconds. */
+const CHECK_MS = 5000;
 /** After so many batches, requests and copies have their turn. */
 const MAX_BATCHES = 32;
-/** For how long changes may wait for a copy. */
+/** For how long the pages of a copy are read ahead, while changes wait. */
 const COPY_MS = 500;
 
 const NOTHING: RowsToWrite = { changes: [] };
@@ -96,6 +98,7 @@ export class StreamSession {
   #rejected: number;
   readonly #pages: CopyPages;
   #releaseAt: number;
+  #checkAt: number;
   readonly #retries = new RetrySchedule();
   readonly #locked: LockedTables;
   #sweepAt: number;
@@ -118,6 +121,7 @@ export class StreamSession {
     this.suspended = [...start.suspended, ...start.deferred];
     this.#rejected = start.rejected;
     this.#releaseAt = parts.clock.now() + RELEASE_MS;
+    this.#checkAt = parts.clock.now() + CHECK_MS;
     this.#sweepAt = parts.clock.now() + (parts.sweepMs ?? Number.POSITIVE_INFINITY);
     parts.status.countRejected(start.rejected);
     parts.status.enter(this.#isCopying() ? 'copying' : 'running');
@@ -137,8 +141,10 @@ export class StreamSession {
    * `isAwaited`, a caller waits for that, so migrations and rejected rows are checked as well.
    */
   async step(isAwaited: boolean, signal: AbortSignal): Promise<boolean> {
-    const { clock, pace, source, status, sweepMs } = this.#parts;
+    const { clock, pace, sink, source, status, sweepMs } = this.#parts;
+    const startedMs = clock.now();
     const hasAllChanges = await this.#follow(signal);
+    const followedMs = clock.now() - startedMs;
     if (clock.now() >= this.#releaseAt) {
       const released = await this.#locked.attempt(source.release(this.#cursor, signal));
       if (released !== undefined) await this.#apply(NOTHING, released, this.#progress, signal);
@@ -154,7 +160,7 @@ export class StreamSession {
       if (!this.#isCopying()) await this.beginCopies(undefined, signal);
       pace.planNextCopy();
     }
-    const hasCopied = pace.mayCopy() && (await this.#copy(signal));
+    const hasCopied = await this.#copyFor(Math.min(followedMs, RELEASE_MS), signal);
     const isCopying = hasCopied || this.#isCopying();
     this.#isWaiting = hasAllChanges && isCopying && !hasCopied;
     const isDone = hasAllChanges && !isCopying;
@@ -166,6 +172,10 @@ export class StreamSession {
     this.#isWaiting ||= isIdle && !isComplete;
     if (isComplete && isAwaited && (await this.#meetsLock(source.checkLayout?.(signal))))
       return false;
+    if ((isComplete && isAwaited) || clock.now() >= this.#checkAt) {
+      await sink.checkPosition?.(this.#cursor, signal);
+      this.#checkAt = clock.now() + CHECK_MS;
+    }
     if (isComplete) status.catchUp();
     if (isIdle) this.#hasSwept = false;
     return isComplete;
@@ -274,6 +284,21 @@ export class StreamSession {
     const progress = beginCopies(this.#progress, tables, phase);
     await this.#apply(NOTHING, this.#cursor, progress, signal);
     this.#parts.status.enter('copying');
+  }
+
+  /**
+   * Copies for as long as the changes before have taken, so that a copy gets half of the time
+   * however busy the source is. Returns false if no table can be copied now.
+   */
+  async #copyFor(shareMs: number, signal: AbortSignal): Promise<boolean> {
+    const { clock, pace } = this.#parts;
+    const until = clock.now() + shareMs;
+    let hasCopied = false;
+    while (pace.mayCopy() && (await this.#copy(signal))) {
+      hasCopied = true;
+      if (clock.now() >= until) break;
+    }
+    return hasCopied;
   }
 
   /**

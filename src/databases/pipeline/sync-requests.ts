@@ -20,11 +20,13 @@ export const SYNC_WAIT: Rules = {
 
 export type SessionWork<T> = (session: StreamSession, signal: AbortSignal) => Promise<T>;
 
+/** Whether a request fails with this error, instead of waiting until it has passed. */
+export type GivesUp = (error: CoxswainError) => boolean;
+
 interface Request {
   /** Undefined: it waits until the target has everything. */
   readonly work: SessionWork<unknown> | undefined;
-  /** Whether it fails with errors that a person must correct, instead of waiting for that. */
-  readonly isStrict: boolean;
+  readonly givesUp: GivesUp;
   readonly resolve: (value?: unknown) => void;
   readonly reject: (error: unknown) => void;
   failures: number;
@@ -63,7 +65,7 @@ export class SyncRequests {
   add<T = void>(
     work: SessionWork<T> | undefined,
     signal: AbortSignal,
-    isStrict: boolean,
+    givesUp: GivesUp,
   ): Promise<T> {
     return new Promise<T>((resolve, reject) => {
       signal.throwIfAborted();
@@ -74,7 +76,7 @@ export class SyncRequests {
       };
       const request = {
         work,
-        isStrict,
+        givesUp,
         failures: 0,
         resolve: settle(resolve),
         reject: settle(reject),
@@ -98,11 +100,11 @@ export class SyncRequests {
     return isComplete;
   }
 
-  /** Reports a failed attempt or a suspended table to the strict requests. */
+  /** Reports a failed attempt or a suspended table to the requests that may give up. */
   fail(error: CoxswainError): void {
-    if (error.retryable) return;
     for (const request of [...this.#open]) {
-      if (request.isStrict && ++request.failures >= MAX_STRICT_FAILURES) request.reject(error);
+      if (request.givesUp(error) && ++request.failures >= MAX_STRICT_FAILURES)
+        request.reject(error);
     }
   }
 

@@ -1,10 +1,13 @@
 // Runs one stream from a source to a sink: opens it, polls it, and reopens it with backoff after an
 // error. A new attempt relies on nothing but what the databases have stored.
+
 import type { RejectedRow, SuspendedTable } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { invalidOption, Wakeup, whenAborted } from '../../host/index.ts';
 import { invalidArgument, reasonOf, wasClosed } from '../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
+import { type ReaderRegistry, removalOf, streamOf } from '../shared/reader-registry.ts';
+import { sourceErrorKind } from '../shared/source-errors.ts';
 import type { AllTables, TableMapping } from '../shared/table-options.ts';
 import {
   CUT_OVER_RULES,
@@ -23,7 +26,12 @@ import type { CheckedSetup } from './check-setup.ts';
 import { type OpenParts, openStream } from './open-stream.ts';
 import { isAboutSchema, type PreparedTables, suspensionError } from './prepare-tables.ts';
 import type { ChangeObserver, StreamSession } from './stream-session.ts';
-import { type SessionWork, SyncRequests, type SyncWaitOptions } from './sync-requests.ts';
+import {
+  type GivesUp,
+  type SessionWork,
+  SyncRequests,
+  type SyncWaitOptions,
+} from './sync-requests.ts';
 import { explainWait, StatusKeeper, type TableSyncStatus } from './sync-status.ts';
 import { Watchdog } from './watchdog.ts';
 
@@ -43,6 +51,8 @@ export interface TableSyncParts extends Omit<OpenParts, 'observers' | 'status'> 
   readonly tables: readonly TableMapping[];
   readonly all: AllTables | undefined;
   readonly probes: Probes;
+  /** Undefined if the source has no triggers. */
+  readonly readers: ReaderRegistry | undefined;
   readonly pollMs: number;
   ddl(signal: AbortSignal): Promise<SyncStatements>;
 }
@@ -59,6 +69,11 @@ const FINAL: readonly string[] = [
   'ERR_INVALID_OPTION',
   'ERR_INVARIANT',
 ];
+
+const NEEDS_PERSON: GivesUp = (error) => !error.retryable;
+/** During a cutover the application is down, and nobody is going to make the source writable. */
+const ENDS_CUT_OVER: GivesUp = (error) =>
+  !error.retryable || sourceErrorKind(error) === 'read-only';
 
 /** A running replication of tables from one database to another. `syncTables` creates it. */
 export class TableSync implements AsyncDisposable {
@@ -233,17 +248,20 @@ export class TableSync implements AsyncDisposable {
         : new CoxswainError('ERR_INVARIANT', reasonOf(error), { cause: error });
     const { code, message } = known;
     const isFinal = FINAL.includes(code);
+    const isPlanned = sourceErrorKind(known) === 'migrated';
     this.#status.fail(isFinal ? 'stopped' : 'retrying', code, message);
     if (isFinal) {
       this.#stopped = known;
       this.#requests.rejectAll(known);
       logger.error({ stream, code }, `replication has stopped: ${message}`);
+    } else if (isPlanned) {
+      logger.info({ stream }, `${message}; the tables are checked, and copied again if necessary`);
     } else if (message !== this.#lastReason) {
       logger.warn({ stream, code }, `replication has failed and is tried again: ${message}`);
     }
     this.#requests.fail(known);
     this.#lastReason = message;
-    this.#hasFailed = true;
+    this.#hasFailed ||= !isPlanned;
     return code;
   }
 
@@ -329,7 +347,10 @@ export class TableSync implements AsyncDisposable {
   verify(options: VerifyOptions = {}): Promise<VerifyReport> {
     const work = async (signal: AbortSignal) => {
       this.#checkTables('sync.verify', options.tables);
-      return new TableVerification(this.#access('sync.verify', signal), options).run();
+      return new TableVerification(
+        this.#access('sync.verify', signal, NEEDS_PERSON),
+        options,
+      ).run();
     };
     return this.#requests.limit('sync.verify', options, work, VERIFY_RULES);
   }
@@ -337,16 +358,17 @@ export class TableSync implements AsyncDisposable {
   /**
    * Resolves when the application can move to the target: it has caught up, every row is equal, and
    * its sequences are set. Stop the source's writers first. It rejects with ERR_CUT_OVER while they
-   * write, and if rows are rejected or differ. The replication continues until you end it.
+   * write, and if rows are rejected or differ. Whatever else the target lacks is in `warnings`,
+   * unless `strict` is true. The replication continues until you end it.
    */
   cutOver(options: CutOverOptions = {}): Promise<CutOverReport> {
     const work = async (signal: AbortSignal) =>
-      cutOver(this.#access('sync.cutOver', signal), options);
+      cutOver(this.#access('sync.cutOver', signal, ENDS_CUT_OVER), options);
     return this.#requests.limit('sync.cutOver', options, work, CUT_OVER_RULES);
   }
 
-  #access(call: string, signal: AbortSignal): StreamAccess {
-    const { clock, firstPhase, probes, sink, source, tables } = this.#parts;
+  #access(call: string, signal: AbortSignal, givesUp: GivesUp): StreamAccess {
+    const { clock, firstPhase, logger, probes, sink, source, stream, tables } = this.#parts;
     if (sink.findDifferent === undefined) {
       const message = `${call}: the target cannot be compared: its sink has no findDifferent`;
       throw invalidArgument(message);
@@ -365,8 +387,9 @@ export class TableSync implements AsyncDisposable {
       keepsExtraRows: firstPhase !== 'sweep',
       clock,
       signal,
-      run: (work) => this.#request(work, signal, true),
-      caughtUp: () => this.#request(undefined, signal, true),
+      run: (work) => this.#request(work, signal, givesUp),
+      caughtUp: () => this.#request(undefined, signal, givesUp),
+      warn: (message) => logger.warn({ stream }, message),
       blindTables: () => this.status().blindSpots?.map(({ table }) => table) ?? [],
       rejected: () => this.rejected(),
       observe: async (observer, work) => {
@@ -379,11 +402,11 @@ export class TableSync implements AsyncDisposable {
   #request<T = void>(
     work: SessionWork<T> | undefined,
     signal: AbortSignal,
-    isStrict = false,
+    givesUp: GivesUp = () => false,
   ): Promise<T> {
     if (this.#closing.signal.aborted) return Promise.reject(wasClosed('the replication'));
     if (this.#stopped !== undefined) return Promise.reject(this.#stopped);
-    return this.#requests.add(work, signal, isStrict);
+    return this.#requests.add(work, signal, givesUp);
   }
 
   #checkTables(call: string, tables: readonly string[] | undefined): void {
@@ -423,13 +446,23 @@ export class TableSync implements AsyncDisposable {
 
   /**
    * Ends the replication for good: closes it, and removes its triggers and its own tables from both
-   * databases, unless another stream needs them.
+   * databases, unless another stream needs them. It can be repeated after a failure, and warns of
+   * each other stream whose triggers remain. In PostgreSQL, the schema `coxswain` stays.
    */
   async uninstall(): Promise<void> {
     await this.close();
-    const { sink, source, stream } = this.#parts;
+    const { logger, readers, sink, source, stream } = this.#parts;
     const { signal } = new AbortController();
-    await source.forget(await sink.forget(stream, signal), signal);
+    // Only the cursor names the reader in the source, so the cursor is removed last.
+    const known = await sink.readCursor?.(stream, signal);
+    if (sink.readCursor !== undefined) await source.forget(known, signal);
+    const last = await sink.forget(stream, signal);
+    if (sink.readCursor === undefined || last !== known) await source.forget(last, signal);
+    for (const reader of (await readers?.listReaders(signal)) ?? []) {
+      const fact = `the source keeps its triggers for ${streamOf(reader)}`;
+      const remedy = `if that one is no longer needed, call ${removalOf(reader.id)}`;
+      logger.warn({ stream, reader: reader.id }, `sync.uninstall: ${fact}; ${remedy}`);
+    }
   }
 
   /** Ends the replication. It resumes from its cursor when it is started again. */

@@ -1,5 +1,6 @@
 // Adapts a pool of the package `pg`. The driver would turn values into JavaScript's own types, and
 // lose digits of numbers and times; here, every value stays the text that the server has sent.
+
 import type { ColumnValue } from '../../contracts/index.ts';
 import { invalidOption } from '../../host/index.ts';
 import { checkArgument, withMethods } from '../../lib/check-arguments.ts';
@@ -10,6 +11,7 @@ import type {
   SqlParameter,
   SqlResult,
 } from '../shared/sql-database.ts';
+import { withoutSetting } from '../shared/without-setting.ts';
 import { copyOf } from './pg-copy.ts';
 
 /** The part of a `pg.Pool` that `fromPg` uses. */
@@ -125,7 +127,11 @@ class PgConnection implements SqlConnection {
   async query(text: string, parameters?: readonly SqlParameter[]): Promise<SqlResult> {
     const values = parameters === undefined ? {} : { values: [...parameters] };
     const query: PgQuery = { text, rowMode: 'array', types: AS_TEXT, ...values };
-    const response: PgResult | readonly PgResult[] = await this.#client.query(query);
+    const response: PgResult | readonly PgResult[] = await withoutSetting(
+      this.#client,
+      'binary',
+      () => this.#client.query(query),
+    );
     const result = Array.isArray(response) ? response.at(-1) : response;
     return {
       rows: result.rows as readonly (readonly ColumnValue[])[],

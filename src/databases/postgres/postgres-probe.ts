@@ -1,18 +1,27 @@
-// Checksums of key ranges, sequences and open transactions in PostgreSQL.
+// Checksums of key ranges, sequences, foreign keys and open transactions in PostgreSQL.
 import { CoxswainError } from '../../errors.ts';
 import type {
   DatabaseProbe,
+  ForeignKeyCheck,
+  FreeSequence,
   KeyRange,
   KeyRanges,
+  Numbering,
   ProbedTable,
+  RangeChecksum,
   SequenceValues,
 } from '../shared/database-probe.ts';
 import type { KeyTuple } from '../shared/key-spellings.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { BEGIN_READING, BEGIN_WRITING, list, quoteName } from '../shared/sql-text.ts';
-import { inTransaction } from '../shared/transaction.ts';
-import { type CatalogColumn, type CatalogTable, readTable } from './catalog.ts';
-import { advanceSequences, readSequences } from './postgres-sequences.ts';
+import { inTransaction, withConnection } from '../shared/transaction.ts';
+import { type CatalogColumn, type CatalogTable, findTable, readTable } from './catalog.ts';
+import {
+  advanceFreeSequence,
+  advanceSequences,
+  readFreeSequences,
+  readSequences,
+} from './postgres-sequences.ts';
 import { postgresCondition } from './source/source-table.ts';
 import { usualText } from './usual-text.ts';
 
@@ -30,6 +39,35 @@ const OPEN_WRITES = `
   where d.datname = current_database() and l.mode = 'RowExclusiveLock'
     and (l.relation = $1::oid or l.relation in (select relid from pg_partition_tree($1::oid)))
   limit 1`;
+
+/**
+ * The foreign keys from and to the tables $1, each with a query for the rows without a parent. From
+ * version 18, a key may also be unenforced, or refer to a period.
+ */
+const FOREIGN_KEYS = `
+  with family as (select unnest($1::oid[]) as oid union
+    select relid from unnest($1::oid[]) root, pg_partition_tree(root))
+  select k.conrelid::regclass, k.confrelid::regclass, format(
+    'select 1 from %s%s c where %s and not exists (select 1 from %s%s p where %s)',
+    (select 'only ' from pg_class where oid = k.conrelid and relkind = 'r'), k.conrelid::regclass,
+    x.is_set,
+    (select 'only ' from pg_class where oid = k.confrelid and relkind = 'r'), k.confrelid::regclass,
+    x.is_same)
+  from pg_constraint k, lateral (
+    select string_agg(format('c.%I is not null', c.attname), ' and ') as is_set,
+      string_agg(format('p.%I = c.%I%s', p.attname, c.attname,
+        case when p.attcollation not in (0, c.attcollation)
+          then ' collate ' || p.attcollation::regcollation end), ' and ') as is_same
+    from unnest(k.conkey, k.confkey) u(child, parent)
+      join pg_attribute c on (c.attrelid, c.attnum) = (k.conrelid, u.child)
+      join pg_attribute p on (p.attrelid, p.attnum) = (k.confrelid, u.parent)) x
+  where k.contype = 'f' and k.conparentid = 0
+    and (k.conrelid in (select oid from family) or k.confrelid in (select oid from family))
+    and not (to_jsonb(k) @> '{"conperiod": true}' or to_jsonb(k) @> '{"conenforced": false}')
+  order by k.conname`;
+
+/** Unlike `BEGIN_READING`, it lets the planner read and join whole tables. */
+const BEGIN_SCANNING = 'begin read only; set local row_security = off';
 
 export class PostgresProbe implements DatabaseProbe {
   readonly #database: SqlDatabase;
@@ -68,7 +106,7 @@ export class PostgresProbe implements DatabaseProbe {
     });
   }
 
-  readSequences(table: ProbedTable, signal: AbortSignal): Promise<SequenceValues> {
+  readSequences(table: ProbedTable, signal: AbortSignal): Promise<ReadonlyMap<string, Numbering>> {
     return this.#withTable(BEGIN_READING, table, signal, readSequences);
   }
 
@@ -79,6 +117,46 @@ export class PostgresProbe implements DatabaseProbe {
   ): Promise<SequenceValues> {
     return this.#withTable(BEGIN_WRITING, table, signal, (connection, catalog) =>
       advanceSequences(connection, this.#database.label, catalog, used),
+    );
+  }
+
+  readFreeSequences(signal: AbortSignal): Promise<readonly FreeSequence[]> {
+    return withConnection(this.#database, signal, readFreeSequences);
+  }
+
+  advanceFreeSequence(sequence: FreeSequence, signal: AbortSignal): Promise<string | undefined> {
+    return withConnection(this.#database, signal, (each) => advanceFreeSequence(each, sequence));
+  }
+
+  readLargeObjects(signal: AbortSignal): Promise<RangeChecksum> {
+    return withConnection(this.#database, signal, async (connection) => {
+      const text = 'select count(*), sum(oid::bigint) from pg_largeobject_metadata';
+      const [count, sum] = (await connection.query(text)).rows[0] ?? [];
+      return { rows: Number(count), sum: sum ?? '' };
+    });
+  }
+
+  readForeignKeys(
+    tables: readonly ProbedTable[],
+    signal: AbortSignal,
+  ): Promise<readonly ForeignKeyCheck[]> {
+    const { label } = this.#database;
+    return withConnection(this.#database, signal, async (connection) => {
+      const oids: (string | null)[] = [];
+      for (const { name } of tables)
+        oids.push((await findTable(connection, label, name))?.oid ?? null);
+      const { rows } = await connection.query(FOREIGN_KEYS, [oids]);
+      return rows.map(([child, parent, query]) => ({
+        child: `${child}`,
+        parent: `${parent}`,
+        query: `${query}`,
+      }));
+    });
+  }
+
+  countRows(query: string, signal: AbortSignal): Promise<number> {
+    return inTransaction(this.#database, BEGIN_SCANNING, signal, async (connection) =>
+      Number((await connection.query(`select count(*) from (${query}) t`)).rows[0]?.[0]),
     );
   }
 

@@ -1,38 +1,133 @@
-// The sequences from which the columns of a PostgreSQL table take their numbers.
+// The sequences of PostgreSQL: those that number the columns of a table, and those of no column.
 import { CoxswainError } from '../../errors.ts';
-import { maxOf, type SequenceValues } from '../shared/database-probe.ts';
-import type { SqlConnection } from '../shared/sql-database.ts';
-import { quoteName } from '../shared/sql-text.ts';
+import {
+  type FreeSequence,
+  maxOf,
+  NO_SUCH_SEQUENCE,
+  type Numbering,
+  type SequenceValues,
+} from '../shared/database-probe.ts';
+import type { SqlConnection, SqlRows } from '../shared/sql-database.ts';
+import { quoteName, SCHEMA } from '../shared/sql-text.ts';
 import type { CatalogTable } from './catalog.ts';
 
-/** Those of identity columns, and those that a default names, whoever owns them. */
-const SEQUENCES = `
-  with used as (
-    select refobjsubid as attnum, objid as sequence from pg_depend
-    where classid = 'pg_class'::regclass and refobjid = $1::oid and deptype = 'i'
-    union
-    select a.adnum, d.refobjid from pg_attrdef a join pg_depend d on d.objid = a.oid
-    where a.adrelid = $1::oid and d.classid = 'pg_attrdef'::regclass
-      and d.refclassid = 'pg_class'::regclass)
-  select a.attname, s.seqrelid::regclass::text, s.seqincrement < 0, s.seqmin, s.seqmax, s.seqcycle,
-    case when has_sequence_privilege(s.seqrelid, 'select, usage')
-      then pg_sequence_last_value(s.seqrelid) end,
-    has_sequence_privilege(s.seqrelid, 'select') and has_sequence_privilege(s.seqrelid, 'update')
+/** The fields of a `Sequence`, for the row `s` of `pg_sequence`. */
+const FIELDS = `s.seqrelid::regclass::text, s.seqincrement, s.seqmin, s.seqmax, s.seqcycle,
+  case when has_sequence_privilege(s.seqrelid, 'select, usage')
+    then coalesce(pg_sequence_last_value(s.seqrelid)::text, '') end,
+  (select has_schema_privilege(relnamespace, 'usage') from pg_class where oid = s.seqrelid)
+    and has_sequence_privilege(s.seqrelid, 'select'),
+  has_sequence_privilege(s.seqrelid, 'update'), quote_ident(current_user)`;
+
+/** The sequences of identity columns, and those that a default names, whoever owns them. */
+const USED = `used as (
+  select refobjid as relation, refobjsubid as attnum, objid as sequence from pg_depend
+  where classid = 'pg_class'::regclass and deptype = 'i'
+  union
+  select a.adrelid, a.adnum, d.refobjid from pg_attrdef a join pg_depend d on d.objid = a.oid
+  where d.classid = 'pg_attrdef'::regclass and d.refclassid = 'pg_class'::regclass)`;
+
+const OF_TABLE = `with ${USED}
+  select a.attname, ${FIELDS}
   from used u join pg_sequence s on s.seqrelid = u.sequence
     join pg_attribute a on a.attrelid = $1::oid and a.attnum = u.attnum
-  order by a.attnum`;
+  where u.relation = $1::oid order by a.attnum`;
+
+const NAMED = `pg_sequence s join pg_class c on c.oid = s.seqrelid
+  join pg_namespace n on n.oid = c.relnamespace`;
+
+const FREE = `with ${USED}
+  select nullif(n.nspname, current_schema()), c.relname, ${FIELDS} from ${NAMED}
+  where n.nspname !~ '^pg_' and n.nspname <> '${SCHEMA}'
+    and c.oid not in (select sequence from used)
+    and not exists (select from pg_depend where deptype = 'e' and (classid, objid)
+      in (('pg_class'::regclass, c.oid), ('pg_namespace'::regclass, n.oid)))
+  order by n.nspname, c.relname`;
+
+const BY_NAME = `select ${FIELDS} from ${NAMED}
+  where n.nspname = coalesce($1::text, current_schema()) and c.relname = $2::text`;
 
 const WHOLE_NUMBER = /^(smallint|integer|bigint|numeric)$/;
 
-/** Leaves out a sequence that this role may not read. */
+interface Sequence {
+  /** Quoted. */
+  readonly sql: string;
+  readonly increment: bigint;
+  /** With this sign, larger means later. */
+  readonly sign: bigint;
+  /** The last number that it can give out. */
+  readonly end: bigint;
+  readonly isCyclic: boolean;
+  /** Empty before its first use; undefined if the role has no right on it. */
+  readonly shown: string | undefined;
+  readonly canSelect: boolean;
+  readonly canSet: boolean;
+  readonly role: string;
+}
+
+function sequenceOf(row: SqlRows[number]): Sequence {
+  const [sql = '', step = '1', min = '1', max = '1', isCyclic, , canSelect, canUpdate, role = ''] =
+    row.map(String);
+  const increment = BigInt(step);
+  return {
+    sql,
+    increment,
+    sign: increment < 0n ? -1n : 1n,
+    end: BigInt(increment < 0n ? min : max),
+    isCyclic: isCyclic === 't',
+    shown: row[5] ?? undefined,
+    canSelect: canSelect === 't',
+    canSet: canSelect === 't' && canUpdate === 't',
+    role,
+  };
+}
+
+/** After `restart`, a sequence stands just before its next number. */
+async function readLast(connection: SqlConnection, { sign, sql }: Sequence): Promise<bigint> {
+  const [row] = (await connection.query(`select last_value, is_called from ${sql}`)).rows;
+  return BigInt(row?.[0] ?? 0) - (row?.[1] === 't' ? 0n : sign);
+}
+
+async function readNumbering(connection: SqlConnection, sequence: Sequence): Promise<Numbering> {
+  const { canSelect, increment, role, shown, sign, sql } = sequence;
+  if (shown === undefined) {
+    return { last: undefined, grant: `grant select on sequence ${sql} to ${role}` };
+  }
+  if (shown !== '' || !canSelect) return { last: maxOf([shown]) };
+  return { last: (await readLast(connection, sequence)) + sign - increment };
+}
+
+/** Returns where the sequence stands afterwards, or the reason why it cannot be moved. */
+async function advance(
+  connection: SqlConnection,
+  sequence: Sequence,
+  used: readonly (bigint | undefined)[],
+): Promise<bigint | string> {
+  const { canSet, end, isCyclic, role, sign, sql } = sequence;
+  if (!canSet) {
+    const grant = `grant select, update on sequence ${sql} to ${role}`;
+    return `this role cannot set the sequence ${sql}: ${grant}`;
+  }
+  const taken = await readLast(connection, sequence);
+  const wanted = (maxOf([taken, ...used].map((each) => each && each * sign)) ?? 0n) * sign;
+  if (wanted === taken) return taken;
+  if (wanted * sign > end * sign) {
+    const statement = `alter sequence ${sql} as bigint no minvalue no maxvalue`;
+    return isCyclic ? taken : `${sql} ends before ${wanted}: ${statement}`;
+  }
+  await connection.query('select setval($1::regclass, $2::bigint)', [sql, `${wanted}`]);
+  return wanted;
+}
+
 export async function readSequences(
   connection: SqlConnection,
   { oid }: CatalogTable,
-): Promise<SequenceValues> {
-  const { rows } = await connection.query(SEQUENCES, [oid]);
-  return new Map(
-    rows.flatMap(([column, , , , , , last]) => (last ? [[String(column), BigInt(last)]] : [])),
-  );
+): Promise<ReadonlyMap<string, Numbering>> {
+  const found = new Map<string, Numbering>();
+  for (const [column, ...fields] of (await connection.query(OF_TABLE, [oid])).rows) {
+    found.set(String(column), await readNumbering(connection, sequenceOf(fields)));
+  }
+  return found;
 }
 
 export async function advanceSequences(
@@ -42,38 +137,36 @@ export async function advanceSequences(
   used: SequenceValues,
 ): Promise<SequenceValues> {
   const values = new Map<string, bigint>();
-  for (const row of (await connection.query(SEQUENCES, [oid])).rows) {
-    const [name = '', sequence = '', isFalling, min, max, isCyclic, , canSet] = row.map(String);
-    if (canSet !== 't') {
-      const statement = `grant select, update on sequence ${sequence} to current_user`;
-      const message = `${database}: this role cannot set the sequence of ${sql}: ${statement}`;
-      throw new CoxswainError('ERR_SCHEMA', message);
-    }
-    // With this sign, larger means later.
-    const sign = isFalling === 't' ? -1n : 1n;
+  for (const [column, ...fields] of (await connection.query(OF_TABLE, [oid])).rows) {
+    const [name, sequence] = [String(column), sequenceOf(fields)];
     // A default such as 'INV-' || nextval(…) leaves only the source's sequence to go by.
     const isNumber = WHOLE_NUMBER.test(columns.find((each) => each.name === name)?.type ?? '');
-    const extreme = `trunc(${sign > 0n ? 'max' : 'min'}(${quoteName(name)})::numeric)`;
-    const text = `select last_value, is_called,
-      ${isNumber ? `(select ${extreme} from ${sql})` : 'null'} from ${sequence}`;
-    const [present, isCalled, inRows] = (await connection.query(text)).rows[0] ?? [];
-    const signed = (value: bigint | undefined) => (value === undefined ? value : value * sign);
-    const wanted = maxOf([signed(used.get(name)), signed(maxOf([inRows]))]);
-    const taken = BigInt(present ?? 0) * sign - (isCalled === 't' ? 0n : 1n);
-    const end = BigInt(sign > 0n ? `${max}` : `${min}`) * sign;
-    if (wanted !== undefined && wanted > end && isCyclic !== 't') {
-      const statement = `alter sequence ${sequence} as bigint no minvalue no maxvalue`;
-      const message = `${database}: ${sequence} ends before ${wanted * sign}: ${statement}`;
-      throw new CoxswainError('ERR_SCHEMA', message);
-    }
-    const isBehind = wanted !== undefined && wanted > taken && wanted <= end;
-    if (isBehind) {
-      await connection.query('select setval($1::regclass, $2::bigint)', [
-        sequence,
-        `${wanted * sign}`,
-      ]);
-    }
-    values.set(name, (isBehind ? wanted : taken) * sign);
+    const extreme = `trunc(${sequence.sign > 0n ? 'max' : 'min'}(${quoteName(name)})::numeric)`;
+    const inRows = isNumber ? (await connection.query(`select ${extreme} from ${sql}`)).rows : [];
+    const last = await advance(connection, sequence, [used.get(name), maxOf(inRows.flat())]);
+    if (typeof last === 'string') throw new CoxswainError('ERR_SCHEMA', `${database}: ${last}`);
+    values.set(name, last);
   }
   return values;
+}
+
+export async function readFreeSequences(
+  connection: SqlConnection,
+): Promise<readonly FreeSequence[]> {
+  const found: FreeSequence[] = [];
+  for (const [schema, name, ...fields] of (await connection.query(FREE)).rows) {
+    const numbering = await readNumbering(connection, sequenceOf(fields));
+    found.push({ ...numbering, name: String(name), schema: schema ?? undefined });
+  }
+  return found;
+}
+
+export async function advanceFreeSequence(
+  connection: SqlConnection,
+  { last, name, schema }: FreeSequence,
+): Promise<string | undefined> {
+  const [row] = (await connection.query(BY_NAME, [schema ?? null, name])).rows;
+  if (row === undefined) return NO_SUCH_SEQUENCE;
+  const result = await advance(connection, sequenceOf(row), [last]);
+  return typeof result === 'string' ? result : undefined;
 }

@@ -169,12 +169,18 @@ export class RedisEventSink implements ChangeSink {
   }
 
   /** Removes the stream. @internal */
-  async forget(_name: string, signal: AbortSignal): Promise<string | undefined> {
+  async readCursor(_name: string, signal: AbortSignal): Promise<string | undefined> {
+    const { redis, stream } = this.#options;
+    const cursor = await callRedis(redis, signal, 'HGET', [stateKey(stream), 'cursor']);
+    return typeof cursor === 'string' ? cursor : undefined;
+  }
+
+  async forget(name: string, signal: AbortSignal): Promise<string | undefined> {
     const { redis, stream } = this.#options;
     const keys = [stateKey(stream), await findStreamKey(redis, stream, signal)];
-    const cursor = await callRedis(redis, signal, 'HGET', [stateKey(stream), 'cursor']);
+    const cursor = await this.readCursor(name, signal);
     await callRedis(redis, signal, 'DEL', keys);
-    return typeof cursor === 'string' ? cursor : undefined;
+    return cursor;
   }
 }
 

@@ -35,10 +35,33 @@ export interface KeyRanges {
 /** The last number that was given out, by column. */
 export type SequenceValues = ReadonlyMap<string, bigint>;
 
+/** The state of a sequence or a counter. */
+export interface Numbering {
+  /** The last number that was given out; undefined if there is none, or if it cannot be read. */
+  readonly last: bigint | undefined;
+  /** If the role may not read it: the statement that allows that. */
+  readonly grant?: string | undefined;
+}
+
+/** A sequence from which no column takes its default, so the application calls it itself. */
+export interface FreeSequence extends Numbering {
+  readonly name: string;
+  /** Undefined for the current schema. */
+  readonly schema: string | undefined;
+}
+
+/** A foreign key, with a query for the rows that break it. */
+export interface ForeignKeyCheck {
+  readonly child: string;
+  readonly parent: string;
+  readonly query: string;
+}
+
 export interface DatabaseProbe {
   /** Undefined if the database cannot compute checksums for this table. */
   openRanges(table: ProbedTable, signal: AbortSignal): Promise<KeyRanges | undefined>;
-  readSequences(table: ProbedTable, signal: AbortSignal): Promise<SequenceValues>;
+  /** Has an entry for each column that the database numbers. */
+  readSequences(table: ProbedTable, signal: AbortSignal): Promise<ReadonlyMap<string, Numbering>>;
   /**
    * Moves each sequence of the table past its rows, and past `used`. None moves backwards. Returns
    * where they stand.
@@ -48,6 +71,17 @@ export interface DatabaseProbe {
     used: SequenceValues,
     signal: AbortSignal,
   ): Promise<SequenceValues>;
+  readFreeSequences?(signal: AbortSignal): Promise<readonly FreeSequence[]>;
+  /** Moves the sequence of that name forward. Returns the reason if that is not possible. */
+  advanceFreeSequence?(sequence: FreeSequence, signal: AbortSignal): Promise<string | undefined>;
+  /** A checksum of the ids of the large objects. */
+  readLargeObjects?(signal: AbortSignal): Promise<RangeChecksum>;
+  /** The foreign keys from and to these tables. */
+  readForeignKeys(
+    tables: readonly ProbedTable[],
+    signal: AbortSignal,
+  ): Promise<readonly ForeignKeyCheck[]>;
+  countRows(query: string, signal: AbortSignal): Promise<number>;
   /** Whether a transaction that has written to the table is still open, as far as can be seen. */
   hasOpenWrites(table: ProbedTable, signal: AbortSignal): Promise<boolean>;
 }
@@ -60,3 +94,5 @@ export function maxOf(values: readonly (bigint | string | null | undefined)[]): 
     undefined,
   );
 }
+
+export const NO_SUCH_SEQUENCE = 'the target has no such sequence';

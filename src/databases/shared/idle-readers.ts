@@ -2,7 +2,9 @@
 //
 // The default name of a stream is made from its tables. So a deployment that changes the list of
 // tables starts a new stream, and abandons the old one without anybody meaning to.
+
 import type { Clock, Logger } from '../../contracts/index.ts';
+import { readerOf, removalOf, streamOf } from './reader-registry.ts';
 
 /** A running stream reports every ten seconds. */
 const MIN_IDLE_MS = 15_000;
@@ -28,21 +30,17 @@ export class IdleReaders {
    * of its stream, and for how many ms it has not reported its progress.
    */
   report(rows: readonly (readonly unknown[])[]): void {
-    const readers = rows.map(([id, stream, idleMs]) => ({
-      id: String(id),
-      stream: String(stream),
-      idleMs: Math.round(Number(idleMs)),
-    }));
+    const readers = rows.map(readerOf);
     const runningMs = this.#clock.now() - this.#startedAt;
     const limitMs = Math.max(MIN_IDLE_MS, Math.min(runningMs, MAX_IDLE_MS));
     const idle = readers.filter(
-      ({ id, idleMs }) => idleMs >= (this.#reported.has(id) ? MIN_IDLE_MS : limitMs),
+      ({ id, idleMs = 0 }) => idleMs >= (this.#reported.has(id) ? MIN_IDLE_MS : limitMs),
     );
-    for (const { id, idleMs, stream } of idle) {
+    for (const reader of idle) {
+      const { id, idleMs, stream } = reader;
       if (this.#reported.has(id)) continue;
-      const fact = `the stream "${stream}" is not running, so its change records pile up`;
-      const call = 'syncTables({ …its former options, start: false })';
-      const remedy = `if it was replaced or given up, call uninstall() on ${call}`;
+      const fact = `${streamOf(reader)} is not running, so its change records pile up`;
+      const remedy = `if it was replaced or given up, call its uninstall(), or ${removalOf(id)}`;
       this.#logger.warn({ stream, idleMs }, `${this.#label}: ${fact} for up to a week; ${remedy}`);
     }
     this.#reported = new Set(idle.map(({ id }) => id));

@@ -30,6 +30,10 @@ const SETTINGS = [
 export const BEGIN_READING: string = `begin isolation level repeatable read read only; ${SETTINGS}`;
 export const BEGIN_WRITING: string = `begin; ${SETTINGS}`;
 
+/** A source is often made read-only to stop its writers, which must not stop its stream. */
+export const BEGIN_IN_SOURCE = 'begin read write';
+export const BEGIN_WRITING_IN_SOURCE: string = `${BEGIN_IN_SOURCE}; ${SETTINGS}`;
+
 export function quoteName(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }

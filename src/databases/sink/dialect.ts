@@ -90,6 +90,16 @@ export interface TargetCatalog<Column extends StoredColumn> {
   readTables(names: readonly string[]): DialectResult<readonly (StoredTable<Column> | undefined)[]>;
   /** A string that changes with the columns and triggers of a table. It is read for each batch. */
   readLayouts(tables: readonly TargetTable<Column>[]): DialectResult<readonly string[]>;
+  /**
+   * For each table, facts that no longer hold once it was replaced by another one of the same name,
+   * as by a restore. A table that does not exist has none.
+   */
+  readMarks(
+    tables: readonly TargetTable<Column>[],
+    stream: string,
+  ): DialectResult<readonly (readonly string[])[]>;
+  /** Marks exactly these tables for the stream, where the catalog does not identify tables. */
+  setMarks?(tables: readonly TargetTable<Column>[], stream: string): DialectResult<void>;
   /** Says why the role cannot write the table, with the remedy. */
   findObstacle(table: TargetTable<Column>): DialectResult<string | undefined>;
   /** Returns undefined if the role may write as a replica, and otherwise the remedy. */

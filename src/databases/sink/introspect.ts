@@ -120,7 +120,8 @@ function* match<Column extends StoredColumn>(
     if (otherCase !== undefined) throw schemaError(dialect.label, from, otherCase);
     const statements = yield* wait(catalog.proposeColumns(stored, missing));
     const problem = missing.length === 1 ? 'lacks a column' : 'lacks columns';
-    throw schemaError(dialect.label, from, `${problem}: ${statements.join('; ')}`);
+    const ways = 'finish a rename or a drop in both databases, or else run this';
+    throw schemaError(dialect.label, from, `${problem}; ${ways}: ${statements.join('; ')}`);
   }
   const key = pairKey(from, paired);
   if (!hasIndexOn(stored, key)) {

@@ -176,7 +176,10 @@ export function explainMissingKey<Column extends StoredColumn>(
 ): string {
   const names = key.map(({ name }) => name);
   const other = parts.find((part) => part === null || !names.includes(part));
-  if (other === undefined) return `needs the key of the source: ${dialect.proposeKey(stored, key)}`;
+  if (other === undefined) {
+    const statement = dialect.proposeKey(stored, key);
+    return `needs a plain unique index on the key of the source: ${statement}`;
+  }
   const problem = `cannot have a unique index on the key of the source (${names.join(', ')})`;
   const way = other === null ? '' : `, or add ${other} to the key of the source`;
   const remedy = `partition it by columns of that key${way}`;

@@ -19,6 +19,8 @@ export interface Feed {
   readonly constants?: readonly (readonly [column: string, value: string])[] | undefined;
   /** The addresses of all tables that feed the source, as far as they are known. */
   readonly upstream: readonly string[];
+  /** The result of `TargetCatalog.readMarks` at the last claim. */
+  readonly marks?: readonly string[] | undefined;
 }
 
 export interface RegistryEntry {
@@ -27,6 +29,8 @@ export interface RegistryEntry {
   /** Whether the stream was begun by a build that let the target round values. */
   readonly rounds?: boolean | undefined;
   readonly feeds: readonly Feed[];
+  /** How often the stream was claimed. A target that has fewer claims than before was restored. */
+  readonly claims?: number | undefined;
 }
 
 export interface Registry {

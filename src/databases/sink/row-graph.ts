@@ -78,14 +78,32 @@ export function cyclicColumns<Column extends StoredColumn>(
   table: TargetTable<Column>,
   links: Links,
 ): readonly TargetColumn<Column>[] {
-  const below = new Set<TargetTable>([table]);
-  for (const each of below) {
-    for (const { child, parent } of links) if (parent === each) below.add(child);
-  }
+  const below = descendantsOf(table, links);
   const names = links
     .filter(({ child, parent }) => child === table && below.has(parent))
     .flatMap(({ foreignKey }) => foreignKey.columns);
   return table.columns.filter(
     ({ from, isNullable, name }) => isNullable && !from.isKey && names.includes(name),
+  );
+}
+
+/** The table, and all tables that refer to it, directly or by way of others. */
+function descendantsOf(table: TargetTable, links: Links): ReadonlySet<TargetTable> {
+  const below = new Set<TargetTable>([table]);
+  for (const each of below) {
+    for (const { child, parent } of links) if (parent === each) below.add(child);
+  }
+  return below;
+}
+
+/**
+ * The foreign keys by which two rows can wait for each other: those on a cycle of tables, and those
+ * to a value outside the key, which the parent cannot change before its children do.
+ */
+export function mutualLinks(links: Links): Links {
+  return links.filter(
+    ({ child, foreignKey, parent }) =>
+      descendantsOf(child, links).has(parent) ||
+      foreignKey.parentColumns.some((name) => !parent.key.some((each) => each.name === name)),
   );
 }

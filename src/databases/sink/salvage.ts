@@ -12,7 +12,7 @@ import { keyText, withConstants } from '../shared/steps.ts';
 import { type Attempts, divide, isWaiting, type RowRefusal, regroup } from './attempts.ts';
 import type { TableLink, TableStep } from './dialect.ts';
 import { hasReferencedValues, PARKING_ATTEMPTS, type Parking, parkRows } from './parked-values.ts';
-import { connectedRows, cyclicColumns, parentsFirst } from './row-graph.ts';
+import { connectedRows, cyclicColumns, mutualLinks, parentsFirst } from './row-graph.ts';
 import type { StoredColumn, TargetTable, WriteMode } from './schema.ts';
 import { type SinkWork, wait } from './work.ts';
 import { runningTriggers } from './write-mode.ts';
@@ -122,7 +122,12 @@ function* writeCycles<Column extends StoredColumn>(
 ): SinkWork<Refusals<Column>> {
   const { writer } = attempts;
   if (writer.writeTogether === undefined) return refusals;
-  const waiting = refusals.filter(({ fault }) => fault.kind === 'reference');
+  // Any other row waits for a parent that is missing, and would cost a statement for nothing.
+  const mutual = mutualLinks(links);
+  const tables = new Set(mutual.flatMap(({ child, parent }) => [child, parent]));
+  const waiting = refusals.filter(
+    ({ fault, table }) => fault.kind === 'reference' && tables.has(table),
+  );
   const puts = waiting.filter(({ type }) => type === 'put');
   // A deleted row is known only by its key, so its references are unknown.
   const deletes = waiting.filter(({ type }) => type === 'delete');
@@ -137,7 +142,7 @@ function* writeCycles<Column extends StoredColumn>(
       for (const part of divide(groups)) yield* write(part);
     }
   }
-  yield* write(connectedRows(puts, links));
+  yield* write(connectedRows(puts, mutual));
   yield* write([deletes]);
   if (written.size === 0) return refusals;
   return yield* attempts.settle(refusals.filter((each) => !written.has(each)));

@@ -131,6 +131,8 @@ export interface StoredTable<Column extends StoredColumn> extends TableRules {
   readonly columns: readonly Column[];
   /** The columns of each index by which a row can be found and replaced. */
   readonly keys: readonly (readonly string[])[];
+  /** The name of each index in `keys`; undefined for one that a statement cannot demand. */
+  readonly keyNames?: readonly (string | undefined)[];
   /** The columns of the primary key, in a dialect that can otherwise make a column optional. */
   readonly primaryKey?: readonly string[] | undefined;
   /** The columns that each unique index or exclusion constraint depends on. */

@@ -2,6 +2,7 @@
 // moved in the same transaction, and only by the process that claimed the stream last.
 //
 // This is the one algorithm for PostgreSQL, MariaDB, MySQL and SQLite; `SinkDialect` has the SQL.
+
 import type {
   Batch,
   Cascade,
@@ -16,7 +17,6 @@ import type {
   StreamPosition,
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { beginCopies, readProgress, writeProgress } from '../shared/copy-progress.ts';
 import type { PackedBatch } from '../shared/packed-rows.ts';
 import { keyRow, rejectedRows } from '../shared/rejected-rows.ts';
 import { planSteps, withConstants } from '../shared/steps.ts';
@@ -40,6 +40,7 @@ import {
   checkSharedKeys,
   checkTables,
 } from './preflight.ts';
+import { planRefills } from './refill.ts';
 import {
   entryName,
   type Feed,
@@ -285,31 +286,59 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     stream: string,
     token: number | undefined,
   ): SinkWork<{ readonly position: StreamPosition; readonly writer: StreamWriter<Column> }> {
-    const { streams } = session;
-    const { keepsRows = false, logger, takeOver, writeAs } = this.#options;
+    const { catalog, streams } = session;
+    const { createTables, install, keepsRows = false, logger, takeOver, writeAs } = this.#options;
     yield* wait(streams.addCursor(stream));
     const stored = yield* wait(streams.readCursor(stream, true));
-    const database = this.#dialect.label;
-    const claim = decideClaim({ database, stream }, stored?.fence ?? 0, { token, takeOver });
-    yield* wait(streams.setFence(stream, claim.fencingToken));
     const cursor = stored?.cursor;
-    this.#learn(stream, cursor !== undefined, yield* loadInstalledRegistry(streams));
+    const registry = yield* loadInstalledRegistry(streams);
+    const before = registry.entries.find((entry) => entry.stream === stream);
+    const claims = (before?.claims ?? 0) + 1;
+    const database = this.#dialect.label;
+    const claim = decideClaim({ claims, database, stream }, stored?.fence ?? 0, {
+      token,
+      takeOver,
+    });
+    yield* wait(streams.setFence(stream, claim.fencingToken));
+    this.#learn(stream, cursor !== undefined, registry);
     const mode = chooseMode(this.#modeFacts);
-    const feeds = this.#feedsOf(schema, stream);
+    if (install) yield* wait(catalog.setMarks?.(schema.tables, stream));
+    const found = yield* wait(catalog.readMarks(schema.tables, stream));
+    const marks = new Map(schema.tables.map((table, at) => [table.stored.id, found[at] ?? []]));
+    const feeds = this.#feedsOf(schema, stream).map((feed) => ({
+      ...feed,
+      marks: marks.get(feed.table) ?? feed.marks,
+    }));
     const entry = writeEntry({
       stream,
       writeAs: writeAs ?? this.#stream?.mode ?? mode,
       rounds: this.#stream?.rounds || undefined,
       feeds,
+      claims,
     });
     yield* wait(streams.addCursor(entryName(stream)));
     yield* wait(streams.setProgress(entryName(stream), entry));
-    const writer = new StreamWriter(this.#dialect, schema, { claim, mode, keepsRows, logger });
+    const writer = new StreamWriter(this.#dialect, schema, {
+      claim,
+      mode,
+      keepsRows,
+      marks,
+      logger,
+    });
     const rejected = yield* writer.countRejected(session);
-    const isRefilled = this.#options.createTables === true && cursor !== undefined;
-    const progress = isRefilled
-      ? yield* copyEmptyTables(session, schema, stored?.progress)
-      : stored?.progress;
+    const refill = {
+      before: before?.feeds ?? [],
+      marks,
+      keepsRows,
+      fillsEmpty: createTables === true,
+    };
+    const planned =
+      cursor === undefined
+        ? undefined
+        : yield* planRefills(session, schema, stored?.progress, refill);
+    // The new marks must not be stored without the copies that the old ones call for.
+    if (planned !== undefined) yield* wait(streams.setProgress(stream, planned));
+    const progress = planned ?? stored?.progress;
     return { writer, position: { fencingToken: claim.fencingToken, cursor, progress, rejected } };
   }
 
@@ -360,6 +389,12 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     const rejected = await writer.apply(batch, signal);
     this.#schema = writer.schema;
     return rejected;
+  }
+
+  checkPosition(cursor: string, signal: AbortSignal): Promise<void> {
+    const writer = this.#writer;
+    if (writer === undefined) throw misuse('checkPosition', 'open');
+    return this.#dialect.transact('read', signal, (each) => writer.checkPosition(each, cursor));
   }
 
   /** A sweep would delete the rows of another source, so a table that has two shows no keys. */
@@ -413,8 +448,16 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     return Promise.resolve(`${this.#dialect.ddl.join(';\n')};\n`);
   }
 
+  readCursor(stream: string, signal: AbortSignal): Promise<string | undefined> {
+    return this.#dialect.transact('read', signal, function* ({ streams }) {
+      if (!(yield* wait(streams.isInstalled()))) return undefined;
+      return (yield* wait(streams.readCursor(stream, false)))?.cursor;
+    });
+  }
+
   forget(stream: string, signal: AbortSignal): Promise<string | undefined> {
-    return this.#dialect.transact('origin', signal, function* ({ streams }) {
+    return this.#dialect.transact('origin', signal, function* ({ catalog, streams }) {
+      yield* wait(catalog.setMarks?.([], stream));
       if (!(yield* wait(streams.isInstalled()))) return undefined;
       const stored = yield* wait(streams.readCursor(stream, true));
       yield* wait(streams.removeStream(stream));
@@ -424,20 +467,6 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       return stored?.cursor;
     });
   }
-}
-
-/** A table that was dropped and created again has lost its rows, which no change brings back. */
-function* copyEmptyTables<Column extends StoredColumn>(
-  { rows }: SinkSession<Column>,
-  { tables }: Introspection<Column>,
-  progress: string | undefined,
-): SinkWork<string | undefined> {
-  const empty: string[] = [];
-  for (const table of tables) {
-    if ((yield* wait(rows.readLastKey(table))) === undefined) empty.push(table.name);
-  }
-  if (empty.length === 0) return progress;
-  return writeProgress(beginCopies(readProgress(progress), empty, 'rows'));
 }
 
 function misuse(call: string, first: string): CoxswainError {

@@ -8,28 +8,35 @@ export interface SinkClaim {
   readonly database: string;
   readonly stream: string;
   readonly fencingToken: number;
+  /** See `RegistryEntry.claims`. */
+  readonly claims: number;
 }
 
 /** Without a token, the next one is taken, so the last process to start wins. */
 export function decideClaim(
-  { database, stream }: Omit<SinkClaim, 'fencingToken'>,
+  { claims, database, stream }: Omit<SinkClaim, 'fencingToken'>,
   storedFence: number,
   { takeOver, token }: { readonly token: number | undefined; readonly takeOver: boolean },
 ): SinkClaim {
-  const claim = { database, stream, fencingToken: token ?? storedFence + 1 };
+  const claim = { claims, database, stream, fencingToken: token ?? storedFence + 1 };
   if (claim.fencingToken < storedFence && !takeOver) throw fenced(claim, storedFence);
   return claim;
 }
 
-/** Explains why the cursor could not be moved. */
+/**
+ * Explains why the cursor is not where this process has left it. A smaller token is that of a new
+ * cluster that has taken over, unless the target also has fewer claims than before.
+ */
 export function explainRefusedMove(
   claim: SinkClaim,
   stored: StoredCursor | undefined,
+  storedClaims: number | undefined,
 ): CoxswainError {
-  if (stored !== undefined && stored.fence !== claim.fencingToken) {
+  const isRestored = storedClaims !== undefined && storedClaims < claim.claims;
+  if (stored !== undefined && stored.fence !== claim.fencingToken && !isRestored) {
     return fenced(claim, stored.fence);
   }
-  // An earlier batch was committed, but the response was lost.
+  // An earlier batch was committed, but the response was lost, or the target was restored.
   const message = `${claim.database}: the cursor of ${claim.stream} has moved`;
   return new CoxswainError('ERR_DATABASE', message, { retryable: true });
 }

@@ -3,6 +3,7 @@
 //   copy  ->  one statement for each table and kind of change  ->  careful, row by row if need be
 //
 // Each way is a transaction of its own. If a row makes it fail, the next one begins from the start.
+
 import type { Batch, Change, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import {
@@ -12,9 +13,10 @@ import {
   unpackChanges,
 } from '../shared/packed-rows.ts';
 import { planSteps } from '../shared/steps.ts';
+import { hasLostTrait } from '../shared/table-traits.ts';
 import type { RowRefusal } from './attempts.ts';
 import { needsReadBack, type RejectedCounts, updateRejected, writeSteps } from './batch-writer.ts';
-import type { SinkDialect, SinkSession, WriteFault } from './dialect.ts';
+import type { SinkDialect, SinkSession, StreamStore, WriteFault } from './dialect.ts';
 import { type Introspection, introspect, loadRegistry } from './introspect.ts';
 import { NewRows } from './new-rows.ts';
 import { findRivals, guessRivals } from './registry.ts';
@@ -26,6 +28,8 @@ export interface StreamWriterOptions {
   readonly claim: SinkClaim;
   readonly mode: WriteMode;
   readonly keepsRows: boolean;
+  /** The marks of the tables at the time of the claim, by their `id`. */
+  readonly marks: ReadonlyMap<string, readonly string[]>;
   readonly logger: Logger;
 }
 
@@ -97,6 +101,7 @@ export class StreamWriter<Column extends StoredColumn> {
     const isWhole =
       table.columns.filter(({ isGenerated }) => !isGenerated).length === copied.names.length;
     const isAlone = batch.changes.length + (batch.refused?.length ?? 0) === 0;
+    // Rejected rows are no obstacle: the retry that follows each copy takes them off their list.
     const isPossible = isWhole && isAlone && this.#takesPacked(table);
     if (!isPossible || !this.#newRows.areLikely(table.name)) return false;
     try {
@@ -128,7 +133,7 @@ export class StreamWriter<Column extends StoredColumn> {
   /** Whether rows can be written without looking at them. */
   #takesPacked(table: TargetTable<Column>): boolean {
     const dialect = this.#dialect;
-    if ((this.#rejected.get(table.name) ?? 0) > 0 || table.constants) return false;
+    if (table.constants) return false;
     return dialect.takesPacked?.(table) === true && !needsReadBack(dialect, table, this.mode);
   }
 
@@ -195,7 +200,31 @@ export class StreamWriter<Column extends StoredColumn> {
   *#move({ streams }: SinkSession<Column>, batch: Batch): SinkWork<void> {
     const { claim } = this.#options;
     if (yield* wait(streams.moveCursor(claim.stream, claim.fencingToken, batch))) return;
-    throw explainRefusedMove(claim, yield* wait(streams.readCursor(claim.stream, true)));
+    const stored = yield* wait(streams.readCursor(claim.stream, true));
+    throw explainRefusedMove(claim, stored, yield* this.#readClaims(streams));
+  }
+
+  *#readClaims(streams: StreamStore): SinkWork<number | undefined> {
+    const { entries } = yield* loadRegistry(streams);
+    return entries.find(({ stream }) => stream === this.#options.claim.stream)?.claims;
+  }
+
+  /** Throws if the target was restored, or a table replaced. The next claim plans the copies. */
+  *checkPosition({ catalog, streams }: SinkSession<Column>, cursor: string): SinkWork<void> {
+    const { claim, marks } = this.#options;
+    const isInstalled = yield* wait(streams.isInstalled());
+    const stored = isInstalled ? yield* wait(streams.readCursor(claim.stream, false)) : undefined;
+    if (stored?.cursor !== cursor) {
+      throw explainRefusedMove(claim, stored, yield* this.#readClaims(streams));
+    }
+    const { tables } = this.#schema;
+    const now = yield* wait(catalog.readMarks(tables, claim.stream));
+    const replaced = tables.find((table, at) =>
+      hasLostTrait(marks.get(table.stored.id) ?? [], now[at] ?? []),
+    );
+    if (replaced === undefined) return;
+    const message = `${claim.database}: table ${replaced.sql} was dropped, replaced or rebuilt`;
+    throw new CoxswainError('ERR_DATABASE', message, { retryable: true });
   }
 
   /** A column that has become narrower, or a new trigger, would change rows without an error. */
@@ -219,7 +248,9 @@ export class StreamWriter<Column extends StoredColumn> {
       return table === undefined ? [] : [{ rows, table }];
     });
     const isMixed = known.length > 0 && changes.some(({ type }) => type === 'put');
-    if (!isCareful && !isMixed && known.every(({ table }) => this.#takesPacked(table))) {
+    const isPlain = (table: TargetTable<Column>) =>
+      (this.#rejected.get(table.name) ?? 0) === 0 && this.#takesPacked(table);
+    if (!isCareful && !isMixed && known.every(({ table }) => isPlain(table))) {
       return { changes, packed };
     }
     const unpacked = known.flatMap(({ rows, table }) => unpackChanges(table.from.shape.key, rows));

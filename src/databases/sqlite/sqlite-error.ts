@@ -1,9 +1,11 @@
 // Errors of SQLite, and trying again while others use the database.
+
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import { reasonOf } from '../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
+import { readOnlySource } from '../shared/source-errors.ts';
 import type { SqliteConnection, SqliteDatabase } from './from-sqlite.ts';
 
 /** Result codes, which `node:sqlite` reports as numbers. https://sqlite.org/rescode.html */
@@ -65,6 +67,22 @@ export async function inSqlite<T>(
     }
     const delayMs = retryDelayMs(tries, { firstMs: 5, maxMs: 400 }, Math.random());
     await pause(clock, delayMs, signal);
+  }
+}
+
+/** Writes to a source, and explains the refusal of one that is read-only. */
+export async function writeSqliteSource<T>(
+  database: SqliteDatabase,
+  limits: { readonly clock: Clock; readonly signal: AbortSignal },
+  work: (connection: SqliteConnection) => T,
+): Promise<T> {
+  try {
+    return await inSqlite(database, 'write', limits, work);
+  } catch (error) {
+    if (!(error instanceof CoxswainError) || !sqliteCodeOf(error.cause)?.includes('READONLY'))
+      throw error;
+    const remedy = 'give the stream a connection of its own that may write';
+    throw readOnlySource(error.message, remedy, { cause: error.cause, retryable: false });
   }
 }
 

@@ -1,19 +1,28 @@
-// The counter of a table's `autoincrement` key, and open transactions, in SQLite. It has no hash
-// function, so its rows are compared one by one.
+// The counter of a table's `autoincrement` key, foreign keys and open transactions in SQLite. It
+// has no hash function, so its rows are compared one by one.
+
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import {
   type DatabaseProbe,
+  type ForeignKeyCheck,
   maxOf,
+  type Numbering,
   type ProbedTable,
   type SequenceValues,
 } from '../shared/database-probe.ts';
 import type { SqliteConnection, SqliteDatabase } from './from-sqlite.ts';
-import { inSqlite } from './sqlite-error.ts';
+import { inSqlite, writeSqliteSource } from './sqlite-error.ts';
+import { quoteSqliteText } from './sqlite-triggers.ts';
 
 const TABLE = `select name as c0, sql as c1 from sqlite_schema
   where type = 'table' and name = ? collate nocase`;
 const KEY = 'select name as c0 from pragma_table_info(?) where pk = 1';
+/** An integer key is the row's own number, unless it has an index, as in a table without rowid. */
+const ROW_NUMBER = `select name as c0 from pragma_table_info(?) where pk = 1
+  and not exists (select 1 from pragma_index_list(?) where origin = 'pk')`;
+const FOREIGN_KEYS = `select distinct m.name as c0, f."table" as c1, f.id as c2
+  from sqlite_schema m join pragma_foreign_key_list(m.name) f where m.type = 'table' order by 1, 3`;
 const COUNTER = 'select seq as c0 from sqlite_sequence where name = ?';
 /** Texts, quoted names and comments, in which any word may stand. */
 const QUOTED = /'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--.*|\/\*[\s\S]*?\*\//g;
@@ -44,10 +53,15 @@ export class SqliteProbe implements DatabaseProbe {
 
   async openRanges(): Promise<undefined> {}
 
-  readSequences({ name }: ProbedTable, signal: AbortSignal): Promise<SequenceValues> {
+  readSequences(
+    { name }: ProbedTable,
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<string, Numbering>> {
     return inSqlite(this.#database, 'read', { clock: this.#clock, signal }, (connection) => {
-      const counter = readCounter(connection, name);
-      return new Map(counter?.last === undefined ? [] : [[counter.column, counter.last]]);
+      const last = readCounter(connection, name)?.last;
+      return new Map(
+        connection.select(ROW_NUMBER, [name, name]).map(([key]) => [`${key}`, { last }]),
+      );
     });
   }
 
@@ -66,10 +80,31 @@ export class SqliteProbe implements DatabaseProbe {
     });
   }
 
+  readForeignKeys(
+    tables: readonly ProbedTable[],
+    signal: AbortSignal,
+  ): Promise<readonly ForeignKeyCheck[]> {
+    const wanted = new Set(tables.map(({ name }) => name.toLowerCase()));
+    return inSqlite(this.#database, 'read', { clock: this.#clock, signal }, (connection) =>
+      connection.select(FOREIGN_KEYS).flatMap((row) => {
+        const [child = '', parent = '', id] = row.map(String);
+        if (![child, parent].some((name) => wanted.has(name.toLowerCase()))) return [];
+        const check = `pragma_foreign_key_check(${quoteSqliteText(child)})`;
+        return [{ child, parent, query: `select 1 from ${check} where fkid = ${id}` }];
+      }),
+    );
+  }
+
+  countRows(query: string, signal: AbortSignal): Promise<number> {
+    return inSqlite(this.#database, 'read', { clock: this.#clock, signal }, (connection) =>
+      Number(connection.select(`select count(*) as c0 from (${query})`)[0]?.[0]),
+    );
+  }
+
   /** A file has one writer at a time, and SQLite does not show which tables it writes. */
   async hasOpenWrites(_table: ProbedTable, signal: AbortSignal): Promise<boolean> {
     try {
-      return await inSqlite(this.#database, 'write', { clock: this.#clock, signal }, () => false);
+      return await writeSqliteSource(this.#database, { clock: this.#clock, signal }, () => false);
     } catch (error) {
       if (error instanceof CoxswainError && error.retryable && !signal.aborted) return true;
       throw error;

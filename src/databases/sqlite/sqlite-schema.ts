@@ -25,7 +25,8 @@ export interface SqliteStoredColumn extends SqliteColumn {
 }
 
 const TRIGGERS = `select name as c0, sql as c1 from sqlite_schema
-  where type = 'trigger' and tbl_name = ? collate nocase order by name`;
+  where type = 'trigger' and tbl_name = ? collate nocase
+    and name not glob 'coxswain_target_*' order by name`;
 const FOREIGN_KEYS = `select m.name as c0, f.id as c1, coalesce(p.name, f."table") as c2,
     f."from" as c3, f.on_delete as c4,
     coalesce(f."to", (select name from pragma_table_info(f."table") where pk = f.seq + 1)) as c5

@@ -3,6 +3,7 @@
 //
 // SQLite has one writer at a time, so change records are committed in the order of their ids, and
 // the cursor is the last id that was read.
+
 import { randomBytes } from 'node:crypto';
 import type {
   Change,
@@ -26,13 +27,15 @@ import { IdleReaders } from '../shared/idle-readers.ts';
 import { PageSize } from '../shared/page-size.ts';
 import { keysIn } from '../shared/row-name.ts';
 import { changesLost, openCursor, storedCursor } from '../shared/source-cursor.ts';
+import { migratedSource, schemaOnlySource } from '../shared/source-errors.ts';
 import { type DescribedTables, suspend } from '../shared/suspended-tables.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import { hasLostTrait, mappingTrait, type TableTraits, traitsOf } from '../shared/table-traits.ts';
 import { UnreadableRows } from '../shared/unreadable-rows.ts';
 import type { SqliteConnection, SqliteDatabase } from './from-sqlite.ts';
-import { inSqlite } from './sqlite-error.ts';
+import { inSqlite, writeSqliteSource } from './sqlite-error.ts';
 import { readLastKey } from './sqlite-keys.ts';
+import { dropUnused, READERS, readSchemaSuffix, sqliteReaders } from './sqlite-readers.ts';
 import {
   readByKey,
   readRecorded,
@@ -45,7 +48,6 @@ import {
   checkTriggers,
   READER,
   readCapture,
-  readCapturedTables,
   readTriggers,
   SOURCE_TABLES,
   sqliteTriggers,
@@ -86,8 +88,7 @@ const PRUNED_AT_ONCE = 10_000;
 const SILENT_DAYS = 7;
 
 const NEWEST = `select id as c0, at as c1 from ${CHANGE} order by id desc limit 1`;
-const OTHER_READERS = `select id as c0, stream as c1, (julianday('now') - seen_at) * 86400000 as c2
-  from ${READER} where id <> ?`;
+const OTHER_READERS = `${READERS} where id <> ?`;
 
 export class SqliteSource implements ChangeSource {
   readonly #options: SqliteSourceOptions;
@@ -101,6 +102,8 @@ export class SqliteSource implements ChangeSource {
   readonly #backlog = new Backlog();
   /** An older build that follows the same table restores its triggers. They must not alternate. */
   #hasOpened = false;
+  /** The reader that was last opened. The next new one replaces it, because its cursor is gone. */
+  #lastReader: string | undefined;
 
   constructor(options: SqliteSourceOptions) {
     const { clock, database, logger = silentLogger } = options;
@@ -128,6 +131,7 @@ export class SqliteSource implements ChangeSource {
     work: (connection: SqliteConnection) => T,
   ): Promise<T> {
     const { clock, database } = this.#options;
+    if (mode === 'write') return writeSqliteSource(database, { clock, signal }, work);
     return inSqlite(database, mode, { clock, signal }, work);
   }
 
@@ -162,13 +166,18 @@ export class SqliteSource implements ChangeSource {
   ): Promise<OpenedSource> {
     const known = storedCursor(this.#options.database, cursor, readCursor);
     const opened = await this.#run('write', signal, (connection) => {
+      const suffix = readSchemaSuffix(connection);
       const captures = this.#install(connection);
+      if (known !== undefined && isSchemaOnly(connection, known, captures, suffix)) {
+        throw schemaOnlySource(this.#options.database);
+      }
       const names = this.#tables.map(({ name }) => name);
       const next = known
         ? this.#resume(connection, known, names)
-        : this.#begin(connection, stream, JSON.stringify(names));
+        : this.#begin(connection, stream, JSON.stringify(names), suffix);
       return typeof next === 'string' ? next : { ...next, captures };
     });
+    this.#lastReader = (typeof opened === 'string' ? known : opened)?.sqliteReader;
     if (typeof opened === 'string') throw changesLost(this.#options.database, opened);
     const traits = Object.fromEntries(
       this.#tables.map(({ mapping }) => [mapping.name, [mappingTrait(mapping)]]),
@@ -236,8 +245,10 @@ export class SqliteSource implements ChangeSource {
     connection: SqliteConnection,
     stream: string,
     names: string,
+    suffix: string,
   ): Omit<SqliteCursor, 'captures'> {
-    const sqliteReader = randomBytes(8).toString('hex');
+    const sqliteReader = randomBytes(8).toString('hex') + suffix;
+    connection.run(`delete from ${READER} where id = ?`, [this.#lastReader ?? null]);
     // A cursor is always at a record, which is kept for as long as the cursor may be used.
     connection.run(`insert into ${CHANGE} (tab) values ('')`, []);
     const newest = this.#readNewest(connection);
@@ -269,7 +280,6 @@ export class SqliteSource implements ChangeSource {
       if (this.#options.install) dropUnused(connection, JSON.parse(String(listed[0])));
       return known;
     }
-    connection.run(`delete from ${READER} where id = ?`, [sqliteReader]);
     return 'this database or the target was restored to an older state';
   }
 
@@ -353,8 +363,7 @@ export class SqliteSource implements ChangeSource {
       return captures[table.shape.name] === `${capture?.id}/${table.layout}`;
     });
     if (isSame && tables.length === Object.keys(captures).length) return version;
-    const message = `${this.#options.database.label}: a table or its triggers have been altered`;
-    throw new CoxswainError('ERR_DATABASE', message, { retryable: true });
+    throw migratedSource(this.#options.database, 'a table or its triggers have been altered');
   }
 
   async checkLayout(signal: AbortSignal): Promise<void> {
@@ -414,14 +423,12 @@ export class SqliteSource implements ChangeSource {
   }
 
   forget(cursor: string | undefined, signal: AbortSignal): Promise<void> {
-    const reader = cursor === undefined ? undefined : readCursor(cursor)?.sqliteReader;
-    return this.#run('write', signal, (connection) => {
-      for (const statement of SOURCE_TABLES) connection.execute(statement);
-      if (reader !== undefined) connection.run(`delete from ${READER} where id = ?`, [reader]);
-      dropUnused(connection, readCapturedTables(connection));
-      const others = connection.select(`select id as c0 from ${READER}`);
-      if (others.length === 0) connection.execute(`drop table ${CHANGE}; drop table ${READER}`);
-    });
+    const { clock, database } = this.#options;
+    const reader = cursor === undefined ? this.#lastReader : readCursor(cursor)?.sqliteReader;
+    return sqliteReaders(database, clock).removeReaders(
+      reader === undefined ? [] : [reader],
+      signal,
+    );
   }
 
   ddl(signal: AbortSignal): Promise<string> {
@@ -429,13 +436,16 @@ export class SqliteSource implements ChangeSource {
   }
 }
 
-/** Drops the triggers of those of these tables that no reader follows. */
-function dropUnused(connection: SqliteConnection, tables: readonly string[]): void {
-  const readers = connection.select(`select tables as c0 from ${READER}`);
-  const used = new Set(readers.flatMap(([names]): readonly string[] => JSON.parse(String(names))));
-  for (const table of tables.filter((name) => !used.has(name))) {
-    for (const name of readTriggers(connection, table)) connection.execute(`drop trigger ${name}`);
-  }
+/** Whether the database has the triggers that the cursor names, but came without any reader. */
+function isSchemaOnly(
+  connection: SqliteConnection,
+  { captures, sqliteReader }: SqliteCursor,
+  now: SqliteCursor['captures'],
+  suffix: string,
+): boolean {
+  if (sqliteReader.endsWith(suffix)) return false;
+  const isListed = connection.select(`${READERS} where id = ?`, [sqliteReader]).length > 0;
+  return !isListed && Object.entries(now).some(([table, capture]) => captures[table] === capture);
 }
 
 /** Returns undefined for the cursor of another kind of source. */

@@ -1,7 +1,8 @@
 // The catalog of a target in SQLite, and the statements that correct it.
 
+import { randomBytes } from 'node:crypto';
 import { reasonOf } from '../../lib/error-helpers.ts';
-import { list, quoteName } from '../shared/sql-text.ts';
+import { hashText, list, quoteName } from '../shared/sql-text.ts';
 import type { TargetCatalog } from '../sink/dialect.ts';
 import {
   baseTypeOf,
@@ -38,6 +39,35 @@ export class SqliteTarget implements TargetCatalog<SqliteStoredColumn> {
   readLayouts(tables: readonly SqliteTargetTable[]): readonly string[] {
     const version = String(this.#connection.select('pragma schema_version')[0]);
     return tables.map(() => version);
+  }
+
+  readMarks(tables: readonly SqliteTargetTable[], stream: string): readonly (readonly string[])[] {
+    const marks = this.#readMarks(stream);
+    return tables.map(({ stored }) =>
+      marks.flatMap(([name, table]) => (table === stored.id ? [name] : [])),
+    );
+  }
+
+  /**
+   * A table that is dropped and created again looks the same in SQLite's schema, but has lost its
+   * triggers. So the mark is a trigger that never runs, with a random name.
+   */
+  setMarks(tables: readonly SqliteTargetTable[], stream: string): void {
+    const marks = this.#readMarks(stream);
+    for (const [name, table] of marks) {
+      if (!tables.some(({ stored }) => stored.id === table)) this.execute(`drop trigger ${name}`);
+    }
+    for (const { sql, stored } of tables) {
+      if (marks.some(([, table]) => table === stored.id)) continue;
+      const name = markPrefix(stream) + randomBytes(4).toString('hex');
+      this.execute(`create trigger ${name} after update on ${sql} when 0 begin select 1; end`);
+    }
+  }
+
+  #readMarks(stream: string): readonly (readonly [trigger: string, table: string])[] {
+    const text = "select name, tbl_name from sqlite_schema where type = 'trigger' and name glob ?";
+    const rows = this.#connection.select(text, [`${markPrefix(stream)}*`]);
+    return rows.map(([name, table]) => [String(name), String(table)]);
   }
 
   findObstacle(table: SqliteTargetTable): string | undefined {
@@ -80,6 +110,10 @@ export class SqliteTarget implements TargetCatalog<SqliteStoredColumn> {
   }
 }
 
+function markPrefix(stream: string): string {
+  return `coxswain_target_${hashText(stream)}_`;
+}
+
 /** The unique index on the columns of the key. It compares them exactly if one does. */
 export function keyIndexOf({ key }: SqliteTargetTable): SqliteIndex['columns'] {
   const indexes = key[0] === undefined ? [] : keyIndexes(key[0].table);
@@ -115,5 +149,10 @@ export function proposeTable({ columns, key, mapping }: SourceTable): string {
     (each) => defineColumn(each) + (mayBeNull(each) ? '' : ' not null'),
   );
   const names = list(key, ({ target }) => quoteName(target));
-  return `create table ${quoteName(mapping.target)} (${definitions}, primary key (${names}))`;
+  // SQLite numbers only a key of one integer. Without this word, it uses deleted ids again.
+  const isNumbered = key.every(
+    (each) => each.native?.isIdentity && /^integer$/i.test(typeOf(each)),
+  );
+  const primary = `primary key (${names}${isNumbered && key.length === 1 ? ' autoincrement' : ''})`;
+  return `create table ${quoteName(mapping.target)} (${definitions}, ${primary})`;
 }

@@ -1,10 +1,12 @@
 // Refuses two databases whose tables would lose rows if both were written, and corrects the start
 // values of their sequences.
+
 import type { Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { PostgresSourceTable } from '../postgres/source/source-table.ts';
 import { READ_IDENTITY } from '../postgres/target/postgres-schema.ts';
 import { findReplicaRight } from '../postgres/target/postgres-target.ts';
+import { maxOf } from '../shared/database-probe.ts';
 import type { SqlDatabase } from '../shared/sql-database.ts';
 import { BEGIN_READING, list } from '../shared/sql-text.ts';
 import { inTransaction } from '../shared/transaction.ts';
@@ -40,36 +42,54 @@ export async function checkPair(
   { isNew, logger }: { readonly isNew: boolean; readonly logger: Logger },
   signal: AbortSignal,
 ): Promise<void> {
+  const object = (table: string, problem: string) => {
+    if (isNew) throw refusal([table], problem);
+    logger.warn({ table }, refusal([table], problem).message);
+  };
+  const pairs: SequencePair[] = [];
   for (const one of primary.tables) {
     const other = secondary.tables.find(({ shape }) => shape.name === one.shape.name);
     if (other === undefined) continue;
-    const refusal = (problem: string) =>
-      new CoxswainError('ERR_SCHEMA', `syncTwoWay: table ${one.shape.name} ${problem}`);
+    const table = one.shape.name;
     if (describeKey(one) !== describeKey(other)) {
       const keys = `(${describeKey(one)}) in the primary, and (${describeKey(other)})`;
-      throw refusal(`has the key ${keys} in the secondary; give it the same key in both`);
+      throw refusal([table], `has the key ${keys} in the secondary; give it the same key in both`);
     }
     const first = await readKeySequence(primary.database, one, signal);
     const second = first && (await readKeySequence(secondary.database, other, signal));
     if (first === undefined || second === undefined) continue;
-    const isKnown = first !== 'unknown' && second !== 'unknown';
-    if (isKnown && mayCollideNow(first, second)) {
-      throw refusal(`${COLLISION}; ${interleave(first, second)}`);
-    }
-    const fields = { table: one.shape.name };
-    const plan = isKnown ? planStarts(first, second) : undefined;
+    if (first === 'unknown' || second === 'unknown') object(table, UNKNOWN_SEQUENCE);
+    else pairs.push({ table, first, second });
+  }
+  const colliding = pairs.filter(({ first, second }) => mayCollideNow(first, second));
+  if (colliding.length > 0) {
+    throw refusal(
+      colliding.map(({ table }) => table),
+      `${COLLISION}; ${interleave(colliding)}`,
+    );
+  }
+  for (const { first, second, table } of pairs) {
+    const plan = planStarts(first, second);
+    if (plan === undefined) object(table, explainRestart(first, second));
     for (const sequence of plan ?? []) {
       const side = sequence === first ? primary : secondary;
       const statement = `alter sequence ${sequence.name} start with ${sequence.last}`;
       await side.alter(statement, signal);
       const fact = "a restart of a sequence would have repeated the other database's keys";
-      logger.warn(fields, `${side.database.label}: ${fact}, so this was run: ${statement}`);
+      logger.warn({ table }, `${side.database.label}: ${fact}, so this was run: ${statement}`);
     }
-    if (plan !== undefined) continue;
-    const error = refusal(isKnown ? explainRestart(first, second) : UNKNOWN_SEQUENCE);
-    if (isNew) throw error;
-    logger.warn(fields, error.message);
   }
+}
+
+interface SequencePair {
+  readonly table: string;
+  readonly first: KeySequence;
+  readonly second: KeySequence;
+}
+
+function refusal(tables: readonly string[], problem: string): CoxswainError {
+  const subject = `${tables.length === 1 ? 'table' : 'tables'} ${tables.join(', ')}`;
+  return new CoxswainError('ERR_SCHEMA', `syncTwoWay: ${subject} ${problem}`);
 }
 
 const COLLISION = 'could give two different rows the same key, and one of them would be lost';
@@ -81,14 +101,24 @@ function inBoth(first: string, second: string): string {
   return `run in the primary: ${first}; and in the secondary: ${second}`;
 }
 
-function interleave(first: KeySequence, second: KeySequence): string {
-  const highest = [first.highest, second.highest].reduce((a, b) => (a > b ? a : b), 0n);
+/** Tables may share a sequence, which must then start after the keys of all of them. */
+function interleave(pairs: readonly SequencePair[]): string {
+  const highestOf = (pair: SequencePair) => {
+    const sharing = pairs.filter(
+      ({ first, second }) => first.name === pair.first.name || second.name === pair.second.name,
+    );
+    return (
+      maxOf([0n, ...sharing.flatMap(({ first, second }) => [first.highest, second.highest])]) ?? 0n
+    );
+  };
   const alter = ({ increment, isCyclic, max, min, name }: KeySequence, at: bigint) => {
     const isBounded = increment < 0n || min > at || max < 2n * at;
     const limits = `${isBounded ? ' no minvalue no maxvalue' : ''}${isCyclic ? ' no cycle' : ''}`;
     return `alter sequence ${name} increment by 2${limits} start with ${at} restart`;
   };
-  return inBoth(alter(first, highest + 1n), alter(second, highest + 2n));
+  const statements = (side: 'first' | 'second', offset: bigint) =>
+    [...new Set(pairs.map((pair) => alter(pair[side], highestOf(pair) + offset)))].join('; ');
+  return inBoth(statements('first', 1n), statements('second', 2n));
 }
 
 function explainRestart(first: KeySequence, second: KeySequence): string {

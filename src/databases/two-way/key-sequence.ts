@@ -9,6 +9,10 @@ import { inTransaction } from '../shared/transaction.ts';
 export interface KeySequence {
   readonly name: string;
   readonly last: bigint;
+  /** The number that it gives out next. */
+  readonly next: bigint;
+  /** False if the role may not read it. `last` and `next` are then its start value. */
+  readonly isRead: boolean;
   /** Where `truncate … restart identity` puts it. `restart with` does not change this. */
   readonly start: bigint;
   readonly increment: bigint;
@@ -60,14 +64,17 @@ export async function readKeySequence(
     if (found === undefined) return argument === undefined ? undefined : 'unknown';
     const [name = '', start = '1', increment = '1', min = '1', max = '1'] = found.map(String);
     // A role that may not read the sequence has to rely on its definition.
-    const position = await tryQuery(connection, `select last_value from ${name}`);
-    const last = ('rows' in position ? position.rows[0]?.[0] : undefined) ?? start;
+    const position = await tryQuery(connection, `select last_value, is_called from ${name}`);
+    const [value, isCalled] = ('rows' in position ? position.rows[0] : undefined) ?? [];
+    const last = value ?? start;
     const largest = `trunc(max(${quoteName(column.name)})::numeric)`;
     const text = `select greatest(${largest}, ${last}) from ${catalog.sql}`;
     const highest = (await connection.query(text)).rows[0]?.[0] ?? last;
     return {
       name,
       last: BigInt(last),
+      next: BigInt(last) + (isCalled === 't' ? BigInt(increment) : 0n),
+      isRead: value !== undefined,
       start: BigInt(start),
       increment: BigInt(increment),
       min: BigInt(min),

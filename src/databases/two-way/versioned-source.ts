@@ -1,5 +1,6 @@
 // The source of one direction of two-way tables. It sends each row with its version.
-import type { Change, DescribeOptions, OpenedSource } from '../../contracts/index.ts';
+
+import type { Change, DescribeOptions, Logger, OpenedSource } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { silentLogger } from '../../host/index.ts';
 import type { CatalogColumn, CatalogTable } from '../postgres/catalog.ts';
@@ -9,8 +10,9 @@ import {
   PostgresTriggerSource,
   type TriggerSourceOptions,
 } from '../postgres/source/trigger-source.ts';
-import type { SqlConnection } from '../shared/sql-database.ts';
+import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { withConnection } from '../shared/transaction.ts';
+import { restoreSequences } from './restore-sequences.ts';
 import type { RowState } from './row-version.ts';
 import { readRowStates } from './version-table.ts';
 import {
@@ -33,9 +35,14 @@ function hasOneText({ fullType, isLoose, type }: CatalogColumn): boolean {
 export class VersionedSource extends PostgresTriggerSource {
   readonly #role: TwoWayRole;
   readonly #installer: CaptureInstaller;
+  readonly #other: SqlDatabase;
+  readonly #logger: Logger;
 
-  constructor(options: TriggerSourceOptions, role: TwoWayRole) {
+  /** `other` is the database that this one is paired with. */
+  constructor(options: TriggerSourceOptions, role: TwoWayRole, other: SqlDatabase) {
     super(options);
+    this.#other = other;
+    this.#logger = options.logger;
     this.#role = role;
     // `open` logs the same warnings.
     this.#installer = new CaptureInstaller({ ...options, logger: silentLogger });
@@ -77,9 +84,19 @@ export class VersionedSource extends PostgresTriggerSource {
     stream: string,
     signal: AbortSignal,
   ): Promise<OpenedSource> {
-    const opened = await super.open(cursor, stream, signal);
+    const opened = await super.open(cursor, stream, signal).catch(async (error: unknown) => {
+      if (this.mayBeRestored) await this.#restoreSequences(signal);
+      throw error;
+    });
+    if (cursor !== undefined) await this.#restoreSequences(signal);
     await this.#installVersions(signal);
     return opened;
+  }
+
+  #restoreSequences(signal: AbortSignal): Promise<void> {
+    const { database, mayBeRestored: isNoticed, tables } = this;
+    const restore = { database, other: this.#other, tables, isNoticed, logger: this.#logger };
+    return restoreSequences(restore, signal);
   }
 
   async #installVersions(signal: AbortSignal): Promise<void> {

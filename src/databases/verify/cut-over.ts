@@ -3,10 +3,19 @@
 import type { RowKey, TableShape } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
-import { FUNCTION, MAX_TIMER_MS, type Rules, wholeNumber } from '../../lib/check-arguments.ts';
+import {
+  BOOLEAN,
+  FUNCTION,
+  MAX_TIMER_MS,
+  type Rules,
+  wholeNumber,
+} from '../../lib/check-arguments.ts';
 import { textStart } from '../../lib/clip.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
 import type { ChangeObserver } from '../pipeline/stream-session.ts';
 import { SYNC_WAIT, type SyncWaitOptions } from '../pipeline/sync-requests.ts';
+import { sourceErrorKind } from '../shared/source-errors.ts';
+import { carryOver, type SequencePosition } from './carry-over.ts';
 import { bothSides, type StreamAccess } from './stream-access.ts';
 import { TableVerification, type VerifyOptions, type VerifyReport } from './verify.ts';
 
@@ -14,16 +23,8 @@ import { TableVerification, type VerifyOptions, type VerifyReport } from './veri
 export interface CutOverOptions extends SyncWaitOptions, Pick<VerifyOptions, 'onProgress'> {
   /** For how long at least no row of the source may change, in ms. Default 2000. */
   readonly quietMs?: number | undefined;
-}
-
-/** A column of the target that takes its values from a sequence or a counter. */
-export interface SequencePosition {
-  /** The table, by the name that the host gave to it. */
-  readonly table: string;
-  /** The column's name in the target. */
-  readonly column: string;
-  /** New rows get numbers after this one. */
-  readonly last: string;
+  /** Whether the call rejects with ERR_CUT_OVER instead of returning `warnings`. Default false. */
+  readonly strict?: boolean | undefined;
 }
 
 /** The result of `TableSync.cutOver`. */
@@ -31,11 +32,17 @@ export interface CutOverReport {
   /** How many rows were compared. All are equal. */
   readonly rows: number;
   readonly sequences: readonly SequencePosition[];
+  /**
+   * What the application would miss in the target: large objects, sequences, the numbering of
+   * columns, and the parents of rows. `cutOver` always sets it.
+   */
+  readonly warnings?: readonly string[];
 }
 
 export const CUT_OVER_RULES: Rules = {
   ...SYNC_WAIT,
   quietMs: wholeNumber(0, MAX_TIMER_MS),
+  strict: BOOLEAN,
   onProgress: FUNCTION,
 };
 
@@ -44,8 +51,24 @@ const LOOK_MS = 100;
 
 export async function cutOver(
   access: StreamAccess,
-  { onProgress, quietMs = 2000 }: CutOverOptions,
+  options: CutOverOptions,
 ): Promise<CutOverReport> {
+  const report = await confirm(access, options).catch((error: unknown) => {
+    if (sourceErrorKind(error) !== 'read-only') throw error;
+    throw refusal(reasonOf(error), false, error);
+  });
+  const { warnings } = report;
+  if (options.strict === true && warnings.length > 0) {
+    throw refusal(`the target is not complete: ${warnings.join('. Also, ')}`, false, report);
+  }
+  for (const warning of warnings) access.warn(`sync.cutOver: ${warning}`);
+  return report;
+}
+
+async function confirm(
+  access: StreamAccess,
+  { onProgress, quietMs = 2000 }: CutOverOptions,
+): Promise<Required<CutOverReport>> {
   const { clock, signal } = access;
   await refuseOmitted(access);
   await access.caughtUp();
@@ -85,12 +108,12 @@ export async function cutOver(
     // No change record shows that these tables were written since their comparison.
     const tables = access.blindTables();
     if (tables.length > 0) refuseDifferences(await new TableVerification(access, { tables }).run());
-    const sequences = await advanceSequences(access, shapes);
+    const carried = await carryOver(access, shapes);
     // In this order, a transaction is seen whether it commits before, between or after the two.
     await refuseOpenWrites(access, shapes);
     await access.caughtUp();
     refuseWritten();
-    return { rows: report.rows, sequences };
+    return { rows: report.rows, ...carried };
   });
 }
 
@@ -147,24 +170,4 @@ async function refuseOpenWrites(
       throw stillWritten(`a transaction that writes to ${shape.name} is open`);
     }
   }
-}
-
-async function advanceSequences(
-  { mappings, probes, signal }: StreamAccess,
-  shapes: readonly TableShape[],
-): Promise<readonly SequencePosition[]> {
-  const positions: SequencePosition[] = [];
-  for (const shape of shapes) {
-    const [from, to] = bothSides(shape, mappings);
-    const inSource = await probes.source?.readSequences(from, signal);
-    const used = new Map<string, bigint>();
-    for (const [at, column] of to.columns.entries()) {
-      const last = inSource?.get(from.columns[at] ?? '');
-      if (last !== undefined) used.set(column, last);
-    }
-    for (const [column, last] of (await probes.target?.advanceSequences(to, used, signal)) ?? []) {
-      positions.push({ table: shape.name, column, last: String(last) });
-    }
-  }
-  return positions;
 }

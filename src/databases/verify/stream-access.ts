@@ -32,6 +32,7 @@ export interface StreamAccess {
    */
   run<T>(work: (session: StreamSession, signal: AbortSignal) => Promise<T>): Promise<T>;
   caughtUp(): Promise<void>;
+  warn(message: string): void;
   /** The tables in which the source misses some or all changes. */
   blindTables(): readonly string[];
   rejected(): Promise<readonly RejectedRow[]>;

@@ -18,6 +18,9 @@ import { createFolder, hasSqlite, sqliteDrivers } from './sqlite.ts';
 export type Kind = 'postgres' | 'mysql' | 'sqlite';
 
 export interface Place {
+  readonly kind: Kind;
+  /** The name of the database, or the path of its file. */
+  readonly name: string;
   /** As the administrator. */
   readonly database: SqlDatabase | SqliteDatabase;
   run(statements: string): Promise<void>;
@@ -60,6 +63,8 @@ async function openPostgres(database: string): Promise<Place> {
   const roles = new Map<string, pg.Pool>();
   const types = { getTypeParser: () => String };
   return {
+    kind: 'postgres',
+    name: database,
     database: fromPg(pool),
     run: async (text) => void (await pool.query(text)),
     rows: async (text) => lines((await pool.query({ text, rowMode: 'array', types })).rows),
@@ -87,6 +92,8 @@ async function openMysql(name: string): Promise<Place> {
   const pool = mysql.createPool({ ...options, multipleStatements: true, connectionLimit: 1 });
   const roles = new Map<string, mysql.Pool>();
   return {
+    kind: 'mysql',
+    name: database,
     database: fromMysql2(pool),
     run: async (text) => void (await pool.query(text)),
     rows: async (sql) => lines((await pool.query({ sql, rowsAsArray: true }))[0] as unknown[][]),
@@ -111,6 +118,8 @@ async function openSqlite(): Promise<Place> {
   if (driver === undefined) throw new Error('this machine has no driver for SQLite');
   const file = driver.open(folder.path('place.db'));
   return {
+    kind: 'sqlite',
+    name: folder.path('place.db'),
     database: fromSqlite(file),
     run: async (text) => void file.exec(text),
     rows: async (text) =>
@@ -132,13 +141,15 @@ export interface Streams {
   readonly warnings: readonly string[];
   /** Resolves once the tables are copied. A stream reads only when it is asked to catch up. */
   start(
-    from: Place,
+    from: Pick<Place, 'database'>,
     to: Pick<Place, 'database'>,
     tables: SyncTablesOptions['tables'],
     options?: Partial<SyncTablesOptions>,
   ): Promise<TableSync>;
   /** Uninstalls all streams. */
   end(): Promise<void>;
+  /** Only closes them, for a test that drops its databases. */
+  close(): Promise<void>;
 }
 
 export function createStreams(): Streams {
@@ -161,9 +172,13 @@ export function createStreams(): Streams {
       await sync.caughtUp({ timeoutMs: 50_000 });
       return sync;
     },
-    end: async () => {
+    close: async () => {
+      await Promise.all(syncs.splice(0).map((sync) => sync.close()));
       warnings.length = 0;
+    },
+    end: async () => {
       for (const sync of syncs.splice(0).reverse()) await sync.uninstall();
+      warnings.length = 0;
     },
   };
 }
@@ -171,4 +186,19 @@ export function createStreams(): Streams {
 /** The values of the first key column of the rejected rows, sorted. */
 export async function rejectedKeys(sync: TableSync): Promise<readonly string[]> {
   return (await sync.rejected()).map(({ key }) => String(Object.values(key)[0])).sort();
+}
+
+const INSTALLED: Readonly<Record<Kind, string>> = {
+  postgres: `select tgname from pg_trigger where tgname ~ 'coxswain'
+    union all select relname from pg_class where relnamespace = to_regnamespace('coxswain')
+    union all select proname from pg_proc where pronamespace = to_regnamespace('coxswain')`,
+  mysql: `select trigger_name from information_schema.triggers where trigger_schema = database()
+    union all select table_name from information_schema.tables
+    where table_schema = database() and table_name like 'coxswain%'`,
+  sqlite: "select name from sqlite_schema where name like 'coxswain%'",
+};
+
+/** The number of the library's triggers, tables and functions in the catalog. */
+export async function countInstalled(place: Place): Promise<number> {
+  return (await place.rows(INSTALLED[place.kind])).length;
 }

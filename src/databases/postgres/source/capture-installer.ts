@@ -1,14 +1,16 @@
 // Creates the triggers and the tables for change records, finds out whether they are intact, and
 // removes them.
+
 import type { Clock, Logger } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
 import { pause } from '../../../host/index.ts';
 import { reasonOf } from '../../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../../lib/retry-delay.ts';
 import { sqlStateOf } from '../../shared/database-error.ts';
+import { readerOf, type SourceReaderInfo } from '../../shared/reader-registry.ts';
 import type { SqlConnection, SqlDatabase } from '../../shared/sql-database.ts';
-import { list, SCHEMA } from '../../shared/sql-text.ts';
-import { inTransaction } from '../../shared/transaction.ts';
+import { BEGIN_IN_SOURCE, list, SCHEMA } from '../../shared/sql-text.ts';
+import { inTransaction, withConnection } from '../../shared/transaction.ts';
 import type { PostgresSourceTable } from './source-table.ts';
 import {
   CREATE_SCHEMA,
@@ -77,6 +79,12 @@ const FUNCTIONS = `
   select '${SCHEMA}.' || proname, pg_has_role(proowner, 'usage') or ${OWNS_SCHEMA},
     exists (select from pg_trigger where tgfoid = p.oid and tgrelid = $1::oid and tgparentid = 0)
   from pg_proc p where pronamespace = ${OUR_SCHEMA} and proname ~ '^capture_[0-9a-f]{16}$'`;
+
+/** Unlike `to_regclass`, it needs no right on the schema. */
+const HAS_READERS = `
+  select from pg_class where relnamespace = ${OUR_SCHEMA} and relname = 'reader'`;
+export const READERS: string = `
+  select id, stream, extract(epoch from now() - seen_at) * 1000 from ${SCHEMA}.reader`;
 
 export interface Capture {
   /** Undefined if the changes of the table are not captured. */
@@ -161,7 +169,7 @@ export class CaptureInstaller {
   /** Creates what is missing and upgrades what is old, if it may. Warns of what remains to do. */
   async install(tables: readonly PostgresSourceTable[], signal: AbortSignal): Promise<void> {
     const { database, install, notify } = this.#options;
-    const found = await inTransaction(database, 'begin', signal, async (connection) => {
+    const found = await inTransaction(database, BEGIN_IN_SOURCE, signal, async (connection) => {
       if (install) await this.#createTables(connection);
       const wake = notify ? await readWakeTrigger(connection) : 'safe';
       return { captures: await readCaptures(connection, tables), wake };
@@ -262,7 +270,7 @@ export class CaptureInstaller {
     for (let tries = 1; ; tries++) {
       try {
         const waitMs = tries <= SHORT_TRIES ? SHORT_WAIT_MS : LONG_WAIT_MS;
-        const begin = `begin;set local lock_timeout = ${waitMs};${LOCK}`;
+        const begin = `${BEGIN_IN_SOURCE};set local lock_timeout = ${waitMs};${LOCK}`;
         await inTransaction(database, begin, signal, work);
         return;
       } catch (error) {
@@ -288,22 +296,31 @@ export class CaptureInstaller {
     }
   }
 
-  /** Removes a reader and its triggers, and everything else after the last reader. */
+  listReaders(signal: AbortSignal): Promise<readonly SourceReaderInfo[]> {
+    return withConnection(this.#options.database, signal, async (connection) => {
+      if ((await connection.query(HAS_READERS)).count === 0) return [];
+      return (await connection.query(`${READERS} order by stream, id`)).rows.map(readerOf);
+    });
+  }
+
+  /** Removes readers and their triggers, and everything else after the last reader. */
   async uninstall(
     tables: readonly string[],
-    reader: string | undefined,
+    readers: readonly string[],
     signal: AbortSignal,
   ): Promise<void> {
     let denied: string | undefined;
     await this.runLocked(signal, async (connection) => {
-      const [exists] = (await connection.query(`select to_regclass('${SCHEMA}.reader')`)).rows;
-      if (exists?.[0] === null) return;
+      const hasReaders = (await connection.query(HAS_READERS)).count > 0;
+      const select = async (text: string, ...values: (readonly string[])[]) =>
+        hasReaders ? (await connection.query(text, values)).rows.map(String) : [];
       const remove = `with gone as (
-        delete from ${SCHEMA}.reader where id = $1::uuid returning tables)
+        delete from ${SCHEMA}.reader where id = any ($1::uuid[]) returning tables)
         select unnest(tables) from gone`;
-      const own = (await connection.query(remove, [reader ?? null])).rows.map(String);
-      const isLast = (await connection.query(`select from ${SCHEMA}.reader`)).rows.length === 0;
+      const own = await select(remove, readers);
+      const isLast = (await select(`select id from ${SCHEMA}.reader`)).length === 0;
       const statements = await dropUnused(connection, isLast ? undefined : [...tables, ...own]);
+      if (!hasReaders && statements.length === 0) return;
       const all = list(['change', 'reader', 'source'], (name) => `${SCHEMA}.${name}`);
       const rest = isLast ? [`drop table if exists ${all}`] : [];
       // Another stream that needs the notifications creates them again within seconds.
@@ -316,18 +333,19 @@ export class CaptureInstaller {
       });
     });
     if (denied === undefined) return;
-    const fact = 'the stream has ended, but its triggers belong to another role, which must run';
+    const fact = 'the triggers belong to another role; call this again after that role has run';
     throw new CoxswainError('ERR_SCHEMA', `${this.#options.database.label}: ${fact}: ${denied}`);
   }
 }
 
-/** The statements that drop the triggers of these tables, or of all, unless a reader needs them. */
+/** The statements that drop the triggers of these tables that no reader needs, or all triggers. */
 async function dropUnused(
   connection: SqlConnection,
   tables: readonly string[] | undefined,
 ): Promise<readonly string[]> {
-  const followed = await connection.query(`select distinct unnest(tables) from ${SCHEMA}.reader`);
-  const kept = new Set(followed.rows.map(([table]) => captureFunction(String(table))));
+  const text = `select distinct unnest(tables) from ${SCHEMA}.reader`;
+  const followed = tables === undefined ? [] : (await connection.query(text)).rows;
+  const kept = new Set(followed.map(([table]) => captureFunction(String(table))));
   const wanted = tables && new Set(tables.map(captureFunction));
   return (await connection.query(FUNCTIONS, [null])).rows
     .map(([name]) => String(name))

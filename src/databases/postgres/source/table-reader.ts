@@ -1,5 +1,6 @@
 // The base class of both PostgreSQL sources. It describes the tables, detects that they have been
 // altered, and reads their current rows.
+
 import type {
   Change,
   Clock,
@@ -14,6 +15,7 @@ import { CoxswainError } from '../../../errors.ts';
 import { findInAnySpelling, type KeyTuple } from '../../shared/key-spellings.ts';
 import type { CopiedPage } from '../../shared/packed-rows.ts';
 import { keysIn } from '../../shared/row-name.ts';
+import { migratedSource } from '../../shared/source-errors.ts';
 import type { SqlConnection, SqlDatabase } from '../../shared/sql-database.ts';
 import { BEGIN_READING, quoteName } from '../../shared/sql-text.ts';
 import { type DescribedTables, describeEach } from '../../shared/suspended-tables.ts';
@@ -202,7 +204,7 @@ export abstract class TableReader {
   ): Promise<TableTraits> {
     const { altered, changed, traits } = await this.compareTables(connection, tables, known);
     const name = altered ?? changed[0];
-    if (name !== undefined) throw this.stale(`table ${name} has been altered`);
+    if (name !== undefined) throw migratedSource(this.database, `table ${name} has been altered`);
     const followed = new Set(tables.map(({ mapping }) => mapping));
     const suspended = this.#mappings.filter((mapping) => !followed.has(mapping));
     const [back] = (await this.readTables(connection, { isPartial: true }, suspended)).tables;

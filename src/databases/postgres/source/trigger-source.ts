@@ -4,6 +4,7 @@
 // With `synchronous_commit = off`, a transaction is visible before it is on disk. A crash undoes
 // it, and the server reuses its id. So no row and no snapshot is passed on before the write-ahead
 // log is flushed.
+
 import type {
   Change,
   ChangedRows,
@@ -16,8 +17,15 @@ import { CoxswainError } from '../../../errors.ts';
 import { IdleReaders } from '../../shared/idle-readers.ts';
 import { type PackedBatch, unpackChanges } from '../../shared/packed-rows.ts';
 import { changesLost, openCursor, storedCursor } from '../../shared/source-cursor.ts';
+import { readOnlySource, schemaOnlySource } from '../../shared/source-errors.ts';
 import type { SqlConnection } from '../../shared/sql-database.ts';
-import { BEGIN_READING, BEGIN_WRITING, quoteText, SCHEMA } from '../../shared/sql-text.ts';
+import {
+  BEGIN_IN_SOURCE,
+  BEGIN_READING,
+  BEGIN_WRITING_IN_SOURCE,
+  quoteText,
+  SCHEMA,
+} from '../../shared/sql-text.ts';
 import type { TableMapping } from '../../shared/table-options.ts';
 import type { TableTraits } from '../../shared/table-traits.ts';
 import { inTransaction, withConnection } from '../../shared/transaction.ts';
@@ -27,6 +35,7 @@ import {
   type CaptureInstallerOptions,
   hasWakeTrigger,
   isLockTimeout,
+  READERS,
   readCaptures,
 } from './capture-installer.ts';
 import { ChangeListener } from './change-listener.ts';
@@ -37,6 +46,12 @@ import {
   type RecordsQuery,
   readTruncated,
 } from './change-records.ts';
+import {
+  addMissingRow,
+  forgetOtherServer,
+  hasNewTriggers,
+  isSchemaOnly,
+} from './restored-source.ts';
 import type { PostgresSourceTable } from './source-table.ts';
 import { TableReader } from './table-reader.ts';
 import { readCursor, type TriggerCursor, writeCursor } from './trigger-cursor.ts';
@@ -57,7 +72,6 @@ export interface TriggerSourceOptions extends CaptureInstallerOptions {
 }
 
 const TIMELINE = 'left(pg_walfile_name(pg_current_wal_lsn()), 8)';
-
 /** The commit of a transaction that writes then waits until all before it is on disk as well. */
 const FLUSH = `select set_config('synchronous_commit', 'local', true)
   where current_setting('synchronous_commit') = 'off'`;
@@ -78,6 +92,7 @@ const SIZE = `
   select pg_total_relation_size(c.oid) from pg_class c join pg_namespace n on n.oid = c.relnamespace
   where n.nspname = '${SCHEMA}' and c.relname = 'change'`;
 
+const REMOVE_READER = `delete from ${SCHEMA}.reader where id = $1::uuid`;
 const PRUNED_AT_ONCE = 10_000;
 const MAX_PRUNE_ROUNDS = 100;
 
@@ -92,10 +107,6 @@ const PRUNE = [
     select c.ctid from ${SCHEMA}.change c, ${SCHEMA}.source s
     where c.xid < s.pruned order by c.xid, c.id limit ${PRUNED_AT_ONCE}))`,
 ];
-
-const OTHER_READERS = `
-  select id, stream, extract(epoch from now() - seen_at) * 1000 from ${SCHEMA}.reader
-  where id <> $1::uuid`;
 
 export class PostgresTriggerSource extends TableReader implements ChangeSource {
   readonly #options: TriggerSourceOptions;
@@ -116,6 +127,8 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
   /** When the server was started. Afterwards it may be another one, or a restored one. */
   #server: string | undefined;
   #idleFlushAt = 0;
+  /** Whether the last `open` has found signs that this database was restored. */
+  protected mayBeRestored = false;
 
   constructor(options: TriggerSourceOptions) {
     const { clock, database, logger } = options;
@@ -140,7 +153,10 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
     await this.#measure(signal);
     if (!this.isStandby) return description;
     // The snapshots of a standby do not show which transactions are running.
-    throw this.stale('this server is a standby; connect to the primary');
+    throw readOnlySource(
+      `${this.database.label}: this server is a standby`,
+      'connect to the primary',
+    );
   }
 
   /** Without `isPartial`, `open` refuses such a table, so that `ddl` works before. */
@@ -170,8 +186,9 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
 
   protected async makeDurable(signal: AbortSignal): Promise<void> {
     if (this.#cursor === undefined) return;
-    const text = `begin; set local synchronous_commit = local; update ${SCHEMA}.reader
-      set released = released where id = ${quoteText(this.#cursor.reader)}; commit`;
+    const text = `${BEGIN_IN_SOURCE}; set local synchronous_commit = local;
+      update ${SCHEMA}.reader set released = released
+      where id = ${quoteText(this.#cursor.reader)}; commit`;
     await withConnection(this.database, signal, (each) => each.query(text));
   }
 
@@ -182,28 +199,34 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
   ): Promise<OpenedSource> {
     const { database, tables } = this;
     this.#records.reset();
+    this.mayBeRestored = false;
     const known = storedCursor(database, cursor, readCursor);
     await this.#installer.install(tables, signal);
     this.#followed = tables;
-    const opened = await inTransaction(database, BEGIN_WRITING, signal, async (connection) => {
-      if (this.#options.notify && !(await hasWakeTrigger(connection))) {
-        const message = `${database.label}: changes are captured without a notification`;
-        throw new CoxswainError('ERR_SCHEMA', `${message}; run the statements of ddl().source`);
-      }
-      const { altered, changed, traits } = await this.compareTables(
-        connection,
-        tables,
-        known?.traits,
-      );
-      if (altered !== undefined) throw this.stale(`table ${altered} has been altered`);
-      const captures = await this.#readCaptures(connection);
-      const fixed = { ...(await this.#lockSource(connection)), captures };
-      const next =
-        known === undefined
-          ? await this.#begin(connection, stream, fixed)
-          : await this.#resume(connection, known, fixed);
-      return typeof next === 'string' ? next : { ...next, changed, traits };
-    });
+    const opened = await inTransaction(
+      database,
+      BEGIN_WRITING_IN_SOURCE,
+      signal,
+      async (connection) => {
+        if (this.#options.notify && !(await hasWakeTrigger(connection))) {
+          const message = `${database.label}: changes are captured without a notification`;
+          throw new CoxswainError('ERR_SCHEMA', `${message}; run the statements of ddl().source`);
+        }
+        const { altered, changed, traits } = await this.compareTables(
+          connection,
+          tables,
+          known?.traits,
+        );
+        if (altered !== undefined) throw this.stale(`table ${altered} has been altered`);
+        const captures = await this.#readCaptures(connection);
+        const fixed = { ...(await this.#lockSource(connection)), captures };
+        const next =
+          known === undefined
+            ? await this.#begin(connection, stream, fixed)
+            : await this.#resume(connection, known, fixed);
+        return typeof next === 'string' ? next : { ...next, changed, traits };
+      },
+    );
     // Not within the transaction, which removes the reader of a lost cursor.
     if (typeof opened === 'string') throw changesLost(database, opened);
     const { captures } = opened.cursor;
@@ -230,7 +253,9 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
     const text = `select system_identifier || '/' || id, ${this.hasWal ? TIMELINE : "''"},
         extract(epoch from pg_postmaster_start_time())
       from ${SCHEMA}.source s, pg_control_system() for update of s`;
-    const [history, timeline, server] = (await connection.query(text)).rows[0] ?? [];
+    const read = async () => (await connection.query(text)).rows[0];
+    const [history, timeline, server] =
+      (await read()) ?? (await addMissingRow(connection).then(read)) ?? [];
     this.#server = server ?? undefined;
     return { history: String(history), timeline: String(timeline) };
   }
@@ -246,6 +271,9 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
   }
 
   async #begin(connection: SqlConnection, stream: string, fixed: FixedParts): Promise<Registered> {
+    await forgetOtherServer(connection);
+    // The target no longer has the cursor of this process's earlier reader, and nobody else does.
+    await connection.query(REMOVE_READER, [this.#cursor?.reader ?? null]);
     const text = `insert into ${SCHEMA}.reader (stream, tables) values ($1, $2)
       returning id, snapshot`;
     const [reader, snapshot] =
@@ -261,19 +289,21 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
     fixed: FixedParts,
   ): Promise<Registered | string> {
     const { reader, released, snapshot } = known;
+    if (isSchemaOnly(fixed.history, known.history)) throw schemaOnlySource(this.database);
     const [row = []] = (await connection.query(CHECK, [snapshot, reader])).rows;
     const [stored, isPruned, isAhead, isReleased] = row;
     // Changes that were read after the last release may not have reached the standby.
     const isUncertain = known.timeline !== fixed.timeline && isReleased !== 't';
-    const reason = [
+    const restore = [
       [known.history !== fixed.history, 'this is another database'],
       [stored === null, 'this reader was removed'],
       [Number(stored) < released || isAhead === 't', 'the database was restored to an older state'],
       [isUncertain, 'another server has taken over, and may lack the last changes'],
-      [isPruned === 't', 'older changes have been removed'],
     ].find(([isLost]) => isLost === true)?.[1];
+    this.mayBeRestored = restore !== undefined || hasNewTriggers(known.captures, fixed.captures);
+    const reason = restore ?? (isPruned === 't' ? 'older changes have been removed' : undefined);
     if (reason !== undefined) {
-      await connection.query(`delete from ${SCHEMA}.reader where id = $1::uuid`, [reader]);
+      await connection.query(REMOVE_READER, [reader]);
       return String(reason);
     }
     const listed = `select unnest(tables) from ${SCHEMA}.reader where id = $1::uuid`;
@@ -404,26 +434,33 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
     const { database } = this;
     const text = `update ${SCHEMA}.reader set snapshot = $2::pg_snapshot, seen_at = now(),
       released = released + 1 where id = $1::uuid returning released`;
-    const released = await inTransaction(database, BEGIN_WRITING, signal, async (connection) => {
-      await this.#checkLayout(connection);
-      await connection.query(FLUSH);
-      const { rows } = await connection.query(text, [reader, snapshot]);
-      if (rows.length === 0) throw this.stale('this reader was removed');
-      if (Number(rows[0]?.[0]) <= stored.released) {
-        throw this.stale('the database was restored to an older state');
-      }
-      if (this.#listener !== undefined) {
-        if (!(await hasWakeTrigger(connection))) throw this.stale('a trigger was dropped');
-        await this.#listener.probe(connection);
-      }
-      const others = (await connection.query(OTHER_READERS, [reader])).rows;
-      this.#idleReaders.report(others);
-      return Number(rows[0]?.[0]);
-    });
+    const released = await inTransaction(
+      database,
+      BEGIN_WRITING_IN_SOURCE,
+      signal,
+      async (connection) => {
+        await this.#checkLayout(connection);
+        await connection.query(FLUSH);
+        const { rows } = await connection.query(text, [reader, snapshot]);
+        if (rows.length === 0) throw this.stale('this reader was removed');
+        if (Number(rows[0]?.[0]) <= stored.released) {
+          throw this.stale('the database was restored to an older state');
+        }
+        if (this.#listener !== undefined) {
+          if (!(await hasWakeTrigger(connection))) throw this.stale('a trigger was dropped');
+          await this.#listener.probe(connection);
+        }
+        const others = (await connection.query(`${READERS} where id <> $1::uuid`, [reader])).rows;
+        this.#idleReaders.report(others);
+        return Number(rows[0]?.[0]);
+      },
+    );
     this.#cursor = { ...openCursor(this.#cursor), released };
     for (let rounds = 0; rounds < MAX_PRUNE_ROUNDS; rounds++) {
       const prune = PRUNE.join(';');
-      const { count } = await inTransaction(database, 'begin', signal, (each) => each.query(prune));
+      const { count } = await inTransaction(database, BEGIN_IN_SOURCE, signal, (each) =>
+        each.query(prune),
+      );
       if (count < PRUNED_AT_ONCE) break;
     }
     await this.#measure(signal);
@@ -446,9 +483,9 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
 
   async forget(cursor: string | undefined, signal: AbortSignal): Promise<void> {
     await this.describe(signal, { isPartial: true });
-    const reader = cursor === undefined ? undefined : readCursor(cursor)?.reader;
+    const reader = (cursor === undefined ? this.#cursor : readCursor(cursor))?.reader;
     const names = this.tables.map(({ catalog }) => catalog.sql);
-    await this.#installer.uninstall(names, reader, signal);
+    await this.#installer.uninstall(names, reader === undefined ? [] : [reader], signal);
   }
 }
 

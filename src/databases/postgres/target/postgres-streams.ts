@@ -73,7 +73,15 @@ const ADD_REJECTED = `
     on conflict (stream, tab, key) do update set code = excluded.code, message = excluded.message
     returning key)
   select count(*) from added a where not exists (
-    select from ${SCHEMA}.rejected r where r.stream = $1 and r.tab = $2 and r.key = a.key)`;
+    select from ${SCHEMA}.rejected r where r.stream = $1 and r.tab = $2 and r.key = a.key
+    offset 0)`;
+
+/** With a join, a planner that expects few rejected rows compares each of them with each key. */
+const REMOVE_REJECTED = `
+  delete from ${SCHEMA}.rejected where ctid = any (array(
+    select r.ctid from unnest($3::text[]) x(key), lateral (
+      select ctid from ${SCHEMA}.rejected where stream = $1 and tab = $2 and key = x.key
+      offset 0) r))`;
 
 export class PostgresStreams implements StreamStore {
   readonly #connection: SqlConnection;
@@ -177,8 +185,7 @@ export class PostgresStreams implements StreamStore {
     // Earlier builds have stored each key as it is.
     const plain = (await this.#isUnicode()) ? keys : keys.map(toAscii);
     const all = plain.concat(plain.filter(isLong(stream, table)).map(hashKey));
-    const join = `${text} and key in (select unnest($3::text[]))`;
-    return (await this.#query(join, stream, table, all)).count;
+    return (await this.#query(REMOVE_REJECTED, stream, table, all)).count;
   }
 
   /** A key that is stored as a hash is the first line of the message. */

@@ -84,6 +84,13 @@ export class PostgresTarget implements TargetCatalog<PostgresColumn> {
     return rows.map(([layout]) => String(layout));
   }
 
+  async readMarks(tables: readonly TargetTable[]): Promise<readonly (readonly string[])[]> {
+    const text =
+      'select to_regclass(name)::oid from unnest($1::text[]) with ordinality u(name, n) order by n';
+    const { rows } = await this.#connection.query(text, [tables.map(({ sql }) => sql)]);
+    return rows.map(([oid]) => (oid ? [oid] : []));
+  }
+
   async findObstacle({ columns, sql }: TargetTable<PostgresColumn>): Promise<string | undefined> {
     const { rows } = await this.#connection.query(RIGHTS, [this.#oids.get(sql) ?? null]);
     const [canUse, schema, canDelete, hasPolicies, role, rule] = rows[0] ?? [];

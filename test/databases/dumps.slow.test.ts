@@ -1,0 +1,221 @@
+// Databases that were made from dumps, and tables that were replaced in the target.
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { fromPg, sourceReaders, syncTwoWay } from 'coxswain/databases';
+import pg from 'pg';
+import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
+import { startNewPostgres } from '../../examples/15-databases/local/postgres-process.ts';
+import { findPrograms } from '../../examples/15-databases/local/postgres-programs.ts';
+import { systemClock } from '../../src/host/index.ts';
+import { hasty } from '../support/databases/hasty-clock.ts';
+import { server } from '../support/databases/pair.ts';
+import {
+  countInstalled,
+  createStreams,
+  has,
+  KINDS,
+  type Kind,
+  openPlace,
+  type Place,
+} from '../support/databases/places.ts';
+
+const programs = findPrograms();
+if (programs === undefined) console.warn('Tests of dumps are skipped: there is no pg_dump');
+
+const streams = createStreams();
+const places: Place[] = [];
+afterEach(async () => {
+  await streams.close();
+  await Promise.all(places.splice(0).map((place) => place.close()));
+});
+
+async function open(kind: Kind, statements = 'select 1'): Promise<Place> {
+  const place = await openPlace(kind, `dumps_${places.length}`);
+  places.push(place);
+  await place.run(statements);
+  return place;
+}
+
+function runPostgres(
+  program: string,
+  name: string,
+  flags: string[],
+  input = '',
+  port = server.port,
+) {
+  const address = ['-h', server.host, '-p', String(port), '-U', server.user, '-d', name];
+  return String(
+    execFileSync(join(programs, program), [...address, ...flags], { input, stdio: 'pipe' }),
+  );
+}
+const dump = ({ name }: Place, ...flags: string[]) => runPostgres('pg_dump', name, flags);
+const load = (name: string, text: string, port?: number) =>
+  runPostgres('psql', name, ['-qX1', '-v', 'ON_ERROR_STOP=1'], text, port);
+
+async function copySchema(from: Place): Promise<Place> {
+  const copy = await open(from.kind);
+  if (from.kind === 'postgres') load(copy.name, dump(from, '--schema-only'));
+  else if (from.kind === 'sqlite') {
+    const schema = "select sql from sqlite_schema where name not like 'sqlite%'";
+    await copy.run((await from.rows(schema)).join(';'));
+  } else {
+    const triggers =
+      'select trigger_name from information_schema.triggers where trigger_schema = database()';
+    for (const table of await from.rows('show tables'))
+      await copy.run(`create table ${table} like ${from.name}.${table}`);
+    for (const name of await from.rows(triggers)) {
+      await copy.run(String(await from.rows(`show create trigger ${name}`)).split('|')[2]);
+    }
+  }
+  return copy;
+}
+
+const TABLE = 'create table t (id int primary key)';
+const FILLED = `${TABLE}; insert into t values (1), (2)`;
+const named = { name: 'shop', createTables: true, clock: hasty };
+
+describe.each(KINDS.filter((kind) => has('postgres', kind) && programs))('in %s', (kind) => {
+  test('a dump of the schema feeds a new stream, and never empties an old target', async () => {
+    const [from, to] = [await open(kind, FILLED), await open('postgres')];
+    await (await streams.start(from, to, ['t'], named)).close();
+    const copy = await copySchema(from);
+    await copy.run('insert into t values (7)');
+    const refusal = {
+      code: 'ERR_COMPACTED',
+      message: expect.stringContaining('dump of the schema'),
+    };
+    await expect(streams.start(copy, to, ['t'], named)).rejects.toMatchObject(refusal);
+    const other = await open('postgres');
+    const sync = await streams.start(copy, other, ['t'], named);
+    await copy.run('insert into t values (8)');
+    await sync.caughtUp();
+    await expect(streams.start(copy, to, ['t'], named)).rejects.toMatchObject(refusal);
+    expect([await to.rows('select id from t'), await other.rows('select id from t')]).toEqual([
+      ['1', '2'],
+      ['7', '8'],
+    ]);
+  });
+
+  test('sourceReaders cleans a dump of the schema, and leaves the original alone', async () => {
+    const from = await open(kind, FILLED);
+    await streams.start(from, await open('postgres'), ['t'], named);
+    const [copy, before] = [await copySchema(from), await countInstalled(from)];
+    expect(await countInstalled(copy)).toBe(before);
+    await sourceReaders(copy.database, { remove: 'all' });
+    expect([await countInstalled(copy), await countInstalled(from)]).toEqual([0, before]);
+  });
+
+  test.each(['runs', 'is closed'])(
+    'a target table that is replaced while the stream %s is copied again',
+    async (state) => {
+      const [from, to] = [await open('postgres', FILLED), await open(kind, TABLE)];
+      let sync = await streams.start(from, to, ['t'], { clock: hasty });
+      if (state !== 'runs') await sync.close();
+      await to.run(`drop table t; ${TABLE}; insert into t values (9)`);
+      await from.run('insert into t values (3)');
+      if (state !== 'runs') sync = await streams.start(from, to, ['t']);
+      await sync.caughtUp();
+      expect(await to.rows('select id from t')).toEqual(['1', '2', '3']);
+      await sync.uninstall();
+      expect(await countInstalled(to)).toBe(0);
+    },
+  );
+
+  test('a stream whose target was wiped leaves no second reader', async () => {
+    const [from, to] = [await open(kind, FILLED), await open('postgres')];
+    const sync = await streams.start(from, to, ['t'], named);
+    await to.run('drop schema coxswain cascade; drop table t');
+    await sync.caughtUp();
+    expect(await to.rows('select id from t')).toEqual(['1', '2']);
+    expect(await sourceReaders(from.database)).toHaveLength(1);
+  });
+});
+
+describe.skipIf(!has('postgres') || programs === undefined)('PostgreSQL', () => {
+  test('copies a replaced target table within ten seconds, although nobody waits', async () => {
+    const [from, to] = [await open('postgres', FILLED), await open('postgres', TABLE)];
+    let now = 0;
+    await streams.start(from, to, ['t'], { clock: { ...systemClock, now: () => now }, pollMs: 5 });
+    await to.run(`drop table t; ${TABLE}`);
+    now = 9000;
+    await expect.poll(() => to.rows('select id from t'), { timeout: 30_000 }).toEqual(['1', '2']);
+  });
+
+  test('refills a target that was restored to the time of an earlier process', async () => {
+    const [from, to] = [await open('postgres', FILLED), await open('postgres')];
+    await (await streams.start(from, to, ['t'], named)).close();
+    const saved = dump(to, '--clean');
+    await from.run('insert into t values (3)');
+    const sync = await streams.start(from, to, ['t'], named);
+    load(to.name, saved);
+    await sync.caughtUp();
+    expect(await to.rows('select id from t')).toEqual(['1', '2', '3']);
+  });
+
+  test('replays no record of another server, whose transactions have larger ids', async () => {
+    const [from, to] = [await open('postgres', FILLED), await open('postgres')];
+    await (await streams.start(from, to, ['t'], named)).close();
+    const fresh = await startNewPostgres(programs);
+    const pool = new pg.Pool({ host: '127.0.0.1', port: fresh.port, user: 'postgres' });
+    onTestFinished(() => pool.end().then(fresh.stop));
+    await pool.query('select');
+    await from.run('truncate t; insert into t values (5)');
+    load('postgres', dump(from, '--no-owner'), fresh.port);
+    // As if the other server had been 300 transactions ahead.
+    const ahead = '(pg_current_xact_id()::text::bigint + 300)::text::xid8';
+    await pool.query(
+      `update coxswain.change set xid = ${ahead}; update coxswain.source set pruned = ${ahead}`,
+    );
+    const sync = await streams.start({ database: fromPg(pool) }, to, ['t'], {
+      ...named,
+      install: false,
+    });
+    await pool.query('delete from coxswain.change where key is not null');
+    await pool.query(
+      'do $$ begin for n in 1..400 loop perform pg_current_xact_id(); commit; end loop; end $$',
+    );
+    await sync.caughtUp();
+    expect([await to.rows('select id from t'), sync.status().errorCount]).toEqual([['5'], 0]);
+  });
+
+  test.each([
+    { first: 2, step: 2, lost: 2, next: 6 },
+    { first: -2, step: -2, lost: 2, next: -6 },
+    { first: 2, step: 2, lost: 0, next: 2 },
+  ])(
+    'continues a restored two-way sequence at $next after losing $lost rows, and warns',
+    async ({ first, lost, next, step }) => {
+      const schema = (start: number) => `create table t (
+      id int generated by default as identity (start ${start} increment ${step}) primary key)`;
+      const [one, other] = [
+        await open('postgres', schema(first / 2)),
+        await open('postgres', schema(first)),
+      ];
+      const warnings: string[] = [];
+      const logger = { debug() {}, info() {}, error() {}, warn: (_, text) => warnings.push(text) };
+      const exchange = async () => {
+        const databases = { primary: one.database, secondary: other.database };
+        await using sync = await syncTwoWay({
+          ...databases,
+          tables: ['t'],
+          conflicts: 'newerWins',
+          logger,
+        });
+        await sync.caughtUp();
+      };
+      const insert = 'insert into t default values;';
+      await exchange();
+      const saved = dump(other, '--clean');
+      await one.run(insert.repeat(9));
+      await other.run(insert.repeat(lost));
+      await exchange();
+      expect(warnings).toEqual([]);
+      load(other.name, saved);
+      await exchange();
+      expect(warnings.filter((text) => text.includes('may have reused ids'))).toEqual([
+        expect.stringContaining(other.name),
+      ]);
+      expect(await other.rows('insert into t default values returning id')).toEqual([`${next}`]);
+    },
+  );
+});
