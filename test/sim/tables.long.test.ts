@@ -108,6 +108,24 @@ describe.skipIf(!workshop.canRun(PLAN))('the judge of tables', () => {
     expect(await judge(blind, plan)).toBe('wrong verdict');
   });
 
+  it('notices a cutover after which an insert without an id fails', async () => {
+    const columns = [
+      { id: 0, name: 'id', type: 'serial', isNullable: false, isUnique: false },
+      { id: 1, name: 'entry', type: 'int', isNullable: true, isUnique: false },
+    ];
+    const plan = { ...PLAN, tables: [{ ...PLAN.tables[0], columns }], steps: [step('cut over')] };
+    const unnumbered = 'drop table items; create table items (id int primary key not null, entry)';
+    const loseNumbering: Change = (sync, { to }) => {
+      const file = to as databases.SqliteDatabase;
+      const cutOver = async () => file.transact('write', (each) => each.execute(unnumbered)) ?? {};
+      Object.assign(sync, { cutOver });
+    };
+    expect([await judge(() => undefined, plan), await judge(loseNumbering, plan)]).toEqual([
+      undefined,
+      'application fails',
+    ]);
+  });
+
   it('notices a copy that chases new rows', async () => {
     const chase: Change = (sync, { from }) => {
       const count = () =>

@@ -239,6 +239,7 @@ const SPECIAL: Readonly<Record<string, ColumnType>> = {
   }),
   'large text': type('text', 'text | longtext | text', ['"'.repeat(LARGE)], { isSpecial: true }),
   serial: type('number', 'integer | int | integer', [], COMPUTED),
+  'big serial': type('number', 'bigint | bigint unsigned | integer', [], COMPUTED),
   stamp: type('number', 'integer | int | integer', [], COMPUTED),
   generated: type('number', 'integer | int | integer', [], COMPUTED),
   'write time': type('time', 'timestamptz | datetime(6)', [], COMPUTED),

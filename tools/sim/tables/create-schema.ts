@@ -62,7 +62,7 @@ export class SchemaWriter {
     }
     if (column.type === 'checked' && this.#side === 'target')
       return `${start} check (${name} < 1000)`;
-    if (column.type === 'serial' && this.#kind !== 'sqlite') {
+    if (column.type.endsWith('serial') && this.#kind !== 'sqlite') {
       const isPostgres = this.#kind === 'postgres';
       return `${start} ${isPostgres ? 'generated always as identity' : 'not null auto_increment'}`;
     }

@@ -8,7 +8,7 @@ import type { Value } from './sql.ts';
 /** The public API of the build that is searched. */
 export type Library = Pick<
   typeof Databases,
-  'fromMysql2' | 'fromPg' | 'fromSqlite' | 'syncTables' | 'syncTwoWay'
+  'fromMysql2' | 'fromPg' | 'fromSqlite' | 'sourceReaders' | 'syncTables' | 'syncTwoWay'
 >;
 
 export interface Address {
@@ -42,6 +42,8 @@ export interface Database {
   readonly line: Line;
   /** Removes everything that the last run has left. */
   reset(): Promise<void>;
+  /** Takes a logical dump. The result puts the database back to it, once. */
+  dump(): Promise<() => Promise<void>>;
   /** Gives the plain role its rights on the tables that exist now. */
   grant(side: Side): Promise<void>;
   forLibrary(library: Library, access: Access): Databases.SqlDatabase | Databases.SqliteDatabase;

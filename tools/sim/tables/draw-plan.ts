@@ -6,7 +6,11 @@ import { dialectOf, KINDS, type Plan, type Setting, type Step, type Table } from
 
 const HARDSHIPS = ['silence source', 'silence target', 'write steadily'] as const;
 
-const WEIGHTS: Readonly<Record<Exclude<Step['action'], (typeof HARDSHIPS)[number]>, number>> = {
+const RESTORES = ['restore source', 'restore target'] as const;
+
+type AddedAction = (typeof HARDSHIPS | typeof RESTORES)[number];
+
+const WEIGHTS: Readonly<Record<Exclude<Step['action'], AddedAction>, number>> = {
   insert: 20,
   update: 16,
   'change key': 10,
@@ -39,7 +43,7 @@ const WEIGHTS: Readonly<Record<Exclude<Step['action'], (typeof HARDSHIPS)[number
   uninstall: 1,
 };
 
-export const ACTIONS: readonly string[] = [...Object.keys(WEIGHTS), ...HARDSHIPS];
+export const ACTIONS: readonly string[] = [...Object.keys(WEIGHTS), ...HARDSHIPS, ...RESTORES];
 
 /** Any 16 seeds in a row have all pairs of databases. One of 32 has two-way tables. */
 export function drawPlan(seed: number): Plan {
@@ -61,23 +65,59 @@ export function drawPlan(seed: number): Plan {
   const outline = { from, to, target, settings };
   const tables = drawTables(dice, outline);
   const pollMs = dice.pick([10, 100, 1000]);
-  return addHardships(dice, { ...outline, pollMs, tables, steps: drawSteps(dice, tables) });
+  const plan = { ...outline, pollMs, tables, steps: drawSteps(dice, tables) };
+  return addMove(dice, addHardships(dice, plan));
+}
+
+/** A table that only some steps name. With timestamps, it gets a column for them. */
+function addedTable(plan: Plan, name: string, types: Readonly<Record<string, string>>): Table {
+  const time = plan.settings.includes('timestamps') ? { updated_at: 'write time' } : {};
+  const columns = Object.entries({ ...types, ...time }).map(([column, type], id) => ({
+    id,
+    name: column,
+    type,
+    isNullable: id > 0,
+    isUnique: false,
+  }));
+  const id = 1 + Math.max(...plan.tables.map((table) => table.id));
+  return { id, name, columns, key: [0], references: [], traits: [] };
+}
+
+/** Puts a step somewhere between the first start and the last check. */
+function insertStep(dice: Dice, steps: Step[], step: Step): void {
+  const first = steps.findIndex(({ action }) => action === 'start' || action === 'check') + 1;
+  const last = steps.findLastIndex(({ action }) => action === 'check');
+  steps.splice(first + dice.below(last - first + 1), 0, step);
+}
+
+/** Adds restores, a table whose rows the database numbers, and a cutover after the last check. */
+function addMove(dice: Dice, plan: Plan): Plan {
+  const tickets = addedTable(plan, 'tickets', {
+    id: dice.pick(['serial', 'big serial']),
+    entry: 'int',
+  });
+  const step = (action: Step['action'], table = tickets.id): Step => ({
+    action,
+    table,
+    count: 1 + dice.below(12),
+    salt: dice.below(2 ** 30),
+  });
+  const steps = [step('insert'), ...plan.steps];
+  for (const action of RESTORES.filter(() => dice.chance(0.3))) {
+    insertStep(dice, steps, step(action, dice.pick(plan.tables).id));
+  }
+  steps.splice(steps.findLastIndex(({ action }) => action === 'check') + 1, 0, step('cut over'));
+  return { ...plan, tables: [...plan.tables, tickets], steps };
 }
 
 /** Adds silent connections, and a table for a writer that never stops. */
 function addHardships(dice: Dice, plan: Plan): Plan {
-  const id = 1 + Math.max(...plan.tables.map((table) => table.id));
-  const column = { id: 0, name: 'id', type: 'int', isNullable: false, isUnique: false };
-  const time = { ...column, id: 1, name: 'updated_at', type: 'write time', isNullable: true };
-  const columns = plan.settings.includes('timestamps') ? [column, time] : [column];
-  const journal = { id, name: 'journal', columns, key: [0], references: [], traits: [] };
+  const journal = addedTable(plan, 'journal', { id: 'int' });
   const actions = HARDSHIPS.filter(() => dice.chance(0.3));
   const steps = [...plan.steps];
   for (const action of actions) {
-    const first = steps.findIndex((step) => step.action === 'start' || step.action === 'check') + 1;
-    const last = steps.findLastIndex((step) => step.action === 'check');
-    const step = { action, table: id, count: dice.below(60), salt: dice.below(2 ** 30) };
-    steps.splice(first + dice.below(last - first + 1), 0, step);
+    const step = { action, table: journal.id, count: dice.below(60), salt: dice.below(2 ** 30) };
+    insertStep(dice, steps, step);
   }
   const tables = actions.includes('write steadily') ? [...plan.tables, journal] : plan.tables;
   return { ...plan, tables, steps };

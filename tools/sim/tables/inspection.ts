@@ -1,10 +1,10 @@
 // Judges `verify` and `cutOver`. It damages the target, finds out by itself which rows differ, and
-// expects `verify` to name exactly those.
+// expects `verify` to name exactly those. After `cutOver`, it tries the target.
 import { typeOf } from './column-types.ts';
 import { messageOf } from './database.ts';
 import { Dice } from './dice.ts';
 import type { Judge, Rows } from './judge.ts';
-import { type Column, columnsOf, freeColumns, type Step, type Table } from './plan.ts';
+import { type Column, columnsOf, dialectOf, freeColumns, type Step, type Table } from './plan.ts';
 import { assignments, matching, quote } from './sql.ts';
 import type { Stream } from './stream.ts';
 import { Broken, type World } from './world.ts';
@@ -85,9 +85,10 @@ export class Inspection {
   async cutOver(): Promise<void> {
     const [world, stream] = [this.#world, this.#stream];
     const rejected = await stream.rejected();
-    const refusal = await stream.call('cutOver', (sync) =>
-      sync.cutOver({ quietMs: 1 }).then(() => undefined, messageOf),
+    const outcome = await stream.call('cutOver', (sync) =>
+      sync.cutOver({ quietMs: 1 }).then(({ warnings = [] }) => warnings, messageOf),
     );
+    const refusal = typeof outcome === 'string' ? outcome : undefined;
     if ((refusal === undefined) !== (rejected.length === 0)) {
       const verdict = refusal ?? 'it succeeds';
       throw new Broken(
@@ -96,17 +97,61 @@ export class Inspection {
       );
     }
     await stream.stop();
-    if (refusal !== undefined) return;
+    if (typeof outcome === 'string') return;
     world.count('cut-overs');
-    const isAudited = world.listed.some(({ traits }) => traits.includes('audit table'));
-    if (!isAudited || world.plan.target !== 'same schema') return;
+    world.count('cut-overs with warnings', Number(outcome.length > 0));
+    await this.#checkForeignKeys(outcome.some((warning) => warning.includes('foreign key')));
+    for (const table of world.listed) {
+      const numbered = table.columns.find(({ type }) => type.endsWith('serial'));
+      if (numbered === undefined) continue;
+      const warning = outcome.find((each) => each.includes(` of ${table.name}`));
+      if (warning === undefined) await this.#insertWithoutId(table);
+      else if (!this.#losesNumbering(numbered)) throw new Broken('wrong verdict', warning);
+    }
+  }
+
+  /** An unsigned `bigint` becomes text in SQLite. */
+  #losesNumbering({ type }: Column): boolean {
+    const { from, target, to } = this.#world.plan;
+    const isUnsigned = type === 'big serial' && dialectOf(from) === 'mysql';
+    return isUnsigned && to === 'sqlite' && target !== 'same schema';
+  }
+
+  async #insertWithoutId(table: Table): Promise<void> {
+    const world = this.#world;
     try {
-      await world.run('target', ['begin', 'insert into audit (entry) values (0)']);
+      await world.run('target', ['begin', `insert into ${table.name} (entry) values (0)`]);
     } catch (error) {
       throw new Broken('application fails', `after cutOver: ${messageOf(error)}`);
     } finally {
       await world.run('target', ['rollback']);
     }
+    world.count('inserts without an id after a cut-over');
+  }
+
+  /** Only a target with the same schema has foreign keys. */
+  async #checkForeignKeys(isWarned: boolean): Promise<void> {
+    const world = this.#world;
+    const { admin, kind } = world.target;
+    const broken: string[] = [];
+    for (const table of world.plan.target === 'same schema' ? world.listed : []) {
+      for (const { columns, parent: id } of table.references) {
+        const parent = world.table(id);
+        if (parent === undefined) continue;
+        const own = columnsOf(table, columns).map((column) => `c.${quote(kind, column)}`);
+        const key = columnsOf(parent, parent.key).map((column) => `p.${quote(kind, column)}`);
+        const isSet = own.map((column) => `${column} is not null`).join(' and ');
+        const isSame = key.map((column, at) => `${column} = ${own[at]}`).join(' and ');
+        const orphans = await admin.select(`select 1 from ${quote(kind, table)} c
+          left join ${quote(kind, parent)} p on ${isSame} where ${isSet} 
+          and (${key[0]} = ${key[0]}) is null`);
+        if (orphans.length > 0) broken.push(`${table.name} to ${parent.name}`);
+        world.count('foreign keys checked after a cut-over');
+      }
+    }
+    if (isWarned === broken.length > 0) return;
+    const verdict = isWarned ? 'warns of foreign keys that hold' : `accepts ${broken.join(', ')}`;
+    throw new Broken('wrong verdict', `cutOver ${verdict}`);
   }
 }
 

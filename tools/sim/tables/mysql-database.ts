@@ -1,6 +1,8 @@
 // A database of MariaDB or MySQL that many runs use, one after another.
+
 import mysql from 'mysql2/promise';
 import { type Address, type Database, fieldOf, type Session } from './database.ts';
+import { dumpMysql } from './dumps.ts';
 import { Line } from './line.ts';
 import type { Value } from './sql.ts';
 
@@ -59,6 +61,7 @@ export async function openMysql(
       admin.run(
         `drop database ${name}; create database ${name} character set utf8mb4; use ${name}`,
       ),
+    dump: () => dumpMysql(admin),
     grant: async () => undefined,
     forLibrary: (library, { hasOldCharset, isPlain }) => {
       const user = isPlain && logged?.[0] === '0' ? name : address.user;

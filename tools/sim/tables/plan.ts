@@ -94,6 +94,8 @@ export type StreamAction =
   | 'commit late'
   | 'change list'
   | 'break table'
+  | 'restore source'
+  | 'restore target'
   | 'uninstall';
 
 export interface Step {

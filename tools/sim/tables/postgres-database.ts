@@ -1,6 +1,8 @@
 // A database of PostgreSQL that many runs use, one after another: creating one takes too long.
+
 import pg from 'pg';
 import { type Address, type Database, fieldOf, type Session } from './database.ts';
+import { dumpPostgres } from './dumps.ts';
 import { Line } from './line.ts';
 
 const AS_TEXT = { getTypeParser: () => (value: string) => value };
@@ -8,7 +10,9 @@ const INSTALLED = `
   select tgname::text from pg_trigger where tgname ~ 'coxswain'
   union select oid::regclass::text from pg_class where relnamespace = to_regnamespace('coxswain')
   union select proname::text from pg_proc where pronamespace = to_regnamespace('coxswain')`;
-const CUT_OVER_RIGHTS = 'select, update on all sequences';
+const EMPTY = `drop schema if exists coxswain cascade; drop schema public cascade;
+  create schema public; grant usage on schema public to public`;
+const CUT_OVER_RIGHTS = { source: 'select', target: 'select, update' };
 const RIGHTS = { source: 'select, trigger', target: 'select, insert, update, delete' };
 
 export async function openPostgres(address: Address, name: string): Promise<Database> {
@@ -43,13 +47,12 @@ export async function openPostgres(address: Address, name: string): Promise<Data
     admin,
     line,
     application: [await connect(name, writer, 'Asia/Kolkata'), await connect(name, writer, 'UTC')],
-    reset: () =>
-      admin.run(`drop schema if exists coxswain cascade; drop schema public cascade;
-        create schema public; grant usage on schema public to public`),
+    reset: () => admin.run(EMPTY),
+    dump: () => dumpPostgres(address, name, EMPTY),
     grant: (side) =>
       admin.run(`grant ${RIGHTS[side]} on all tables in schema public to ${plain};
         ${side === 'target' ? `grant create on schema public to ${plain};` : ''}
-        ${side === 'target' ? `grant ${CUT_OVER_RIGHTS} in schema public to ${plain};` : ''}
+        grant ${CUT_OVER_RIGHTS[side]} on all sequences in schema public to ${plain};
         grant all on all tables in schema public to ${writer}`),
     forLibrary: (library, { isPlain }) => library.fromPg(pools[isPlain ? 1 : 0]),
     isViolation: (error) => /^(23|27000)/.test(String(fieldOf(error, 'code'))),

@@ -1,4 +1,4 @@
-// Carries out a plan between two real databases, and checks four rules:
+// Carries out a plan between two real databases, and checks five rules:
 //
 // 1. After `caughtUp`, each row is equal in the target or listed as rejected. What cannot work is
 //    refused at the start, with a remedy that works (`judge.ts`, `refusals.ts`).
@@ -6,10 +6,12 @@
 // 3. One row, or one table, never holds up the others (`#expectOthers`).
 // 4. Every scan ends while a writer never stops (`steady-writer.ts`), and a silent connection is
 //    given up (`jumping-clock.ts`).
+// 5. After a cutover without warnings, the application works on the target (`inspection.ts`), and
+//    after `uninstall`, nothing of the stream is left.
 //
 // A seed fixes every statement, but not when the servers run them. A race may need several replays.
 import { Application } from './application.ts';
-import { SchemaWriter } from './create-schema.ts';
+import { SchemaWriter, type Side } from './create-schema.ts';
 import { type Database, type Library, messageOf } from './database.ts';
 import { Dice } from './dice.ts';
 import { Inspection } from './inspection.ts';
@@ -141,6 +143,9 @@ class Run {
         return this.#changeList(step);
       case 'break table':
         return this.#breakTable(step);
+      case 'restore source':
+      case 'restore target':
+        return this.#restore(action === 'restore source' ? 'source' : 'target', step);
       case 'uninstall':
         return this.#uninstall();
       case 'insert':
@@ -325,16 +330,42 @@ class Run {
     world.count('broken tables');
   }
 
+  /** One side goes back to a dump, and loses rows that the stream has passed on or written. */
+  async #restore(side: Side, step: Step): Promise<void> {
+    const [world, stream] = [this.#world, this.#stream];
+    for (const { line } of [world.source, world.target]) line.spare();
+    // A dump of rows without their parents cannot be loaded.
+    const isWhole = (await this.#check()) && (await stream.rejected()).length === 0;
+    if (!isWhole || world.unlisted.size > 0) return;
+    world.trace(`the ${side} is dumped`);
+    const restore = await world[side].dump();
+    for (const action of ['insert', 'update', 'delete'] as const) {
+      await this.#application.write(action, step);
+    }
+    await this.#check();
+    const sync = await stream.start();
+    // SQLite is restored within one call, so its stream may also run meanwhile.
+    const mayRun = side === 'target' && world.plan.to === 'sqlite';
+    if (new Dice(step.salt).chance(0.5)) await stream.stop();
+    else if (!mayRun) await sync.pause();
+    world.trace(`the ${side} is restored`);
+    await restore();
+    sync.resume();
+    await this.#check();
+    world.count(`restores of the ${side}`);
+  }
+
   async #uninstall(): Promise<void> {
     const [world, stream] = [this.#world, this.#stream];
     await stream.start();
     for (const { line } of [world.source, world.target]) line.spare();
     await stream.call('uninstall', (sync) => sync.uninstall());
     await stream.stop();
-    for (const side of ['source', 'target'] as const) {
+    // Only its own `uninstall` removes an abandoned stream from the target.
+    const sides = this.#hasOrphan ? await stream.removeOthers() : (['source', 'target'] as const);
+    for (const side of sides) {
       const left = await world[side].findInstalled();
-      if (left.length > 0 && !this.#hasOrphan)
-        throw new Broken('objects left', `in the ${side}: ${left.join(', ')}`);
+      if (left.length > 0) throw new Broken('objects left', `in the ${side}: ${left.join(', ')}`);
     }
     world.count('uninstalls');
   }

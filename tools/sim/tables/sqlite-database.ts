@@ -1,4 +1,5 @@
 // A file of SQLite. The application, the judge and the library share one connection to it.
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,6 +8,7 @@ import type {
   SqliteUnderTest,
 } from '../../../examples/15-databases/local/sqlite-drivers.ts';
 import { type Database, messageOf, type Session } from './database.ts';
+import { dumpSqlite } from './dumps.ts';
 import { Line } from './line.ts';
 import type { Value } from './sql.ts';
 
@@ -40,6 +42,7 @@ export function openSqlite(driver: SqliteUnderTest, name: string): Database {
       file.close();
       file = open();
     },
+    dump: () => dumpSqlite(session),
     grant: async () => undefined,
     forLibrary: (library) => library.fromSqlite(file),
     isViolation: (error) => /constraint failed/.test(messageOf(error)),

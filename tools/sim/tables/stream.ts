@@ -174,6 +174,17 @@ export class Stream {
     });
   }
 
+  /** Removes the readers of abandoned streams. Returns the sides on which nothing may be left. */
+  async removeOthers(): Promise<readonly 'source'[]> {
+    // An earlier build cannot do that.
+    if (this.#library.sourceReaders === undefined) return [];
+    const access = { isPlain: false, hasOldCharset: false };
+    const source = this.#world.source.forLibrary(this.#library, access);
+    this.#world.trace("sourceReaders({ remove: 'all' })");
+    await this.#survive(() => this.#library.sourceReaders(source, { remove: 'all' }));
+    return ['source'];
+  }
+
   rejected(): Promise<readonly RejectedRow[]> {
     return this.call('rejected', (sync) => sync.rejected());
   }
