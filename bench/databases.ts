@@ -1,4 +1,5 @@
 // Measures tables that follow others, beside PostgreSQL's own `create subscription`.
+
 import { findPrograms } from '../examples/15-databases/local/postgres-programs.ts';
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
 import {
@@ -8,6 +9,7 @@ import {
   timestamps,
   triggers,
 } from './databases/followers.ts';
+import { measureBusyCopy, ORDERS_PER_SECOND } from './databases/measure-busy-copy.ts';
 import {
   type FollowerResult,
   measureFollower,
@@ -15,6 +17,7 @@ import {
   type Work,
   type WorkResult,
 } from './databases/measure-follower.ts';
+import { measureTriggers, type TriggerCost, UPDATES } from './databases/measure-triggers.ts';
 import { measureVerify, type VerifyResult } from './databases/measure-verify.ts';
 import { ServerPair } from './databases/server-pair.ts';
 import { formatNumber, formatRate, formatRatio } from './report/numbers.ts';
@@ -36,46 +39,119 @@ const COMMITS = 30;
 const TO_REACH: Readonly<Record<Work, number>> = { copy: 1, inserts: 1.2, updates: 1.2 };
 /** How much of the rate of timestamps, which miss deleted rows. */
 const SHARE_TO_REACH = 0.6;
+/** In each of the shop's three tables. */
+const SHOP_ROWS = 100_000;
+/** At most how many times as long the first copy is to take with foreign keys. */
+const SLOWDOWN_TO_REACH = 3;
+const UPDATED = { rows: 20_000, singles: 2000 };
 
 export const databases: Bench = {
   name: 'databases',
-  async run({ options, progress }: BenchContext): Promise<BenchReport> {
-    const { rounds, smoke } = options;
+  async run(context: BenchContext): Promise<BenchReport> {
     const programs = findPrograms();
     if (programs === undefined) return { tables: [missing()], records: [] };
-    const rows = (smoke ? [200] : SIZES).flatMap((size) =>
-      // A notification saves a pause, and there is none while there is something to read.
-      FOLLOWERS.filter((follower) => follower !== notified || size !== SIZES[1]).map(
-        (follower): Row => ({ follower, rows: size, results: [] }),
-      ),
-    );
-    const verifiedRows = smoke ? 200 : VERIFIED_ROWS;
-    const verified: VerifyResult[] = [];
     const servers = await ServerPair.start(programs);
     const stop = () => void servers.stop();
     process.once('SIGINT', stop).once('SIGTERM', stop);
     try {
-      for (let round = 0; round < rounds; round++) {
-        for (const { follower, results, rows: size } of rows) {
-          progress(`databases, round ${round + 1}: ${size} rows, ${follower.name}`);
-          const load = { rows: size, commits: smoke ? 1 : size === SIZES[0] ? COMMITS : 0 };
-          results.push(await measureFollower(servers, follower, load));
-        }
-        progress(`databases, round ${round + 1}: ${verifiedRows} rows, verify`);
-        verified.push(await measureVerify(servers, verifiedRows));
-      }
+      const reports = context.options.brief ? [] : [await measureFollowers(servers, context)];
+      reports.push(await measureCosts(servers, context));
+      return {
+        tables: reports.flatMap(({ tables }) => tables),
+        records: reports.flatMap(({ records }) => records),
+      };
     } finally {
       process.off('SIGINT', stop).off('SIGTERM', stop);
       await servers.stop();
     }
-    const sizes = [...new Set(rows.map((row) => row.rows))];
-    const tables = sizes.map((size) => tableOf(rows.filter((row) => row.rows === size)));
-    return {
-      tables: [...tables, delaysOf(rows), verifyTable(verifiedRows, verified)],
-      records: [...rows, { work: 'verify', rows: verifiedRows, results: verified }],
-    };
   },
 };
+
+async function measureFollowers(
+  servers: ServerPair,
+  { options: { rounds, smoke }, progress }: BenchContext,
+): Promise<BenchReport> {
+  const rows = (smoke ? [200] : SIZES).flatMap((size) =>
+    // A notification saves a pause, and there is none while there is something to read.
+    FOLLOWERS.filter((follower) => follower !== notified || size !== SIZES[1]).map(
+      (follower): Row => ({ follower, rows: size, results: [] }),
+    ),
+  );
+  const verifiedRows = smoke ? 200 : VERIFIED_ROWS;
+  const verified: VerifyResult[] = [];
+  for (let round = 0; round < rounds; round++) {
+    for (const { follower, results, rows: size } of rows) {
+      progress(`databases, round ${round + 1}: ${size} rows, ${follower.name}`);
+      const load = { rows: size, commits: smoke ? 1 : size === SIZES[0] ? COMMITS : 0 };
+      results.push(await measureFollower(servers, follower, load));
+    }
+    progress(`databases, round ${round + 1}: ${verifiedRows} rows, verify`);
+    verified.push(await measureVerify(servers, verifiedRows));
+  }
+  const sizes = [...new Set(rows.map((row) => row.rows))];
+  const tables = sizes.map((size) => tableOf(rows.filter((row) => row.rows === size)));
+  return {
+    tables: [...tables, delaysOf(rows), verifyTable(verifiedRows, verified)],
+    records: [...rows, { work: 'verify', rows: verifiedRows, results: verified }],
+  };
+}
+
+/** What foreign keys cost a first copy, and what triggers cost the application. */
+async function measureCosts(
+  servers: ServerPair,
+  { options: { rounds, smoke }, progress }: BenchContext,
+): Promise<BenchReport> {
+  const rows = smoke ? 200 : SHOP_ROWS;
+  const [plainMs, checkedMs]: [number[], number[]] = [[], []];
+  for (let round = 0; round < rounds; round++) {
+    progress(`databases, round ${round + 1}: the first copy of a busy shop`);
+    plainMs.push(await measureBusyCopy(servers, rows, false));
+    checkedMs.push(await measureBusyCopy(servers, rows, true));
+  }
+  progress('databases: the cost of triggers');
+  const load = { ...(smoke ? { rows: 200, singles: 20 } : UPDATED), rounds };
+  const costs = await measureTriggers(servers, load);
+  return {
+    tables: [busyCopyTable(rows, plainMs, checkedMs), triggersTable(load.rows, costs)],
+    records: [{ work: 'busy copy', rows, plainMs, checkedMs }, ...costs],
+  };
+}
+
+function busyCopyTable(
+  rows: number,
+  plainMs: readonly number[],
+  checkedMs: readonly number[],
+): Table {
+  const ratio = medianRatio(checkedMs, plainMs);
+  const slowdown: Cell = {
+    text: formatRatio(ratio),
+    tone: ratio <= SLOWDOWN_TO_REACH ? 'good' : 'bad',
+  };
+  return {
+    title: `databases: the first copy of 3 × ${rows} rows, at ${ORDERS_PER_SECOND} orders a second`,
+    columns: ['target', 'median ms', '× as long', 'to reach'],
+    rows: [
+      ['without foreign keys', formatNumber(median(plainMs)), formatRatio(1), '–'],
+      ['with foreign keys', formatNumber(median(checkedMs)), slowdown, `${SLOWDOWN_TO_REACH}`],
+    ],
+    notes: ['customers, their orders and the items of these; the target checks every reference'],
+  };
+}
+
+function triggersTable(rows: number, costs: readonly TriggerCost[]): Table {
+  return {
+    title: `databases: the application's updates, of one row and of ${rows} rows at once`,
+    columns: ['source', 'update', 'µs a row', 'with triggers', '× as long'],
+    rows: costs.flatMap(({ database, times }) =>
+      UPDATES.map((update) => {
+        const { captured, plain } = times[update];
+        const medians = [plain, captured].map((each) => formatNumber(median(each)));
+        return [database, update, ...medians, formatRatio(medianRatio(captured, plain))];
+      }),
+    ),
+    notes: ['no commit waits for the disk; MYSQLD names the program of MySQL'],
+  };
+}
 
 function tableOf(rows: readonly Row[]): Table {
   const [reference] = rows;

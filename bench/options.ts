@@ -11,7 +11,7 @@ export interface BenchOptions {
    * Measures each row only for a moment. The tables look as usual, but the numbers mean nothing.
    */
   readonly smoke: boolean;
-  /** The benches transfers, queries, migration, pauses and failover measure less, to save time. */
+  /** Benches such as transfers, databases, pauses and failover measure less, to save time. */
   readonly brief: boolean;
   /** How often each row is measured. */
   readonly rounds: number;

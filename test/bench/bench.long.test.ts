@@ -248,7 +248,7 @@ describe('npm run bench -- --smoke', () => {
   });
 
   it('has tables that follow others, beside a subscription of PostgreSQL', () => {
-    const [catchingUp, delays, verified] = tablesOf('databases');
+    const [catchingUp, delays, verified, busy, costs] = tablesOf('databases');
     if (delays === undefined) {
       expect(catchingUp?.notes).toEqual(['PostgreSQL is not installed here: there is no initdb']);
       return;
@@ -261,6 +261,8 @@ describe('npm run bench -- --smoke', () => {
     expect(catchingUp && column(catchingUp, '× subscription')[0]).toBe('1.00');
     expect(column(delays, 'by')).toEqual(followers);
     expect(verified && column(verified, 'work')).toEqual(['first copy', 'sync.verify()']);
+    expect(column(busy, 'target')).toEqual(['without foreign keys', 'with foreign keys']);
+    expect(column(costs, 'update').slice(0, 2)).toEqual(['single', 'bulk']);
     for (const delay of column(delays, 'median ms')) expect(Number(delay)).toBeGreaterThan(0);
   });
 
