@@ -1,4 +1,4 @@
-// A first copy advances, however much time the changes of a busy source take.
+// A first copy advances however busy its source is, and no batch makes a server scan a table.
 import { syncTables } from 'coxswain/databases';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { systemClock } from '../../src/host/index.ts';
@@ -47,17 +47,10 @@ describe.skipIf(!has('postgres', 'sqlite'))('a first copy', () => {
       insert into orders values (1, 9), (2, 9); insert into items values (1, 1), (2, 2)`);
     await to.run(schema);
     const statements: string[] = [];
-    const connect = async () => {
-      const connection = await to.database.connect();
-      const query = connection.query.bind(connection);
-      return Object.assign(connection, {
-        query: (text, values) => statements.push(text) && query(text, values),
-      });
-    };
     const streams = createStreams();
     const sync = await streams.start(
       from,
-      { database: { ...to.database, connect } },
+      watched(to, (text) => statements.push(text)),
       ['customers', 'orders', 'items'],
       { writeAs: 'origin' },
     );
@@ -66,3 +59,51 @@ describe.skipIf(!has('postgres', 'sqlite'))('a first copy', () => {
     expect(statements.filter((text) => text.startsWith('with step0'))).toEqual([]);
   });
 });
+
+test.skipIf(!has('mysql'))(
+  'a join with a batch demands the index of the key, by its name',
+  async () => {
+    const places = [await openPlace('mysql', 'hint_a'), await openPlace('mysql', 'hint_b')];
+    const joins: string[] = [];
+    const [from, to] = places.map((place) =>
+      watched(place, (text) => /json_table.*join `t`/s.test(text) && joins.push(text)),
+    );
+    for (const place of places)
+      await place.run('create table t (id int not null, v int, unique `the key` (id))');
+    const streams = createStreams();
+    const sync = await streams.start(from, to, ['t']);
+    const write = async (statement: string) => {
+      await places[0].run(statement);
+      await sync.caughtUp();
+    };
+    await write('insert into t values (1, 1), (2, 2)');
+    await write('delete from t where id = 2');
+    expect(new Set(joins.map((text) => text.trim().split(' ')[0]))).toEqual(
+      new Set(['select', 'update', 'delete']),
+    );
+    expect(joins.filter((text) => !text.includes('force index (`the key`)'))).toEqual([]);
+    // The server refuses a hint for an index that it ignores.
+    await places[1].run(
+      'alter table t add w int auto_increment primary key, add unique spare (id)',
+    );
+    await places[1].run('alter table t alter index `the key` ignored');
+    await write('update t set v = 5');
+    expect(await places[1].rows('select id, v from t')).toEqual(['1|5']);
+    await streams.close();
+    await Promise.all(places.map((place) => place.close()));
+  },
+);
+
+/** The same database, which shows each of its statements to `see`. */
+function watched({ database }: Place, see: (text: string) => unknown): Pick<Place, 'database'> {
+  const connect = async () => {
+    const connection = await database.connect();
+    const run = connection.query.bind(connection);
+    const query = (text, values) => {
+      see(text);
+      return run(text, values);
+    };
+    return Object.assign(connection, { query });
+  };
+  return { database: { ...database, connect } };
+}
