@@ -2,6 +2,7 @@ import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { KvClient, KvMachine } from 'coxswain/kv';
+import { ServiceRegistry } from 'coxswain/services';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { COMMANDS } from '../../../src/cli/run.ts';
 import { start } from '../../support/cli.ts';
@@ -312,6 +313,9 @@ describe('rights', () => {
     export: ['a', readers],
     locks: ['', [...readers, 'elsewhere']],
     jobs: ['', [...readers, 'elsewhere']],
+    services: ['', readers],
+    'services drain': ['stock/1', writers],
+    'services resume': ['stock/1', writers],
     members: ['', ['admin']],
     'members add': ['a elsewhere', ['admin']],
     'members remove': ['a', ['admin']],
@@ -341,8 +345,15 @@ describe('rights', () => {
   });
 
   it.each(Object.entries(TABLE))('decide which tokens may run %s', async (name, [rest, may]) => {
-    const { env, leader } = await centre({ handler: { tokens } });
+    const { cluster, env, leader } = await centre({ handler: { tokens } });
     const file = join(scratch(), 'backup');
+    if (name.startsWith('services')) {
+      const machine = cluster.machine(leader.id);
+      const registry = new ServiceRegistry({ proposer: leader, machine });
+      onTestFinished(() => registry.close());
+      const state = name === 'services resume' ? 'draining' : 'up';
+      await registry.register({ service: 'stock', id: '1', address: 'http://one', state });
+    }
     const args = `${name} ${rest}`.trim().split(' ');
     for (const kind of ['none', 'unknown', ...tokens.map((one) => one.name)]) {
       await new KvClient({ proposer: leader, namespace: 'a' }).set('x', '1');
