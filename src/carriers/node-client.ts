@@ -31,8 +31,8 @@ export class NodeHttpClient implements HttpClient {
       const startMs = systemClock.now();
       try {
         const response = await send(request, body);
-        // Behind a TCP load balancer, only a new connection can reach another member.
-        if (response.statusCode === 401) request.shouldKeepAlive = false;
+        // Behind a TCP load balancer, only a new connection leaves a member that fails.
+        if (response.statusCode !== 200) request.shouldKeepAlive = false;
         return toIncomingResponse(response);
       } catch (error) {
         // The server may close an idle connection just as a request is sent. It has then not seen

@@ -1,6 +1,7 @@
 // A site whose address leads to several members.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
+import { CoxswainError } from 'coxswain';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { HttpCarrier } from '../../../src/carriers/index.ts';
@@ -15,9 +16,9 @@ const REQUEST = {
   signal: new AbortController().signal,
 };
 
-async function carrierOf(site, secrets) {
+async function carrierOf(site, secrets, answer = async () => Uint8Array.of(2)) {
   const carrier = new HttpCarrier({ secrets });
-  await carrier.open(site, async () => Uint8Array.of(2));
+  await carrier.open(site, answer);
   onTestFinished(() => carrier.close());
   return carrier;
 }
@@ -35,14 +36,17 @@ async function connectionTo(...addresses) {
 }
 
 /** Like a TCP load balancer, it chooses a member for each connection. */
-async function refusing(count) {
-  const old = await carrierOf('eu', { us: 'the-earlier-secret-of-both' });
+async function balancing(first, count) {
   const current = await carrierOf('eu', { us: SECRET });
   const sockets = new Set();
   const { url } = await listen((request, response) => {
-    (sockets.add(request.socket).size <= count ? old : current).handler(request, response);
+    (sockets.add(request.socket).size <= count ? first : current).handler(request, response);
   });
   return url;
+}
+
+async function refusing(count) {
+  return balancing(await carrierOf('eu', { us: 'the-earlier-secret-of-both' }), count);
 }
 
 test.each(['request', 'requestBatch'])(
@@ -54,6 +58,15 @@ test.each(['request', 'requestBatch'])(
     await expect(send(12)).rejects.toMatchObject({ code: 'ERR_PEER_REFUSED' });
   },
 );
+
+test('a site leaves the connection to a member that has no leader', async () => {
+  const cutOff = await carrierOf('eu', { us: SECRET }, async () => {
+    throw new CoxswainError('ERR_NO_LEADER', 'no leader is known', { retryable: true });
+  });
+  const connection = await connectionTo(await balancing(cutOff, 1));
+  await expect(connection.request(REQUEST)).rejects.toMatchObject({ retryable: true });
+  expect(await connection.request(REQUEST)).toBe('answered');
+});
 
 test('a member that is down does not hide that the secret is wrong', async () => {
   const down = await listen((request) => request.destroy());
