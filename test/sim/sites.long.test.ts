@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import {
   drawForkPlan,
   drawImagesPlan,
+  drawLinksPlan,
   drawPlan,
   drawUnequalPlan,
 } from '../../tools/sim/sites/draw-plan.ts';
@@ -73,6 +74,15 @@ describe('sites that replicate to each other', () => {
     for (const seed of [2300, 2301, 2302]) {
       const { broken } = await simulateSites(drawUnequalPlan(seed, story === 'devices'));
       expect(broken, `npm run sim -- sites --story ${story} --seed ${seed}`).toBeUndefined();
+    }
+  });
+
+  it('say only what is true, behind round robin and on one-way links', async () => {
+    for (const seed of [1000, 1007]) {
+      const { broken, events } = await simulateSites(drawLinksPlan(seed));
+      expect(broken, `npm run sim -- sites --story links --seed ${seed}`).toBeUndefined();
+      expect(events['judged: status']).toBeGreaterThan(0);
+      expect(events['judged: wait']).toBeGreaterThan(0);
     }
   });
 

@@ -83,6 +83,51 @@ test('a member is current once another member has applied the rest of a backlog'
   expect(followers[0].peers()).toMatchObject([{ state: 'current' }]);
 });
 
+test('a member that has missed the last, empty push is current at the next request', async () => {
+  const { eu, followers, world } = await openMembers([{ site: 'us' }]);
+  const carry = world.lines.carry.bind(world.lines);
+  let isBack = false;
+  vi.spyOn(world.lines, 'carry').mockImplementation((from, request, signal) => {
+    const address = isBack || eu.get('photo') === undefined ? 'eu-2' : 'eu-3';
+    return carry(from, { ...request, address }, signal);
+  });
+  const peers = [{ site: 'eu', addresses: ['eu'], strategies: [new PushStrategy()] }];
+  const us = await world.site('us', { peers });
+  await world.clock.advance(3000);
+  us.engine.pause();
+  await us.keys().set('photo', 'x'.repeat(600_000));
+  await us.keys('local').set('draft', 1);
+  us.engine.resume();
+  await world.clock.advance(3000);
+  expect(followers[0].peers()).toMatchObject([{ state: 'syncing' }]);
+  isBack = true;
+  await world.clock.advance(20_000);
+  expect(followers[0].peers()).toMatchObject([{ state: 'current' }]);
+});
+
+test("a follower's wait covers a peer that calls another member", async () => {
+  const { eu, world } = await openMembers([{ site: 'us' }]);
+  const us = await world.site('us', { peers: ['eu'] });
+  const proposer = { ...eu.proposer, status: () => ({ voters: MEMBERS }) };
+  const shared = { proposer: { ...proposer, whileLeader: async () => {} }, machine: eu.machine };
+  const follower = new SyncEngine({
+    ...shared,
+    receivers: [new VersionReceiver({ ...shared, namespace: 'shop' })],
+    carrier: world.lines.carrier('eu-4'),
+    clock: world.clock,
+    peers: [{ site: 'us' }],
+  });
+  await world.value(follower.start());
+  onTestFinished(() => world.value(follower.close()));
+  await world.clock.advance(3000);
+  us.engine.pause();
+  await eu.keys().set('price', 1);
+  const waiting = follower.waitFor('us').then(() => us.get('price'));
+  await world.clock.advance(3000);
+  us.engine.resume();
+  expect(await world.value(waiting, 1000)).toBe(1);
+});
+
 /** Both sites only push, and `us` calls a follower. */
 async function openPushers() {
   const pushingTo = (site, address) => [
