@@ -55,7 +55,7 @@ install_seaweedfs() {
 runtime_tests=(
   sqlite databases/create-tables databases/cut-over databases/verify databases/convert
   databases/suites databases/all-tables databases/usual-text databases/steady-writes
-  released/register contracts/tcp unit/host unit/file-storage/log-thread unit/http/standards
+  released/register contracts/tcp unit/host unit/file/log-thread unit/http/standards
   node/answers cluster/write-order.slow.test cluster/transactional.slow.test
 )
 

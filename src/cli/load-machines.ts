@@ -3,8 +3,8 @@
 import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { CommandUsageError } from '../argument-parser/index.ts';
 import type { OwnMachines } from '../cluster/index.ts';
+import { CommandUsageError } from '../host/argument-parser/index.ts';
 import { isObject, isPlainObject, withMethods } from '../lib/check-arguments.ts';
 
 type Exports = Readonly<Record<string, unknown>>;

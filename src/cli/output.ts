@@ -2,8 +2,8 @@
 // a value cannot send commands to a terminal.
 
 import { isUtf8 } from 'node:buffer';
-import { jsonLine } from '../argument-parser/index.ts';
 import { printable } from '../errors.ts';
+import { jsonLine } from '../host/argument-parser/index.ts';
 import { versionJson } from '../http/internal.ts';
 import { textStart } from '../lib/clip.ts';
 import type { Version } from '../versions/index.ts';

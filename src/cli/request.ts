@@ -1,8 +1,8 @@
 // Requests the paths under /v1 for operators, from the first member that can answer.
 import type { IncomingMessage } from 'node:http';
-import type { Invocation } from '../argument-parser/index.ts';
 import { callsUrlOf, isTimeout, MemberEndpoint, type PathRequest } from '../client/internal.ts';
 import { CoxswainError } from '../errors.ts';
+import type { Invocation } from '../host/argument-parser/index.ts';
 import { systemClock, whenAborted } from '../host/index.ts';
 import { parseHttpUrl, readStream } from '../http/common/index.ts';
 import { CALLS_TYPE, decodeError, decodeResponse, encodeValue } from '../http/protocol/index.ts';

@@ -2,7 +2,6 @@
 import type { NodeHandler } from '../carriers/index.ts';
 import type { WaitOptions } from '../contracts/index.ts';
 import type { StandardSchema } from '../host/index.ts';
-import type { JobStatus } from '../job-status/index.ts';
 import type {
   KvAnswer,
   KvClient,
@@ -13,6 +12,7 @@ import type {
   KvResult,
   NamespaceInfo,
 } from '../kv/index.ts';
+import type { JobStatus } from '../kv/job-status/index.ts';
 import type { CallsOf, DeadMessages } from '../machines/defined/index.ts';
 import type { RaftNode } from '../node/index.ts';
 import type { Locks, ServiceRegistry } from '../services/index.ts';

@@ -1,8 +1,8 @@
 // `purge` is a function, because a further method would break the test doubles of `Cluster`.
 import { systemClock } from '../host/index.ts';
+import { type PurgeOptions, type PurgeResult, runPurge } from '../kv/purge/index.ts';
 import { checkArgument, withMethods } from '../lib/check-arguments.ts';
 import { queryFeedOf } from '../machines/live-queries/index.ts';
-import { type PurgeOptions, type PurgeResult, runPurge } from '../purge/index.ts';
 import type { Cluster } from './cluster.ts';
 
 /**

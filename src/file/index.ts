@@ -17,12 +17,7 @@
  * @module coxswain/file
  */
 
-// This folder is only the entry point. The code is in `file-storage`.
 export type { DiskSystem, Files, FolderLock, LogFile, LogFiles, OpenFile } from '../disk/index.ts';
-export {
-  FileStorage,
-  type FileStorageOptions,
-  FileVersionStore,
-  type FileVersionStoreOptions,
-  openSnapshotFolder,
-} from '../file-storage/index.ts';
+export { FileStorage, type FileStorageOptions } from './file-storage.ts';
+export { FileVersionStore, type FileVersionStoreOptions } from './file-version-store.ts';
+export { openSnapshotFolder } from './open-snapshot-folder.ts';

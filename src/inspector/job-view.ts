@@ -1,5 +1,5 @@
 // Reads one page of recurring jobs from this member's own state.
-import { pageOfJobs } from '../job-status/index.ts';
+import { pageOfJobs } from '../kv/job-status/index.ts';
 import type { KeyViewer } from './key-views.ts';
 import type { JobsView } from './messages.ts';
 

@@ -4,7 +4,7 @@ import {
   openVersionStore,
   VersionStore,
   type VersionStoreOptions,
-} from '../file-storage/version-store/index.ts';
+} from '../file/version-store/index.ts';
 import type { KvSettings } from '../kv/index.ts';
 import { LevelStorage, type LevelStorageOptions } from './level-storage.ts';
 import { nodeSystem } from './node-system.ts';

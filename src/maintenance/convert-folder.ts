@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { LogEntry, LogStore, Storage, StoredLog } from '../contracts/index.ts';
 import { type DiskSystem, diskError, type Files } from '../disk/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { FileStorage } from '../file-storage/index.ts';
+import { FileStorage } from '../file/index.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 import { checkSound } from './copy-member.ts';
 import { Findings } from './findings.ts';

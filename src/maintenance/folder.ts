@@ -12,7 +12,7 @@ import {
   unfinishedRestore,
 } from '../disk/index.ts';
 import { type CoxswainError, printable } from '../errors.ts';
-import { FileStorage } from '../file-storage/index.ts';
+import { FileStorage } from '../file/index.ts';
 import { invalidOption } from '../host/index.ts';
 import { withMethods } from '../lib/check-arguments.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';

@@ -1,4 +1,7 @@
 // The commands `coxswain log …`, which work on the folder of a stopped member.
+
+import { isUrl } from '../backups/index.ts';
+import { type ErrorCode, printable } from '../errors.ts';
 import {
   type CliCommand,
   CommandUsageError,
@@ -8,9 +11,7 @@ import {
   type Program,
   runProgram,
   table,
-} from '../argument-parser/index.ts';
-import { isUrl } from '../backups/index.ts';
-import { type ErrorCode, printable } from '../errors.ts';
+} from '../host/argument-parser/index.ts';
 import { historyCommand, SOURCE_FLAG } from './archive/archive-commands.ts';
 import { backup } from './backup.ts';
 import { convert } from './convert.ts';

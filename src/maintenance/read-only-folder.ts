@@ -11,8 +11,8 @@ import {
   type FolderLock,
 } from '../disk/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { FileStorage } from '../file-storage/index.ts';
-import { salvageLog } from '../file-storage/internal.ts';
+import { FileStorage } from '../file/index.ts';
+import { salvageLog } from '../file/internal.ts';
 import { LevelStorage } from '../level/index.ts';
 import { kindOf } from './folder-kind.ts';
 import { readingFiles, unlessMissing } from './reading-files.ts';

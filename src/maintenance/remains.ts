@@ -1,7 +1,7 @@
 // Finds out what is sound in a data directory that may be damaged.
 import type { LogStore, Storage, StoredLog, StoredSnapshot } from '../contracts/index.ts';
 import { CoxswainError, isDamage } from '../errors.ts';
-import type { SalvagedLog } from '../file-storage/internal.ts';
+import type { SalvagedLog } from '../file/internal.ts';
 import {
   chainOf,
   decodeIdentity,

@@ -8,7 +8,7 @@
 // whole logs are a majority of the voters. Otherwise they count as lost, even if nothing shows
 // whether there were any.
 import type { LogPosition } from '../contracts/index.ts';
-import type { SalvagedLog, SoundPiece } from '../file-storage/internal.ts';
+import type { SalvagedLog, SoundPiece } from '../file/internal.ts';
 import { BACKUP, type StoreIdentity } from '../formats/index.ts';
 import type { Configuration } from '../raft/index.ts';
 import { voteResult } from '../raft/internal.ts';

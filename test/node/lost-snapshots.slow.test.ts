@@ -2,7 +2,7 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { diskSystem } from '../../src/disk/index.ts';
-import { FileStorage } from '../../src/file-storage/index.ts';
+import { FileStorage } from '../../src/file/index.ts';
 import { freeAddress, open, tempFolder } from '../support/open-cluster/members.ts';
 
 async function losing(count) {

@@ -37,7 +37,7 @@ async function run(contents: string, format: Format): Promise<string> {
 test.each(['cjs', 'esm'] as const)(
   'the %s bundle without flock says what it lacks',
   async (format) => {
-    const program = `import { FileStorage } from './src/file-storage/index.ts';
+    const program = `import { FileStorage } from './src/file/index.ts';
     FileStorage.open('data').catch(({ message }) => console.log(message));`;
     expect(await run(program, format)).toMatch(/command flock .* --external:level/);
   },

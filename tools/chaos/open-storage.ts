@@ -1,7 +1,7 @@
 // Half of the members have their log in LevelDB, so that a run tries both storages, and both in one
 // cluster.
 import { basename } from 'node:path';
-import { FileStorage } from '../../src/file-storage/index.ts';
+import { FileStorage } from '../../src/file/index.ts';
 import type { Storage } from '../../src/index.ts';
 import { LevelStorage } from '../../src/level/index.ts';
 

@@ -5,7 +5,7 @@ import { cpSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout } from 'node:timers/promises';
-import { FileStorage } from '../../src/file-storage/index.ts';
+import { FileStorage } from '../../src/file/index.ts';
 import { MemoryNetwork, RaftNode, type StateMachine, type Storage } from '../../src/index.ts';
 import { LevelStorage, type System } from '../../src/level/index.ts';
 import { nodeSystem } from '../../src/level/node-system.ts';

@@ -102,7 +102,7 @@ const WALLET_SEEDS = 60;
 /** How many runs of a profile of the swarm have to catch a bug. */
 const SWARM_SEEDS = 60;
 
-const STORE_FOLDERS: readonly string[] = ['src/disk/', 'src/file-storage/', 'src/level/'];
+const STORE_FOLDERS: readonly string[] = ['src/disk/', 'src/file/', 'src/level/'];
 const OF_MACHINES =
   /^src\/(machines\/defined\/|cluster\/(machines\/|member\/member-|rules\/(co|rep)))/;
 const OF_TRANSACTIONAL =
@@ -151,7 +151,7 @@ const TESTS = {
   stores: [
     'test/unit/backups/own-files',
     'test/unit/disk',
-    'test/unit/file-storage',
+    'test/unit/file',
     'test/unit/level',
     'test/unit/maintenance/archive-faults',
     'test/contracts/disk-stores',

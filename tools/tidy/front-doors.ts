@@ -29,11 +29,13 @@ function checkDoors(source: Source, table: ImportTable): readonly Finding[] {
 function judgeDoor(path: string, { target }: Import, table: ImportTable): string | undefined {
   if (target === undefined) return undefined;
   const folder = DOOR.test(target) ? target.replace(DOOR, '') : undefined;
-  if (folder !== undefined && path.startsWith(`${folder}/`) && path !== `${folder}/index.ts`) {
+  const part = findPart(target, table);
+  // A subfolder with a row of its own is another part, which must use the door.
+  const isSamePart = part === findPart(path, table);
+  if (isSamePart && path.startsWith(`${folder}/`) && path !== `${folder}/index.ts`) {
     return `a file does not import the index.ts of its own folder (${target})`;
   }
-  const part = findPart(target, table);
-  if (part === undefined || part === findPart(path, table)) return undefined;
+  if (part === undefined || isSamePart) return undefined;
   if (table[part]?.open || part.endsWith('.ts') || folder === `src/${part}`) {
     return undefined;
   }

@@ -4,13 +4,13 @@ import { createReadStream, rmSync } from 'node:fs';
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { CoxswainError, printable } from '../../errors.ts';
 import {
   type CliCommand,
   CommandUsageError,
   type Invocation,
   parseTime,
-} from '../../argument-parser/index.ts';
-import { CoxswainError, printable } from '../../errors.ts';
+} from '../../host/argument-parser/index.ts';
 import { parseAddress } from '../../host/index.ts';
 import { shellWord } from '../../lib/shell-word.ts';
 import type { RecoverProgress } from '../../maintenance/index.ts';

@@ -1,4 +1,6 @@
 // The command that lists who has changed which keys, when, and why.
+
+import { printable } from '../../errors.ts';
 import {
   type CliCommand,
   CommandUsageError,
@@ -6,8 +8,7 @@ import {
   jsonLine,
   parseTime,
   printTable,
-} from '../../argument-parser/index.ts';
-import { printable } from '../../errors.ts';
+} from '../../host/argument-parser/index.ts';
 import type { ChangeSummaries, ChangeSummary } from '../../kv/internal.ts';
 import { parseDuration } from '../../lib/parse-duration.ts';
 import { visibleName } from '../../lib/visible.ts';

@@ -6,7 +6,7 @@ import {
   type Invocation,
   printTable,
   table,
-} from '../../argument-parser/index.ts';
+} from '../../host/argument-parser/index.ts';
 import { changeSettings, type KvSettings } from '../../kv/index.ts';
 import { compactHistory, listNamespaces, readSettings } from '../../kv/internal.ts';
 import { visibleName } from '../../lib/visible.ts';

@@ -1,7 +1,8 @@
 // Warnings about likely mistakes in the commands for keys. They go to stderr, and change neither
 // the output nor the exit code. So a read that fails here only leaves its warning out.
-import type { Invocation } from '../../argument-parser/index.ts';
+
 import { printable } from '../../errors.ts';
+import type { Invocation } from '../../host/argument-parser/index.ts';
 import type { KvClient, KvProposer, Written } from '../../kv/index.ts';
 import { listNamespaces } from '../../kv/internal.ts';
 import { valueTypeOf } from '../../lib/value-type.ts';

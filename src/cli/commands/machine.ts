@@ -1,11 +1,12 @@
 // The commands `machine …`, which read and correct the data of a defined machine.
+
+import { CoxswainError, printable } from '../../errors.ts';
 import {
   type CliCommand,
   CommandUsageError,
   type Invocation,
   table,
-} from '../../argument-parser/index.ts';
-import { CoxswainError, printable } from '../../errors.ts';
+} from '../../host/argument-parser/index.ts';
 import { clip } from '../../lib/clip.ts';
 import { checkJson, explainJson } from '../../lib/json-syntax.ts';
 import { shellWord } from '../../lib/shell-word.ts';

@@ -1,9 +1,9 @@
 // The commands that show and change the cluster itself: status, locks and members.
 
-import type { CliCommand, Invocation } from '../../argument-parser/index.ts';
-import { table } from '../../argument-parser/index.ts';
 import type { Membership } from '../../contracts/index.ts';
 import { printable } from '../../errors.ts';
+import type { CliCommand, Invocation } from '../../host/argument-parser/index.ts';
+import { table } from '../../host/argument-parser/index.ts';
 import type { LockState } from '../../kv/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';

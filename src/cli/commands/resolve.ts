@@ -1,6 +1,7 @@
 // The command with which an operator chooses between the states of a machine.
-import { type CliCommand, table } from '../../argument-parser/index.ts';
+
 import { printable } from '../../errors.ts';
+import { type CliCommand, table } from '../../host/argument-parser/index.ts';
 import type { DisputeDescription, DisputedSide } from '../../http/internal.ts';
 import { shellWord } from '../../lib/shell-word.ts';
 import { CONNECTION_FLAGS, connectionFlags } from '../connection.ts';

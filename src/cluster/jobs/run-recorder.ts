@@ -2,8 +2,8 @@
 // a key of its own, which members of earlier releases refuse to workers. So it is written apart
 // from the checkpoint, and a job runs the same whether or not that succeeds.
 import type { CoxswainError } from '../../errors.ts';
-import { type JobRun, jobKeys, type RunRecord } from '../../job-status/index.ts';
 import { KvClient } from '../../kv/index.ts';
+import { type JobRun, jobKeys, type RunRecord } from '../../kv/job-status/index.ts';
 import { withoutCredentials } from '../../lib/check-arguments.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import type { Backend } from '../backend.ts';

@@ -6,7 +6,7 @@ import {
   UNFINISHED_RESTORE,
   unfinishedRestore,
 } from '../../disk/index.ts';
-import { FileStorage } from '../../file-storage/index.ts';
+import { FileStorage } from '../../file/index.ts';
 import type { ClusterSettings } from '../options/settings.ts';
 import { warnOfDamagedCopies } from './damaged-copies.ts';
 import { FolderFiles } from './folder-files.ts';

@@ -1,5 +1,5 @@
 // The path that lists recurring jobs.
-import { pageOfJobs } from '../../job-status/index.ts';
+import { pageOfJobs } from '../../kv/job-status/index.ts';
 import { isAllowed } from '../access/rights.ts';
 import { badRequest, type OutgoingResponse } from '../common/index.ts';
 import type { ApiExchange } from '../exchange.ts';

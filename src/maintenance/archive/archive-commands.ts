@@ -1,12 +1,13 @@
 // The command `coxswain log history`, and the flags and the output of a restore to a point in time.
+
+import { printable } from '../../errors.ts';
 import {
   type CliCommand,
   type Flags,
   type Invocation,
   type Output,
   parseTime,
-} from '../../argument-parser/index.ts';
-import { printable } from '../../errors.ts';
+} from '../../host/argument-parser/index.ts';
 import { type HistoryRecord, TypedJsonWriter } from '../../machines/defined/index.ts';
 import { entryLines } from '../wording.ts';
 import { type HistorySummary, machineHistory } from './machine-history.ts';

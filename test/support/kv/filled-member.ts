@@ -3,7 +3,7 @@
 import { createReadStream, createWriteStream } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { FileVersionStore } from '../../../src/file-storage/index.ts';
+import { FileVersionStore } from '../../../src/file/index.ts';
 import { grantLease, KvClient, proposeWrites } from '../../../src/kv/index.ts';
 
 const { containerMib, folder, hostMib = 0, kind, role } = JSON.parse(process.argv[2] ?? '{}');

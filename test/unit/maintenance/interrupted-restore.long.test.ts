@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { openCluster } from '../../../src/cluster/index.ts';
 import { diskSystem } from '../../../src/disk/index.ts';
-import { FileStorage } from '../../../src/file-storage/index.ts';
+import { FileStorage } from '../../../src/file/index.ts';
 import { LevelStorage } from '../../../src/level/index.ts';
 import { recover, verify } from '../../../src/maintenance/index.ts';
 import { listOf, open, recordingLogger, tempFolder } from '../../support/open-cluster/members.ts';

@@ -1,10 +1,10 @@
 // Bugs in the log that FileStorage keeps in segments.
 import type { Mutant } from '../mutant.ts';
 
-const LOG = 'src/file-storage/file-log-store.ts';
-const RECOVER = 'src/file-storage/recover-log.ts';
-const RECORD = 'src/file-storage/record.ts';
-const SEGMENTS = 'src/file-storage/segments.ts';
+const LOG = 'src/file/file-log-store.ts';
+const RECOVER = 'src/file/recover-log.ts';
+const RECORD = 'src/file/record.ts';
+const SEGMENTS = 'src/file/segments.ts';
 
 export const FILES: readonly Mutant[] = [
   {
@@ -52,7 +52,7 @@ export const FILES: readonly Mutant[] = [
     source: "Protocol-Aware Recovery, FAST'18, 2018",
     edits: [
       {
-        file: 'src/file-storage/log-pieces.ts',
+        file: 'src/file/log-pieces.ts',
         find: ' && map.termAt(index) === term;',
         replace: ' && term >= 0;',
       },
@@ -64,7 +64,7 @@ export const FILES: readonly Mutant[] = [
     source: "Protocol-Aware Recovery, FAST'18, 2018",
     edits: [
       {
-        file: 'src/file-storage/log-pieces.ts',
+        file: 'src/file/log-pieces.ts',
         find: '    this.isMetaUncertain = true;\n',
         replace: '',
       },

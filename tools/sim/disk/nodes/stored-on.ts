@@ -1,6 +1,6 @@
 // The storages that are tried, by name.
 import type { Storage } from '../../../../src/contracts/index.ts';
-import { FileStorage } from '../../../../src/file-storage/index.ts';
+import { FileStorage } from '../../../../src/file/index.ts';
 import { LevelStorage } from '../../../../src/level/index.ts';
 import type { SimulatedDisk } from '../../../../src/testkit/disk/index.ts';
 

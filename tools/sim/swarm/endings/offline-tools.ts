@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { FileStorage } from '../../../../src/file-storage/index.ts';
+import { FileStorage } from '../../../../src/file/index.ts';
 import {
   backupFolder,
   machineHistory,

@@ -1,6 +1,7 @@
 // Derives the status of a job from its records. Clients may write those, so no field is trusted.
-import type { LockState } from '../kv/index.ts';
-import type { Version } from '../versions/index.ts';
+
+import type { Version } from '../../versions/index.ts';
+import type { LockState } from '../index.ts';
 import type { JobRun } from './records.ts';
 
 /** A recurring job, as the cluster knows it. Times are in ms since 1970. */

@@ -1,6 +1,6 @@
 // Tables for people, and lines of JSON. Control characters are escaped, so that stored text cannot
 // send commands to a terminal.
-import { printable } from '../errors.ts';
+import { printable } from '../../errors.ts';
 
 const BLOCK_ROWS = 1000;
 

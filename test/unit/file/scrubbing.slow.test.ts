@@ -1,7 +1,7 @@
 // Scrubbing finds damage in every record that the next start would read.
 import { expect, onTestFinished, test } from 'vitest';
 import { diskSystem } from '../../../src/disk/index.ts';
-import { FileStorage } from '../../../src/file-storage/index.ts';
+import { FileStorage } from '../../../src/file/index.ts';
 import { silentLogger } from '../../../src/host/index.ts';
 import { Scrubber } from '../../../src/node/log/scrubber.ts';
 import { flipText } from '../../support/disk/flip.ts';

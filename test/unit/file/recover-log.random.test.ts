@@ -1,10 +1,10 @@
 // Random logs that were cut short by a power cut, and damaged afterwards. What was confirmed is
 // there, or the damage is named. An unfinished write is never taken for damage.
 import { expect, test } from 'vitest';
-import type { LogRecord } from '../../../src/file-storage/record.ts';
-import { type ChainLink, recordBytes, writeRecord } from '../../../src/file-storage/record.ts';
-import { type RecoveryMark, recoverLog } from '../../../src/file-storage/recover-log.ts';
-import { encodeHeader, HEADER_BYTES } from '../../../src/file-storage/segment.ts';
+import type { LogRecord } from '../../../src/file/record.ts';
+import { type ChainLink, recordBytes, writeRecord } from '../../../src/file/record.ts';
+import { type RecoveryMark, recoverLog } from '../../../src/file/recover-log.ts';
+import { encodeHeader, HEADER_BYTES } from '../../../src/file/segment.ts';
 import { sectionOf } from '../../../src/formats/frames/entries.ts';
 import { loadChecksum } from '../../../src/lib/checksum.ts';
 import { createPrng, nextFloat, nextInteger } from '../../../src/lib/prng.ts';

@@ -1,7 +1,7 @@
 // Finds the command, parses its arguments, and turns errors into messages and exit codes.
 import { parseArgs } from 'node:util';
-import { CoxswainError, printable } from '../errors.ts';
-import { messageOf } from '../lib/error-helpers.ts';
+import { CoxswainError, printable } from '../../errors.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 import {
   type CliCommand,
   type CommandExit,

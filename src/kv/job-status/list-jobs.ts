@@ -1,8 +1,8 @@
 // Lists the jobs, from a member's own state or through a proposer. Every release records the
 // schedule of a job, so those keys say which jobs exist.
-import type { ReadOptions } from '../contracts/index.ts';
-import type { KvAnswer, KvMachine, KvProposer, KvQuery } from '../kv/index.ts';
-import type { Version } from '../versions/index.ts';
+import type { ReadOptions } from '../../contracts/index.ts';
+import type { Version } from '../../versions/index.ts';
+import type { KvAnswer, KvMachine, KvProposer, KvQuery } from '../index.ts';
 import { jobKeys } from './records.ts';
 import { type JobStatus, statusOf } from './status.ts';
 

@@ -1,8 +1,8 @@
 // What a log with a damaged record still knows, and what a salvage makes of several such logs.
 import { expect, test } from 'vitest';
 import { diskSystem } from '../../../src/disk/index.ts';
-import { FileStorage } from '../../../src/file-storage/index.ts';
-import { salvageLog } from '../../../src/file-storage/internal.ts';
+import { FileStorage } from '../../../src/file/index.ts';
+import { salvageLog } from '../../../src/file/internal.ts';
 import { planSalvage } from '../../../src/maintenance/salvage-plan.ts';
 import { flipText } from '../../support/disk/flip.ts';
 import { tempFolder } from '../../support/open-cluster/members.ts';
