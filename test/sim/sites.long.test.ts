@@ -43,6 +43,8 @@ const REMOVED_TWICE = 126_100_737;
 const RELAYED_DELETION = 126_200_489;
 /** Here two members of an idle site tell its peer different checkpoints, by turns. */
 const TWO_CHECKPOINTS = 127_000_585;
+/** Here only one member of a site is sent a change that it already has from a third site. */
+const RELAYED_CHANGE = 144_000_093;
 
 describe('sites that replicate to each other', () => {
   it('agree in the end and lose no write, whatever messages and processes suffer', async () => {
@@ -78,7 +80,7 @@ describe('sites that replicate to each other', () => {
   });
 
   it('say only what is true, behind round robin and on one-way links', async () => {
-    for (const seed of [1000, 1007]) {
+    for (const seed of [1000, 1007, RELAYED_CHANGE]) {
       const { broken, events } = await simulateSites(drawLinksPlan(seed));
       expect(broken, `npm run sim -- sites --story links --seed ${seed}`).toBeUndefined();
       expect(events['judged: status']).toBeGreaterThan(0);
