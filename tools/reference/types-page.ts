@@ -27,8 +27,11 @@ export function writeTypes({ pages, sources }: Tree): string {
         .map((node) => ({ source, node, name: node.name?.text ?? '' })),
     );
   const linked = [...anchors].sort().map((anchor) => {
-    const [only, other] = declared.filter(({ name }) => name.toLowerCase() === anchor);
-    if (only !== undefined && other === undefined) return only;
+    const [only, ...others] = declared.filter(({ name }) => name.toLowerCase() === anchor);
+    // The overloads of a function are one name, and the first has the comment.
+    const isOverload = ({ name, source }: { readonly name: string; readonly source: unknown }) =>
+      name === only?.name && source === only.source;
+    if (only !== undefined && others.every(isOverload)) return only;
     throw new Error(`types.md#${anchor} must match exactly one exported name in src`);
   });
   return [
