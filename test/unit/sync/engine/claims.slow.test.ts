@@ -2,6 +2,7 @@
 import { PushStrategy } from 'coxswain/sync';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { openHub } from '../../../support/sync/open-hub.ts';
+import { SiteCluster } from '../../../support/sync/site-cluster.ts';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
 const mayWrite = (...namespaces) => ({ grants: [{ may: 'write', namespaces }] });
@@ -42,6 +43,41 @@ describe('a device that has lost a grant', () => {
     await world.value(laptop.engine.close());
     world.lines.cut('hub');
     expect((await open(laptop.machine)).status().unsent).toBe(0);
+  });
+
+  test('is current with the keys that were delivered, also after a restore', async () => {
+    const { grant, laptop, open, pass, world } = await openLaptop();
+    await grant('south');
+    await laptop.keys('south').set('job', 1);
+    await pass();
+    const image = await laptop.image();
+    await laptop.keys('south').set('lost', 1);
+    await pass();
+    await world.value(laptop.engine.close());
+    const restored = await open(image);
+    await restored.keys('south').set('new', 1);
+    await pass();
+    expect(restored.status()).toMatchObject({ state: 'current', unsent: 0 });
+    await restored.keys('north').set('report', 1);
+    await pass();
+    expect(restored.status()).toMatchObject({ state: 'syncing', unsent: 1 });
+  });
+
+  test('counts the deletion of its own key if it lost the grant under release 0.7', async () => {
+    const { grant, laptop, open, pass, warnings, world } = await openLaptop();
+    await grant('south');
+    await laptop.keys('south').set('job', 1);
+    await pass();
+    await world.value(laptop.engine.close());
+    const { confirmed: _, ...record } = laptop.get('sent hub', '.sync');
+    const content = Buffer.from(JSON.stringify(record));
+    const writes = [{ namespace: '.sync', key: 'sent hub', content }];
+    await laptop.proposer.propose({ type: 'write', writes });
+    const upgraded = await open(laptop.machine);
+    await upgraded.keys('north').delete('c');
+    await pass();
+    expect(upgraded.status()).toMatchObject({ state: 'syncing', unsent: 1 });
+    expect(warnings.join()).toContain('keys were deleted');
   });
 
   test('counts its deletions as unsent until a grant sends them, and warns once', async () => {
@@ -190,6 +226,20 @@ describe('a wrong clock', () => {
     expect(till.status().reason).toContain(reason);
     const [{ clockOffsetMs }] = await hub.engine.devices.list();
     expect(Math.round(clockOffsetMs / 1000)).toBe(skewMs / 1000);
+  });
+
+  test('ends current as soon as a follower holds a change', async () => {
+    const world = new SyncWorld({ hasTerms: true });
+    const eu = await SiteCluster.open(world, 'eu');
+    onTestFinished(async () => void (await Promise.all([world.value(eu.close()), world.close()])));
+    await world.value(Promise.all(eu.ids.map((id) => eu.startEngine(id, 'us', []))));
+    const follower = eu.ids.find((id) => id !== eu.leader);
+    const us = await world.site('us', { peers: [{ site: 'eu', addresses: [`eu/${follower}`] }] });
+    await world.clock.advance(3000);
+    us.skewMs = 3_600_000;
+    await us.keys().set('order', 1);
+    await world.clock.advance(2000);
+    expect(us.status()).toMatchObject({ state: 'syncing', unsent: 0, held: 1 });
   });
 
   test('holds a deletion until the key is written and deleted again', async () => {
