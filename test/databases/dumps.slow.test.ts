@@ -131,6 +131,26 @@ describe.each(KINDS.filter((kind) => has('postgres', kind) && programs))('in %s'
   });
 });
 
+test.skipIf(!has('sqlite')).each([
+  ['more', '(7), (8), (9)', ['1', '7', '8', '9']],
+  ['fewer', '(7)', ['1', '7']],
+])('a running stream notices a restored SQLite source with %s changes', async (_, added, ids) => {
+  const table = 'create table t (id integer primary key)';
+  const from = await open('sqlite', `${table}; insert into t values (1)`);
+  const to = await open('sqlite', table);
+  const sync = await streams.start(from, to, ['t']);
+  await from.run(`create temp table saved as select * from coxswain_change;
+    insert into t values (2), (3)`);
+  await sync.caughtUp();
+  // Time passes before a restore, so the change records that follow it have later times.
+  await from.run(`delete from t where id > 1; delete from coxswain_change;
+    update sqlite_sequence set seq = (select max(id) from saved);
+    insert into coxswain_change select * from saved; insert into t values ${added};
+    update coxswain_change set at = at + 1e-5 where id not in (select id from saved)`);
+  await sync.caughtUp();
+  expect(await to.rows('select id from t')).toEqual(ids);
+});
+
 describe.skipIf(!has('postgres') || programs === undefined)('PostgreSQL', () => {
   test('copies a replaced target table within ten seconds, although nobody waits', async () => {
     const [from, to] = [await open('postgres', FILLED), await open('postgres', TABLE)];

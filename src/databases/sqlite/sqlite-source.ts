@@ -268,13 +268,11 @@ export class SqliteSource implements ChangeSource {
     known: SqliteCursor,
     names: readonly string[],
   ): SqliteCursor | string {
-    const { at, newest, note, sqliteReader } = known;
+    const { sqliteReader } = known;
     const reader = `select tables as c0 from ${READER} where id = ?`;
     const [listed] = connection.select(reader, [sqliteReader]);
     if (listed === undefined) return 'this reader was removed, or this is another database';
-    const find = `select at as c0 from ${CHANGE} where id = ?`;
-    const isPresent = connection.select(find, [BigInt(note)]).length > 0;
-    if (isPresent && connection.select(find, [BigInt(newest)])[0]?.[0] === at) {
+    if (hasRecords(connection, known)) {
       const update = `update ${READER} set tables = ?, seen_at = julianday('now') where id = ?`;
       connection.run(update, [JSON.stringify(names), sqliteReader]);
       if (this.#options.install) dropUnused(connection, JSON.parse(String(listed[0])));
@@ -298,6 +296,11 @@ export class SqliteSource implements ChangeSource {
   } {
     const cursor = openCursor(this.#cursor);
     const version = this.#checkSchema(connection);
+    if (!hasRecords(connection, cursor)) {
+      const { label } = this.#options.database;
+      const message = `${label}: the database is not as this reader has left it`;
+      throw new CoxswainError('ERR_DATABASE', message, { retryable: true });
+    }
     const newest = this.#readNewest(connection);
     const text = `select id as c0, tab as c1, (julianday('now') - at) * 86400000 as c2
       from ${CHANGE} where id > ? order by id limit ${MAX_RECORDS}`;
@@ -434,6 +437,13 @@ export class SqliteSource implements ChangeSource {
   ddl(signal: AbortSignal): Promise<string> {
     return this.#run('read', signal, (each) => `${this.#preparation(each, true).join(';\n')};\n`);
   }
+}
+
+/** Whether the records that the cursor names are still there. A restore loses or replaces them. */
+function hasRecords(connection: SqliteConnection, { at, newest, note }: SqliteCursor): boolean {
+  const timeOf = (id: number) =>
+    connection.select(`select at as c0 from ${CHANGE} where id = ?`, [BigInt(id)])[0]?.[0];
+  return timeOf(newest) === at && (note === newest || timeOf(note) !== undefined);
 }
 
 /** Whether the database has the triggers that the cursor names, but came without any reader. */
