@@ -114,6 +114,33 @@ describe.each(KINDS.filter((kind) => has('postgres', kind)))('a cutover to %s', 
   });
 });
 
+test.skipIf(!has('sqlite', 'mysql'))('moving a counter in MariaDB causes no copy', async () => {
+  const from = await open(
+    'sqlite',
+    `create table t (id integer primary key autoincrement);
+    insert into t values (1), (2); delete from t where id = 2`,
+  );
+  const table = 'create table t (id int auto_increment primary key)';
+  const to = await open('mysql', table);
+  // Without the privilege `process`, a table is known by the second of its last `alter table`.
+  const role = await to.addRole();
+  const awaitNextSecond = () => to.run('do sleep(1.05)');
+  await to.run(`grant all on ${to.name}.* to ${role.name}`);
+  const first = await streams.start(from, role, ['t']);
+  await awaitNextSecond();
+  expect((await first.cutOver(strict)).sequences).toMatchObject([{ last: '2' }]);
+  expect(streams.warnings).toEqual([]);
+  await first.close();
+  // A copy would delete this row.
+  await to.run('insert into t values ()');
+  const second = await streams.start(from, role, ['t']);
+  expect(await to.rows('select id from t')).toEqual(['1', '3']);
+  await awaitNextSecond();
+  await to.run(`drop table t; ${table}`);
+  await second.caughtUp();
+  expect(await to.rows('select id from t')).toEqual(['1']);
+});
+
 describe.skipIf(!has('postgres'))('a cutover from PostgreSQL', () => {
   test('names large objects until the target has them', async () => {
     const object = "select lo_from_bytea(4242, 'x')";

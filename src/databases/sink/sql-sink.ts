@@ -397,6 +397,11 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     return this.#dialect.transact('read', signal, (each) => writer.checkPosition(each, cursor));
   }
 
+  /** Runs `work`, whose `alter table` must not make a table look replaced. */
+  keepMarks<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T> {
+    return this.#writer?.keepMarks(work, signal) ?? work();
+  }
+
   /** A sweep would delete the rows of another source, so a table that has two shows no keys. */
   async readKeys(query: PageQuery, signal: AbortSignal): Promise<readonly Row[]> {
     const table = this.#schema?.byName.get(query.table);

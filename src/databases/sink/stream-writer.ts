@@ -19,17 +19,20 @@ import { needsReadBack, type RejectedCounts, updateRejected, writeSteps } from '
 import type { SinkDialect, SinkSession, StreamStore, WriteFault } from './dialect.ts';
 import { type Introspection, introspect, loadRegistry } from './introspect.ts';
 import { NewRows } from './new-rows.ts';
-import { findRivals, guessRivals } from './registry.ts';
+import { entryName, findRivals, guessRivals, writeEntry } from './registry.ts';
 import type { StoredColumn, TargetTable, WriteMode } from './schema.ts';
 import { explainRefusedMove, type SinkClaim } from './stream-rules.ts';
 import { type SinkWork, wait } from './work.ts';
+
+/** The marks of the tables, by their `id`. */
+type Marks = ReadonlyMap<string, readonly string[]>;
 
 export interface StreamWriterOptions {
   readonly claim: SinkClaim;
   readonly mode: WriteMode;
   readonly keepsRows: boolean;
-  /** The marks of the tables at the time of the claim, by their `id`. */
-  readonly marks: ReadonlyMap<string, readonly string[]>;
+  /** The marks at the time of the claim. */
+  readonly marks: Marks;
   readonly logger: Logger;
 }
 
@@ -43,6 +46,8 @@ export class StreamWriter<Column extends StoredColumn> {
   readonly #warned = new Set<string>();
   #schema: Introspection<Column>;
   #rejected: RejectedCounts = new Map();
+  /** Undefined during `keepMarks`. */
+  #marks: Marks | undefined;
 
   constructor(
     dialect: SinkDialect<Column>,
@@ -52,6 +57,7 @@ export class StreamWriter<Column extends StoredColumn> {
     this.#dialect = dialect;
     this.#schema = schema;
     this.#options = options;
+    this.#marks = options.marks;
   }
 
   get mode(): WriteMode {
@@ -210,21 +216,67 @@ export class StreamWriter<Column extends StoredColumn> {
   }
 
   /** Throws if the target was restored, or a table replaced. The next claim plans the copies. */
-  *checkPosition({ catalog, streams }: SinkSession<Column>, cursor: string): SinkWork<void> {
-    const { claim, marks } = this.#options;
+  *checkPosition(session: SinkSession<Column>, cursor: string): SinkWork<void> {
+    const { streams } = session;
+    const { claim } = this.#options;
     const isInstalled = yield* wait(streams.isInstalled());
     const stored = isInstalled ? yield* wait(streams.readCursor(claim.stream, false)) : undefined;
     if (stored?.cursor !== cursor) {
       throw explainRefusedMove(claim, stored, yield* this.#readClaims(streams));
     }
-    const { tables } = this.#schema;
-    const now = yield* wait(catalog.readMarks(tables, claim.stream));
-    const replaced = tables.find((table, at) =>
-      hasLostTrait(marks.get(table.stored.id) ?? [], now[at] ?? []),
-    );
+    const known = this.#marks;
+    const now = yield* this.#readMarks(session);
+    if (known === undefined || known !== this.#marks) return;
+    const replaced = this.#schema.tables.find(({ stored }) => isReplaced(stored.id, known, now));
     if (replaced === undefined) return;
     const message = `${claim.database}: table ${replaced.sql} was dropped, replaced or rebuilt`;
     throw new CoxswainError('ERR_DATABASE', message, { retryable: true });
+  }
+
+  *#readMarks({ catalog }: SinkSession<Column>): SinkWork<Marks> {
+    const { tables } = this.#schema;
+    const found = yield* wait(catalog.readMarks(tables, this.#options.claim.stream));
+    return new Map(tables.map(({ stored }, at) => [stored.id, found[at] ?? []]));
+  }
+
+  /** Runs `work`, which may alter tables, and accepts the marks that intact tables get by that. */
+  async keepMarks<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T> {
+    const read = () => this.#dialect.transact('read', signal, (each) => this.#readMarks(each));
+    const before = await read();
+    let marks = this.#marks;
+    if (marks === undefined) return work();
+    this.#marks = undefined;
+    try {
+      const result = await work();
+      const known = marks;
+      const renewed = new Map(
+        [...(await read())].filter(
+          ([id, now]) =>
+            now.length > 0 &&
+            !isReplaced(id, known, before) &&
+            hasLostTrait(known.get(id) ?? [], now),
+        ),
+      );
+      if (renewed.size === 0) return result;
+      await this.#dialect.transact('origin', signal, (each) => this.#storeMarks(each, renewed));
+      marks = new Map([...known, ...renewed]);
+      return result;
+    } finally {
+      this.#marks = marks;
+    }
+  }
+
+  /** A later claim has stored marks of its own. */
+  *#storeMarks({ streams }: SinkSession<Column>, marks: Marks): SinkWork<void> {
+    const { claims, stream } = this.#options.claim;
+    yield* wait(streams.readCursor(stream, true));
+    const entry = (yield* loadRegistry(streams)).entries.find((each) => each.stream === stream);
+    if (entry?.claims !== claims) return;
+    const feeds = entry.feeds.map((feed) => ({
+      ...feed,
+      marks: marks.get(feed.table) ?? feed.marks,
+    }));
+    yield* wait(streams.setProgress(entryName(stream), writeEntry({ ...entry, feeds })));
   }
 
   /** A column that has become narrower, or a new trigger, would change rows without an error. */
@@ -319,4 +371,8 @@ function* writePacked<Column extends StoredColumn>(
       }
     }
   }
+}
+
+function isReplaced(table: string, known: Marks, now: Marks): boolean {
+  return hasLostTrait(known.get(table) ?? [], now.get(table) ?? []);
 }

@@ -5,6 +5,7 @@ import type { TableShape } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { sqlStateOf } from '../shared/database-error.ts';
 import { type FreeSequence, NO_SUCH_SEQUENCE } from '../shared/database-probe.ts';
+import { SqlSink } from '../sink/sql-sink.ts';
 import { bothSides, type StreamAccess } from './stream-access.ts';
 
 /** A column of the target that takes its values from a sequence or a counter. */
@@ -27,7 +28,12 @@ export async function carryOver(
   shapes: readonly TableShape[],
 ): Promise<CarriedOver> {
   const parts: CarriedOver[] = [];
-  for (const shape of shapes) parts.push(await advanceSequences(access, shape));
+  const advanceAll = async () => {
+    for (const shape of shapes) parts.push(await advanceSequences(access, shape));
+  };
+  // MariaDB and MySQL move a counter with `alter table`.
+  const { signal, sink } = access;
+  await (sink instanceof SqlSink ? sink.keepMarks(advanceAll, signal) : advanceAll());
   const warnings = parts.flatMap((part) => part.warnings);
   const checks = {
     'the sequences of no column': advanceFreeSequences,
