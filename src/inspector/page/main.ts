@@ -14,6 +14,7 @@ import { ring } from './cluster/ring.ts';
 import { storiesOf } from './cluster/stories.ts';
 import { viewOf } from './cluster/view.ts';
 import { StreamConnection } from './data/connection.ts';
+import { fetchWithToken } from './data/fetch-with-token.ts';
 import { LONGEST_MS, PageModel } from './data/model.ts';
 import { inspectorViews, ViewLoader } from './data/view-loader.ts';
 import { Editor } from './edit/editor.ts';
@@ -313,9 +314,8 @@ class InspectorPage {
       return;
     }
     const { token } = this.#settings;
-    const headers = token === '' ? {} : { authorization: `Bearer ${token}` };
     const query = new URLSearchParams({ action, member });
-    fetch(`${this.#home}act?${query}`, { method: 'POST', headers }).catch(() => undefined);
+    fetchWithToken(`${this.#home}act?${query}`, token, { method: 'POST' }).catch(() => undefined);
   }
 
   async #copy(text: string): Promise<void> {

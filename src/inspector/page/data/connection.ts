@@ -1,5 +1,6 @@
 // The event stream from one inspector. It reconnects whenever the stream ends.
 import { FORMAT, type InspectorHello } from '../../messages.ts';
+import { fetchWithToken } from './fetch-with-token.ts';
 import type { PageModel } from './model.ts';
 import { readEvents } from './read-events.ts';
 
@@ -56,8 +57,7 @@ export class StreamConnection {
     const dead = new AbortController();
     let timer = setTimeout(() => dead.abort(), DEAD_MS);
     try {
-      const response = await fetch(`${url}events`, {
-        headers: token() === '' ? {} : { authorization: `Bearer ${token()}` },
+      const response = await fetchWithToken(`${url}events`, token(), {
         credentials: 'include',
         signal: AbortSignal.any([until, dead.signal]),
       });

@@ -1,6 +1,7 @@
 // Fetches the view of keys, locks or jobs that the page shows, and refreshes it while it is shown.
 import { textStart } from '../../../lib/clip.ts';
 import type { KeysView, LocksView } from '../../messages.ts';
+import { fetchWithToken } from './fetch-with-token.ts';
 
 const REFRESH_MS = 2000;
 /** The pause, as a multiple of the duration of the last request. It bounds the member's load. */
@@ -69,8 +70,7 @@ export class ViewLoader<V = KeysView | LocksView> {
 export function inspectorViews<V = KeysView | LocksView>(token: () => string): LoadView<V> {
   return async (url) => {
     try {
-      const response = await fetch(url, {
-        headers: token() === '' ? {} : { authorization: `Bearer ${token()}` },
+      const response = await fetchWithToken(url, token(), {
         signal: AbortSignal.timeout(TIMEOUT_MS),
       });
       if (response.ok) return { view: await response.json() };

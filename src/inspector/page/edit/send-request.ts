@@ -1,5 +1,6 @@
 // Sends one request to `/v1/`, and tells a refusal from a request whose outcome is unknown.
 import { scanJson } from '../../../lib/json-syntax.ts';
+import { fetchWithToken } from '../data/fetch-with-token.ts';
 
 export interface ApiRequest {
   readonly method?: string;
@@ -63,8 +64,9 @@ export async function sendRequest(
   let response: Response;
   let text: string;
   try {
-    response = await fetch(pairs.length === 0 ? url : `${url}?${search}`, {
+    response = await fetchWithToken(pairs.length === 0 ? url : `${url}?${search}`, token, {
       method,
+      // `/v1/` gets this header even if the token is empty.
       headers: { ...headers, authorization: `Bearer ${token}` },
       body: (body ?? null) as string | null,
       cache: 'no-store',
