@@ -22,6 +22,14 @@ import { evaluateFlag, type FlagFailure } from './evaluate-flag.ts';
 /** One of these follows the SDK's wait for a provider. */
 const SETTLED = [ProviderEvents.Ready, ProviderEvents.Error] as const;
 
+type SettledListener = (details?: { readonly domain?: string }) => void;
+
+/** All providers share one handler, because Node.js warns of a leak at the SDK's eleventh. */
+const settledListeners = new Set<SettledListener>();
+const notifySettled: SettledListener = (details) => {
+  for (const listener of settledListeners) listener(details);
+};
+
 /**
  * An OpenFeature provider for the keys of a namespace. It evaluates flags in memory, and keeps
  * their last values while the cluster is down. A value such as
@@ -61,7 +69,7 @@ export class CoxswainProvider implements Provider {
     live.on('change', reportChange);
     const stopStates = onLiveState(live, reportState);
     let isOpen = true;
-    const onSettled = (details?: { readonly domain?: string }) => {
+    const onSettled: SettledListener = (details) => {
       setImmediate(() => {
         if (!isOpen) return;
         // For a further domain, the SDK sets READY without a call of `initialize`.
@@ -72,9 +80,9 @@ export class CoxswainProvider implements Provider {
       });
     };
     onSettled();
-    for (const event of SETTLED) OpenFeature.addHandler(event, onSettled);
+    const stopSettled = listenForSettled(onSettled);
     this.#unsubscribe = () => {
-      for (const event of SETTLED) OpenFeature.removeHandler(event, onSettled);
+      stopSettled();
       isOpen = false;
       stopStates();
       live.off('change', reportChange);
@@ -139,6 +147,21 @@ export class CoxswainProvider implements Provider {
     const isStale = error !== undefined || rejection !== undefined;
     return { ...outcome, value, ...(isStale && { reason: StandardResolutionReasons.STALE }) };
   }
+}
+
+/** Returns a function that removes the listener. */
+function listenForSettled(listener: SettledListener): () => void {
+  settledListeners.add(listener);
+  for (const event of SETTLED) {
+    // The application may have called `clearHandlers` since the last provider was set.
+    OpenFeature.removeHandler(event, notifySettled);
+    OpenFeature.addHandler(event, notifySettled);
+  }
+  return () => {
+    settledListeners.delete(listener);
+    if (settledListeners.size > 0) return;
+    for (const event of SETTLED) OpenFeature.removeHandler(event, notifySettled);
+  };
 }
 
 /**

@@ -155,6 +155,19 @@ test('a provider is stale inside a slow MultiProvider, and in a further domain',
   await becomesStale('second');
 });
 
+test('a dozen providers stay below the limit of listeners in the SDK, and are stale', async () => {
+  const { url } = await listen((_request, response) => response.writeHead(503).end());
+  const live = await (await open({ urls: url, token })).live('flags', { defaults: {} });
+  const domains = Array.from({ length: 12 }, (_, n) => `tenant-${n}`);
+  for (const domain of domains)
+    await OpenFeature.setProviderAndWait(domain, new CoxswainProvider(live));
+  expect(OpenFeature.getHandlers(ProviderEvents.Ready)).toHaveLength(1);
+  for (const domain of domains)
+    await until(() => expect(OpenFeature.getClient(domain).providerStatus).toBe('STALE'));
+  await OpenFeature.clearProviders();
+  expect(OpenFeature.getHandlers(ProviderEvents.Ready)).toEqual([]);
+});
+
 const limits = z.object({ max: z.number().default(1) });
 
 test.each([
