@@ -2,7 +2,7 @@
 // coxswain, the second database pulls: directly in memory, and through HTTP on disk.
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { createServer, type RequestListener } from 'node:http';
 import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -42,9 +42,11 @@ const require = createRequire(new URL('../peers/pouchdb/package.json', import.me
 
 export async function openPouchPair(medium: SyncMedium): Promise<SyncPair> {
   // They are not dependencies of this package, but of the one in bench/peers/pouchdb.
-  const [PouchDB, memory] = ['pouchdb', 'pouchdb-adapter-memory'].map((name) => require(name)) as [
+  const names = ['pouchdb', 'pouchdb-adapter-memory', 'express-pouchdb'];
+  const [PouchDB, memory, serve] = names.map((name) => require(name)) as [
     PouchDB,
     unknown,
+    (databases: unknown, options: { mode: string }) => RequestListener,
   ];
   PouchDB.plugin(memory);
   const folder = mkdtempSync(join(tmpdir(), 'coxswain-pouchdb-'));
@@ -53,7 +55,7 @@ export async function openPouchPair(medium: SyncMedium): Promise<SyncPair> {
   const [source, target] = [new Local('a', { adapter }), new Local('b', { adapter })];
   const remove = () => rmSync(folder, { recursive: true, force: true });
   if (medium === 'memory') return new PouchPair(source, target, source, remove);
-  const server = createServer(require('express-pouchdb')(Local, { mode: 'minimumForPouchDB' }));
+  const server = createServer(serve(Local, { mode: 'minimumForPouchDB' }));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/a`;
   return new PouchPair(source, target, url, () => {
