@@ -162,6 +162,21 @@ describe('log time', () => {
     expect(stamp(member, 0)).toBeCloseTo(member.now, -1);
   });
 
+  it('does not fall behind with messages whose delay grows slowly', () => {
+    const member = new TestMember({ terms: [1] });
+    tell(member, 0);
+    const beat = { type: 'heartbeat', term: 1, stream: 1, round: 1, commit: 0, sent: 0 } as const;
+    for (let at = 0; at < 100; at++) {
+      const timeMs = WALL_MS + member.now - 60 * at;
+      member.receive('b', { ...beat, timeMs });
+      const [append] = appendOf({ term: 1, prev: [at + 1, 1] }, [1]);
+      member.receive('b', append, [{ term: 1, size: 0, timeMs }]);
+      member.pass(100);
+    }
+    makeLeader(member);
+    expect(stamp(member, 0)).toBeCloseTo(member.now, -1);
+  });
+
   it.each([0, 1, 3])(
     'reaches a busy follower in every fourth heartbeat, with %i reads between two of them',
     (reads) => {
