@@ -39,7 +39,8 @@ export class StockNode {
 
   /** What a program does when it is told to stop: no new calls, the last answers, and then out. */
   async stop(): Promise<void> {
-    await this.#registration.drain();
+    // In an outage, clients cannot be told, and the server has to stop anyway.
+    await this.#registration.drain().catch(() => undefined);
     await setTimeout(10 * WORK_MS);
     await this.#registration.deregister();
     this.#server.close();
