@@ -23,7 +23,7 @@ describe.skipIf(!hasSqlite).each(sqliteDrivers)('a registry from 0.2, with $name
     await expect(syncTables(options)).rejects.toThrow('has another source, by the stream Büro');
   });
 
-  test('keeps its mode, and is written again byte for byte', async () => {
+  test('keeps its mode, and is written again byte for byte, with the fields of 0.8', async () => {
     const { options, target } = restore();
     await (await syncTables({ ...options, name: 'Büro' })).close();
     // Each database in memory has a random address.
@@ -32,7 +32,10 @@ describe.skipIf(!hasSqlite).each(sqliteDrivers)('a registry from 0.2, with $name
         .filter(({ stream }) => stream !== 'Büro')
         .map((row) => ({ ...row, progress: row.progress.replace(/memory \w+/, 'memory') }));
     const rows = target.prepare('select * from coxswain_cursor').all();
-    expect(entriesOf(rows)).toEqual(entriesOf(stored.cursors));
+    const [before] = entriesOf(stored.cursors);
+    const mark = target.prepare("select name from sqlite_master where type = 'trigger'").get().name;
+    const progress = before.progress.replace(/}]}$/, `,"marks":["${mark}"]}],"claims":1}`);
+    expect(entriesOf(rows)).toEqual([{ ...before, progress }]);
   });
 });
 

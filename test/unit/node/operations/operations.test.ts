@@ -19,7 +19,7 @@ describe('an operation', () => {
       ],
       [bench.change({ remove: ['a', 'b', 'c'] }), /no voter would be left/],
       [bench.transfer('d'), /^transferLeadership: to is "d"; accepted: b, c/],
-      [bench.transfer('a'), /^transferLeadership: to is "a"; accepted: b, c/],
+      [bench.transfer('a'), /^transferLeadership: a is the leader already/],
     ] as const;
     for (const [promise, message] of refused) {
       await expect(promise).rejects.toMatchObject({
