@@ -16,4 +16,4 @@ scrape_configs:
       credentials_file: /etc/coxswain/prometheus.token
     # /metrics describes one member, so Prometheus does not go through nginx.
     static_configs:
-      - targets: ['a.internal:7480', 'b.internal:7480', 'c.internal:7480']
+      - targets: ["a.internal:7480", "b.internal:7480", "c.internal:7480"]

@@ -10,6 +10,7 @@ import {
   type Inspector,
   type InspectorOptions,
 } from '../inspector/index.ts';
+import type { MemberInspectorOptions } from '../inspector/internal.ts';
 import {
   type MetricSource,
   nodeMetrics,
@@ -36,7 +37,7 @@ export interface EndpointsParts {
   readonly isMember: boolean;
   readonly inspected?: Pick<InspectorOptions, 'edit' | 'keys' | 'showValues'>;
   readonly machines?: InspectorOptions['machines'];
-  readonly leaderSample?: InspectorOptions['leaderSample'];
+  readonly leaderSample?: MemberInspectorOptions['leaderSample'];
 }
 
 const PLAIN_TEXT = 'text/plain; charset=utf-8';
@@ -64,7 +65,7 @@ export class Endpoints {
     // The page shows the status and the members, which `/v1/` shows only to admins.
     const isAdmin: Authorize = (request, scope) =>
       scope === 'static' || tokens?.bearerOf(request)?.may === 'admin';
-    this.#inspector = createInspector({
+    const options: MemberInspectorOptions = {
       nodes: () => [node() ?? []].flat(),
       access: tokens === undefined ? 'loopback' : isAdmin,
       sync: sites?.monitor,
@@ -73,7 +74,8 @@ export class Endpoints {
       machines: parts.machines && { ...parts.machines, hasTokens: tokens !== undefined },
       leaderSample: parts.leaderSample,
       ...parts.inspected,
-    });
+    };
+    this.#inspector = createInspector(options);
   }
 
   readonly handler: NodeHandler = (request, response, next) => {

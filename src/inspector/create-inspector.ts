@@ -10,6 +10,7 @@ import {
   apiPathOf,
   checkInspectorOptions,
   type InspectorOptions,
+  type MemberInspectorOptions,
   machineDataAccessOf,
 } from './options.ts';
 import { PageFiles } from './page-files.ts';
@@ -63,7 +64,8 @@ export function createInspector(options: InspectorOptions): Inspector {
   const find = typeof nodes === 'function' ? nodes : () => nodes;
   const isWatched = () => !streams.isEmpty;
   const publish: Publish = (event, message) => streams.send(event, message);
-  const observer = new Observer(find, clock, publish, isWatched, options.leaderSample);
+  const { leaderSample }: MemberInspectorOptions = options;
+  const observer = new Observer(find, clock, publish, isWatched, leaderSample);
   const reporter = new Reporter({
     alerts,
     conflicts,

@@ -14,7 +14,7 @@ import {
 } from './messages.ts';
 import { listenTo } from './node-events.ts';
 import { NodeSampler } from './node-sample.ts';
-import type { InspectedNode } from './options.ts';
+import type { InspectedNode, LeaderSample } from './options.ts';
 
 const SAMPLE_MS = 500;
 /** The time between history points. While no page is open, no other samples are taken. */
@@ -26,9 +26,6 @@ const MAX_EVENTS = 400;
 const MAX_MEMBERS = 100;
 
 export type Publish = <E extends keyof Messages>(event: E, message: Messages[E]) => void;
-
-/** Returns a recent sample of the leader that the member with this sample follows. */
-export type LeaderSample = (own: MemberSample) => MemberSample | undefined;
 
 interface Followed {
   readonly sampler: NodeSampler;

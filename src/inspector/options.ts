@@ -121,12 +121,18 @@ export interface InspectorOptions {
   readonly machines?:
     | { readonly member: string; readonly hasTokens?: boolean; read(): readonly MachineStats[] }
     | undefined;
-  /** @internal */
-  readonly leaderSample?: ((own: MemberSample) => MemberSample | undefined) | undefined;
   /** Buttons for the chosen member. Default: none. */
   readonly actions?: readonly InspectorAction[];
   /** Replaces the system clock in tests. */
   readonly clock?: Clock;
+}
+
+/** Returns a recent sample of the leader that the member with this sample follows. */
+export type LeaderSample = (own: MemberSample) => MemberSample | undefined;
+
+/** What `openCluster` adds. The type of a sample is not public, so no public option may name it. */
+export interface MemberInspectorOptions extends InspectorOptions {
+  readonly leaderSample?: LeaderSample | undefined;
 }
 
 const NAMES: readonly string[] = [

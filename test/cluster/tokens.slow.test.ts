@@ -222,8 +222,8 @@ test('each reload of the tokens is logged with the names that differ, and no sec
     await clock.advance(3000);
   }
   expect(news).toEqual([
-    { added: ['ann'], changed: [], removed: [] },
-    { added: [], changed: ['ann'], removed: ['ann'] },
-    { added: [], changed: [], removed: [] },
+    { added: ['ann'], changed: [], removed: [], notice: true },
+    { added: [], changed: ['ann'], removed: ['ann'], notice: true },
+    { added: [], changed: [], removed: [], notice: true },
   ]);
 });

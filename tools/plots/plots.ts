@@ -74,7 +74,8 @@ function draw({ columns, nameOf, table, unit }: PlotSpec, page: string): string 
   const svg = chart.renderToSVGString();
   chart.dispose();
   // The names of the classes are numbered within a process, and serve only the effects of a mouse.
-  return `${svg.replace(/<style[^>]*>.*<\/style>/s, '').replace(/ class="zr[^"]*"/g, '')}\n`;
+  const plain = svg.replace(/<style[^>]*>.*<\/style>/s, '').replace(/ class="zr[^"]*"/g, '');
+  return `${plain.replace('>', `>\n<title>${unit}</title>`)}\n`;
 }
 
 function labelOf({ value }: { readonly value: unknown }): string {
