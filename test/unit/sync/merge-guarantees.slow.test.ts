@@ -219,8 +219,11 @@ test('no peer is current at either end while a dead letter keeps them different'
   await eu.keys().set('k', 1);
   eu.skewMs = 0;
   await world.clock.advance(40_000);
-  const status = { state: 'syncing', reason: 'dead letters at us keep the two sites different' };
-  expect([eu.status(), us.status()]).toMatchObject([status, status]);
+  const reason = 'dead letters at us keep the two sites different';
+  expect([eu.status(), us.status()]).toMatchObject([
+    { state: 'syncing', reason },
+    { state: 'syncing', reason: `${reason}, because the clock of eu was ahead of the clock of us` },
+  ]);
   await world.agree();
   expect(us.get('k')).toBe(1);
 });
