@@ -80,7 +80,7 @@ test('null drops an index, and a rollback brings it back', async () => {
   expect(await run(box('a').list(OF_2))).toEqual(['theirs']);
 });
 
-test('a table of another kind and a missing nested field are blocked additions', async () => {
+test('a table of another kind is a blocked addition, and a missing nested field is not', async () => {
   const shaped = (issues, settings) =>
     trackerWith(
       {},
@@ -92,7 +92,7 @@ test('a table of another kind and a missing nested field are blocked additions',
   const { box, clock, deploy, member, run } = await releasing(shaped(new Map(), {}), { size: 1 });
   await deploy('a', shaped(new LargeMap(), { fee: 1 }));
   await clock.advance(1000);
-  expect(blockedOn(member('a'))).toEqual(['state.issues', 'state.settings.fee']);
+  expect(blockedOn(member('a'))).toEqual(['state.issues']);
   for (const settings of [{ fee: 2 }, {}]) {
     await run(box('a').set(settings));
     await clock.advance(1000);

@@ -92,7 +92,10 @@ function namesByRequire(): Names {
 describe('the tarball', () => {
   it('holds what `files` names, the README and the licence, and nothing else', () => {
     const folders = new Set(packed.paths.map((path) => path.split('/')[0]));
-    const files = packed.manifest.files.filter((name) => !name.startsWith('!'));
+    const files = packed.manifest.files
+      .filter((name) => !name.startsWith('!'))
+      .map((name) => name.split('/')[0]);
+    expect(listPacked(/^bench\//)).toEqual(['bench/README.md']);
     expect([...folders].sort()).toEqual(
       [...new Set([...files, 'LICENSE', 'README.md', 'package.json'])].sort(),
     );

@@ -68,7 +68,8 @@ export function subpathsOf(manifest: Manifest): readonly string[] {
 /** What a build needs, as it is now, and whatever is packed with it. */
 export function copyRepository(copy: string): string {
   const kept = readdirSync(REPOSITORY).filter((name) => /^[A-Z]+(\.md)?$|\.json$/.test(name));
-  for (const name of [...kept, 'docs', 'examples', 'src', 'tools/page', 'tools/prepare']) {
+  const parts = ['bench/README.md', 'docs', 'examples', 'src', 'tools/page', 'tools/prepare'];
+  for (const name of [...kept, ...parts]) {
     cpSync(join(REPOSITORY, name), join(copy, name), { recursive: true });
   }
   return copy;

@@ -11,8 +11,6 @@ export function observeSignals(
   say: RecordMark,
 ): void {
   const { following, now, role, term } = state;
-  const isDoubting = now < (state.stalling.congestion?.doubt?.untilMs ?? now);
-  if (isDoubting && role === 'candidate') say('a follower campaigns against a congested leader');
   if (following.gone === undefined) return;
   if (event.type === 'peer-gone' && now < following.promisedUntilMs) {
     say('a signal waits for the end of a promise');
