@@ -80,7 +80,7 @@ test('null drops an index, and a rollback brings it back', async () => {
   expect(await run(box('a').list(OF_2))).toEqual(['theirs']);
 });
 
-test('a table of another kind is a blocked addition, and a missing nested field is not', async () => {
+test('a table of another kind is a blocked addition, unlike a missing nested field', async () => {
   const shaped = (issues, settings) =>
     trackerWith(
       {},
