@@ -63,8 +63,7 @@ describe('the site on a phone', () => {
     await tab.type(word);
     const links = `[...document.querySelectorAll('#tsd-search-results a')].slice(0, 3)`;
     const results = () => tab.read(`${links}.map((link) => link.getAttribute('href'))`);
-    // The first letters match nearly every page, and that search takes seconds on a busy host.
-    await expect.poll(results, { timeout: 60_000 }).toContain(page);
+    await expect.poll(results).toContain(page);
   });
 
   test('every diagram is drawn without a network, and its page fits the screen', async () => {

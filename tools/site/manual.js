@@ -18,8 +18,8 @@ const API = 'tools/site/api.md';
 /** Other pages keep their paths within docs, so a link in an error message is easy to find. */
 const RENAMED = { 'README.md': 'overview', [API]: 'reference/api' };
 const SOURCE_FILE = /\.(ts|yaml)$|\/(Dockerfile|LICENSE)$/;
-/** These repeat the doc comments, or list changes. */
-const MINOR_PAGE = /changelog|reference\/types/i;
+/** These repeat the doc comments, or list changes, figures or directories. */
+const MINOR_PAGE = /changelog|reference\/types|^(bench|src)\/README/i;
 /** A new user has never run an earlier release, so the search leaves those pages out. */
 const HISTORY = 'docs/history/';
 
