@@ -36,14 +36,13 @@ export function load(app) {
   app.converter.on(Converter.EVENT_RESOLVE_BEGIN, ({ project }) => {
     for (const page of project.documents) {
       page.name = /^# (.+)/.exec(textOf(page))[1];
-      // TypeDoc does not index a page whose boost is 0.
-      const boost = MINOR_PAGE.test(pathOf(page)) ? 1 : 10;
-      page.relevanceBoost = pathOf(page).startsWith(HISTORY) ? 0 : boost;
+      page.relevanceBoost = MINOR_PAGE.test(pathOf(page)) ? 1 : 10;
     }
     addSourcePages(project);
   });
   app.renderer.defineRouter('manual', ManualRouter);
   app.renderer.defineTheme('manual', ManualTheme);
+  app.renderer.on(IndexEvent.PREPARE_INDEX, leaveOutHistory);
   app.renderer.on(IndexEvent.PREPARE_INDEX, indexHeadings);
   // TypeDoc links to the front page as a directory, which needs a server.
   app.renderer.on(PageEvent.END, (page) => {
@@ -68,6 +67,13 @@ function addSourcePages(project) {
     const page = new DocumentReflection(name, project, [{ kind: 'text', text }], {});
     project.addChild(page);
     project.registerReflection(page, undefined, path);
+  }
+}
+
+/** With a boost of 0 instead, TypeDoc would give each later page the headings of another page. */
+function leaveOutHistory(index) {
+  for (const [at, result] of [...index.searchResults.entries()].reverse()) {
+    if (result.isDocument() && pathOf(result).startsWith(HISTORY)) index.removeResult(at);
   }
 }
 
