@@ -71,6 +71,7 @@ async function copySchema(from: Place): Promise<Place> {
 }
 
 const TABLE = 'create table t (id int primary key)';
+const WIDER = 'create table t (id int primary key, note varchar(9))';
 const FILLED = `${TABLE}; insert into t values (1), (2)`;
 const named = { name: 'shop', createTables: true, clock: hasty };
 
@@ -105,19 +106,48 @@ describe.each(KINDS.filter((kind) => has('postgres', kind) && programs))('in %s'
     expect([await countInstalled(copy), await countInstalled(from)]).toEqual([0, before]);
   });
 
-  test.each(['runs', 'is closed'])(
-    'a target table that is replaced while the stream %s is copied again',
-    async (state) => {
+  test.each([
+    ['runs', 'the same', `${TABLE}; insert into t values (9)`],
+    ['is closed', 'the same', `${TABLE}; insert into t values (9)`],
+    ['runs', 'another', WIDER],
+    ['is closed', 'another', WIDER],
+  ])(
+    'while the stream %s, a target table that is replaced by one of %s definition is copied again',
+    async (state, _, creation) => {
       const [from, to] = [await open('postgres', FILLED), await open(kind, TABLE)];
       let sync = await streams.start(from, to, ['t'], { clock: hasty });
       if (state !== 'runs') await sync.close();
-      await to.run(`drop table t; ${TABLE}; insert into t values (9)`);
+      await to.run(`drop table t; ${creation}`);
       await from.run('insert into t values (3)');
       if (state !== 'runs') sync = await streams.start(from, to, ['t']);
       await sync.caughtUp();
       expect(await to.rows('select id from t')).toEqual(['1', '2', '3']);
       await sync.uninstall();
       expect(await countInstalled(to)).toBe(0);
+    },
+  );
+
+  test.each(['runs', 'is closed'])(
+    'while the stream %s, a target table that is altered keeps what others have written',
+    async (state) => {
+      const [from, to] = [await open('postgres', FILLED), await open(kind, TABLE)];
+      let sync = await streams.start(from, to, ['t'], { clock: hasty });
+      if (state !== 'runs') await sync.close();
+      const rebuild = kind === 'mysql' ? ', force' : '';
+      await to.run(`insert into t values (9); alter table t add note varchar(9)${rebuild}`);
+      await from.run('insert into t values (3)');
+      if (state !== 'runs') sync = await streams.start(from, to, ['t'], { clock: hasty });
+      await sync.caughtUp();
+      expect(await to.rows('select id from t')).toEqual(['1', '2', '3', '9']);
+      expect(sync.status().errorCount).toBe(0);
+      const warnings = streams.warnings.filter((text) => text.includes('was altered'));
+      expect(warnings).toHaveLength(kind === 'mysql' ? 1 : 0);
+
+      // The new definition is the known one now, also for the next process.
+      await sync.close();
+      await to.run(`drop table t; ${WIDER}; insert into t (id) values (8)`);
+      await streams.start(from, to, ['t']);
+      expect(await to.rows('select id from t')).toEqual(['1', '2', '3']);
     },
   );
 

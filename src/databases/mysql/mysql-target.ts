@@ -4,6 +4,7 @@ import type { SqlConnection } from '../shared/sql-database.ts';
 import { hashText, list } from '../shared/sql-text.ts';
 import type { TargetCatalog } from '../sink/dialect.ts';
 import type { SourceColumn, SourceTable, StoredTable } from '../sink/schema.ts';
+import { definitionMark } from '../sink/table-marks.ts';
 import { errorNumberOf } from './from-mysql2.ts';
 import { quoteMysqlName, quoteMysqlText, sizesOf } from './mysql-catalog.ts';
 import { readMysqlPartitionColumns } from './mysql-key-advice.ts';
@@ -48,16 +49,32 @@ export class MysqlTarget implements TargetCatalog<MysqlStoredColumn> {
     const layouts: string[] = [];
     for (const { sql, stored } of tables) {
       // Both take a fraction of the time that a prepared query of the catalog would.
-      const table = await this.#connection.query(`show create table ${sql}`);
+      const definition = await this.#readDefinition(sql);
       const triggers = await this.#connection.query(`${TRIGGERS} ${quoteMysqlText(stored.id)}`);
-      const definition = String(table.rows[0]).replace(/ AUTO_INCREMENT=\d+/, '');
       layouts.push(`${hashText(definition)} ${triggers.rows[0]}`);
     }
     return layouts;
   }
 
-  /** The time of creation is the second choice, because more kinds of `alter table` change it. */
+  /** MySQL names the character set beside a collation once the table has come from a dump. */
+  async #readDefinition(sql: string): Promise<string> {
+    const { rows } = await this.#connection.query(`show create table ${sql}`);
+    return String(rows[0]).replace(/ AUTO_INCREMENT=\d+| CHARACTER SET \w+(?= COLLATE)/g, '');
+  }
+
   async readMarks(tables: readonly MysqlTargetTable[]): Promise<readonly (readonly string[])[]> {
+    const identities = await this.#identify(tables);
+    const marks: (readonly string[])[] = [];
+    for (const [at, { sql }] of tables.entries()) {
+      const identity = identities[at] ?? [];
+      const exists = identity.length > 0;
+      marks.push(exists ? [...identity, definitionMark(await this.#readDefinition(sql))] : []);
+    }
+    return marks;
+  }
+
+  /** The time of creation is the second choice, because more kinds of `alter table` change it. */
+  async #identify(tables: readonly MysqlTargetTable[]): Promise<readonly (readonly string[])[]> {
     const connection = this.#connection;
     const server = await readServer(connection);
     const names = tables.map(({ stored }) => ({ schema: server.schema, name: stored.id }));

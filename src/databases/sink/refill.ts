@@ -1,36 +1,38 @@
 // Plans copies of the target's tables that have lost their rows, which no change brings back.
 import { beginCopies, readProgress, writeProgress } from '../shared/copy-progress.ts';
-import { hasLostTrait } from '../shared/table-traits.ts';
 import type { SinkSession } from './dialect.ts';
 import type { Introspection } from './introspect.ts';
 import type { Feed } from './registry.ts';
 import type { StoredColumn } from './schema.ts';
+import { type Marks, readFate } from './table-marks.ts';
 import { type SinkWork, wait } from './work.ts';
 
 export interface RefillFacts {
   /** The feeds of the last claim, with the marks that their tables had then. */
   readonly before: readonly Feed[];
-  /** The marks that the tables have now, by their `id`. */
-  readonly marks: ReadonlyMap<string, readonly string[]>;
+  /** The marks that the tables have now. */
+  readonly marks: Marks;
   readonly keepsRows: boolean;
   /** Whether empty tables are copied too: `createTables` may have made one that had no mark yet. */
   readonly fillsEmpty: boolean;
+  readonly onRebuilt: (table: string) => void;
 }
 
 /** Returns the new progress of the copies; undefined if no table needs one. */
 export function* planRefills<Column extends StoredColumn>(
-  { rows }: SinkSession<Column>,
+  session: SinkSession<Column>,
   { tables }: Introspection<Column>,
   progress: string | undefined,
-  { before, fillsEmpty, keepsRows, marks }: RefillFacts,
+  { before, fillsEmpty, keepsRows, marks, onRebuilt }: RefillFacts,
 ): SinkWork<string | undefined> {
   const replaced: string[] = [];
   const empty: string[] = [];
+  const known = new Map(before.map((feed) => [feed.table, feed.marks ?? []]));
   for (const table of tables) {
-    const { id } = table.stored;
-    const known = before.find((feed) => feed.table === id)?.marks ?? [];
-    if (hasLostTrait(known, marks.get(id) ?? [])) replaced.push(table.name);
-    else if (fillsEmpty && (yield* wait(rows.readLastKey(table))) === undefined)
+    const fate = yield* readFate(session, table, known, marks);
+    if (fate === 'replaced') replaced.push(table.name);
+    else if (fate === 'rebuilt') onRebuilt(table.sql);
+    else if (fillsEmpty && (yield* wait(session.rows.readLastKey(table))) === undefined)
       empty.push(table.name);
   }
   if (replaced.length + empty.length === 0) return undefined;

@@ -53,6 +53,7 @@ import {
 import type { SourceInspector, StoredColumn, WriteMode } from './schema.ts';
 import { decideClaim } from './stream-rules.ts';
 import { StreamWriter } from './stream-writer.ts';
+import { warnOfRebuilt } from './table-marks.ts';
 import { type SinkWork, wait } from './work.ts';
 import { chooseMode, type ModeFacts, objectToMode } from './write-mode.ts';
 
@@ -331,6 +332,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       marks,
       keepsRows,
       fillsEmpty: createTables === true,
+      onRebuilt: (table: string) => warnOfRebuilt(logger, database, table),
     };
     const planned =
       cursor === undefined
@@ -394,7 +396,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
   checkPosition(cursor: string, signal: AbortSignal): Promise<void> {
     const writer = this.#writer;
     if (writer === undefined) throw misuse('checkPosition', 'open');
-    return this.#dialect.transact('read', signal, (each) => writer.checkPosition(each, cursor));
+    return writer.checkPosition(cursor, signal);
   }
 
   /** Runs `work`, whose `alter table` must not make a table look replaced. */

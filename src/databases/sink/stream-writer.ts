@@ -22,10 +22,8 @@ import { NewRows } from './new-rows.ts';
 import { entryName, findRivals, guessRivals, writeEntry } from './registry.ts';
 import type { StoredColumn, TargetTable, WriteMode } from './schema.ts';
 import { explainRefusedMove, type SinkClaim } from './stream-rules.ts';
+import { type Marks, readFate, type TableFate, warnOfRebuilt } from './table-marks.ts';
 import { type SinkWork, wait } from './work.ts';
-
-/** The marks of the tables, by their `id`. */
-type Marks = ReadonlyMap<string, readonly string[]>;
 
 export interface StreamWriterOptions {
   readonly claim: SinkClaim;
@@ -37,6 +35,12 @@ export interface StreamWriterOptions {
 }
 
 type AnyBatch = Batch & PackedBatch;
+
+interface AlteredTable<Column extends StoredColumn> {
+  readonly table: TargetTable<Column>;
+  readonly fate: TableFate;
+  readonly marks: readonly string[];
+}
 
 export class StreamWriter<Column extends StoredColumn> {
   readonly #dialect: SinkDialect<Column>;
@@ -183,6 +187,8 @@ export class StreamWriter<Column extends StoredColumn> {
     const names = new Set([...batch.changes, ...(batch.packed ?? [])].map(({ table }) => table));
     const touched = this.#schema.tables.filter(({ name }) => names.has(name));
     const isStale = yield* this.#isStale(session, touched);
+    // The rows of this batch would make a new table of another definition look like an altered one.
+    if (isStale) yield* this.#checkMarks(session);
     const { source } = this.#schema;
     const schema = isStale ? yield* introspect(dialect, session, source) : this.#schema;
     const { changes, packed } = this.#choosePacked(schema, batch, isCareful);
@@ -216,7 +222,26 @@ export class StreamWriter<Column extends StoredColumn> {
   }
 
   /** Throws if the target was restored, or a table replaced. The next claim plans the copies. */
-  *checkPosition(session: SinkSession<Column>, cursor: string): SinkWork<void> {
+  async checkPosition(cursor: string, signal: AbortSignal): Promise<void> {
+    const known = this.#marks;
+    const { claim, logger } = this.#options;
+    const altered = await this.#dialect.transact('read', signal, (each) =>
+      this.#checkPosition(each, cursor),
+    );
+    if (altered.length === 0 || known === undefined || known !== this.#marks) return;
+    const renewed = new Map(altered.map(({ marks, table }) => [table.stored.id, marks]));
+    await this.#dialect.transact('origin', signal, (each) => this.#storeMarks(each, renewed));
+    if (known !== this.#marks) return;
+    this.#marks = new Map([...known, ...renewed]);
+    for (const { fate, table } of altered) {
+      if (fate === 'rebuilt') warnOfRebuilt(logger, claim.database, table.sql);
+    }
+  }
+
+  *#checkPosition(
+    session: SinkSession<Column>,
+    cursor: string,
+  ): SinkWork<readonly AlteredTable<Column>[]> {
     const { streams } = session;
     const { claim } = this.#options;
     const isInstalled = yield* wait(streams.isInstalled());
@@ -224,13 +249,26 @@ export class StreamWriter<Column extends StoredColumn> {
     if (stored?.cursor !== cursor) {
       throw explainRefusedMove(claim, stored, yield* this.#readClaims(streams));
     }
+    return yield* this.#checkMarks(session);
+  }
+
+  /** Throws if a table was replaced. */
+  *#checkMarks(session: SinkSession<Column>): SinkWork<readonly AlteredTable<Column>[]> {
     const known = this.#marks;
     const now = yield* this.#readMarks(session);
-    if (known === undefined || known !== this.#marks) return;
-    const replaced = this.#schema.tables.find(({ stored }) => isReplaced(stored.id, known, now));
-    if (replaced === undefined) return;
-    const message = `${claim.database}: table ${replaced.sql} was dropped, replaced or rebuilt`;
-    throw new CoxswainError('ERR_DATABASE', message, { retryable: true });
+    if (known === undefined || known !== this.#marks) return [];
+    const altered: AlteredTable<Column>[] = [];
+    for (const table of this.#schema.tables) {
+      const fate = yield* readFate(session, table, known, now);
+      if (fate === 'unchanged') continue;
+      if (fate === 'replaced') {
+        const { database } = this.#options.claim;
+        const message = `${database}: table ${table.sql} was dropped, replaced or rebuilt`;
+        throw new CoxswainError('ERR_DATABASE', message, { retryable: true });
+      }
+      altered.push({ table, fate, marks: now.get(table.stored.id) ?? [] });
+    }
+    return altered;
   }
 
   *#readMarks({ catalog }: SinkSession<Column>): SinkWork<Marks> {
