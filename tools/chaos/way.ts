@@ -1,5 +1,6 @@
 // What happens to the bytes from one member to another: they pass, slowly, late, or not until the
 // fault is over.
+import { setMaxListeners } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
 
 export interface Trouble {
@@ -37,6 +38,8 @@ export class Way {
 
   async #wait(forMs: number): Promise<boolean> {
     const { signal } = this.#changed;
+    // Each connection that is cut waits for this signal.
+    setMaxListeners(0, signal);
     try {
       await setTimeout(forMs, undefined, { signal, ref: false });
       return true;

@@ -72,9 +72,9 @@ export class DeployedSite {
     return IDS.find((id) => this.deployment.ports.https[id] === Number(port)) as Id;
   }
 
-  async leaderSeenBy(id: Id): Promise<string | undefined> {
+  async statusOf(id: Id): Promise<{ readonly leader?: string; readonly term: number }> {
     const direct = { COXSWAIN_URLS: this.deployment.urlOf(id) };
-    return JSON.parse(await this.deployment.command(['status', '--json'], direct)).leader;
+    return JSON.parse(await this.deployment.command(['status', '--json'], direct));
   }
 
   connect(

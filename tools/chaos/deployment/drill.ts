@@ -52,5 +52,6 @@ async function play(site: DeployedSite, { families, seed }: Options): Promise<vo
     await trial.judge();
   }
   await load.close();
+  figures.elections = (await site.statusOf('a')).term;
   for (const line of [...figures.lines(), ...load.activities.lines()]) console.log(line);
 }

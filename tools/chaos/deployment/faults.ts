@@ -31,7 +31,7 @@ const freeze: Loss = async ({ deployment }, id) => {
 const cut: Loss = async (site, id) => {
   site.cut(id, true);
   return async () => {
-    equal(await site.leaderSeenBy(id), undefined, `${id} was not cut off`);
+    equal((await site.statusOf(id)).leader, undefined, `${id} was not cut off`);
     site.cut(id, false);
   };
 };
@@ -40,7 +40,7 @@ function lose(loss: Loss, role: 'follower' | 'leader'): Round {
   return async (site, activities) => {
     const victim = site.memberOfDevice;
     const leader = IDS.find((id) => (id === victim) === (role === 'leader')) as Id;
-    if ((await site.leaderSeenBy(victim)) !== leader) {
+    if ((await site.statusOf(victim)).leader !== leader) {
       await site.deployment.command(['members', 'transfer', leader]);
       // The workers that know all URLs follow the leader.
       await activities.advance();
