@@ -3,9 +3,11 @@ import type { Logger } from '../../contracts/index.ts';
 import type { SyncPeerStatus } from '../status/peer-status.ts';
 import type { PeerLink } from './peer-link.ts';
 
+type PeerEvent = 'peer' | 'lost' | 'back' | 'status';
+
 interface PeerEmitter {
-  emit(event: 'peer' | 'lost' | 'back' | 'status', status: SyncPeerStatus): unknown;
-  listenerCount(event: 'status'): number;
+  emit(event: PeerEvent, status: SyncPeerStatus): unknown;
+  listenerCount(event: PeerEvent): number;
 }
 
 interface Reported extends Pick<SyncPeerStatus, 'isLost' | 'state'> {
@@ -42,12 +44,17 @@ export class PeerReports {
       if (isDevice) this.#logger.debug({ peer }, isLost ? 'a device is away' : 'a device is back');
       else if (isLost) this.#logger.warn({ peer, reason }, 'a peer is lost');
       else this.#logger.info({ peer, recovered: true }, 'a peer is back');
-      this.#events.emit(isLost ? 'lost' : 'back', link.status());
+      this.#emit(isLost ? 'lost' : 'back', link);
     }
     // A listener may have changed the state, and the nested call has already reported that.
     const isLatest = this.#reported.get(link)?.state === state;
-    if (state !== before?.state && isLatest) this.#events.emit('peer', link.status());
+    if (state !== before?.state && isLatest) this.#emit('peer', link);
     this.reportStatus(link);
+  }
+
+  /** A whole status counts the backlog, which a start without listeners need not wait for. */
+  #emit(event: PeerEvent, link: PeerLink): void {
+    if (this.#events.listenerCount(event) > 0) this.#events.emit(event, link.status());
   }
 
   reportStatus(link: PeerLink): void {

@@ -62,3 +62,13 @@ test('the count of unsent changes reads a backlog once, despite many batches', a
   expect([950, 500, 0].filter((count) => !seen.has(count))).toEqual([]);
   expect(decoded).toBeLessThan(4 * BACKLOG);
 });
+
+test('a backlog is not counted for an event that nobody listens to', async () => {
+  const { decodedBy, till } = await openPair();
+  till.engine.pause();
+  till.engine.removeAllListeners();
+  await Promise.all(Array.from({ length: BACKLOG }, (_, at) => till.keys().set(`sale-${at}`, 1)));
+  const [, decoded] = await decodedBy(() => till.engine.close());
+  expect(decoded).toBeLessThan(BACKLOG / 10);
+  expect(till.status()).toMatchObject({ state: 'stopped', unsent: BACKLOG });
+});
