@@ -249,6 +249,17 @@ test('a member whose lease the leader refuses says why, once', async () => {
   expect(byLease(member('b'))).toBe(0);
 });
 
+test('a loop of reads by lease sees a write, although the clock stands still', async () => {
+  const { lease, member, run } = await leasing(Box, { node: {}, readLeaseMs: 100 });
+  await lease('a');
+  let reads = 0;
+  const poll = async () => {
+    while (reads < 50_000 && !(await member('a').keys('k').get('go', LEASE))) reads++;
+  };
+  await run(Promise.all([poll(), member('b').keys('k').set('go', 1)]));
+  expect(reads).toBeLessThan(50_000);
+});
+
 test('with the default consistency lease, members and workers read by lease', async () => {
   const options = { node: {}, readLeaseMs: 100, consistency: 'lease', workers: 1 };
   const { lease, member, run, workers } = await leasing(Box, options);

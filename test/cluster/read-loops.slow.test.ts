@@ -72,6 +72,22 @@ test('a loop of reads needs no step of a ManualClock', async () => {
   await clock.run(cluster.close());
 });
 
+test('a read needs no step of a clock whose time has jumped', async () => {
+  const clock = new ManualClock();
+  const cluster = await started({ clock });
+  await cluster.keys('flags').get('go', LOCAL);
+  vi.spyOn(clock, 'now').mockReturnValue(clock.now() + 100);
+  const read = cluster.keys('flags').get('go', LOCAL);
+  let isAnswered = false;
+  void read.then(() => (isAnswered = true));
+  for (let turn = 0; turn < 3; turn++) await new Promise((resolve) => setImmediate(resolve));
+  vi.mocked(clock.now).mockRestore();
+  const wasAnswered = isAnswered;
+  await clock.advance(100);
+  await clock.run(cluster.close());
+  expect(wasAnswered).toBe(true);
+});
+
 test('a loop of reads needs no step of fake timers', async () => {
   const cluster = await started();
   vi.useFakeTimers();

@@ -4,8 +4,8 @@
 // starves timers, sockets and writes, and a leader is deposed.
 //
 // The rule: once reads have kept the event loop for a slice of time, the answers to further reads
-// wait for its next turn, in their order. A count of reads would not do, because a test with a
-// `ManualClock` would have to move that clock for a read.
+// wait for its next turn, in their order. A test's clock stands still during such a loop, so there
+// a number of reads ends the slice. That test need not move its clock: a real turn counts too.
 import { setImmediate } from 'node:timers';
 import type { Clock } from '../../contracts/index.ts';
 
@@ -16,6 +16,8 @@ const SLICE_MS = 2;
 /** Reading the clock costs a tenth of a read. So while reads are quick, only some of them do. */
 const QUICK_MS = 0.1;
 const UNTIMED_READS = 7;
+/** A slice also ends when the clock has shown the same time this often: after about 500 reads. */
+const MAX_STILL_READINGS = 64;
 /** Taken now, since a test may replace the module's exports too. */
 const realSetImmediate = setImmediate;
 
@@ -25,6 +27,7 @@ export class ReadSlice {
   #beganMs: number | undefined;
   #timedMs = 0;
   #untimed = 0;
+  #stillReadings = 0;
   #afterTurn: AfterTurn | undefined;
 
   constructor(clock: Pick<Clock, 'now' | 'soon'>) {
@@ -40,8 +43,13 @@ export class ReadSlice {
     this.#timedMs = nowMs;
     if (this.#beganMs === undefined) {
       this.#beganMs = nowMs;
+      this.#stillReadings = 0;
       this.#clock.soon(this.#turned);
-    } else if (nowMs - this.#beganMs > SLICE_MS) this.#afterTurn = this.#awaitTurn();
+      return undefined;
+    }
+    if (nowMs === this.#beganMs) this.#stillReadings++;
+    if (nowMs - this.#beganMs > SLICE_MS || this.#stillReadings >= MAX_STILL_READINGS)
+      this.#afterTurn = this.#awaitTurn();
     return this.#afterTurn;
   }
 
@@ -53,15 +61,16 @@ export class ReadSlice {
   #awaitTurn(): AfterTurn {
     let waiting: (() => void)[] | undefined = [];
     const release = () => {
-      const due = waiting ?? [];
+      if (waiting === undefined) return;
+      const due = waiting;
       waiting = undefined;
       this.#afterTurn = undefined;
       this.#turned();
       for (const settle of due) settle();
     };
-    // Fake timers hold back the system clock's `soon`, while its time goes on.
-    if (globalThis.setImmediate === realSetImmediate) this.#clock.soon(release);
-    else realSetImmediate(release);
+    this.#clock.soon(release);
+    // A test's clock and fake timers hold back `soon` until the test moves them.
+    realSetImmediate(release);
     return (settle) => (value) => {
       if (waiting === undefined) settle(value);
       else waiting.push(() => settle(value));
