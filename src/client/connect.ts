@@ -268,6 +268,8 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A>, Watcha
           failure = error as CoxswainError;
           const isTransient = failure.retryable || isMemberFault(failure);
           if (!isTransient && refusals.add(failure, this.#link)) throw failure;
+          // The next member needs no pause, and a wrong token must fail under fake timers too.
+          if (!isTransient && failure.code === 'ERR_ACCESS_DENIED') continue;
         }
         const delays = this.#link.retryDelays;
         await pause(

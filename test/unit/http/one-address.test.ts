@@ -129,6 +129,22 @@ test.each(['read', 'propose'])('a %s gets past eleven refusals of its token', as
   expect(sent).toHaveLength(12);
 });
 
+test('a wrong token fails a connection although the clock stands still', async () => {
+  const clock = new ManualClock();
+  let attempts = 0;
+  const post = () => {
+    attempts++;
+    return { body: Promise.reject(refusal('ERR_ACCESS_DENIED', false)), abort() {} };
+  };
+  const endpointOf = (url) => ({ url, route: 'proxy', closeIdle() {}, close() {}, post });
+  const client = createClient({ urls: ['https://balancer'] }, { clock, endpointOf });
+  onTestFinished(() => clock.run(client.close()));
+  let code: string | undefined;
+  client.ready({ timeoutMs: 1000 }).catch((error) => (code = error.code));
+  await clock.settle();
+  expect({ attempts, code }).toEqual({ attempts: 12, code: 'ERR_ACCESS_DENIED' });
+});
+
 test.each([60, 10_000])(
   'a wrong token fails a read of %i ms with its own error',
   async (timeoutMs) => {
