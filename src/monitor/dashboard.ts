@@ -125,6 +125,10 @@ function sitesRow(): object {
     type: 'row',
     title: 'Sites',
     collapsed: true,
+    // Programs that adapt the dashboard expect these fields in every panel.
+    datasource: SOURCE,
+    fieldConfig: { defaults: {}, overrides: [] },
+    targets: [],
     gridPos: { ...placeOf(at), w: WIDTH * COLUMNS, h: 1 },
     panels: SITE_PANELS.map((each, place) => graph(each, at + place)),
   };

@@ -53,6 +53,16 @@ beforeAll(async () => {
 afterAll(() => world.close());
 
 describe('the dashboard', () => {
+  test('gives a row the fields of a panel, for programs that go through all panels', () => {
+    const fields = {
+      datasource: expect.any(Object),
+      fieldConfig: expect.any(Object),
+      targets: expect.any(Array),
+    };
+    const rows = JSON.parse(grafanaDashboard()).panels.filter(({ type }) => type === 'row');
+    expect(rows).toMatchObject([fields]);
+  });
+
   test('names only metrics that exist', () => {
     const names = queries.flatMap((query) => query.match(/coxswain_\w+/g) ?? []);
     const missing = names.filter((name) => !new RegExp(`^${name}[{ ]`, 'm').test(text));
