@@ -64,7 +64,9 @@ function describe(source: Source, node: Declaration): readonly string[] {
   const rows = [...node.members].flatMap((member) => {
     const signature = signatureOf(source, member);
     const text = commentOf(source, member).replace(/```\w*\n([\s\S]*?)\n```/g, '`$1`');
-    const isHidden = /^(static )?\*?(#|\[|private |protected |constructor)/.test(signature);
+    const isHidden = /^(static )?([gs]et |\*)?(#|\[|private |protected |constructor)/.test(
+      signature,
+    );
     return isHidden || text.includes('@internal') ? [] : [`| ${code(signature)} | ${cell(text)} |`];
   });
   return [about, ['| member | meaning |', '| --- | --- |', ...rows].join('\n')];

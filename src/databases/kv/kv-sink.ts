@@ -223,6 +223,7 @@ export class KvSink implements ChangeSink {
     return (await metadata.read<StreamCursor>(CURSOR, signal)).value?.cursor;
   }
 
+  /** @internal */
   async forget(stream: string, signal: AbortSignal): Promise<string | undefined> {
     const { proposer } = this.#options;
     const metadata = new StreamMetadata(proposer, stream);

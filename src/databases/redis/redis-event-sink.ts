@@ -168,13 +168,14 @@ export class RedisEventSink implements ChangeSink {
     return Promise.resolve([]);
   }
 
-  /** Removes the stream. @internal */
+  /** @internal */
   async readCursor(_name: string, signal: AbortSignal): Promise<string | undefined> {
     const { redis, stream } = this.#options;
     const cursor = await callRedis(redis, signal, 'HGET', [stateKey(stream), 'cursor']);
     return typeof cursor === 'string' ? cursor : undefined;
   }
 
+  /** Removes the stream. @internal */
   async forget(name: string, signal: AbortSignal): Promise<string | undefined> {
     const { redis, stream } = this.#options;
     const keys = [stateKey(stream), await findStreamKey(redis, stream, signal)];
