@@ -162,9 +162,9 @@ describe('log time', () => {
     expect(stamp(member, 0)).toBeCloseTo(member.now, -1);
   });
 
-  it('does not fall behind with messages whose delay grows slowly', () => {
+  it.each([0, 30_000, -30_000])('ignores a growing delay, with a clock off by %i ms', (aheadMs) => {
     const member = new TestMember({ terms: [1] });
-    tell(member, 0);
+    tell(member, aheadMs);
     const beat = { type: 'heartbeat', term: 1, stream: 1, round: 1, commit: 0, sent: 0 } as const;
     for (let at = 0; at < 100; at++) {
       const timeMs = WALL_MS + member.now - 60 * at;
@@ -174,7 +174,9 @@ describe('log time', () => {
       member.pass(100);
     }
     makeLeader(member);
-    expect(stamp(member, 0)).toBeCloseTo(member.now, -1);
+    const lateMs = member.now - stamp(member, aheadMs);
+    expect(lateMs).toBeGreaterThanOrEqual(0);
+    expect(lateMs).toBeLessThan(aheadMs === 0 ? 5 : 500);
   });
 
   it.each([0, 1, 3])(
