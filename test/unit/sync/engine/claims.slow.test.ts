@@ -1,4 +1,5 @@
 // Each status and each wait is compared with the data at the moment when it is given.
+import { compactHistory } from 'coxswain/kv';
 import { PushStrategy } from 'coxswain/sync';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { openHub } from '../../../support/sync/open-hub.ts';
@@ -210,6 +211,47 @@ test('a site that does not pull is current if its peer restarts before an empty 
   await world.site('us', { peers, machine: us.machine });
   await world.clock.advance(21_000);
   expect(eu.status()).toMatchObject({ state: 'current', lag: { revisions: 0 } });
+});
+
+describe('a checkpoint that has left the history', () => {
+  test('is stored, so a site that calls a follower stays current after a compaction', async () => {
+    const world = new SyncWorld({ hasTerms: true });
+    const eu = await SiteCluster.open(world, 'eu');
+    onTestFinished(async () => void (await Promise.all([world.value(eu.close()), world.close()])));
+    await world.value(Promise.all(eu.ids.map((id) => eu.startEngine(id, 'us', ['a']))));
+    const follower = eu.ids.find((id) => id !== eu.leader);
+    const us = await world.site('us', {
+      peers: [{ site: 'eu', addresses: [`eu/${follower}`] }],
+      engine: { carrier: world.lines.carrier('us/a') },
+    });
+    await us.keys().set('order', 1);
+    await world.clock.advance(2000);
+    await world.value(eu.keys(eu.leader).set('price', 1));
+    await world.clock.advance(2000);
+    for (let at = 0; at < 10; at++) await us.keys('local').set('count', at);
+    await world.clock.advance(60_000);
+    await compactHistory(us.proposer);
+    await world.clock.advance(30_000);
+    const states = new Set();
+    for (let second = 0; second < 90; second++) {
+      await world.clock.advance(1000);
+      states.add(us.status().state);
+    }
+    expect([...states]).toEqual(['current']);
+  });
+
+  test.each([2, 9])('causes no writes between idle sites that keep %i', async (count) => {
+    const world = new SyncWorld({ hasTerms: true });
+    onTestFinished(async () => void (await world.close()));
+    const settings = { keepRevisions: count };
+    const eu = await world.site('eu', { peers: ['us'], settings });
+    const us = await world.site('us', { peers: ['eu'], settings });
+    for (let at = 0; at < 12; at++) await (at % 3 ? eu : us).keys().set(`key-${at}`, at);
+    await world.clock.advance(120_000);
+    const before = [eu.machine.revision, us.machine.revision];
+    await world.clock.advance(60_000);
+    expect([eu.machine.revision, us.machine.revision]).toEqual(before);
+  });
 });
 
 describe('a wrong clock', () => {
