@@ -72,6 +72,12 @@ async function copySchema(from: Place): Promise<Place> {
 
 const TABLE = 'create table t (id int primary key)';
 const WIDER = 'create table t (id int primary key, note varchar(9))';
+const MIGRATIONS = {
+  postgres: 'alter table t add note varchar(9)',
+  mysql: 'alter table t add note varchar(9), force',
+  sqlite: `create table kept as select * from t; drop table t; ${WIDER};
+    insert into t (id) select id from kept`,
+};
 const FILLED = `${TABLE}; insert into t values (1), (2)`;
 const named = { name: 'shop', createTables: true, clock: hasty };
 
@@ -133,15 +139,14 @@ describe.each(KINDS.filter((kind) => has('postgres', kind) && programs))('in %s'
       const [from, to] = [await open('postgres', FILLED), await open(kind, TABLE)];
       let sync = await streams.start(from, to, ['t'], { clock: hasty });
       if (state !== 'runs') await sync.close();
-      const rebuild = kind === 'mysql' ? ', force' : '';
-      await to.run(`insert into t values (9); alter table t add note varchar(9)${rebuild}`);
+      await to.run(`insert into t values (9); ${MIGRATIONS[kind]}`);
       await from.run('insert into t values (3)');
       if (state !== 'runs') sync = await streams.start(from, to, ['t'], { clock: hasty });
       await sync.caughtUp();
       expect(await to.rows('select id from t')).toEqual(['1', '2', '3', '9']);
       expect(sync.status().errorCount).toBe(0);
       const warnings = streams.warnings.filter((text) => text.includes('was altered'));
-      expect(warnings).toHaveLength(kind === 'mysql' ? 1 : 0);
+      expect(warnings).toHaveLength(kind === 'postgres' ? 0 : 1);
 
       // The new definition is the known one now, also for the next process.
       await sync.close();
@@ -150,6 +155,23 @@ describe.each(KINDS.filter((kind) => has('postgres', kind) && programs))('in %s'
       expect(await to.rows('select id from t')).toEqual(['1', '2', '3']);
     },
   );
+
+  test('a new table of another definition gets the rows of both its sources', async () => {
+    const to = await open(kind, TABLE);
+    const sources = [
+      await open('postgres', FILLED),
+      await open('postgres', `${TABLE}; insert into t values (7)`),
+    ];
+    const startAll = async () => {
+      for (const [at, from] of sources.entries()) {
+        await (await streams.start(from, to, ['t'], { name: `s${at}`, deletes: 'keep' })).close();
+      }
+    };
+    await startAll();
+    await to.run(`drop table t; ${WIDER}`);
+    await startAll();
+    expect(await to.rows('select id from t')).toEqual(['1', '2', '7']);
+  });
 
   test('a stream whose target was wiped leaves no second reader', async () => {
     const [from, to] = [await open(kind, FILLED), await open('postgres')];

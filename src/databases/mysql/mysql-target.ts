@@ -70,7 +70,9 @@ export class MysqlTarget implements TargetCatalog<MysqlStoredColumn> {
       const exists = identity.length > 0;
       marks.push(exists ? [...identity, definitionMark(await this.#readDefinition(sql))] : []);
     }
-    return marks;
+    // An old identity beside a new definition would make the next check see a replaced table.
+    const isSteady = `${await this.#identify(tables)}` === `${identities}`;
+    return isSteady ? marks : this.readMarks(tables);
   }
 
   /** The time of creation is the second choice, because more kinds of `alter table` change it. */

@@ -323,6 +323,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       claim,
       mode,
       keepsRows,
+      install,
       marks,
       logger,
     });

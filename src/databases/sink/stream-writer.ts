@@ -29,6 +29,7 @@ export interface StreamWriterOptions {
   readonly claim: SinkClaim;
   readonly mode: WriteMode;
   readonly keepsRows: boolean;
+  readonly install: boolean;
   /** The marks at the time of the claim. */
   readonly marks: Marks;
   readonly logger: Logger;
@@ -229,13 +230,22 @@ export class StreamWriter<Column extends StoredColumn> {
       this.#checkPosition(each, cursor),
     );
     if (altered.length === 0 || known === undefined || known !== this.#marks) return;
-    const renewed = new Map(altered.map(({ marks, table }) => [table.stored.id, marks]));
-    await this.#dialect.transact('origin', signal, (each) => this.#storeMarks(each, renewed));
+    const renewed = await this.#dialect.transact('origin', signal, (each) => this.#renew(each));
     if (known !== this.#marks) return;
     this.#marks = new Map([...known, ...renewed]);
     for (const { fate, table } of altered) {
       if (fate === 'rebuilt') warnOfRebuilt(logger, claim.database, table.sql);
     }
+  }
+
+  /** Stores the marks of the altered tables. In SQLite, a rebuilt table needs a new trigger. */
+  *#renew(session: SinkSession<Column>): SinkWork<Marks> {
+    const { claim, install } = this.#options;
+    if (install) yield* wait(session.catalog.setMarks?.(this.#schema.tables, claim.stream));
+    const altered = yield* this.#checkMarks(session);
+    const renewed = new Map(altered.map(({ marks, table }) => [table.stored.id, marks]));
+    yield* this.#storeMarks(session, renewed);
+    return renewed;
   }
 
   *#checkPosition(

@@ -1,10 +1,11 @@
 // Tells a table of the target that was replaced from one that was only altered.
 //
-// MariaDB and MySQL give a table a new identity in both cases. A copy would undo what others have
-// written to an altered table, so a table with another definition is copied only if it is empty.
+// In MariaDB, MySQL and SQLite, a migration often gives a table a new identity. A copy would undo
+// what others have written there, so a table with another definition is copied only if it is empty.
 import type { Logger } from '../../contracts/index.ts';
 import { hashText } from '../shared/sql-text.ts';
 import type { SinkSession } from './dialect.ts';
+import { loadRegistry } from './introspect.ts';
 import type { StoredColumn, TargetTable } from './schema.ts';
 import { type SinkWork, wait } from './work.ts';
 
@@ -21,17 +22,22 @@ export function definitionMark(definition: string): string {
 }
 
 export function* readFate<Column extends StoredColumn>(
-  { rows }: SinkSession<Column>,
+  { rows, streams }: SinkSession<Column>,
   table: TargetTable<Column>,
   known: Marks,
   marks: Marks,
 ): SinkWork<TableFate> {
-  const now = marks.get(table.stored.id) ?? [];
-  const lost = (known.get(table.stored.id) ?? []).filter((mark) => !now.includes(mark));
+  const { id } = table.stored;
+  const now = marks.get(id) ?? [];
+  const lost = (known.get(id) ?? []).filter((mark) => !now.includes(mark));
   if (lost.length === 0) return 'unchanged';
   if (lost.every(isDefinition)) return 'altered';
   if (!lost.some(isDefinition) || now.length === 0) return 'replaced';
-  return (yield* wait(rows.readLastKey(table))) === undefined ? 'replaced' : 'rebuilt';
+  if ((yield* wait(rows.readLastKey(table))) === undefined) return 'replaced';
+  // Without constants, the rows may be from the copy of another stream that has noticed first.
+  const { entries } = yield* loadRegistry(streams);
+  const writers = entries.filter(({ feeds }) => feeds.some((feed) => feed.table === id));
+  return writers.length > 1 && !table.constants ? 'replaced' : 'rebuilt';
 }
 
 function isDefinition(mark: string): boolean {
