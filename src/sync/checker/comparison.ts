@@ -55,7 +55,7 @@ export class PeerComparison {
   constructor(
     parts: ComparisonParts,
     signal: AbortSignal,
-    pause: (bytes: number) => Promise<void> = async () => undefined,
+    pause: (bytes: number) => Promise<void>,
   ) {
     this.#parts = parts;
     this.#signal = signal;

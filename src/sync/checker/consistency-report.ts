@@ -97,7 +97,7 @@ export class ReportBuilder {
     const unshared = gap.namespacesOnlyHere.length + gap.namespacesOnlyThere.length;
     return {
       site: this.#site,
-      equal: this.#count === 0 && !this.isTruncated && unshared === 0,
+      equal: this.#count === 0 && unshared === 0,
       missing: this.#missing,
       mismatch: this.#mismatch,
       extra: this.#extra,

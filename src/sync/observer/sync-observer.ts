@@ -160,7 +160,7 @@ export class SyncObserver<V = unknown>
 
   /** Aborts all requests, and closes the carrier. The keys that have arrived stay readable. */
   async close(): Promise<void> {
-    if (!this.#closing.signal.aborted) this.#closing.abort();
+    this.#closing.abort();
     this.#waits.close(new CoxswainError('ERR_CLOSED', 'the observer was closed'));
     await this.#options.carrier.close();
     await this.#following;

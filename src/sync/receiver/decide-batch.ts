@@ -79,7 +79,7 @@ export async function decideBatch<V>(
       known,
       isLast ? { ...work, pause: () => undefined } : work,
     );
-    await mapConcurrently(due, async ({ at, version }) => {
+    await runConcurrently(due, async ({ at, version }) => {
       const seen = revisionOf(version);
       decided.set(at, { seen, verdict: await decider.decide(checkVersion(version), scope) });
     });
@@ -122,7 +122,7 @@ function joined(
   });
   const all = slowPath.flatMap(({ writesBefore }, at) => {
     const simple = writes.slice(slowPath[at - 1]?.writesBefore ?? 0, writesBefore);
-    return [...simple, ...writesOf(verdicts[at])];
+    return [...simple, ...writesOf(verdicts[at] as VersionVerdict)];
   });
   const rest = writes.slice(slowPath.at(-1)?.writesBefore);
   return {
@@ -135,24 +135,21 @@ function joined(
 }
 
 /** Each decision has its own author, reason and labels, so they are part of its writes. */
-function writesOf(verdict: VersionVerdict | undefined): readonly Write[] {
-  const { origin, recorded, writes = [] } = verdict ?? {};
+function writesOf({ origin, recorded, writes }: VersionVerdict): readonly Write[] {
   const own = origin === undefined ? writes : writes.map((write) => ({ ...write, ...origin }));
   if (recorded === undefined) return own;
   const { superseded, write } = recorded;
   return [...(superseded ? [superseded] : []), ...own, { ...write, ...recorded.origin }];
 }
 
-/** Like `Promise.all(items.map(run))`, but with limited concurrency. */
-export async function mapConcurrently<T, R>(
+/** Calls `run` for each item, with limited concurrency. */
+export async function runConcurrently<T>(
   items: readonly T[],
-  run: (item: T) => Promise<R>,
-): Promise<readonly R[]> {
-  const results: R[] = [];
-  const left = items.entries();
+  run: (item: T) => Promise<void>,
+): Promise<void> {
+  const left = items.values();
   const work = async () => {
-    for (const [at, item] of left) results[at] = await run(item);
+    for (const item of left) await run(item);
   };
   await Promise.all(Array.from({ length: Math.min(MAX_AT_ONCE, items.length) }, work));
-  return results;
 }

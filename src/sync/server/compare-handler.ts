@@ -5,6 +5,7 @@ import { encodeVersions, type Version } from '../../versions/index.ts';
 import type { PeerSession } from '../peers/peer-session.ts';
 import {
   type CellsRequest,
+  type CompareRequest,
   type CompareResult,
   type Digests,
   decodePlan,
@@ -48,7 +49,7 @@ export class CompareHandler {
    */
   async handle(
     peer: PeerSession,
-    request: SyncRequest,
+    request: SyncRequest & CompareRequest,
     signal: AbortSignal,
   ): Promise<() => CompareResult> {
     if (request.type === 'find') {
@@ -65,7 +66,6 @@ export class CompareHandler {
     }
     if (request.type === 'range') return () => this.#range(request, request.digests);
     if (request.type === 'cells') return () => this.#more(peer, request);
-    if (request.type !== 'compare') return () => ({});
     const result = await this.#compare(peer, request, signal);
     return () => result;
   }

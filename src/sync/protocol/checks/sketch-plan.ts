@@ -23,7 +23,7 @@ export function encodePlan({ seed, size }: SketchPlan): Uint8Array {
 
 /** Throws ERR_FRAME. */
 export function decodePlan(bytes: Uint8Array): SketchPlan {
-  const isWhole = bytes instanceof Uint8Array && bytes.length === PLAN_BYTES;
+  const isWhole = bytes.length === PLAN_BYTES;
   const reader = new ByteReader(isWhole ? bytes : new Uint8Array(PLAN_BYTES));
   const plan = { seed: reader.u64(), size: reader.u32() };
   if (plan.size >= 1 && plan.size <= MAX_SKETCH_SIZE) return plan;
