@@ -1,5 +1,5 @@
 // The errors that every part creates, and the text of whatever was thrown.
-import { CoxswainError } from '../errors.ts';
+import { CoxswainError, type ErrorCode } from '../errors.ts';
 
 /** An argument or an option is refused, and nothing has changed. */
 export function invalidArgument(message: string, cause?: unknown): CoxswainError {
@@ -9,6 +9,10 @@ export function invalidArgument(message: string, cause?: unknown): CoxswainError
 /** A call came after `close`. `what` is the subject of the message, such as `the client`. */
 export function wasClosed(what: string): CoxswainError {
   return new CoxswainError('ERR_CLOSED', `${what} was closed`, { outcome: 'not-applied' });
+}
+
+export function hasCode(thrown: unknown, code: ErrorCode): boolean {
+  return thrown instanceof CoxswainError && thrown.code === code;
 }
 
 export function messageOf(thrown: unknown): string {

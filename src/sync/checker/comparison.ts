@@ -14,6 +14,7 @@ import {
   digestsAfter,
   encodePlan,
   type FindRequest,
+  PLAN_ID_BYTES,
   type Scan,
   type SiteHeader,
   type SyncResponse,
@@ -43,7 +44,6 @@ const MAX_ATTEMPTS = 5;
 const MAX_READINGS = 30;
 /** Added to each request for more cells, because 50 % more of a few cells would hardly help. */
 const MORE_CELLS = 8;
-const PLAN_ID_BYTES = 4;
 
 export class PeerComparison {
   readonly traffic: Traffic = { bytes: 0, roundTrips: 0 };

@@ -1,6 +1,7 @@
 // Anti-entropy: checks whether two sites hold the same keys, and optionally repairs them.
 // Replication only sends changes, so it never notices a key that was lost or damaged after it
 // arrived.
+
 import type { Cancel, Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { HostEmitter, pause, systemClock } from '../../host/index.ts';
@@ -18,6 +19,7 @@ import {
 import { wasClosed } from '../../lib/error-helpers.ts';
 import { SyncEngine } from '../engine/sync-engine.ts';
 import { namespaceGap } from '../peers/namespace-gap.ts';
+import { MAX_FIND_KEYS } from '../protocol/index.ts';
 import { type ComparedKey, PeerComparison, type Suspects } from './comparison.ts';
 import { type ConsistencyReport, ReportBuilder } from './consistency-report.ts';
 import { repairKey } from './repair-key.ts';
@@ -66,8 +68,6 @@ export interface ConsistencyEvents {
   failed: (site: string, error: CoxswainError) => void;
 }
 
-/** The maximum number of hashes, and of names, that a peer accepts in one request. */
-const KEYS_AT_ONCE = 1000;
 const MAX_INCONSISTENCIES = 80_000;
 /** Cells for each key: 1.5 to find it, and as many again for a change in flight. */
 const CELLS = 3;
@@ -198,8 +198,8 @@ async function* suspectedKeys(
 
 function* partsOf(suspects: Suspects): Generator<Suspects, void, undefined> {
   const { hashes, names } = suspects;
-  for (let at = 0; at < Math.max(hashes.length, names.length); at += KEYS_AT_ONCE) {
-    const end = at + KEYS_AT_ONCE;
+  for (let at = 0; at < Math.max(hashes.length, names.length); at += MAX_FIND_KEYS) {
+    const end = at + MAX_FIND_KEYS;
     yield { ...suspects, hashes: hashes.slice(at, end), names: names.slice(at, end) };
   }
 }

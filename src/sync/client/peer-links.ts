@@ -1,7 +1,7 @@
 // The peers of an engine, and their links once it runs: the configured peers, and the devices that
 // are stored in the site's log.
 import { invalidArgument } from '../../lib/error-helpers.ts';
-import { metadataRevision, sitesWithMetadata } from '../common/metadata-keys.ts';
+import { isRevoked, metadataRevision, sitesWithMetadata } from '../common/metadata-keys.ts';
 import { DeviceSession } from '../peers/device-session.ts';
 import type { SyncPeer } from '../site/engine-options.ts';
 import { PeerLink, type PeerLinkParts } from './peer-link.ts';
@@ -128,7 +128,7 @@ export class PeerLinks {
     const parts = this.#parts;
     if (parts === undefined) return;
     const { namespaces, site } = peer;
-    if (!this.#devices.has(site) && metadataRevision(parts.site.log, `revoked ${site}`) > 0) {
+    if (!this.#devices.has(site) && isRevoked(parts.site.log, site)) {
       this.configured.delete(site);
       parts.site.logger.warn({ peer: site }, REVOKED);
       return;

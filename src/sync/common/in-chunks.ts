@@ -1,11 +1,12 @@
 // Proposes a transaction in chunks if it is longer than `limits.maxCommandBytes`. A transaction
 // that one site accepted has grown by the time it reaches another, which may also have a lower
 // limit.
+
 import { randomUUID } from 'node:crypto';
 import type { Proposed } from '../../contracts/index.ts';
 import { MsgpackWriter } from '../../encoding/msgpack/index.ts';
-import { CoxswainError } from '../../errors.ts';
 import type { KvProposer, KvResult } from '../../kv/index.ts';
+import { hasCode } from '../../lib/error-helpers.ts';
 
 const MAX_SLICE_BYTES = 512 * 1024;
 /** The first chunk is this short: before machine version 7, it is logged only to be refused. */
@@ -20,7 +21,7 @@ export function inChunks(proposer: KvProposer): KvProposer {
         return await proposer.propose(command, wait);
       } catch (error) {
         const isTransaction = command.type === 'write' || command.type === 'compose';
-        if (!isTransaction || !isTooLarge(error)) throw error;
+        if (!isTransaction || !hasCode(error, 'ERR_COMMAND_TOO_LARGE')) throw error;
         const whole = new MsgpackWriter().write(command);
         const chunk = { type: 'chunk', id: randomUUID(), length: whole.length } as const;
         const send = (bytes: Uint8Array, offset: number) =>
@@ -55,12 +56,8 @@ export async function sendInSlices(
       if (!(await send(slice, offset))) return;
       offset += slice.length;
     } catch (error) {
-      if (!isTooLarge(error) || slice.length <= MIN_SLICE_BYTES) throw error;
+      if (!hasCode(error, 'ERR_COMMAND_TOO_LARGE') || slice.length <= MIN_SLICE_BYTES) throw error;
       size = slice.length >>> 1;
     }
   }
-}
-
-function isTooLarge(error: unknown): boolean {
-  return error instanceof CoxswainError && error.code === 'ERR_COMMAND_TOO_LARGE';
 }

@@ -1,8 +1,11 @@
 // Reads and writes the small JSON records in the namespace `.sync`.
-import type { Write } from '../../kv/index.ts';
+import type { KvQuery, Write } from '../../kv/index.ts';
 import { decodeUtf8, encodeUtf8 } from '../../lib/encodings.ts';
 import type { SiteLog } from '../../versions/index.ts';
 import { METADATA_NAMESPACE } from '../protocol/index.ts';
+
+/** A read barrier. The member that answers this query has applied all confirmed writes. */
+export const BARRIER: KvQuery = { type: 'get', namespace: METADATA_NAMESPACE, key: 'any' };
 
 /** The revision is 0 if the key does not exist. */
 export function readMetadata<T>(
@@ -17,6 +20,11 @@ export function readMetadata<T>(
 export function metadataRevision(log: SiteLog, key: string): number {
   const version = log.latest(METADATA_NAMESPACE, key);
   return version?.deleted === false ? version.revision : 0;
+}
+
+/** True if a device with this name was removed, and has not been added again. */
+export function isRevoked(log: SiteLog, name: string): boolean {
+  return metadataRevision(log, `revoked ${name}`) > 0;
 }
 
 export function metadataWrite(key: string, value: object): Write {

@@ -1,6 +1,6 @@
 // Keeps the records of resolved conflicts within their bounds. Records that lost nothing go first.
 // Removing any other one removes the last copy of a write, so the same transaction counts it.
-import { CoxswainError } from '../../errors.ts';
+
 import {
   type KeyCondition,
   KvClient,
@@ -9,6 +9,7 @@ import {
   type Write,
 } from '../../kv/index.ts';
 import { decodeUtf8, encodeUtf8 } from '../../lib/encodings.ts';
+import { hasCode } from '../../lib/error-helpers.ts';
 import { siteNameOf } from '../../versions/index.ts';
 import type { WorkPause } from '../common/work-slices.ts';
 import { METADATA_NAMESPACE } from '../protocol/index.ts';
@@ -107,7 +108,7 @@ export class ConflictEvictor {
       await this.#remove(oldest);
     } catch (error) {
       // Another call has evicted at the same time. The next one measures again.
-      if (error instanceof CoxswainError && error.code === 'ERR_CONDITION') return;
+      if (hasCode(error, 'ERR_CONDITION')) return;
       throw error;
     }
     // Other members of this site add records too.
@@ -149,8 +150,7 @@ export class ConflictEvictor {
       try {
         await this.#removeTogether(some);
       } catch (error) {
-        const isLong = error instanceof CoxswainError && error.code === 'ERR_COMMAND_TOO_LARGE';
-        if (!isLong || some.length === 1) throw error;
+        if (!hasCode(error, 'ERR_COMMAND_TOO_LARGE') || some.length === 1) throw error;
         await this.#remove(some, Math.ceil(some.length / 2));
       }
     }

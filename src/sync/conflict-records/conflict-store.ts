@@ -25,6 +25,7 @@ import {
 } from '../../kv/index.ts';
 import { BOOLEAN, checkOptions } from '../../lib/check-arguments.ts';
 import { textStart } from '../../lib/clip.ts';
+import { hasCode } from '../../lib/error-helpers.ts';
 import { hasSameContent } from '../../versions/internal.ts';
 import { checkClass, checkKey, checkResolve } from '../common/check-calls.ts';
 import type { WorkPause } from '../common/work-slices.ts';
@@ -206,7 +207,7 @@ export class ConflictStore<V> {
     try {
       await proposeWrites(proposer, { writes, conditions, ...originOf(next) }, wait);
     } catch (error) {
-      if (!(error instanceof CoxswainError) || error.code !== 'ERR_CONDITION') throw error;
+      if (!hasCode(error, 'ERR_CONDITION')) throw error;
       await this.renew(id);
       throw changed(id, error);
     }
@@ -276,7 +277,7 @@ export class ConflictStore<V> {
       await records.set(id, { ...next, openedAt }, { ifRevision: stored.revision });
     } catch (error) {
       // Another call has written the record in the meantime, and has also re-evaluated it.
-      if (!(error instanceof CoxswainError) || error.code !== 'ERR_CONDITION') throw error;
+      if (!hasCode(error, 'ERR_CONDITION')) throw error;
     }
   }
 

@@ -62,9 +62,3 @@ function showsRole(proposer: SyncProposer): proposer is SyncProposer & RoleSourc
 function untilAborted(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => void whenAborted(signal, resolve));
 }
-
-/** The number of members of this site. */
-export function membersOf(proposer: SyncProposer): number {
-  const { learners = [], voters = [] } = proposer.status?.() ?? {};
-  return Math.max(1, voters.length + learners.length);
-}

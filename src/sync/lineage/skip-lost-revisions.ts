@@ -10,6 +10,7 @@
 // The rule: the next revision follows from the time of day, which runs faster than any cluster
 // writes. The site begins a new epoch first. Otherwise its version vector would claim all skipped
 // revisions of the old epoch, and its peers would not send the lost writes back.
+
 import { randomBytes } from 'node:crypto';
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
 import { systemClock } from '../../host/index.ts';
@@ -27,7 +28,8 @@ import {
   WAIT,
   withMethods,
 } from '../../lib/check-arguments.ts';
-import { METADATA_NAMESPACE, SyncMetadata, startOfRecoveredEpoch } from '../protocol/index.ts';
+import { BARRIER } from '../common/metadata-keys.ts';
+import { SyncMetadata, startOfRecoveredEpoch } from '../protocol/index.ts';
 
 /** The options of `skipLostRevisions`. */
 export interface SkipOptions extends WaitOptions {
@@ -64,7 +66,7 @@ export async function skipLostRevisions(
     if (!result.ok) throw refusalError(result);
     return result.revision;
   };
-  await proposer.read({ type: 'get', namespace: METADATA_NAMESPACE, key: 'any' }, wait);
+  await proposer.read(BARRIER, wait);
   const { siteLog: log } = machine;
   if (log.site !== DEFAULT_SITE) {
     const since =

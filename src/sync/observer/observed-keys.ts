@@ -1,6 +1,8 @@
 // An observer's in-memory copy of its source's keys. A full copy works by mark and sweep: keys that
 // it does not include are removed at its end. This file does no I/O.
+
 import type { Version } from '../../versions/index.ts';
+import { isSameDot } from '../../versions/internal.ts';
 
 interface Observed {
   readonly version: Version;
@@ -55,7 +57,6 @@ export class ObservedKeys {
     if (deleted) return this.#keys.delete(key);
     this.#keys.set(key, { version, copy: this.#copy });
     if (known === undefined || known.version.checksum !== checksum) return true;
-    const before = known.version.stamp.dot;
-    return before.site !== stamp.dot.site || before.revision !== stamp.dot.revision;
+    return !isSameDot(known.version.stamp.dot, stamp.dot);
   }
 }

@@ -9,7 +9,7 @@ import { isSiteId } from '../../versions/internal.ts';
 import { MemoryBudget } from '../codec/memory-budget.ts';
 import { parseJson } from '../codec/parse-json.ts';
 import { type FailureDetector, RequestTuning, SiteConnection } from '../connection/index.ts';
-import { MAX_PREFIXES, MAX_READER_BYTES, matcherOf } from '../protocol/index.ts';
+import { isCount, MAX_PREFIXES, MAX_READER_BYTES, matcherOf } from '../protocol/index.ts';
 
 /** A position in the source's log. */
 export interface SourceCheckpoint {
@@ -129,10 +129,6 @@ export class SourceReader {
       afterKey: typeof afterKey === 'string' ? afterKey : undefined,
     };
   }
-}
-
-function isCount(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
 /** Half of a request is left for its other fields. */

@@ -11,6 +11,7 @@ import {
   decodePlan,
   encodePlan,
   type FindRequest,
+  PLAN_ID_BYTES,
   readPage,
   type Scan,
   type SummaryRequest,
@@ -25,7 +26,6 @@ interface ServedSketch {
   readonly sketch: RatelessSketch;
 }
 
-const ID_BYTES = 4;
 /** A proxy may not wait much longer for a response. */
 const MAX_MS = 20_000;
 /** Contents are not sent, so their bytes do not count. */
@@ -85,7 +85,7 @@ export class CompareHandler {
     // Another site may have changed the plan in the meantime.
     if (snapshot.planId !== planId) return { plan: encodePlan(sketches.plan) };
     const { sketch } = snapshot;
-    const differing = RatelessSketch.estimate(sketch, summary.subarray(ID_BYTES));
+    const differing = RatelessSketch.estimate(sketch, summary.subarray(PLAN_ID_BYTES));
     if (differing === 0) return { isEqual: true };
     const served = { id: ++this.#lastId, sketch };
     this.#served.set(peer, served);

@@ -1,6 +1,7 @@
 // The JSON API, for observers, curl and other clients that are not sites. Its field names are
 // public, and are the wire names: `meet` is the handshake, `mark` is the history hash, and `behind`
 // is the key after which a page starts.
+
 import { CoxswainError } from '../../errors.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { encodeUtf8 } from '../../lib/encodings.ts';
@@ -16,11 +17,13 @@ import { faultOfLimits } from '../../versions/internal.ts';
 import type { BatchApplier } from '../batches/batch-applier.ts';
 import { parseJson } from '../codec/parse-json.ts';
 import type { ChangeNotifier } from '../common/change-notifier.ts';
+import { MAX_LONG_POLL_MS } from '../connection/index.ts';
 import type { PeerSession } from '../peers/peer-session.ts';
 import {
   type BatchLimits,
   collectBatch,
   cursorAt,
+  isCount,
   MAX_PREFIXES,
   MAX_READER_BYTES,
   matcherOf,
@@ -32,8 +35,6 @@ import type { LongPollLimiter } from './long-poll-limiter.ts';
 const BRACE = 0x7b;
 const MAX_BYTES = 4 * 1024 * 1024;
 const MAX_KEYS = 10_000;
-/** In seconds. */
-const MAX_WAIT = 25;
 
 export function isJson(bytes: Uint8Array): boolean {
   return bytes[0] === BRACE;
@@ -115,7 +116,7 @@ async function nextChanges(
   { longPolls, signal }: JsonRequest,
 ): Promise<object> {
   const { clock } = site;
-  const waitMs = 1000 * countOf(body, 'wait', 0, MAX_WAIT);
+  const waitMs = 1000 * countOf(body, 'wait', 0, MAX_LONG_POLL_MS / 1000);
   const untilMs = clock.now() + waitMs;
   const isWanted = wantedBy(body);
   // An observer names its namespace, so it gets an error when the site stops replicating it.
@@ -258,9 +259,7 @@ function countOf(
   max: number,
 ): number {
   const value = body[name] ?? otherwise;
-  if (Number.isSafeInteger(value) && (value as number) >= 0 && (value as number) <= max) {
-    return value as number;
-  }
+  if (isCount(value) && value <= max) return value;
   throw refused(name, `a whole number from 0 to ${max}`);
 }
 

@@ -236,3 +236,9 @@ export function limitsOf(options: SyncEngineOptions): SyncLimits {
   const { maxDeadLetters = 10_000, maxTombstones = 1_000_000 } = options;
   return { maxDeadLetters, maxTombstones };
 }
+
+/** The number of members of this site. */
+export function membersOf(proposer: SyncProposer): number {
+  const { learners = [], voters = [] } = proposer.status?.() ?? {};
+  return Math.max(1, voters.length + learners.length);
+}

@@ -1,11 +1,13 @@
 // A site that has reached a quota pauses receiving. Nothing is wrong with the refused batch, so the
 // checkpoint stays before it, and the sender offers it again until there is room.
+
 import { CoxswainError } from '../../errors.ts';
+import { hasCode } from '../../lib/error-helpers.ts';
 import type { PeerSession } from '../peers/peer-session.ts';
 import type { LocalSite } from './local-site.ts';
 
 export function isOverQuota(error: unknown): error is CoxswainError {
-  return error instanceof CoxswainError && error.code === 'ERR_QUOTA_EXCEEDED';
+  return hasCode(error, 'ERR_QUOTA_EXCEEDED');
 }
 
 /** Records the refusal, and returns an error that also makes sense at the peer. */

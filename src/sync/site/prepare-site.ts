@@ -5,7 +5,7 @@ import { pause } from '../../host/index.ts';
 import { DEFAULT_SITE, type KvMachine } from '../../kv/index.ts';
 import { type SiteId, siteNameOf } from '../../versions/index.ts';
 import { startOfRecoveredEpoch } from '../protocol/index.ts';
-import type { SyncProposer } from './engine-options.ts';
+import { membersOf, type SyncProposer } from './engine-options.ts';
 import type { LocalSite } from './local-site.ts';
 import { nameEarlierWrites } from './unnamed-writes.ts';
 
@@ -74,10 +74,9 @@ function newNameOf(machine: KvMachine): { site: SiteId; adopts: number } | undef
 async function adoptName(site: LocalSite, proposer: SyncProposer): Promise<void> {
   const wanted = newNameOf(site.machine);
   if (wanted === undefined) return;
-  const { learners = [], voters = [] } = proposer.status?.() ?? {};
   const { cluster, site: id } = site.log;
   const isRecovered = cluster !== undefined && cluster !== site.cluster;
-  if (id === DEFAULT_SITE || isRecovered || voters.length + learners.length <= 1) {
+  if (id === DEFAULT_SITE || isRecovered || membersOf(proposer) === 1) {
     const { adopts } = wanted;
     await site.propose({ type: 'configure', settings: { site: wanted.site }, adopts });
     return site.refresh();

@@ -1,7 +1,7 @@
 // Distinguishes a real inconsistency in a key from replication lag. Two sites that accept writes
 // are never exactly equal, and a check that reports changes in flight would be useless.
 import type { Vector, Version } from '../../../versions/index.ts';
-import { covers, type Knowledge } from '../../../versions/internal.ts';
+import { covers, isSameDot, type Knowledge } from '../../../versions/internal.ts';
 import type { Checkpoint } from '../formats/checkpoint.ts';
 
 /** The replication progress of a site, at the moment when its key was read. */
@@ -73,8 +73,6 @@ export function wasDeleted({ progress, version }: KeyView, other: Version): Dele
 }
 
 function isSameVersion(a: Version, b: Version): boolean {
-  const one = a.stamp.dot;
-  const other = b.stamp.dot;
-  const isSameWrite = one.site === other.site && one.revision === other.revision;
+  const isSameWrite = isSameDot(a.stamp.dot, b.stamp.dot);
   return isSameWrite && a.checksum === b.checksum && a.deleted === b.deleted;
 }

@@ -2,10 +2,10 @@
 import { SUMMARY_BYTES } from '../../../reconcile/internal.ts';
 import type { CompareRequest, FindRequest, RequestBody, SummaryRequest } from './messages.ts';
 
-const PLAN_ID_BYTES = 4;
+export const PLAN_ID_BYTES = 4;
 const HASH_BYTES = 8;
 /** The maximum number of hashes, and of names, in a request. It bounds the work for a response. */
-const MAX_KEYS = 1000;
+export const MAX_FIND_KEYS = 1000;
 
 export function isCompareRequest<T extends RequestBody>(request: T): request is T & CompareRequest {
   const { type } = request;
@@ -19,5 +19,5 @@ export function isValidCompareRequest(request: SummaryRequest | FindRequest): bo
   const hashed = hashes.length / HASH_BYTES;
   if (!Number.isInteger(hashed) || (hashed > 0 && planId === undefined)) return false;
   const named = names.reduce((sum, [, keys]) => sum + keys.length, 0);
-  return isWhole === true ? hashed + named <= 1 : Math.max(hashed, named) <= MAX_KEYS;
+  return isWhole === true ? hashed + named <= 1 : Math.max(hashed, named) <= MAX_FIND_KEYS;
 }

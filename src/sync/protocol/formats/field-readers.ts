@@ -10,6 +10,10 @@ export type FieldReader<T> = (value: unknown, path: string) => T;
 /** Requires a reader for every field, so a field that is added to a type cannot go unchecked. */
 export type FieldReaders<T> = { readonly [Name in keyof Required<T>]: FieldReader<T[Name]> };
 
+export function isCount(value: unknown): value is number {
+  return Number.isSafeInteger(value) && (value as number) >= 0;
+}
+
 export function checked<T>(accepted: string, accepts: (value: unknown) => boolean): FieldReader<T> {
   return (value, path) => {
     if (accepts(value)) return value as T;
