@@ -1,4 +1,5 @@
 // Observers: read replicas that follow a site, which keeps no state for them.
+import { CoxswainError } from 'coxswain';
 import { SyncObserver, type SyncObserverOptions } from 'coxswain/sync';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type EngineSite, SyncWorld } from '../../support/sync/sync-world.ts';
@@ -222,4 +223,33 @@ test('an observer is not current while its source does not replicate the namespa
   await world.clock.advance(60_000);
   const reason = expect.stringContaining('one of the namespaces other');
   expect(observer.status()).toMatchObject({ state: 'unreachable', reason });
+});
+
+test('an observer takes no keys from another site than its source', async () => {
+  await eu.keys().set('a', 1);
+  const { observer } = observe({ source: 'us' });
+  const started = world.value(observer.start({ timeoutMs: 1000 }));
+  await expect(started).rejects.toThrow('eu belongs to the site eu, not to us');
+  expect(observer.list()).toEqual([]);
+});
+
+test('an observer asks for fewer keys while the response is too large', async () => {
+  for (let at = 0; at < 40; at++) await eu.keys().set(`key ${at}`, at);
+  world.lines.onResponse = ({ bytes }) => {
+    if (JSON.parse(Buffer.from(bytes).toString()).versions.length <= 10) return bytes;
+    throw new CoxswainError('ERR_COMMAND_TOO_LARGE', 'the response is too large');
+  };
+  const { observer } = observe();
+  await world.value(observer.start());
+  expect(observer.status()).toMatchObject({ state: 'current', keys: 40 });
+});
+
+test("an observer reports a custom carrier's error, and `await using` closes it", async () => {
+  world.lines.onRequest = () => Promise.reject(new Error('ECONNRESET'));
+  const { observer } = observe();
+  {
+    await using used = observer;
+    await expect(world.value(used.start({ timeoutMs: 1000 }))).rejects.toThrow('ECONNRESET');
+  }
+  expect(observer.status().state).toBe('closed');
 });

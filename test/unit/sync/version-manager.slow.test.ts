@@ -7,6 +7,7 @@ import { KvMachine, type KvProposer } from 'coxswain/kv';
 import { LevelVersionStore } from 'coxswain/level';
 import { VersionManager } from 'coxswain/sync';
 import { describe, expect, it } from 'vitest';
+import { Site } from '../../support/sync/site.ts';
 
 interface Opened extends AsyncDisposable {
   readonly proposer: KvProposer;
@@ -130,4 +131,18 @@ it('a LevelVersionStore has all versions again after it was closed and opened', 
     expect((await versions.createVersion('k', round)).version).toBe(round);
   }
   await rm(folder, { recursive: true });
+});
+
+it('prunes more keys than one command looks at', async () => {
+  const { options, versions } = await Site.create('eu');
+  for (const value of [1, 2]) {
+    const content = Uint8Array.of(value);
+    const writes = Array.from({ length: 1001 }, (_, at) => ({
+      namespace: 'n',
+      key: `${at}`,
+      content,
+    }));
+    await options.proposer.propose({ type: 'write', writes });
+  }
+  expect(await versions.prune({ maxVersions: 1 })).toEqual({ removed: 1001 });
 });

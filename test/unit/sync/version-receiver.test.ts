@@ -176,6 +176,64 @@ describe('ConflictStore', () => {
     expect(transaction?.versions.map(({ namespace }) => namespace)).toEqual(['n', 'n.conflicts']);
   });
 
+  it('keeps the older side as a copy if a person decides for both', async () => {
+    const { eu, us } = await apart('older', 'newer');
+    const receiver = us.receiver({ resolver: manual() });
+    const { id } = await receiver.receive(eu.latest());
+    await receiver.conflicts.resolve(await receiver.conflicts.get(id), { type: 'both', by: 'ann' });
+    expect([await contentOf(us), await contentOf(us, 'k~eu')]).toEqual(['newer', 'older']);
+    expect(await eu.receiver().receive(us.latest())).toEqual({ type: 'taken' });
+  });
+
+  it('makes no second copy if a person decides for both again', async () => {
+    const { eu, us } = await apart('older', 'newer');
+    const receiver = us.receiver({ resolver: keepBoth() });
+    const { id } = await receiver.receive(eu.latest());
+    await receiver.conflicts.resolve(await receiver.conflicts.get(id), { type: 'both', by: 'ann' });
+    const keys = Array.from(us.machine.siteLog.behind('n', ''), ({ key, version }) => [
+      key,
+      version,
+    ]);
+    expect(keys.slice(1)).toEqual([['k~eu', 1]]);
+  });
+
+  it('deletes the key if a person decides for the side that has deleted it', async () => {
+    const { eu, us } = await apart();
+    await eu.versions.deleteCurrent('k');
+    const receiver = us.receiver({ resolver: manual() });
+    const { id } = await receiver.receive(eu.latest());
+    const decision = { type: 'source', by: 'ann' } as const;
+    await receiver.conflicts.resolve(await receiver.conflicts.get(id), decision);
+    expect(us.latest().deleted).toBe(true);
+  });
+
+  it('lists the other conflicts before it fails for a damaged record', async () => {
+    const { eu, us } = await apart();
+    const receiver = us.receiver({ resolver: manual() });
+    await receiver.receive(eu.latest());
+    const content = Uint8Array.of(0xc1);
+    const writes = [{ namespace: 'n.conflicts', key: 'a eu@1', content }];
+    await us.options.proposer.propose({ type: 'write', writes });
+    const list = receiver.conflicts.list();
+    const error = { code: 'ERR_VERSION_RECORD' };
+    expect((await list.next()).value).toMatchObject({ conflict: { key: 'k' } });
+    await expect(list.next()).rejects.toMatchObject(error);
+    await expect(receiver.conflicts.about('a')).rejects.toMatchObject(error);
+  });
+
+  it('leaves the ancestor out of a long record, and keeps both sides', async () => {
+    const [eu, us] = [await Site.create('eu'), await Site.create('us')];
+    const [base, ofEu, ofUs] = ['a', 'b', 'c'].map((letter) => letter.repeat(200_000));
+    const receiver = us.receiver({ resolver: manual() });
+    await eu.versions.createVersion('k', base);
+    await receiver.receive(eu.latest());
+    await eu.versions.createVersion('k', ofEu);
+    await us.versions.createVersion('k', ofUs);
+    const { conflict } = await receiver.conflicts.get((await receiver.receive(eu.latest())).id);
+    const sides = [conflict.base, conflict.source, conflict.target];
+    expect(sides.map((side) => side?.content)).toEqual([undefined, ofEu, ofUs]);
+  });
+
   it('lets a person resolve a conflict again, with another decision', async () => {
     const { eu, us } = await apart();
     const receiver = us.receiver();

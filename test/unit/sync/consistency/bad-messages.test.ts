@@ -41,6 +41,8 @@ it.each([
   ['fewer cells than were requested', ({ cells }) => ({ cells: cells.subarray(0, CELL) })],
   ['a string as the id of its sketch', () => ({ sketch: 'first' })],
   ['a number as its plan', () => ({ plan: 5 })],
+  ['half a plan', () => ({ plan: new Uint8Array(6).fill(1) })],
+  ['a plan with too many cells', () => ({ plan: new Uint8Array(12).fill(255) })],
   ['a number as its versions', ({ found }) => found && { found: 5 }],
   ['versions from a namespace that is not shared', ({ found }) => found && moved(found)],
   ['a range that does not move on', inRanges({ upTo: '' })],

@@ -1,5 +1,5 @@
 import { CoxswainError } from 'coxswain';
-import { ConsistencyChecker, PullStrategy } from 'coxswain/sync';
+import { ConsistencyChecker, PullStrategy, SyncEngine } from 'coxswain/sync';
 import { afterEach, describe, expect, it } from 'vitest';
 import { Forgetful } from '../../../support/sync/forgetful.ts';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
@@ -52,6 +52,18 @@ describe('a check', () => {
       expect(report).toMatchObject({ equal: true, isTruncated: false, roundTrips: 1, repaired: 0 });
       expect(shortOf(report)).toEqual(NOTHING);
     }
+  });
+
+  it('that may find many keys makes the peer adopt its larger sketch', async () => {
+    const { check, eu, lost, us } = await start();
+    lost.add('lost');
+    await eu.keys().set('lost', 1);
+    await settle();
+    await check(eu);
+    const options = { engine: us.engine, clock: world.clock, maxInconsistencies: 2000 };
+    await using larger = new ConsistencyChecker(options);
+    expect(keysOf((await world.value(larger.check('eu'))).missing)).toEqual(['lost']);
+    expect(SyncEngine.checkedLink(eu.engine, 'test', 'us').sketches.plan.size).toBe(8192);
   });
 
   it('finds keys that were lost on the way, on either side, with both versions', async () => {

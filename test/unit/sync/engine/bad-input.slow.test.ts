@@ -165,6 +165,18 @@ describe('a version', () => {
     await expectToGoOn();
   });
 
+  test('of a wrong type cannot be retried, and its dead letter stays', async () => {
+    change('bad', () => ({ stamp: stampOf({ site: 'eu', revision: 9 }) }));
+    await eu.keys().set('bad', 1);
+    await world.clock.until(() => us.status().deadLetters === 1);
+    const [{ id, message }] = us.engine.deadLetters.list();
+    await expect(us.engine.deadLetters.retry(id)).rejects.toMatchObject({
+      code: 'ERR_VERSION_RECORD',
+      message: expect.stringContaining(message),
+    });
+    expect(us.status().deadLetters).toBe(1);
+  });
+
   function stampOf(dot: Version['stamp']['dot']): Version['stamp'] {
     return { dot, ctx: { [dot.site]: dot.revision }, hlc: '0000000000000001' };
   }

@@ -53,3 +53,12 @@ test('a dry run of a peer without an address is refused', async () => {
   const { eu } = await start();
   await expect(eu.engine.dryRun('us')).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' });
 });
+
+test('a dry run shows a version that would become a dead letter, and stores none', async () => {
+  const { eu, us } = await start();
+  eu.skewMs = 100_000;
+  await eu.keys().set('early', 1);
+  const { changes } = await world.value(us.engine.dryRun('eu'));
+  expect(changes.filter(({ outcome }) => outcome === 'refused')).toMatchObject([{ key: 'early' }]);
+  expect(us.status().deadLetters).toBe(0);
+});

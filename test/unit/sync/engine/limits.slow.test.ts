@@ -3,6 +3,8 @@ import { CoxswainError } from 'coxswain';
 import { resolvers } from 'coxswain/conflicts';
 import { proposeWrites } from 'coxswain/kv';
 import { afterEach, describe, expect, test, vi } from 'vitest';
+import { loadChecksum } from '../../../../src/lib/checksum.ts';
+import { MessageCodec } from '../../../../src/sync/codec/message-codec.ts';
 import { limited } from '../../../support/sync/limited.ts';
 import { type EngineSite, SyncWorld } from '../../../support/sync/sync-world.ts';
 
@@ -69,6 +71,32 @@ describe.each(['pulls', 'is pushed to'])('a site with small commands that %s', (
     await world.agree();
     const change = us.machine.changeAfter(before, { name: 'shop/', isPrefix: true });
     expect(change.versions.map(({ key }) => key)).toEqual(['a', 'b', 'c']);
+  });
+
+  test('divides no other transaction of a peer that does not count its transactions', async () => {
+    const { asking, eu, us } = await start(6);
+    const codec = new MessageCodec(await loadChecksum());
+    const uncounted = ({ batch, ...message }) =>
+      codec.encode({ ...message, batch: batch && { ...batch, transactions: undefined } });
+    if (isPulling) world.lines.onResponse = ({ bytes }) => uncounted(codec.decodeResponse(bytes));
+    else world.lines.onRequest = ({ bytes }) => uncounted(codec.decodeRequest(bytes));
+    asking.engine.pause();
+    const before = us.machine.revision;
+    await write(eu, ['a', 'b', 'c'], 4000);
+    await write(eu, namesOf(20), 2000);
+    asking.engine.resume();
+    await world.agree();
+    const change = us.machine.changeAfter(before, { name: 'shop/', isPrefix: true });
+    expect(change.versions.map(({ key }) => key)).toEqual(['a', 'b', 'c']);
+  });
+
+  test('keeps the parts of a long dead letter when it collects the unused ones', async () => {
+    const { eu, us } = await start(6);
+    await write(eu, ['long'], 50_000);
+    await world.clock.until(() => us.status().deadLetters === 1);
+    us.skewMs = 2 * 3_600_000;
+    await world.clock.advance(61_000);
+    expect(us.engine.deadLetters.list()).toMatchObject([{ version: { value: eu.get('long') } }]);
   });
 
   test('lets a value that does not fit wait alone, until the machine is upgraded', async () => {

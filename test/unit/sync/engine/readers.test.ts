@@ -58,6 +58,8 @@ test.each([
   [{ type: 'list' }, 'one of the namespaces shop'],
   [{ type: 'list', namespace: 'shop', behind: 1 }, "'behind' is refused; accepted: a key"],
   [{ type: 'list', namespace: 'shop', limit: -1 }, 'a whole number from 0 to 10000'],
+  [{ type: 'peek' }, 'meet, pull, list or push'],
+  [{ type: 'pull', wait: 26 }, 'a whole number from 0 to 25'],
 ])('an invalid request for keys is refused: %j', async (request, message) => {
   await expect(ask(request)).rejects.toThrow(message);
 });
@@ -72,4 +74,19 @@ test('a reader cannot write, unless it is a peer', async () => {
   eu.engine.addPeer({ site: 'reader' });
   expect(await push()).toMatchObject({ receptions: [{ type: 'taken' }] });
   expect((await eu.keys().get('notice'))?.content).toBe('closed');
+});
+
+test('a request that only begins like JSON is refused', async () => {
+  const response = world.lines.receiveAt('eu', 'reader', Buffer.from('{"type":'));
+  await expect(response).rejects.toThrow('not a JSON object');
+});
+
+test('a peer can push only a list of versions in the replicated namespaces', async () => {
+  eu.engine.addPeer({ site: 'reader' });
+  const us = await world.site('us');
+  await us.keys('local').set('k', 1);
+  const versions = [versionToJson(us.latest('k', 'local'))];
+  await expect(ask({ type: 'push', versions: versions[0] })).rejects.toThrow('a list of versions');
+  await expect(ask({ type: 'push', versions })).rejects.toThrow('accepted: those in shop');
+  expect(eu.latest('k', 'local')).toBeUndefined();
 });

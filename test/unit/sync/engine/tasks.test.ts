@@ -135,3 +135,22 @@ test('the tasks of a peer end with it, and all others with the engine', async ()
   await world.value(closing);
   expect(tasks.list({ state: 'cancelled' })).toHaveLength(2);
 });
+
+test('a wait for a task says why that task is not done', async () => {
+  const { tasks } = await start();
+  world.lines.cut('eu');
+  const { id } = tasks.start('eu');
+  await expect(world.value(tasks.done(id, { timeoutMs: 1000 }))).rejects.toMatchObject({
+    code: 'ERR_TIMEOUT',
+    message: expect.stringContaining(`${id} was not completed: eu is out of reach`),
+  });
+});
+
+test('beyond 1,000 tasks, a new one takes the place of one that has ended', async () => {
+  const { tasks } = await start();
+  const ids = Array.from({ length: 1000 }, () => tasks.pause(tasks.start('eu').id).id);
+  expect(() => tasks.start('eu')).toThrow(expect.objectContaining({ code: 'ERR_QUEUE_FULL' }));
+  tasks.cancel(ids[1]);
+  tasks.start('eu');
+  expect([tasks.get(ids[0])?.state, tasks.get(ids[1])]).toEqual(['paused', undefined]);
+});

@@ -84,3 +84,19 @@ test('a site can wait for a write that has reached it through a third site', asy
   await world.value(us.engine.waitFor('eu', { taken: revision }));
   expect(us.get('a')).toBe(1);
 });
+
+test('without a leader, waitFor goes by the log of this member after five seconds', async () => {
+  world = new SyncWorld();
+  const status = () => ({ cluster: 'only', voters: ['a', 'b', 'c'] });
+  await world.site('eu', { peers: [{ site: 'us' }] });
+  const us = await world.site('us', { peers: ['eu'], proposer: (own) => ({ ...own, status }) });
+  await us.keys().set('k', 1);
+  await world.agree();
+  us.proposer.read = () => Promise.reject(new Error('there is no leader'));
+  const resolved = [];
+  void us.engine.waitFor('eu').then(({ site }) => resolved.push(site));
+  await world.clock.advance(4900);
+  expect(resolved).toEqual([]);
+  await world.clock.advance(200);
+  expect(resolved).toEqual(['eu']);
+});
