@@ -5,11 +5,13 @@ import { encodeVersions, type Version } from '../../versions/index.ts';
 import type { PeerSession } from '../peers/peer-session.ts';
 import {
   type CellsRequest,
+  type CompareRequest,
   type CompareResult,
   type Digests,
   decodePlan,
   encodePlan,
   type FindRequest,
+  PLAN_ID_BYTES,
   readPage,
   type Scan,
   type SummaryRequest,
@@ -24,7 +26,6 @@ interface ServedSketch {
   readonly sketch: RatelessSketch;
 }
 
-const ID_BYTES = 4;
 /** A proxy may not wait much longer for a response. */
 const MAX_MS = 20_000;
 /** Contents are not sent, so their bytes do not count. */
@@ -48,7 +49,7 @@ export class CompareHandler {
    */
   async handle(
     peer: PeerSession,
-    request: SyncRequest,
+    request: SyncRequest & CompareRequest,
     signal: AbortSignal,
   ): Promise<() => CompareResult> {
     if (request.type === 'find') {
@@ -65,7 +66,6 @@ export class CompareHandler {
     }
     if (request.type === 'range') return () => this.#range(request, request.digests);
     if (request.type === 'cells') return () => this.#more(peer, request);
-    if (request.type !== 'compare') return () => ({});
     const result = await this.#compare(peer, request, signal);
     return () => result;
   }
@@ -85,7 +85,7 @@ export class CompareHandler {
     // Another site may have changed the plan in the meantime.
     if (snapshot.planId !== planId) return { plan: encodePlan(sketches.plan) };
     const { sketch } = snapshot;
-    const differing = RatelessSketch.estimate(sketch, summary.subarray(ID_BYTES));
+    const differing = RatelessSketch.estimate(sketch, summary.subarray(PLAN_ID_BYTES));
     if (differing === 0) return { isEqual: true };
     const served = { id: ++this.#lastId, sketch };
     this.#served.set(peer, served);
