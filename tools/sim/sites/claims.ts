@@ -73,7 +73,7 @@ export class Claims {
     const shared = this.#sharedBy(member, site);
     // A device also owes what it has written outside its grants.
     const owed = site === this.#world.plan.hub ? member.namespaces : shared;
-    const missing = this.#lacking(peer, member.site, this.#appliedBy(member.holdings, owed));
+    const missing = this.#lackingFor(member, peer, this.#appliedBy(member.holdings, owed));
     const own = missing.filter(({ entry }) => member.entries.includes(entry));
     const says = `${member.name} says ${state}, with ${unsent} unsent, but ${site} lacks`;
     if (new Set(own.map(nameOf)).size > (unsent ?? Infinity)) this.#fail(`${says} ${textOf(own)}`);
@@ -193,7 +193,7 @@ export class Claims {
       this.#world.count('judged: wait');
       const shared = this.#sharedBy(member, name);
       const due = changes.filter(({ namespace }) => shared.includes(namespace));
-      const missing = this.#lacking(peer, member.site, due);
+      const missing = this.#lackingFor(member, peer, due);
       if (missing.length > 0) this.#fail(`${call} resolved, but ${name} lacks ${textOf(missing)}`);
     }
     return true;
@@ -226,6 +226,19 @@ export class Claims {
     return this.#changes.filter(
       (each) => namespaces.includes(each.namespace) && holdings.hasApplied(each),
     );
+  }
+
+  /** A restored peer that has not written yet looks like a member that lags behind its own site. */
+  #lackingFor(
+    member: SimMember,
+    peer: SimSite,
+    changes: readonly UserChange[],
+  ): readonly UserChange[] {
+    const missing = this.#lacking(peer, member.site, changes);
+    if (!member.heard.get(peer.name)?.mayLag) return missing;
+    const others = missing.filter(({ site }) => site !== peer.name);
+    if (others.length < missing.length) this.#world.count('excused: a restore without a write yet');
+    return others;
   }
 
   /** A site has a change that it has applied, held or refused, or that a deletion has made void. */
