@@ -97,6 +97,25 @@ describe('a device that has lost a grant', () => {
     expect(sizeOf(hub, 'north')).toBe(1);
   });
 
+  test.each(['waitFor', 'waitForAll'])(
+    '%s includes a deletion whose grant has just come back, and still resolves offline',
+    async (method) => {
+      const { grant, hub, laptop, pass, world } = await openLaptop();
+      const { engine } = laptop;
+      const wait = () =>
+        world.value(method === 'waitFor' ? engine.waitFor('hub') : engine.waitForAll());
+      await grant('south');
+      await pass();
+      world.lines.cut('hub');
+      await laptop.keys('north').delete('a');
+      await wait();
+      await grant('north', 'south');
+      world.lines.heal();
+      await wait();
+      expect(sizeOf(hub, 'north')).toBe(2);
+    },
+  );
+
   test('still counts those deletions after a purge of their tombstones and a restart', async () => {
     const { grant, laptop, open, pass, world } = await openLaptop({ keepRevisions: 20 });
     await grant('south');
