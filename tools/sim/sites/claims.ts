@@ -236,9 +236,10 @@ export class Claims {
   ): readonly UserChange[] {
     const missing = this.#lacking(peer, member.site, changes);
     if (!member.heard.get(peer.name)?.mayLag) return missing;
-    const others = missing.filter(({ site }) => site !== peer.name);
-    if (others.length < missing.length) this.#world.count('excused: a restore without a write yet');
-    return others;
+    // Any change from elsewhere may have come through that peer.
+    const own = missing.filter(({ site }) => site === member.site);
+    if (own.length < missing.length) this.#world.count('excused: a restore without a write yet');
+    return own;
   }
 
   /** A site has a change that it has applied, held or refused, or that a deletion has made void. */
