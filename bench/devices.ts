@@ -46,7 +46,10 @@ const TILL_ROWS = [
   ['startMs', 'start until the first read', 2.3],
   ['killedMs', 'the same after kill -9', undefined],
 ] as const;
-/** Each target is a ratio to the build in `--checkout`, which was set for release 0.7.0. */
+/**
+ * Each target is a ratio to the build in `--checkout`, which was set for release 0.7.0. Those of
+ * the starts are for `FileVersionStore`.
+ */
 const USED_ROWS = [
   ['changeMs', 'a live change', 1.1],
   ['editMs', 'an offline edit, one by one', undefined],
@@ -147,6 +150,7 @@ async function usedTill(context: BenchContext, load: Load): Promise<BenchReport>
   const rows = USED_ROWS.flatMap(([field, work, target]) =>
     records.map((each, at) => {
       const other = records.slice(at + 1).find(({ kind }) => kind === each.kind);
+      const hasTarget = each.kind === 'store' || !work.startsWith('start');
       const [toPouch = ''] = ratioCells(
         each[field],
         each === pouch ? undefined : pouch?.[field],
@@ -157,7 +161,7 @@ async function usedTill(context: BenchContext, load: Load): Promise<BenchReport>
         each.name,
         formatNumber(each[field]),
         toPouch,
-        ...ratioCells(each[field], other?.[field], target),
+        ...ratioCells(each[field], other?.[field], hasTarget ? target : undefined),
       ];
     }),
   );
