@@ -26,6 +26,8 @@ const MAX_WAITING = 16;
 const ATTEMPTS = 12;
 /** A random choice among three members misses the leader this often once in 190,000 commands. */
 const LEADER_ATTEMPTS = 30;
+/** Until then, an unknown token gets that many attempts too: only two members may be in use. */
+const TOKEN_MS = 1000;
 const MEMBER_FAILURES: readonly string[] = ['ERR_TRANSPORT', 'ERR_CLOSED', 'ERR_NO_LEADER'];
 
 /** Asks the URLs in turn. Without an answer, resolves with the failure that says most. */
@@ -37,6 +39,7 @@ class AnswerSearch<T> {
   readonly #attempts: RepeatedRequest<T>;
   readonly #resolve: (result: FirstAnswer<T>) => void;
   readonly #endMs: number;
+  readonly #tokenEndMs: number;
   /** The URLs that may still be asked. The next one comes first. */
   readonly #urls: Set<string>;
   readonly #waiting = new Map<AbortController, string>();
@@ -47,6 +50,7 @@ class AnswerSearch<T> {
     this.#attempts = attempts;
     this.#resolve = resolve;
     this.#endMs = attempts.clock.now() + attempts.timeoutMs;
+    this.#tokenEndMs = attempts.clock.now() + TOKEN_MS;
     this.#urls = new Set(attempts.urls);
   }
 
@@ -74,7 +78,8 @@ class AnswerSearch<T> {
     const { clock, repeatAfterMs, urls } = this.#attempts;
     const { error, url } = failure;
     const alike = [...this.#failures.filter((each) => each.error.code === error.code), failure];
-    const isDenied = isUnknownToken(error) && alike.length >= Math.max(ATTEMPTS, urls.length);
+    const enough = clock.now() < this.#tokenEndMs ? LEADER_ATTEMPTS : ATTEMPTS;
+    const isDenied = isUnknownToken(error) && alike.length >= Math.max(enough, urls.length);
     // A follower's refusal shows that the token is good, and the leader is still to be found.
     const isTokenGood = this.#failures.some((each) => each.error.code === 'ERR_NOT_LEADER');
     if ((isDenied && !isTokenGood) || !mayOthersAnswer(error, repeatAfterMs !== undefined)) {
@@ -128,6 +133,7 @@ function attemptsAfter(error: CoxswainError): number {
 
 /** An election or a new file of tokens takes time. Reaching another member takes none. */
 function pauseAfter({ code, leader }: CoxswainError): number {
+  if (code === 'ERR_ACCESS_DENIED') return 25;
   return code === 'ERR_TRANSPORT' || leader !== undefined ? 5 : 50;
 }
 

@@ -3,10 +3,11 @@
 import type { Clock } from '../contracts/index.ts';
 import type { CoxswainError } from '../errors.ts';
 
-/** One member of three gets this many requests in a row in 2 of a million cases. */
-const TOKEN_ATTEMPTS = 12;
-/** On a far link, a wrong token fails after this time instead. */
+/** While a balancer avoids a restarted member, one of the other two can get twelve in a row. */
+const TOKEN_ATTEMPTS = 30;
+/** On a far link, a wrong token fails after this time instead, and after a few attempts. */
 const TOKEN_MS = 1000;
+const MIN_ATTEMPTS = 4;
 
 interface RefusingMembers {
   readonly clock: Pick<Clock, 'now'>;
@@ -25,7 +26,7 @@ export class RefusalCount {
     if (this.#count < size) return false;
     if (code !== 'ERR_ACCESS_DENIED' || !mayBeBalanced) return true;
     // The time alone proves nothing: an attempt in between may have met a silent member.
-    const isLate = clock.now() - this.#firstMs >= TOKEN_MS && this.#count >= TOKEN_ATTEMPTS / 3;
+    const isLate = clock.now() - this.#firstMs >= TOKEN_MS && this.#count >= MIN_ATTEMPTS;
     return this.#count >= TOKEN_ATTEMPTS || isLate;
   }
 

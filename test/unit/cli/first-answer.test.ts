@@ -52,9 +52,9 @@ test.each(['ERR_NOT_LEADER', 'ERR_TRANSPORT'])(
   },
 );
 
-test('an unknown token is final after twelve attempts, and a missing right after one', async () => {
-  expect(await run([...Array(11).fill(UNKNOWN_TOKEN), 0])).toMatchObject({ answer: 11 });
-  const { error, ms } = await run([...Array(12).fill(UNKNOWN_TOKEN), 0]);
+test('an unknown token is final after thirty attempts, and a missing right after one', async () => {
+  expect(await run([...Array(29).fill(UNKNOWN_TOKEN), 0])).toMatchObject({ answer: 29 });
+  const { error, ms } = await run([...Array(30).fill(UNKNOWN_TOKEN), 0]);
   expect(error).toBe(UNKNOWN_TOKEN);
   expect(ms).toBeLessThan(1000);
   const denied = refusal('ERR_ACCESS_DENIED', 'this token may only read');

@@ -123,10 +123,10 @@ test('a client does not wait for its later request to a member that it has left'
   ]);
 });
 
-test.each(['read', 'propose'])('a %s gets past eleven refusals of its token', async (call) => {
-  const { client, clock, sent } = await clientOf(Array(11).fill('oldTokens'));
-  await clock.run(client[call]({}, { timeoutMs: 500 }));
-  expect(sent).toHaveLength(12);
+test.each(['read', 'propose'])('a %s gets past 29 refusals of its token', async (call) => {
+  const { client, clock, sent } = await clientOf(Array(29).fill('oldTokens'));
+  await clock.run(client[call]({}, { timeoutMs: 1000 }));
+  expect(sent).toHaveLength(30);
 });
 
 test('a wrong token fails a connection although the clock stands still', async () => {
@@ -142,16 +142,16 @@ test('a wrong token fails a connection although the clock stands still', async (
   let code: string | undefined;
   client.ready({ timeoutMs: 1000 }).catch((error) => (code = error.code));
   await clock.settle();
-  expect({ attempts, code }).toEqual({ attempts: 12, code: 'ERR_ACCESS_DENIED' });
+  expect({ attempts, code }).toEqual({ attempts: 30, code: 'ERR_ACCESS_DENIED' });
 });
 
 test.each([60, 10_000])(
   'a wrong token fails a read of %i ms with its own error',
   async (timeoutMs) => {
     const { client, clock, sent } = await clientOf([], 'oldTokens');
-    await expect(clock.run(client.read({}, { timeoutMs }), 500)).rejects.toMatchObject({
+    await expect(clock.run(client.read({}, { timeoutMs }), 1000)).rejects.toMatchObject({
       code: 'ERR_ACCESS_DENIED',
     });
-    expect(sent.length).toBeLessThanOrEqual(12);
+    expect(sent.length).toBeLessThanOrEqual(30);
   },
 );
