@@ -45,10 +45,12 @@ const RELAYED_DELETION = 126_200_489;
 const TWO_CHECKPOINTS = 127_000_585;
 /** Here only one member of a site is sent a change that it already has from a third site. */
 const RELAYED_CHANGE = 144_000_093;
+/** Here a member keeps an old header, which must not replace the status that another has stored. */
+const OLD_HEADER = 152_000_041;
 
 describe('sites that replicate to each other', () => {
   it('agree in the end and lose no write, whatever messages and processes suffer', async () => {
-    const named = [LATE_BATCH, EXTREMES, MERGED_DELETION, LOSING_DELETION];
+    const named = [LATE_BATCH, EXTREMES, MERGED_DELETION, LOSING_DELETION, OLD_HEADER];
     for (const seed of [...Array(SEEDS).keys(), ...named, ...FOUND]) {
       const { broken } = await simulateSites(drawPlan(seed));
       expect(broken, `npm run sim -- sites --seed ${seed}`).toBeUndefined();
