@@ -55,6 +55,15 @@ export class Claims {
     }
   }
 
+  /** A machine without runs gives the site's writes after `since` the dots of the new epoch. */
+  renamed(from: string, to: string, since: number, entries: readonly object[]): void {
+    for (const change of this.#changes) {
+      const { dot, entry } = change;
+      if (dot.site === from && dot.revision > since && entries.includes(entry))
+        change.laterDot = { site: to, revision: dot.revision };
+    }
+  }
+
   /** Call it after each write to a further namespace, and after each change of a grant. */
   noteReaders(isReadOnly: (site: string, namespace: string) => boolean): void {
     for (const { namespace, readers } of this.#changes) {

@@ -16,6 +16,8 @@ export interface UserChange {
   /** The entry in the log of that site. A restore may have removed it. */
   readonly entry: object;
   readonly dot: Dot;
+  /** What an epoch has renamed the dot to, on a machine that has no runs. */
+  laterDot?: Dot;
   readonly ctx: Vector;
   readonly isDeletion: boolean;
   /** The devices that could only read the namespace at some time since the write. */
@@ -56,7 +58,8 @@ export class Holdings {
 
   /** True if this member has applied the change, or a version that has replaced it. */
   hasApplied(change: UserChange): boolean {
-    return covers(this.#seen.get(nameOf(change)) ?? {}, change.dot);
+    const seen = this.#seen.get(nameOf(change)) ?? {};
+    return covers(seen, change.dot) || (!!change.laterDot && covers(seen, change.laterDot));
   }
 
   holdsDeadLetterOf(change: UserChange): boolean {
