@@ -259,14 +259,14 @@ describe('a checkpoint that has left the history', () => {
     expect([...states]).toEqual(['current']);
   });
 
-  test.each([2, 9])('causes no writes between idle sites that keep %i', async (count) => {
+  test.each([1, 2, 9])('causes no writes between idle sites that keep %i', async (count) => {
     const world = new SyncWorld({ hasTerms: true });
     onTestFinished(async () => void (await world.close()));
     const settings = { keepRevisions: count };
     const eu = await world.site('eu', { peers: ['us'], settings });
     const us = await world.site('us', { peers: ['eu'], settings });
     for (let at = 0; at < 12; at++) await (at % 3 ? eu : us).keys().set(`key-${at}`, at);
-    await world.clock.advance(120_000);
+    await world.clock.advance(720_000);
     const before = [eu.machine.revision, us.machine.revision];
     await world.clock.advance(60_000);
     expect([eu.machine.revision, us.machine.revision]).toEqual(before);
