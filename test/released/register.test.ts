@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { fromSqlite, syncTables } from 'coxswain/databases';
 import { describe, expect, test } from 'vitest';
+import { definitionMark } from '../../src/databases/sink/table-marks.ts';
 import { hasSqlite, sqliteDrivers } from '../support/databases/sqlite.ts';
 
 const stored = JSON.parse(readFileSync(new URL('register-0.2.json', import.meta.url), 'utf8'));
@@ -33,8 +34,10 @@ describe.skipIf(!hasSqlite).each(sqliteDrivers)('a registry from 0.2, with $name
         .map((row) => ({ ...row, progress: row.progress.replace(/memory \w+/, 'memory') }));
     const rows = target.prepare('select * from coxswain_cursor').all();
     const [before] = entriesOf(stored.cursors);
-    const mark = target.prepare("select name from sqlite_master where type = 'trigger'").get().name;
-    const progress = before.progress.replace(/}]}$/, `,"marks":["${mark}"]}],"claims":1}`);
+    const trigger = target.prepare("select name from sqlite_master where type = 'trigger'").get();
+    const table = target.prepare("select sql from sqlite_master where name = 'orders'").get();
+    const marks = JSON.stringify([trigger.name, definitionMark(table.sql)]);
+    const progress = before.progress.replace(/}]}$/, `,"marks":${marks}}],"claims":1}`);
     expect(entriesOf(rows)).toEqual([{ ...before, progress }]);
   });
 });

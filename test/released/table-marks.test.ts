@@ -11,8 +11,10 @@ const stored = JSON.parse(readFileSync(new URL('table-marks-0.8.json', import.me
 
 test('the marks and claims that 0.8.0 has stored in a target are still found', () => {
   const [entry] = readRegistry(new Map(stored.cursors)).entries;
-  const select = (_, [glob]) =>
-    stored.trigger.startsWith(glob.slice(0, -1)) ? [[stored.trigger, 't']] : [];
+  const select = (_, [name]) => {
+    if (name === 't') return [[stored.definition]];
+    return stored.trigger.startsWith(name.slice(0, -1)) ? [[stored.trigger, 't']] : [];
+  };
   const marks = new SqliteTarget({ select }, 'target').readMarks([{ stored: { id: 't' } }], 'shop');
   expect([entry.claims, entry.feeds[0].marks]).toEqual([3, marks[0]]);
 });
