@@ -69,12 +69,15 @@ export class SiteCluster {
     return this.#cluster.machine(id) as KvMachine;
   }
 
-  /** Starts the engine of a member. `peer` is the other site, and `members` are those to ask. */
+  /**
+   * Starts the engine of a member. `peer` is the other site, and `members` are those to ask. A peer
+   * that is no cluster is its own only member.
+   */
   async startEngine(id: string, peer: string, members = ['a', 'b', 'c']): Promise<void> {
     const { clock, lines } = this.#world;
     const [node, machine] = [this.node(id), this.machine(id)];
     const receiver = new VersionReceiver({ proposer: node, machine, namespace: 'shop', clock });
-    const addresses = members.map((member) => `${peer}/${member}`);
+    const addresses = members.map((member) => (member === peer ? peer : `${peer}/${member}`));
     const carrier = lines.carrier(`${this.name}/${id}`);
     const engine = new SyncEngine({
       proposer: node,

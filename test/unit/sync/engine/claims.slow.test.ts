@@ -116,6 +116,38 @@ describe('a device that has lost a grant', () => {
     },
   );
 
+  test('a wait asks for the grants again if its first request fails', async () => {
+    const { grant, hub, laptop, pass, world } = await openLaptop();
+    await grant('south');
+    await pass();
+    world.lines.cut('hub');
+    await grant('north', 'south');
+    await laptop.keys('north').delete('a');
+    world.clock.after(50, () => world.lines.heal());
+    await world.value(laptop.engine.waitFor('hub'));
+    expect(sizeOf(hub, 'north')).toBe(2);
+  });
+
+  test("a follower's wait asks for the grants once it has applied the deletion", async () => {
+    const { hub, pass, world } = await openHub();
+    await hub.engine.devices.add('ann', mayWrite('shop'));
+    await hub.keys('shop').set('a', 1);
+    const ann = await SiteCluster.open(world, 'ann');
+    onTestFinished(() => world.value(ann.close()));
+    await world.value(Promise.all(ann.ids.map((id) => ann.startEngine(id, 'hub', ['hub']))));
+    const follower = ann.engines.get(ann.ids.find((id) => id !== ann.leader));
+    await pass();
+    await hub.engine.devices.update('ann', mayWrite('south'));
+    await pass();
+    await world.value(follower.waitFor('hub'));
+    world.lines.onResponse = ({ bytes }) =>
+      new Promise((resolve) => world.clock.after(40, () => resolve(bytes)));
+    await hub.engine.devices.update('ann', mayWrite('shop'));
+    const deleted = ann.keys(ann.leader).delete('a');
+    const seen = deleted.then(() => follower.waitFor('hub')).then(() => sizeOf(hub, 'shop'));
+    expect(await world.value(seen)).toBe(0);
+  });
+
   test('still counts those deletions after a purge of their tombstones and a restart', async () => {
     const { grant, laptop, open, pass, world } = await openLaptop({ keepRevisions: 20 });
     await grant('south');
@@ -233,7 +265,11 @@ test('a site that does not pull is current if its peer restarts before an empty 
 });
 
 describe('a checkpoint that has left the history', () => {
-  test('is stored, so a site that calls a follower stays current after a compaction', async () => {
+  test.each([
+    ['keeps nothing', 0, 0],
+    ['keeps most revisions', 30, 0],
+    ['is followed by writes', 0, 50],
+  ])('is stored, so a caller stays current after a compaction that %s', async (_, kept, later) => {
     const world = new SyncWorld({ hasTerms: true });
     const eu = await SiteCluster.open(world, 'eu');
     onTestFinished(async () => void (await Promise.all([world.value(eu.close()), world.close()])));
@@ -247,9 +283,10 @@ describe('a checkpoint that has left the history', () => {
     await world.clock.advance(2000);
     await world.value(eu.keys(eu.leader).set('price', 1));
     await world.clock.advance(2000);
-    for (let at = 0; at < 10; at++) await us.keys('local').set('count', at);
+    for (let at = 0; at < 40; at++) await us.keys('local').set('count', at);
     await world.clock.advance(60_000);
-    await compactHistory(us.proposer);
+    await compactHistory(us.proposer, { revision: us.machine.revision - kept });
+    for (let at = 0; at < later; at++) await us.keys('local').set('count', at);
     await world.clock.advance(30_000);
     const states = new Set();
     for (let second = 0; second < 90; second++) {
