@@ -308,7 +308,8 @@ export class CallBatcher {
     if (hasFailed) this.#link.avoid(endpoint);
     this.#failures = hasFailed ? this.#failures + 1 : 0;
     if (this.#peek() === undefined) return;
-    if (hasFailed) this.#pause();
+    // The next member needs no pause, and a wrong token must fail under fake timers too.
+    if (hasFailed && !this.#link.isNewlyDenied) this.#pause();
     else this.#schedule();
   }
 

@@ -129,7 +129,7 @@ test.each(['read', 'propose'])('a %s gets past 29 refusals of its token', async 
   expect(sent).toHaveLength(30);
 });
 
-test('a wrong token fails a connection although the clock stands still', async () => {
+test.each(['ready', 'read'])('a wrong token fails %s while the clock stands', async (call) => {
   const clock = new ManualClock();
   let attempts = 0;
   const post = () => {
@@ -140,7 +140,7 @@ test('a wrong token fails a connection although the clock stands still', async (
   const client = createClient({ urls: ['https://balancer'] }, { clock, endpointOf });
   onTestFinished(() => clock.run(client.close()));
   let code: string | undefined;
-  client.ready({ timeoutMs: 1000 }).catch((error) => (code = error.code));
+  client[call]({ timeoutMs: 1000 }).catch((error) => (code = error.code));
   await clock.settle();
   expect({ attempts, code }).toEqual({ attempts: 30, code: 'ERR_ACCESS_DENIED' });
 });

@@ -1,8 +1,8 @@
 // Sends a request with the page's token. Behind a load balancer, one URL is several members, of
 // which one may have an old file of tokens. So a single 401 is not final, just as for a worker.
 
-/** One member of three gets this many requests in a row in 2 of a million cases. */
-const MAX_ATTEMPTS = 12;
+/** While a balancer avoids a restarted member, one of the other two can get twelve in a row. */
+const MAX_ATTEMPTS = 30;
 /** On a slow link, a wrong token fails after this time instead, but only after `MIN_ATTEMPTS`. */
 const MAX_MS = 1000;
 const MIN_ATTEMPTS = 4;

@@ -24,8 +24,8 @@ function stubMembers(refusals: number, body: string, status = 401) {
 }
 
 test.each([
-  ['new', 11, 'admitted', 12],
-  ['wrong', 12, 'refused', 12],
+  ['new', 29, 'admitted', 30],
+  ['wrong', 30, 'refused', 30],
   ['', 1, 'refused', 1],
 ])("a stream with the token '%s' and %i refusals is %s", async (token, refusals, end, requests) => {
   const fetch = stubMembers(refusals, `event: hello\ndata: ${hello}\n\n`);
