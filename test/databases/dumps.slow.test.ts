@@ -128,6 +128,7 @@ describe.each(KINDS.filter((kind) => has('postgres', kind) && programs))('in %s'
       if (state !== 'runs') sync = await streams.start(from, to, ['t']);
       await sync.caughtUp();
       expect(await to.rows('select id from t')).toEqual(['1', '2', '3']);
+      expect(streams.warnings.join()).toContain('was replaced or rebuilt, and is copied again');
       await sync.uninstall();
       expect(await countInstalled(to)).toBe(0);
     },

@@ -53,7 +53,7 @@ import {
 import type { SourceInspector, StoredColumn, WriteMode } from './schema.ts';
 import { decideClaim } from './stream-rules.ts';
 import { StreamWriter } from './stream-writer.ts';
-import { warnOfRebuilt } from './table-marks.ts';
+import { type TableFate, warnOfFate } from './table-marks.ts';
 import { type SinkWork, wait } from './work.ts';
 import { chooseMode, type ModeFacts, objectToMode } from './write-mode.ts';
 
@@ -333,7 +333,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       marks,
       keepsRows,
       fillsEmpty: createTables === true,
-      onRebuilt: (table: string) => warnOfRebuilt(logger, database, table),
+      onFate: (table: string, fate: TableFate) => warnOfFate(logger, database, table, fate),
     };
     const planned =
       cursor === undefined

@@ -22,7 +22,7 @@ import { NewRows } from './new-rows.ts';
 import { entryName, findRivals, guessRivals, writeEntry } from './registry.ts';
 import type { StoredColumn, TargetTable, WriteMode } from './schema.ts';
 import { explainRefusedMove, type SinkClaim } from './stream-rules.ts';
-import { type Marks, readFate, type TableFate, warnOfRebuilt } from './table-marks.ts';
+import { type Marks, readFate, type TableFate, warnOfFate } from './table-marks.ts';
 import { type SinkWork, wait } from './work.ts';
 
 export interface StreamWriterOptions {
@@ -233,9 +233,7 @@ export class StreamWriter<Column extends StoredColumn> {
     const renewed = await this.#dialect.transact('origin', signal, (each) => this.#renew(each));
     if (known !== this.#marks) return;
     this.#marks = new Map([...known, ...renewed]);
-    for (const { fate, table } of altered) {
-      if (fate === 'rebuilt') warnOfRebuilt(logger, claim.database, table.sql);
-    }
+    for (const { fate, table } of altered) warnOfFate(logger, claim.database, table.sql, fate);
   }
 
   /** Stores the marks of the altered tables. In SQLite, a rebuilt table needs a new trigger. */

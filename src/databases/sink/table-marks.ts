@@ -44,7 +44,14 @@ function isDefinition(mark: string): boolean {
   return mark.startsWith(DEFINITION);
 }
 
-export function warnOfRebuilt(logger: Logger, database: string, table: string): void {
-  const cause = `${database}: table ${table} was altered, or replaced by one of another definition`;
-  logger.warn({ table }, `${cause}. It keeps its rows; if it was replaced, call copy()`);
+const WARNINGS: Partial<Record<TableFate, string>> = {
+  rebuilt:
+    'was altered, or replaced by one of another definition. It keeps its rows; if it was ' +
+    'replaced, call copy()',
+  replaced: 'was replaced or rebuilt, and is copied again, which undoes the writes of others',
+};
+
+export function warnOfFate(logger: Logger, database: string, table: string, fate: TableFate): void {
+  const warning = WARNINGS[fate];
+  if (warning !== undefined) logger.warn({ table }, `${database}: table ${table} ${warning}`);
 }
