@@ -101,7 +101,7 @@ export class Claims {
     const first = known.flatMap(
       (each) => this.#unshared.get(`${site.name} ${peer.name} ${each}`) ?? [],
     );
-    const missing = this.#lacking(site, peer.name, first);
+    const missing = this.#lacking(site.holdings, peer.name, first);
     if (missing.length === 0 || site.name === this.#world.plan.hub) return;
     this.#fail(
       `${member.name} says that its copy of ${peer.name} is complete, but lacks ${textOf(missing)}`,
@@ -243,17 +243,22 @@ export class Claims {
     peer: SimSite,
     changes: readonly UserChange[],
   ): readonly UserChange[] {
-    const missing = this.#lacking(peer, member.site, changes);
+    const missing = this.#lacking(peer.holdings, member.site, changes);
     if (!member.heard.get(peer.name)?.mayLag) return missing;
-    // Any change from elsewhere may have come through that peer.
-    const own = missing.filter(({ site }) => site === member.site);
-    if (own.length < missing.length) this.#world.count('excused: a restore without a write yet');
-    return own;
+    // A change from elsewhere that the peer once had may have come through that peer.
+    const wasLost = (change: UserChange) =>
+      peer.formerHoldings.some((each) => this.#lacking(each, member.site, [change]).length === 0);
+    const due = missing.filter((change) => change.site === member.site || !wasLost(change));
+    if (due.length < missing.length) this.#world.count('excused: a restore without a write yet');
+    return due;
   }
 
   /** A site has a change that it has applied, held or refused, or that a deletion has made void. */
-  #lacking(peer: SimSite, from: string, changes: readonly UserChange[]): readonly UserChange[] {
-    const { holdings } = peer;
+  #lacking(
+    holdings: Holdings,
+    from: string,
+    changes: readonly UserChange[],
+  ): readonly UserChange[] {
     return changes.filter((change) => {
       if (holdings.hasApplied(change) || holdings.holdsDeadLetterOf(change)) return false;
       const isRefused = change.readers.has(from) || change.readers.has(change.site);
