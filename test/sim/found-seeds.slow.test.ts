@@ -1,10 +1,18 @@
 // Seeds with which a search has found a bug in the replication between sites.
 import { expect, test } from 'vitest';
-import { drawPlan } from '../../tools/sim/sites/draw-plan.ts';
+import { drawLinksPlan, drawPlan } from '../../tools/sim/sites/draw-plan.ts';
 import { simulateMerges } from '../../tools/sim/sites/simulate-merges.ts';
+import { simulateSites } from '../../tools/sim/sites/simulate-sites.ts';
 
 test('a field that returns after a restore and equal creations has a recorded guess', async () => {
   const { broken, events } = await simulateMerges(drawPlan(1798981667872, true));
   expect(broken).toBeUndefined();
   expect(events).toHaveProperty(['fields revived by a recorded guess, with a restore']);
 });
+
+test.each([152000041, 152100023])(
+  'idle sites stop writing although their followers lag behind each header, with the seed %i',
+  async (seed) => {
+    expect((await simulateSites(drawLinksPlan(seed))).broken).toBeUndefined();
+  },
+);
