@@ -100,11 +100,24 @@ test("the guide's members, tokens, nginx, promotion and undo work together", asy
   expect(await curl('inspector/')).toContain('<html');
 
   await members[0]();
-  let refusals = 0;
-  const starting = createServer(certificates, (_, response) => {
-    refusals++;
-    response.writeHead(503).end();
+  let [status, refusals] = [401, 0];
+  const refusing = createServer(certificates, ({ url }, response) => {
+    if (url.endsWith('db.host')) refusals++;
+    response.writeHead(status).end();
   }).listen(ports[0], '127.0.0.1');
-  onTestFinished(() => stop(starting));
-  while (refusals === 0) expect(await curl('v1/keys/prod.shop/db.host')).toBe('"db.prod"');
+  onTestFinished(() => stop(refusing));
+  const read = () => curl('v1/keys/prod.shop/db.host');
+  // A member with an old file of tokens: nginx tries once more, and may then meet it again.
+  await expect
+    .poll(
+      async () => {
+        refusals = 0;
+        return [await read().catch(() => 'refused'), refusals];
+      },
+      { interval: 1, timeout: 30_000 },
+    )
+    .toEqual(['"db.prod"', 1]);
+  // A member that is starting.
+  [status, refusals] = [503, 0];
+  while (refusals === 0) expect(await read()).toBe('"db.prod"');
 });
