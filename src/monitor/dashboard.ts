@@ -123,7 +123,7 @@ function sitesRow(): object {
   return {
     id: at + SITE_PANELS.length + 1,
     type: 'row',
-    title: 'Sites',
+    title: 'Sync between sites',
     collapsed: true,
     // Programs that adapt the dashboard expect these fields in every panel.
     datasource: SOURCE,
