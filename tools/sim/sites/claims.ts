@@ -3,8 +3,8 @@
 import { createPrng, nextFloat, type Prng } from '../../../src/lib/prng.ts';
 import type { SyncPeerStatus } from '../../../src/sync/index.ts';
 import type { Version } from '../../../src/versions/index.ts';
-import { addVector, covers } from '../../../src/versions/internal.ts';
-import { grantedBy, type Holdings, nameOf, type UserChange } from './holdings.ts';
+import { addVector } from '../../../src/versions/internal.ts';
+import { grantedBy, type Holdings, includes, nameOf, type UserChange } from './holdings.ts';
 import { EXTRAS, SPARE } from './shared-namespaces.ts';
 import type { SimMember } from './sim-member.ts';
 import type { SimSite } from './sim-site.ts';
@@ -13,6 +13,8 @@ import type { World } from './world.ts';
 /** How long a wait may take once all sites have the same data. */
 const GRACE_MS = 5000;
 const STEP_MS = 250;
+/** The limit of the manual: below this many revisions, a site may be `syncing` with all data. */
+const SHORT_HISTORY = 64;
 
 export class Claims {
   /** The first false claim. */
@@ -155,7 +157,10 @@ export class Claims {
         // A dead letter keeps the sites different.
         if (deadLetters > 0 || held !== 0 || this.#world.plan.extremes) continue;
         if (this.#world.calls(site.name, peer) && (state !== 'current' || unsent)) {
-          this.#fail(`${site.name} has all data, but says ${JSON.stringify(status)}`);
+          const isOutOfHistory = plan.keepRevisions < SHORT_HISTORY && status.sent < site.log.floor;
+          if (state === 'syncing' && unsent === 0 && isOutOfHistory)
+            this.#world.count('excused: a checkpoint has left a very short history');
+          else this.#fail(`${site.name} has all data, but says ${JSON.stringify(status)}`);
         }
         const member = this.#pick(site.members);
         const name = `${member.name}.waitFor('${peer}')`;
@@ -263,7 +268,7 @@ export class Claims {
       if (holdings.hasApplied(change) || holdings.holdsDeadLetterOf(change)) return false;
       const isRefused = change.readers.has(from) || change.readers.has(change.site);
       if (isRefused) return false;
-      const isVoid = covers(this.#deleted.get(nameOf(change)) ?? {}, change.dot);
+      const isVoid = includes(this.#deleted.get(nameOf(change)) ?? {}, change);
       return !isVoid || holdings.showsValueBefore(change);
     });
   }

@@ -58,13 +58,12 @@ export class Holdings {
 
   /** True if this member has applied the change, or a version that has replaced it. */
   hasApplied(change: UserChange): boolean {
-    const seen = this.#seen.get(nameOf(change)) ?? {};
-    return covers(seen, change.dot) || (!!change.laterDot && covers(seen, change.laterDot));
+    return includes(this.#seen.get(nameOf(change)) ?? {}, change);
   }
 
   holdsDeadLetterOf(change: UserChange): boolean {
     const isOf = ({ ctx }: { readonly ctx: Vector }) =>
-      covers(vectorInRuns(ctx, this.#log), change.dot);
+      includes(vectorInRuns(ctx, this.#log), change);
     return this.#metadata.deadLetters.about(change).some(isOf);
   }
 
@@ -73,6 +72,11 @@ export class Holdings {
     const latest = this.#log.latest(change.namespace, change.key);
     return latest?.deleted === false && covers(change.ctx, inRuns(latest, this.#log).stamp.dot);
   }
+}
+
+/** True if the vector has the change, under either of its dots. */
+export function includes(vector: Vector, { dot, laterDot = dot }: UserChange): boolean {
+  return covers(vector, dot) || covers(vector, laterDot);
 }
 
 export function nameOf({ key, namespace }: Pick<Version, 'key' | 'namespace'>): string {
