@@ -23,7 +23,7 @@ import type {
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { Backlog, NEWEST_RECORDS } from '../shared/backlog.ts';
-import { PageSize } from '../shared/page-size.ts';
+import { bytesOf, PageSize } from '../shared/page-size.ts';
 import { keysIn } from '../shared/row-name.ts';
 import { changesLost, openCursor, storedCursor } from '../shared/source-cursor.ts';
 import { migratedSource, readOnlySource, schemaOnlySource } from '../shared/source-errors.ts';
@@ -62,6 +62,15 @@ interface MysqlBatch extends Pick<ChangedRows, 'changes' | 'isComplete'> {
   /** The change records: id, table, key and age. */
   readonly rows: SqlResult['rows'];
 }
+
+interface MysqlPage extends MysqlBatch {
+  /** True if further records follow, and no table is locked. */
+  readonly hasMore: boolean;
+}
+
+/** A batch takes further pages until it has this many change records, or this many bytes. */
+const MAX_RECORDS = 5000;
+const MAX_BYTES = 2 * 1024 * 1024;
 
 export interface MysqlSourceOptions {
   readonly database: SqlDatabase;
@@ -255,11 +264,8 @@ export class MysqlSource implements ChangeSource {
       // All queries see the same state, so a transaction arrives whole if it fits into a batch.
       await connection.query('set transaction isolation level repeatable read');
       await connection.query('start transaction read only');
-      const { isComplete, rows, ...read } = await this.#readBatch(connection, []);
+      const { changes, isComplete, rows } = await this.#readBatch(connection);
       await connection.query('commit');
-      const changes = this.#unreadable.settle(read.changes);
-      if (changes.length > 0) this.#size.learn(changes);
-      else this.#size.learnBytes(rows.length, 0);
       // A table with a gap loses its layout, in the cursor as well: the next check finds that.
       const gaps = keysOf(rows, GAP).flatMap((tables): readonly string[] => JSON.parse(tables));
       const layouts = Object.entries(cursor.layouts).filter(([table]) => !gaps.includes(table));
@@ -276,13 +282,34 @@ export class MysqlSource implements ChangeSource {
     });
   }
 
+  /** The first pages after a start are short, and must not divide a transaction. */
+  async #readBatch(connection: SqlConnection): Promise<MysqlBatch> {
+    let changes: readonly Change[] = [];
+    let rows: SqlResult['rows'] = [];
+    for (;;) {
+      const page = await this.#readRecords(connection, rows.at(-1)?.[0] ?? '0', []);
+      const settled = this.#unreadable.settle(page.changes);
+      if (settled.length > 0) this.#size.learn(settled);
+      else this.#size.learnBytes(page.rows.length, 0);
+      changes = changes.concat(settled);
+      rows = rows.concat(page.rows);
+      if (!page.hasMore || rows.length >= MAX_RECORDS || bytesOf(changes) >= MAX_BYTES)
+        return { changes, rows, isComplete: page.isComplete };
+    }
+  }
+
   /** The records of a table that a migration has locked stay in the queue, and others pass them. */
-  async #readBatch(connection: SqlConnection, locked: readonly MysqlTable[]): Promise<MysqlBatch> {
+  async #readRecords(
+    connection: SqlConnection,
+    afterId: string,
+    locked: readonly MysqlTable[],
+  ): Promise<MysqlPage> {
     const limit = this.#size.rows;
     const skipped = locked.map(({ shape }) => `and tab <> ${quoteMysqlText(shape.name)}`);
     const select = `select cast(id as char), tab, row_key,
         cast(timestampdiff(microsecond, at, now(6)) / 1000 as char) from coxswain_change
-      where reader = '${openCursor(this.#cursor).mysqlReader}' ${skipped.join(' ')} order by id`;
+      where reader = '${openCursor(this.#cursor).mysqlReader}' and id > ${afterId}
+        ${skipped.join(' ')} order by id`;
     const recorded = (await connection.query(`${select} limit ${limit + 1}`)).rows;
     const rows = recorded.slice(0, limit);
     const newest = this.#backlog.isLongAfter(recorded.length <= limit)
@@ -297,11 +324,12 @@ export class MysqlSource implements ChangeSource {
         parts.push(await readRecorded(reading, keysOf(all, table.shape.name)));
       } catch (error) {
         if (errorNumberOf(error) !== LOCK_WAIT_TIMEOUT) throw error;
-        return this.#readBatch(connection, [...locked, table]);
+        return this.#readRecords(connection, afterId, [...locked, table]);
       }
     }
     const isComplete = recorded.length <= limit && locked.length === 0;
-    return { changes: parts.flat(), rows, isComplete };
+    const hasMore = recorded.length > limit && locked.length === 0;
+    return { changes: parts.flat(), rows, isComplete, hasMore };
   }
 
   async #deleteDelivered(connection: SqlConnection): Promise<MysqlCursor> {
