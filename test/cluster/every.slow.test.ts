@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { CoxswainError } from 'coxswain';
 import { expect, onTestFinished, test } from 'vitest';
 import { parseSchedule } from '../../src/cluster/jobs/schedule.ts';
+import { CALLERS, testCluster } from '../support/cluster/test-cluster.ts';
 import { backedWorld } from '../support/open-cluster/backends.ts';
 
 const DAY_MS = 86_400_000;
@@ -413,4 +414,113 @@ test('a released run keeps later runs out, and its copied condition ends before 
   for (const id of [leader, leader]) clusterOn(id).every('report', 60_000, work);
   await clock.until(() => steps.length >= 2, 80_000, 100);
   expect(steps).toEqual(['first run ends', 'ERR_CONDITION']);
+});
+
+const recordOf = (id: string) => [
+  { namespace: 'runs', key: 'by', content: Buffer.from(`"${id}"`) },
+];
+
+// A new leader extends the lock of a crashed one.
+test.each([
+  ['a', 'crash', 10_000, 20_000],
+  ['b', 'crash', 9900, 10_100],
+  ['w1', 'crash', 9900, 10_100],
+  ...CALLERS.map((id) => [id, 'stop', 0, 500]),
+])('a run on %s is retried after a %s, and writes once', async (id, how, fromMs, untilMs) => {
+  const cluster = await testCluster();
+  const { clock, processOf, run } = cluster;
+  const runs = [];
+  const work = (by) => async (dueAt, held) => {
+    runs.push({ dueAt, atMs: clock.now() });
+    if (by === id) await once(held.signal, 'abort');
+    return recordOf(by);
+  };
+  processOf(id).every('report', '5 0 0 * * *', work(id));
+  await clock.until(() => runs.length === 1);
+  processOf('c').every('report', '5 0 0 * * *', work('c'));
+  await cluster[how](id);
+  await clock.advance(untilMs);
+  expect(runs.map(({ dueAt }) => dueAt)).toEqual(Array(2).fill(runs[0].dueAt));
+  expect(runs[1].atMs - runs[0].atMs).toBeGreaterThanOrEqual(fromMs);
+  const stored = await run(processOf('c').keys('runs').get('by'));
+  expect(stored).toMatchObject({ content: 'c', version: 1 });
+});
+
+test('the leader, a follower and a worker each try a failing run five times', async () => {
+  const { clock, processOf } = await testCluster();
+  const tries = [];
+  for (const id of CALLERS) {
+    processOf(id).every('report', '5 0 0 * * *', () => {
+      tries.push(id);
+      throw new Error('no paper');
+    });
+  }
+  await clock.advance(40_000);
+  expect(tries.sort()).toEqual(CALLERS.flatMap((id) => Array(5).fill(id)));
+});
+
+test('a run waits for the end of an outage, of which each process warns once', async () => {
+  const { clock, heal, isolate, lines, processOf, run } = await testCluster();
+  for (const id of CALLERS) processOf(id).every('report', '5 0 0 * * *', () => recordOf(id));
+  await clock.advance(1000);
+  for (const id of 'abc') isolate(id);
+  await clock.advance(45_000);
+  heal();
+  await clock.advance(12_000);
+  expect(lines.filter((line) => line.includes('a job cannot run'))).toHaveLength(3);
+  expect(await run(processOf('c').keys('runs').get('by'))).toMatchObject({ version: 1 });
+});
+
+test('while two processes have different schedules, both run', async () => {
+  const { clock, clusterOn, leader } = await backedWorld({ size: 1 });
+  const runs = [];
+  for (const schedule of ['10 * * * * *', '20 * * * * *'])
+    clusterOn(leader).every('report', schedule, (dueAt) => void runs.push(dueAt / 1000));
+  await clock.advance(90_000);
+  expect(runs).toEqual([10, 20, 70, 80]);
+});
+
+test.each([
+  ['30 * * * *', '2031-03-30', ['00:30', '01:30', '02:30']],
+  ['30 * * * *', '2031-10-26', ['00:30', '01:30', '02:30']],
+  ['30 */2 * * *', '2031-03-30', ['02:30', '04:30', '06:30']],
+  ['30 */2 * * *', '2031-10-26', ['00:30', '01:30', '03:30']],
+  ['*/30 2 * * *', '2031-10-26', ['00:30', '01:00', '01:30']],
+])('%s in Berlin follows the clock through its change on %s', async (pattern, day, times) => {
+  const startMs = Date.parse(`${day}T00:01Z`);
+  const { clock, clusterOn, leader } = await backedWorld({ size: 1, epochMs: startMs });
+  const [runs, skew] = [[], { ms: 0 }];
+  const work = (dueAt) => void runs.push(dueAt.toISOString().slice(11, 16));
+  // A new process every half hour, because hours of heartbeats would take long.
+  for (; runs.length < times.length && skew.ms < DAY_MS / 2; skew.ms += 1_800_000) {
+    const cluster = clusterOn(leader, {}, { ...skew });
+    cluster.every('report', pattern, work, { timeZone: 'Europe/Berlin' });
+    await clock.advance(100);
+    await clock.run(cluster.close());
+  }
+  expect(runs).toEqual(times);
+});
+
+test.each([
+  [59_000, 0],
+  [61_000, 1],
+])('a process whose clock is set ahead by %i ms gives %i warnings', async (ms, warnings) => {
+  const { clock, clusterOn, leader, lines } = await backedWorld({ size: 1 });
+  const skew = { ms: 0 };
+  let runs = 0;
+  clusterOn(leader, {}, skew).every('report', 10_000, () => void runs++);
+  await clock.advance(1000);
+  skew.ms = ms;
+  await clock.advance(20_000);
+  expect([lines.length, runs === 0]).toEqual([warnings, warnings === 1]);
+});
+
+test('after a clock is set back, no run is repeated', async () => {
+  const { clock, clusterOn, leader } = await backedWorld({ size: 1 });
+  const [runs, skew] = [[], { ms: 30_000 }];
+  clusterOn(leader, {}, skew).every('report', 10_000, (dueAt) => void runs.push(dueAt / 1000));
+  await clock.advance(21_000);
+  skew.ms = 0;
+  await clock.advance(40_000);
+  expect(runs).toEqual([40, 50, 60]);
 });

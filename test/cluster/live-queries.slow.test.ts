@@ -2,6 +2,7 @@ import { combineMachines, createMemoryCluster, partOf } from 'coxswain';
 import { ManualClock } from 'coxswain/testkit';
 import * as v from 'valibot';
 import { expect, onTestFinished, test } from 'vitest';
+import { testCluster } from '../support/cluster/test-cluster.ts';
 import { seatsMachine, valuesOf } from '../support/defined/seats.ts';
 import { defineInMode, legacyTest } from '../support/machine-mode.ts';
 import { onManualClock } from '../support/open-cluster/members.ts';
@@ -185,4 +186,17 @@ test('a watch through a session or a wrapper says which proposers can watch', as
   const { Seats } = seatsMachine();
   const wrapper = { propose: async () => undefined, read: async () => undefined };
   await expect(Seats.on(wrapper).count.watch().next()).rejects.toThrow('through openCluster');
+});
+
+test('the watch of a worker leaves a member that is cut off after five seconds', async () => {
+  const machines = { seats: seatsMachine().Seats };
+  const { clock, isolate, members, run, workers } = await testCluster({ machines });
+  const { values } = valuesOf(workers[0].machines.seats.count.watch());
+  await clock.until(() => values.length === 1);
+  const cutMs = clock.now();
+  isolate('a');
+  await run(members[2].machines.seats.hold('1A'));
+  expect(values).toEqual([0]);
+  await clock.advance(cutMs + 5200 - clock.now());
+  expect(values).toEqual([0, 1]);
 });

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { withKeysVersion } from '../support/cluster/earlier-keys.ts';
 import { shopParts, shopWith } from '../support/cluster/shop.ts';
 import { fail, listOf, never, shopping } from '../support/cluster/shopping.ts';
-import { testCluster } from '../support/cluster/test-cluster.ts';
+import { CALLERS, testCluster } from '../support/cluster/test-cluster.ts';
 import type { Untyped } from '../support/defined/bank.ts';
 import { defineInMode, IS_LEGACY, legacyTest } from '../support/machine-mode.ts';
 
@@ -440,4 +440,58 @@ legacyTest('a machine with an outbox waits until every member can read one', asy
   await cluster.send('mail', 2);
   await cluster.clock.advance(2000);
   expect(cluster.runs).toMatchObject([{ input: 2 }]);
+});
+
+test.each([
+  [0.64, false],
+  [0.66, true],
+])('after %d of leaseMs without an entry, handlers are aborted: %s', async (share, isAborted) => {
+  // The lease is so long that an election and a reconnection fit into the margin.
+  const [leaseMs, reconnectMs] = [100_000, 10_000];
+  const { clock, consume, heal, isolate, processOf, run, runs, shop } = await shopping();
+  const options = { leaseMs, concurrency: 1, graceMs: 0 };
+  for (const id of CALLERS) consume(processOf(id), 'charge', never, options);
+  await run(shop().sendMany(['charge', 3]));
+  // The worst moment is just before a renewal.
+  await clock.advance(0.249 * leaseMs);
+  for (const id of 'abc') isolate(id);
+  await clock.advance(share * leaseMs - reconnectMs);
+  if (!isAborted) heal();
+  await clock.advance(reconnectMs + (isAborted ? 0 : 0.03 * leaseMs));
+  expect(runs.map(({ signal }) => signal.aborted)).toEqual(Array(3).fill(isAborted));
+});
+
+test.each(['crash', 'isolate'])(
+  'an election just before a renewal repeats no handler on a follower or a worker (%s)',
+  async (how) => {
+    const cluster = await shopping();
+    const { clock, consume, ends, processOf, run, runs, shop, wait } = cluster;
+    for (const id of ['b', 'c', 'w1'])
+      consume(processOf(id), 'charge', () => wait(12_000), { concurrency: 1 });
+    await run(shop().sendMany(['charge', 3]));
+    await clock.advance(2490);
+    await cluster[how]('a');
+    await clock.advance(11_000);
+    expect(runs.map(({ signal }) => signal.aborted)).toEqual([false, false, false]);
+    expect(await ends()).toHaveLength(3);
+  },
+);
+
+test.each(CALLERS)('while %s is cut off, its messages go to another consumer', async (id) => {
+  const { clock, consume, ends, heal, isolate, processOf, run, runs, shop, wait } =
+    await shopping();
+  // One handler returns before the lease ends, but its result cannot be logged.
+  const options = { leaseMs: 4000, graceMs: 0 };
+  consume(processOf(id), 'charge', (n) => wait(n === 0 ? 500 : 12_000), options);
+  await run(shop().sendMany(['charge', 2]));
+  await clock.advance(100);
+  isolate(id);
+  consume(processOf('c'), 'charge', (n) => runs[n].signal.aborted);
+  await clock.advance(11_000);
+  heal();
+  await clock.advance(5000);
+  expect((await ends()).sort()).toEqual([
+    ['done', 0, false],
+    ['done', 1, true],
+  ]);
 });

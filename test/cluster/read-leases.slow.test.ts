@@ -123,6 +123,21 @@ test('a holder asks the leader only about what an unapplied entry may change', a
   }
 });
 
+test('a holder asks the leader behind more than 64 entries, or one over 256 KiB', async () => {
+  const { box, conflictsOf, member, run } = await leasing(Box);
+  const keys = member('a').keys('k');
+  const reads = { field: () => box('b').field(undefined, LEASE) };
+  await run(Promise.all([box('a').bump(), keys.set('k', 0)]));
+  await run(reads.field());
+  const grants = (count) => () =>
+    Promise.all(Array.from({ length: count }, () => keys.grant(600_000)));
+  const long = (kib) => () => keys.set('k', 'x'.repeat(kib * 1024));
+  const asking = [];
+  for (const write of [grants(64), grants(65), long(255), long(256)])
+    asking.push(await conflictsOf(write, reads));
+  expect(asking).toEqual([[], ['field'], [], ['field']]);
+});
+
 test('a holder asks the leader about a tick, which may end a key', async () => {
   const { clock, isolate, member, run } = await leasing(Box);
   const get = (id) => run(member(id).keys('k').get('k', LEASE));

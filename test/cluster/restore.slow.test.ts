@@ -4,6 +4,7 @@ import { openCluster } from 'coxswain/cluster';
 import { recover } from 'coxswain/maintenance';
 import { KeptLease } from 'coxswain/services';
 import { expect, test } from 'vitest';
+import { valuesOf } from '../support/defined/seats.ts';
 import { listen, until } from '../support/http/served.ts';
 import { Bank } from '../support/open-cluster/bank.ts';
 import { freeAddress, open, tempFolder } from '../support/open-cluster/members.ts';
@@ -189,4 +190,18 @@ test('a transaction that reads across a restore runs again', async () => {
     return [ann, await tx.get('accounts', 'bob')];
   };
   expect(await worker.transaction(read, { timeoutMs: 30_000 })).toEqual([100, 0]);
+});
+
+test('the live query of a worker goes back to the restored state, and on from there', async () => {
+  const world = await centre();
+  const pay = (cents: bigint) => world.member.machines.bank.pay({ to: 'shop', cents });
+  await pay(5n);
+  const file = await world.backup();
+  for (let count = 0; count < 20; count++) await pay(1n);
+  const { values } = valuesOf((await world.worker()).machines.bank.balance.watch('shop'));
+  await until(() => expect(values).toEqual([25n]));
+  await world.restore(file, 'green');
+  await until(() => expect(values).toEqual([25n, 5n]));
+  await pay(2n);
+  await until(() => expect(values).toEqual([25n, 5n, 7n]));
 });

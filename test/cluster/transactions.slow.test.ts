@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { MemberProposer } from '../../src/cluster/member/member-proposer.ts';
 import { pause } from '../../src/host/index.ts';
+import { CALLERS, testCluster } from '../support/cluster/test-cluster.ts';
 import { backedWorld } from '../support/open-cluster/backends.ts';
 import { onManualClock } from '../support/open-cluster/members.ts';
 
@@ -367,4 +368,51 @@ test('tx.set refuses at once what exceeds a command, and counts each key once', 
     code: 'ERR_COMMAND_TOO_LARGE',
   });
   expect(calls).toBe(3);
+});
+
+test.each(['b', 'w1'])('a commit of %s is applied once if its leader crashes on it', async (id) => {
+  const { clock, crash, members, processOf, run } = await testCluster();
+  const add = () =>
+    processOf(id).transaction(async (tx) => {
+      const next = Number((await tx.get('n', 'a')) ?? 0) + 1;
+      tx.set('n', 'a', next);
+      return next;
+    });
+  await run(add());
+  await clock.advance(500);
+  // The leader has committed the entry, and has not answered yet.
+  members[0].node.once('committed', () => void crash('a'));
+  expect(await run(add())).toBe(2);
+  expect(members[0].signal.aborted).toBe(true);
+  expect(await run(members[2].keys('n').get('a'))).toMatchObject({ content: 2, version: 2 });
+});
+
+test('no process sees half of a transfer, and none is lost, while leadership moves', async () => {
+  const { clock, members, processOf, run } = await testCluster();
+  const sums = new Set();
+  const transfer = async (tx) => {
+    const from = (await tx.get('n', 'from')) ?? 0;
+    await pause(clock, 3, undefined);
+    const to = (await tx.get('n', 'to')) ?? 0;
+    sums.add(from + to);
+    tx.set('n', 'from', from - 1);
+    tx.set('n', 'to', to + 1);
+  };
+  const lives = await run(Promise.all(CALLERS.map((id) => processOf(id).live('n'))));
+  for (const live of lives)
+    live.on('change', () => sums.add((live.get('from') ?? 0) + (live.get('to') ?? 0)));
+  const watched = CALLERS.map(async (id) => {
+    for await (const { versions } of processOf(id).keys('n').watch({ prefix: '' })) {
+      sums.add(versions.reduce((sum, { content }) => sum + content, 0));
+      if (versions.some(({ content }) => content === 30)) return;
+    }
+  });
+  const callers = CALLERS.map(async (id) => {
+    for (let count = 0; count < 10; count++) await processOf(id).transaction(transfer);
+  });
+  await clock.advance(20);
+  await run(Promise.all([members[0].node.transferLeadership('c'), ...callers, ...watched]));
+  await clock.advance(500);
+  expect([...sums]).toEqual([0]);
+  expect(lives.map((live) => live.get('to'))).toEqual([30, 30, 30]);
 });

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { testCluster } from '../support/cluster/test-cluster.ts';
 import { defineInMode } from '../support/machine-mode.ts';
 
-const List = defineInMode({
+const LIST = {
   state: () => ({ items: [] as number[] }),
   commands: {
     add({ items }, item: number) {
@@ -11,7 +11,8 @@ const List = defineInMode({
       return items.push(item);
     },
   },
-});
+};
+const List = defineInMode(LIST);
 
 /** Each resolves with the place of its write among all that were applied. A negative one fails. */
 const WRITES = {
@@ -61,4 +62,17 @@ describe.each([
     const places = await run(Promise.all([...before, ...send([3, -1, 4])]));
     expect(places).toEqual([1, 'failed', 2, 3, 'failed', 4]);
   });
+});
+
+test.each(['b', 'w1'])('on %s, an inactive command delays others by at most 2 s', async (id) => {
+  const { clock, processOf, run, start, stop } = await testCluster({ machines: { list: List } });
+  const commands = { ...LIST.commands, clear: { since: 2, run: ({ items }) => items.splice(0) } };
+  await stop(id);
+  await start(id, { machines: { list: defineInMode({ ...LIST, commands, previous: List }) } });
+  const { add, clear } = processOf(id).machines.list;
+  await run(add(1));
+  const startMs = clock.now();
+  clear().catch(() => undefined);
+  expect(await run(add(2))).toBe(2);
+  expect(clock.now() - startMs).toBeLessThan(2050);
 });

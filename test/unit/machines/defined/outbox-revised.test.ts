@@ -85,6 +85,14 @@ test('a backlog without keys does not delay a message with a key', () => {
   expect(inputsOf(take(16))).toContain('small');
 });
 
+test('a backlog without keys leaves about half of the slots to messages with a key', () => {
+  const { apply, send, take } = drivenOutbox(Shop);
+  apply(Shop.call('sendMany', ['charge', 1000]));
+  for (let tenant = 0; tenant < 100; tenant++) send('keyed', `${tenant}`);
+  const { length } = inputsOf(take(16)).filter((input) => input === 'keyed');
+  expect([7, 8, 9]).toContain(length);
+});
+
 test('any message of a key can be cancelled, and the others keep their order', () => {
   const { change, end, send, take } = drivenOutbox(Shop);
   const ids = [0, 1, 2, 3, 4].map((n) => send(n, 'k'));

@@ -4,6 +4,7 @@ import { ManualClock, simulate, stateMachineSuite } from 'coxswain/testkit';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { createPrng, nextFloat } from '../../../../src/lib/prng.ts';
 import { PendingTimers } from '../../../../src/machines/defined/timers.ts';
+import { testCluster } from '../../../support/cluster/test-cluster.ts';
 import type { Untyped } from '../../../support/defined/bank.ts';
 import { IS_LEGACY, legacyTest } from '../../../support/machine-mode.ts';
 import {
@@ -274,6 +275,71 @@ describe('timers in openCluster', () => {
     await expect.poll(() => second.machines.alarm.rung(), PATIENTLY).toEqual(['soon']);
     expect(await second.machines.alarm.cancel(1)).toBe(true);
     expect(lines).toEqual(IS_LEGACY ? [expect.stringMatching(/its timer 'fail' differs/)] : []);
+  });
+});
+
+describe('timers on three members and a worker', () => {
+  const ring = (rung, input, { timeMs }) => void rung.push([input, timeMs]);
+  const machines = { alarm: alarmOf({ ring }, { transactional: !IS_LEGACY }) };
+
+  test('fire once, in order and in time, after the leader has crashed', async () => {
+    const { clock, crash, processOf, run, start }: Untyped = await testCluster({ machines });
+    const { alarm } = processOf('w1').machines;
+    const dueMs = clock.wallMs() + 9000;
+    const set = (id, lateMs, name) =>
+      run(processOf(id).machines.alarm.set([dueMs + lateMs - clock.wallMs(), name]));
+    await set('a', 500, 'last');
+    await set('w1', 0, 'first');
+    await set('b', 0, 'second');
+    await crash('a');
+    await clock.advance(4000);
+    await run((await start('a')).ready());
+    await clock.advance(dueMs - 2000 - clock.wallMs());
+    const { last } = processOf('c').node.status();
+    await clock.advance(1990);
+    expect(processOf('c').node.status().last).toBe(last);
+    await clock.advance(1000);
+    const rung = await run(alarm.rung());
+    expect(rung.map(([name, timeMs]) => [name, Math.floor((timeMs - dueMs) / 100)])).toEqual([
+      ['first', 0],
+      ['second', 0],
+      ['last', 5],
+    ]);
+    for (const id of 'abc') {
+      const own = processOf(id).machines.alarm.rung(undefined, { consistency: 'local' });
+      expect(await run(own)).toEqual(rung);
+    }
+  });
+
+  test('fire in portions of 1,000', async () => {
+    const alarm = alarmOf({}, { transactional: !IS_LEGACY });
+    const { clock, members, run }: Untyped = await testCluster({ machines: { alarm }, size: 1 });
+    const { rung, setMany } = members[0].machines.alarm;
+    await run(setMany(2001));
+    const counts = [];
+    members[0].node.on('committed', () => {
+      counts.push(rung(undefined, { consistency: 'local' }).then(({ length }) => length));
+    });
+    await clock.advance(1000);
+    const seen = new Set([0, ...(await Promise.all(counts))]);
+    expect([...seen]).toEqual([0, 1000, 2000, 2001]);
+  });
+
+  test('fill the quota, and still fire', async () => {
+    const Counter = alarmOf({ ring: (rung) => void rung.push(1) }, { transactional: !IS_LEGACY });
+    const options = { machines: { alarm: Counter }, size: 1, memoryBytes: 16 * 1024 * 1024 };
+    const { clock, run, workers }: Untyped = await testCluster(options);
+    const { alarm } = workers[0].machines;
+    let count = 0;
+    const fill = async () => {
+      for (; count < 200; count++) {
+        await run(alarm.set([30_000, `${count}`.padEnd(100_000, 'x')]));
+        await clock.advance(100);
+      }
+    };
+    await expect(fill()).rejects.toThrow(/quota/);
+    await clock.advance(31_000);
+    expect(await run(alarm.rung())).toHaveLength(count);
   });
 });
 

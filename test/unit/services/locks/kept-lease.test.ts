@@ -135,3 +135,18 @@ test('KeptLease.grant names the option that is wrong', async () => {
     'KeptLease.grant: proposer is an object; accepted: an object with the methods propose, read',
   ]);
 });
+
+test('a holder gives up before the cluster does, whose clock is 20 % faster', async () => {
+  const world = await LeaseWorld.create();
+  const process = world.process();
+  const clock = {
+    now: () => world.clock.now() / 1.2,
+    wallMs: () => world.clock.now() / 1.2,
+    after: (ms, callback) => world.clock.after(ms * 1.2, callback),
+    soon: (callback) => world.clock.soon(callback),
+  };
+  const lease = await KeptLease.grant(process.proposer, { ttlMs: 9000, clock });
+  process.way = 'silent';
+  await world.clock.advance(8999);
+  expect([lease.signal.aborted, lease.remainingMs(), world.has(lease.id)]).toEqual([true, 0, true]);
+});
