@@ -333,12 +333,12 @@ describe('timers on three members and a worker', () => {
     let count = 0;
     const fill = async () => {
       for (; count < 200; count++) {
-        await run(alarm.set([30_000, `${count}`.padEnd(100_000, 'x')]));
+        await run(alarm.set([5000, `${count}`.padEnd(100_000, 'x')]));
         await clock.advance(100);
       }
     };
     await expect(fill()).rejects.toThrow(/quota/);
-    await clock.advance(31_000);
+    await clock.advance(6000);
     expect(await run(alarm.rung())).toHaveLength(count);
   });
 });

@@ -110,7 +110,7 @@ test('a later write overtakes a transaction that waits as dead letters', async (
   await world.agree();
 });
 
-test('replication resumes after an hour, although the missed changes are gone', async () => {
+test('replication resumes after ten minutes, although the missed changes are gone', async () => {
   world = new SyncWorld();
   const settings = { keepRevisions: 5, keepVersions: 1 };
   const eu = await world.site('eu', { peers: ['us'], settings });
@@ -121,7 +121,7 @@ test('replication resumes after an hour, although the missed changes are gone', 
   await eu.keys().delete('a');
   for (let value = 1; value <= 10; value++) await writeAll(eu, 'bc', value);
   await writeAll(us, 'd', 1);
-  await world.clock.advance(3_600_000);
+  await world.clock.advance(600_000);
   world.lines.heal();
   await world.clock.advance(120_000);
   for (const site of [eu, us])
