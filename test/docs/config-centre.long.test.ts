@@ -27,7 +27,7 @@ function localGuide(folder: string, ports: readonly number[]): (language: string
     .replaceAll('https://config.internal', `https://localhost:${ports[6]}`)
     .replace('listen 443', `listen 127.0.0.1:${ports[6]}`)
     .replaceAll('/etc/coxswain', folder)
-    .replaceAll('npx coxswain', COXSWAIN);
+    .replace(/npx coxswain|node_modules.\.bin.coxswain/g, COXSWAIN);
   return (language) =>
     [...text.matchAll(/```(\w+)\n(.*?)```/gs)].flatMap(([, own, block]) =>
       own === language ? block : [],
@@ -72,7 +72,7 @@ test("the guide's members, tokens, nginx, promotion and undo work together", asy
       .replace('ID=a', `ID=${id}`)
       .replace('/var/lib/coxswain', join(folder, id))
       .replace('0.0.0.0:7480', `127.0.0.1:${ports[at]}`);
-    return background('sh', ['-c', own.replace(COXSWAIN, `exec ${COXSWAIN}`)]);
+    return background('sh', ['-c', own]);
   });
   background('nginx', ['-p', folder, '-c', 'nginx.conf', '-e', 'stderr']);
   const shell = async (script) => {

@@ -44,5 +44,9 @@ export function explainRefusedMove(
 function fenced({ database, fencingToken, stream }: SinkClaim, stored: number): CoxswainError {
   const relation = stored > fencingToken ? 'which is larger than' : 'which has replaced';
   const message = `${database}: stream ${stream} was claimed with the token ${stored}`;
-  return new CoxswainError('ERR_FENCED', `${message}, ${relation} ${fencingToken}`);
+  const advice =
+    stored > fencingToken
+      ? '; if a new or restored cluster has replaced the old one, pass takeOver: true once'
+      : '';
+  return new CoxswainError('ERR_FENCED', `${message}, ${relation} ${fencingToken}${advice}`);
 }

@@ -1,0 +1,99 @@
+// Samples that handle a fault, run as the guides print them, with that fault, on three members.
+import { FailureRecovery, HealthChecker } from 'coxswain/services';
+import { createTestCluster, ManualClock } from 'coxswain/testkit';
+import { expect, onTestFinished, test } from 'vitest';
+import { blockWith } from '../../tools/hosts/guides.ts';
+import { recordingLogger } from '../support/open-cluster/members.ts';
+
+const AsyncFunction = (async () => {}).constructor;
+
+async function start(workers = 0) {
+  const clock = new ManualClock();
+  const world = await createTestCluster({ workers, clock, logger: recordingLogger().logger });
+  onTestFinished(() => world.close());
+  const errors: string[] = [];
+  const globals = {
+    console: { error: ({ message }) => void errors.push(message) },
+    setTimeout: (ms) => new Promise((resolve) => clock.after(ms, resolve)),
+  };
+  /** Runs the code with the names that its guide takes for granted. */
+  const run = (code: string, names: object) => {
+    const all = { ...globals, ...names };
+    const body = code.replace(/^import .*/gm, '');
+    return AsyncFunction(...Object.keys(all), body)(...Object.values(all));
+  };
+  return { clock, errors, run, world };
+}
+
+test('the notifiers outlast an outage of the webhook, and end without an error', async () => {
+  const { clock, errors, run, world } = await start(2);
+  const [, code] = blockWith('config-centre', 'notifier')
+    .replace(': { signal: AbortSignal }', '')
+    .replace(/.*only to end this sample/, '')
+    .split(/^(?=async function notify)/m);
+  const sent: string[] = [];
+  const send = async (text) => {
+    if (errors.length < 3) throw new Error('the webhook is down');
+    sent.push(text);
+  };
+  const runs = world.workers.map((cluster) =>
+    run(code, {
+      cluster,
+      send,
+      shop: cluster.keys('prod.shop'),
+      cursors: cluster.keys('notifier'),
+    }),
+  );
+  await clock.run(world.members[0].keys('prod.shop', { by: 'ci' }).set('timeoutMs', 30));
+  await clock.until(() => sent.length > 0, 20_000);
+  await clock.run(Promise.all([...runs, ...world.workers.map((worker) => worker.close())]));
+  expect(sent).toEqual(['ci changed timeoutMs (no reason)']);
+  expect(errors).toEqual(Array(3).fill('the webhook is down'));
+});
+
+test('a node is restarted whether it fails its probes or leaves the view first', async () => {
+  const { clock, errors, run, world } = await start(2);
+  for (const [at, id] of ['dead', 'sick'].entries()) {
+    const node = { service: 'stock', id, address: `http://${id}` };
+    await clock.run(world.workers[at].services.register(node));
+  }
+  const stock = world.members[0].services.view('stock');
+  await clock.run(stock.ready());
+  // The lease of the dead node ends before its third probe.
+  const judge = new HealthChecker({ probe: () => false, checkIntervalMs: 10_000, clock });
+  const restarted: string[] = [];
+  const recovery = new FailureRecovery({
+    restart: async ({ id }) => void restarted.push(id),
+    verify: async ({ id }) => restarted.includes(id),
+    clock,
+  });
+  void run(blockWith('services', 'const recover ='), { judge, recovery, stock });
+  await world.crash('w1');
+  judge.start(stock);
+  await clock.until(() => restarted.length === 2, 40_000);
+  judge.stop();
+  expect([restarted, errors]).toEqual([['dead', 'sick'], []]);
+});
+
+test('members that start while a database is down replicate later, and close quietly', async () => {
+  const { clock, errors, run, world } = await start();
+  let [isDown, runs] = [true, 0];
+  const replicate = ({ signal }) => {
+    runs++;
+    return new Promise((resolve) => signal.addEventListener('abort', resolve));
+  };
+  const syncTables = async () => {
+    if (isDown) throw new Error('the database is down');
+    return { run: replicate };
+  };
+  for (const cluster of world.members) {
+    const names = { cluster, syncTables, from: {}, to: {}, tables: [] };
+    await run(blockWith('databases', 'whileLeader'), names);
+  }
+  await clock.advance(6000);
+  isDown = false;
+  await clock.until(() => runs === 1, 10_000);
+  await clock.run((await clock.run(world.leader())).close());
+  await clock.until(() => runs === 2, 10_000);
+  expect(errors).toEqual(Array(6).fill('the database is down'));
+});
