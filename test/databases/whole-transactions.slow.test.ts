@@ -36,9 +36,11 @@ describe.each(['postgres', 'mariadb', 'sqlite'])('from %s', (dialect) => {
     await sync.caughtUp();
     await sync.pause();
     await from.run(`insert into ${table} values (1, 'first')`);
-    for (const v of ['second', 'third']) await from.run(`update ${table} set v = '${v}'`);
+    // More records than the first page of a batch has.
+    const updates = Array.from({ length: 400 }, (_, at) => `update ${table} set v = '${at + 1}';`);
+    await from.run(`begin; ${updates.join('')} commit`);
     sync.resume();
     await sync.caughtUp();
-    expect(await to.rows(`select v from ${table}_seen`)).toEqual([['third']]);
+    expect(await to.rows(`select v from ${table}_seen`)).toEqual([['400']]);
   });
 });
