@@ -1,4 +1,6 @@
 // Samples that handle a fault, run as the guides print them, with that fault, on three members.
+import { CoxswainError } from 'coxswain';
+import { compactHistory } from 'coxswain/kv';
 import { FailureRecovery, HealthChecker } from 'coxswain/services';
 import { createTestCluster, ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test } from 'vitest';
@@ -25,25 +27,40 @@ async function start(workers = 0) {
   return { clock, errors, run, world };
 }
 
-test('the notifiers outlast an outage of the webhook, and end without an error', async () => {
-  const { clock, errors, run, world } = await start(2);
+function startNotifier(run, cluster, send) {
   const [, code] = blockWith('config-centre', 'notifier')
     .replace(': { signal: AbortSignal }', '')
     .replace(/.*only to end this sample/, '')
     .split(/^(?=async function notify)/m);
+  const [shop, cursors] = [cluster.keys('prod.shop'), cluster.keys('notifier')];
+  return run(code, { cluster, CoxswainError, cursors, send, shop });
+}
+
+test('a notifier whose revision has left the history reports what has changed since', async () => {
+  const { clock, errors, run, world } = await start(1);
+  const [[member], [worker]] = [world.members, world.workers];
+  const shop = member.keys('prod.shop', { by: 'ci' });
+  const { revision } = await clock.run(shop.set('reported', 1));
+  await clock.run(member.keys('notifier').set('prod.shop', revision));
+  await clock.run(shop.set('missed', 1));
+  await clock.run(compactHistory(member.node));
+  const sent: string[] = [];
+  const running = startNotifier(run, worker, async (text) => void sent.push(text));
+  await clock.advance(1000);
+  await clock.run(shop.set('later', 1));
+  await clock.until(() => sent.length === 2, 20_000);
+  await clock.run(Promise.all([running, worker.close()]));
+  expect([sent, errors]).toEqual([['ci changed missed', 'ci changed later (no reason)'], []]);
+});
+
+test('the notifiers outlast an outage of the webhook, and end without an error', async () => {
+  const { clock, errors, run, world } = await start(2);
   const sent: string[] = [];
   const send = async (text) => {
     if (errors.length < 3) throw new Error('the webhook is down');
     sent.push(text);
   };
-  const runs = world.workers.map((cluster) =>
-    run(code, {
-      cluster,
-      send,
-      shop: cluster.keys('prod.shop'),
-      cursors: cluster.keys('notifier'),
-    }),
-  );
+  const runs = world.workers.map((cluster) => startNotifier(run, cluster, send));
   await clock.run(world.members[0].keys('prod.shop', { by: 'ci' }).set('timeoutMs', 30));
   await clock.until(() => sent.length > 0, 20_000);
   await clock.run(Promise.all([...runs, ...world.workers.map((worker) => worker.close())]));
