@@ -6,6 +6,7 @@ import { createTestCluster, ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { blockWith } from '../../tools/hosts/guides.ts';
 import { recordingLogger } from '../support/open-cluster/members.ts';
+import { SyncWorld } from '../support/sync/sync-world.ts';
 
 const AsyncFunction = (async () => {}).constructor;
 
@@ -113,4 +114,17 @@ test('members that start while a database is down replicate later, and close qui
   await clock.run((await clock.run(world.leader())).close());
   await clock.until(() => runs === 2, 10_000);
   expect(errors).toEqual(Array(6).fill('the database is down'));
+});
+
+test('after "sync now", the office has the order, and the till has the price', async () => {
+  const world = new SyncWorld();
+  onTestFinished(() => world.close());
+  const office = await world.site('office', { peers: [{ site: 'till' }] });
+  const peer = { site: 'office', addresses: ['office'], strategies: [] };
+  const till = await world.site('till', { peers: [peer] });
+  await till.keys().set('order', 1);
+  await office.keys().set('price', 2);
+  const syncNow = AsyncFunction('till', blockWith('devices', 'tasks.start'));
+  await world.clock.run(syncNow({ sync: till.engine }));
+  expect([office.get('order'), till.get('price')]).toEqual([1, 2]);
 });
