@@ -5,6 +5,7 @@ import { messageOf } from './database.ts';
 import { Dice } from './dice.ts';
 import type { Judge, Rows } from './judge.ts';
 import { type Column, columnsOf, dialectOf, freeColumns, type Step, type Table } from './plan.ts';
+import { runRemedy } from './refusals.ts';
 import { assignments, matching, quote } from './sql.ts';
 import type { Stream } from './stream.ts';
 import { Broken, type World } from './world.ts';
@@ -85,9 +86,17 @@ export class Inspection {
   async cutOver(): Promise<void> {
     const [world, stream] = [this.#world, this.#stream];
     const rejected = await stream.rejected();
-    const outcome = await stream.call('cutOver', (sync) =>
-      sync.cutOver({ quietMs: 1 }).then(({ warnings = [] }) => warnings, messageOf),
-    );
+    const attempt = () =>
+      stream.call('cutOver', (sync) =>
+        sync.cutOver({ quietMs: 1 }).then(({ warnings = [] }) => warnings, messageOf),
+      );
+    let outcome = await attempt();
+    // In MariaDB and MySQL, the plain role lacks the privilege to set each table's next number.
+    for (const _ of world.has('plain target role') ? world.listed : []) {
+      if (typeof outcome !== 'string' || !outcome.includes(': grant alter on ')) break;
+      await runRemedy(world, 'target', outcome);
+      outcome = await attempt();
+    }
     const refusal = typeof outcome === 'string' ? outcome : undefined;
     if ((refusal === undefined) !== (rejected.length === 0)) {
       const verdict = refusal ?? 'it succeeds';
