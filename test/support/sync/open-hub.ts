@@ -9,7 +9,7 @@ export const GRANTS = [
   { may: 'write', namespaces: ['sh*'] },
 ];
 
-export async function openHub() {
+export async function openHub(hubOptions = {}) {
   const world = new SyncWorld({ hasTerms: true });
   onTestFinished(async () => void (await world.close()));
   const warnings = [];
@@ -21,6 +21,7 @@ export async function openHub() {
       namespaces: [],
       machine,
       engine: { logger, receiverOf },
+      ...hubOptions,
     });
     return site;
   }
