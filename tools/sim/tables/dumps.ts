@@ -51,7 +51,8 @@ export async function dumpMysql(admin: Session): Promise<Restore> {
   }
   for (const [name] of await admin.select(MYSQL_TRIGGERS)) {
     const [[, own, definition] = []] = await admin.select(`show create trigger ${quoted(name)}`);
-    statements.push(`set sql_mode = '${own}'`, String(definition));
+    // MySQL keeps the semicolon of a trigger that was created among other statements.
+    statements.push(`set sql_mode = '${own}'`, String(definition).replace(/;\s*$/, ''));
   }
   return () => leniently(statements);
 }
