@@ -33,7 +33,7 @@ test('a hub reports the lag of a push that it has not stored yet', async () => {
   expect([hub.get('sale'), hub.status().lag.revisions]).toEqual([1, 0]);
 });
 
-test('a member that lags behind a wider grant undoes no write which that grant allows', async () => {
+test('a member that lags behind a wider grant undoes no write that the grant allows', async () => {
   // The member applies the committed grant only when a read makes it catch up.
   let catchUp: (() => Promise<unknown>) | undefined;
   const proposer = (own) => ({
