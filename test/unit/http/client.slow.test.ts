@@ -255,10 +255,13 @@ test('an expired session is replaced, and a write whose answer was lost is unkno
   const expire = () =>
     Promise.all(range(leader.status().applied).map((at) => leader.relay.close(at + 1, {})));
   let isDropping = false;
+  let expiring: Promise<unknown> | undefined;
+  // The worker sends a copy of a silent request, so no answer may pass until the session is gone.
   const drops = async () => {
     if (!isDropping) return false;
+    expiring ??= expire();
+    await expiring;
     isDropping = false;
-    await expire();
     return true;
   };
   const keys = keysOf(await connected({ urls: (await proxy(() => url, drops)).url }));
