@@ -2,9 +2,10 @@
 // The guide to sites has the table of what each claim means.
 import { createPrng, nextFloat, type Prng } from '../../../src/lib/prng.ts';
 import type { SyncPeerStatus } from '../../../src/sync/index.ts';
-import type { Version } from '../../../src/versions/index.ts';
+import type { SiteLog, Version } from '../../../src/versions/index.ts';
 import { addVector } from '../../../src/versions/internal.ts';
 import { grantedBy, type Holdings, includes, nameOf, type UserChange } from './holdings.ts';
+import { dotInRuns } from './in-runs.ts';
 import { EXTRAS, SPARE } from './shared-namespaces.ts';
 import type { SimMember } from './sim-member.ts';
 import type { SimSite } from './sim-site.ts';
@@ -57,12 +58,12 @@ export class Claims {
     }
   }
 
-  /** A machine without runs gives the site's writes after `since` the dots of the new epoch. */
-  renamed(from: string, to: string, since: number, entries: readonly object[]): void {
+  /** A new epoch may give new dots to the site's writes after `since`. */
+  renamed(log: SiteLog, since: number, entries: readonly object[]): void {
     for (const change of this.#changes) {
       const { dot, entry } = change;
-      if (dot.site === from && dot.revision > since && entries.includes(entry))
-        change.laterDot = { site: to, revision: dot.revision };
+      if (dot.revision > since && entries.includes(entry))
+        change.laterDot = dotInRuns({ site: log.site, revision: dot.revision }, log);
     }
   }
 

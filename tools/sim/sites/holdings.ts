@@ -16,7 +16,7 @@ export interface UserChange {
   /** The entry in the log of that site. A restore may have removed it. */
   readonly entry: object;
   readonly dot: Dot;
-  /** What an epoch has renamed the dot to, on a machine that has no runs. */
+  /** What an epoch has renamed the dot to. */
   laterDot?: Dot;
   readonly ctx: Vector;
   readonly isDeletion: boolean;
