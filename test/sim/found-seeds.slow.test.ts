@@ -1,6 +1,6 @@
 // Seeds with which a search has found a bug in the replication between sites.
 import { expect, test } from 'vitest';
-import { drawLinksPlan, drawPlan } from '../../tools/sim/sites/draw-plan.ts';
+import { drawLinksPlan, drawPlan, drawUnequalPlan } from '../../tools/sim/sites/draw-plan.ts';
 import { simulateMerges } from '../../tools/sim/sites/simulate-merges.ts';
 import { simulateSites } from '../../tools/sim/sites/simulate-sites.ts';
 
@@ -16,3 +16,7 @@ test.each([152000041, 152100023])(
     expect((await simulateSites(drawLinksPlan(seed))).broken).toBeUndefined();
   },
 );
+
+test('a header that a device cannot place takes back what its restored hub has lost', async () => {
+  expect((await simulateSites(drawUnequalPlan(152400041, true))).broken).toBeUndefined();
+});

@@ -34,8 +34,8 @@ export class SkippedChanges {
     return this.#changes.values();
   }
 
-  /** Reads about `limit` versions at most. Returns false if more are left. */
-  readOn(limit: number): boolean {
+  /** Reads about `limit` versions at most. Returns how many are left at most. */
+  readOn(limit: number): number {
     const log = this.#log;
     const isLogLonger = log.revision - this.#revision > (log.sizeOf?.(this.#namespace) ?? 0);
     if (this.#afterKey === undefined && (this.#revision < log.floor || isLogLonger)) {
@@ -45,19 +45,19 @@ export class SkippedChanges {
     let left = limit;
     if (this.#afterKey !== undefined) {
       for (const version of log.behind(this.#namespace, this.#afterKey)) {
-        if (left-- <= 0) return false;
+        if (left-- <= 0) return Math.max(1, log.revision - (this.confirmed ?? 0));
         this.#afterKey = version.key;
         this.#take(version);
       }
       this.#afterKey = undefined;
     }
     for (let next = log.after(this.#revision); next; next = log.after(next.revision)) {
-      if (left <= 0) return false;
+      if (left <= 0) return log.revision - this.#revision;
       left -= next.versions.length;
       for (const version of next.versions) this.#take(version);
       this.#revision = next.revision;
     }
-    return true;
+    return 0;
   }
 
   #take(version: Version): void {

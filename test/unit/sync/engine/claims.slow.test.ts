@@ -178,6 +178,19 @@ describe('a device that has lost a grant', () => {
     expect(laptop.status()).toMatchObject({ state: 'current', unsent: 0 });
   });
 
+  test('counts all of more undelivered keys than one turn reads, at once', async () => {
+    const { grant, laptop, open, pass, world } = await openLaptop({ keepRevisions: 1000 });
+    await grant('south');
+    await pass();
+    const keys = laptop.keys('north');
+    await Promise.all(Array.from({ length: 31_000 }, (_, at) => keys.set(`${at}`, at)));
+    await laptop.keys('south').set('job', 1);
+    await pass(60_000);
+    await world.value(laptop.engine.close());
+    world.lines.cut('hub');
+    expect((await open(laptop.machine)).status().unsent).toBeGreaterThanOrEqual(31_000);
+  });
+
   test('drops those keys without deleting them if it starts empty, as the guide says', async () => {
     const { grant, hub, laptop, open, pass, world } = await openLaptop();
     await grant('south');
@@ -238,6 +251,37 @@ test('an offline upgrade keeps isComplete, and names the missing namespace', asy
   world.lines.heal();
   await pass(10_000);
   expect(upgraded.status()).not.toHaveProperty('namespacesNotCopied');
+});
+
+test('a deletion is unsent when its namespace is replicated again', async () => {
+  const world = new SyncWorld({ hasTerms: true });
+  onTestFinished(async () => void (await world.close()));
+  const both = ['north', 'shop'];
+  const us = await world.site('us', { peers: ['eu'], namespaces: both });
+  // A site with only one peer also stores what that peer has confirmed.
+  const peers = ['us', { site: 'ap' }];
+  let eu = await world.site('eu', { peers, namespaces: both });
+  const restart = async (namespaces) => {
+    await world.value(eu.engine.close());
+    eu = await world.unstarted('eu', { peers, namespaces, machine: eu.machine });
+    const counts = [];
+    eu.engine.on('status', ({ site, unsent }) => {
+      if (site === 'us' && us.get('job', 'north')) counts.push(unsent);
+    });
+    await world.value(eu.engine.start());
+    await world.clock.advance(3000);
+    return counts;
+  };
+  await eu.keys('north').set('job', 1);
+  await world.clock.advance(3000);
+  await restart(['shop']);
+  await eu.keys('north').delete('job');
+  for (const site of [eu, us]) await site.keys().set(site.name, 1);
+  await world.clock.advance(3000);
+  const counts = await restart(both);
+  expect(us.get('job', 'north')).toBeUndefined();
+  expect(counts).not.toEqual([]);
+  expect(counts).not.toContain(0);
 });
 
 test('a site that does not pull is current if its peer restarts before an empty push', async () => {
