@@ -21,6 +21,13 @@ test("a device's record of 0.8.0 has the unsent deletions of each namespace", as
   expect((await openTill({ machine, namespaces })).status().unsent).toBe(7);
 });
 
+test('a batch of 0.8.0 says that a change was left out', () => {
+  const next = { cursor: { site: 'us@1', revision: 3, mark: 0 }, namespaces: ['shop'] };
+  const batch = { next, isMore: false, floor: 0, hasOmissions: true, versions: new Uint8Array() };
+  const request = readRequest({ ...JSON.parse(REQUEST), type: 'push', batch }, () => []);
+  expect(request.batch.hasOmissions).toBe(true);
+});
+
 test('a header of 0.8.0 says that no batch follows', () => {
   expect(readRequest(JSON.parse(REQUEST), () => []).header.isDrained).toBe(true);
 });
