@@ -27,6 +27,7 @@ async function start(kind: MysqlKind, flags: readonly string[]) {
   });
   await admin.query('create database shop; create database copy');
   return {
+    address,
     shop,
     copy,
     options: { from: fromMysql2(shop), to: fromMysql2(copy), tables: ['t'], createTables: true },
@@ -90,5 +91,39 @@ test.skipIf(!programs.mariadb)(
     expect(sync.status().errorCount).toBe(0);
     await sync.uninstall();
     expect((await copy.query('select id from t'))[0]).toEqual([{ id: 1 }, { id: 2 }]);
+  },
+);
+
+test.skipIf(!programs.mysql)(
+  "a role that cannot see MySQL's metadata locks is warned before triggers change",
+  async () => {
+    const { address, options, shop } = await start('mysql', [
+      '--performance-schema=1',
+      '--log-bin-trust-function-creators=1',
+    ]);
+    await shop.query(`create table t (id int primary key); create user stream;
+      grant select, trigger, create, drop, insert, update, delete on shop.* to stream`);
+    const pool = mysql.createPool({ ...address, user: 'stream', database: 'shop' });
+    onTestFinished(() => pool.end());
+    const { lines, logger } = recordingLogger();
+    const warnings = () => lines.splice(0).filter((line) => line.includes('deadlock'));
+    const open = () => syncTables({ ...options, from: fromMysql2(pool), logger });
+    const grant = 'grant select on performance_schema.metadata_locks to `stream`@`%`';
+
+    await (await open()).close();
+    expect(warnings()).toEqual([expect.stringContaining(grant)]);
+    const restarted = await open();
+    expect(warnings()).toEqual([]);
+    await restarted.uninstall();
+    expect(warnings()).toEqual([expect.stringContaining(grant)]);
+
+    await shop.query(grant);
+    await (await open()).uninstall();
+    expect(warnings()).toEqual([]);
+
+    await shop.query(`update performance_schema.setup_instruments set enabled = 'NO'
+      where name = 'wait/lock/metadata/sql/mdl'`);
+    await (await open()).close();
+    expect(warnings()).toEqual([expect.stringContaining('turn on performance_schema')]);
   },
 );

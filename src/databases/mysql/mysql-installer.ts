@@ -12,7 +12,7 @@ import { errorNumberOf } from './from-mysql2.ts';
 import { isSameTable, type MysqlTableName, qualifiedName } from './mysql-foreign-keys.ts';
 import { avoidGapLocks, readAccount } from './mysql-server.ts';
 import type { MysqlTable } from './mysql-source-table.ts';
-import { LOCK_WAIT_TIMEOUT, runExclusively } from './mysql-table-lock.ts';
+import { explainHiddenLocks, LOCK_WAIT_TIMEOUT, runExclusively } from './mysql-table-lock.ts';
 import { MYSQL_TABLES, type MysqlTrigger, triggerPrefix } from './mysql-triggers.ts';
 import { writeSource } from './write-source.ts';
 
@@ -191,6 +191,9 @@ export class MysqlInstaller implements ReaderRegistry {
       const found = present.get(name);
       return found === undefined || !isSameTable(found.table, table);
     });
+    const names = new Set(planned.map(({ name }) => name));
+    const outdated = installed.filter(({ name }) => !names.has(name));
+    if (missing.length + outdated.length > 0) await this.#warnOfHiddenLocks(signal);
     const isUpgrade = ({ captured }: MysqlTrigger) => captured.every((one) => intact.includes(one));
     for (const trigger of missing.filter((each) => !isUpgrade(each))) {
       try {
@@ -200,12 +203,11 @@ export class MysqlInstaller implements ReaderRegistry {
         return { trigger, error };
       }
     }
-    const names = new Set(planned.map(({ name }) => name));
     try {
       for (const trigger of missing.filter(isUpgrade)) {
         await this.#create(trigger, present.get(trigger.name), 1, signal);
       }
-      for (const trigger of installed.filter(({ name }) => !names.has(name))) {
+      for (const trigger of outdated) {
         await writeSource(database, signal, (each) => dropTrigger(each, trigger));
       }
     } catch (error) {
@@ -215,6 +217,16 @@ export class MysqlInstaller implements ReaderRegistry {
       logger.warn({}, `${database.label}: ${fact}; ${risk}: ${reasonOf(error)}`);
     }
     return undefined;
+  }
+
+  async #warnOfHiddenLocks(signal: AbortSignal): Promise<void> {
+    const { database, logger } = this.#options;
+    const remedy = await withConnection(database, signal, explainHiddenLocks);
+    if (remedy === undefined) return;
+    const fact = 'triggers are about to change, and this role cannot see which tables are in use';
+    const risk = 'MySQL may abort open transactions of the application with a deadlock';
+    const advice = `retry them, and to lower the risk next time: ${remedy}`;
+    logger.warn({}, `${database.label}: ${fact}, so ${risk}; ${advice}`);
   }
 
   /** Drops the triggers that make every write to their table fail. It waits for a busy table. */
@@ -287,7 +299,8 @@ export class MysqlInstaller implements ReaderRegistry {
     return withConnection(this.#options.database, signal, listReaders);
   }
 
-  removeReaders(ids: readonly string[], signal: AbortSignal): Promise<void> {
+  async removeReaders(ids: readonly string[], signal: AbortSignal): Promise<void> {
+    if (ids.length > 0) await this.#warnOfHiddenLocks(signal);
     return this.whenFree(MAX_TRIES, signal, async (connection, mayQueue) => {
       for (const id of ids) await dropTriggers(connection, id, mayQueue);
       if (!(await hasTable(connection, 'coxswain_reader'))) return;

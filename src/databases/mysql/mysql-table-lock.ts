@@ -4,11 +4,15 @@
 // wait behind it. If one of those transactions has only read the table and now writes it, that is a
 // deadlock. The server ends it at once, and always by aborting the application. No timeout is short
 // enough to prevent that, so the statement must stay out of the queue while the table is in use.
+//
+// MariaDB can try without waiting. MySQL cannot, and only `performance_schema` shows whether a
+// table is in use. `lock tables` joins the same queue, `max_execution_time` only ends a `select`,
+// and a `kill query` comes too late for some transactions.
 import type { SqlConnection } from '../shared/sql-database.ts';
 import { errorNumberOf } from './from-mysql2.ts';
 import { quoteMysqlText } from './mysql-catalog.ts';
 import type { MysqlTableName } from './mysql-foreign-keys.ts';
-import { queryIfAllowed, readServer } from './mysql-server.ts';
+import { queryIfAllowed, readAccount, readServer } from './mysql-server.ts';
 
 export const LOCK_WAIT_TIMEOUT = 1205;
 
@@ -56,13 +60,33 @@ async function runWithoutWaiting(connection: SqlConnection, statement: string): 
 /** MySQL waits for at least a second, so the locks are looked up first, if the role may do that. */
 async function runIfUnused(
   connection: SqlConnection,
-  { name, schema }: MysqlTableName,
+  table: MysqlTableName,
   statement: string,
 ): Promise<boolean> {
+  if (await isInUse(connection, table)) return false;
+  await connection.query(statement);
+  return true;
+}
+
+/** Returns undefined if the role may not look. */
+async function isInUse(
+  connection: SqlConnection,
+  { name, schema }: MysqlTableName,
+): Promise<boolean | undefined> {
   const text = `select 1 from performance_schema.metadata_locks
     where object_type = 'TABLE' and object_schema = ${quoteMysqlText(schema)}
       and object_name = ${quoteMysqlText(name)} limit 1`;
-  if ((await queryIfAllowed(connection, text))?.length) return false;
-  await connection.query(statement);
-  return true;
+  const rows = await queryIfAllowed(connection, text);
+  return rows && rows.length > 0;
+}
+
+/** Returns the remedy if `runExclusively` cannot tell whether a table is in use. */
+export async function explainHiddenLocks(connection: SqlConnection): Promise<string | undefined> {
+  if ((await readServer(connection)).isMariadb) return undefined;
+  // The query locks the table that it reads, so it finds that lock unless none are recorded.
+  const own = await isInUse(connection, { schema: 'performance_schema', name: 'metadata_locks' });
+  if (own === true) return undefined;
+  return own === undefined
+    ? `grant select on performance_schema.metadata_locks to ${await readAccount(connection)}`
+    : 'turn on performance_schema, and its instrument wait/lock/metadata/sql/mdl';
 }
