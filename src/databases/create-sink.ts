@@ -23,6 +23,7 @@ export function createSink(
   const { createTables, deletes, from, takeOver = false, to, writeAs } = options;
   const all: SqlSinkOptions = {
     tables: tables.map((table) => ({ ...table, convert: table.convert ?? options.convert })),
+    convert: options.convert,
     source: inspectorOf(from, clock),
     install,
     takeOver,

@@ -7,6 +7,7 @@ import { hashText, list } from '../shared/sql-text.ts';
 import { inTransaction, withConnection } from '../shared/transaction.ts';
 import type { SinkDialect, WriteFault } from '../sink/dialect.ts';
 import { hasFewerDigits } from '../sink/rounding.ts';
+import { baseTypeOf } from '../sink/schema.ts';
 import { runAsync } from '../sink/work.ts';
 import { errorNumberOf } from './from-mysql2.ts';
 import { quoteMysqlName } from './mysql-catalog.ts';
@@ -73,6 +74,10 @@ export function mysqlDialect(database: SqlDatabase): SinkDialect<MysqlStoredColu
     proposeForget: (stream) => `delete from coxswain_cursor where id = '${hashText(stream)}'`,
     findNarrowType: ({ from, native: { type } }) =>
       hasFewerDigits(from, type, 'mysql') ? type : undefined,
+    findMisreading: ({ from, native: { text, type } }) =>
+      text !== undefined && baseTypeOf(from) === 'bytea'
+        ? { type, reads: 'bytes as hexadecimal digits' }
+        : undefined,
     proposeKey: ({ sql }, key) =>
       `alter table ${sql} add unique (${list(key, ({ name }) => quoteMysqlName(name))})`,
     proposeOptional: ({ sql }, { fullType, name, text }) => {

@@ -99,6 +99,10 @@ function pick(converters: Converters | undefined, column: string): ConvertValue 
   return typeof found === 'string' ? NAMED[found] : found;
 }
 
+export function hasConverter(converters: Converters | undefined, column: string): boolean {
+  return pick(converters, column) !== undefined;
+}
+
 export type ConvertedRows = Required<Pick<Batch, 'changes'>> & {
   readonly refused: NonNullable<Batch['refused']>;
 };

@@ -184,6 +184,13 @@ export interface SinkSession<Column extends StoredColumn> {
 /** `inspect` may try what the role is allowed to do, but changes nothing. */
 export type Access = 'read' | 'inspect' | WriteMode;
 
+export interface Misreading {
+  /** The type of the column in the target. */
+  readonly type: string;
+  /** It follows "which reads", as in "a number as seconds". */
+  readonly reads: string;
+}
+
 export interface SinkDialect<Column extends StoredColumn> {
   /** How messages name the database. */
   readonly label: string;
@@ -217,6 +224,8 @@ export interface SinkDialect<Column extends StoredColumn> {
   proposeOptional(table: StoredTable<Column>, column: Column, source: SourceTable): string;
   /** Returns the type of a column if it has fewer digits than that of the source. */
   findNarrowType?(column: TargetColumn<Column>): string | undefined;
+  /** Says how a column reads the values of the source, if that may change their meaning. */
+  findMisreading?(column: TargetColumn<Column>): Misreading | undefined;
   /** Whether a value may arrive changed, or not at all, although no trigger runs. */
   needsReadBack?(column: TargetColumn<Column>): boolean;
   /** Whether rows of this table may be written without `findUnfit`. */

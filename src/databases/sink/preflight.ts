@@ -1,5 +1,6 @@
 // Preflight checks: each returns its reasons to refuse a new stream. The checks of triggers are in
 // `write-mode.ts`.
+import { type Converters, hasConverter } from '../shared/converters.ts';
 import type { SinkDialect } from './dialect.ts';
 import type { Introspection } from './introspect.ts';
 import { findRivals, type Registry, TWO_WAY_PREFIX } from './registry.ts';
@@ -98,6 +99,31 @@ export function checkRounding<Column extends StoredColumn>(
       if (type === undefined) return [];
       const problem = `column ${column.name} of ${sql} has the type ${type}, which rounds values`;
       return [`${label}: ${problem}; to keep all digits, widen the type and call copy()`];
+    }),
+  );
+}
+
+/**
+ * Returns warnings. Only the application knows what its values mean, and `verify` cannot tell: the
+ * target reads them in the same way when it compares them. `shared` is for all tables.
+ */
+export function checkMeanings<Column extends StoredColumn>(
+  { findMisreading, label }: SinkDialect<Column>,
+  { tables }: Introspection<Column>,
+  shared: Converters | undefined,
+): readonly string[] {
+  return tables.flatMap(({ columns, from: { mapping }, sql }) =>
+    columns.flatMap((column) => {
+      const { isKey, name, native, type } = column.from;
+      const isConverted = [mapping.convert, shared].some((each) => hasConverter(each, name));
+      const found = isConverted && !isKey ? undefined : findMisreading?.(column);
+      if (found === undefined) return [];
+      const fact = `column ${column.name} of ${sql} has the type ${found.type}`;
+      const problem = `which reads ${found.reads}, but the source has ${native?.type || type}`;
+      const risk = 'verify cannot tell whether the meaning has changed';
+      const remedy = `change the type${isKey ? '' : ', or give the column a converter'}`;
+      const then = 'Then start the stream again, and call copy()';
+      return [`${label}: ${fact}, ${problem}; ${risk}, so ${remedy}. ${then}`];
     }),
   );
 }

@@ -17,6 +17,7 @@ import type {
   StreamPosition,
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import type { Converters } from '../shared/converters.ts';
 import type { PackedBatch } from '../shared/packed-rows.ts';
 import { keyRow, rejectedRows } from '../shared/rejected-rows.ts';
 import { planSteps, withConstants } from '../shared/steps.ts';
@@ -35,6 +36,7 @@ import {
 import { refuseSameNames, sourceTables } from './match-table.ts';
 import {
   checkConstraints,
+  checkMeanings,
   checkRivals,
   checkRounding,
   checkSharedKeys,
@@ -59,6 +61,8 @@ import { chooseMode, type ModeFacts, objectToMode } from './write-mode.ts';
 
 export interface SqlSinkOptions {
   readonly tables: readonly TableMapping[];
+  /** The converters for all tables. */
+  readonly convert?: Converters | undefined;
   /** Undefined if the source is no SQL database. */
   readonly source?: SourceInspector | undefined;
   /** Whether the tables for cursors and rejected rows are created if they are missing. */
@@ -87,6 +91,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
   readonly supports: { readonly refusedRows: boolean } = { refusedRows: true };
   readonly #dialect: SinkDialect<Column>;
   readonly #options: SqlSinkOptions;
+  readonly #warned = new Set<string>();
   #schema: Introspection<Column> | undefined;
   #registry: Registry = NO_STREAMS;
   #stream: KnownStream | undefined;
@@ -130,6 +135,11 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     ];
   }
 
+  /** A warning for each column that may give the values of the source another meaning. */
+  get misreadings(): readonly string[] {
+    return this.#schema ? checkMeanings(this.#dialect, this.#schema, this.#options.convert) : [];
+  }
+
   /** A replica runs no cascades. */
   get cascades(): readonly Cascade[] {
     if ((this.#writer?.mode ?? chooseMode(this.#modeFacts)) === 'replica') return [];
@@ -157,6 +167,10 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     this.#schema = schema;
     this.#registry = registry;
     this.#writer?.use(schema);
+    for (const warning of this.misreadings) {
+      if (!this.#warned.has(warning)) this.#options.logger.warn({}, warning);
+      this.#warned.add(warning);
+    }
     return schema.tables.map(({ name }) => name);
   }
 

@@ -35,6 +35,7 @@ export async function carryOver(
   const { signal, sink } = access;
   await (sink instanceof SqlSink ? sink.keepMarks(advanceAll, signal) : advanceAll());
   const warnings = parts.flatMap((part) => part.warnings);
+  if (sink instanceof SqlSink) warnings.push(...sink.misreadings);
   const checks = {
     'the sequences of no column': advanceFreeSequences,
     'the large objects': checkLargeObjects,

@@ -34,7 +34,7 @@ export interface CutOverReport {
   readonly sequences: readonly SequencePosition[];
   /**
    * What the application would miss in the target: large objects, sequences, the numbering of
-   * columns, and the parents of rows. `cutOver` always sets it.
+   * columns, the parents of rows, and the meaning of values. `cutOver` always sets it.
    */
   readonly warnings?: readonly string[];
 }

@@ -8,7 +8,7 @@ import { hasFewerDigits } from '../../sink/rounding.ts';
 import { runAsync } from '../../sink/work.ts';
 import { blamePostgres } from '../postgres-faults.ts';
 import { toPackedRows } from './copied-rows.ts';
-import { isLooseKey, mayChange, respeller } from './postgres-fit.ts';
+import { findMisreading, isLooseKey, mayChange, respeller } from './postgres-fit.ts';
 import { truncateName } from './postgres-proposals.ts';
 import { PostgresRows } from './postgres-rows.ts';
 import type { PostgresColumn } from './postgres-schema.ts';
@@ -59,6 +59,7 @@ export function postgresDialect(
     proposeForget,
     findNarrowType: ({ from, native: { type } }) =>
       hasFewerDigits(from, type, 'postgres') ? type : undefined,
+    findMisreading,
     proposeKey: ({ sql }, key) =>
       `alter table ${sql} add unique (${list(key, ({ name }) => quoteName(name))})`,
     proposeOptional: ({ sql }, { name }) =>

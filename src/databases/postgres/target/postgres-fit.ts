@@ -3,6 +3,7 @@
 // PostgreSQL refuses most values that do not fit. But it rounds numbers and times, cuts spaces off
 // a string that is too long, and drops the time of day from a date, all without an error.
 import type { ColumnValue, Row } from '../../../contracts/index.ts';
+import type { Misreading } from '../../sink/dialect.ts';
 import {
   bitsAsBytes,
   bytesAsBits,
@@ -129,6 +130,28 @@ function bitsFor({ from, native, type }: PostgresTargetColumn): number | undefin
   if (!isNumber || !/^"?bit\b/.test(type)) return undefined;
   const lengthOf = (declared = '') => /^bit\((\d+)\)/.exec(declared)?.[1];
   return Number(lengthOf(native.type) ?? lengthOf(from.native?.type) ?? 1);
+}
+
+/** See `SinkDialect.findMisreading`. */
+export function findMisreading(column: PostgresTargetColumn): Misreading | undefined {
+  const reads = respeller(column) === undefined ? readingOf(column) : undefined;
+  return reads === undefined ? undefined : { type: column.native.type, reads };
+}
+
+function readingOf({ from, native: { type } }: PostgresTargetColumn): string | undefined {
+  const given = baseTypeOf(from);
+  if (NUMBER.test(given) || /^(real|double precision)/.test(given)) {
+    if (/^interval .*(year|month|day|hour|minute)$/.test(type)) return 'a number in its last unit';
+    if (/^interval\b/.test(type)) return 'a number as seconds';
+    if (/^(date|time|timestamp)\b/.test(type)) return 'a number as the digits of a date or time';
+    if (/^bit\b/.test(type)) return 'the digits of a number as bits';
+  }
+  if (given.startsWith('bytea') && /^(text|character|bpchar)\b|\bcitext\b/.test(type)) {
+    return 'bytes as hexadecimal digits';
+  }
+  // In SQLite, a column of an unknown type counts as text, and may well hold bytes.
+  const isText = from.dialect !== 'sqlite' && /^(text|character|varchar|json|xml)/.test(given);
+  return isText && type.startsWith('bytea') ? 'a backslash as an escape' : undefined;
 }
 
 /** Returns the function that respells the values of the source, if the column needs one. */
