@@ -132,6 +132,11 @@ function bitsFor({ from, native, type }: PostgresTargetColumn): number | undefin
   return Number(lengthOf(native.type) ?? lengthOf(from.native?.type) ?? 1);
 }
 
+/** PostgreSQL reads 32 hexadecimal digits as a `uuid`, and refuses bytes of another length. */
+function isUuidForBytes({ from, type }: PostgresTargetColumn): boolean {
+  return type === 'uuid' && baseTypeOf(from) === 'bytea';
+}
+
 /** See `SinkDialect.findMisreading`. */
 export function findMisreading(column: PostgresTargetColumn): Misreading | undefined {
   const reads = respeller(column) === undefined ? readingOf(column) : undefined;
@@ -158,6 +163,7 @@ function readingOf({ from, native: { type } }: PostgresTargetColumn): string | u
 export function respeller(column: PostgresTargetColumn): ((text: string) => string) | undefined {
   if (NUMBER.test(column.type)) return plainNumbers(column.from);
   if (column.type === 'bytea') return bitsAsBytes(column.from);
+  if (isUuidForBytes(column)) return (text) => text.replace(/^\\x(?=[\da-f]{32}$)/, '');
   const length = bitsFor(column);
   return length === undefined ? undefined : (text) => toBits(text, length);
 }
@@ -176,6 +182,7 @@ export function columnValues(
 export function spellForSource(column: PostgresTargetColumn, value: ColumnValue): ColumnValue {
   if (value === null) return null;
   if (column.type === 'bytea') return bytesAsBits(column.from, value) ?? value;
+  if (isUuidForBytes(column)) return `\\x${value.replaceAll('-', '')}`;
   if (bitsFor(column) !== undefined) return String(BigInt(`0b0${value}`));
   return NUMBER.test(column.type) ? toSourceNumber(column.from, value) : value;
 }
