@@ -23,6 +23,7 @@ import type {
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { Backlog, NEWEST_RECORDS } from '../shared/backlog.ts';
+import { MAX_BATCH_BYTES, MAX_BATCH_RECORDS } from '../shared/batch-limits.ts';
 import { bytesOf, PageSize } from '../shared/page-size.ts';
 import { keysIn } from '../shared/row-name.ts';
 import { changesLost, openCursor, storedCursor } from '../shared/source-cursor.ts';
@@ -67,10 +68,6 @@ interface MysqlPage extends MysqlBatch {
   /** True if further records follow, and no table is locked. */
   readonly hasMore: boolean;
 }
-
-/** A batch takes further pages until it has this many change records, or this many bytes. */
-const MAX_RECORDS = 5000;
-const MAX_BYTES = 2 * 1024 * 1024;
 
 export interface MysqlSourceOptions {
   readonly database: SqlDatabase;
@@ -293,7 +290,7 @@ export class MysqlSource implements ChangeSource {
       else this.#size.learnBytes(page.rows.length, 0);
       changes = changes.concat(settled);
       rows = rows.concat(page.rows);
-      if (!page.hasMore || rows.length >= MAX_RECORDS || bytesOf(changes) >= MAX_BYTES)
+      if (!page.hasMore || rows.length >= MAX_BATCH_RECORDS || bytesOf(changes) >= MAX_BATCH_BYTES)
         return { changes, rows, isComplete: page.isComplete };
     }
   }

@@ -23,6 +23,7 @@ import type {
 import { CoxswainError } from '../../errors.ts';
 import { silentLogger } from '../../host/index.ts';
 import { Backlog, NEWEST_RECORDS } from '../shared/backlog.ts';
+import { MAX_BATCH_RECORDS } from '../shared/batch-limits.ts';
 import { IdleReaders } from '../shared/idle-readers.ts';
 import { PageSize } from '../shared/page-size.ts';
 import { keysIn } from '../shared/row-name.ts';
@@ -81,8 +82,6 @@ export interface SqliteSourceOptions {
   readonly isExact: boolean;
 }
 
-/** How many change records are read at once. */
-const MAX_RECORDS = 5000;
 const PRUNED_AT_ONCE = 10_000;
 /** A reader that is silent for so long, in days, must copy again. */
 const SILENT_DAYS = 7;
@@ -303,7 +302,7 @@ export class SqliteSource implements ChangeSource {
     }
     const newest = this.#readNewest(connection);
     const text = `select id as c0, tab as c1, (julianday('now') - at) * 86400000 as c2
-      from ${CHANGE} where id > ? order by id limit ${MAX_RECORDS}`;
+      from ${CHANGE} where id > ? order by id limit ${MAX_BATCH_RECORDS}`;
     const records = connection.select(text, [BigInt(cursor.note)]);
     const first = records.find(([, tab]) => this.#tables.some(({ name }) => name === tab));
     const changes: Change[] = [];

@@ -1,5 +1,6 @@
 // Reads the keys that triggers have recorded in PostgreSQL, and the rows with these keys.
 import { Backlog, NEWEST_RECORDS } from '../../shared/backlog.ts';
+import { MAX_BATCH_BYTES, MAX_BATCH_KEYS } from '../../shared/batch-limits.ts';
 import type { KeyTuple } from '../../shared/key-spellings.ts';
 import { type PackedRows, parseTexts } from '../../shared/packed-rows.ts';
 import { PageSize } from '../../shared/page-size.ts';
@@ -11,10 +12,6 @@ import { MAX_PACKED_COLUMNS, packChanges, readPacked } from './packed-reader.ts'
 import { readAround } from './row-reader.ts';
 import type { PostgresSourceTable } from './source-table.ts';
 import type { CursorPage } from './trigger-cursor.ts';
-
-/** How many recorded keys one batch has at most, and how many bytes it has before it ends. */
-const MAX_KEYS = 10_000;
-const MAX_BYTES = 2 * 1024 * 1024;
 
 /** Changes of transactions that were open in the snapshot $1, and of those that began after it. */
 const UNSEEN = ['xid = any (array(select pg_snapshot_xip($1)))', 'xid >= pg_snapshot_xmax($1)'];
@@ -142,8 +139,8 @@ export class ChangeRecords {
     let next = start;
     let ageMs = 0;
     let bytes = 0;
-    for (let total = 0; total < MAX_KEYS && bytes < MAX_BYTES; ) {
-      const limit = Math.min(this.#size.rows, MAX_KEYS - total);
+    for (let total = 0; total < MAX_BATCH_KEYS && bytes < MAX_BATCH_BYTES; ) {
+      const limit = Math.min(this.#size.rows, MAX_BATCH_KEYS - total);
       const position = [next.until, next.xid, next.id, String(limit)];
       const { rows } = await connection.query(text, [snapshot, names, ...position]);
       const read = await this.#readKeys(query, rows);
