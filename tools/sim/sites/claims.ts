@@ -158,8 +158,9 @@ export class Claims {
         // A dead letter keeps the sites different.
         if (deadLetters > 0 || held !== 0 || this.#world.plan.extremes) continue;
         if (this.#world.calls(site.name, peer) && (state !== 'current' || unsent)) {
-          const isOutOfHistory = plan.keepRevisions < SHORT_HISTORY && status.sent < site.log.floor;
-          if (state === 'syncing' && unsent === 0 && isOutOfHistory)
+          // A site cannot tell what such revisions were, so each one may count as unsent.
+          const pruned = plan.keepRevisions < SHORT_HISTORY ? site.log.floor - status.sent : 0;
+          if (state === 'syncing' && pruned > 0 && unsent !== undefined && unsent <= pruned)
             this.#world.count('excused: a checkpoint has left a very short history');
           else this.#fail(`${site.name} has all data, but says ${JSON.stringify(status)}`);
         }
