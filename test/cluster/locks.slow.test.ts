@@ -1,6 +1,7 @@
 // The guarantees in docs/guide/locks.md, with the default TTL, on whole members and workers.
 import { once } from 'node:events';
-import { describe, expect, test, vi } from 'vitest';
+import { KvMachine } from 'coxswain/kv';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { CALLERS, testCluster } from '../support/cluster/test-cluster.ts';
 
 const TTL_MS = 10_000;
@@ -108,4 +109,47 @@ test('run, lead and once wait for a leader for longer than any request', async (
   heal();
   await run(Promise.all(calls));
   expect(work).toHaveBeenCalledTimes(9);
+});
+
+test.each([
+  ['a', 10_000],
+  ['b', 10_000],
+  ['w1', 1000],
+])('a closing %s waits %i ms for work to release its lock', async (id, graceMs) => {
+  const { clock, processOf, run, stop } = await testCluster({ lockTtlMs: 60_000 });
+  const workFor = (ms) => () => new Promise((resolve) => clock.after(ms, resolve));
+  const isHeld = async (name) => (await run(processOf('c').locks.holders(name))).length > 0;
+  codeOf(processOf(id).locks.run('quick', workFor(graceMs - 100)));
+  codeOf(processOf(id).locks.run('slow', workFor(graceMs + 1500)));
+  await clock.advance(50);
+  await stop(id);
+  await clock.advance(2000);
+  expect([await isHeld('quick'), await isHeld('slow')]).toEqual([false, true]);
+});
+
+test('each waiter gets the lock without a timer, and with a larger token', async () => {
+  const { clock, members, processOf, run } = await testCluster();
+  const tokens = [];
+  let held = await run(processOf('c').locks.acquire('lock'));
+  for (const id of [...CALLERS, ...CALLERS]) {
+    tokens.push(held.token);
+    const next = processOf(id).locks.acquire('lock');
+    if (tokens.length === 4) await run(members[0].node.transferLeadership('b'));
+    await clock.advance(1234);
+    const freedMs = clock.now();
+    [held] = await run(Promise.all([next, held.release()]));
+    expect(clock.now() - freedMs).toBeLessThan(10);
+    expect(held.token).toBeGreaterThan(Math.max(...tokens));
+  }
+});
+
+test.each(CALLERS)('a waiter on %s logs only the renewals of its lease', async (id) => {
+  const { clock, processOf, run } = await testCluster();
+  await run(processOf('c').locks.acquire('lock'));
+  codeOf(processOf(id).locks.acquire('lock'));
+  await clock.advance(100);
+  const apply = vi.spyOn(KvMachine.prototype, 'apply');
+  onTestFinished(() => apply.mockRestore());
+  await clock.advance(2 * TTL_MS);
+  expect(new Set(apply.mock.calls.map(([{ type }]) => type))).toEqual(new Set(['renew']));
 });
