@@ -93,7 +93,7 @@ test.each(['a', 'b'])('after a close, %s alone reads locally what it had applied
   expect(await all(reads(id, { consistency: 'local' }))).toEqual(['last', 'last']);
 });
 
-test.each(['b', 'w1'])('live on %s keeps its old data while cut off, and its age', async (id) => {
+test.each(CALLERS)('live on %s keeps its old data while cut off, and its age', async (id) => {
   const { all, clock, heal, isolate, processOf, run, writes } = await started();
   const live = await run(processOf(id).live('n'));
   isolate(id);
@@ -103,4 +103,78 @@ test.each(['b', 'w1'])('live on %s keeps its old data while cut off, and its age
   heal();
   await clock.until(() => live.state.ageMs < 12_000);
   expect(live.get('k')).toBe('new');
+});
+
+describe.each(CALLERS)('a write of %s', (id) => {
+  test.each(['key', 'machine'])('to a %s is on two disks when it is confirmed', async (kind) => {
+    const { all, crash, processOf, reads, run, start } = await started();
+    const { keys, machines } = processOf(id);
+    const write = kind === 'key' ? keys('n').set('k', 'new') : machines.cell.set('new');
+    await run(write.then(() => Promise.all([...'abc'].map(crash))));
+    for (const member of 'bc') await start(member);
+    expect(await all(reads('c'))).toEqual(kind === 'key' ? ['new', 'old'] : ['old', 'new']);
+  });
+
+  test('is not confirmed in a minority, and undoes no write of the majority', async () => {
+    const { all, clock, heal, isolate, reads, run, writes } = await started();
+    isolate(id);
+    const errors = await all(writes(id, 'minority'));
+    await run(Promise.all(writes('c', 'majority')));
+    errors.push(...(await all([...reads(id), ...reads(id, { consistency: 'lease' })])));
+    for (const { code } of errors) expect(code).toMatch(/^ERR_(TIMEOUT|NO_LEADER)$/);
+    heal();
+    await clock.advance(5000);
+    for (const each of CALLERS) expect(await all(reads(each))).toEqual(['majority', 'majority']);
+  });
+});
+
+test('a leader without followers answers no write or read of a worker', async () => {
+  const { all, isolate, reads, writes } = await started();
+  for (const member of 'bc') isolate(member);
+  const ends = await all([...writes('w1', 'new'), ...reads('w1')]);
+  for (const { code } of ends) expect(code).toMatch(/^ERR_(TIMEOUT|NO_LEADER)$/);
+});
+
+test.each(['b', 'w1'])('a command of %s is applied once if its leader dies on it', async (id) => {
+  const Counter = defineInMode({
+    state: () => ({ count: 0 }),
+    commands: { add: (state) => ++state.count },
+  });
+  const { clock, crash, members, processOf, run } = await testCluster({ machines: { Counter } });
+  const add = () => run(processOf(id).machines.Counter.add());
+  await add();
+  await clock.advance(500);
+  // The leader has committed the entry, and has not answered yet.
+  members[0].node.once('committed', () => void crash('a'));
+  expect([await add(), members[0].signal.aborted, await add()]).toEqual([2, true, 3]);
+});
+
+test('a local read of a worker times out if it reaches no member', async () => {
+  const { all, isolate, reads } = await started();
+  isolate('w1');
+  const error = { code: 'ERR_TIMEOUT', outcome: 'not-applied' };
+  expect(await all(reads('w1', { consistency: 'local' }))).toMatchObject([error, error]);
+});
+
+test.each(['a', 'b'])('%s refuses reads beyond its queue at once', async (id) => {
+  const { processOf, run } = await testCluster({ node: { limits: { maxQueuedReads: 8 } } });
+  const reads = Array.from({ length: 9 }, (_, at) => processOf(id).keys('n').get(`${at}`));
+  const ends = await run(Promise.allSettled(reads));
+  expect(ends.filter(({ status }) => status === 'rejected')).toMatchObject([
+    { reason: { code: 'ERR_QUEUE_FULL', outcome: 'not-applied' } },
+  ]);
+});
+
+test.each(CALLERS)('the writes of %s wait for room in a full queue', async (id) => {
+  const { processOf, run } = await testCluster({ node: { limits: { maxQueuedProposals: 8 } } });
+  const grants = Array.from({ length: 40 }, () => processOf(id).keys('n').grant(60_000));
+  expect(new Set(await run(Promise.all(grants))).size).toBe(40);
+});
+
+test.each(CALLERS)('%s writes a value of almost 1 MiB, and no longer one', async (id) => {
+  const { all, processOf, reads } = await started();
+  const set = (length) => processOf(id).keys('n').set('k', 'x'.repeat(length));
+  const [, error] = await all([set(1023 * 1024), set(1024 * 1024)]);
+  expect(error).toMatchObject({ code: 'ERR_COMMAND_TOO_LARGE', outcome: 'not-applied' });
+  expect((await all(reads('c')))[0]).toHaveLength(1023 * 1024);
 });

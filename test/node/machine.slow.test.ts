@@ -87,7 +87,8 @@ describe('an asynchronous state machine', () => {
     }
     // 1000 × 5 kB were offered, every limit is 100 kB.
     const { applied, last } = node.status();
-    expect((last - applied) * 5000).toBeLessThan(1_000_000);
+    expect(codes).toContain('ERR_QUEUE_FULL');
+    expect((last - applied) * 5000).toBeLessThanOrEqual(200_000);
   });
 });
 
