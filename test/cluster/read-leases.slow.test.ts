@@ -304,3 +304,54 @@ test('the discarded first run of a query is not reported as a bug', async () => 
   expect(await run(putAndRead())).toEqual([true, 1]);
   expect(said(/looks like a bug/)).toEqual([]);
 });
+
+test.each(['a', 'b'])(
+  '%s gives no stale answer by a read lease while it is cut off',
+  async (id) => {
+    const { clock, isolate, lease, member, run } = await leasing(Box);
+    const get = () =>
+      member(id)
+        .keys('k')
+        .get('k', { ...LEASE, timeoutMs: 1 });
+    await run(member('c').keys('k').set('k', 'old'));
+    await lease(id);
+    isolate(id);
+    let isConfirmed = false;
+    const written = member('c').keys('k').set('k', 'new');
+    void written.then(() => (isConfirmed = true));
+    const answers = new Set();
+    for (let readsAfter = 0; readsAfter < 20; await clock.advance(5)) {
+      const when = isConfirmed ? 'after' : 'before';
+      if (isConfirmed) readsAfter++;
+      get().then(({ content }) => answers.add(`${content} ${when}`), String);
+    }
+    expect(answers).toContain('old before');
+    expect(answers).not.toContain('old after');
+  },
+);
+
+const EVENTS = {
+  'a holder crashes': ({ crash }) => crash('b'),
+  'a holder is cut off': ({ isolate }) => isolate('b'),
+  'leadership moves, unheard by a holder': ({ isolate, member, run }) => {
+    isolate('b');
+    return run(member('a').node.transferLeadership('c'));
+  },
+};
+
+test.each(Object.keys(EVENTS))('if %s, writes pause only for the rest of a lease', async (name) => {
+  const pauses = [];
+  for (const idleMs of [0, 60, 101]) {
+    const cluster = await leasing(Box);
+    const { clock, lease, member, run } = cluster;
+    const write = () => run(member('c').keys('k').set('k', 1));
+    await write();
+    await lease('b');
+    await clock.advance(idleMs);
+    const startMs = clock.now();
+    await EVENTS[name](cluster);
+    await write();
+    pauses.push(Math.round((clock.now() - startMs) / 10) * 10);
+  }
+  expect(pauses).toEqual([100, 40, 0]);
+});

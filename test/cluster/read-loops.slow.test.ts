@@ -96,3 +96,28 @@ test('a loop of reads needs no step of fake timers', async () => {
   vi.runOnlyPendingTimers();
   expect(cluster.node.metrics().counters.readsAnswered.local).toBeGreaterThanOrEqual(MANY);
 });
+
+test('under a ManualClock, the event loop turns after about 500 reads', async () => {
+  const clock = new ManualClock();
+  const cluster = await started({ clock });
+  await clock.advance(1000);
+  let [count, hasTurned] = [0, false];
+  setImmediate(() => (hasTurned = true));
+  for (; count < MANY && !hasTurned; count++) await cluster.keys('flags').get('go', LOCAL);
+  expect(count).toBeCloseTo(500, -2);
+  await clock.run(cluster.close());
+});
+
+test('the event loop turns once reads have kept it for 2 ms', async () => {
+  const clock = new ManualClock();
+  const now = clock.now.bind(clock);
+  let spentMs = 0;
+  clock.now = () => now() + spentMs;
+  const cluster = await started({ clock });
+  await clock.advance(1000);
+  let hasTurned = false;
+  setImmediate(() => (hasTurned = true));
+  for (; spentMs < 100 && !hasTurned; spentMs += 0.25) await cluster.keys('flags').get('go', LOCAL);
+  expect(spentMs).toBe(2.5);
+  await clock.run(cluster.close());
+});

@@ -64,7 +64,7 @@ describe('a leader that is reported as gone', () => {
   test('is not replaced while it answers reads by its lease', async () => {
     const { a, cutOff, isReplacedIn, world } = await cluster();
     await world.value(byLease(a));
-    await world.clock.advance(1000);
+    await world.clock.advance(5 * 300 - 100);
     cutOff();
     expect(await isReplacedIn(80)).toBe(false);
     expect(await byLease(a)).toEqual([]);

@@ -194,6 +194,12 @@ describe('a leader', () => {
   };
   const voters = ['a', 'b', 'c', 'd', 'e'];
 
+  it('stays in a tie, in which half of the voters disagree with its wall clock', () => {
+    const member = leaseholder({ voters: ['a', 'b', 'c', 'd'] });
+    answerWith(member, YEARS_MS, YEARS_MS, 0);
+    expect(member.state.role).toBe('leader');
+  });
+
   it('leads while a majority agrees with its wall clock', () => {
     const member = leaseholder({ voters });
     answerWith(member, YEARS_MS, -YEARS_MS, maxClockOffsetMs, -maxClockOffsetMs);

@@ -125,7 +125,7 @@ describe('log time', () => {
     expect(stamp(member, wallHours * HOUR_MS) / HOUR_MS).toBeCloseTo(expectedHours, 2);
   });
 
-  it.each([45_000, -45_000, 1500, -1500])(
+  it.each([45_000, -45_000, 1001, -1001])(
     'goes on from what a new leader has heard, although its wall clock is off by %i ms',
     (aheadMs) => {
       const member = new TestMember({ terms: [1] });

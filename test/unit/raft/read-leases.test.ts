@@ -278,3 +278,18 @@ test.each([
   change(copy);
   expect(hashState(copy)).not.toBe(hashState(state));
 });
+
+test.each([
+  [L / 4, true],
+  [L / 4 + 1, false],
+])('after it has delayed a commit by %i ms, a holder gets a lease: %s', (delayMs, isGranted) => {
+  const { a, ask, b, pass, write } = clusterOf();
+  ask(b);
+  write('b');
+  pass(delayMs);
+  write();
+  expect(a.state.commit).toBe(3);
+  pass(L);
+  ask(b);
+  expect(leased(b) !== undefined).toBe(isGranted);
+});
