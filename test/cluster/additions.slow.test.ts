@@ -201,3 +201,25 @@ test.each([3, 300])('no version clears a rolled-back table of %i rows', async (r
   expect((await run(box('a').field('reviews'))).size).toBe(rows);
   expect(said(/the data in state.reviews/)).toHaveLength(1);
 });
+
+// `previous` declares the field, so nothing but `migrate` protects its rows.
+test.each([
+  ['replaces', 0, () => new LargeMap()],
+  ['keeps', 1, (state) => state.reviews ?? new LargeMap()],
+])('a migrate that %s a table of a rolled-back release leaves %i rows', async (_, rows, of) => {
+  const reviews = (more) =>
+    defineMachine({
+      strict: true,
+      state: () => ({ fee: 1, reviews: new LargeMap() }),
+      commands: { add: (state) => void state.reviews.set('lamp', 5) },
+      queries: { all: (state) => [state.fee, state.reviews.size] },
+      ...more,
+    });
+  const { box, deploy, run } = await releasing(machineWith({ fee: 1 }), { size: 1 });
+  await deploy('a', reviews());
+  await run(box('a').add());
+  await deploy('a', machineWith({ fee: 1 }));
+  const migrate = (state) => ({ fee: 2, reviews: of(state) });
+  await deploy('a', reviews({ previous: reviews(), migrate }));
+  expect(await run(box('a').all())).toEqual([2, rows]);
+});

@@ -1,0 +1,111 @@
+// The remedies for tables in docs/limits.md and docs/guide/restore.md, each with its fault.
+import { join } from 'node:path';
+import { syncTables } from 'coxswain/databases';
+import { recover } from 'coxswain/maintenance';
+import { afterEach, expect, test } from 'vitest';
+import { createStreams, has, type Kind, openPlace } from '../support/databases/places.ts';
+import { freeAddress, open, recordingLogger, tempFolder } from '../support/open-cluster/members.ts';
+
+const streams = createStreams();
+const places = [];
+afterEach(async () => {
+  await streams.close();
+  await Promise.all(places.splice(0).map((place) => place.close()));
+});
+
+async function place(kind: Kind, statements: string) {
+  places.push(await openPlace(kind, `remedies_${places.length}`));
+  await places.at(-1).run(statements);
+  return places.at(-1);
+}
+
+const TABLE = 'create table t (id int primary key)';
+const idsIn = (each) => each.rows('select id from t');
+
+test.skipIf(!has('sqlite'))(
+  'after a restore, takeOver lets a smaller token replicate',
+  async () => {
+    const [from, to] = [await place('sqlite', TABLE), await place('sqlite', TABLE)];
+    const [root, address, { logger }] = [tempFolder(), await freeAddress(), recordingLogger()];
+    const start = async (name: string) => {
+      const cluster = await open({ name, data: join(root, name), members: `a=${address}` });
+      await cluster.ready();
+      return cluster;
+    };
+    /** Inserts a row, and replicates it under a new leader. Resolves with that leader's token. */
+    async function replicate(name: string, id: number, takeOver = false) {
+      await from.run(`insert into t values (${id})`);
+      await using cluster = await start(name);
+      const databases = { from: from.database, to: to.database };
+      await using sync = await syncTables({
+        ...databases,
+        tables: ['t'],
+        start: false,
+        takeOver,
+        logger,
+      });
+      const token = await new Promise((resolve) => {
+        const work = (leadership) => {
+          resolve(leadership.fencingToken);
+          return sync.run(leadership);
+        };
+        cluster.node.whileLeader(work).catch(() => undefined);
+      });
+      const end = await sync.caughtUp().then(
+        () => 'done',
+        ({ code }) => code,
+      );
+      return { token, end };
+    }
+    const blue = await start('blue');
+    await blue.node.backup(join(root, 'backup'));
+    for (let count = 0; count < 50; count++) await blue.keys('shop').set('lost', count);
+    await blue.close();
+    const old = await replicate('blue', 1);
+    await recover(join(root, 'backup'), join(root, 'green'), {
+      cluster: 'green',
+      id: 'a',
+      address,
+    });
+
+    const refused = await replicate('green', 2);
+    expect(refused.token).toBeLessThan(old.token);
+    expect([old.end, refused.end, await idsIn(to)]).toEqual(['done', 'ERR_FENCED', ['1']]);
+    await replicate('green', 3, true);
+    expect(await idsIn(to)).toEqual(['1', '2', '3']);
+    // Once is enough: the next leader still has a smaller token than the old cluster.
+    expect((await replicate('green', 4)).token).toBeLessThan(old.token);
+    expect(await idsIn(to)).toEqual(['1', '2', '3', '4']);
+  },
+);
+
+test.skipIf(!has('postgres')).each([
+  ['the existing stream', ['7']],
+  ['a new stream', ['1', '2']],
+])('with timestamps, %s from a dump of the schema leaves the rows %j', async (stream, kept) => {
+  const timed = 'create table t (id int primary key, updated_at timestamptz default now())';
+  const from = await place('postgres', `${timed}; insert into t values (1), (2)`);
+  const [to, otherTarget] = [await place('postgres', timed), await place('postgres', timed)];
+  const options = { name: 'shop', capture: 'timestamps', pollMs: 5 } as const;
+  await (await streams.start(from, to, ['t'], options)).close();
+  // Such a stream installs nothing in its source, so a dump has only the table.
+  const copy = await place('postgres', `${timed}; insert into t values (7)`);
+  const target = stream === 'a new stream' ? otherTarget : to;
+  await streams.start(copy, target, ['t'], options);
+  expect([await idsIn(to), await idsIn(target)]).toEqual([kept, ['7']]);
+});
+
+test.skipIf(!has('sqlite')).each([
+  ['still runs', ['1']],
+  ['has ended', ['1', '9']],
+])('if the stream %s after a cutover, a rebuilt target has the rows %j', async (state, kept) => {
+  const from = await place('sqlite', `${TABLE}; insert into t values (1)`);
+  const to = await place('sqlite', TABLE);
+  const sync = await streams.start(from, to, ['t']);
+  await sync.cutOver({ quietMs: 1 });
+  if (state === 'has ended') await sync.uninstall();
+  await to.run(`insert into t values (9); create table kept as select * from t; drop table t;
+    ${TABLE}; insert into t select id from kept`);
+  const end = await sync.caughtUp().catch(({ code }) => code);
+  expect([end === 'ERR_CLOSED', await idsIn(to)]).toEqual([state === 'has ended', kept]);
+});
