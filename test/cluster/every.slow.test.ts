@@ -524,3 +524,76 @@ test('after a clock is set back, no run is repeated', async () => {
   await clock.advance(40_000);
   expect(runs).toEqual([40, 50, 60]);
 });
+
+test.each(CALLERS)('a run on %s that is cut off is aborted, and writes nothing', async (id) => {
+  const { clock, heal, isolate, processOf, run } = await testCluster();
+  const signals = [];
+  const wasAborted = [];
+  processOf(id).every('report', '5 0 0 * * *', async (_, { signal }) => {
+    signals.push(signal);
+    await new Promise((resolve) => clock.after(30_000, resolve));
+    return recordOf(id);
+  });
+  await clock.until(() => signals.length === 1);
+  processOf('c').every('report', '5 0 0 * * *', () => {
+    wasAborted.push(signals[0].aborted);
+    return recordOf('c');
+  });
+  isolate(id);
+  await clock.advance(25_000);
+  heal();
+  await clock.advance(15_000);
+  expect([signals.length, wasAborted]).toEqual([1, [true]]);
+  const stored = await run(processOf('c').keys('runs').get('by'));
+  expect(stored).toMatchObject({ content: 'c', version: 1 });
+});
+
+test('no process begins a run during a slow one, and only the latest run follows', async () => {
+  const { clock, processOf } = await testCluster();
+  const steps = [];
+  for (const id of CALLERS) {
+    processOf(id).every('slow', 2000, async (dueAt) => {
+      steps.push(dueAt / 1000);
+      // The run outlasts the TTL of its lock.
+      await new Promise((resolve) => clock.after(15_000, resolve));
+      steps.push('end');
+    });
+    // The next process knows only of later runs.
+    await clock.advance(3000);
+  }
+  await clock.until(() => steps.length === 5, 60_000, 100);
+  expect(steps.map((step) => (step === 'end' ? step : step - steps[0]))).toEqual([
+    0,
+    'end',
+    14,
+    'end',
+    30,
+  ]);
+});
+
+test('no process retries a run whose writes were refused', async () => {
+  const { clock, lines, processOf, run } = await testCluster();
+  let runs = 0;
+  const work = () => [...recordOf('any'), { namespace: 'runs', key: 'bad', content: ++runs }];
+  for (const id of CALLERS) processOf(id).every('report', '5 0 0 * * *', work);
+  await clock.advance(30_000);
+  expect([runs, await run(processOf('c').keys('runs').get('by'))]).toEqual([1, undefined]);
+  expect(lines.filter((line) => line.includes('the writes of a job were refused'))).toHaveLength(1);
+});
+
+test.each([
+  [58, 0],
+  [63, 1],
+])(
+  'a job that pauses for %i minutes after a clock step gives %i warnings',
+  async (minutes, count) => {
+    const { clock, clusterOn, leader, lines, settled } = await backedWorld({ size: 1 });
+    const ahead = clusterOn(leader, {}, { ms: minutes * 60_000 });
+    ahead.every('report', 10_000, () => undefined);
+    await clock.advance(11_000);
+    await settled(ahead.close());
+    clusterOn(leader).every('report', 10_000, () => undefined);
+    await clock.advance(11_000);
+    expect(lines.filter((line) => line.includes('planned for'))).toHaveLength(count);
+  },
+);

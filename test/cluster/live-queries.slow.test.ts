@@ -2,7 +2,7 @@ import { combineMachines, createMemoryCluster, partOf } from 'coxswain';
 import { ManualClock } from 'coxswain/testkit';
 import * as v from 'valibot';
 import { expect, onTestFinished, test } from 'vitest';
-import { testCluster } from '../support/cluster/test-cluster.ts';
+import { CALLERS, testCluster } from '../support/cluster/test-cluster.ts';
 import { seatsMachine, valuesOf } from '../support/defined/seats.ts';
 import { defineInMode, legacyTest } from '../support/machine-mode.ts';
 import { onManualClock } from '../support/open-cluster/members.ts';
@@ -199,4 +199,35 @@ test('the watch of a worker leaves a member that is cut off after five seconds',
   expect(values).toEqual([0]);
   await clock.advance(cutMs + 5200 - clock.now());
   expect(values).toEqual([0, 1]);
+});
+
+test.each(CALLERS)('on %s, a slow reader gets the last result across an election', async (id) => {
+  const machines = { seats: seatsMachine().Seats };
+  const { clock, heal, isolate, processOf, run } = await testCluster({ machines });
+  const watch = processOf(id).machines.seats.count.watch();
+  const hold = (seat) => run(processOf('c').machines.seats.hold(seat));
+  expect((await run(watch.next())).value).toBe(0);
+  await hold('1A');
+  isolate('a');
+  for (const seat of ['1B', '1C']) await hold(seat);
+  heal();
+  await clock.advance(10_000);
+  expect((await run(watch.next())).value).toBe(3);
+});
+
+test.each(CALLERS)('on %s, each watcher gets a copy, and sees another order', async (id) => {
+  const Queue = defineInMode({
+    state: () => ({ order: ['x', 'y'] }),
+    commands: { reverse: ({ order }) => void order.reverse() },
+    queries: { all: ({ order }) => new Map(order.map((key) => [key, true])) },
+  });
+  const { processOf, run } = await testCluster({ machines: { queue: Queue } });
+  const { all, reverse } = processOf(id).machines.queue;
+  const watches = [all.watch(), all.watch()];
+  const next = () => run(Promise.all(watches.map((watch) => watch.next())));
+  await next();
+  await run(reverse());
+  const [one, other] = await next();
+  one.value.clear();
+  expect([...other.value.keys()]).toEqual(['y', 'x']);
 });

@@ -495,3 +495,45 @@ test.each(CALLERS)('while %s is cut off, its messages go to another consumer', a
     ['done', 1, true],
   ]);
 });
+
+test('messages with one key never overlap, on any consumer, while the leader is lost', async () => {
+  const { clock, consume, ends, heal, isolate, processOf, runs, send, wait } = await shopping();
+  const overlaps = [];
+  let running: Untyped;
+  const handler = async (n, { signal }) => {
+    if (running?.aborted === false) overlaps.push(n);
+    running = signal;
+    await wait(300);
+    if (running === signal) running = undefined;
+  };
+  const all = [...Array(12).keys()];
+  for (const n of all) await send('charge', n, 'ann');
+  for (const id of CALLERS) consume(processOf(id), 'charge', handler);
+  await clock.advance(1000);
+  isolate('a');
+  await clock.advance(15_000);
+  heal();
+  await clock.advance(10_000);
+  const inputs = runs.map(({ input }) => input);
+  expect([overlaps, inputs]).toEqual([[], inputs.toSorted((one, other) => one - other)]);
+  expect((await ends()).map(([how, n]) => [how, n])).toEqual(all.map((n) => ['done', n]));
+});
+
+test('the same message has another ID in each machine and in each cluster', async () => {
+  const Twice = defineInMode({
+    state: () => ({}),
+    outbox: { mail: {} },
+    commands: { send: (_, __, { enqueue }) => enqueue('mail', 1) },
+  });
+  const ids = [];
+  // Each cluster logs the same command at the same index and time.
+  for (const [name, seed] of [
+    ['x', 1],
+    ['y', 1],
+    ['x', 2],
+  ]) {
+    const { members, run } = await testCluster({ machines: { [name]: Twice }, size: 1, seed });
+    ids.push(await run(members[0].machines[name].send()));
+  }
+  expect(new Set(ids).size).toBe(3);
+});

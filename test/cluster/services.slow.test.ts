@@ -72,3 +72,32 @@ test('without a majority, a new view waits, and register rejects after 10 s', as
   heal();
   await run(Promise.all(views));
 });
+
+test.each([
+  ['a', 2 * TTL_MS],
+  ['b', TTL_MS],
+  ['w1', TTL_MS],
+])('a node that dies with %s leaves the views within %i ms', async (id, limitMs) => {
+  const { clock, crash, viewOf } = await registered(id);
+  const seen = () => ['c', id === 'w1' ? 'b' : 'w1'].map((by) => idsOf(viewOf(by)));
+  await crash(id);
+  await clock.advance(TTL_MS - 300);
+  expect(seen()).toEqual(['xy', 'xy']);
+  await clock.advance(limitMs - TTL_MS + 400);
+  expect(seen()).toEqual(['y', 'y']);
+});
+
+test.each(CALLERS)('a view on %s logs one line for an outage, and one for its end', async (id) => {
+  const { clock, heal, isolate, lines, processOf, run } = await testCluster();
+  const view = processOf(id).services.view('shop');
+  await run(view.ready());
+  isolate(id);
+  await clock.advance(40_000);
+  heal();
+  await clock.advance(15_000);
+  expect([view.isStale, view.error]).toEqual([false, undefined]);
+  expect(lines.filter((line) => line.includes('the view of'))).toEqual([
+    expect.stringContaining('may be stale'),
+    expect.stringContaining('is current again'),
+  ]);
+});

@@ -241,7 +241,8 @@ test('four due timers fire for each command of a shared call', async () => {
       },
     }),
   );
-  const calls = upTo(21).map((n) => box('a').note({ timers: n === 0 ? 80 : 0 }));
+  // A tick would fire all of them.
+  const calls = upTo(21).map((n) => box('a').note({ timers: n === 0 ? 100 : 0 }));
   expect((await run(Promise.all(calls))).at(-1)).toBe(80);
 });
 

@@ -11,6 +11,8 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { SupervisedMachine } from '../../src/cluster/machines/core/supervised-machine.ts';
 import { MemberGuards } from '../../src/cluster/machines/legacy/member-guards.ts';
 import { releasing } from '../support/cluster/releasing.ts';
+import { CALLERS } from '../support/cluster/test-cluster.ts';
+import { valuesOf } from '../support/defined/seats.ts';
 import { seededRandom } from '../support/seed.ts';
 
 const walletWith = (commands = {}, more = {}) =>
@@ -66,29 +68,34 @@ async function statesOf({ box, clock, run, said }) {
   return all[0];
 }
 
-test('a command that throws halfway leaves no row, timer or message', async () => {
+test.each(CALLERS)('a command of %s that throws leaves no row, timer or message', async (id) => {
   const cluster = await releasing(walletWith());
   const { box, failureOf, member, run } = cluster;
   const mails = [];
   member('b').consume('box', 'mail', (code) => void mails.push(code));
-  const [lot, thrown, duplicate] = await run(
+  const [lot, thrown, duplicate, lastLot] = await run(
     Promise.all([
-      box('w1').pay({ code: 'x', cents: 10 }),
-      box('w1')
+      box(id).pay({ code: 'x', cents: 10 }),
+      box(id)
         .pay({ code: 'y', cents: 100, throws: true })
         .catch((error) => error),
-      box('w1')
+      box(id)
         .pay({ code: 'x', cents: 200 })
         .catch((error) => error),
+      // This one runs on the state that the failed commands have left.
+      box(id).pay({ code: 'z', cents: 1 }),
     ]),
   );
   expect(thrown).toMatchObject({ message: 'halfway' });
   expect(duplicate).toMatchObject({ code: 'ERR_CONDITION', uniqueIndex: 'code' });
   const { cents, receipts } = await statesOf(cluster);
   expect({ cents, receipts, mails }).toEqual({
-    cents: 990,
-    receipts: [{ code: 'x', lot }],
-    mails: ['x', 'reminder x'],
+    cents: 989,
+    receipts: [
+      { code: 'x', lot },
+      { code: 'z', lot: lastLot },
+    ],
+    mails: ['x', 'z', 'reminder x', 'reminder z'],
   });
   expect(await failureOf(box('b').sorted())).toMatchObject({ code: 'ERR_COMMAND_ENCODING' });
 });
@@ -387,4 +394,17 @@ test('the size of a LargeMap counts the uncommitted writes of earlier calls', as
     );
     expect(await run(Promise.all(results))).toEqual(expected);
   }
+});
+
+test.each(['a', 'w1'])('the repair of a damaged leader reaches a watch on %s', async (id) => {
+  const apply = vi.spyOn(SupervisedMachine.prototype, 'apply');
+  onTestFinished(() => apply.mockRestore());
+  const { box, clock, run } = await releasing(tillWith(1, { idle: () => undefined }));
+  await run(box('w1').pay());
+  apply.mock.contexts[0].machine.state.sum = 666;
+  const { values } = valuesOf(box(id).all.watch());
+  await clock.until(() => values.length === 1);
+  await run(box('w1').idle());
+  await clock.advance(8000);
+  expect(values).toEqual([666, 1]);
 });

@@ -416,3 +416,32 @@ test('no process sees half of a transfer, and none is lost, while leadership mov
   expect([...sums]).toEqual([0]);
   expect(lives.map((live) => live.get('to'))).toEqual([30, 30, 30]);
 });
+
+test('of three transactions that find the same keys missing, only one acts on that', async () => {
+  const { clock, processOf, run } = await testCluster();
+  // Write skew: each reads the keys of the others, and writes only its own.
+  const claims = CALLERS.map((id) =>
+    processOf(id).transaction(async (tx) => {
+      const others = CALLERS.filter((other) => other !== id);
+      const taken = await Promise.all(others.map((other) => tx.get('n', other)));
+      await pause(clock, 50, undefined);
+      if (taken.every((value) => value === undefined)) tx.set('n', id, true);
+    }),
+  );
+  await run(Promise.all(claims));
+  const stored = await run(Promise.all(CALLERS.map((id) => processOf('c').keys('n').get(id))));
+  expect(stored.filter(Boolean)).toHaveLength(1);
+});
+
+test.each(CALLERS)('a transaction of %s that only reads, or throws, logs nothing', async (id) => {
+  const { members, processOf, run } = await testCluster();
+  await run(processOf(id).keys('n').set('a', 1));
+  const { last } = members[0].node.status();
+  const failing = processOf(id).transaction(async (tx) => {
+    tx.set('n', 'a', Number(await tx.get('n', 'a')) + 1);
+    throw new Error('no funds');
+  });
+  await expect(run(failing)).rejects.toThrow('no funds');
+  expect(await run(processOf(id).transaction((tx) => tx.get('n', 'a')))).toBe(1);
+  expect(members[0].node.status().last).toBe(last);
+});

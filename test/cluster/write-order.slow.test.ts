@@ -76,3 +76,17 @@ test.each(['b', 'w1'])('on %s, an inactive command delays others by at most 2 s'
   expect(await run(add(2))).toBe(2);
   expect(clock.now() - startMs).toBeLessThan(2050);
 });
+
+test.each(['keys', 'machine'])('writes of a replaced leader keep their order (%s)', async (to) => {
+  const { clock, heal, isolate, members, run } = await testCluster({ machines: { list: List } });
+  const places = [await run(WRITES[to](members[0], 1))];
+  // The leader logs some writes that are never committed, and learns of its successor later.
+  for (let item = 2; item <= 60; item++) {
+    places.push(WRITES[to](members[0], item));
+    if (item === 10) isolate('a');
+    if (item === 50) heal();
+    await clock.advance(item < 15 ? 1 : 100);
+  }
+  expect(await run(Promise.all(places))).toEqual(upTo(60));
+  expect(members[0].node.status().role).toBe('follower');
+});

@@ -311,6 +311,20 @@ describe('timers on three members and a worker', () => {
     }
   });
 
+  test('count the time for which all members were down', async () => {
+    const { clock, crash, processOf, run, start }: Untyped = await testCluster({ machines });
+    const dueMs = clock.wallMs() + 60_000;
+    await run(processOf('w1').machines.alarm.set([60_000, 'late']));
+    for (const id of 'abc') await crash(id);
+    await clock.advance(45_000);
+    for (const id of 'abc') await start(id);
+    const rung = () => run(processOf('b').machines.alarm.rung());
+    await clock.advance(dueMs - 100 - clock.wallMs());
+    expect(await rung()).toEqual([]);
+    await clock.advance(200);
+    expect(await rung()).toHaveLength(1);
+  });
+
   test('fire in portions of 1,000', async () => {
     const alarm = alarmOf({}, { transactional: !IS_LEGACY });
     const { clock, members, run }: Untyped = await testCluster({ machines: { alarm }, size: 1 });

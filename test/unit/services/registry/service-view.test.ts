@@ -64,6 +64,16 @@ describe('a view', () => {
     expect(notes.slice(-4)).toEqual(['lost a', 'lost b', 'lost c', 'lost d']);
   });
 
+  test.each([
+    ['ab', 'cd'],
+    ['abc', 'abcd'],
+  ])('that loses %s of four nodes keeps %s', async (lost, kept) => {
+    const { clock, nodes, view } = await setUp('abcd');
+    connect(nodes, lost, false);
+    await clock.advance(TTL_MS + 100);
+    expect(idsOf(view)).toBe(kept);
+  });
+
   test('is no longer stale when the lost nodes are back', async () => {
     const { clock, nodes, notes, view } = await setUp('abcd');
     connect(nodes, 'abcd', false);
