@@ -1,6 +1,4 @@
-import { PullStrategy } from 'coxswain/sync';
 import { expect, onTestFinished, test } from 'vitest';
-import { NAMESPACES, openHub } from '../../../support/sync/open-hub.ts';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
 test("a hub does not count its own writes in a device's log as lag", async () => {
@@ -31,31 +29,4 @@ test('a hub reports the lag of a push that it has not stored yet', async () => {
   expect(hub.status().lag.revisions).toBeGreaterThan(0);
   await world.clock.advance(5000);
   expect([hub.get('sale'), hub.status().lag.revisions]).toEqual([1, 0]);
-});
-
-test('a member that lags behind a wider grant undoes no write that the grant allows', async () => {
-  // The member applies the committed grant only when a read makes it catch up.
-  let catchUp: (() => Promise<unknown>) | undefined;
-  const proposer = (own) => ({
-    ...own,
-    async read(...given) {
-      const lagged = catchUp;
-      catchUp = undefined;
-      await lagged?.();
-      return own.read(...given);
-    },
-  });
-  const { hub, openTill, pass } = await openHub({ proposer });
-  const peer = { site: 'hub', addresses: ['hub'], strategies: [new PullStrategy()] };
-  const till = await openTill({ peers: [peer] });
-  await pass();
-  till.engine.pause();
-  await till.keys('prices').set('tea', 3);
-  // Any change of the grants causes a scan.
-  await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: NAMESPACES }] });
-  const grants = [{ may: 'write', namespaces: NAMESPACES }];
-  catchUp = () => hub.engine.devices.update('till', { grants });
-  till.engine.resume();
-  await pass();
-  expect([till.get('tea', 'prices'), catchUp]).toEqual([3, undefined]);
 });

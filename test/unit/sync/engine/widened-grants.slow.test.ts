@@ -1,0 +1,81 @@
+// A device calls a member of its hub that is cut off, and has not heard of a wider grant.
+import { SyncEngine, VersionReceiver } from 'coxswain/sync';
+import { expect, onTestFinished, test } from 'vitest';
+import { SiteCluster } from '../../../support/sync/site-cluster.ts';
+import { SyncWorld } from '../../../support/sync/sync-world.ts';
+
+/** A hub of three members, and a paused device that may read, and calls a follower first. */
+async function openReader() {
+  const world = new SyncWorld({ hasTerms: true });
+  const { clock, lines } = world;
+  const hub = await world.value(SiteCluster.open(world, 'hub'));
+  onTestFinished(async () => {
+    await world.close();
+    await world.value(hub.close());
+  });
+  await clock.advance(3000);
+  for (const id of hub.ids) {
+    const parts = { proposer: hub.node(id), machine: hub.machine(id), clock };
+    const engine = new SyncEngine({
+      ...parts,
+      receivers: [],
+      peers: [],
+      random: () => 0.5,
+      carrier: lines.carrier(`hub/${id}`),
+      receiverOf: (namespace) => new VersionReceiver({ ...parts, namespace }),
+    });
+    hub.engines.set(id, engine);
+    await world.value(engine.start());
+  }
+  const { leader } = hub;
+  const follower = hub.ids.find((id) => id !== leader);
+  const { devices } = hub.engines.get(leader);
+  await world.value(devices.add('till', { grants: [{ may: 'read', namespaces: ['shop'] }] }));
+  const addresses = [follower, leader].map((id) => `hub/${id}`);
+  const till = await world.site('till', { peers: [{ site: 'hub', addresses }] });
+  await clock.advance(4000);
+  till.engine.pause();
+  await clock.advance(30_000);
+  const grant = (may, ...namespaces) =>
+    world.value(devices.update('till', { grants: [{ may, namespaces }] }));
+  const widenUnseen = async () => {
+    await clock.advance(1000);
+    hub.isolate(follower);
+    await grant('write', 'shop');
+  };
+  const resumeAndRead = async () => {
+    till.engine.resume();
+    await clock.advance(60_000);
+    return [till.get('tea'), (await world.value(hub.keys(leader).get('tea')))?.content];
+  };
+  return { grant, keys: hub.keys(leader), resumeAndRead, till, widenUnseen, world };
+}
+
+test("that member's older version of a key undoes no allowed write", async () => {
+  const { keys, resumeAndRead, till, widenUnseen, world } = await openReader();
+  await world.value(keys.set('tea', 'old'));
+  await widenUnseen();
+  await till.keys().set('tea', 'new');
+  expect(await resumeAndRead()).toEqual(['new', 'new']);
+});
+
+test("that member's scan undoes no allowed write", async () => {
+  const { grant, resumeAndRead, till, widenUnseen } = await openReader();
+  // Any change of the grants causes a scan.
+  await grant('read', 'shop', 'other');
+  await widenUnseen();
+  await till.keys().set('tea', 'new');
+  expect(await resumeAndRead()).toEqual(['new', 'new']);
+});
+
+test('that scan undoes no allowed write that is made while its page travels', async () => {
+  const { grant, resumeAndRead, till, widenUnseen, world } = await openReader();
+  await grant('read', 'shop', 'other');
+  await widenUnseen();
+  world.lines.onResponse = async ({ bytes }) => {
+    const isFirstPage = Buffer.from(bytes).includes('page') && till.latest('tea') === undefined;
+    if (isFirstPage) await till.keys().set('tea', 'new');
+    return bytes;
+  };
+  expect(await resumeAndRead()).toEqual(['new', 'new']);
+});
