@@ -165,6 +165,25 @@ describe('a device that has lost a grant', () => {
     expect(restarted.status()).toMatchObject({ state: 'syncing', unsent: 3 });
   });
 
+  test('counts the deletion of its own key after a power cut, with a second peer', async () => {
+    const { hub, pass, world } = await openHub();
+    await hub.engine.devices.update('till', mayWrite('north', 'south'));
+    const options = { namespaces: ['north', 'south'], peers: ['hub', { site: 'screen' }] };
+    const till = await world.site('till', options);
+    await till.keys('north').set('job', 1);
+    await pass();
+    await hub.engine.devices.update('till', mayWrite('south'));
+    await pass();
+    await till.keys('north').delete('job');
+    await pass();
+    const machine = await till.image();
+    await world.value(till.engine.close());
+    const restarted = await world.site('till', { ...options, machine });
+    await pass();
+    expect(hub.get('job', 'north')).toBe(1);
+    expect(restarted.status('hub')).toMatchObject({ state: 'syncing', unsent: 1 });
+  });
+
   test('counts none of more delivered keys than one turn reads', async () => {
     const { grant, laptop, pass } = await openLaptop({ keepRevisions: 1000 });
     const keys = laptop.keys('north');
