@@ -20,3 +20,7 @@ test.each([152000041, 152100023])(
 test('a header that a device cannot place takes back what its restored hub has lost', async () => {
   expect((await simulateSites(drawUnequalPlan(152400041, true))).broken).toBeUndefined();
 });
+
+test("the response to a device's overtaken request tells the present grants", async () => {
+  expect((await simulateSites(drawUnequalPlan(153000385, true))).broken).toBeUndefined();
+});

@@ -15,6 +15,8 @@ export function isStaleHeader(
   isPolling: boolean,
 ): boolean {
   if (received.cursorHistory !== undefined || latest === undefined) return false;
+  // A hub's response tells the grants in the latest header.
+  if (received.access?.grantedAt !== latest.access?.grantedAt) return false;
   return isLater(latest, received) || (isPolling && hasReadFurther(latest, received));
 }
 
