@@ -64,6 +64,7 @@ describe.skipIf(lacks('postgres'))('the warning of a number in an interval colum
     ['ends with a converter of the table', micros, undefined, 0],
     ['ends with a converter of the stream', other, micros, 0],
     ['stays with a converter for another column', other, other, 1],
+    ['stays with one function for all columns', undefined, other.note, 1],
   ])('%s', async (_, own, convert, count) => {
     const { sync: start, table } = await createDurations();
     const sync = await start([{ from: table, convert: own }], { convert });

@@ -99,8 +99,9 @@ function pick(converters: Converters | undefined, column: string): ConvertValue 
   return typeof found === 'string' ? NAMED[found] : found;
 }
 
+/** A function for all columns does not count: it may leave this one as it is. */
 export function hasConverter(converters: Converters | undefined, column: string): boolean {
-  return pick(converters, column) !== undefined;
+  return typeof converters === 'object' && pick(converters, column) !== undefined;
 }
 
 export type ConvertedRows = Required<Pick<Batch, 'changes'>> & {
