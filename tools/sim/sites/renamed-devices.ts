@@ -40,6 +40,8 @@ export class RenamedDevices {
       if (world.below(4) === 0) await world.pick([device, this.#hub]).crash();
     }
     world.isStormy = false;
+    // A member that has not applied a device's grants refuses that device.
+    for (const member of this.#hub.members) member.catchUp();
     const sites = [this.#hub, ...devices];
     const expected = () => [...this.#orders].sort().join();
     const findWrong = () => sites.find((site) => ordersOf(site).join() !== expected());
