@@ -215,7 +215,7 @@ class MarkMerge {
     const isReissued =
       mayBeReissued(first.part, second.side) || mayBeReissued(second.part, first.side);
     if (isReissued) this.guesses.add(path);
-    if (first.news >= NEWS.perhaps && second.news === NEWS.known) return first.part;
+    if (first.news >= NEWS.perhaps && second.news === NEWS.known) return partOver(first, second);
     const ancestor = this.#ancestor;
     const areChanged = second.news === NEWS.certain;
     const isSure = areChanged || (second.news === NEWS.perhaps && ancestor?.isExact === true);
@@ -232,13 +232,14 @@ class MarkMerge {
 
 /**
  * A write that beats a later one becomes vague, unless its side had dropped that one already.
- * Another site may decide the other way, and two exact marks would then read as a removal.
+ * Another site may decide the other way, and two exact marks would then read as a removal. The
+ * vague mark keeps the later time, so that the same holds for a write that replaces it in turn.
  */
 function winnerOver(winner: MarkedPart, loser: MarkedPart, side: MarkedObject): MarkedPart {
   const { fields, mark } = winner;
-  if (fields !== undefined || mark.isVague || compareMarks(mark, loser.mark) >= 0) return winner;
-  if (newsOfMark(loser.mark, side) === NEWS.known) return winner;
-  return { ...winner, mark: { ...mark, isVague: true } };
+  if (fields !== undefined || compareMarks(mark, loser.mark) >= 0) return winner;
+  if (!loser.mark.isVague && newsOfMark(loser.mark, side) === NEWS.known) return winner;
+  return { ...winner, mark: { ...mark, hlc: loser.mark.hlc, isVague: true } };
 }
 
 function partOver({ part, side }: FieldSide, loser: FieldSide): MarkedPart {

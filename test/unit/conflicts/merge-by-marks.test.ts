@@ -25,5 +25,16 @@ test('a field survives two merges of the same writes that have opposite winners'
   const vague = merged(changed, objectWith('blue', markAt('us@1', 9, 4, true)), ancestor);
   const exact = merged(changed, objectWith('blue', markAt('us@1', 1, 3)), ancestor);
   expect([vague.root.value, exact.root.value]).toEqual([{ colour: 'red' }, { colour: 'blue' }]);
-  expect(mergeByMarks(vague, exact).root.value).toEqual({ colour: 'red' });
+  expect(mergeByMarks(vague, exact).root.value).toEqual({ colour: 'blue' });
+});
+
+test('a field also survives if a third write has replaced the winner of one merge', () => {
+  const changed = objectWith('red', markAt('eu@1', 1, 2));
+  const ancestor = { value: { colour: 'blue' }, isExact: true, mayRemove: true, nextWrites: [] };
+  const vague = merged(changed, objectWith('blue', markAt('us@1', 9, 5, true)), ancestor);
+  const third = merged(changed, objectWith('green', markAt('sa@1', 1, 3)));
+  const replaced = merged(vague, third);
+  const exact = merged(third, objectWith('blue', markAt('us@1', 1, 4)));
+  expect([replaced, exact].map(({ root }) => root.value.colour)).toEqual(['green', 'blue']);
+  expect(mergeByMarks(replaced, exact).root.value).toEqual({ colour: 'blue' });
 });

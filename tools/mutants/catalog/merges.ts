@@ -74,7 +74,7 @@ export const MERGES: readonly Mutant[] = fromRows('docs/guide/conflicts.md', [
     'guessed-winner-stays-exact',
     'a field vanishes after two sites have picked different winners',
     MERGE,
-    'return { ...winner, mark: { ...mark, isVague: true } };',
+    'return { ...winner, mark: { ...mark, hlc: loser.mark.hlc, isVague: true } };',
     'return winner;',
   ],
   [
