@@ -24,3 +24,7 @@ test('a header that a device cannot place takes back what its restored hub has l
 test("the response to a device's overtaken request tells the present grants", async () => {
   expect((await simulateSites(drawUnequalPlan(153000385, true))).broken).toBeUndefined();
 });
+
+test('a restored peer lacks a write although its own lost version has replaced it', async () => {
+  expect((await simulateSites(drawPlan(153100076, true))).broken).toBeUndefined();
+});
