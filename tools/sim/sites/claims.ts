@@ -16,6 +16,7 @@ const GRACE_MS = 5000;
 const STEP_MS = 250;
 /** The limit of the manual: below this many revisions, a site may be `syncing` with all data. */
 const SHORT_HISTORY = 64;
+const OUT_OF_HISTORY = 'excused: a checkpoint has left a very short history';
 
 export class Claims {
   /** The first false claim. */
@@ -142,7 +143,7 @@ export class Claims {
 
   /** Once the data is equal, each leader that calls is `current`, and every wait resolves. */
   async judgeRest(): Promise<void> {
-    const waits = new Set<string>();
+    const waits = new Map<string, { site: SimSite; peer: string }>();
     // A site that has been offline may still be waiting for its next attempt.
     for (const { leader } of this.#sites()) leader?.engine.resume();
     await this.#pass(GRACE_MS, () => false);
@@ -159,21 +160,33 @@ export class Claims {
         if (deadLetters > 0 || held !== 0 || this.#world.plan.extremes) continue;
         if (this.#world.calls(site.name, peer) && (state !== 'current' || unsent)) {
           // A site cannot tell what such revisions were, so each one may count as unsent.
-          const pruned = plan.keepRevisions < SHORT_HISTORY ? site.log.floor - status.sent : 0;
+          const pruned = this.#prunedAfter(site, status);
           if (state === 'syncing' && pruned > 0 && unsent !== undefined && unsent <= pruned)
-            this.#world.count('excused: a checkpoint has left a very short history');
+            this.#world.count(OUT_OF_HISTORY);
           else this.#fail(`${site.name} has all data, but says ${JSON.stringify(status)}`);
         }
         const member = this.#pick(site.members);
         const name = `${member.name}.waitFor('${peer}')`;
-        waits.add(name);
+        waits.set(name, { site, peer });
         void this.#wait(site, member, peer, 60_000).then((isMet) => isMet && waits.delete(name));
       }
     }
     // A peer that does not poll tells its progress only with its next heartbeat.
     const limitMs = this.#world.plan.calls === 'push' ? 25_000 : GRACE_MS;
     await this.#pass(limitMs, () => waits.size === 0);
-    if (waits.size > 0) this.#fail(`${[...waits].join(' and ')} did not resolve, with equal data`);
+    for (const [name, { peer, site }] of waits) {
+      const heard = site.members.flatMap((each) =>
+        each.heard.has(peer) ? each.engine.peers() : [],
+      );
+      if (heard.some((status) => status.site === peer && this.#prunedAfter(site, status) > 0))
+        this.#world.count(OUT_OF_HISTORY);
+      else this.#fail(`${name} did not resolve, with equal data`);
+    }
+  }
+
+  /** The number of revisions after a peer's checkpoint that a very short history has dropped. */
+  #prunedAfter({ log }: SimSite, { sent }: SyncPeerStatus): number {
+    return this.#world.plan.keepRevisions < SHORT_HISTORY ? log.floor - sent : 0;
   }
 
   /** Followers apply their entries meanwhile, as they do in a healthy cluster. */
