@@ -4,7 +4,7 @@ import { readRequest } from '../../src/sync/protocol/index.ts';
 import { openHub } from '../support/sync/open-hub.ts';
 
 const SENT = `{"format":1,"revision":REVISION,"lastSyncedAt":0,"clockOffsetMs":0,"held":0,
-"confirmed":[["shop",REVISION],["north",1]],"deleted":[["north",1,7]]}`;
+"confirmed":[["shop",REVISION],["north",1]],"deleted":[["north",1,7,REVISION]]}`;
 const REQUEST = `{"type":"meet","standing":{"site":"us@1","known":{},"namespaces":["shop"],
 "revision":3,"wallMs":0,"isDrained":true}}`;
 

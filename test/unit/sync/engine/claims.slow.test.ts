@@ -152,7 +152,7 @@ describe('a device that has lost a grant', () => {
     const { grant, laptop, open, pass, world } = await openLaptop({ keepRevisions: 20 });
     await grant('south');
     await pass();
-    await laptop.keys('north').deletePrefix('');
+    for (const key of ['a', 'c']) await laptop.keys('north').delete(key);
     for (let round = 0; round < 6; round++) {
       for (let at = 0; at < 10; at++) await laptop.keys('south').set('job', at);
       await pass(61_000);
@@ -160,7 +160,8 @@ describe('a device that has lost a grant', () => {
     expect(laptop.latest('a', 'north')).toBeUndefined();
     await world.value(laptop.engine.close());
     const restarted = await open(laptop.machine);
-    expect(restarted.status().unsent).toBe(3);
+    expect(restarted.status().unsent).toBe(2);
+    await restarted.keys('north').delete('b');
     await pass();
     expect(restarted.status()).toMatchObject({ state: 'syncing', unsent: 3 });
   });
