@@ -225,6 +225,9 @@ class MarkMerge {
       const isUnchanged = this.#comparer.isEqual(first.part?.value, base);
       if (isUnchanged && first.news === NEWS.perhaps) return partOver(second, first);
     }
+    // The ancestor shows that both sides have changed the field, but not which change was later.
+    const [winner, loser] = [first.part as MarkedPart, second.part as MarkedPart];
+    if (compareMarks(latestIn(winner), latestIn(loser)) < 0) this.guesses.add(path);
     this.hasLoser = true;
     return partOver(first, second);
   }

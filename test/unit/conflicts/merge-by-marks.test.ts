@@ -38,3 +38,13 @@ test('a field also survives if a third write has replaced the winner of one merg
   expect([replaced, exact].map(({ root }) => root.value.colour)).toEqual(['green', 'blue']);
   expect(mergeByMarks(replaced, exact).root.value).toEqual({ colour: 'blue' });
 });
+
+test.each([
+  [1, []],
+  [3, ['/colour']],
+])('a change that beats a vague one of the time %i has the guesses %j', (time, guesses) => {
+  const ancestor = { value: { colour: 'white' }, isExact: true, mayRemove: true, nextWrites: [] };
+  const vague = objectWith('blue', markAt('us@1', 9, time, true));
+  const result = merged(objectWith('red', markAt('eu@1', 1, 2)), vague, ancestor);
+  expect(result).toMatchObject({ root: { value: { colour: 'red' } }, guesses });
+});
