@@ -161,7 +161,7 @@ export class Claims {
         if (this.#world.calls(site.name, peer) && (state !== 'current' || unsent)) {
           // A site cannot tell what such revisions were, so each one may count as unsent.
           const pruned = this.#prunedAfter(site, status);
-          if (state === 'syncing' && pruned > 0 && unsent !== undefined && unsent <= pruned)
+          if (state === 'syncing' && pruned > 0 && (unsent ?? 0) <= pruned)
             this.#world.count(OUT_OF_HISTORY);
           else this.#fail(`${site.name} has all data, but says ${JSON.stringify(status)}`);
         }

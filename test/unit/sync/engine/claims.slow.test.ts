@@ -304,6 +304,22 @@ test('a deletion is unsent when its namespace is replicated again', async () => 
   expect(counts).not.toContain(0);
 });
 
+test('two sites that only push count no delivered write after a start offline', async () => {
+  const world = new SyncWorld({ hasTerms: true });
+  onTestFinished(async () => void (await world.close()));
+  const to = (site) => [{ site, addresses: [site], strategies: [new PushStrategy()] }];
+  await world.site('us', { peers: to('eu') });
+  const eu = await world.site('eu', { peers: to('us') });
+  for (const key of ['a', 'b']) {
+    await eu.keys().set(key, 1);
+    await world.clock.advance(3000);
+  }
+  await world.value(eu.engine.close());
+  world.lines.cut('us');
+  const restarted = await world.site('eu', { peers: to('us'), machine: eu.machine });
+  expect(restarted.status().unsent).toBe(0);
+});
+
 test('a site that does not pull is current if its peer restarts before an empty push', async () => {
   const world = new SyncWorld({ hasTerms: true });
   onTestFinished(async () => void (await world.close()));
