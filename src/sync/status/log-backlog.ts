@@ -55,9 +55,9 @@ export class LogBacklog {
       if (next === undefined) break;
       const { versions } = next;
       const own = isEcho(versions) ? versions.filter((each) => isWrittenHere(log, each)) : versions;
-      for (const { deleted, namespace, revision, stamp } of own) {
+      for (const { deleted, namespace, revision, settled, stamp } of own) {
         if (revision <= this.#revision || !this.#namespaces.includes(namespace)) continue;
-        const change = { namespace, revision, dot: stamp.dot, deleted };
+        const change = { namespace, revision, dot: stamp.dot, deleted, settled };
         this.#changes.push(change);
         if (!this.#isKnown(change)) this.#count++;
       }

@@ -10,6 +10,7 @@ export interface OwedChange {
   readonly revision: number;
   readonly dot: Dot;
   readonly deleted: boolean;
+  readonly settled?: boolean | undefined;
 }
 
 export class SkippedChanges {
