@@ -14,6 +14,7 @@ interface RefusingMembers {
   /** The number of URLs. */
   readonly size: number;
   readonly mayBeBalanced: boolean;
+  isTokenRefused: boolean;
 }
 
 export class RefusalCount {
@@ -21,13 +22,15 @@ export class RefusalCount {
   #firstMs = 0;
 
   /** Counts a refusal. Returns true if the caller should give up. */
-  add({ code }: CoxswainError, { clock, mayBeBalanced, size }: RefusingMembers): boolean {
+  add({ code }: CoxswainError, members: RefusingMembers): boolean {
+    const { clock, isTokenRefused, mayBeBalanced, size } = members;
     if (this.#count++ === 0) this.#firstMs = clock.now();
     if (this.#count < size) return false;
-    if (code !== 'ERR_ACCESS_DENIED' || !mayBeBalanced) return true;
+    if (code !== 'ERR_ACCESS_DENIED' || !mayBeBalanced || isTokenRefused) return true;
     // The time alone proves nothing: an attempt in between may have met a silent member.
     const isLate = clock.now() - this.#firstMs >= TOKEN_MS && this.#count >= MIN_ATTEMPTS;
-    return this.#count >= TOKEN_ATTEMPTS || isLate;
+    members.isTokenRefused = this.#count >= TOKEN_ATTEMPTS || isLate;
+    return members.isTokenRefused;
   }
 
   reset(): void {

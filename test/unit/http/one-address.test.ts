@@ -129,6 +129,23 @@ test.each(['read', 'propose'])('a %s gets past 29 refusals of its token', async 
   expect(sent).toHaveLength(30);
 });
 
+test('only the first call repeats a withdrawn token, until a member accepts it again', async () => {
+  const refusals = (count) => Array(count).fill('oldTokens');
+  const { client, clock, sent } = await clientOf([...refusals(32), 'sound', ...refusals(29)]);
+  const outcomes = [];
+  for (let call = 0; call < 5; call++) {
+    const { code = 'read' } = await clock.run(client.read({})).catch((error) => error);
+    outcomes.push([code, sent.length]);
+  }
+  expect(outcomes).toEqual([
+    ['ERR_ACCESS_DENIED', 30],
+    ['ERR_ACCESS_DENIED', 31],
+    ['ERR_ACCESS_DENIED', 32],
+    ['read', 33],
+    ['read', 63],
+  ]);
+});
+
 test.each(['ready', 'read'])('a wrong token fails %s while the clock stands', async (call) => {
   const clock = new ManualClock();
   let attempts = 0;
