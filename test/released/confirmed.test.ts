@@ -28,6 +28,16 @@ test('a batch of 0.8.0 says that a change was left out', () => {
   expect(request.batch.hasOmissions).toBe(true);
 });
 
+test('a pull of 0.8.0 asks for a linearizable read', () => {
+  const pull = {
+    type: 'pull',
+    limits: { maxKeys: 1, maxBytes: 1 },
+    waitMs: 0,
+    isLinearizable: true,
+  };
+  expect(readRequest({ ...JSON.parse(REQUEST), ...pull }, () => []).isLinearizable).toBe(true);
+});
+
 test('a header of 0.8.0 says that no batch follows', () => {
   expect(readRequest(JSON.parse(REQUEST), () => []).header.isDrained).toBe(true);
 });

@@ -48,7 +48,7 @@ async function openReader() {
     await clock.advance(60_000);
     return [till.get('tea'), (await world.value(hub.keys(leader).get('tea')))?.content];
   };
-  return { grant, keys: hub.keys(leader), resumeAndRead, till, widenUnseen, world };
+  return { follower, grant, hub, keys: hub.keys(leader), resumeAndRead, till, widenUnseen, world };
 }
 
 test("that member's older version of a key undoes no allowed write", async () => {
@@ -78,4 +78,24 @@ test('that scan undoes no allowed write that is made while its page travels', as
     return bytes;
   };
   expect(await resumeAndRead()).toEqual(['new', 'new']);
+});
+
+test('a hub without a leader still serves a device that has no write to undo', async () => {
+  const { hub, keys, till, world } = await openReader();
+  await world.value(keys.set('tea', 'old'));
+  await world.clock.advance(1000);
+  for (const id of hub.ids) hub.isolate(id);
+  await world.clock.advance(10_000);
+  till.engine.resume();
+  await world.clock.advance(1000);
+  expect(till.get('tea')).toBe('old');
+});
+
+test('a refused write is undone once a member with a leader answers', async () => {
+  const { follower, hub, keys, resumeAndRead, till, world } = await openReader();
+  await world.value(keys.set('tea', 'old'));
+  await world.clock.advance(1000);
+  hub.isolate(follower);
+  await till.keys().set('tea', 'new');
+  expect(await resumeAndRead()).toEqual(['old', 'old']);
 });
