@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { Worker } from 'node:worker_threads';
-import { createMemoryCluster } from 'coxswain';
+import { createMemoryCluster, defineMachine } from 'coxswain';
 import { openCluster } from 'coxswain/cluster';
 import { changeSettings, KvClient, KvMachine, proposeWrites } from 'coxswain/kv';
 import { Locks } from 'coxswain/services';
@@ -33,6 +33,20 @@ function ending(site: TestMachine): TestMachine {
 }
 
 const quotaOf = ({ machine }, name = 'memory') => machine.quotas().find((q) => q.name === name);
+
+function openAlarms() {
+  const alarms = defineMachine({
+    transactional: true,
+    state: () => ({}),
+    commands: {
+      set(_, count, { after }) {
+        for (let at = 0; at < count; at++) after(3_600_000, 'ring', at);
+      },
+    },
+    timers: { ring() {} },
+  });
+  return openCluster({ data: ':memory:', machines: { alarms }, memoryBytes: 1024 * MIB });
+}
 
 async function fullCluster() {
   const machine = await KvMachine.create();
@@ -190,6 +204,25 @@ test('memoryBytes replaces the limit of the container', async () => {
   await cluster.keys('shop').set('key', 'x'.repeat(100_000));
   expect(cluster.node.metrics().gauges.quotaLimitBytes).toBe((190 / 16) * MIB);
   await expect(KvMachine.create({}, { memoryBytes: 512 })).rejects.toThrow(/memoryBytes is 512/);
+});
+
+test('the keys get a third, and custom machines a quarter, as in the examples of the manual', async () => {
+  vi.stubEnv('NODE_OPTIONS', '--max-old-space-size=256');
+  processMemory.others = { heapBytes: 0, totalBytes: 0 };
+  const machine = await KvMachine.create({}, { memoryBytes: 1024 * MIB });
+  const mibOf = ({ limitBytes }) => Math.round(limitBytes / MIB);
+  expect(['memory', 'heap'].map((name) => mibOf(quotaOf({ machine }, name)))).toEqual([288, 83]);
+  await using cluster = await openAlarms();
+  await cluster.machines.alarms.set(1000);
+  await vi.waitFor(() => expect(cluster.node.metrics().gauges.quotaLimitBytes).toBe(62 * MIB));
+});
+
+test('a timer counts with about 200 bytes', async () => {
+  await using cluster = await openAlarms();
+  await cluster.machines.alarms.set(5000);
+  const perTimer = () => cluster.node.metrics().gauges.quotaUsedBytes / 5000;
+  await vi.waitFor(() => expect(perTimer()).toBeGreaterThan(150));
+  expect(perTimer()).toBeLessThan(250);
 });
 
 test('the quota memory counts the states of worker threads until they end', async () => {

@@ -250,6 +250,26 @@ test('a holder with a slow disk reports entries on arrival, which makes none dur
   expect(a.state.commit).toBe(3);
 });
 
+test('writes wait for a holder only once the window of appends is waiting for its disk', () => {
+  const { a, ask, b, pass } = clusterOf('abc', '', { a: { maxInflightAppends: 64 } });
+  ask(b);
+  const write = () => {
+    a.propose(0);
+    for (const { entries, message, to } of lettersOf(a)) {
+      if (to === 'b') b.receive('a', message, entries);
+    }
+    for (const { message } of lettersOf(b)) a.receive('b', message);
+    a.writeAll();
+    ack(a, 'c', a.state.log.last);
+  };
+  write();
+  pass(3);
+  for (let writes = 1; writes < 64; writes++) write();
+  expect(a.state.commit).toBe(1 + 64);
+  write();
+  expect(a.state.commit).toBe(1 + 64);
+});
+
 test('only the run that holds a lease can release it, or replace it', () => {
   const { a, ask, b, write } = clusterOf();
   const [request] = ask(b);
