@@ -157,6 +157,8 @@ export class PollingFeed {
       return [watched.name.replace(/\p{Surrogate}/gu, '\ufffd'), watched.isPrefix, to];
     });
     const calls = [[POLL, 0, encodeValue([this.#id, watches, leases])] as const];
+    // A poll that is still held was not refused, so the refusals before it were not in a row.
+    if (this.#latest !== undefined) this.#refusals.reset();
     const exchange = this.#link.send({ waitMs: POLL_MS, session: 0, floor: 0, calls });
     const windows = new Map(awaited.map((window) => [window, window.to]));
     const poll: OpenPoll = { exchange, windows, leases: new Set(leases) };
@@ -205,6 +207,7 @@ export class PollingFeed {
     const isTransient =
       (error.retryable && error.code !== 'ERR_QUEUE_FULL') || isMemberFault(error);
     if (!isTransient && this.#refusals.add(error, this.#link)) {
+      this.#refusals.reset();
       for (const window of poll.windows.keys()) this.#fail(window, error);
     }
     this.#pause();

@@ -1,0 +1,57 @@
+// Three members behind round robin, of which some do not know the client's token. A member holds a
+// poll for as long as nothing changes.
+import { ManualClock } from 'coxswain/testkit';
+import { expect, onTestFinished, test } from 'vitest';
+import { createClient } from '../../../src/client/connect.ts';
+import { CoxswainError } from '../../../src/errors.ts';
+import { decodeRequest, encodeValue } from '../../../src/http/protocol/index.ts';
+
+const HEAD = { cluster: 'c', index: 1, revision: 1, isLeader: true, replies: [] };
+const DENIED = new CoxswainError('ERR_ACCESS_DENIED', 'no', { outcome: 'not-applied' });
+
+function openClient() {
+  const clock = new ManualClock();
+  const members = { know: [true, true, false], next: 0, refusals: 0 };
+  const post = (bytes) => {
+    const knows = members.know[members.next++ % 3];
+    if (!knows) members.refusals++;
+    const body = new Promise((resolve, reject) => {
+      if (!knows) clock.after(1, () => reject(DENIED));
+      else if (decodeRequest(bytes).calls.length === 0) resolve(encodeValue(HEAD));
+    });
+    return { body, abort() {}, isStuck: () => true };
+  };
+  const endpointOf = (url) => ({ url, route: 'proxy', closeIdle() {}, close() {}, post });
+  const client = createClient({ urls: ['https://balancer'] }, { clock, endpointOf });
+  onTestFinished(() => clock.run(client.close()));
+  const faults = [];
+  const watch = (name) =>
+    client.feed.onChange({ name, isPrefix: false }, (_, end) => faults.push(end?.fault?.code));
+  const query = (name) =>
+    client.queryFeed.open(name)('', { failed: ({ code }) => faults.push(code), delayed() {} });
+  return { clock, faults, members, opens: { watch, query } };
+}
+
+test.each(['watch', 'query'])('each new %s may meet the member with old tokens', async (kind) => {
+  const { clock, faults, members, opens } = openClient();
+  for (let at = 0; at < 20; at++) {
+    opens[kind](`shop/${at}`);
+    await clock.advance(300);
+  }
+  expect(members.refusals).toBeGreaterThan(5);
+  expect(faults).toEqual([]);
+});
+
+test.each(['watch', 'query'])('an earlier withdrawal does not fail a new %s', async (kind) => {
+  const { clock, faults, members, opens } = openClient();
+  members.know = [false, false, false];
+  opens[kind]('shop/a');
+  await clock.advance(5000);
+  expect(faults.splice(0)).toEqual(['ERR_ACCESS_DENIED']);
+  members.know = [true, true, false];
+  await clock.advance(60_000);
+  members.next = 2;
+  opens[kind]('shop/b');
+  await clock.advance(1000);
+  expect(faults).toEqual([]);
+});
