@@ -99,3 +99,17 @@ test('a refused write is undone once a member with a leader answers', async () =
   await till.keys().set('tea', 'new');
   expect(await resumeAndRead()).toEqual(['old', 'old']);
 });
+
+test('that scan does not bring back a key whose allowed write has expired', async () => {
+  const { grant, keys, resumeAndRead, till, widenUnseen, world } = await openReader();
+  await world.value(keys.set('tea', 'old'));
+  await resumeAndRead();
+  till.engine.pause();
+  await grant('read', 'shop', 'other');
+  await widenUnseen();
+  await till.keys().set('tea', 'new', { ttlMs: 1000 });
+  await world.clock.advance(5000);
+  const { machine, machineVersion, term } = till;
+  machine.tick({ index: 0, term, timeMs: world.clock.wallMs(), machineVersion, random: () => 0 });
+  expect(await resumeAndRead()).toEqual([undefined, undefined]);
+});
