@@ -100,7 +100,9 @@ describe.each(KINDS.filter((kind) => has(kind)))('a restart between two %s datab
       await (await streams.start(from, to, tables)).close();
       await to.run(`alter table ${bad} engine = ${engine}`);
       await streams.start(from, to, tables);
-      expect(streams.warnings).toEqual([expect.stringContaining(remedy)]);
+      // Another engine rebuilds the table, which looks the same as a replacement.
+      const warnings = [remedy, 'was altered'].map((text) => expect.stringContaining(text));
+      expect(streams.warnings).toEqual(warnings);
     },
   );
 });
