@@ -4,6 +4,7 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { SupervisedMachine } from '../../src/cluster/machines/core/supervised-machine.ts';
 import { VersionStage } from '../../src/cluster/machines/core/version-stages.ts';
 import { ReceivedState } from '../../src/cluster/machines/state/received-state.ts';
+import { StartGate } from '../../src/cluster/machines/supervision/start-gate.ts';
 import { RETURNED, STALE } from '../../src/machines/defined/index.ts';
 import { MessageStore } from '../../src/machines/defined/outbox/message-store.ts';
 import { addMessage } from '../../src/machines/defined/outbox/outbox.ts';
@@ -149,15 +150,23 @@ function onProposal(type, intercept) {
   });
 }
 
-test('a call that is proposed right behind a pause waits for the next version', async () => {
-  const { clock, deploy, run } = await releasing(Logged, { size: 1 });
+test.each([
+  ['legacy', Logged],
+  ['transactional', tillWith({ transactional: true })],
+])('a call of a %s machine right behind a pause waits for the next version', async (_, Till) => {
+  const { clock, deploy, run } = await releasing(Till, { size: 1 });
+  // Just after a start, this gate would hold the call as well.
+  vi.spyOn(StartGate.prototype, 'holds').mockReturnValue(false);
   let paid: Promise<{ result: unknown }>;
   onProposal('pause-machine', (send, node) => {
     const paused = send();
-    paid = node.propose({ type: 'machine', machine: 'box', call: Logged.call('pay', 5) });
+    paid = node.propose({ type: 'machine', machine: 'box', call: Till.call('pay', 5) });
     return paused;
   });
-  await deploy('a', Moved);
+  await deploy(
+    'a',
+    tillWith({ previous: Till, transactional: true, migrate: (till) => ({ ...till }) }),
+  );
   await clock.until(() => paid !== undefined);
   expect((await run(paid)).result).toEqual([RETURNED, 5]);
 });
