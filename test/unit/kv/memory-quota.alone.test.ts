@@ -206,7 +206,7 @@ test('memoryBytes replaces the limit of the container', async () => {
   await expect(KvMachine.create({}, { memoryBytes: 512 })).rejects.toThrow(/memoryBytes is 512/);
 });
 
-test('the keys get a third, and custom machines a quarter, as in the examples of the manual', async () => {
+test('keys get a third of the memory, and custom machines a quarter of the heap', async () => {
   vi.stubEnv('NODE_OPTIONS', '--max-old-space-size=256');
   processMemory.others = { heapBytes: 0, totalBytes: 0 };
   const machine = await KvMachine.create({}, { memoryBytes: 1024 * MIB });
