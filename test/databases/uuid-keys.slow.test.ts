@@ -59,6 +59,41 @@ for (const [source, { literal, type }] of Object.entries(SOURCES)) {
   });
 }
 
+describe.skipIf(lacks('mariadb', 'postgres'))('the bytes of uuid_to_bin', () => {
+  const strict = { quietMs: 0, strict: true };
+  const plain = '3f06af63a93c11e49797080027000001';
+  const swapped = '11e4a93c3f06af639797080027000001';
+
+  async function start(values: readonly string[], convert?: object) {
+    const { from, sync, table, to } = open('mariadb', 'postgres');
+    await from.run(`create table ${table} (id binary(16) primary key, \`Of\` binary(16));
+      insert into ${table} values ${values.map((each) => `(x'${each}', x'${each}')`)}`);
+    await to.run(`create table ${table} (id uuid primary key, "Of" uuid)`);
+    return { to, sync: await sync([{ from: table, convert }]) };
+  }
+
+  test('pass a strict cutOver if they are not swapped, however they begin', async () => {
+    const { sync } = await start([plain, `1${plain.slice(1)}`, '0'.repeat(32), 'f'.repeat(32)]);
+    expect(await sync.cutOver(strict)).toMatchObject({ rows: 4 });
+  });
+
+  test('fail a strict cutOver if one is swapped, with a query that finds it', async () => {
+    const { sync, to } = await start([plain, swapped]);
+    await expect(sync.cutOver(strict)).rejects.toThrow('uuid_to_bin');
+    const { warnings } = await sync.cutOver({ quietMs: 0 });
+    expect(warnings).toEqual(['id', 'Of'].map((name) => expect.stringContaining(`column ${name}`)));
+    const id = '11e4a93c-3f06-af63-9797-080027000001';
+    for (const warning of warnings)
+      expect(await to.rows(warning.split(', run ')[1])).toEqual([[id, id]]);
+  });
+
+  test('cause no warning in a column that has a converter', async () => {
+    const { sync } = await start([swapped], { Of: (text: string) => text });
+    const { warnings } = await sync.cutOver({ quietMs: 0 });
+    expect(warnings).toEqual([expect.stringContaining('column id')]);
+  });
+});
+
 test.skipIf(lacks('mariadb', 'postgres'))('bytes of another length are no uuid', async () => {
   const { from, sync: start, table, to } = open('mariadb', 'postgres');
   await from.run(`create table ${table} (id varbinary(32) primary key);

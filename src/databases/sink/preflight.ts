@@ -103,15 +103,21 @@ export function checkRounding<Column extends StoredColumn>(
   );
 }
 
+export interface MeaningWarning {
+  readonly text: string;
+  /** The warning applies only if this query finds rows in the target. */
+  readonly query?: string;
+}
+
 /**
- * Returns warnings. Only the application knows what its values mean, and `verify` cannot tell: the
- * target reads them in the same way when it compares them. `shared` is for all tables.
+ * Only the application knows what its values mean, and `verify` cannot tell: the target reads them
+ * in the same way when it compares them. `shared` is for all tables.
  */
 export function checkMeanings<Column extends StoredColumn>(
   { findMisreading, label }: SinkDialect<Column>,
   { tables }: Introspection<Column>,
   shared: Converters | undefined,
-): readonly string[] {
+): readonly MeaningWarning[] {
   return tables.flatMap(({ columns, from: { mapping }, sql }) =>
     columns.flatMap((column) => {
       const { isKey, name, native, type } = column.from;
@@ -123,7 +129,10 @@ export function checkMeanings<Column extends StoredColumn>(
       const risk = 'verify cannot tell whether the meaning has changed';
       const remedy = `change the type${isKey ? '' : ', or give the column a converter'}`;
       const then = 'Then start the stream again, and call copy()';
-      return [`${label}: ${fact}, ${problem}; ${risk}, so ${remedy}. ${then}`];
+      const text = `${label}: ${fact}, ${problem}; ${risk}, so ${remedy}. ${then}`;
+      if (found.where === undefined) return [{ text }];
+      const query = `select * from ${sql} where ${found.where}`;
+      return [{ text: `${text}. To find the rows in doubt, run ${query}`, query }];
     }),
   );
 }

@@ -41,6 +41,7 @@ import {
   checkRounding,
   checkSharedKeys,
   checkTables,
+  type MeaningWarning,
 } from './preflight.ts';
 import { planRefills } from './refill.ts';
 import {
@@ -136,7 +137,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
   }
 
   /** A warning for each column that may give the values of the source another meaning. */
-  get misreadings(): readonly string[] {
+  get misreadings(): readonly MeaningWarning[] {
     return this.#schema ? checkMeanings(this.#dialect, this.#schema, this.#options.convert) : [];
   }
 
@@ -167,9 +168,9 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     this.#schema = schema;
     this.#registry = registry;
     this.#writer?.use(schema);
-    for (const warning of this.misreadings) {
-      if (!this.#warned.has(warning)) this.#options.logger.warn({}, warning);
-      this.#warned.add(warning);
+    for (const { query, text } of this.misreadings) {
+      if (query === undefined && !this.#warned.has(text)) this.#options.logger.warn({}, text);
+      this.#warned.add(text);
     }
     return schema.tables.map(({ name }) => name);
   }

@@ -35,7 +35,7 @@ export async function carryOver(
   const { signal, sink } = access;
   await (sink instanceof SqlSink ? sink.keepMarks(advanceAll, signal) : advanceAll());
   const warnings = parts.flatMap((part) => part.warnings);
-  if (sink instanceof SqlSink) warnings.push(...sink.misreadings);
+  warnings.push(...(await checkMisreadings(access)));
   const checks = {
     'the sequences of no column': advanceFreeSequences,
     'the large objects': checkLargeObjects,
@@ -78,6 +78,19 @@ async function advanceSequences(
   const moved = [...(await target.advanceSequences(to, used, signal))];
   const sequences = moved.map(([column, last]) => ({ table: shape.name, column, last: `${last}` }));
   return { sequences, warnings };
+}
+
+async function checkMisreadings({
+  probes: { target },
+  signal,
+  sink,
+}: StreamAccess): Promise<readonly string[]> {
+  const warnings: string[] = [];
+  for (const { query, text } of sink instanceof SqlSink ? sink.misreadings : []) {
+    const count = query && target?.countRows(`${query} limit 1`, signal).catch(reasonOfRefusal);
+    if ((await count) !== 0) warnings.push(text);
+  }
+  return warnings;
 }
 
 /** With a list of tables, such a sequence may belong to another application. */

@@ -38,7 +38,10 @@ export interface VerifyProgress {
 
 /** The result of `TableSync.verify`. */
 export interface VerifyReport {
-  /** True if no row differed, and none is rejected. It is false also if all rows were repaired. */
+  /**
+   * True if no row differed, and none is rejected. It is false also if all rows were repaired. A
+   * value is compared as the target's type reads it, so its meaning may still have changed.
+   */
   readonly equal: boolean;
   /** How many of the source's rows were compared. */
   readonly rows: number;

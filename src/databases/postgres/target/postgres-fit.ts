@@ -3,6 +3,7 @@
 // PostgreSQL refuses most values that do not fit. But it rounds numbers and times, cuts spaces off
 // a string that is too long, and drops the time of day from a date, all without an error.
 import type { ColumnValue, Row } from '../../../contracts/index.ts';
+import { quoteName } from '../../shared/sql-text.ts';
 import type { Misreading } from '../../sink/dialect.ts';
 import {
   bitsAsBytes,
@@ -26,6 +27,8 @@ const LOSSY = /^(real|double precision|date|time.*|interval.*|money|name|"char"|
 const ROUNDED = /^(numeric|real|double precision|money|date|time[a-z ]*|interval)(\[\])?$/;
 const NUMBER = /^(smallint|integer|bigint|numeric)/;
 const TEXT = /^(text|character|varchar)/;
+/** No UUID of RFC 9562, because its version is missing, and is found in the first digit instead. */
+const SWAPPED_UUID = '^[147].{13}[^1-8].{4}[89ab]';
 
 const SPELLINGS: readonly (readonly [RegExp, string])[] = [
   [/^varchar/, 'character varying'],
@@ -139,6 +142,11 @@ function isUuidForBytes({ from, type }: PostgresTargetColumn): boolean {
 
 /** See `SinkDialect.findMisreading`. */
 export function findMisreading(column: PostgresTargetColumn): Misreading | undefined {
+  if (isUuidForBytes(column)) {
+    const reads = 'bytes in their stored order, without undoing the swap of uuid_to_bin(…, 1)';
+    const where = `${quoteName(column.name)}::text ~ '${SWAPPED_UUID}'`;
+    return { type: column.native.type, reads, where };
+  }
   const reads = respeller(column) === undefined ? readingOf(column) : undefined;
   return reads === undefined ? undefined : { type: column.native.type, reads };
 }
