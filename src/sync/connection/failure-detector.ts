@@ -1,6 +1,6 @@
 // The failure detector for one remote site. The site is lost once requests to all of its addresses
 // have failed for a grace period, or once an expected request from it is overdue.
-import type { Cancel, Clock } from '../../contracts/index.ts';
+import type { Clock } from '../../contracts/index.ts';
 
 /** A restart or a single reset is over sooner than this, and is not worth reporting. */
 const GRACE_MS = 2000;
@@ -12,7 +12,6 @@ export class FailureDetector {
   readonly #failed = new Set<string>();
   #failedMs = 0;
   #reason: string | undefined;
-  #timer: Cancel | undefined;
 
   constructor(clock: Clock, addresses: readonly string[]) {
     this.#clock = clock;
@@ -37,17 +36,7 @@ export class FailureDetector {
     if (isLost) this.#reason = reason;
   }
 
-  /** Marks the site as lost after `ms`. Each call replaces the previous deadline. */
-  expect(ms: number, reason: string, onLost: () => void): void {
-    this.close();
-    this.#timer = this.#clock.after(ms, () => {
-      this.#reason = reason;
-      onLost();
-    });
-  }
-
-  close(): void {
-    this.#timer?.();
-    this.#timer = undefined;
+  lose(reason: string): void {
+    this.#reason = reason;
   }
 }

@@ -1,6 +1,7 @@
 // Persists since when a peer has been silent, so that `expiryMs` keeps running across restarts and
-// elections. The leader records the start of a silence, and the next member that the peer contacts
-// records its end. A site that is in contact with its peers writes nothing.
+// elections. The leader, or a member that the peer has stopped calling, records the start of a
+// silence. The next member that the peer contacts records its end. A site that is in contact with
+// its peers writes nothing.
 import type { Clock } from '../../contracts/index.ts';
 import type { KvCommand } from '../../kv/index.ts';
 import type { SiteLog } from '../../versions/index.ts';
@@ -48,6 +49,18 @@ export async function recordSilence(
   const silentMs = Math.min(Math.abs(ageMs), sinceContactMs);
   if (silentMs < Math.min(expiryMs * STORED_FRACTION, DAY_MS)) return;
   await write(site, peer, true, revision);
+}
+
+/** Records that the peer is silent from now on, unless a silence is already stored. */
+export async function beginSilence(site: SilenceStore, peer: PeerSession): Promise<void> {
+  const { revision, silence } = read(site, peer);
+  if (silence?.isSilent !== true) await write(site, peer, true, revision);
+}
+
+/** True if the peer has contacted some member after this revision, and is not silent again. */
+export function hasSilenceEnded(site: SilenceStore, peer: PeerSession, after: number): boolean {
+  const { revision, silence } = read(site, peer);
+  return silence?.isSilent === false && revision > after;
 }
 
 /** Ends a stored silence. If that fails, it is retried at the next contact. */

@@ -73,7 +73,12 @@ export class SiteCluster {
    * Starts the engine of a member. `peer` is the other site, and `members` are those to ask. A peer
    * that is no cluster is its own only member.
    */
-  async startEngine(id: string, peer: string, members = ['a', 'b', 'c']): Promise<void> {
+  async startEngine(
+    id: string,
+    peer: string,
+    members = ['a', 'b', 'c'],
+    options: { readonly silenceMs?: number } = {},
+  ): Promise<void> {
     const { clock, lines } = this.#world;
     const [node, machine] = [this.node(id), this.machine(id)];
     const receiver = new VersionReceiver({ proposer: node, machine, namespace: 'shop', clock });
@@ -85,7 +90,7 @@ export class SiteCluster {
       receivers: [receiver],
       carrier,
       clock,
-      peers: [{ site: peer, addresses }],
+      peers: [{ site: peer, addresses, ...options }],
       random: () => 0.5,
     });
     this.engines.set(id, engine);
@@ -95,6 +100,10 @@ export class SiteCluster {
   /** The member loses the others of its cluster. Other sites still reach it. */
   isolate(id: string): void {
     this.#cluster.network.isolate(id);
+  }
+
+  heal(): void {
+    this.#cluster.network.heal();
   }
 
   /** The process of the member ends. */
