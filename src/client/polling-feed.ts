@@ -157,8 +157,6 @@ export class PollingFeed {
       return [watched.name.replace(/\p{Surrogate}/gu, '\ufffd'), watched.isPrefix, to];
     });
     const calls = [[POLL, 0, encodeValue([this.#id, watches, leases])] as const];
-    // A poll that is still held was not refused, so the refusals before it were not in a row.
-    if (this.#latest !== undefined) this.#refusals.reset();
     const exchange = this.#link.send({ waitMs: POLL_MS, session: 0, floor: 0, calls });
     const windows = new Map(awaited.map((window) => [window, window.to]));
     const poll: OpenPoll = { exchange, windows, leases: new Set(leases) };
@@ -192,7 +190,7 @@ export class PollingFeed {
       if (outcome !== RETURNED) isRefused = true;
       else if (token !== 0) this.#grants.notify(lease, token as number);
     }
-    if (poll !== this.#latest) return;
+    if (poll !== this.#latest) return this.#refusals.reset();
     this.#latest = undefined;
     // A claim whose token has lost its rights waits until its lease ends.
     if (isRefused) return this.#pause();
@@ -206,7 +204,8 @@ export class PollingFeed {
     this.#latest = undefined;
     const isTransient =
       (error.retryable && error.code !== 'ERR_QUEUE_FULL') || isMemberFault(error);
-    if (!isTransient && this.#refusals.add(error, this.#link)) {
+    // While an earlier poll is open, a member may be holding that poll, and so knows the token.
+    if (!isTransient && this.#polls.size === 1 && this.#refusals.add(error, this.#link)) {
       this.#refusals.reset();
       for (const window of poll.windows.keys()) this.#fail(window, error);
     }

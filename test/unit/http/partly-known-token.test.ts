@@ -11,12 +11,14 @@ const DENIED = new CoxswainError('ERR_ACCESS_DENIED', 'no', { outcome: 'not-appl
 
 function openClient() {
   const clock = new ManualClock();
-  const members = { know: [true, true, false], next: 0, refusals: 0 };
+  const members = { know: [true, true, false], next: 0, refusals: 0, delaysMs: [1] };
   const post = (bytes) => {
-    const knows = members.know[members.next++ % 3];
+    const at = members.next++;
+    const knows = members.know[at % 3];
+    const delayMs = members.delaysMs[at % members.delaysMs.length];
     if (!knows) members.refusals++;
     const body = new Promise((resolve, reject) => {
-      if (!knows) clock.after(1, () => reject(DENIED));
+      if (!knows) clock.after(delayMs, () => reject(DENIED));
       else if (decodeRequest(bytes).calls.length === 0) resolve(encodeValue(HEAD));
     });
     return { body, abort() {}, isStuck: () => true };
@@ -54,4 +56,19 @@ test.each(['watch', 'query'])('an earlier withdrawal does not fail a new %s', as
   opens[kind]('shop/b');
   await clock.advance(1000);
   expect(faults).toEqual([]);
+});
+
+test.each([
+  ['watch', [80]],
+  ['query', [80]],
+  ['watch', [200, 30, 90, 40, 150]],
+  ['query', [200, 30, 90, 40, 150]],
+])('a withdrawal fails a %s while new ones open, after delays of %j', async (kind, delaysMs) => {
+  const { clock, faults, members, opens } = openClient();
+  Object.assign(members, { know: [false, false, false], delaysMs });
+  for (let at = 0; at < 60; at++) {
+    opens[kind](`shop/${at}`);
+    await clock.advance([10, 60, 25, 210, 15, 35, 50][at % 7]);
+  }
+  expect(faults).toContain('ERR_ACCESS_DENIED');
 });
