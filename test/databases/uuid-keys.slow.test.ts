@@ -1,4 +1,5 @@
 // Sixteen bytes become a `uuid` in PostgreSQL, also in a key, which cannot have a converter.
+import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { lacks, useSides } from '../support/databases/two-sides.ts';
 
@@ -69,7 +70,7 @@ describe.skipIf(lacks('mariadb', 'postgres'))('the bytes of uuid_to_bin', () => 
     await from.run(`create table ${table} (id binary(16) primary key, \`Of\` binary(16));
       insert into ${table} values ${values.map((each) => `(x'${each}', x'${each}')`)}`);
     await to.run(`create table ${table} (id uuid primary key, "Of" uuid)`);
-    return { to, sync: await sync([{ from: table, convert }]) };
+    return { table, to, sync: await sync([{ from: table, convert }]) };
   }
 
   test('pass a strict cutOver if they are not swapped, however they begin', async () => {
@@ -85,6 +86,15 @@ describe.skipIf(lacks('mariadb', 'postgres'))('the bytes of uuid_to_bin', () => 
     const id = '11e4a93c-3f06-af63-9797-080027000001';
     for (const warning of warnings)
       expect(await to.rows(warning.split(', run ')[1])).toEqual([[id, id]]);
+  });
+
+  test('are the original UUID after the statement in the guide', async () => {
+    const { sync, table, to } = await start([swapped]);
+    await sync.cutOver({ quietMs: 0 });
+    await sync.close();
+    const guide = readFileSync('docs/guide/database-targets.md', 'utf8');
+    await to.run(/alter table orders alter id[^;]+/.exec(guide)[0].replace('orders', table));
+    expect(await to.rows(`select replace(id::text, '-', '') from ${table}`)).toEqual([[plain]]);
   });
 
   test('cause no warning in a column that has a converter', async () => {

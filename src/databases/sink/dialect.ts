@@ -189,8 +189,8 @@ export interface Misreading {
   readonly type: string;
   /** It follows "which reads", as in "a number as seconds". */
   readonly reads: string;
-  /** If the values themselves show the misreading: the SQL condition that finds them. */
-  readonly where?: string;
+  /** Set if the values themselves show the misreading. `where` is the SQL that finds them. */
+  readonly values?: { readonly where: string; readonly advice: string };
 }
 
 export interface SinkDialect<Column extends StoredColumn> {

@@ -125,14 +125,16 @@ export function checkMeanings<Column extends StoredColumn>(
       const found = isConverted && !isKey ? undefined : findMisreading?.(column);
       if (found === undefined) return [];
       const fact = `column ${column.name} of ${sql} has the type ${found.type}`;
+      if (found.values !== undefined) {
+        const query = `select * from ${sql} where ${found.values.where}`;
+        const advice = `${found.values.advice}. To find such values, run ${query}`;
+        return [{ text: `${label}: ${fact}, which reads ${found.reads}. ${advice}`, query }];
+      }
       const problem = `which reads ${found.reads}, but the source has ${native?.type || type}`;
       const risk = 'verify cannot tell whether the meaning has changed';
       const remedy = `change the type${isKey ? '' : ', or give the column a converter'}`;
       const then = 'Then start the stream again, and call copy()';
-      const text = `${label}: ${fact}, ${problem}; ${risk}, so ${remedy}. ${then}`;
-      if (found.where === undefined) return [{ text }];
-      const query = `select * from ${sql} where ${found.where}`;
-      return [{ text: `${text}. To find the rows in doubt, run ${query}`, query }];
+      return [{ text: `${label}: ${fact}, ${problem}; ${risk}, so ${remedy}. ${then}` }];
     }),
   );
 }

@@ -143,9 +143,12 @@ function isUuidForBytes({ from, type }: PostgresTargetColumn): boolean {
 /** See `SinkDialect.findMisreading`. */
 export function findMisreading(column: PostgresTargetColumn): Misreading | undefined {
   if (isUuidForBytes(column)) {
-    const reads = 'bytes in their stored order, without undoing the swap of uuid_to_bin(…, 1)';
     const where = `${quoteName(column.name)}::text ~ '${SWAPPED_UUID}'`;
-    return { type: column.native.type, reads, where };
+    const advice =
+      'Some values look swapped by uuid_to_bin(…, 1), and have then become other UUIDs. If so, ' +
+      'leave out strict, and undo the swap in the whole column after the cutover';
+    const reads = 'bytes in their stored order';
+    return { type: column.native.type, reads, values: { where, advice } };
   }
   const reads = respeller(column) === undefined ? readingOf(column) : undefined;
   return reads === undefined ? undefined : { type: column.native.type, reads };
