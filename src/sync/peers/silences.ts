@@ -1,7 +1,7 @@
 // Persists since when a peer has been silent, so that `expiryMs` keeps running across restarts and
 // elections. The leader, or a member that the peer has stopped calling, records the start of a
-// silence. The next member that the peer contacts records its end. A site that is in contact with
-// its peers writes nothing.
+// silence. The next member that the peer contacts records its end. A site whose peers keep calling
+// the leader writes nothing.
 import type { Clock } from '../../contracts/index.ts';
 import type { KvCommand } from '../../kv/index.ts';
 import type { SiteLog } from '../../versions/index.ts';

@@ -19,9 +19,15 @@ export interface SilenceTimeoutParts {
   readonly site: LocalSite;
   readonly peer: PeerSession;
   readonly failureDetector: FailureDetector;
-  /** The number of members of this site. */
-  readonly members: () => number;
   readonly onChange: () => void;
+}
+
+/** This member has asked the others whether the peer calls one of them. */
+interface OpenQuestion {
+  /** The revision of this site at that time. */
+  readonly revision: number;
+  /** A running peer has sent its next request by this time. */
+  readonly dueMs: number;
 }
 
 export class SilenceTimeout {
@@ -31,17 +37,16 @@ export class SilenceTimeout {
   /** The longest gap between two requests, for a peer that polls at an interval. */
   #intervalMs = 0;
   #patience = 1;
-  /** The revision of this site when this member began to miss the peer. */
-  #missedAt: number | undefined;
+  #question: OpenQuestion | undefined;
   #isElsewhere = false;
-  #cancelDeadline: Cancel | undefined;
-  #cancelRetry: Cancel | undefined;
+  #cancelLoss: Cancel | undefined;
+  #cancelQuestion: Cancel | undefined;
 
   constructor({ silenceMs }: SyncPeer, parts: SilenceTimeoutParts) {
     this.#parts = parts;
     this.#silenceMs = silenceMs;
     // In a cluster, a healthy peer may never connect to this member.
-    if (parts.members() === 1) this.#expect();
+    if (parts.site.members === 1) this.#expect();
   }
 
   /** The peer has turned to another member, so what this member knows about the peer is old. */
@@ -64,50 +69,55 @@ export class SilenceTimeout {
   /** The member that has ended the silence watches the peer from now on. */
   followRecords(): void {
     const { failureDetector, onChange, peer, site } = this.#parts;
-    if (this.#missedAt === undefined || !hasSilenceEnded(site, peer, this.#missedAt)) return;
+    const question = this.#question;
+    if (question === undefined || !hasSilenceEnded(site, peer, question.revision)) return;
     this.close();
     this.#isElsewhere = true;
-    this.#patience = PATIENCE_AFTER_MOVE;
+    // A later answer is the end of an outage.
+    if (site.clock.now() <= question.dueMs) this.#patience = PATIENCE_AFTER_MOVE;
     failureDetector.recordContact();
     onChange();
   }
 
   close(): void {
-    this.#cancelDeadline?.();
-    this.#cancelRetry?.();
-    this.#missedAt = undefined;
+    this.#cancelLoss?.();
+    this.#cancelQuestion?.();
+    this.#question = undefined;
   }
 
   #expect(): void {
-    const { failureDetector, onChange, peer, site } = this.#parts;
+    const { clock, log, members } = this.#parts.site;
     this.close();
-    // A load balancer gives each member only some of the requests.
-    const members = this.#parts.members();
     const gapMs = Math.max(SILENCE_MS, 2 * this.#intervalMs);
-    const ms = this.#silenceMs ?? members * this.#patience * gapMs;
-    const lose = (where: string) => {
-      failureDetector.lose(
-        `${peer.site} has sent no request ${where}for ${Math.round(ms / 1000)} s`,
-      );
-      onChange();
+    // A load balancer gives each member only some of the requests.
+    const usualMs = members * this.#patience * gapMs;
+    const loseAfter = (ms: number) => {
+      this.#cancelLoss = clock.after(ms, () => this.#lose(this.#silenceMs ?? usualMs, members));
     };
-    const graceMs = this.#silenceMs === undefined ? gapMs : 0;
-    const miss = () => {
-      this.#missedAt = site.log.revision;
-      this.#cancelDeadline = site.clock.after(graceMs, () => lose('to this member '));
-      this.#storeSilence();
-    };
-    this.#cancelDeadline =
-      members === 1 ? site.clock.after(ms, () => lose('')) : site.clock.after(ms - graceMs, miss);
+    if (members === 1) return loseAfter(this.#silenceMs ?? usualMs);
+    if (this.#silenceMs !== undefined) loseAfter(this.#silenceMs);
+    this.#cancelQuestion = clock.after(usualMs - gapMs, () => {
+      this.#question = { revision: log.revision, dueMs: clock.now() + gapMs };
+      if (this.#silenceMs === undefined) loseAfter(gapMs);
+      this.#ask();
+    });
   }
 
-  #storeSilence(): void {
+  #lose(ms: number, expectedMembers: number): void {
+    const { failureDetector, onChange, peer, site } = this.#parts;
+    if (expectedMembers === 1 && site.members > 1) return this.#expect();
+    const request = expectedMembers === 1 ? 'request' : 'request to this member';
+    failureDetector.lose(`${peer.site} has sent no ${request} for ${Math.round(ms / 1000)} s`);
+    onChange();
+  }
+
+  #ask(): void {
     const { peer, site } = this.#parts;
+    const question = this.#question;
     beginSilence(site, peer).catch((err: unknown) => {
       site.logger.debug({ err, peer: peer.site }, 'the silence of a peer was not stored');
-      if (this.#missedAt === undefined) return;
-      this.#cancelRetry?.();
-      this.#cancelRetry = site.clock.after(SILENCE_MS, () => this.#storeSilence());
+      if (this.#question !== question) return;
+      this.#cancelQuestion = site.clock.after(SILENCE_MS, () => this.#ask());
     });
   }
 }

@@ -8,7 +8,7 @@ import {
   type KvQuery,
   type KvResult,
 } from 'coxswain/kv';
-import { SyncEngine, VersionReceiver } from 'coxswain/sync';
+import { SyncEngine, type SyncPeer, VersionReceiver } from 'coxswain/sync';
 import type { ManualClock } from 'coxswain/testkit';
 import type { SyncLines } from './sync-lines.ts';
 
@@ -77,7 +77,7 @@ export class SiteCluster {
     id: string,
     peer: string,
     members = ['a', 'b', 'c'],
-    options: { readonly silenceMs?: number } = {},
+    options: Pick<SyncPeer, 'expiryMs' | 'silenceMs'> = {},
   ): Promise<void> {
     const { clock, lines } = this.#world;
     const [node, machine] = [this.node(id), this.machine(id)];

@@ -29,7 +29,7 @@ async function open(options = {}) {
   await clock.advance(2 * MINUTE);
   const status = (id: string) => hub.engines.get(id).peers()[0];
   const revision = () => hub.machine(hub.leader).revision;
-  return { balancer, clock, events, home, hub, lines, other, revision, status };
+  return { balancer, clock, events, home, hub, lines, other, revision, status, world };
 }
 
 test('a peer that moves on is not lost, until it stops calling its new member', async () => {
@@ -70,13 +70,68 @@ test('a member that is cut off from its cluster corrects its report when it is b
   expect(events).toEqual([`lost at ${other}`, `back at ${other}`]);
 });
 
-test('silenceMs is kept to, and a peer that has only moved is back at its next call', async () => {
+test('silenceMs is kept to, and a peer that has only moved is back soon', async () => {
   const { balancer, clock, events, home, other } = await open({ silenceMs: 30_000 });
   balancer.next = () => home;
   await clock.advance(30_000);
   expect(events).toContain(`lost at ${other}`);
-  await clock.advance(30_000);
+  await clock.advance(2 * MINUTE);
   expect(events).toEqual([`lost at ${other}`, `back at ${other}`]);
+});
+
+test('a short silenceMs costs no log entries behind round robin', async () => {
+  const { balancer, clock, hub, revision } = await open({ silenceMs: 45_000 });
+  let requests = 0;
+  balancer.next = () => hub.ids[requests++ % 3];
+  const before = revision();
+  await clock.advance(5 * MINUTE);
+  expect(revision()).toBe(before);
+});
+
+test('an outage that ends at another member does not delay the next report', async () => {
+  const { balancer, clock, events, home, lines, other } = await open();
+  lines.cut('till');
+  await clock.advance(4 * MINUTE);
+  balancer.next = () => home;
+  lines.heal();
+  await clock.until(() => events.includes(`back at ${other}`), 2 * MINUTE, 1000);
+  balancer.next = () => other;
+  await clock.advance(MINUTE);
+  lines.cut('till');
+  await clock.advance(3 * MINUTE);
+  expect(events.filter((each) => each === `lost at ${other}`)).toHaveLength(2);
+});
+
+test('a peer that calls only a follower expires by its own silence', async () => {
+  const { clock, hub, lines, world } = await open({ expiryMs: 10 * MINUTE });
+  const hasTombstone = async () => {
+    await world.value(hub.keys(hub.leader).set('filler', clock.now()));
+    const { revision } = hub.machine(hub.leader);
+    await world.value(hub.node(hub.leader).propose({ type: 'compact', revision }));
+    await clock.advance(MINUTE);
+    return hub.machine(hub.leader).siteLog.latest('shop', 'order') !== undefined;
+  };
+  await world.value(hub.keys(hub.leader).set('order', 1));
+  await clock.advance(9 * MINUTE);
+  lines.cut('till');
+  await clock.advance(MINUTE);
+  await world.value(hub.keys(hub.leader).delete('order'));
+  await clock.advance(7 * MINUTE);
+  expect(await hasTombstone()).toBe(true);
+  await clock.advance(4 * MINUTE);
+  expect(await hasTombstone()).toBe(false);
+});
+
+test('the first member of a site that grows asks the new members too', async () => {
+  const { balancer, clock, events, home, hub, other } = await open();
+  const node = hub.node(other);
+  const status = node.status();
+  const alone = vi.spyOn(node, 'status').mockReturnValue({ ...status, voters: [status.voters[0]] });
+  await clock.advance(30_000);
+  alone.mockRestore();
+  balancer.next = () => home;
+  await clock.advance(5 * MINUTE);
+  expect(events).toEqual([]);
 });
 
 test('a peer that skips each member for minutes is asked for only once by each', async () => {
