@@ -204,8 +204,8 @@ export class PollingFeed {
     this.#latest = undefined;
     const isTransient =
       (error.retryable && error.code !== 'ERR_QUEUE_FULL') || isMemberFault(error);
-    // While an earlier poll is open, a member may be holding that poll, and so knows the token.
-    if (!isTransient && this.#polls.size === 1 && this.#refusals.add(error, this.#link)) {
+    const isTelling = !isTransient && !mayHoldPoll(this.#link, this.#polls.size - 1);
+    if (isTelling && this.#refusals.add(error, this.#link)) {
       this.#refusals.reset();
       for (const window of poll.windows.keys()) this.#fail(window, error);
     }
@@ -236,6 +236,14 @@ export class PollingFeed {
     const isIdle = this.#link.clock.now() - this.#link.contactMs > HEARTBEAT_MS / 2;
     if (isIdle && this.#latest === undefined) this.#link.greet().catch(() => undefined);
   }
+}
+
+/**
+ * True if a member may be holding an earlier poll, and so knows the token that another member has
+ * refused. Unlike a member that hangs, such a member answers at least once in `POLL_MS`.
+ */
+export function mayHoldPoll({ clock, contactMs }: ClusterLink, earlierPolls: number): boolean {
+  return earlierPolls > 0 && clock.now() - contactMs < 2 * POLL_MS;
 }
 
 function restored(): CoxswainError {

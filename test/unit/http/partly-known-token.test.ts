@@ -11,13 +11,14 @@ const DENIED = new CoxswainError('ERR_ACCESS_DENIED', 'no', { outcome: 'not-appl
 
 function openClient() {
   const clock = new ManualClock();
-  const members = { know: [true, true, false], next: 0, refusals: 0, delaysMs: [1] };
+  const members = { know: [true, true, false], next: 0, refusals: 0, delaysMs: [1], hung: -1 };
   const post = (bytes) => {
     const at = members.next++;
     const knows = members.know[at % 3];
     const delayMs = members.delaysMs[at % members.delaysMs.length];
     if (!knows) members.refusals++;
     const body = new Promise((resolve, reject) => {
+      if (at % 3 === members.hung) return;
       if (!knows) clock.after(delayMs, () => reject(DENIED));
       else if (decodeRequest(bytes).calls.length === 0) resolve(encodeValue(HEAD));
     });
@@ -31,11 +32,12 @@ function openClient() {
     client.feed.onChange({ name, isPrefix: false }, (_, end) => faults.push(end?.fault?.code));
   const query = (name) =>
     client.queryFeed.open(name)('', { failed: ({ code }) => faults.push(code), delayed() {} });
-  return { clock, faults, members, opens: { watch, query } };
+  return { client, clock, faults, members, opens: { watch, query } };
 }
 
 test.each(['watch', 'query'])('each new %s may meet the member with old tokens', async (kind) => {
-  const { clock, faults, members, opens } = openClient();
+  const { client, clock, faults, members, opens } = openClient();
+  await clock.run(client.ready({}));
   for (let at = 0; at < 20; at++) {
     opens[kind](`shop/${at}`);
     await clock.advance(300);
@@ -69,6 +71,16 @@ test.each([
   for (let at = 0; at < 60; at++) {
     opens[kind](`shop/${at}`);
     await clock.advance([10, 60, 25, 210, 15, 35, 50][at % 7]);
+  }
+  expect(faults).toContain('ERR_ACCESS_DENIED');
+});
+
+test.each(['watch', 'query'])('a withdrawal fails a %s while a member hangs', async (kind) => {
+  const { clock, faults, members, opens } = openClient();
+  Object.assign(members, { know: [false, false, false], hung: 0 });
+  for (let at = 0; at < 50; at++) {
+    opens[kind](`shop/${at}`);
+    await clock.advance(300);
   }
   expect(faults).toContain('ERR_ACCESS_DENIED');
 });
