@@ -1,7 +1,7 @@
 // Persists since when a peer has been silent, so that `expiryMs` keeps running across restarts and
-// elections. The leader, or a member that the peer has stopped calling, records the start of a
-// silence. The next member that the peer contacts records its end. A site whose peers keep calling
-// the leader writes nothing.
+// elections. The leader records the start of a silence, and the next member that the peer contacts
+// records its end. A member that misses the peer uses the same record to ask the others. A site
+// whose peers keep calling the leader writes nothing.
 import type { Clock } from '../../contracts/index.ts';
 import type { KvCommand } from '../../kv/index.ts';
 import type { SiteLog } from '../../versions/index.ts';
@@ -12,12 +12,15 @@ import type { PeerSession } from './peer-session.ts';
 /** A silence is stored once it has lasted for this fraction of `expiryMs`, or for a day. */
 const STORED_FRACTION = 1 / 10;
 const DAY_MS = 86_400_000;
+const QUESTION = { isSilent: true, isQuestion: true } as const;
 
 interface Silence {
   /** False if the peer has made contact after an earlier silence. */
   readonly isSilent: boolean;
   /** The start of this state, by the wall clock. */
   readonly sinceMs: number;
+  /** Any member may ask, also one with a wrong clock, so this silence makes no peer expire. */
+  readonly isQuestion?: true;
 }
 
 interface SilenceStore {
@@ -29,7 +32,7 @@ interface SilenceStore {
 /** A lower bound for how long the peer has been silent, according to the stored record. */
 export function storedSilenceMs(site: SilenceStore, peer: PeerSession): number {
   const { silence } = read(site, peer);
-  return silence?.isSilent === true ? site.clock.wallMs() - silence.sinceMs : 0;
+  return isLasting(silence) ? site.clock.wallMs() - silence.sinceMs : 0;
 }
 
 /** Records that the peer is silent, unless it is not or that is already stored. */
@@ -42,19 +45,19 @@ export async function recordSilence(
   const { revision, silence } = read(site, peer);
   const ageMs = silence === undefined ? Infinity : clock.wallMs() - silence.sinceMs;
   // If the clock was set back, the silence is counted from now.
-  if (silence?.isSilent === true && ageMs >= 0) return;
+  if (isLasting(silence) && ageMs >= 0) return;
   const sinceContactMs =
     peer.lastContactMs === undefined ? Infinity : clock.now() - peer.lastContactMs;
   // A peer may contact only other members. They should not have to correct the record constantly.
   const silentMs = Math.min(Math.abs(ageMs), sinceContactMs);
   if (silentMs < Math.min(expiryMs * STORED_FRACTION, DAY_MS)) return;
-  await write(site, peer, true, revision);
+  await write(site, peer, { isSilent: true }, revision);
 }
 
-/** Records that the peer is silent from now on, unless a silence is already stored. */
-export async function beginSilence(site: SilenceStore, peer: PeerSession): Promise<void> {
+/** Stores a silence for another member to end, unless one is already stored. */
+export async function askForPeer(site: SilenceStore, peer: PeerSession): Promise<void> {
   const { revision, silence } = read(site, peer);
-  if (silence?.isSilent !== true) await write(site, peer, true, revision);
+  if (silence?.isSilent !== true) await write(site, peer, QUESTION, revision);
 }
 
 /** True if the peer has contacted some member after this revision, and is not silent again. */
@@ -72,7 +75,11 @@ export function endSilence(site: SilenceStore, peer: PeerSession): void {
   const done = () => {
     peer.isEndingSilence = false;
   };
-  write(site, peer, false, revision).then(done, done);
+  write(site, peer, { isSilent: false }, revision).then(done, done);
+}
+
+function isLasting(silence: Silence | undefined): silence is Silence {
+  return silence?.isSilent === true && silence.isQuestion !== true;
 }
 
 function keyOf({ site }: PeerSession): string {
@@ -90,12 +97,12 @@ function read(
 async function write(
   site: SilenceStore,
   peer: PeerSession,
-  isSilent: boolean,
+  state: Omit<Silence, 'sinceMs'>,
   revision: number,
 ): Promise<void> {
   const name = { namespace: METADATA_NAMESPACE, key: keyOf(peer) };
   const sinceMs = Math.floor(site.clock.wallMs());
-  const writes = [metadataWrite(name.key, { isSilent, sinceMs })];
+  const writes = [metadataWrite(name.key, { ...state, sinceMs })];
   const conditions = [{ ...name, revision }];
   await site.propose({ type: 'write', by: `sync ${peer.site}`, writes, conditions });
 }

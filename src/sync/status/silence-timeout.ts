@@ -4,7 +4,7 @@
 import type { Cancel } from '../../contracts/index.ts';
 import type { FailureDetector } from '../connection/index.ts';
 import type { PeerSession } from '../peers/peer-session.ts';
-import { beginSilence, hasSilenceEnded } from '../peers/silences.ts';
+import { askForPeer, hasSilenceEnded } from '../peers/silences.ts';
 import type { SyncPeer } from '../site/engine-options.ts';
 import type { LocalSite } from '../site/local-site.ts';
 
@@ -38,7 +38,8 @@ export class SilenceTimeout {
   #intervalMs = 0;
   #patience = 1;
   #question: OpenQuestion | undefined;
-  #isElsewhere = false;
+  /** Set once another member has answered: in time, or after an outage or a long interval. */
+  #answer: 'in-time' | 'late' | undefined;
   #cancelLoss: Cancel | undefined;
   #cancelQuestion: Cancel | undefined;
 
@@ -51,7 +52,7 @@ export class SilenceTimeout {
 
   /** The peer has turned to another member, so what this member knows about the peer is old. */
   get isElsewhere(): boolean {
-    return this.#isElsewhere;
+    return this.#answer !== undefined;
   }
 
   recordRequest(): void {
@@ -60,9 +61,11 @@ export class SilenceTimeout {
     const nowMs = site.clock.now();
     // For a peer that uses long polling, a gap is an outage and not its polling interval.
     const isInterval = lastMs !== undefined && lastMs - peer.longPolledMs > POLLING_MS;
-    this.#intervalMs = isInterval ? Math.max(this.#intervalMs, nowMs - lastMs) : 0;
+    if (!isInterval) this.#intervalMs = 0;
+    else if (this.#answer !== 'in-time')
+      this.#intervalMs = Math.max(this.#intervalMs, nowMs - lastMs);
     this.#lastRequestMs = nowMs;
-    this.#isElsewhere = false;
+    this.#answer = undefined;
     this.#expect();
   }
 
@@ -72,9 +75,8 @@ export class SilenceTimeout {
     const question = this.#question;
     if (question === undefined || !hasSilenceEnded(site, peer, question.revision)) return;
     this.close();
-    this.#isElsewhere = true;
-    // A later answer is the end of an outage.
-    if (site.clock.now() <= question.dueMs) this.#patience = PATIENCE_AFTER_MOVE;
+    this.#answer = site.clock.now() <= question.dueMs ? 'in-time' : 'late';
+    if (this.#answer === 'in-time') this.#patience = PATIENCE_AFTER_MOVE;
     failureDetector.recordContact();
     onChange();
   }
@@ -114,7 +116,7 @@ export class SilenceTimeout {
   #ask(): void {
     const { peer, site } = this.#parts;
     const question = this.#question;
-    beginSilence(site, peer).catch((err: unknown) => {
+    askForPeer(site, peer).catch((err: unknown) => {
       site.logger.debug({ err, peer: peer.site }, 'the silence of a peer was not stored');
       if (this.#question !== question) return;
       this.#cancelQuestion = site.clock.after(SILENCE_MS, () => this.#ask());

@@ -1,5 +1,5 @@
 // A site that is a cluster: real nodes on a manual clock, each with its own sync engine.
-import { createMemoryCluster, type MemoryCluster, type RaftNode } from 'coxswain';
+import { type Clock, createMemoryCluster, type MemoryCluster, type RaftNode } from 'coxswain';
 import {
   type KvAnswer,
   KvClient,
@@ -22,6 +22,8 @@ export interface ClusterWorld {
 export class SiteCluster {
   readonly name: string;
   readonly engines = new Map<string, SyncEngine>();
+  /** Moves the wall clock of a member's engine, in ms. */
+  readonly skewsMs = new Map<string, number>();
   readonly #world: ClusterWorld;
   readonly #cluster: MemoryCluster<KvCommand, KvResult, KvQuery, KvAnswer>;
 
@@ -79,7 +81,13 @@ export class SiteCluster {
     members = ['a', 'b', 'c'],
     options: Pick<SyncPeer, 'expiryMs' | 'silenceMs'> = {},
   ): Promise<void> {
-    const { clock, lines } = this.#world;
+    const { clock: shared, lines } = this.#world;
+    const clock: Clock = {
+      now: () => shared.now(),
+      wallMs: () => shared.wallMs() + (this.skewsMs.get(id) ?? 0),
+      after: (ms, work) => shared.after(ms, work),
+      soon: (work) => shared.soon(work),
+    };
     const [node, machine] = [this.node(id), this.machine(id)];
     const receiver = new VersionReceiver({ proposer: node, machine, namespace: 'shop', clock });
     const addresses = members.map((member) => (member === peer ? peer : `${peer}/${member}`));
