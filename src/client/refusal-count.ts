@@ -5,9 +5,10 @@ import type { CoxswainError } from '../errors.ts';
 
 /** While a balancer avoids a restarted member, one of the other two can get twelve in a row. */
 const TOKEN_ATTEMPTS = 30;
-/** On a far link, a wrong token fails after this time instead, and after a few attempts. */
+/** On a far link, a wrong token fails after this time instead. */
 const TOKEN_MS = 1000;
-const MIN_ATTEMPTS = 4;
+/** A longer gap between two refusals proves nothing: it may be an outage, or a silent member. */
+const MAX_GAP_MS = 350;
 
 interface RefusingMembers {
   readonly clock: Pick<Clock, 'now'>;
@@ -19,17 +20,18 @@ interface RefusingMembers {
 
 export class RefusalCount {
   #count = 0;
-  #firstMs = 0;
+  #lastMs = 0;
+  #spentMs = 0;
 
   /** Counts a refusal. Returns true if the caller should give up. */
   add({ code }: CoxswainError, members: RefusingMembers): boolean {
     const { clock, isTokenRefused, mayBeBalanced, size } = members;
-    if (this.#count++ === 0) this.#firstMs = clock.now();
+    const gapMs = Math.min(clock.now() - this.#lastMs, MAX_GAP_MS);
+    this.#spentMs = this.#count++ === 0 ? 0 : this.#spentMs + gapMs;
+    this.#lastMs = clock.now();
     if (this.#count < size) return false;
     if (code !== 'ERR_ACCESS_DENIED' || !mayBeBalanced || isTokenRefused) return true;
-    // The time alone proves nothing: an attempt in between may have met a silent member.
-    const isLate = clock.now() - this.#firstMs >= TOKEN_MS && this.#count >= MIN_ATTEMPTS;
-    members.isTokenRefused = this.#count >= TOKEN_ATTEMPTS || isLate;
+    members.isTokenRefused = this.#count >= TOKEN_ATTEMPTS || this.#spentMs >= TOKEN_MS;
     return members.isTokenRefused;
   }
 

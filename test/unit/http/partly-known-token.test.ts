@@ -3,6 +3,7 @@
 import { ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { createClient } from '../../../src/client/connect.ts';
+import { RefusalCount } from '../../../src/client/refusal-count.ts';
 import { CoxswainError } from '../../../src/errors.ts';
 import { decodeRequest, encodeValue } from '../../../src/http/protocol/index.ts';
 
@@ -83,4 +84,19 @@ test.each(['watch', 'query'])('a withdrawal fails a %s while a member hangs', as
     await clock.advance(300);
   }
   expect(faults).toContain('ERR_ACCESS_DENIED');
+});
+
+test.each([
+  ['an outage between them does not use up the time', [0, 9000, 20, 20, 20], false],
+  ['they are final after four on a far link', [0, 400, 400, 400], true],
+  ['three are not final on any link', [0, 5000, 5000], false],
+])('refusals: %s', async (_, gapsMs, isFinal) => {
+  const members = { clock: new ManualClock(), size: 1, mayBeBalanced: true, isTokenRefused: false };
+  const refusals = new RefusalCount();
+  const verdicts = [];
+  for (const gapMs of gapsMs) {
+    await members.clock.advance(gapMs);
+    verdicts.push(refusals.add(DENIED, members));
+  }
+  expect(verdicts).toEqual([...gapsMs.slice(1).fill(false), isFinal]);
 });
