@@ -7,7 +7,8 @@ import { join, resolve } from 'node:path';
 import { text as textOf } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
-import { listen, stop, until } from '../support/http/served.ts';
+import { freePorts } from '../../tools/sim/free-ports.ts';
+import { stop, until } from '../support/http/served.ts';
 import { open, tempFolder } from '../support/open-cluster/members.ts';
 import { Authority } from '../support/tcp/authority.ts';
 
@@ -53,9 +54,7 @@ test("the guide's members, tokens, nginx, promotion and undo work together", asy
     skip(spawnSync(name, ['-V']).status !== 0, `${name} is not installed`);
   execFileSync('node', ['tools/prepare/main.js']);
   const folder = tempFolder();
-  const holders = await Promise.all(Array.from({ length: 7 }, () => listen(() => undefined)));
-  const ports = holders.map(({ server }) => server.address().port);
-  for (const { server } of holders) stop(server);
+  const ports = await freePorts(7);
   const blocks = localGuide(folder, ports);
   const write = (name, text) => writeFileSync(join(folder, name), text);
   for (const [name, pem] of Object.entries(certificates)) write(`${name}.pem`, pem);

@@ -16,6 +16,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { freeAddress } from '../support/open-cluster/members.ts';
 import {
   declaredPackages,
   type Packed,
@@ -26,6 +27,7 @@ import {
 import { unnameableTypes } from '../support/package/unnameable-types.ts';
 
 const REPOSITORY = fileURLToPath(new URL('../..', import.meta.url));
+const MEMBER_ADDRESS = await freeAddress();
 /** A busy machine takes long to build. */
 const PATIENCE_MS = 240_000;
 const HOSTS = ['host.mts', 'host.cts'];
@@ -338,7 +340,7 @@ describe('the start of a member', () => {
     const { openCluster } = await import('coxswain/cluster');
     // Other systems lock a folder with LevelDB.
     const data = process.platform === 'linux' ? mkdtempSync('start-') : ':memory:';
-    const cluster = await openCluster({ data });
+    const cluster = await openCluster({ data, members: 'a=${MEMBER_ADDRESS}' });
     await cluster.keys('flags').set('beta', true);
     await cluster.close();
     const [session, urls] = [new Session(), []];

@@ -1,11 +1,10 @@
 // One member in its own process: on disk, over TCP, and with a port for clients. It ends when the
 // process that started it is gone.
-import { once } from 'node:events';
 import { rmSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
 import { type Logger, RaftNode, type StateMachine } from '../../src/index.ts';
 import { KvMachine } from '../../src/kv/index.ts';
 import { TcpTransport } from '../../src/tcp/index.ts';
+import { freePort } from '../sim/free-ports.ts';
 import { ClientPort } from './client-port.ts';
 import { serveHttp } from './http-port.ts';
 import { consistencyOf, MEMBER_PORT, type Said, type Setup } from './messages.ts';
@@ -31,15 +30,6 @@ function stop(error: unknown): void {
   process.send?.({ type: 'stopped', code, text: stack } satisfies Said, () => process.exit(1));
 }
 
-async function findPort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, 'close');
-  return port;
-}
-
 const log = (fields: object, message?: string) =>
   console.error(new Date().toISOString(), message, fields);
 const logger: Logger = { debug: () => undefined, info: log, warn: log, error: log };
@@ -57,7 +47,7 @@ async function open<C, R, Q, A>(
   stateMachine: StateMachine<C, R, Q, A>,
 ): Promise<RaftNode<C, R, Q, A>> {
   const { folder, host, id, routes, secret } = setup;
-  const port = host === undefined ? await findPort() : MEMBER_PORT;
+  const port = host === undefined ? await freePort() : MEMBER_PORT;
   const ids = [id, ...Object.keys(routes)].sort();
   const node = await RaftNode.open({
     cluster: 'chaos',

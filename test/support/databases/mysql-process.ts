@@ -4,7 +4,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { findPort, launch, type ServerProcess } from './server-process.ts';
+import { freePort } from '../../../tools/sim/free-ports.ts';
+import { launch, type ServerProcess } from './server-process.ts';
 
 export type MysqlKind = 'mariadb' | 'mysql';
 
@@ -53,7 +54,7 @@ export async function startMysql(
         '--skip-test-db',
       ]);
     }
-    const port = await findPort();
+    const port = await freePort();
     const address = [`--port=${port}`, '--bind-address=127.0.0.1', `--socket=${folder}/socket`];
     const stop = await launch(
       program,

@@ -9,13 +9,15 @@ import { KvMachine } from 'coxswain/kv';
 import { onTestFinished, vi } from 'vitest';
 import { HttpServer } from '../../../src/cluster/member/http-server.ts';
 import { CALLS_TYPE, decodeValue, encodeValue } from '../../../src/http/protocol/index.ts';
+import { freePort } from '../../../tools/sim/free-ports.ts';
 
 export const until = (check) => vi.waitFor(check, { timeout: 20_000, interval: 5 });
 
 /** With `upgrade`, clients may upgrade their connections, as on the port of `openCluster`. */
 export async function listen(listener, upgrade?) {
   const server = upgrade ? new HttpServer(listener).on('upgrade', upgrade) : createServer(listener);
-  server.listen(0, '127.0.0.1');
+  // Tests stop servers, and rely on nobody else answering there.
+  server.listen(await freePort(), '127.0.0.1');
   await once(server, 'listening');
   onTestFinished(() => stop(server));
   return { server, url: `http://127.0.0.1:${server.address().port}` };

@@ -1,9 +1,9 @@
 // Two members on this machine, and a way to wait until all frames have arrived.
-import { createSocket } from 'node:dgram';
-import { createServer } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Identity, Member, Transport } from 'coxswain';
 import { TcpTransport, type TcpTransportOptions } from 'coxswain/tcp';
+
+export { freePort } from '../../../tools/sim/free-ports.ts';
 
 /** Counts frames, so that a test knows when none is on its way any more. */
 export class CountingTransport implements Transport {
@@ -58,46 +58,6 @@ export async function settleBoth(a: CountingTransport, b: CountingTransport): Pr
     return a.isConnected && b.isConnected && a.sent === b.received && b.sent === a.received;
   };
   while (!isQuiet()) await nextTurn();
-}
-
-/** The blocks of ports end below those that systems assign automatically. */
-const FIRST_PORT = 10_000;
-const BLOCKS = 200;
-const BLOCK_PORTS = 100;
-
-/** Binds the UDP port as a lock, which this process holds until it ends. */
-function tryLock(port: number): Promise<boolean> {
-  const socket = createSocket('udp4').unref();
-  return new Promise((resolve) => {
-    socket.once('error', () => socket.close(() => resolve(false)));
-    socket.bind({ port, address: '127.0.0.1', exclusive: true }, () => resolve(true));
-  });
-}
-
-async function* reservePorts(): AsyncGenerator<number> {
-  for (let count = 0; count < BLOCKS; count++) {
-    const first = FIRST_PORT + ((process.pid + count) % BLOCKS) * BLOCK_PORTS;
-    if (!(await tryLock(first))) continue;
-    for (let port = first; port < first + BLOCK_PORTS; port++) yield port;
-  }
-}
-
-const reservedPorts = reservePorts();
-
-/** A port on which nobody listens, and which this function gives to no other running process. */
-export async function freePort(): Promise<number> {
-  for (;;) {
-    const { done, value: port } = await reservedPorts.next();
-    if (done) throw new Error('all ports for tests are reserved');
-    const server = createServer();
-    const isFree = await new Promise<boolean>((resolve) => {
-      server.once('error', () => resolve(false));
-      server.listen(port, '127.0.0.1', () => resolve(true));
-    });
-    if (!isFree) continue;
-    await new Promise((resolve) => server.close(resolve));
-    return port;
-  }
 }
 
 export function identity(id: string, address: string): Identity {

@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { createMemoryCluster, type MemoryCluster, type NodeStatus } from 'coxswain';
 import { createInspector, type InspectedNode, type InspectorOptions } from 'coxswain/inspector';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { freePorts } from '../../../tools/sim/free-ports.ts';
 import { Browser, findBrowser, type Tab } from '../../support/browser/browser.ts';
 import { Recorder } from '../../support/cluster/recorder.ts';
 
@@ -201,7 +202,10 @@ describe('a page over several servers', () => {
   /** An inspector for each member, at an address of its own, as in processes of their own. */
   async function serveEach(access: InspectorOptions['access'] = 'loopback') {
     const { ids } = cluster;
-    const servers = new Map(ids.map((id) => [id, createServer().listen(0, '127.0.0.1')]));
+    const ports = await freePorts(ids.length);
+    const servers = new Map(
+      ids.map((id, at) => [id, createServer().listen(ports[at], '127.0.0.1')]),
+    );
     await Promise.all([...servers.values()].map((server) => once(server, 'listening')));
     const urls = new Map(
       [...servers].map(([id, server]) => {
