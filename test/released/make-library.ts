@@ -4,7 +4,7 @@
 // - `killed`: a member that has all its calls only in the log
 // - `eu` and `us`: two sites that have edited a list with a TTL while they were apart
 // tsx --tsconfig tsconfig.dev.json test/released/make-library.ts BUILD FOLDER
-// library-3696cf0.tar.gz has them without the files `spare`.
+// The archives library-*.tar.gz have them without the files `spare`.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -48,6 +48,8 @@ const save = (name: string, data: object) =>
 
 async function record(name: string, cluster: Library): Promise<void> {
   const contents = await contentsOf(cluster, http);
+  // A restore ends before the entry that `until` names.
+  await cluster.keys('shop').set('recorded', name);
   save(name, { contents, index: cluster.node?.status().commit });
 }
 

@@ -4,7 +4,7 @@
 // - `custom`: the same in a custom storage
 // - `eu` and `us`: two sites that have restarted and met again. Each has a write to send
 // tsx --tsconfig tsconfig.dev.json test/released/make-shelves.ts BUILD FOLDER
-// shelves-4bc354e.tar.gz has them without the files `spare`.
+// The archives shelves-*.tar.gz have them without the files `spare`.
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';

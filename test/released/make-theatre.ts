@@ -5,7 +5,7 @@
 // - `shallow`: a member with a shallow snapshot
 // - `eu` and `us`: two sites that have edited an object with field marks while they were apart
 // tsx --tsconfig tsconfig.dev.json test/released/make-theatre.ts BUILD FOLDER
-// theatre-905ca93.tar.gz has them without the files `spare`.
+// The archives theatre-*.tar.gz have them without the files `spare`.
 import { spawnSync } from 'node:child_process';
 import { cpSync, createWriteStream, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

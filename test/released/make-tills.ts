@@ -1,7 +1,7 @@
 // Writes a hub and three devices with the build of a release. One device was restored, one is
 // revoked, and each has an unsent order. `log` has all that in logs, and `snapshot` in snapshots.
 // tsx --tsconfig tsconfig.dev.json test/released/make-tills.ts BUILD FOLDER
-// tills-4cfa235.tar.gz has them without the files `spare`.
+// The archives tills-*.tar.gz have them without the files `spare`.
 import { cpSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findAddresses } from '../../bench/processes/addresses.ts';

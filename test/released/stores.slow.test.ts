@@ -23,7 +23,7 @@ async function expectWhole(all: readonly StoredCluster[], expected, timers: numb
   expect(await first.locks.run('deploy', (lock) => lock.token)).toBeGreaterThan(expected.token);
 }
 
-const RELEASES = ['d436425', '905ca93', '3696cf0', '5f560c5', '4bc354e', '4cfa235'];
+const RELEASES = ['d436425', '905ca93', '3696cf0', '5f560c5', '4bc354e', '4cfa235', '2510727'];
 
 describe.each(RELEASES)('the data of %s', (release) => {
   test('three members that were closed open whole', async () => {

@@ -43,7 +43,7 @@ export type StoredCluster = Cluster<ReturnType<typeof machinesOf>>;
 
 const byKey = ([a]: [string, unknown], [b]: [string, unknown]) => (a < b ? -1 : 1);
 
-const textOf = (value: unknown) =>
+export const textOf = (value: unknown) =>
   inspect(value, {
     depth: null,
     maxArrayLength: null,
