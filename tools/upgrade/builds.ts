@@ -8,7 +8,7 @@ import { UsageError } from '../sim/command.ts';
 export const REPOSITORY = fileURLToPath(new URL('../..', import.meta.url));
 
 /** The commit of the last release. docs/reference/formats.md lists all releases. */
-export const LAST_RELEASE = '4cfa235';
+export const LAST_RELEASE = '2510727';
 
 export interface Build {
   readonly age: 'old' | 'new';
