@@ -100,7 +100,7 @@ export default defineConfig({
     alias: [
       { find: /^coxswain$/, replacement: source('index.ts') },
       {
-        find: /^coxswain\/(carriers|client|cluster|config|conflicts|databases|file|http|inspector|kv|level|maintenance|monitor|openfeature|raft|reconcile|services|sync|tcp|testkit|versions)$/,
+        find: /^coxswain\/(carriers|client|cluster|config|conflicts|databases|file|http|inspector|kv|level|maintenance|monitor|openfeature|services|sync|tcp|testkit|versions)$/,
         replacement: source('$1/index.ts'),
       },
     ],

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KvMachine, Write } from 'coxswain/kv';
 import { PullStrategy, SyncEngine, VersionReceiver } from 'coxswain/sync';
-import { canonicalBytes } from 'coxswain/versions';
+import { canonicalBytes } from '../../src/versions/internal.ts';
 import type { SyncMedium } from './row-types.ts';
 import type { SyncDoc, SyncPair } from './sync-pair.ts';
 import { openInMemory, openOnDisk, type Site, type Sites } from './sync-sites.ts';

@@ -10,7 +10,7 @@ import {
   type SyncPeer,
   VersionReceiver,
 } from 'coxswain/sync';
-import { canonicalBytes } from 'coxswain/versions';
+import { canonicalBytes } from '../../src/versions/internal.ts';
 import type { LayoutNetwork } from './layout-network.ts';
 import type { Layout, LayoutSpec, LayoutStrategies } from './row-types.ts';
 import { SentVersions } from './sent-versions.ts';

@@ -2,7 +2,7 @@
 // through all attempts, whichever members they reach, so the cluster applies it once. The
 // leader logs the commands in the order of their numbers: see `node/sessions/session-order.ts`.
 import type { OpenedSession } from '../http/protocol/index.ts';
-import { ORDERED_FLOOR, SESSION_WINDOW } from '../raft/internal.ts';
+import { ORDERED_FLOOR, SESSION_WINDOW } from '../raft/index.ts';
 
 /** A longer gap is left open, and costs a round. */
 const MAX_FENCES = 64;

@@ -36,7 +36,7 @@ export interface EndpointsParts {
   readonly hasOwnToken?: (request: IncomingMessage) => boolean;
   readonly isMember: boolean;
   readonly inspected?: Pick<InspectorOptions, 'edit' | 'keys' | 'showValues'>;
-  readonly machines?: InspectorOptions['machines'];
+  readonly machines?: MemberInspectorOptions['machines'];
   readonly leaderSample?: MemberInspectorOptions['leaderSample'];
 }
 

@@ -15,7 +15,7 @@ import { CoxswainError } from '../errors.ts';
 import { isThenable, SendOrder, withDeadline } from '../host/index.ts';
 import { isOutOfOrder } from '../lib/error-helpers.ts';
 import type { MachineCall } from '../machines/defined/index.ts';
-import type { SequenceName } from '../raft/internal.ts';
+import type { SequenceName } from '../raft/index.ts';
 import type { ServedNode } from './options.ts';
 
 export interface CheckedCommandsParts {

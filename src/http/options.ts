@@ -17,6 +17,7 @@ import type { Authenticator } from './access/authenticator.ts';
 import type { AccessToken } from './access/tokens.ts';
 import { parseHttpUrl } from './common/index.ts';
 import type { ScanChannel } from './protocol/index.ts';
+import type { ServedReaders } from './readers/reader-table.ts';
 import type { ServedMachines } from './served-machines.ts';
 
 /** The methods of a `RaftNode` that the handler calls. */
@@ -87,27 +88,17 @@ export interface ApiHandlerOptions {
   readonly logger?: Logger | undefined;
   /** Default: the system clock. Tests use a `ManualClock`. */
   readonly clock?: Clock | undefined;
-  /** @internal */
+}
+
+/** What `openCluster` adds. */
+export interface MemberHandlerOptions extends ApiHandlerOptions {
   readonly authenticator?: Authenticator | undefined;
-  /**
-   * A `ServedReaders`, which a library that spreads these options could not name.
-   *
-   * @internal
-   */
-  readonly readers?: object | undefined;
-  /** @internal */
+  readonly readers?: ServedReaders | undefined;
   readonly lineage?: Lineage | undefined;
-  /** @internal */
   readonly machines?: ServedMachines | undefined;
-  /** @internal */
   readonly scans?: ScanChannel | undefined;
-  /** @internal */
   readonly sharing?: SharingParts | undefined;
-  /**
-   * False while the member fails `/ready`.
-   *
-   * @internal
-   */
+  /** False while the member fails `/ready`. */
   readonly isReady?: (() => boolean) | undefined;
 }
 

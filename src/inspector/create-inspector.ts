@@ -59,12 +59,12 @@ export interface Inspector extends AsyncDisposable {
 export function createInspector(options: InspectorOptions): Inspector {
   checkInspectorOptions(options);
   const { access, actions = [], clock = backgroundClock, members = {}, nodes } = options;
-  const { alerts, conflicts, hub, keys, machines, namespaces, showValues, sync } = options;
+  const { alerts, conflicts, hub, keys, namespaces, showValues, sync } = options;
   const streams = new Streams(clock);
   const find = typeof nodes === 'function' ? nodes : () => nodes;
   const isWatched = () => !streams.isEmpty;
   const publish: Publish = (event, message) => streams.send(event, message);
-  const { leaderSample }: MemberInspectorOptions = options;
+  const { leaderSample, machines }: MemberInspectorOptions = options;
   const observer = new Observer(find, clock, publish, isWatched, leaderSample);
   const reporter = new Reporter({
     alerts,

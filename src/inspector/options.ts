@@ -117,10 +117,6 @@ export interface InspectorOptions {
   readonly edit?: boolean | string | undefined;
   /** An alert manager. The page then has a tab for alerts and their rules. */
   readonly alerts?: InspectedAlerts | undefined;
-  /** @internal */
-  readonly machines?:
-    | { readonly member: string; readonly hasTokens?: boolean; read(): readonly MachineStats[] }
-    | undefined;
   /** Buttons for the chosen member. Default: none. */
   readonly actions?: readonly InspectorAction[];
   /** Replaces the system clock in tests. */
@@ -130,8 +126,11 @@ export interface InspectorOptions {
 /** Returns a recent sample of the leader that the member with this sample follows. */
 export type LeaderSample = (own: MemberSample) => MemberSample | undefined;
 
-/** What `openCluster` adds. The type of a sample is not public, so no public option may name it. */
+/** What `openCluster` adds. */
 export interface MemberInspectorOptions extends InspectorOptions {
+  readonly machines?:
+    | { readonly member: string; readonly hasTokens?: boolean; read(): readonly MachineStats[] }
+    | undefined;
   readonly leaderSample?: LeaderSample | undefined;
 }
 
@@ -193,7 +192,9 @@ export function apiPathOf({ edit = false }: InspectorOptions): string | undefine
 }
 
 /** Undefined without machines. As for keys, `edit` shows values to a token that may read them. */
-export function machineDataAccessOf(options: InspectorOptions): MachineDataAccess | undefined {
+export function machineDataAccessOf(
+  options: MemberInspectorOptions,
+): MachineDataAccess | undefined {
   const { edit = false, machines, showValues = false } = options;
   if (machines === undefined) return undefined;
   if (edit === false && !showValues) return 'hidden';

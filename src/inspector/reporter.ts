@@ -7,7 +7,7 @@ import { ConflictReader } from './conflict-reader.ts';
 import { deviceSamples } from './device-sample.ts';
 import { machineSamples } from './machine-sample.ts';
 import type { ProcessReport } from './messages.ts';
-import type { InspectedSync, InspectorOptions } from './options.ts';
+import type { InspectedSync, MemberInspectorOptions } from './options.ts';
 import { messageOf } from './part.ts';
 import { streamSamples } from './stream-sample.ts';
 
@@ -16,7 +16,7 @@ const NOTHING = { shown: [], more: 0 };
 
 export interface ReporterParts
   extends Pick<
-    InspectorOptions,
+    MemberInspectorOptions,
     'alerts' | 'conflicts' | 'hub' | 'machines' | 'showValues' | 'sync'
   > {
   readonly clock: Clock;

@@ -11,7 +11,7 @@ import type { LogPosition } from '../contracts/index.ts';
 import type { SalvagedLog, SoundPiece } from '../file/internal.ts';
 import { BACKUP, type StoreIdentity } from '../formats/index.ts';
 import type { Configuration } from '../raft/index.ts';
-import { voteResult } from '../raft/internal.ts';
+import { voteResult } from '../raft/index.ts';
 
 /** What is sound in one data directory. */
 export interface Remains {

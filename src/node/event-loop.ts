@@ -1,8 +1,16 @@
 // Decides when the core takes a step: one turn after another, and one timer. Everything that has
 // arrived by the start of a turn is handled in it. `EffectRunner` knows what an effect means.
 import type { Cancel, Clock } from '../contracts/index.ts';
-import { nextDeadline, type RaftInput, type RaftState, stepInput } from '../raft/index.ts';
-import { checkState, checkStep, needsClocks, summarize } from '../raft/internal.ts';
+import {
+  checkState,
+  checkStep,
+  needsClocks,
+  nextDeadline,
+  type RaftEvent,
+  type RaftState,
+  step,
+  summarize,
+} from '../raft/index.ts';
 import type { EffectRunner } from './effect-runner.ts';
 import type { EventQueue } from './event-queue.ts';
 import type { NextProposals } from './requests/next-proposals.ts';
@@ -76,11 +84,11 @@ export class EventLoop {
     }
   }
 
-  #step(event: RaftInput, nowMs: number = this.#clock.now()): void {
+  #step(event: RaftEvent, nowMs: number = this.#clock.now()): void {
     const { options, queue, runner, turns } = this.#parts;
     if (queue.isStopped) return;
     const before = options.checkInvariants ? summarize(this.#state) : undefined;
-    const effects = stepInput(this.#state, event, nowMs);
+    const effects = step(this.#state, event, nowMs);
     if (before !== undefined) {
       checkState(this.#state);
       checkStep(before, this.#state, effects);

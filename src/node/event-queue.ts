@@ -1,7 +1,7 @@
 // What waits for the next turn of the event loop: events for the core, in the order in which they
 // came, and the request for a turn. Every part of a member may add to it, so it knows none of them.
 import type { Clock } from '../contracts/index.ts';
-import type { RaftInput } from '../raft/index.ts';
+import type { RaftEvent } from '../raft/index.ts';
 
 export type TakeTurn = (nowMs: number, lateMs: number) => void;
 
@@ -11,7 +11,7 @@ export class EventQueue {
   readonly #clock: Pick<Clock, 'now' | 'soon'>;
   /** `EventLoop.#turn`. The loop is made last, when everything that it calls exists. */
   #takeTurn: TakeTurn = () => undefined;
-  #events: RaftInput[] = [];
+  #events: RaftEvent[] = [];
   #isScheduled = false;
   /** When the next turn was asked for, or its timer was due; Infinity while none is wanted. */
   #wantedMs = Number.POSITIVE_INFINITY;
@@ -21,7 +21,7 @@ export class EventQueue {
   }
 
   /** The core is handed `event` in the next turn. */
-  push(event: RaftInput): void {
+  push(event: RaftEvent): void {
     this.#events.push(event);
     this.wake();
   }
@@ -45,7 +45,7 @@ export class EventQueue {
   }
 
   /** Removes and returns all events. */
-  take(): readonly RaftInput[] {
+  take(): readonly RaftEvent[] {
     const events = this.#events;
     this.#events = [];
     return events;

@@ -1,14 +1,14 @@
 // The parts of a member that have something to do in every turn of the event loop. `Engine` lists
 // them once; the loop walks that list and knows none of them by name.
 import type { CoxswainError } from '../errors.ts';
-import type { Effect, RaftInput } from '../raft/index.ts';
+import type { Effect, RaftEvent } from '../raft/index.ts';
 
 /** Every method is optional: a part has those that it needs. */
 export interface TurnTaker {
   /** A turn begins, `lateMs` after it was due. */
   beginTurn?(lateMs: number): void;
   /** The core has taken a step; its effects are run next. */
-  stepped?(event: RaftInput, effects: readonly Effect[]): void;
+  stepped?(event: RaftEvent, effects: readonly Effect[]): void;
   /** Gives up whatever should have happened by `nowMs`. */
   expire?(nowMs: number): void;
   /** When `expire` has something to do next; Infinity for never. */
@@ -46,7 +46,7 @@ export class Turns implements Required<TurnTaker> {
     for (const begin of this.#beginning) begin(lateMs);
   }
 
-  stepped(event: RaftInput, effects: readonly Effect[]): void {
+  stepped(event: RaftEvent, effects: readonly Effect[]): void {
     for (const look of this.#watching) look(event, effects);
   }
 

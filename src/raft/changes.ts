@@ -38,8 +38,6 @@ interface Target {
 /**
  * The configuration that `change` results in. It is a joint one when more than one vote changes.
  * `config` must not be joint. Throws ERR_INVALID_OPTION, which names what would be accepted.
- *
- * @internal
  */
 export function changed(config: Configuration, change: MembersChange): Configuration {
   checkNamedOnce(change);

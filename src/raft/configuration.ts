@@ -55,8 +55,6 @@ export const NO_CONFIGURATION: ConfigurationAt = { index: 0, config: createConfi
 /**
  * Does the change in progress only change addresses? The core does not know addresses, so both
  * configurations look the same to it.
- *
- * @internal
  */
 export function isMoveUnderWay({
   configs,
@@ -70,44 +68,29 @@ export function isMoveUnderWay({
   return next !== undefined && next === committed;
 }
 
-/**
- * The version of the active configuration: the index of its entry.
- *
- * @internal
- */
+/** The version of the active configuration: the index of its entry. */
 export function versionOf({ configs }: { readonly configs: readonly ConfigurationAt[] }): number {
   return configs.at(-1)?.index ?? 0;
 }
 
-/** @internal */
 export function isVoter(config: Voters, id: MemberId): boolean {
   return config.voters.includes(id) || config.outgoing.includes(id);
 }
 
-/** @internal */
 export function isMember(config: Configuration, id: MemberId): boolean {
   return isVoter(config, id) || config.learners.includes(id);
 }
 
-/** @internal */
 export function isJoint(config: Voters): boolean {
   return config.outgoing.length > 0;
 }
 
-/**
- * Every member, once each, in the order of the configuration.
- *
- * @internal
- */
+/** Every member, once each, in the order of the configuration. */
 export function membersOf(config: Configuration): readonly MemberId[] {
   return [...new Set([...config.voters, ...config.outgoing, ...config.learners])];
 }
 
-/**
- * Every member except `self`, once each, in the order of the configuration.
- *
- * @internal
- */
+/** Every member except `self`, once each, in the order of the configuration. */
 export function otherMembers(config: Configuration, self: MemberId): readonly MemberId[] {
   return membersOf(config).filter((id) => id !== self);
 }
@@ -122,8 +105,6 @@ export function otherVoters(config: Voters, self: MemberId): readonly MemberId[]
 /**
  * The configurations in a log that can still be active: the last one that is known to be committed,
  * and every later one. That of a snapshot replaces all before it.
- *
- * @internal
  */
 export function liveConfigurations(
   known: readonly ConfigurationAt[],

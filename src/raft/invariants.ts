@@ -8,11 +8,7 @@ import type { Progress } from './follower-progress.ts';
 import { lastTerm, termAt } from './log.ts';
 import type { Leading, RaftState } from './state.ts';
 
-/**
- * The part of a state with which the next one is compared.
- *
- * @internal
- */
+/** The part of a state with which the next one is compared. */
 export interface Summary {
   readonly term: number;
   readonly votedFor: string | undefined;
@@ -36,7 +32,6 @@ export interface Summary {
 
 const NO_MATCHES: ReadonlyMap<Progress, number> = new Map();
 
-/** @internal */
 export function summarize(state: RaftState): Summary {
   return {
     term: state.term,
@@ -54,11 +49,7 @@ export function summarize(state: RaftState): Summary {
   };
 }
 
-/**
- * Throws ERR_INVARIANT when the state contradicts itself.
- *
- * @internal
- */
+/** Throws ERR_INVARIANT when the state contradicts itself. */
 export function checkState(state: RaftState): void {
   const { log, writes } = state;
   assert(log.base.index <= log.durable && log.durable <= log.last, 'base ≤ durable ≤ last');
@@ -124,11 +115,7 @@ function checkMembers({ commit, config, configs, log, recognition, role }: RaftS
   assert(!isStanding || recognition.admitted, 'only a member that is recognised stands');
 }
 
-/**
- * Throws ERR_INVARIANT when the step from `before` to `state` broke a rule of the paper.
- *
- * @internal
- */
+/** Throws ERR_INVARIANT when the step from `before` to `state` broke a rule of the paper. */
 export function checkStep(before: Summary, state: RaftState, effects: readonly Effect[]): void {
   const { log } = state;
   assert(state.term >= before.term, 'the term never goes back (§5.1)');

@@ -77,11 +77,7 @@ export function createLog(stored: StoredPositions): Log {
   return log;
 }
 
-/**
- * The term of the entry at `index`; undefined outside [base, last].
- *
- * @internal
- */
+/** The term of the entry at `index`; undefined outside [base, last]. */
 export function termAt(log: Log, index: number): number | undefined {
   if (index > log.last || index < log.base.index) return undefined;
   for (let at = log.runs.length - 1; at >= 0; at--) {
@@ -155,11 +151,7 @@ export function resetLog(log: Log, { index, term }: LogPosition, timeMs: number)
   log.runs.length = 0;
 }
 
-/**
- * The bytes of entries [from, until), overhead included. Entries before the base do not count.
- *
- * @internal
- */
+/** The bytes of entries [from, until), overhead included. Entries before the base do not count. */
 export function bytesOf(log: Log, from: number, until: number): number {
   const before = Math.max(from - 1, log.base.index);
   if (until - 1 <= before) return 0;

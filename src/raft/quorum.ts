@@ -11,25 +11,16 @@ export interface Voters {
   readonly outgoing: readonly MemberId[];
 }
 
-/** @internal */
 export type VoteResult = 'won' | 'lost' | 'pending';
 
-/**
- * The highest index that a majority has reached; Infinity when there are no voters.
- *
- * @internal
- */
+/** The highest index that a majority has reached; Infinity when there are no voters. */
 export function committedIndex(config: Voters, matchOf: (id: MemberId) => number): number {
   const incoming = reachedByMajority(config.voters, matchOf);
   if (config.outgoing.length === 0) return incoming;
   return Math.min(incoming, reachedByMajority(config.outgoing, matchOf));
 }
 
-/**
- * Counts votes. `voteOf` returns undefined for a voter that has not answered.
- *
- * @internal
- */
+/** Counts votes. `voteOf` returns undefined for a voter that has not answered. */
 export function voteResult(
   config: Voters,
   voteOf: (id: MemberId) => boolean | undefined,

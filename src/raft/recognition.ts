@@ -34,8 +34,6 @@ import { type RaftState, resetElectionDue } from './state.ts';
 
 /**
  * The store that `id` is known to run on: from the configuration, or else as it was pinned here.
- *
- * @internal
  */
 export function incarnationOf(state: RaftState, id: MemberId): number | undefined {
   return state.config.incarnations.get(id) ?? state.recognition.pins.get(id);
@@ -64,8 +62,6 @@ export function isRecognisedVoter(state: RaftState, config: RaftState['config'])
  * Is this an empty store that does not know of any members, or does its id belong to another store?
  * Then it gives no vote: the candidate might count it as the vote of the member that had the id
  * before.
- *
- * @internal
  */
 export function isPassive(state: RaftState): boolean {
   const { config, id } = state;

@@ -32,8 +32,6 @@ const MEMBER_BYTES = 1400;
 /**
  * The configuration that `change` results in, for the event `change`. Throws ERR_NOT_LEADER,
  * ERR_MEMBERS_CHANGED, ERR_MEMBERS_BUSY or ERR_INVALID_OPTION.
- *
- * @internal
  */
 export function planChange(
   state: RaftState,

@@ -39,8 +39,6 @@ export function forgetLeader(state: RaftState): void {
 /**
  * Is this a leader that has committed an entry of its own term? Only then does it know everything
  * that is committed (§5.4.2, §8).
- *
- * @internal
  */
 export function isEstablished({ commit, log, role, term }: RaftState): boolean {
   return role === 'leader' && termAt(log, commit) === term;

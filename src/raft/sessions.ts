@@ -8,22 +8,15 @@
 // but never the fact that it was applied.
 import { DELETIONS_PER_COPY } from '../lib/short-lived.ts';
 
-/**
- * The number of sequences above its floor that a session can have in the table.
- *
- * @internal
- */
+/** The number of sequences above its floor that a session can have in the table. */
 export const SESSION_WINDOW = 1024;
 
 /**
  * A session whose numbers begin above this one wants its commands applied in their order. The table
  * treats it like any other, so earlier releases can apply its entries.
- *
- * @internal
  */
 export const ORDERED_FLOOR: number = 2 ** 48;
 
-/** @internal */
 export interface Sessions {
   /** By the index of the entry that opened the session. */
   readonly open: Map<number, SessionRecord>;
@@ -31,7 +24,6 @@ export interface Sessions {
   calmUntilMs: number;
 }
 
-/** @internal */
 export interface SessionRecord {
   readonly idleMs: number;
   /** The log time of the last entry that named the session. */
@@ -45,11 +37,7 @@ export interface SessionRecord {
   kept: Map<number, Kept>;
 }
 
-/**
- * A sequence that is decided: applied, or ruled out.
- *
- * @internal
- */
+/** A sequence that is decided: applied, or ruled out. */
 export interface Kept {
   /** The index at which the command was applied; 0 when a fence has ruled it out. */
   readonly index: number;
@@ -62,29 +50,20 @@ export interface Kept {
   result: Uint8Array | undefined;
 }
 
-/**
- * The position of an entry, and its time stamp.
- *
- * @internal
- */
+/** The position of an entry, and its time stamp. */
 export interface LoggedAt {
   readonly index: number;
   readonly term: number;
   readonly timeMs: number;
 }
 
-/**
- * Names one sequence of one session. The client has all results up to `floor`.
- *
- * @internal
- */
+/** Names one sequence of one session. The client has all results up to `floor`. */
 export interface SequenceName {
   readonly session: number;
   readonly sequence: number;
   readonly floor: number;
 }
 
-/** @internal */
 export interface Opening {
   readonly index: number;
   readonly timeMs: number;
@@ -100,8 +79,6 @@ export interface Opening {
  * - `stale`: its sequence is at or below the floor.
  * - `ahead`: its sequence is beyond the window.
  * - `expired`: the session has expired or was closed.
- *
- * @internal
  */
 export type FenceVerdict =
   | { readonly type: 'closed' | 'stale' | 'ahead' | 'expired' }
@@ -110,8 +87,6 @@ export type FenceVerdict =
 /**
  * What to do with a command. `apply`: apply it; it counts as applied from now on. `reused`: another
  * command had the same sequence.
- *
- * @internal
  */
 export type Verdict = FenceVerdict | { readonly type: 'apply' | 'reused' };
 
@@ -129,19 +104,15 @@ const AHEAD: Refused = Object.freeze({ type: 'ahead' });
 /**
  * The low 32 bits, which tell the sequences of one window apart. The sequences of an ordered
  * session are floats, and a `Map` takes several times as long to find those.
- *
- * @internal
  */
 export function keyOfSequence(sequence: number): number {
   return sequence | 0;
 }
 
-/** @internal */
 export function sequenceOfKey(key: number, floor: number): number {
   return floor + ((key - floor) | 0);
 }
 
-/** @internal */
 export function keptIn(record: SessionRecord | undefined, sequence: number): Kept | undefined {
   if (record === undefined || sequence <= record.floor) return undefined;
   return sequence > record.floor + SESSION_WINDOW
@@ -149,7 +120,6 @@ export function keptIn(record: SessionRecord | undefined, sequence: number): Kep
     : record.kept.get(keyOfSequence(sequence));
 }
 
-/** @internal */
 export function createSessions(): Sessions {
   return { open: new Map(), calmUntilMs: Number.POSITIVE_INFINITY };
 }
@@ -157,8 +127,6 @@ export function createSessions(): Sessions {
 /**
  * Opens a session. Returns false when there are `max` sessions already. Only an entry that closes
  * one makes room.
- *
- * @internal
  */
 export function openSession(sessions: Sessions, { idleMs, index, max, timeMs }: Opening): boolean {
   if (timeMs > sessions.calmUntilMs) sweep(sessions, timeMs);
@@ -171,8 +139,6 @@ export function openSession(sessions: Sessions, { idleMs, index, max, timeMs }: 
 /**
  * Decides what to do with a command, just before it would be applied. `checksum` is the
  * `fingerprint` of its bytes.
- *
- * @internal
  */
 export function judgeCommand(
   sessions: Sessions,
@@ -192,11 +158,7 @@ export function judgeCommand(
   return kept.checksum === checksum ? { type: 'repeat', kept } : REUSED;
 }
 
-/**
- * Stores the result of a command that was applied. The table keeps these very bytes.
- *
- * @internal
- */
+/** Stores the result of a command that was applied. The table keeps these very bytes. */
 export function recordResult(
   sessions: Sessions,
   { sequence, session }: Pick<SequenceName, 'session' | 'sequence'>,
@@ -206,11 +168,7 @@ export function recordResult(
   if (kept !== undefined) kept.result = result;
 }
 
-/**
- * The result of a command that was applied, if the table still has it. It changes nothing.
- *
- * @internal
- */
+/** The result of a command that was applied, if the table still has it. It changes nothing. */
 export function keptResult(
   sessions: Sessions,
   { sequence, session }: Pick<SequenceName, 'session' | 'sequence'>,
@@ -219,11 +177,7 @@ export function keptResult(
   return kept?.result && { index: kept.index, term: kept.term, result: kept.result };
 }
 
-/**
- * Decides a sequence: if its command has not been applied by now, it never will be.
- *
- * @internal
- */
+/** Decides a sequence: if its command has not been applied by now, it never will be. */
 export function fenceSequence(
   sessions: Sessions,
   name: SequenceName,
@@ -238,11 +192,7 @@ export function fenceSequence(
   return CLOSED;
 }
 
-/**
- * Does nothing when the session is gone already.
- *
- * @internal
- */
+/** Does nothing when the session is gone already. */
 export function closeSession(sessions: Sessions, session: number): void {
   sessions.open.delete(session);
 }

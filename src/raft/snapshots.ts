@@ -42,12 +42,12 @@ export interface SnapshotChain {
   readonly changedBytes: number;
 }
 
-/** The whole snapshot that a snapshot is, or builds on. @internal */
+/** The whole snapshot that a snapshot is, or builds on. */
 export function baseOf(head: SnapshotHead | undefined): SnapshotChain['base'] | undefined {
   return head?.isShallow ? undefined : (head?.chain?.base ?? head);
 }
 
-/** Only a whole snapshot can leave its member. @internal */
+/** Only a whole snapshot can leave its member. */
 export function isWholeSnapshot({ chain, isShallow }: SnapshotHead): boolean {
   return chain === undefined && isShallow === undefined;
 }
@@ -100,11 +100,7 @@ export interface SnapshotOptions {
 
 const NEVER = Number.MAX_SAFE_INTEGER;
 
-/**
- * Options with which no snapshot is ever taken.
- *
- * @internal
- */
+/** Options with which no snapshot is ever taken. */
 export const NO_SNAPSHOTS: SnapshotOptions = {
   everyEntries: NEVER,
   everyBytes: NEVER,

@@ -17,8 +17,6 @@ const COUNT = 5;
 /**
  * The bytes of a cell in a message. Of the number of elements, one byte is enough: it only tells
  * whose the last element in a cell is.
- *
- * @internal
  */
 export const CELL_BYTES = 21;
 

@@ -12,8 +12,6 @@ const LAST_ROUNDS = 7;
 /**
  * Hashes texts and numbers to 64 bits: `hash.text('a').number(5).value()`. Somebody who does not
  * know the key cannot choose inputs that have equal hashes. It is too weak to protect secrets.
- *
- * @internal
  */
 export class KeyedHash {
   /** The two halves of the last hash, as signed numbers of 32 bits. */

@@ -3,11 +3,7 @@
 // at once would cost the most where little differs.
 import type { Cells } from './cells.ts';
 
-/**
- * The weight of the first cell, which is a digest of the set, and one bit each from 368 others.
- *
- * @internal
- */
+/** The weight of the first cell, which is a digest of the set, and one bit each from 368 others. */
 export const SUMMARY_BYTES = 54;
 const DIGEST_BITS = 64;
 const BITS = SUMMARY_BYTES * 8;

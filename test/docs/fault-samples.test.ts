@@ -1,9 +1,9 @@
 // Samples that handle a fault, run as the guides print them, with that fault, on three members.
 import { CoxswainError } from 'coxswain';
-import { compactHistory } from 'coxswain/kv';
 import { FailureRecovery, HealthChecker } from 'coxswain/services';
 import { createTestCluster, ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test } from 'vitest';
+import { compactHistory } from '../../src/kv/index.ts';
 import { blockWith } from '../../tools/hosts/guides.ts';
 import { recordingLogger } from '../support/open-cluster/members.ts';
 import { SyncWorld } from '../support/sync/sync-world.ts';

@@ -1,7 +1,7 @@
 // Commands that their callers have given up leave gaps in an ordered session. Fences close them.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { MemberSession } from '../../src/cluster/member/member-session.ts';
-import { ORDERED_FLOOR } from '../../src/raft/internal.ts';
+import { ORDERED_FLOOR } from '../../src/raft/index.ts';
 import { type Node, transportWith, World } from '../support/cluster/nodes.ts';
 
 let world: World;

@@ -116,11 +116,10 @@ describe('the tarball', () => {
     expect(listPacked(/^dist\//).length).toBeLessThan(400);
   });
 
-  it('keeps the doc comments of declarations, entry points and deprecated exports', () => {
+  it('keeps the doc comments of declarations and entry points', () => {
     const declarations = listPacked(/^dist\/types\//).map(readPacked);
     expect(declarations.join('')).toMatch(/\*\/\ndeclare class RaftNode\b/);
     expect(readPacked('dist/kv/index.d.ts')).toContain('@module coxswain/kv');
-    expect(readPacked('dist/index.d.ts')).toMatch(/@deprecated .*\*\/\s+type Awaited,/);
   });
 
   it('has every file that an example imports', () => {

@@ -1,15 +1,11 @@
-// Archives the examples and type tests of the last release for `npm run verify -- released`.
-// tsx test/released/make-programs.ts
+// Stores the examples of the last release, and the names that its guides show.
+// tsx test/released/make-programs.ts CHECKOUT
 import { execFileSync } from 'node:child_process';
-import { LAST_RELEASE, REPOSITORY } from '../../tools/upgrade/builds.ts';
+import { writeFileSync } from 'node:fs';
+import { LAST_RELEASE } from '../../tools/upgrade/builds.ts';
+import { RELEASED_EXAMPLES, SHOWN_NAMES } from '../../tools/verify/released-examples.ts';
+import { shownNames } from './shown-names.ts';
 
-const PATHS = [
-  'tsconfig.json',
-  'examples/*.ts',
-  'test/types',
-  // This test compares HealthReason with a private table, and a release may add reasons.
-  ':!test/types/inspector.test-d.ts',
-];
-
-const output = `--output=test/released/programs-${LAST_RELEASE}.tar.gz`;
-execFileSync('git', ['archive', '-9', output, LAST_RELEASE, ...PATHS], { cwd: REPOSITORY });
+const paths = ['tsconfig.json', 'examples'];
+execFileSync('git', ['archive', '-9', `--output=${RELEASED_EXAMPLES}`, LAST_RELEASE, ...paths]);
+writeFileSync(SHOWN_NAMES, `${shownNames(process.argv[2]).join('\n')}\n`);

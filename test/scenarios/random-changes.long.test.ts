@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import { createPrng, nextFloat } from '../../src/lib/prng.ts';
 import type { MemberId, MembersChange } from '../../src/raft/index.ts';
-import { membersOf } from '../../src/raft/internal.ts';
+import { membersOf } from '../../src/raft/index.ts';
 import { ScriptedCluster } from './runner/cluster.ts';
 import type { Beginner, Beginning } from './runner/stores.ts';
 

@@ -3,8 +3,8 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { explore, scopes } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
+import { explore, scopes } from '../../src/testkit/explorer/index.ts';
 import { bundle } from '../support/bundle.ts';
 import { howMany } from '../support/how-many.ts';
 

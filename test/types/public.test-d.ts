@@ -14,7 +14,6 @@ import {
   type StateMachine,
   type Successor,
 } from 'coxswain';
-import { createState, type Effect, type RaftEvent, type RaftState, step } from 'coxswain/raft';
 import {
   type Case,
   logStoreSuite,
@@ -106,13 +105,6 @@ describe('a node', () => {
 });
 
 describe('the other entries', () => {
-  test('coxswain/raft is the step', () => {
-    expectTypeOf(step).toEqualTypeOf<
-      (state: RaftState, event: RaftEvent, now: number) => readonly Effect[]
-    >();
-    expectTypeOf(createState).returns.toEqualTypeOf<RaftState>();
-  });
-
   test('coxswain/testkit gives plain cases', () => {
     expectTypeOf(logStoreSuite).returns.toEqualTypeOf<readonly Case[]>();
     expectTypeOf(snapshotStoreSuite).returns.toEqualTypeOf<readonly Case[]>();

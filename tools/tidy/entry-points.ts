@@ -1,20 +1,14 @@
 // Checks that the entry points of the package export only the API. A folder that is an entry point
-// lists its other names in an internal.ts. Those that a release has exported by mistake stay in the
-// index.ts, marked as deprecated, and the library itself does not import them from there.
+// lists its other names in an internal.ts.
 import { posix } from 'node:path';
 import ts from 'typescript';
 import type { Finding } from './finding.ts';
 import { lineOf, type Source, type Tree } from './tree.ts';
 
-/** Each line begins with an entry point and a name. */
-const RELEASED_NAMES = 'test/released/905ca93-names.txt';
-
 /** One name in an `import` or an `export … from`. */
 interface PassedName {
   readonly statement: ts.ImportDeclaration | ts.ExportDeclaration;
   readonly name: string;
-  /** Editors see only a mark on the name itself, and not one on its statement. */
-  readonly isDeprecated: boolean;
   /** The name that it has in `target`. */
   readonly original: string;
   readonly target: string;
@@ -25,30 +19,13 @@ type Sources = ReadonlyMap<string, Source>;
 export function checkEntryPoints(tree: Tree): readonly Finding[] {
   const sources: Sources = new Map(tree.sources.map((source) => [source.path, source]));
   const { exports = {} } = JSON.parse(tree.texts.get('package.json') ?? '{}');
-  const lines = tree.texts.get(RELEASED_NAMES)?.split('\n') ?? [];
-  const released = new Set(lines.map((line) => line.split(' ', 2).join(' ')));
-  const deprecated = new Set<string>();
-  const ofEntries = Object.keys(exports).flatMap((entry) => {
+  return Object.keys(exports).flatMap((entry) => {
     const source = sources.get(posix.join('src', entry, 'index.ts'));
     if (source === undefined) return [];
-    return namesIn(source).flatMap((passed) => {
-      const { isDeprecated, name } = passed;
-      if (!isInternal(passed, sources)) return [];
-      if (!released.has(`${entry} ${name}`)) {
-        return found(source, passed, `${name} is internal: export it only from internal.ts`);
-      }
-      deprecated.add(`${source.path} ${name}`);
-      return isDeprecated ? [] : found(source, passed, `deprecate ${name}`);
-    });
+    return namesIn(source)
+      .filter((passed) => isInternal(passed, sources))
+      .map((passed) => findingFor(source, passed));
   });
-  const ofImports = tree.sources
-    .filter(({ path }) => path.startsWith('src/'))
-    .flatMap((source) =>
-      namesIn(source)
-        .filter(({ original, target }) => deprecated.has(`${target} ${original}`))
-        .map((passed) => found(source, passed, `import ${passed.original} from internal.ts`)),
-    );
-  return [...ofEntries, ...ofImports];
 }
 
 /** Follows the name to its declaration. A mark anywhere on the way counts. */
@@ -72,8 +49,7 @@ function namesIn({ ast, path }: Source): readonly PassedName[] {
     const target = posix.join(posix.dirname(path), from.text);
     return list.elements.map((element) => {
       const { name, propertyName = name } = element;
-      const isDeprecated = element.getFullText().includes('@deprecated');
-      return { statement, isDeprecated, name: name.text, original: propertyName.text, target };
+      return { statement, name: name.text, original: propertyName.text, target };
     });
   });
 }
@@ -89,6 +65,7 @@ function hasTag(node: ts.Node, tag: string): boolean {
   return ts.getJSDocTags(node).some(({ tagName }) => tagName.text === tag);
 }
 
-function found(source: Source, { statement }: PassedName, message: string): Finding {
+function findingFor(source: Source, { name, statement }: PassedName): Finding {
+  const message = `${name} is internal: export it only from internal.ts`;
   return { path: source.path, line: lineOf(source, statement), rule: 'entry-point', message };
 }

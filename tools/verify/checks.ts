@@ -26,10 +26,6 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     commands: ['tsx --max-semi-space-size=64 tools/verify/declarations.ts'],
     readsDist: true,
   },
-  signatures: {
-    commands: ['tsx --max-semi-space-size=64 tools/signatures/main.ts --check'],
-    readsDist: true,
-  },
   docs: { commands: ['typedoc --emit none'] },
   style: { commands: ['biome ci .'] },
 };

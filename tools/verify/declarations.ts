@@ -1,23 +1,8 @@
 // npm run verify -- declarations: a library can spread each exported type, and export the result.
 import { findUnnameableTypes } from './unnameable-types.ts';
 
-/** 0.6.0 and 0.7.0 did not allow that for these types either. Add none. */
-const EXCEPTIONS = [
-  'ClientWiring',
-  'DisputedSide',
-  'KvMachine',
-  'MarkedObject',
-  'MarksHistory',
-  'MemberBackend',
-  'MemberEndpoint',
-  'MemberHost',
-  'RaftNode',
-  'ServedData',
-  'ServedNode',
-  'VersionPlanner',
-  'VersionReceiver',
-  'WorkerBackend',
-];
+/** Classes with private fields, and their views, cannot be spread. Add none. */
+const EXCEPTIONS = ['KvMachine', 'RaftNode', 'ServedNode', 'VersionPlanner', 'VersionReceiver'];
 
 const found = findUnnameableTypes(process.cwd()).filter(({ type }) => !EXCEPTIONS.includes(type));
 for (const { message, specifier, type } of found) console.error(`${specifier} ${type}: ${message}`);

@@ -7,8 +7,13 @@ import {
   printTable,
   table,
 } from '../../host/argument-parser/index.ts';
-import { changeSettings, type KvSettings } from '../../kv/index.ts';
-import { compactHistory, listNamespaces, readSettings } from '../../kv/internal.ts';
+import {
+  changeSettings,
+  compactHistory,
+  type KvSettings,
+  listNamespaces,
+  readSettings,
+} from '../../kv/index.ts';
 import { visibleName } from '../../lib/visible.ts';
 import { CONNECTION_FLAGS, withClient } from '../connection.ts';
 

@@ -4,7 +4,7 @@
 import { printable } from '../../errors.ts';
 import type { Invocation } from '../../host/argument-parser/index.ts';
 import type { KvClient, KvProposer, Written } from '../../kv/index.ts';
-import { listNamespaces } from '../../kv/internal.ts';
+import { listNamespaces } from '../../kv/index.ts';
 import { valueTypeOf } from '../../lib/value-type.ts';
 import { visibleName } from '../../lib/visible.ts';
 import { requestJson } from '../request.ts';

@@ -3,7 +3,7 @@
 import type { EntryKind } from '../../contracts/index.ts';
 import { ByteReader, ByteWriter, frameError } from '../../lib/bytes.ts';
 import { fingerprint } from '../../lib/fingerprint.ts';
-import type { SequenceName } from '../../raft/internal.ts';
+import type { SequenceName } from '../../raft/index.ts';
 import type { PlacedEntry } from './sized-entry.ts';
 
 /** Bytes before the command of a `session-command`: session, sequence and floor, u53 each. */

@@ -10,7 +10,7 @@ import {
   type SessionRecord,
   type Sessions,
   sequenceOfKey,
-} from '../../raft/internal.ts';
+} from '../../raft/index.ts';
 
 const FORMAT = 1;
 const CHUNK_BYTES = 64 * 1024;

@@ -6,7 +6,7 @@
 // That record is replicated, ends with the lease, and needs nothing new from the state machine.
 import type { KvAnswer, KvCommand, KvMachine, KvResult } from '../../kv/index.ts';
 import { checkCommand } from '../../kv/internal.ts';
-import type { SequenceName } from '../../raft/internal.ts';
+import type { SequenceName } from '../../raft/index.ts';
 import { denied, isAllowed, type KeyRight, LEASE_OWNERS, namespaceOfLock } from './rights.ts';
 import type { Principal } from './tokens.ts';
 

@@ -1,6 +1,6 @@
 // Replaces the log up to one entry with a whole snapshot, after damage or for a purge.
 import type { RaftState } from '../../raft/index.ts';
-import { baseOf } from '../../raft/internal.ts';
+import { baseOf } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 
 export interface LogReplacementParts {

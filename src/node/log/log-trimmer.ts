@@ -7,7 +7,7 @@
 // is written before the last one is removed. Entries before the latest snapshot are removed once
 // they take more than that room. Once those after it do, a snapshot is taken.
 import type { RaftState } from '../../raft/index.ts';
-import { baseOf, bytesOf } from '../../raft/internal.ts';
+import { baseOf, bytesOf } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import { type DiskOptions, diskOf } from './disk.ts';
 

@@ -4,7 +4,7 @@ import type { Codec, Committed, LogEntry } from '../../contracts/index.ts';
 import { decodeBody, decodeSessionBody } from '../../formats/index.ts';
 import { isThenable } from '../../host/index.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
-import type { SequenceName } from '../../raft/internal.ts';
+import type { SequenceName } from '../../raft/index.ts';
 import { EntryContext, type LogSays } from './entry-context.ts';
 import type { SessionApplier, Settled } from './session-applier.ts';
 

@@ -10,7 +10,7 @@ import { CoxswainError } from '../../errors.ts';
 import { encodeSessions, readTable, type SnapshotContent } from '../../formats/index.ts';
 import { andThen, isOfStore } from '../../host/index.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
-import type { Sessions } from '../../raft/internal.ts';
+import type { Sessions } from '../../raft/index.ts';
 import { checkPosition } from '../startup/restore-plan.ts';
 import { type AppliedAt, checkVersion } from './applied-point.ts';
 import type { Applier } from './applier.ts';

@@ -1,7 +1,7 @@
 // The digest that members compare. It covers the state machine and the library's part of the state.
 import { createHash } from 'node:crypto';
 import { DIGEST_BYTES } from '../../formats/index.ts';
-import { type Sessions, sequenceOfKey } from '../../raft/internal.ts';
+import { type Sessions, sequenceOfKey } from '../../raft/index.ts';
 import type { AppliedAt } from './applied-point.ts';
 
 /**

@@ -4,13 +4,13 @@ import type {
   Candidacy,
   Effect,
   MemberId,
-  RaftInput,
+  RaftEvent,
   RaftState,
   Receive,
   Role,
   Send,
 } from '../../raft/index.ts';
-import { bytesOf } from '../../raft/internal.ts';
+import { bytesOf } from '../../raft/index.ts';
 import type { Counting } from './counters.ts';
 import { type Histogram, latencyHistogram } from './histogram.ts';
 import { IndexTimes } from './index-times.ts';
@@ -61,7 +61,7 @@ export class CoreMeter {
   }
 
   /** After each step, before its effects are run. */
-  stepped(event: RaftInput, effects: readonly Effect[]): void {
+  stepped(event: RaftEvent, effects: readonly Effect[]): void {
     const { candidacy, commit, leader, role, term } = this.#state;
     const isStanding = role === this.#role && candidacy === this.#candidacy;
     if (term !== this.#term && this.#isPlannedTransfer(event)) this.#transferTerm = term;
@@ -100,7 +100,7 @@ export class CoreMeter {
     }
   }
 
-  #lookAtSnapshot(event: RaftInput): void {
+  #lookAtSnapshot(event: RaftEvent): void {
     const counting = this.#counting;
     if (event.type === 'snapshot-taken' && event.head !== undefined) counting.snapshotsTaken++;
     else if (event.type === 'snapshot-received') counting.snapshotsReceived++;
@@ -148,7 +148,7 @@ export class CoreMeter {
   }
 
   /** Its role is another, or its term, or it stands anew. */
-  #stand(event: RaftInput): void {
+  #stand(event: RaftEvent): void {
     const { candidacy, now, role, term } = this.#state;
     const before = this.#role;
     const isAnew = candidacy !== undefined && candidacy !== this.#candidacy;
@@ -177,7 +177,7 @@ export class CoreMeter {
   }
 
   /** Only the leader knows that it has offered its leadership because it is in trouble. */
-  #isPlannedTransfer(event: RaftInput): boolean {
+  #isPlannedTransfer(event: RaftEvent): boolean {
     if (event.type !== 'receive') return false;
     const { hasOffered, impairment } = this.#state.stalling;
     if (this.#role === 'leader' && (hasOffered || impairment !== undefined)) return false;

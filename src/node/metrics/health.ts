@@ -7,7 +7,7 @@ import type {
   WaitingVersion,
 } from '../../machines/abilities/index.ts';
 import type { RaftState, Voters } from '../../raft/index.ts';
-import { bytesOf, isEstablished, voteResult } from '../../raft/internal.ts';
+import { bytesOf, isEstablished, voteResult } from '../../raft/index.ts';
 import type { Disk } from '../log/disk.ts';
 
 /**

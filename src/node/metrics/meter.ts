@@ -4,7 +4,7 @@ import type { Clock, LogWrite, MemberId } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import { isOfStore } from '../../host/index.ts';
 import type { RaftState } from '../../raft/index.ts';
-import { bytesOf } from '../../raft/internal.ts';
+import { bytesOf } from '../../raft/index.ts';
 import { type Disk, type DiskOptions, diskOf } from '../log/disk.ts';
 import {
   type MessageOrigin,

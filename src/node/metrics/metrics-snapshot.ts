@@ -2,7 +2,7 @@
 // `Index`; all others are counts. docs/reference/metrics.md lists all of them.
 import type { MemberId } from '../../contracts/index.ts';
 import type { ProgressMode, RaftState, Role } from '../../raft/index.ts';
-import { bytesOf, versionOf } from '../../raft/internal.ts';
+import { bytesOf, versionOf } from '../../raft/index.ts';
 import { type StatusParts, standingOf } from '../observe/status.ts';
 import type { AbsentMembers } from '../peers/absent-members.ts';
 import { faultOfVoter } from '../peers/voter-faults.ts';

@@ -1,6 +1,6 @@
 // What a leader measures of one follower, in one term.
 import type { Append, Log, Progress } from '../../raft/index.ts';
-import { bytesOf } from '../../raft/internal.ts';
+import { bytesOf } from '../../raft/index.ts';
 import type { Counting } from './counters.ts';
 import { type Histogram, latencyHistogram } from './histogram.ts';
 import { IndexTimes } from './index-times.ts';

@@ -3,7 +3,7 @@
 // again.
 import type { Logger, MemberId } from '../../contracts/index.ts';
 import type { Message, RaftState } from '../../raft/index.ts';
-import { isPlausibleClock } from '../../raft/internal.ts';
+import { isPlausibleClock } from '../../raft/index.ts';
 
 /** Peers that can be marked as logged: a count. */
 const MAX_NAMED = 64;

@@ -1,6 +1,6 @@
 // Logs each follower that has lost entries which it had acknowledged. The core sends them again.
 import type { Logger } from '../../contracts/index.ts';
-import type { Progress, RaftInput, RaftState } from '../../raft/index.ts';
+import type { Progress, RaftEvent, RaftState } from '../../raft/index.ts';
 
 export interface LostEntriesParts {
   readonly state: Pick<RaftState, 'leading'>;
@@ -15,7 +15,7 @@ export class LostEntries {
     this.#parts = parts;
   }
 
-  stepped(event: RaftInput): void {
+  stepped(event: RaftEvent): void {
     if (event.type !== 'receive' || event.message.type !== 'append-reject') return;
     const { logger, state } = this.#parts;
     const { from: member, message } = event;

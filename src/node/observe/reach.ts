@@ -3,7 +3,7 @@
 // time to time.
 import type { Logger, MemberId, PeerReach, Transport } from '../../contracts/index.ts';
 import type { RaftState } from '../../raft/index.ts';
-import { isMember, isPassive, isVoter } from '../../raft/internal.ts';
+import { isMember, isPassive, isVoter } from '../../raft/index.ts';
 
 export interface ReachParts {
   readonly state: RaftState;

@@ -2,7 +2,7 @@
 import type { MemberId } from '../../contracts/index.ts';
 import { incarnationText } from '../../formats/index.ts';
 import type { ProgressMode, RaftState, Role, SnapshotHead } from '../../raft/index.ts';
-import { incarnationOf, isPassive } from '../../raft/internal.ts';
+import { incarnationOf, isPassive } from '../../raft/index.ts';
 
 /**
  * The role, term and log positions of a member at one moment.

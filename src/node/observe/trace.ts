@@ -8,11 +8,11 @@ import type {
   Candidacy,
   Configuration,
   Effect,
-  RaftInput,
+  RaftEvent,
   RaftState,
   Role,
 } from '../../raft/index.ts';
-import { isJoint } from '../../raft/internal.ts';
+import { isJoint } from '../../raft/index.ts';
 import { type TraceMessage, type TraceMessageName, traceMessage } from './trace-messages.ts';
 
 /**
@@ -133,7 +133,7 @@ export class Tracer {
     this.#tell('InitState');
   }
 
-  stepped(event: RaftInput, effects: readonly Effect[]): void {
+  stepped(event: RaftEvent, effects: readonly Effect[]): void {
     const { id } = this.#state;
     if (event.type === 'receive') {
       const { msg, name } = traceMessage(event.message, event.from, id);

@@ -2,7 +2,7 @@
 // them leads, or none is left to ask.
 import type { MemberId } from '../../contracts/index.ts';
 import type { RaftState } from '../../raft/index.ts';
-import { heirOf } from '../../raft/internal.ts';
+import { heirOf } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { Reach } from '../observe/reach.ts';
 import type { CallInit } from '../requests/call.ts';

@@ -3,7 +3,7 @@
 import type { MemberId, Membership, MembershipChange } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { Configuration, RaftState } from '../../raft/index.ts';
-import { isMember, termAt } from '../../raft/internal.ts';
+import { isMember, termAt } from '../../raft/index.ts';
 import type { AbsentMembers } from '../peers/absent-members.ts';
 import type { VoterFault } from '../peers/voter-faults.ts';
 import type { CallInit } from '../requests/call.ts';

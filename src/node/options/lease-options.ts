@@ -3,7 +3,7 @@ import { MAX_READ_LEASE_MS } from '../../formats/index.ts';
 import { checkInteger, checkObject, invalidOption } from '../../host/index.ts';
 import { checkKnown } from '../../lib/check-arguments.ts';
 import type { RaftOptions } from '../../raft/index.ts';
-import { READ_LEASE_LIMITS, UNSEEN_MS } from '../../raft/internal.ts';
+import { READ_LEASE_LIMITS, UNSEEN_MS } from '../../raft/index.ts';
 
 /**
  * An assumption of leases, which `whileLeader` and reads with consistency `lease` rely on.

@@ -2,7 +2,7 @@
 // Whatever waits for every member counts them as members that are down.
 import type { MemberId, MembershipChange, WaitOptions } from '../../contracts/index.ts';
 import type { RaftState } from '../../raft/index.ts';
-import { isMember, membersOf } from '../../raft/internal.ts';
+import { isMember, membersOf } from '../../raft/index.ts';
 
 /** @internal */
 export interface ExpectedMembers {

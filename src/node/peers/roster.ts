@@ -4,7 +4,7 @@ import type { LogEntry, Member, MemberId } from '../../contracts/index.ts';
 import { decodeMembers, decodeSnapshotHeader, encodeMembers } from '../../formats/index.ts';
 import { assert } from '../../lib/assert.ts';
 import type { Configuration, ConfigurationAt, SnapshotHead } from '../../raft/index.ts';
-import { membersOf } from '../../raft/internal.ts';
+import { membersOf } from '../../raft/index.ts';
 
 export interface RosterEntry {
   readonly index: number;

@@ -9,7 +9,7 @@
 import type { Clock, Logger, Transport } from '../../contracts/index.ts';
 import type { FrameCodec } from '../../formats/index.ts';
 import type { ReadLeaseRefusal } from '../../raft/index.ts';
-import { leasedIndex, leaseToRenew, releaseOf } from '../../raft/internal.ts';
+import { leasedIndex, leaseToRenew, releaseOf } from '../../raft/index.ts';
 import type { Applier } from '../machine/applier.ts';
 import type { LeaseOptions } from '../options/lease-options.ts';
 import { UnappliedWrites, type UnappliedWritesParts } from './unapplied-writes.ts';

@@ -10,8 +10,7 @@ import {
   placeSessionCommand,
 } from '../../formats/index.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
-import type { RaftState } from '../../raft/index.ts';
-import type { SequenceName } from '../../raft/internal.ts';
+import type { RaftState, SequenceName } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { RequestMeter } from '../metrics/request-meter.ts';
 import type { Reach } from '../observe/reach.ts';

@@ -4,7 +4,7 @@ import type { Codec, LogEntry } from '../../contracts/index.ts';
 import { decodeBody, decodeSessionBody } from '../../formats/index.ts';
 import type { CommandFootprint, MachineGuard } from '../../machines/abilities/index.ts';
 import type { RaftState } from '../../raft/index.ts';
-import { termAt } from '../../raft/internal.ts';
+import { termAt } from '../../raft/index.ts';
 import type { LogWindow } from '../log/log-window.ts';
 
 export interface UnappliedWritesParts {

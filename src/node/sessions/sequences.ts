@@ -2,7 +2,7 @@
 // applied, and up to where all of them are settled.
 import { CoxswainError } from '../../errors.ts';
 import { invalidOption } from '../../host/index.ts';
-import { SESSION_WINDOW } from '../../raft/internal.ts';
+import { SESSION_WINDOW } from '../../raft/index.ts';
 
 /** `open`: a call waits for it. `unknown`: it may have been applied, or may still be applied. */
 type Fate = 'open' | 'unknown' | 'settled';

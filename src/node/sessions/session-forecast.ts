@@ -7,7 +7,7 @@ import {
   fenceSequence,
   judgeCommand,
   type Sessions,
-} from '../../raft/internal.ts';
+} from '../../raft/index.ts';
 import { nameOfTicket, type Ticket } from '../requests/ticket.ts';
 
 export class SessionForecast {

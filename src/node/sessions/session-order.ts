@@ -14,7 +14,7 @@
 // which takes its turn like a command. Otherwise each such gap would cost one more round.
 import { CoxswainError } from '../../errors.ts';
 import type { RaftState } from '../../raft/index.ts';
-import { keptIn, ORDERED_FLOOR, type SequenceName, type Sessions } from '../../raft/internal.ts';
+import { keptIn, ORDERED_FLOOR, type SequenceName, type Sessions } from '../../raft/index.ts';
 import { nameOfTicket, type Ticket } from '../requests/ticket.ts';
 
 export interface SessionOrderParts {

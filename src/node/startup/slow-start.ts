@@ -1,7 +1,7 @@
 // Tells when a snapshot at closing pays off. Nobody serves while a lone member replays its log, and
 // restoring a snapshot is several times as fast.
 import type { RaftState } from '../../raft/index.ts';
-import { baseOf, bytesOf } from '../../raft/internal.ts';
+import { baseOf, bytesOf } from '../../raft/index.ts';
 
 const MIN_LOG_BYTES = 64 * 1024;
 /** A large state is not written again for a few changes. */

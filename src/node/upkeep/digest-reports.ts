@@ -3,7 +3,7 @@
 import type { MemberId } from '../../contracts/index.ts';
 import { type DigestAt, MAX_DIGESTS } from '../../formats/index.ts';
 import type { Configuration } from '../../raft/index.ts';
-import { membersOf, voteResult } from '../../raft/internal.ts';
+import { membersOf, voteResult } from '../../raft/index.ts';
 
 /**
  * `pending`: too few members have reported. `equal`: a majority has this digest and nobody reported

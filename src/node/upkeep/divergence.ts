@@ -18,7 +18,7 @@ import { type DigestAt, type DigestComparison, MAX_DIGESTS } from '../../formats
 import { isThenable } from '../../host/index.ts';
 import type { MachineGuard } from '../../machines/abilities/index.ts';
 import type { RaftState } from '../../raft/index.ts';
-import { membersOf } from '../../raft/internal.ts';
+import { membersOf } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { AppliedAt } from '../machine/applied-point.ts';
 import type { SessionApplier } from '../machine/session-applier.ts';

@@ -5,7 +5,7 @@
 import type { Logger, MemberId } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { RaftState } from '../../raft/index.ts';
-import { bytesOf } from '../../raft/internal.ts';
+import { bytesOf } from '../../raft/index.ts';
 import { type Disk, type DiskOptions, diskOf } from '../log/disk.ts';
 import { lowMajority } from '../peers/voter-faults.ts';
 import type { Proposals } from '../requests/proposals.ts';

@@ -7,13 +7,7 @@ import type { Clock, Member, MemberId } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { AddressReport } from '../../formats/index.ts';
 import type { RaftState } from '../../raft/index.ts';
-import {
-  incarnationOf,
-  isPassive,
-  otherMembers,
-  planChange,
-  versionOf,
-} from '../../raft/internal.ts';
+import { incarnationOf, isPassive, otherMembers, planChange, versionOf } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { Roster } from '../peers/roster.ts';
 import type { Peers } from '../peers/transport-peers.ts';

@@ -2,7 +2,7 @@
 // of a new cluster. The leader logs them, one at a time.
 import type { Codec, StateMachine } from '../../contracts/index.ts';
 import type { RaftState } from '../../raft/index.ts';
-import { membersOf } from '../../raft/internal.ts';
+import { membersOf } from '../../raft/index.ts';
 import type { AppliedPoint } from '../machine/applied-point.ts';
 import type { OwnEntries } from './own-entries.ts';
 

@@ -9,7 +9,7 @@
 import type { Clock } from '../../contracts/index.ts';
 import { decodeSessionCommand, encodeSessionClose } from '../../formats/index.ts';
 import type { RaftState } from '../../raft/index.ts';
-import { logTimeAt } from '../../raft/internal.ts';
+import { logTimeAt } from '../../raft/index.ts';
 import type { AppliedPoint } from '../machine/applied-point.ts';
 import type { SessionApplier } from '../machine/session-applier.ts';
 import type { SessionLimits } from '../options/options.ts';

@@ -2,7 +2,7 @@
 // one tick at a time, and at most one per heartbeat, whatever the state machine asks for.
 import type { Clock } from '../../contracts/index.ts';
 import type { RaftState } from '../../raft/index.ts';
-import { logTimeAt } from '../../raft/internal.ts';
+import { logTimeAt } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { Fence } from '../requests/fence.ts';
 import type { Proposals } from '../requests/proposals.ts';

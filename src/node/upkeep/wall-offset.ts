@@ -1,7 +1,7 @@
 // By how much this leader's wall clock is ahead of log time, and whether that can be ignored.
 import type { Clock } from '../../contracts/index.ts';
 import type { RaftState } from '../../raft/index.ts';
-import { logTimeAt } from '../../raft/internal.ts';
+import { logTimeAt } from '../../raft/index.ts';
 
 /** How wrong the time of day in the log may be, in ms. */
 export const TOLERANCE_MS = 100;

@@ -4,8 +4,12 @@
 // comparing range digests of all their keys.
 import { CoxswainError } from '../../errors.ts';
 import { ByteWriter, frameError, joinBytes } from '../../lib/bytes.ts';
-import { RatelessSketch, type SketchDifference } from '../../reconcile/index.ts';
-import { CELL_BYTES, SUMMARY_BYTES } from '../../reconcile/internal.ts';
+import {
+  CELL_BYTES,
+  RatelessSketch,
+  type SketchDifference,
+  SUMMARY_BYTES,
+} from '../../reconcile/index.ts';
 import type { Traffic } from '../client/sync-client.ts';
 import type { ComparisonParts } from '../engine/engine-types.ts';
 import {

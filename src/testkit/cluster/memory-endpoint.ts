@@ -65,13 +65,13 @@ export class MemoryEndpoint implements CallsEndpoint {
 
   #serve(request: Uint8Array, ended: Promise<void>): Promise<Uint8Array> {
     const { api, ended: processEnded } = this.#parts.member() ?? {};
-    const respond = api?.respond;
-    if (respond === undefined) {
+    if (api === undefined) {
       return Promise.reject(this.#lost('it takes no calls', 'not-applied'));
     }
     return new Promise((resolve, reject) => {
       const leave = whenAborted(processEnded, () => reject(this.#lost('it has ended', 'unknown')));
-      void respond(request, ended)
+      void api
+        .respond(request, ended)
         .then((bytes) => resolve(Uint8Array.from(bytes)), reject)
         .finally(leave);
     });

@@ -1,2 +1,2 @@
-export { type Counterexample, type Exploration, explore } from './explore.ts';
+export { explore } from './explore.ts';
 export { DEFAULT_SCOPE, type Scope, type ScopeName, scopes } from './scope.ts';

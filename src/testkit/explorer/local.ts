@@ -2,14 +2,15 @@
 // disk. It never changes once it exists; a transition works on a draft of it.
 import {
   type Configuration,
+  cloneState,
   createConfiguration,
   createState,
   type HardState,
+  hashState,
   type KnownMembers,
   type RaftState,
   type WriteEffect,
 } from '../../raft/index.ts';
-import { cloneState, hashState } from '../../raft/internal.ts';
 import { configurationsOf } from '../simulator/member/sim-disk.ts';
 import type { SimEntry } from '../simulator/member/sim-entry.ts';
 import type { Envelope } from '../simulator/member/sim-member.ts';

@@ -2,8 +2,13 @@
 import { checkBoolean, checkFunctions, checkInteger } from '../../host/index.ts';
 import { checkKnown } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
-import { type MemberId, type MembersChange, type RaftOptions, step } from '../../raft/index.ts';
-import { NO_SNAPSHOTS } from '../../raft/internal.ts';
+import {
+  type MemberId,
+  type MembersChange,
+  NO_SNAPSHOTS,
+  type RaftOptions,
+  step,
+} from '../../raft/index.ts';
 
 /** The bounds of an exploration: how many members, terms, proposals and faults there may be. */
 export interface Scope {

@@ -5,23 +5,21 @@ import { assert, unreachable } from '../../lib/assert.ts';
 import {
   type Append,
   type Configuration,
+  checkState,
+  checkStep,
   type Effect,
   type MembersChange,
   nextDeadline,
+  planChange,
+  planTransfer,
   type RaftEvent,
   type RaftState,
   type ReadIndex,
   type Send,
   type step,
-} from '../../raft/index.ts';
-import {
-  checkState,
-  checkStep,
-  planChange,
-  planTransfer,
   summarize,
   versionOf,
-} from '../../raft/internal.ts';
+} from '../../raft/index.ts';
 import { checkPromise } from '../simulator/judge/promises.ts';
 import { isSame } from '../simulator/member/sim-disk.ts';
 import type { SimEntry } from '../simulator/member/sim-entry.ts';

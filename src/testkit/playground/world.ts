@@ -6,11 +6,11 @@ import { createPrng, nextFloat, nextUint32, type Prng } from '../../lib/prng.ts'
 import {
   type Append,
   type Effect,
+  isEstablished,
   nextDeadline,
   type RaftEvent,
   type RaftOptions,
 } from '../../raft/index.ts';
-import { isEstablished } from '../../raft/internal.ts';
 import { firstOrigin } from '../simulator/member/sim-disk.ts';
 import type { SimEntry } from '../simulator/member/sim-entry.ts';
 import { type Letter, type Op, SimMember } from '../simulator/member/sim-member.ts';

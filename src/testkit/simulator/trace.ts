@@ -3,7 +3,7 @@
 // them. All others have names of their own. `state`, `role` and `log` are those after the step.
 
 import { type TraceMessage, traceMessage } from '../../node/index.ts';
-import type { Message, RaftInput } from '../../raft/index.ts';
+import type { Message, RaftEvent } from '../../raft/index.ts';
 import type { SimMember } from './member/sim-member.ts';
 import type { Witness, WitnessedStep } from './witness.ts';
 
@@ -109,7 +109,7 @@ function messageLine(
   return { ...line, msg: { ...msg, entries } };
 }
 
-const eventNames: Readonly<Record<Exclude<RaftInput['type'], 'receive'>, string>> = {
+const eventNames: Readonly<Record<Exclude<RaftEvent['type'], 'receive'>, string>> = {
   start: 'InitState',
   propose: 'Propose',
   written: 'PersistDone',

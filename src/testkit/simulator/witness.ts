@@ -1,5 +1,5 @@
 // A witness watches a run from outside. Traces and exported scripts are made from what it sees.
-import type { Effect, RaftInput } from '../../raft/index.ts';
+import type { Effect, RaftEvent } from '../../raft/index.ts';
 import type { Letter, Op, SimMember } from './member/sim-member.ts';
 
 /** All times are those of the run, in ms. Members have clocks of their own. */
@@ -22,7 +22,7 @@ export interface Witness {
 }
 
 export interface WitnessedStep {
-  readonly event: RaftInput;
+  readonly event: RaftEvent;
   readonly member: SimMember;
   readonly effects: readonly Effect[];
   readonly atMs: number;

@@ -11,7 +11,7 @@ import type {
   RaftOptions,
   SnapshotOptions,
 } from '../../../src/raft/index.ts';
-import { leaseUntil, planChange, planTransfer, versionOf } from '../../../src/raft/internal.ts';
+import { leaseUntil, planChange, planTransfer, versionOf } from '../../../src/raft/index.ts';
 import { Judge } from './judge.ts';
 import { type Envelope, options, ScriptedMember } from './member.ts';
 import { nameOf } from './names.ts';

@@ -2,7 +2,7 @@
 // only counts in a configuration with the store that it was known by.
 import { assert } from '../../../src/lib/assert.ts';
 import type { Configuration, MemberId } from '../../../src/raft/index.ts';
-import { voteResult } from '../../../src/raft/internal.ts';
+import { voteResult } from '../../../src/raft/index.ts';
 import type { Entry } from './entry.ts';
 import type { ScriptedMember, Stored } from './member.ts';
 import { firstIncarnation } from './stores.ts';

@@ -3,12 +3,15 @@ import { assert } from '../../../src/lib/assert.ts';
 import {
   type Append,
   type ConfigurationAt,
+  checkState,
+  checkStep,
   createState,
   type Effect,
   type HardState,
   type KnownMembers,
   type LogPosition,
   type MemberId,
+  NO_SNAPSHOTS,
   nextDeadline,
   type RaftEvent,
   type RaftOptions,
@@ -16,15 +19,10 @@ import {
   type Send,
   type SnapshotHead,
   step,
-  type WriteEffect,
-} from '../../../src/raft/index.ts';
-import {
-  checkState,
-  checkStep,
-  NO_SNAPSHOTS,
   summarize,
   termAt,
-} from '../../../src/raft/internal.ts';
+  type WriteEffect,
+} from '../../../src/raft/index.ts';
 import type { Entry } from './entry.ts';
 import { nameOf } from './names.ts';
 import { type Done, ScriptedSnapshots, type SnapshotDisk, snapshotOf } from './snapshots.ts';

@@ -6,7 +6,7 @@ import { AppliedPoint, BEGINNING } from '../../../src/node/machine/applied-point
 import { Applier } from '../../../src/node/machine/applier.ts';
 import { MachineState } from '../../../src/node/machine/machine-state.ts';
 import { SessionApplier } from '../../../src/node/machine/session-applier.ts';
-import type { Sessions } from '../../../src/raft/internal.ts';
+import type { Sessions } from '../../../src/raft/index.ts';
 import { ownEntry } from '../formats/own-entry.ts';
 import { DeferredStore } from './deferred.ts';
 

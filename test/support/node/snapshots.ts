@@ -2,7 +2,7 @@
 import type { StoredSnapshot } from '../../../src/contracts/index.ts';
 import { encodeSessions } from '../../../src/formats/snapshots/sessions-table.ts';
 import { encodeContent } from '../../../src/formats/snapshots/snapshot-content.ts';
-import { createSessions } from '../../../src/raft/internal.ts';
+import { createSessions } from '../../../src/raft/index.ts';
 import { snapshotHeader } from '../formats/frames.ts';
 
 /** What a snapshot of that name holds, as bytes. */

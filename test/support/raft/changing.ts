@@ -6,7 +6,7 @@ import type {
   MemberId,
   MembersChange,
 } from '../../../src/raft/index.ts';
-import { planChange } from '../../../src/raft/internal.ts';
+import { planChange } from '../../../src/raft/index.ts';
 import { ack, appendOf, type MemberInit, settledLeader, type TestMember } from './member.ts';
 
 /** The configurations at these indexes. */

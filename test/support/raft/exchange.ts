@@ -1,6 +1,6 @@
 // Delivers messages between members until none is left. Every write is durable at once.
 import type { EntryHead, MemberId, Message } from '../../../src/raft/index.ts';
-import { termAt } from '../../../src/raft/internal.ts';
+import { termAt } from '../../../src/raft/index.ts';
 import type { TestMember } from './member.ts';
 
 export interface Letter {

@@ -7,6 +7,8 @@ import {
   type AppendEntries,
   type Configuration,
   type ConfigurationAt,
+  checkState,
+  checkStep,
   createConfiguration,
   createState,
   type Effect,
@@ -15,24 +17,20 @@ import {
   type LogPosition,
   type MemberId,
   type Message,
+  membersOf,
+  NO_SNAPSHOTS,
   nextDeadline,
-  type RaftInput,
+  type RaftEvent,
   type RaftOptions,
   type RaftState,
   type Send,
   type SnapshotHead,
-  stepInput,
+  step,
+  summarize,
   type TermRun,
+  versionOf,
   type WriteEffect,
 } from '../../../src/raft/index.ts';
-import {
-  checkState,
-  checkStep,
-  membersOf,
-  NO_SNAPSHOTS,
-  summarize,
-  versionOf,
-} from '../../../src/raft/internal.ts';
 
 export const testOptions: RaftOptions = {
   heartbeatMs: 10,
@@ -73,7 +71,7 @@ export interface MemberInit {
   readonly now?: number;
   readonly repairFrom?: number;
   /** Default: `start`. */
-  readonly first?: RaftInput;
+  readonly first?: RaftEvent;
 }
 
 type Sent<T extends Message['type']> = Send & { readonly message: Extract<Message, { type: T }> };
@@ -127,9 +125,9 @@ export class TestMember {
     this.step(init.first ?? { type: 'start' });
   }
 
-  step(event: RaftInput): readonly Effect[] {
+  step(event: RaftEvent): readonly Effect[] {
     const before = summarize(this.state);
-    this.effects = [...stepInput(this.state, event, this.now)];
+    this.effects = [...step(this.state, event, this.now)];
     checkState(this.state);
     checkStep(before, this.state, this.effects);
     for (const effect of this.effects) {
@@ -139,7 +137,7 @@ export class TestMember {
     return this.effects;
   }
 
-  #recordConfigs(effect: AppendEntries | AcceptEntries, event: RaftInput): void {
+  #recordConfigs(effect: AppendEntries | AcceptEntries, event: RaftEvent): void {
     for (const index of this.configAt.keys()) {
       if (index >= effect.from) this.configAt.delete(index);
     }

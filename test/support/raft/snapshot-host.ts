@@ -7,7 +7,7 @@ import type {
   SnapshotHead,
   WriteEffect,
 } from '../../../src/raft/index.ts';
-import { termAt } from '../../../src/raft/internal.ts';
+import { termAt } from '../../../src/raft/index.ts';
 import { type Letter, lettersOf } from './exchange.ts';
 import { type MemberInit, TestMember } from './member.ts';
 

@@ -1,6 +1,6 @@
 // Helpers for the tests of snapshots: options, chunks, and what the latest step says.
 import type { SnapshotChunk, SnapshotHead, SnapshotOptions } from '../../../src/raft/index.ts';
-import { NO_SNAPSHOTS } from '../../../src/raft/internal.ts';
+import { NO_SNAPSHOTS } from '../../../src/raft/index.ts';
 import { type MemberInit, settledLeader, TestMember, testOptions } from './member.ts';
 
 /** Options with chunks of 100 bytes, 4 at a time. */

@@ -1,5 +1,5 @@
 // What tests of the load balancer need: nodes, verdicts, and calls that are counted.
-import type { Judge, LoadBalancer, NodeInfo, NodeStatus, SelectOptions } from 'coxswain/services';
+import type { HealthStatus, Judge, LoadBalancer, NodeInfo, SelectOptions } from 'coxswain/services';
 import { node } from './nodes.ts';
 
 export function nodesOf(...ids: readonly string[]): readonly NodeInfo[] {
@@ -7,7 +7,7 @@ export function nodesOf(...ids: readonly string[]): readonly NodeInfo[] {
 }
 
 /** A judge whose verdicts are in a map. It tells nobody when they change. */
-export function judgeOf(verdicts: ReadonlyMap<string, NodeStatus>): Judge {
+export function judgeOf(verdicts: ReadonlyMap<string, HealthStatus>): Judge {
   return { statusOf: ({ id }) => verdicts.get(id) ?? 'healthy', on: () => undefined };
 }
 

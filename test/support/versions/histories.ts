@@ -2,15 +2,14 @@
 // to each stamp is the truth: the set of writes that it stands for.
 import {
   absorbStamp,
-  compareAges,
   createStamp,
-  dotText,
   FIRST_HYBRID_TIME,
   nextHybridTime,
   receiveHybridTime,
   type Stamp,
 } from 'coxswain/versions';
 import fc from 'fast-check';
+import { compareAges, dotText } from '../../../src/versions/internal.ts';
 
 export interface Known {
   readonly stamp: Stamp;

@@ -5,11 +5,12 @@ import {
   type DeterministicResolver,
   decide,
   resolvers,
-  sideOfEqual,
 } from 'coxswain/conflicts';
-import { absorbStamp, compareStamps, dotText, type Version } from 'coxswain/versions';
+import { absorbStamp, compareStamps, type Version } from 'coxswain/versions';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { sideOfEqual } from '../../../src/conflicts/internal.ts';
+import { dotText } from '../../../src/versions/internal.ts';
 import { conflictOf, stampOf, turned, versionOf } from '../../support/conflicts/conflicts.ts';
 import { historyWith } from '../../support/versions/histories.ts';
 import { check } from '../../support/versions/runs.ts';

@@ -1,7 +1,8 @@
 // Two resolutions of the same writes must not become a new conflict.
-import { sideOfKnown } from 'coxswain/conflicts';
-import { labelsOfMerge } from 'coxswain/versions';
+
 import { expect, test } from 'vitest';
+import { sideOfKnown } from '../../../src/conflicts/internal.ts';
+import { labelsOfMerge } from '../../../src/versions/internal.ts';
 import { stampOf, versionOf } from '../../support/conflicts/conflicts.ts';
 
 test('of two merges of the same writes, both sites keep the later one', () => {

@@ -14,7 +14,7 @@ import {
   SESSION_WINDOW,
   type SessionRecord,
   type Sessions,
-} from '../../../src/raft/internal.ts';
+} from '../../../src/raft/index.ts';
 
 const whole = fc.nat(Number.MAX_SAFE_INTEGER);
 const result = fc.oneof(

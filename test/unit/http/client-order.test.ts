@@ -13,7 +13,7 @@ import {
   FENCE,
   RETURNED,
 } from '../../../src/http/protocol/index.ts';
-import { ORDERED_FLOOR } from '../../../src/raft/internal.ts';
+import { ORDERED_FLOOR } from '../../../src/raft/index.ts';
 
 function clientOf(keepsOrder: boolean) {
   const clock = new ManualClock();

@@ -1,8 +1,8 @@
 // What generic HTTP clients and proxies rely on.
 import { openCluster } from 'coxswain/cluster';
-import { refuseUnready } from 'coxswain/http';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { closeServer, listenForHttp } from '../../../src/cluster/member/ports.ts';
+import { refuseUnready } from '../../../src/http/internal.ts';
 import { ask, listen, served, stream } from '../../support/http/served.ts';
 
 const token = '0123456789abcdef';

@@ -1,8 +1,9 @@
 // changeSettings on real nodes, while a new leader has yet to log its start settings.
 import { combineMachines, createMemoryCluster, partOf } from 'coxswain';
-import { changeSettings, KvMachine, readSettings } from 'coxswain/kv';
+import { changeSettings, KvMachine } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test } from 'vitest';
+import { readSettings } from '../../../src/kv/index.ts';
 
 async function open(size, settings) {
   const stateMachine = () => KvMachine.create({ ...settings });

@@ -1,14 +1,8 @@
 import { createMemoryCluster } from 'coxswain';
 import { exportKeys, importKeys } from 'coxswain/config';
-import {
-  changeSettings,
-  compactHistory,
-  KvClient,
-  KvMachine,
-  listNamespaces,
-  readSettings,
-} from 'coxswain/kv';
+import { changeSettings, KvClient, KvMachine } from 'coxswain/kv';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { compactHistory, listNamespaces, readSettings } from '../../../src/kv/index.ts';
 import { ask, connected, served } from '../../support/http/served.ts';
 import { setUp } from '../../support/kv/proposer.ts';
 

@@ -1,9 +1,9 @@
 // Whatever was written, pinned, pruned and received: an earlier state is as it was, or refused, and
 // a member that was restored from a snapshot cannot be told from the others.
 import type { KvCommand, Received } from 'coxswain/kv';
-import { covers } from 'coxswain/versions';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { covers } from '../../../src/versions/internal.ts';
 import { anyCommand, KEYS, nameOf, received, smallNumber } from '../../support/kv/commands.ts';
 import { TestMachine } from '../../support/kv/machine.ts';
 import { checkAsync } from '../../support/versions/runs.ts';

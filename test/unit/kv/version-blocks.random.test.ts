@@ -1,11 +1,13 @@
 // Versions that a command carries in the form in which another site has sent them. They must have
 // the same effect as writes with one version each.
 import { msgpack } from 'coxswain';
-import { closeCommand, type KvCommand, type Write } from 'coxswain/kv';
-import { encodeVersions, readVersions, type Version } from 'coxswain/versions';
+import type { KvCommand, Write } from 'coxswain/kv';
+import { encodeVersions, type Version } from 'coxswain/versions';
 import fc from 'fast-check';
 import { beforeAll, expect, test } from 'vitest';
+import { closeCommand } from '../../../src/kv/internal.ts';
 import { type Checksum, loadChecksum } from '../../../src/lib/checksum.ts';
+import { readVersions } from '../../../src/versions/internal.ts';
 import { TestMachine } from '../../support/kv/machine.ts';
 import { anyVersion } from '../../support/versions/any-version.ts';
 import { checkAsync } from '../../support/versions/runs.ts';

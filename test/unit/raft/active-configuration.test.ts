@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Configuration, ConfigurationAt } from '../../../src/raft/index.ts';
-import { liveConfigurations } from '../../../src/raft/internal.ts';
+import { liveConfigurations } from '../../../src/raft/index.ts';
 import { configAppend, configsAt } from '../../support/raft/changing.ts';
 import { configOf, TestMember } from '../../support/raft/member.ts';
 

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { nextDeadline, type RaftOptions } from '../../../src/raft/index.ts';
-import { leaseUntil } from '../../../src/raft/internal.ts';
+import { leaseUntil, nextDeadline, type RaftOptions } from '../../../src/raft/index.ts';
 import { hearBeats, leaderOf } from '../../support/raft/changing.ts';
 import {
   ack,

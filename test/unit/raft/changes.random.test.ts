@@ -2,8 +2,13 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { changed, follows, joined, left, type MembersChange } from '../../../src/raft/changes.ts';
 import { isJoint } from '../../../src/raft/configuration.ts';
-import { type Configuration, createConfiguration, type MemberId } from '../../../src/raft/index.ts';
-import { isVoter, membersOf } from '../../../src/raft/internal.ts';
+import {
+  type Configuration,
+  createConfiguration,
+  isVoter,
+  type MemberId,
+  membersOf,
+} from '../../../src/raft/index.ts';
 import { configOf, incarnationOf } from '../../support/raft/member.ts';
 
 const three = configOf({});

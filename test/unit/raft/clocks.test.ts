@@ -1,7 +1,6 @@
 // What the two clocks tell about each other, and whose wall clock may lead.
 import { describe, expect, it } from 'vitest';
-import { nextDeadline } from '../../../src/raft/index.ts';
-import { doClocksAgree, isFresh, leaseUntil } from '../../../src/raft/internal.ts';
+import { doClocksAgree, isFresh, leaseUntil, nextDeadline } from '../../../src/raft/index.ts';
 import { change, hearBeats, leaderOf } from '../../support/raft/changing.ts';
 import {
   appendOf,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { CoxswainError } from '../../../src/errors.ts';
-import { termAt } from '../../../src/raft/internal.ts';
+import { termAt } from '../../../src/raft/index.ts';
 import { appendOf, head, makeLeader, TestMember } from '../../support/raft/member.ts';
 
 function termsOf({ state }: TestMember): readonly (number | undefined)[] {

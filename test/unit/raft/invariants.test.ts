@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Effect, Progress, RaftState } from '../../../src/raft/index.ts';
-import { checkState, checkStep, type Summary, summarize } from '../../../src/raft/internal.ts';
+import { checkState, checkStep, type Summary, summarize } from '../../../src/raft/index.ts';
 import {
   appendOf,
   configOf,

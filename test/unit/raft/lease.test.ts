@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { holdsLease, leaseUntil } from '../../../src/raft/internal.ts';
+import { holdsLease, leaseUntil } from '../../../src/raft/index.ts';
 import { change, commitBy, hearBeats, leaderOf } from '../../support/raft/changing.ts';
 import { ack, heartbeatAck, makeLeader, progress, TestMember } from '../../support/raft/member.ts';
 

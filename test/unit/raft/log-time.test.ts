@@ -1,6 +1,6 @@
 // Log time: it begins with a leader's wall clock, and flows from there.
 import { describe, expect, it } from 'vitest';
-import { cloneState, hashState, logTimeAt, planChange } from '../../../src/raft/internal.ts';
+import { cloneState, hashState, logTimeAt, planChange } from '../../../src/raft/index.ts';
 import { commitBy, leaderOf } from '../../support/raft/changing.ts';
 import {
   appendOf,

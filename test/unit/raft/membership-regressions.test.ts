@@ -2,7 +2,7 @@
 // that no search finds, and for each bug that a search has found.
 import { describe, expect, it } from 'vitest';
 import type { MembersChange } from '../../../src/raft/index.ts';
-import { changed, planChange } from '../../../src/raft/internal.ts';
+import { changed, planChange } from '../../../src/raft/index.ts';
 import { nextDeadline } from '../../../src/raft/raft.ts';
 import {
   ack,

@@ -1,7 +1,6 @@
 // Quick elections: what a signal may shorten, and how members that get it at once keep apart.
 import { describe, expect, test } from 'vitest';
-import { type MemberId, nextDeadline } from '../../../src/raft/index.ts';
-import { holdsLease } from '../../../src/raft/internal.ts';
+import { holdsLease, type MemberId, nextDeadline } from '../../../src/raft/index.ts';
 import {
   appendOf,
   heartbeatAck,

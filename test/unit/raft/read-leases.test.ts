@@ -1,7 +1,12 @@
 // The three rules of read leases, on members that exchange real messages.
 import { expect, test } from 'vitest';
-import { nextDeadline } from '../../../src/raft/index.ts';
-import { cloneState, hashState, leasedIndex, releaseOf } from '../../../src/raft/internal.ts';
+import {
+  cloneState,
+  hashState,
+  leasedIndex,
+  nextDeadline,
+  releaseOf,
+} from '../../../src/raft/index.ts';
 import { exchange, lettersOf } from '../../support/raft/exchange.ts';
 import {
   ack,

@@ -1,6 +1,6 @@
 // Linearizable reads at members that do not lead, and how fresh a machine is known to be.
 import { describe, expect, it } from 'vitest';
-import { isFresh } from '../../../src/raft/internal.ts';
+import { isFresh } from '../../../src/raft/index.ts';
 import { leaderOf } from '../../support/raft/changing.ts';
 import { ack, appendOf, makeLeader, TestMember, testOptions } from '../../support/raft/member.ts';
 import { ask, confirm, followerOf, grantsOf, hear, replyTo } from '../../support/raft/reading.ts';

@@ -2,8 +2,14 @@
 // and jumps of clocks. Whatever was committed anywhere when a read was asked for is in its answer.
 import { describe, expect, test } from 'vitest';
 import { createPrng, nextFloat, nextInteger } from '../../../src/lib/prng.ts';
-import { type MemberId, type MembersChange, nextDeadline } from '../../../src/raft/index.ts';
-import { holdsLease, isFresh, planChange } from '../../../src/raft/internal.ts';
+import {
+  holdsLease,
+  isFresh,
+  type MemberId,
+  type MembersChange,
+  nextDeadline,
+  planChange,
+} from '../../../src/raft/index.ts';
 import { howMany } from '../../support/how-many.ts';
 import { type Letter, lettersOf } from '../../support/raft/exchange.ts';
 import { TestMember } from '../../support/raft/member.ts';

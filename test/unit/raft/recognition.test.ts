@@ -1,6 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { createConfiguration, type MemberId, type Message } from '../../../src/raft/index.ts';
-import { incarnationOf as knownIncarnation } from '../../../src/raft/internal.ts';
+import {
+  createConfiguration,
+  incarnationOf as knownIncarnation,
+  type MemberId,
+  type Message,
+} from '../../../src/raft/index.ts';
 import { configAppend, configsAt, leaderOf } from '../../support/raft/changing.ts';
 import {
   ack,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { termAt } from '../../../src/raft/internal.ts';
+import { termAt } from '../../../src/raft/index.ts';
 import { exchange, type Letter, lettersOf } from '../../support/raft/exchange.ts';
 import {
   ack,

@@ -10,7 +10,7 @@ import {
   recordResult,
   SESSION_WINDOW,
   type Sessions,
-} from '../../../src/raft/internal.ts';
+} from '../../../src/raft/index.ts';
 
 const IDLE_MS = 100;
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));

@@ -1,6 +1,6 @@
 // What arriving bytes count for, what is sent again, and who takes over, on slow or long links.
 import { expect, test } from 'vitest';
-import { heirOf, leaseUntil } from '../../../src/raft/internal.ts';
+import { heirOf, leaseUntil } from '../../../src/raft/index.ts';
 import {
   appendOf,
   heartbeatAck,

@@ -3,8 +3,12 @@
 // step is checked; whatever is applied anywhere is the same; and at the end all are equal.
 import { describe, expect, test } from 'vitest';
 import { createPrng, nextFloat, nextInteger } from '../../../src/lib/prng.ts';
-import { type MemberId, type MembersChange, nextDeadline } from '../../../src/raft/index.ts';
-import { planChange } from '../../../src/raft/internal.ts';
+import {
+  type MemberId,
+  type MembersChange,
+  nextDeadline,
+  planChange,
+} from '../../../src/raft/index.ts';
 import { howMany } from '../../support/how-many.ts';
 import type { Letter } from '../../support/raft/exchange.ts';
 import { testOptions } from '../../support/raft/member.ts';

@@ -1,7 +1,7 @@
 // Bugs in the core's snapshots that the simulator found, each as short as it can be told.
 import { describe, expect, test } from 'vitest';
 import type { Effect, SnapshotHead } from '../../../src/raft/index.ts';
-import { NO_SNAPSHOTS } from '../../../src/raft/internal.ts';
+import { NO_SNAPSHOTS } from '../../../src/raft/index.ts';
 import { leaderOf } from '../../support/raft/changing.ts';
 import { headAt, TestMember } from '../../support/raft/member.ts';
 

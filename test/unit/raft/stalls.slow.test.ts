@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { MemberId } from '../../../src/raft/index.ts';
-import { leaseUntil } from '../../../src/raft/internal.ts';
+import { leaseUntil } from '../../../src/raft/index.ts';
 import { change, commitBy, hearBeats, leaderOf } from '../../support/raft/changing.ts';
 import {
   ack,

@@ -1,8 +1,7 @@
 // What went wrong, or could, when a store is emptied, when leadership is handed over, and with the
 // lease in the meantime: one test for each planted bug that no search finds.
 import { describe, expect, it } from 'vitest';
-import { createConfiguration, type Message } from '../../../src/raft/index.ts';
-import { leaseUntil } from '../../../src/raft/internal.ts';
+import { createConfiguration, leaseUntil, type Message } from '../../../src/raft/index.ts';
 import {
   ack,
   appendOf,

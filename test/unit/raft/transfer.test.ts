@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { planTransfer } from '../../../src/raft/internal.ts';
+import { planTransfer } from '../../../src/raft/index.ts';
 import { change, commitBy, configsAt, hearBeats, leaderOf } from '../../support/raft/changing.ts';
 import { ack, appendOf, configOf, progress, TestMember } from '../../support/raft/member.ts';
 

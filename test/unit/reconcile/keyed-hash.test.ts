@@ -1,5 +1,5 @@
-import { KeyedHash } from 'coxswain/reconcile';
 import { expect, test } from 'vitest';
+import { KeyedHash } from '../../../src/reconcile/index.ts';
 
 const KEY = 0x0706050403020100n;
 

@@ -1,6 +1,6 @@
-import { KeyedHash, RatelessSketch } from 'coxswain/reconcile';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { KeyedHash, RatelessSketch } from '../../../src/reconcile/index.ts';
 import { check } from '../../support/versions/runs.ts';
 
 const SEED = 0x1234_5678_9abc_def0n;

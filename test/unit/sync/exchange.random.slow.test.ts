@@ -2,10 +2,11 @@
 
 import type { CoxswainError } from 'coxswain';
 import { type Conflict, type ConflictResolver, type Decision, resolvers } from 'coxswain/conflicts';
-import { canonicalJson, dotText, type Version } from 'coxswain/versions';
+import { canonicalJson, type Version } from 'coxswain/versions';
 import fc from 'fast-check';
 import { unpack } from 'msgpackr';
 import { describe, expect, it } from 'vitest';
+import { dotText } from '../../../src/versions/internal.ts';
 import { Site } from '../../support/sync/site.ts';
 import { checkAsync } from '../../support/versions/runs.ts';
 

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { loadChecksum } from '../../../src/lib/checksum.ts';
-import { SUMMARY_BYTES } from '../../../src/reconcile/internal.ts';
+import { SUMMARY_BYTES } from '../../../src/reconcile/index.ts';
 import { MessageCodec } from '../../../src/sync/codec/message-codec.ts';
 import { decodeRecord, encodeRecord } from '../../../src/sync/protocol/formats/peer-record.ts';
 import { encodeVersions } from '../../../src/versions/index.ts';

@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import { runInNewContext } from 'node:vm';
-import { canonicalBytes, canonicalJson, type JsonValue, jsonChecksum } from 'coxswain/versions';
+import { canonicalJson, type JsonValue, jsonChecksum } from 'coxswain/versions';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { canonicalBytes } from '../../../src/versions/internal.ts';
 import { check } from '../../support/versions/runs.ts';
 
 const json = fc.jsonValue() as fc.Arbitrary<JsonValue>;

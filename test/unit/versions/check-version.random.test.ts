@@ -1,6 +1,7 @@
-import { checkVersion, isUsualVersion, type Version } from 'coxswain/versions';
+import { checkVersion, type Version } from 'coxswain/versions';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { isUsualVersion } from '../../../src/versions/internal.ts';
 import { FIRST, versionOf } from '../../support/versions/records.ts';
 import { check } from '../../support/versions/runs.ts';
 

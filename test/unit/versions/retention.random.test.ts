@@ -1,6 +1,7 @@
-import { countRetained, type RetentionPolicy } from 'coxswain/versions';
+import type { RetentionPolicy } from 'coxswain/versions';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { countRetained } from '../../../src/versions/internal.ts';
 import { check } from '../../support/versions/runs.ts';
 
 const history = [40, 30, 20, 10].map((createdAt) => ({ createdAt, bytes: 5 }));

@@ -1,13 +1,7 @@
-import {
-  absorbStamp,
-  compareAges,
-  compareStamps,
-  createStamp,
-  type Order,
-  type Stamp,
-} from 'coxswain/versions';
+import { absorbStamp, compareStamps, createStamp, type Order, type Stamp } from 'coxswain/versions';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { compareAges } from '../../../src/versions/internal.ts';
 import { history, isPart, type Known } from '../../support/versions/histories.ts';
 import { check } from '../../support/versions/runs.ts';
 

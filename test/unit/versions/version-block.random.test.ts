@@ -1,8 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
-import { decodeVersions, encodeVersions, type Version, VersionEncoder } from 'coxswain/versions';
+import { decodeVersions, encodeVersions, type Version } from 'coxswain/versions';
 import fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { type Checksum, loadChecksum } from '../../../src/lib/checksum.ts';
+import { VersionEncoder } from '../../../src/versions/internal.ts';
 import { anyVersion } from '../../support/versions/any-version.ts';
 import { stampOf, versionOf } from '../../support/versions/records.ts';
 import { check } from '../../support/versions/runs.ts';

@@ -3,7 +3,7 @@
 // A real lease is a tenth of an election timeout, so hardly any election, restart or change of
 // members falls into one. Safety depends neither on that length nor on the penalty for late
 // holders, so most runs stretch leases over several timeouts, and have no penalty.
-import { READ_LEASE_LIMITS } from '../../../src/raft/internal.ts';
+import { READ_LEASE_LIMITS } from '../../../src/raft/index.ts';
 import { drawPlan, type Plan, Random, registers } from '../../../src/testkit/simulator/index.ts';
 
 const STRETCHED = { perTimeout: 0.25, penalty: 0 };

@@ -1,7 +1,7 @@
 // Exports a run as a script for test/scenarios: every step of every member, with the time of its
 // own clock and the seed of its own random numbers, so that the script runner does exactly the
 // same.
-import { NO_SNAPSHOTS } from '../../../src/raft/internal.ts';
+import { NO_SNAPSHOTS } from '../../../src/raft/index.ts';
 import {
   type SimulateOptions,
   simulateWith,

@@ -24,10 +24,19 @@ export type MachineCall = readonly [name: string, since: number, input: unknown]
  */
 export type MachineReply =
   | readonly [kind: 0, value: unknown]
-  | readonly [kind: 1, name: string, message: string, code: string | number | undefined]
+  | ThrownReply
   | readonly [kind: 2, reason: 'version' | 'unknown' | 'malformed' | 'result', message: string]
   | readonly [kind: 2, reason: 'result', message: string, isWithheld: true]
   | readonly [kind: 3, digits: string];
+
+/** `error-data.ts` describes `data`. */
+type ThrownReply = readonly [
+  kind: 1,
+  name: string,
+  message: string,
+  code: string | number | undefined,
+  data?: unknown,
+];
 
 /** The function returned a value. */
 export const RETURNED = 0;
@@ -177,13 +186,12 @@ export function errorIn(reply: MachineReply): ThrownError | undefined {
   return reply?.[0] === THREW ? { name: reply[1], message: reply[2], code: reply[3] } : undefined;
 }
 
-/** The released type of a reply leaves out this item, which `error-data.ts` describes. */
-export function withErrorData(thrown: MachineReply, wrapped: unknown): MachineReply {
-  return [...thrown, wrapped] as unknown as MachineReply;
+export function withErrorData(reply: MachineReply, data: unknown): MachineReply {
+  return reply[0] === THREW ? [THREW, reply[1], reply[2], reply[3], data] : reply;
 }
 
-export function errorDataIn(thrown: MachineReply): unknown {
-  return (thrown as readonly unknown[])[4];
+export function errorDataIn(reply: MachineReply): unknown {
+  return reply[0] === THREW ? reply[4] : undefined;
 }
 
 export function refusalIn(reply: MachineReply): CallRefusal | undefined {

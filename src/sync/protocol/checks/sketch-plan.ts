@@ -1,7 +1,7 @@
 // The parameters that two sites must share before they can compare their set reconciliation
 // sketches. Sites converge on one plan, so each needs only one sketch for all of its peers.
 import { ByteReader, ByteWriter, frameError } from '../../../lib/bytes.ts';
-import { KeyedHash } from '../../../reconcile/internal.ts';
+import { KeyedHash } from '../../../reconcile/index.ts';
 
 export interface SketchPlan {
   /** The hash seed. Only the sites that compare know it. */

@@ -1,7 +1,6 @@
 // Maintains a set reconciliation sketch of the keys in one namespace. It tails the site's log, so
 // writes do not wait for it, and a check only pays for the changes since the previous one.
-import { RatelessSketch } from '../../../reconcile/index.ts';
-import { KeyedHash } from '../../../reconcile/internal.ts';
+import { KeyedHash, RatelessSketch } from '../../../reconcile/index.ts';
 import type { SiteId, SiteLog, Version } from '../../../versions/index.ts';
 import { KeyTable } from './key-table.ts';
 import type { SketchPlan } from './sketch-plan.ts';

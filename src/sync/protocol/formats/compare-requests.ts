@@ -1,5 +1,5 @@
 // Identifies and validates the requests of a consistency check (anti-entropy).
-import { SUMMARY_BYTES } from '../../../reconcile/internal.ts';
+import { SUMMARY_BYTES } from '../../../reconcile/index.ts';
 import type { CompareRequest, FindRequest, RequestBody, SummaryRequest } from './messages.ts';
 
 export const PLAN_ID_BYTES = 4;

@@ -1,7 +1,7 @@
 // Knows which members can still take part, and whether a majority is left that must be able to make
 // progress. Only an observer who sees all stores can know that.
 import type { Configuration, ConfigurationAt, MemberId } from '../../../raft/index.ts';
-import { changed } from '../../../raft/internal.ts';
+import { changed } from '../../../raft/index.ts';
 import { configurationsOf } from '../member/sim-disk.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import { isQuorum } from './quorums.ts';

@@ -2,7 +2,7 @@
 // own clock, it neither votes nor campaigns unless a leader forces it to. Signals and restarts
 // change nothing. The judge reads only messages, and not what the core remembers of its promises.
 import { assert } from '../../../lib/assert.ts';
-import type { Effect, RaftInput, RaftState } from '../../../raft/index.ts';
+import type { Effect, RaftEvent, RaftState } from '../../../raft/index.ts';
 
 /** The core subtracts times where this judge adds them. */
 const ROUNDING_MS = 1e-6;
@@ -11,7 +11,7 @@ const ROUNDING_MS = 1e-6;
 export function checkPromise(
   untilMs: number,
   { id, now }: RaftState,
-  event: RaftInput,
+  event: RaftEvent,
   effects: readonly Effect[],
 ): number {
   const asked = event.type === 'receive' ? event.message : undefined;

@@ -1,7 +1,7 @@
 // Checks quick elections in a cluster at rest: a signal to one follower changes no term, and a
 // leader that crashes without a lease is replaced within a few round trips and writes.
 import { assert } from '../../../lib/assert.ts';
-import { isVoter } from '../../../raft/internal.ts';
+import { isVoter } from '../../../raft/index.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import { Random } from '../plan/random.ts';
 import type { Simulation } from '../world/simulation.ts';

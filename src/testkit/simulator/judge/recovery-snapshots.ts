@@ -1,7 +1,7 @@
 // Checks that snapshots come to rest once there are no more faults: none is being sent, every state
 // machine is repaired, and no member is sent one snapshot after the other.
 import { assert } from '../../../lib/assert.ts';
-import { isMember } from '../../../raft/internal.ts';
+import { isMember } from '../../../raft/index.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { Simulation } from '../world/simulation.ts';
 

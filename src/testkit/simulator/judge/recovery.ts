@@ -2,7 +2,7 @@
 // the rest stays dead. Then the cluster must elect a leader, commit a command, make all logs equal,
 // and keep its leader.
 import { assert } from '../../../lib/assert.ts';
-import { isJoint, isMember, membersOf, versionOf } from '../../../raft/internal.ts';
+import { isJoint, isMember, membersOf, versionOf } from '../../../raft/index.ts';
 import { DISAGREEING, HOPELESS } from '../marks/mark-labels.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { Plan } from '../plan/plan.ts';

@@ -7,9 +7,9 @@ import type {
   HeartbeatAck,
   MemberId,
   Message,
-  RaftInput,
+  RaftEvent,
 } from '../../../raft/index.ts';
-import { isMember } from '../../../raft/internal.ts';
+import { isMember } from '../../../raft/index.ts';
 import { checkMatching, isSame, type SimDisk } from '../member/sim-disk.ts';
 import type { SimEntry } from '../member/sim-entry.ts';
 import { incarnationAt, type Letter, type SimMember } from '../member/sim-member.ts';
@@ -58,7 +58,7 @@ export class Referee {
     this.#compared[at] = 0;
   }
 
-  afterStep(member: SimMember, event: RaftInput, nowUs = 0): void {
+  afterStep(member: SimMember, event: RaftEvent, nowUs = 0): void {
     const { at, disk, log, state, versions } = member;
     const { durable } = state.log;
     const isDurable = durable === 0 || isSame(disk.entryAt(durable), log[durable - 1]);

@@ -1,8 +1,8 @@
 // Marks for changes of membership and leadership transfers. It needs some memory, because a
 // transfer ends on another member than it began on.
 
-import type { Effect, RaftInput } from '../../../raft/index.ts';
-import { isJoint, isVoter, type Summary, versionOf } from '../../../raft/internal.ts';
+import type { Effect, RaftEvent } from '../../../raft/index.ts';
+import { isJoint, isVoter, type Summary, versionOf } from '../../../raft/index.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { RecordMark } from './mark-labels.ts';
 
@@ -19,7 +19,7 @@ export class MembersWatch {
 
   observe(
     before: Summary,
-    event: RaftInput,
+    event: RaftEvent,
     member: SimMember,
     effects: readonly Effect[],
     isRemoved: boolean,
@@ -37,7 +37,7 @@ export class MembersWatch {
 
   #observeLeader(
     before: Summary,
-    event: RaftInput,
+    event: RaftEvent,
     { log, state, versions }: SimMember,
     effects: readonly Effect[],
   ): void {
@@ -61,7 +61,7 @@ export class MembersWatch {
     }
   }
 
-  #observeTransfer(before: Summary, event: RaftInput, { at, state }: SimMember): void {
+  #observeTransfer(before: Summary, event: RaftEvent, { at, state }: SimMember): void {
     const { role, term } = state;
     if (event.type === 'receive' && event.message.type === 'timeout-now') {
       if (role === 'candidate') this.#asked.set(at, term);
@@ -72,7 +72,7 @@ export class MembersWatch {
     else if (this.#yielding.delete(at) && role === 'leader') this.#say('a handover fails');
   }
 
-  #observeRecognition(before: Summary, event: RaftInput, { origin, state }: SimMember): void {
+  #observeRecognition(before: Summary, event: RaftEvent, { origin, state }: SimMember): void {
     if (event.type !== 'receive') return;
     const { from, incarnation, message } = event;
     if (message.type === 'greeting-reply') {

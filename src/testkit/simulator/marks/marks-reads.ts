@@ -1,6 +1,6 @@
 // Marks for reads, leases and clocks.
-import type { Effect, RaftInput } from '../../../raft/index.ts';
-import { isEstablished, type Summary } from '../../../raft/internal.ts';
+import type { Effect, RaftEvent } from '../../../raft/index.ts';
+import { isEstablished, type Summary } from '../../../raft/index.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { RecordMark } from './mark-labels.ts';
 
@@ -19,7 +19,7 @@ export class ReadsWatch {
     this.#isCutOff = isCutOff;
   }
 
-  observe(before: Summary, event: RaftInput, member: SimMember, effects: readonly Effect[]): void {
+  observe(before: Summary, event: RaftEvent, member: SimMember, effects: readonly Effect[]): void {
     const { state } = member;
     const reads = state.leading?.reads;
     if (reads !== undefined && reads.waiting.size > 0 && !isEstablished(state)) {
@@ -32,7 +32,7 @@ export class ReadsWatch {
     if (effects.length > 0) this.#observeEffects(member, effects);
   }
 
-  #observeMessage(event: Extract<RaftInput, { type: 'receive' }>, { state }: SimMember): void {
+  #observeMessage(event: Extract<RaftEvent, { type: 'receive' }>, { state }: SimMember): void {
     const { message } = event;
     if (message.type !== 'read-reply') return;
     const isOwn = message.boot === state.boot && message.incarnation === state.incarnation;

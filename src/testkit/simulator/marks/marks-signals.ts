@@ -1,12 +1,11 @@
 // Notices the situations of quick elections and congested links.
-import type { RaftInput } from '../../../raft/index.ts';
-import type { Summary } from '../../../raft/internal.ts';
+import type { RaftEvent, Summary } from '../../../raft/index.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { RecordMark } from './mark-labels.ts';
 
 export function observeSignals(
   before: Summary,
-  event: RaftInput,
+  event: RaftEvent,
   { state }: SimMember,
   say: RecordMark,
 ): void {

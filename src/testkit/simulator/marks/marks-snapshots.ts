@@ -1,7 +1,7 @@
 // Marks for snapshots. It needs some memory, because a transfer can begin under one leader and end
 // under another.
-import type { Effect, RaftInput, Send } from '../../../raft/index.ts';
-import { type Summary, versionOf } from '../../../raft/internal.ts';
+import type { Effect, RaftEvent, Send } from '../../../raft/index.ts';
+import { type Summary, versionOf } from '../../../raft/index.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { RecordMark } from './mark-labels.ts';
 
@@ -23,7 +23,7 @@ export class SnapshotsWatch {
     this.#say = say;
   }
 
-  observe(before: Summary, event: RaftInput, member: SimMember, effects: readonly Effect[]): void {
+  observe(before: Summary, event: RaftEvent, member: SimMember, effects: readonly Effect[]): void {
     for (const effect of effects) {
       if (effect.type === 'store-chunk') this.#observeChunk(member, effect.id);
       else if (effect.type === 'send') this.#observeSend(member, effect);

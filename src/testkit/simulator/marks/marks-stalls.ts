@@ -1,6 +1,6 @@
 // Marks for stalled members, and for options that change at run time.
-import type { RaftInput, RaftState } from '../../../raft/index.ts';
-import { isVoter, leaseUntil, type Summary } from '../../../raft/internal.ts';
+import type { RaftEvent, RaftState } from '../../../raft/index.ts';
+import { isVoter, leaseUntil, type Summary } from '../../../raft/index.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { RecordMark } from './mark-labels.ts';
 
@@ -18,7 +18,7 @@ export class StallsWatch {
   /** `from` is the sender, if the event is a message. */
   observe(
     before: Summary,
-    event: RaftInput,
+    event: RaftEvent,
     { at, state }: SimMember,
     from: SimMember | undefined,
   ): void {

@@ -1,15 +1,14 @@
 // Marks: the rare situations that came up in a run. Each has to come up in some seeds, or the
 // search does not look where bugs are. They are seen from outside, by comparing the states before
 // and after a step, so that the core carries no test code.
-import type { Effect, Message, RaftInput, RaftState } from '../../../raft/index.ts';
-import type { Summary } from '../../../raft/internal.ts';
-import { committedIndex, isPlausibleClock, termAt } from '../../../raft/internal.ts';
+import type { Effect, Message, RaftEvent, RaftState, Summary } from '../../../raft/index.ts';
+import { committedIndex, isPlausibleClock, termAt } from '../../../raft/index.ts';
 import type { RecordMark } from './mark-labels.ts';
 
 /** Looks at one step: a summary of the state before it, the state after it, and its effects. */
 export function observeStep(
   before: Summary,
-  event: RaftInput,
+  event: RaftEvent,
   state: RaftState,
   effects: readonly Effect[],
   say: RecordMark,
@@ -107,7 +106,7 @@ function observeLeader(before: Summary, state: RaftState, say: RecordMark): void
   if (reached > state.commit) say('entries of an earlier term are at a quorum and wait');
 }
 
-function observeSend(event: RaftInput, message: Message, state: RaftState, say: RecordMark): void {
+function observeSend(event: RaftEvent, message: Message, state: RaftState, say: RecordMark): void {
   if (message.type === 'stale-term') say('a leader of a past term is told so');
   else if (message.type === 'append-reject') say('an append is refused');
   else if (message.type === 'pre-vote-reply') {

@@ -1,6 +1,6 @@
 // Everything that looks for marks, in single steps and across several.
-import type { Effect, RaftInput } from '../../../raft/index.ts';
-import { isMember, type Summary } from '../../../raft/internal.ts';
+import type { Effect, RaftEvent } from '../../../raft/index.ts';
+import { isMember, type Summary } from '../../../raft/index.ts';
 import type { ClusterView } from '../judge/cluster-view.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { SimReads } from '../member/sim-reads.ts';
@@ -37,7 +37,7 @@ export class Watches {
     this.#stalls = new StallsWatch(this.#say);
   }
 
-  observe(before: Summary, event: RaftInput, member: SimMember, effects: readonly Effect[]): void {
+  observe(before: Summary, event: RaftEvent, member: SimMember, effects: readonly Effect[]): void {
     const { standing } = this.#watched;
     observeStep(before, event, member.state, effects, this.#say);
     observeSignals(before, event, member, this.#say);

@@ -9,11 +9,11 @@ import {
   type Effect,
   type MemberId,
   type Message,
-  type RaftInput,
+  type RaftEvent,
   type RaftOptions,
   type RaftState,
   type Send,
-  stepInput,
+  step,
   type WriteEffect,
 } from '../../../raft/index.ts';
 import { configurationsOf, type InitialStore, SimDisk, storeOf } from './sim-disk.ts';
@@ -204,8 +204,8 @@ export class SimMember {
     return Math.ceil((localMs * 1000) / this.#clock.rate + this.#frozenUs);
   }
 
-  step(event: RaftInput, nowUs: number): readonly Effect[] {
-    const effects = stepInput(this.state, event, this.localMs(nowUs));
+  step(event: RaftEvent, nowUs: number): readonly Effect[] {
+    const effects = step(this.state, event, this.localMs(nowUs));
     // All effects refer to the log as it is after the reset.
     const reset = effects.findLast((effect) => effect.type === 'write')?.reset;
     if (reset !== undefined) this.#reset(reset.index, reset.term);

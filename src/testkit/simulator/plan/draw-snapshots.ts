@@ -1,6 +1,6 @@
 // Draws the snapshots of a seed: they are taken far too often, and hardly any log is kept.
 import type { SnapshotOptions } from '../../../raft/index.ts';
-import { NO_SNAPSHOTS } from '../../../raft/internal.ts';
+import { NO_SNAPSHOTS } from '../../../raft/index.ts';
 import { QUIET_SNAPSHOTS, type SnapshotsPlan } from './plan.ts';
 import { Random } from './random.ts';
 

@@ -1,7 +1,7 @@
 // Draws changes of a running member's options: any option that can change, to any value that a plan
 // could have drawn. The election timeout cannot change.
 import type { RaftOptions, SnapshotOptions } from '../../../raft/index.ts';
-import { NO_SNAPSHOTS } from '../../../raft/internal.ts';
+import { NO_SNAPSHOTS } from '../../../raft/index.ts';
 import type { Plan } from './plan.ts';
 import type { Random } from './random.ts';
 

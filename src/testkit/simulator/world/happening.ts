@@ -1,6 +1,6 @@
 // The events that can be planned in a simulation.
 
-import type { RaftInput } from '../../../raft/index.ts';
+import type { RaftEvent } from '../../../raft/index.ts';
 import type { ReadAttempt } from '../judge/read-oracle.ts';
 import type { Letter, SimMember } from '../member/sim-member.ts';
 import type { SnapshotWork } from '../member/sim-snapshot.ts';
@@ -39,7 +39,7 @@ export type Own =
       readonly type: 'told';
       readonly member: SimMember;
       readonly life: number;
-      readonly event: RaftInput;
+      readonly event: RaftEvent;
     }
   /** A client wants to read. */
   | {

@@ -3,7 +3,7 @@
 // last majority.
 import { CoxswainError } from '../../../errors.ts';
 import type { Configuration, MemberId, MembersChange, RaftEvent } from '../../../raft/index.ts';
-import { membersOf, planChange, planTransfer, versionOf } from '../../../raft/internal.ts';
+import { membersOf, planChange, planTransfer, versionOf } from '../../../raft/index.ts';
 import { attempted, type ClusterView } from '../judge/cluster-view.ts';
 import type { Mark } from '../marks/mark-labels.ts';
 import { firstOrigin, type InitialStore, JOINER } from '../member/sim-disk.ts';

@@ -14,7 +14,7 @@ import type { AppliedAt } from '../../../../src/node/machine/applied-point.ts';
 import type { Captured } from '../../../../src/node/machine/machine-state.ts';
 import { Snapshotter } from '../../../../src/node/machine/snapshotter.ts';
 import type { RaftEvent, SnapshotHead } from '../../../../src/raft/index.ts';
-import { createSessions } from '../../../../src/raft/internal.ts';
+import { createSessions } from '../../../../src/raft/index.ts';
 import { ManualClock } from '../../../../src/testkit/index.ts';
 import { members, snapshotHeader } from '../../../support/formats/frames.ts';
 import { Deferred, macrotask } from '../../../support/node/deferred.ts';

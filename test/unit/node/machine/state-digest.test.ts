@@ -12,7 +12,7 @@ import {
   openSession,
   recordResult,
   type Sessions,
-} from '../../../../src/raft/internal.ts';
+} from '../../../../src/raft/index.ts';
 
 const at = { ...BEGINNING, index: 9, term: 2, timeMs: 100 };
 

@@ -10,7 +10,7 @@ import { Forwarding } from '../../../../src/node/requests/forwarding.ts';
 import { LocalResults } from '../../../../src/node/requests/local-results.ts';
 import { Proposals } from '../../../../src/node/requests/proposals.ts';
 import { LocalTicket } from '../../../../src/node/requests/ticket.ts';
-import { createSessions } from '../../../../src/raft/internal.ts';
+import { createSessions } from '../../../../src/raft/index.ts';
 import { codecOf } from '../../../support/formats/frames.ts';
 import { requestMeter } from '../../../support/node/request-meter.ts';
 import { TestMember } from '../../../support/raft/member.ts';

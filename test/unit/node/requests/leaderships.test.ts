@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { CoxswainError } from '../../../../src/errors.ts';
 import { type Leadership, Leaderships } from '../../../../src/node/requests/leaderships.ts';
-import { leaseUntil } from '../../../../src/raft/internal.ts';
+import { leaseUntil } from '../../../../src/raft/index.ts';
 import { Deferred, macrotask } from '../../../support/node/deferred.ts';
 import { fateOf, WAITS } from '../../../support/node/fate.ts';
 import { ack, makeLeader, progress, settledLeader } from '../../../support/raft/member.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Sequences } from '../../../../src/node/sessions/sequences.ts';
-import { SESSION_WINDOW } from '../../../../src/raft/internal.ts';
+import { SESSION_WINDOW } from '../../../../src/raft/index.ts';
 
 const full = expect.objectContaining({
   code: 'ERR_QUEUE_FULL',

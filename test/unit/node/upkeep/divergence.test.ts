@@ -5,7 +5,7 @@ import { silentLogger } from '../../../../src/host/silent-logger.ts';
 import { BEGINNING } from '../../../../src/node/machine/applied-point.ts';
 import { stateDigest } from '../../../../src/node/machine/state-digest.ts';
 import { Divergence } from '../../../../src/node/upkeep/divergence.ts';
-import { createSessions } from '../../../../src/raft/internal.ts';
+import { createSessions } from '../../../../src/raft/index.ts';
 import { TestMember } from '../../../support/raft/member.ts';
 
 const known: StoreIdentity = {

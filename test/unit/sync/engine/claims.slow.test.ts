@@ -1,7 +1,8 @@
 // Each status and each wait is compared with the data at the moment when it is given.
-import { compactHistory } from 'coxswain/kv';
+
 import { PushStrategy } from 'coxswain/sync';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { compactHistory } from '../../../../src/kv/index.ts';
 import { openHub } from '../../../support/sync/open-hub.ts';
 import { SiteCluster } from '../../../support/sync/site-cluster.ts';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';

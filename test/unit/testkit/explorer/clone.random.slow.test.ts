@@ -5,17 +5,19 @@ import {
   type CatchUp,
   type Configuration,
   type ConfigurationAt,
+  cloneState,
   createConfiguration,
   type Handover,
+  hashState,
   type Incoming,
   type Progress,
+  planChange,
   type RaftEvent,
   type RaftState,
   type Sending,
   type Snapshots,
   step,
 } from '../../../../src/raft/index.ts';
-import { cloneState, hashState, planChange } from '../../../../src/raft/internal.ts';
 import {
   ack,
   appendOf,

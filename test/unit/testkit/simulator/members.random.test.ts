@@ -1,8 +1,12 @@
 // The parts of the simulator that know of members: majorities, seats, who can still be counted on.
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { createConfiguration } from '../../../../src/raft/index.ts';
-import { changed, NO_SNAPSHOTS, type Summary } from '../../../../src/raft/internal.ts';
+import {
+  changed,
+  createConfiguration,
+  NO_SNAPSHOTS,
+  type Summary,
+} from '../../../../src/raft/index.ts';
 import { ClusterView } from '../../../../src/testkit/simulator/judge/cluster-view.ts';
 import {
   doOverlap,

@@ -2,7 +2,7 @@
 // members that let go.
 import { describe, expect, test } from 'vitest';
 import type { RaftEvent } from '../../../../src/raft/index.ts';
-import { NO_SNAPSHOTS } from '../../../../src/raft/internal.ts';
+import { NO_SNAPSHOTS } from '../../../../src/raft/index.ts';
 import { LettingGo } from '../../../../src/testkit/simulator/judge/stepping-down.ts';
 import { firstOrigin } from '../../../../src/testkit/simulator/member/sim-disk.ts';
 import { SimMember } from '../../../../src/testkit/simulator/member/sim-member.ts';
