@@ -2,6 +2,7 @@
 // or a POST with JSON.
 import { badRequest, HttpError, wrongMethod } from '../http/common/index.ts';
 import { frameError } from '../lib/bytes.ts';
+import { decodeInput, hasLostBytes } from '../lib/decode-input.ts';
 import type { SyncRoute } from './messages.ts';
 
 interface Parameter {
@@ -21,8 +22,6 @@ const PULL: Readonly<Record<string, Parameter>> = {
 
 const OPENING_BRACE = 0x7b;
 const MEDIA_TYPES = ['application/octet-stream', 'application/json'];
-/** White space, and the byte order mark that some editors add, may precede the JSON. */
-const BEFORE_JSON = /^[\s\uFEFF]*/;
 
 /** The parameters for `keys`, which lists the current keys of a namespace instead of changes. */
 const LIST = { limit: PULL['limit'] as Parameter };
@@ -32,6 +31,9 @@ const STRING_PARAMETERS: readonly string[] = ['keys', 'behind'];
 export function parseGet(route: SyncRoute, query: string): Uint8Array {
   if (route === '/push') throw wrongMethod('POST');
   const given = new URLSearchParams(query);
+  if ([...given.values()].some(hasLostBytes) && !/%EF%BF%BD/i.test(query)) {
+    throw badRequest('the URL is not percent-encoded UTF-8');
+  }
   if (route === '/pull' && given.has('keys')) return parseList(given);
   const known = route === '' ? {} : PULL;
   const fields = numbersOf(given, known, route === '' ? [] : ['keys']);
@@ -91,7 +93,7 @@ export function parsePost(contentType: string | undefined, body: Uint8Array): Ui
   }
   if (body.length === 0) throw frameError('the request is empty');
   if (isJson(body) || mediaType !== 'application/json') return body;
-  const text = Buffer.from(body).toString().replace(BEFORE_JSON, '');
+  const text = decodeInput(body, (fault) => frameError(`the request ${fault}`)).trimStart();
   if (text.startsWith('{')) return Buffer.from(text);
   throw frameError('the request is not a JSON object');
 }

@@ -7,19 +7,11 @@ import { isUtf8 } from 'node:buffer';
 import { MAX_KEY_BYTES } from '../kv/internal.ts';
 import { encodeUtf8 } from '../lib/encodings.ts';
 import type { JsonValue } from '../versions/index.ts';
+import { checkKeyCount, type FileLimits, sizeText } from './file-limits.ts';
 import type { Warn } from './formats/format.ts';
-import type { HeapGuard } from './heap-guard.ts';
 import { isSameJson } from './same-json.ts';
 import type { Steps } from './slices.ts';
-import {
-  LineError,
-  MAX_DEPTH,
-  MAX_FILE_BYTES,
-  quoted,
-  type Tree,
-  type TreeField,
-  type TreeMap,
-} from './tree.ts';
+import { LineError, MAX_DEPTH, quoted, type Tree, type TreeField, type TreeMap } from './tree.ts';
 
 export interface StoredContent {
   readonly content: Uint8Array;
@@ -44,13 +36,13 @@ const RESPELT =
 
 export interface EntryOptions {
   readonly prefix: string;
-  readonly heap: HeapGuard;
+  readonly limits: FileLimits;
   readonly warn: Warn;
 }
 
 export function* entriesOf(
   root: Tree,
-  { heap, prefix, warn }: EntryOptions,
+  { limits, prefix, warn }: EntryOptions,
   firstLine = 1,
 ): Steps<Map<string, FileEntry>> {
   if (root.kind !== 'map') {
@@ -63,7 +55,7 @@ export function* entriesOf(
     for (const [name, field] of fields) {
       const { line, tree } = field;
       const key = start + name;
-      if (heap.step()) yield;
+      yield;
       const isMap = tree.kind === 'map' && hasKeys(tree);
       if ((isMap || start !== prefix) && willBeSplit(name, fields)) warn(DOTTED, key);
       if (isMap) {
@@ -76,14 +68,16 @@ export function* entriesOf(
         throw new LineError(line, `the key ${quoted(key)} is too long: ${rule}`);
       }
       length += key.length;
-      if (length > MAX_FILE_BYTES) throw new LineError(line, 'the keys take over 64 MiB');
+      if (length > limits.expandedBytes) {
+        throw new LineError(line, `the keys take over ${sizeText(limits.expandedBytes)}`);
+      }
       const first = entries.get(key);
-      const entry = yield* entryOf(field, heap, () => warn(RESPELT, key));
+      const entry = yield* entryOf(field, () => warn(RESPELT, key));
       if (first !== undefined && !isSameContent(first.stored, entry.stored)) {
         const message = `line ${first.line} also results in the key ${quoted(key)}`;
         throw new LineError(line, `${message}; remove one of the two`);
       }
-      entries.set(key, entry);
+      checkKeyCount(entries.set(key, entry).size, limits);
     }
   }
   yield* addAll(prefix, root);
@@ -111,18 +105,13 @@ function markerOf({ fields }: TreeMap): string | undefined {
   return MARKERS.find((name) => fields.has(name));
 }
 
-function* entryOf(
-  { line, tree }: TreeField,
-  heap: HeapGuard,
-  onRespelt: () => void,
-): Steps<FileEntry> {
+function* entryOf({ line, tree }: TreeField, onRespelt: () => void): Steps<FileEntry> {
   const json = (text: string): FileEntry => {
     const content = encodeUtf8(text);
     return { line, stored: { content, contentType: JSON_TYPE }, isVerbatim: false };
   };
   const marker = tree.kind === 'map' ? markerOf(tree) : undefined;
-  if (tree.kind !== 'map' || marker === undefined)
-    return json(yield* jsonText(tree, heap, onRespelt));
+  if (tree.kind !== 'map' || marker === undefined) return json(yield* jsonText(tree, onRespelt));
   const isExtra = (name: string) => name !== marker && (marker === '$value' || name !== '$type');
   const extra = [...tree.fields.keys()].find(isExtra);
   if (extra !== undefined) {
@@ -130,7 +119,7 @@ function* entryOf(
   }
   const value = tree.fields.get(marker)?.tree as Tree;
   const type = tree.fields.get('$type')?.tree;
-  if (marker === '$value') return json(yield* jsonText(value, heap, onRespelt));
+  if (marker === '$value') return json(yield* jsonText(value, onRespelt));
   const textOf = (part: Tree): string => {
     if (part.kind === 'leaf' && typeof part.value === 'string') return part.value;
     throw new LineError(line, `${marker} and $type must be strings`);
@@ -141,24 +130,18 @@ function* entryOf(
 }
 
 /** Fields keep the order of the file, which an object would not do for names such as `404`. */
-function* jsonText(tree: Tree, heap: HeapGuard, onRespelt: () => void): Steps<string> {
-  if (heap.step()) yield;
+function* jsonText(tree: Tree, onRespelt: () => void): Steps<string> {
+  yield;
   if (tree.kind === 'leaf') {
     if (tree.isRespelt) onRespelt();
     return JSON.stringify(tree.value);
   }
   const parts: string[] = [];
-  let length = 0;
-  const add = (part: string): void => {
-    parts.push(part);
-    length += part.length;
-  };
   if (tree.kind === 'list')
-    for (const item of tree.items) add(yield* jsonText(item, heap, onRespelt));
+    for (const item of tree.items) parts.push(yield* jsonText(item, onRespelt));
   else
     for (const [name, field] of tree.fields)
-      add(`${JSON.stringify(name)}:${yield* jsonText(field.tree, heap, onRespelt)}`);
-  heap.reserve(2 * length);
+      parts.push(`${JSON.stringify(name)}:${yield* jsonText(field.tree, onRespelt)}`);
   return tree.kind === 'list' ? `[${parts.join()}]` : `{${parts.join()}}`;
 }
 

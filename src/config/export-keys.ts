@@ -1,18 +1,16 @@
 // Writes the keys of a namespace as the text of a configuration file.
-import { isAscii } from 'node:buffer';
-import { storedRevision } from '../kv/internal.ts';
+import { readMemoryLimits, storedRevision } from '../kv/internal.ts';
 import { BOOLEAN, FUNCTION, wholeNumber } from '../lib/check-arguments.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 import type { JsonValue } from '../versions/index.ts';
 import { fileValueOf } from './entries.ts';
+import { fileLimits, MAX_FILE_BYTES, sizeText } from './file-limits.ts';
 import { flattened } from './flattened.ts';
 import { formatOf, loadSyntax } from './formats/choose-format.ts';
 import type { ConfigFormat, FileSyntax, Warn } from './formats/format.ts';
-import { HeapGuard } from './heap-guard.ts';
 import { printNested } from './nested.ts';
 import { type ConfigKeys, checkConfigOptions, listStored } from './options.ts';
 import { Slices } from './slices.ts';
-import { MAX_FILE_BYTES } from './tree.ts';
 import { Warnings } from './warnings.ts';
 
 /** The options of `exportKeys`. */
@@ -36,13 +34,16 @@ const GROUP_BYTES = 32 * 1024;
  * Returns the keys, all at one revision, as text from which `importKeys` writes the same
  * keys, bytes and content types. Histories, labels and leases are not exported.
  *
- * Rejects with ERR_INVALID_OPTION if the format cannot hold a key, or the text exceeds 64 MiB.
+ * Rejects with ERR_INVALID_OPTION if the format cannot hold a key, or the text exceeds 64 MiB or
+ * a quarter of the heap.
  */
 export async function exportKeys(options: ExportOptions): Promise<string> {
   const bytes = Buffer.concat(await exportPieces(options));
-  const heap = new HeapGuard(`the export of ${options.namespace}`, 'export one prefix at a time');
-  heap.reserve(bytes.length * (isAscii(bytes) ? 1 : 2));
-  return bytes.toString();
+  if (bytes.length <= readMemoryLimits().heapBytes / 4) return bytes.toString();
+  const advice = 'export one prefix at a time, or raise --max-old-space-size';
+  throw invalidArgument(
+    `the keys of ${options.namespace} take over a quarter of the heap: ${advice}`,
+  );
 }
 
 /**
@@ -57,7 +58,8 @@ export async function exportPieces(options: ExportOptions): Promise<readonly Buf
     revision: wholeNumber(0),
   });
   const { file, namespace, onWarning } = options;
-  const syntax = await loadSyntax(options.format ?? (file === undefined ? 'json' : formatOf(file)));
+  const format = options.format ?? (file === undefined ? 'json' : formatOf(file));
+  const syntax = await loadSyntax(format);
   const { between, empty, end, start } = syntax.FRAME;
   const warnings = new Warnings();
   const pieces: Buffer[] = [];
@@ -71,6 +73,11 @@ export async function exportPieces(options: ExportOptions): Promise<readonly Buf
       );
     }
     pieces.push(piece);
+  }
+  const limit = fileLimits(format).bytes;
+  if (bytes > limit) {
+    const remedy = 'to import this file, raise --max-old-space-size';
+    warnings.add(`with this heap, an import takes ${sizeText(limit)} in this format; ${remedy}`);
   }
   warnings.report(onWarning);
   return [...pieces, Buffer.from(pieces.length === 0 ? empty : end)];

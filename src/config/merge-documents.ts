@@ -2,6 +2,7 @@
 // key by key, and replaces a list as a whole, also one that is written as `hosts[0]`, `hosts[1]`.
 import { chooseDocuments } from './documents.ts';
 import { type EntryOptions, entriesOf, type FileEntry } from './entries.ts';
+import { checkKeyCount } from './file-limits.ts';
 import type { Steps } from './slices.ts';
 import type { FileDocument } from './tree.ts';
 
@@ -48,13 +49,13 @@ class MergedEntries {
   }
 
   *dropReplaced(later: ReadonlyMap<string, FileEntry>, hasProfile: boolean): Steps {
-    const { heap, warn } = this.#options;
+    const { warn } = this.#options;
     for (const key of this.entries.size === 0 ? [] : later.keys()) {
       const name = this.#nameOf(key);
       const spelling = this.#spellings.get(relaxed(name)) ?? name;
       if (spelling !== name && !later.has(spelling)) warn(RESPELT, key);
       for (const old of [name, ...(this.#items.get(name) ?? [])]) {
-        if (heap.step()) yield;
+        yield;
         if (later.has(old) || !this.entries.delete(old)) continue;
         // Without profiles, the file may be meant for a reader that keeps these keys.
         if (!hasProfile) warn(SHORTENED, old);
@@ -65,9 +66,9 @@ class MergedEntries {
 
   *add(later: ReadonlyMap<string, FileEntry>): Steps {
     for (const [key, entry] of later) {
-      if (this.#options.heap.step()) yield;
+      yield;
       const name = this.#nameOf(key);
-      this.entries.set(key, entry);
+      checkKeyCount(this.entries.set(key, entry).size, this.#options.limits);
       this.#spellings.set(relaxed(name), name);
       if (name === key) continue;
       const items = this.#items.get(name) ?? [];

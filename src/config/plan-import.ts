@@ -1,6 +1,7 @@
 // Compares the keys of a file with the stored keys, and decides what an import writes.
+
+import { invalidArgument } from '../lib/error-helpers.ts';
 import { isSameContent, JSON_TYPE, type StoredContent } from './entries.ts';
-import type { HeapGuard } from './heap-guard.ts';
 import { type ConfigKeys, listStored } from './options.ts';
 import { PlanWarnings } from './plan-warnings.ts';
 import type { ContentWrite, FileWrites } from './read-writes.ts';
@@ -53,14 +54,13 @@ const LISTED_AS = { add: 'added', change: 'changed', delete: 'deleted', keep: 'k
 
 /** Deletions come last, so that a reader of a renamed key never finds neither name. */
 export async function planImport(
-  { verbatim, writes }: FileWrites,
+  { limits, verbatim, writes }: FileWrites,
   options: PlanOptions,
-  heap: HeapGuard,
   slices: Slices,
 ): Promise<ImportPlan> {
   const { deleteMissing, except = [], onDifference, overwrite, prefix = '', skipped } = options;
   const absent = new Map<string, ContentWrite>();
-  await slices.run(forEach(writes, heap, (write) => absent.set(write.key, write)));
+  await slices.run(forEach(writes, (write) => absent.set(write.key, write)));
   const planned: ImportWrite[] = [];
   const deletions: ImportWrite[] = [];
   const keys: KeyLists = { added: [], changed: [], kept: [], unchanged: [], deleted: [] };
@@ -84,12 +84,14 @@ export async function planImport(
     else if (write !== undefined) warnings.changed(key, stored, write);
     const replacedBytes = stored?.content.length ?? 0;
     (write ? planned : deletions).push({ key, write, revision: at, replacedBytes });
+    if (deletions.length <= limits.keys) return;
+    const advice = 'delete them by their prefix first, or raise --max-old-space-size';
+    throw invalidArgument(`the import would delete more than ${limits.keys} keys: ${advice}`);
   };
   const list = listStored(options);
   for await (const { content, contentType, key, revision } of list) {
     if (slices.isDue) await slices.next();
     if (content === undefined) continue;
-    heap.step();
     const stored = contentType === undefined ? { content } : { content, contentType };
     const given = absent.get(key);
     absent.delete(key);
@@ -105,16 +107,16 @@ export async function planImport(
     if (isExcluded(given.key)) excluded.push(given.key);
     else differs({ action: 'add', key: given.key, stored: undefined, given }, 0);
   };
-  await slices.run(forEach(absent.values(), heap, add));
+  await slices.run(forEach(absent.values(), add));
   if (planned.length + deletions.length > 0) warnings.checkPrefix(prefix, deletions.length);
   for (const start of unused) warnings.unusedException(start);
   const revision = await list.revision();
   return { planned: planned.concat(deletions), keys, excluded, revision, warnings };
 }
 
-function* forEach<T>(items: Iterable<T>, heap: HeapGuard, visit: (item: T) => unknown): Steps {
+function* forEach<T>(items: Iterable<T>, visit: (item: T) => unknown): Steps {
   for (const item of items) {
-    if (heap.step()) yield;
+    yield;
     visit(item);
   }
 }

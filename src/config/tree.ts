@@ -33,7 +33,6 @@ export interface FileDocument {
 }
 
 export const MAX_DEPTH = 100;
-export const MAX_FILE_BYTES: number = 64 * 1024 * 1024;
 
 /** A fault in a file. `importKeys` adds the name of the file. Values may be secret: show none. */
 export class LineError extends Error {

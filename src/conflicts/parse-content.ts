@@ -3,20 +3,17 @@ import { decodeUtf8 } from '../lib/encodings.ts';
 import type { Version } from '../versions/index.ts';
 import { withNumberTexts } from './number-texts.ts';
 
-/** Throws for bytes that are not UTF-8. @internal */
-export type Utf8Decoder = (bytes: Uint8Array) => string;
-
 /** As deep as the values of `jsonValues`. Only bytes from elsewhere can be deeper. */
 const MAX_DEPTH = 1000;
 
 /** Undefined unless the content is JSON of an ordinary depth. @internal */
-export function parseContent(
-  { content, contentType = 'application/json' }: Pick<Version, 'content' | 'contentType'>,
-  decode: Utf8Decoder = decodeUtf8,
-): unknown {
+export function parseContent({
+  content,
+  contentType = 'application/json',
+}: Pick<Version, 'content' | 'contentType'>): unknown {
   if (content === undefined || contentType !== 'application/json') return undefined;
   try {
-    const text = decode(content);
+    const text = decodeUtf8(content);
     const value: unknown = JSON.parse(text);
     const isTooDeep = hasManyBrackets(text) && isDeeperThan(MAX_DEPTH, value);
     return isTooDeep ? undefined : withNumberTexts(value, text);

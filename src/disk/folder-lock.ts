@@ -12,6 +12,9 @@
 //
 //   lock-in-process   a file: the notice of an owner by flock. No release can open a database there
 //                     a folder: a database. From then on, owners by flock lock the databases too
+//
+// A package with a native lock, such as fs-native-extensions, cannot replace this code: earlier
+// releases do not see its lock, and would open a directory that is in use.
 import { randomUUID } from 'node:crypto';
 import fs from 'node:fs';
 import { mkdir, readFile, realpath, rm, stat } from 'node:fs/promises';

@@ -1,12 +1,14 @@
-// Compares two texts line by line, by their longest common subsequence.
+// Compares two texts line by line.
+/*! jsdiff: Copyright (c) 2009-2015, Kevin Decker. BSD-3-Clause: see LICENSE in the package diff. */
+import { diffArrays } from 'diff/lib/diff/array.js';
 
-/** Beyond this many pairs of lines, the differing middle is shown as replaced as a whole. */
-const MAX_PAIRS = 4_000_000;
-const MAX_INDENT = 20;
-const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"?|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s"{}[\],:]+/g;
+/** The time grows with the square of the edits, and with the edits times the lines. */
+const MAX_EDITS = 2000;
+const MAX_COMPARISONS = 100_000_000;
 
 export type DiffLine = readonly [mark: ' ' | '-' | '+', text: string];
 
+/** With too many edits, all lines from the first edit to the last are shown as replaced. */
 export function diffLines(before: readonly string[], after: readonly string[]): DiffLine[] {
   const shorter = Math.min(before.length, after.length);
   let head = 0;
@@ -21,65 +23,15 @@ export function diffLines(before: readonly string[], after: readonly string[]): 
   ];
 }
 
-function diffMiddle(before: readonly string[], after: readonly string[]): DiffLine[] {
-  const lines: DiffLine[] = [];
-  let row = 0;
-  let column = 0;
-  if (before.length * after.length <= MAX_PAIRS) {
-    const common = commonLengths(before, after);
-    while (row < before.length && column < after.length) {
-      if (before[row] === after[column]) {
-        lines.push([' ', before[row++] ?? '']);
-        column++;
-      } else if (common(row + 1, column) >= common(row, column + 1)) {
-        lines.push(['-', before[row++] ?? '']);
-      } else lines.push(['+', after[column++] ?? '']);
-    }
-  }
-  return [...lines, ...marked('-', before.slice(row)), ...marked('+', after.slice(column))];
-}
-
-/** Returns the length of the longest common subsequence from any pair of lines on. */
-function commonLengths(
-  before: readonly string[],
-  after: readonly string[],
-): (row: number, column: number) => number {
-  const width = after.length + 1;
-  const lengths = new Uint16Array((before.length + 1) * width);
-  const common = (row: number, column: number) => lengths[row * width + column] ?? 0;
-  for (let row = before.length - 1; row >= 0; row--) {
-    for (let column = after.length - 1; column >= 0; column--) {
-      lengths[row * width + column] =
-        before[row] === after[column]
-          ? common(row + 1, column + 1) + 1
-          : Math.max(common(row + 1, column), common(row, column + 1));
-    }
-  }
-  return common;
+function diffMiddle(before: string[], after: string[]): DiffLine[] {
+  const maxEditLength = Math.min(MAX_EDITS, MAX_COMPARISONS / (before.length + after.length));
+  const changes = diffArrays(before, after, { maxEditLength });
+  if (changes === undefined) return [...marked('-', before), ...marked('+', after)];
+  return changes.flatMap(({ added, removed, value }) =>
+    marked(added ? '+' : removed ? '-' : ' ', value),
+  );
 }
 
 function marked(mark: DiffLine[0], lines: readonly string[]): DiffLine[] {
   return lines.map((line) => [mark, line]);
-}
-
-/** Removes the white space from valid JSON. */
-export function compactJson(text: string): string {
-  return text.replace(/("[^"\\]*(?:\\.[^"\\]*)*")|\s+/g, '$1');
-}
-
-/** Puts each field of JSON on a line. It parses nothing, so long numbers keep their digits. */
-export function jsonLines(text: string): string[] {
-  const lines = [''];
-  let depth = 0;
-  const breakLine = () => lines.push('  '.repeat(Math.max(0, Math.min(depth, MAX_INDENT))));
-  for (const [token] of text.matchAll(JSON_TOKEN)) {
-    if (token === '}' || token === ']') {
-      depth--;
-      breakLine();
-    }
-    lines[lines.length - 1] += token === ':' ? ': ' : token;
-    if (token === '{' || token === '[') depth++;
-    if (token === '{' || token === '[' || token === ',') breakLine();
-  }
-  return lines;
 }

@@ -1,7 +1,6 @@
 // Short texts as bytes: the length in one byte, then UTF-8.
-import { type ByteReader, type ByteWriter, frameError } from './bytes.ts';
-
-const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+import type { ByteReader, ByteWriter } from './bytes.ts';
+import { decodeUtf8 } from './encodings.ts';
 
 /** How many bytes `writeText` needs for `text`. */
 export function textBytes(text: string): number {
@@ -17,14 +16,5 @@ export function writeText(writer: ByteWriter, text: string): void {
 
 /** Throws ERR_FRAME when the bytes are not UTF-8. */
 export function readText(reader: ByteReader): string {
-  return decodeText(reader.bytes(reader.u8()));
-}
-
-/** Throws ERR_FRAME when the bytes are not UTF-8. */
-export function decodeText(encoded: Uint8Array): string {
-  try {
-    return decoder.decode(encoded);
-  } catch (cause) {
-    throw frameError('a text is not UTF-8', cause);
-  }
+  return decodeUtf8(reader.bytes(reader.u8()));
 }

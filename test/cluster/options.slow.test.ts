@@ -120,6 +120,17 @@ test.each(['utf8', 'utf16le'] as const)('a file of secrets may be %s with CRLF',
   expect(secret).toEqual([SECRET, `${SECRET}, the old one`]);
 });
 
+test('a secret that is not UTF-8 is refused, in a file and in a variable', () => {
+  const path = join(tempFolder(), 'secret');
+  writeFileSync(path, `${SECRET}é`, 'latin1');
+  expect(() => settingsOf({ COXSWAIN_SECRET_FILE: path })).toThrow(
+    'the file in COXSWAIN_SECRET_FILE is not UTF-8',
+  );
+  expect(() => settingsOf({ COXSWAIN_SECRET: `${SECRET}\ufffd` })).toThrow(
+    'COXSWAIN_SECRET is not UTF-8',
+  );
+});
+
 test(':memory: reads no variables, opens no port, and waits for no election', async () => {
   vi.stubEnv('COXSWAIN_MEMBERS', THREE);
   vi.stubEnv('COXSWAIN_MISSPELT', 'yes');

@@ -90,7 +90,7 @@ export const IMPORT_TABLE: ImportTable = {
     open: true,
     imports: ['errors.ts'],
     packages: [],
-    filePackages: { 'checksum.ts': ['xxhash-wasm'] },
+    filePackages: { 'checksum.ts': ['xxhash-wasm'], 'diff.ts': ['diff'] },
   },
   'encoding/framing': { imports: LEAVES, packages: [] },
   'encoding/msgpack': { imports: LEAVES, packages: ['node:buffer', 'node:util'] },
@@ -341,7 +341,7 @@ export const IMPORT_TABLE: ImportTable = {
   config: {
     imports: ['host', 'kv', 'versions', ...LEAVES],
     types: ['contracts'],
-    packages: ['node:buffer', 'node:fs', 'node:path', 'node:v8', 'node:vm'],
+    packages: ['node:buffer', 'node:fs', 'node:path'],
     filePackages: {
       'formats/env.ts': ['dotenv'],
       'formats/json.ts': ['jsonc-parser'],

@@ -1,7 +1,8 @@
 // What `--diff` prints for a key. No changed line is shortened, because people approve it.
 import { isUtf8 } from 'node:buffer';
 import type { ImportDifference } from '../../config/internal.ts';
-import { diffLines, jsonLines } from '../../lib/diff.ts';
+import { diffLines } from '../../lib/diff.ts';
+import { jsonLines } from '../../lib/json-lines.ts';
 import { visible, visibleName } from '../../lib/visible.ts';
 import { isJson, JSON_TYPE } from '../output.ts';
 

@@ -17,6 +17,7 @@ import type {
   ViolatingRow,
 } from '../../machines/defined/index.ts';
 import { CONNECTION_FLAGS, connectionFlags } from '../connection.ts';
+import { intact } from '../intact.ts';
 import { printableLines } from '../output.ts';
 import { requestCall, requestDownload, requestJson } from '../request.ts';
 import { writeNewFile } from '../write-new-file.ts';
@@ -268,15 +269,6 @@ function whyNotJson(text: string): string | undefined {
   if (text.startsWith('\ufffd')) return 'it is not UTF-8; save its file as UTF-8';
   const isBareText = !/^\s*[[{"/#]/.test(text);
   return isBareText ? `put a string in double quotes, as in '"text"'` : explainJson(text);
-}
-
-/** Node.js replaces the bytes of an argument that are not UTF-8, so the original is lost. */
-function intact(name: string, text: string): string {
-  if (!text.includes('\ufffd')) return text;
-  throw new CommandUsageError(
-    `${name} has bytes that are not UTF-8; convert it to UTF-8. If you mean the character ` +
-      'U+FFFD, write it in JSON as \\ufffd',
-  );
 }
 
 /** A table escapes control characters. An escape means the same key only within typed JSON. */

@@ -5,21 +5,18 @@ import { parse as parseAssignment } from 'dotenv';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { JsonValue } from '../../versions/index.ts';
 import { jsonIn } from '../entries.ts';
-import { countOf, type HeapGuard } from '../heap-guard.ts';
 import { addField, emptyMap, type FileDocument, LineError, quoted } from '../tree.ts';
 import { quoteValue, shellTrouble } from './env-quoting.ts';
 import type { FileFrame, ParseOptions, Warn } from './format.ts';
 
 export const FRAME: FileFrame = { start: '', between: '\n', end: '\n', empty: '' };
-const LINE_BYTES = 40;
 const NAME = /^[\w.-]+$/;
 const ASSIGNMENT = /^\s*(?:export\s+)?([\w.-]+)\s*=(.*)$/s;
 const BLANK_OR_COMMENT = /^\s*(#|$)/;
 const QUOTES: readonly string[] = ["'", '"', '`'];
 const USE_SINGLE_QUOTES = 'put the value in single quotes to keep it as it is';
 
-export function parse(text: string, heap: HeapGuard, options: ParseOptions): FileDocument[] {
-  heap.reserve(countOf('\n', text) * LINE_BYTES);
+export function parse(text: string, options: ParseOptions): FileDocument[] {
   const map = emptyMap();
   const lines = text.split('\n');
   for (let at = 0; at < lines.length; at++) {
@@ -37,7 +34,6 @@ export function parse(text: string, heap: HeapGuard, options: ParseOptions): Fil
     checkUndisputed(source, line, options);
     // A fixed name, because dotenv would lose `__proto__`.
     const { value = '' } = parseAssignment(`value=${source}`);
-    heap.step();
     addField(map, name, { line, tree: { kind: 'leaf', value } });
   }
   return [{ line: 1, tree: map }];

@@ -1,6 +1,6 @@
 // What each file format provides.
 import type { JsonValue } from '../../versions/index.ts';
-import type { HeapGuard } from '../heap-guard.ts';
+import type { FileLimits } from '../file-limits.ts';
 import type { Steps } from '../slices.ts';
 import type { FileDocument } from '../tree.ts';
 
@@ -12,16 +12,13 @@ export type Warn = (trouble: string, key?: string) => void;
 
 export interface ParseOptions {
   readonly keepVariables: boolean;
+  readonly limits: FileLimits;
   readonly warn: Warn;
 }
 
 export interface FileSyntax {
   /** Takes text with LF line ends. Leaves out empty documents. Throws a `LineError`. */
-  parse(
-    text: string,
-    heap: HeapGuard,
-    options: ParseOptions,
-  ): FileDocument[] | Steps<FileDocument[]>;
+  parse(text: string, options: ParseOptions): FileDocument[] | Steps<FileDocument[]>;
   /**
    * Returns the text of some keys, without its line end. `warn` is told of a key that a reader
    * may misread. Throws ERR_INVALID_OPTION for a key or a value that the format cannot hold.

@@ -1,7 +1,6 @@
 // JSON with comments. `JSON.parse` would round long numbers and keep the last of two equal names.
 import { printParseErrorCode, visit } from 'jsonc-parser';
 import type { JsonValue } from '../../versions/index.ts';
-import { countOf, type HeapGuard } from '../heap-guard.ts';
 import {
   addField,
   checkDepth,
@@ -18,16 +17,12 @@ import {
 import type { FileFrame, Nesting } from './format.ts';
 
 export const FRAME: FileFrame = { start: '{\n', between: ',\n', end: '\n}\n', empty: '{}\n' };
-/** The parser builds a token from one piece for each escape, space or tab. */
-const PIECE_BYTES = 64;
 
-export function parse(text: string, heap: HeapGuard): FileDocument[] {
-  heap.reserve((countOf('\\', text) + longestBlankRun(text)) * PIECE_BYTES);
+export function parse(text: string): FileDocument[] {
   let root: Tree = emptyMap();
   let field = { name: '', line: 0 };
   const open: (TreeList | TreeMap)[] = [];
   const add = (tree: Tree): void => {
-    heap.step();
     const parent = open.at(-1);
     if (parent === undefined) root = tree;
     else if (parent.kind === 'list') parent.items.push(tree);
@@ -66,30 +61,6 @@ export function parse(text: string, heap: HeapGuard): FileDocument[] {
     { allowEmptyContent: true, allowTrailingComma: true },
   );
   return [{ line: 1, tree: root }];
-}
-
-/** The longest run of spaces and tabs between tokens. In strings and comments they cost nothing. */
-function longestBlankRun(text: string): number {
-  let longest = 0;
-  for (let at = 0, run = 0; at < text.length; at++) {
-    const sign = text[at];
-    run = sign === ' ' || sign === '\t' ? run + 1 : 0;
-    if (run > longest) longest = run;
-    if (sign === '"' || sign === '/') at = endOfToken(text, at);
-  }
-  return longest;
-}
-
-/** The position of the last character of the string or comment that begins at `start`. */
-function endOfToken(text: string, start: number): number {
-  if (text.startsWith('/*', start)) return text.indexOf('*/', start + 2) + 1 || text.length;
-  const isString = text[start] === '"';
-  let at = start + 1;
-  for (; at < text.length && text[at] !== '\n' && text[at] !== '\r'; at++) {
-    if (isString && text[at] === '"') break;
-    if (isString && text[at] === '\\') at++;
-  }
-  return at;
 }
 
 export function print(values: ReadonlyMap<string, JsonValue>): string {

@@ -3,15 +3,11 @@
 // profile or shortens a list, because a later document overrides just as a later line does.
 import type { JsonValue } from '../../versions/index.ts';
 import { ON_PROFILE } from '../documents.ts';
-import { countOf, type HeapGuard } from '../heap-guard.ts';
 import { emptyMap, type FileDocument, LineError, type TreeMap } from '../tree.ts';
 import type { FileFrame, ParseOptions } from './format.ts';
 
 export const FRAME: FileFrame = { start: '', between: '\n', end: '\n', empty: '' };
 export const IS_FLATTENED = true;
-const LINE_BYTES = 40;
-/** What `replace` takes for each match while it works. */
-const ESCAPE_BYTES = 64;
 /** Java knows no other white space, so a no-break space belongs to the name or the value. */
 const INDENT = /^[ \t\f]+/;
 const SEPARATOR = /^[ \t\f]*[=:]?[ \t\f]*/;
@@ -24,8 +20,7 @@ const LIST_SHORTHAND =
 const CONTROLS: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f: '\f' };
 const LETTERS = new Map(Object.entries(CONTROLS).map(([letter, control]) => [control, letter]));
 
-export function parse(text: string, heap: HeapGuard, { warn }: ParseOptions): FileDocument[] {
-  heap.reserve(countOf('\n', text) * LINE_BYTES + countOf('\\', text) * ESCAPE_BYTES);
+export function parse(text: string, { warn }: ParseOptions): FileDocument[] {
   const documents: FileDocument[] = [];
   let map: TreeMap | undefined;
   let bannerLine: number | undefined;
@@ -54,7 +49,6 @@ export function parse(text: string, heap: HeapGuard, { warn }: ParseOptions): Fi
     if (earlier?.kind === 'leaf' && earlier.value !== value) {
       warn('a name is set again, and the last value counts', name);
     }
-    heap.step();
     map.fields.set(name, { line, tree: { kind: 'leaf', value } });
   }
   return documents;

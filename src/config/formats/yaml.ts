@@ -18,7 +18,7 @@ import {
   type YAMLMap,
 } from 'yaml';
 import type { JsonValue } from '../../versions/index.ts';
-import { countOf, type HeapGuard } from '../heap-guard.ts';
+import { sizeText } from '../file-limits.ts';
 import type { Steps } from '../slices.ts';
 import {
   addField,
@@ -28,14 +28,13 @@ import {
   type FileDocument,
   LineError,
   leafOf,
-  MAX_FILE_BYTES,
   quoted,
   type Tree,
   type TreeField,
   type TreeLeaf,
   type TreeMap,
 } from '../tree.ts';
-import type { FileFrame, Nesting } from './format.ts';
+import type { FileFrame, Nesting, ParseOptions } from './format.ts';
 
 export const FRAME: FileFrame = { start: '', between: '\n', end: '\n', empty: '{}\n' };
 const KNOWN_TAG = /^(!|tag:yaml\.org,2002:(str|int|float|bool|null|map|seq))$/;
@@ -49,9 +48,6 @@ const HASH = /^(?=.{7})\d+e\d+$/;
 const DECIMAL = /^[-+]?(\d+(\.\d*)?|\.\d+)(e[-+]?\d+)?$/i;
 /** What a value counts towards the size of the file, besides its text. */
 const NODE_BYTES = 16;
-/** What the composer takes for a token, and for a character in double quotes or a line of text. */
-const TOKEN_BYTES = 60;
-const PIECE_BYTES = 32;
 /** A value with more parts is printed as JSON, on one line. */
 const MAX_BLOCK_NODES = 16_384;
 /** Readers of YAML 1.1 refuse these characters, or take them for line breaks. */
@@ -59,40 +55,35 @@ const UNPRINTABLE = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g;
 /** YAML looks 1,024 characters ahead for the colon after a name. */
 const MAX_IMPLICIT_NAME = 1000;
 
-export function* parse(text: string, heap: HeapGuard): Steps<FileDocument[]> {
+export function* parse(text: string, { limits }: ParseOptions): Steps<FileDocument[]> {
   const lineCounter = new LineCounter();
   const lineAt = (offset: number): number => lineCounter.linePos(offset).line;
-  const { documents, error } = compose(yield* tokensOf(text, lineCounter, heap));
+  const { documents, error } = compose(yield* tokensOf(text, lineCounter));
   if (error !== undefined) {
     const line = lineAt(error.offset);
     const [start, end] = lineCounter.lineStarts.slice(line - 1, line + 1);
     const hint = text.slice(start, end).includes('\u00a0') ? `; ${NO_BREAK_SPACE}` : '';
     throw new LineError(line, `invalid YAML: ${error.message}${hint}`);
   }
-  const reader = new YamlReader(lineAt, heap);
+  const reader = new YamlReader(lineAt, limits.expandedBytes);
   yield;
   const read = documents.flatMap((one) => (isEmpty(one) ? [] : reader.readDocument(one)));
-  for (const { into, line, tree } of reader.merges) yield* merge(into, tree, line, heap);
+  for (const { into, line, tree } of reader.merges) yield* merge(into, tree, line);
   return read;
 }
 
-/** Runs the parser one token at a time, and makes sure that there is room for the composer. */
-function* tokensOf(text: string, lineCounter: LineCounter, heap: HeapGuard): Steps<CST.Token[]> {
+/** Runs the parser one token at a time. */
+function* tokensOf(text: string, lineCounter: LineCounter): Steps<CST.Token[]> {
   const parser = new Parser(lineCounter.addNewLine);
   const tokens: CST.Token[] = [];
-  let bytes = 0;
   lineCounter.addNewLine(0);
   for (const source of new Lexer().lex(text)) {
-    if (heap.step()) yield;
-    const pieces = source.startsWith('"') ? source.length : 3 * countOf('\n', source.slice(1));
-    bytes += TOKEN_BYTES + pieces * PIECE_BYTES;
-    heap.reserve(pieces * PIECE_BYTES);
+    yield;
     for (const token of parser.next(source)) tokens.push(token);
     // Nothing after the first error is needed.
     if (tokens.at(-1)?.type === 'error') break;
   }
   for (const token of parser.end()) tokens.push(token);
-  heap.reserve(bytes);
   return tokens;
 }
 
@@ -211,7 +202,7 @@ class YamlReader {
   /** The merge keys, each after those of its sources. They can stand for millions of fields. */
   readonly merges: (TreeField & { readonly into: TreeMap })[] = [];
   readonly #lineAt: (offset: number) => number;
-  readonly #heap: HeapGuard;
+  readonly #maxAliasBytes: number;
   readonly #anchors = new Map<string, Anchored>();
   /** The size so far with all aliases expanded. A few lines of them can stand for gigabytes. */
   #bytes = 0;
@@ -219,8 +210,8 @@ class YamlReader {
   #deepest = 0;
   #hasVersion = false;
 
-  constructor(lineAt: (offset: number) => number, heap: HeapGuard) {
-    this.#heap = heap;
+  constructor(lineAt: (offset: number) => number, maxAliasBytes: number) {
+    this.#maxAliasBytes = maxAliasBytes;
     this.#lineAt = lineAt;
   }
 
@@ -232,7 +223,6 @@ class YamlReader {
   }
 
   read(node: ParsedNode | null, depth: number): Tree {
-    this.#heap.step();
     if (node === null) return { kind: 'leaf', value: null };
     const line = this.#lineAt(node.range[0]);
     if (isAlias(node)) return this.#resolve(node.source, depth, line);
@@ -267,8 +257,8 @@ class YamlReader {
     }
     this.#bytes += anchored.bytes;
     this.#aliasBytes += anchored.bytes;
-    if (this.#aliasBytes > MAX_FILE_BYTES) {
-      throw new LineError(line, 'the aliases expand to over 64 MiB');
+    if (this.#aliasBytes > this.#maxAliasBytes) {
+      throw new LineError(line, `the aliases expand to over ${sizeText(this.#maxAliasBytes)}`);
     }
     this.#deepest = Math.max(this.#deepest, depth + anchored.height);
     checkDepth(this.#deepest, line);
@@ -332,11 +322,11 @@ class YamlReader {
 }
 
 /** A map's own names win over merged ones, and earlier merged maps over later ones. */
-function* merge({ fields }: TreeMap, merged: Tree, line: number, heap: HeapGuard): Steps {
+function* merge({ fields }: TreeMap, merged: Tree, line: number): Steps {
   for (const source of merged.kind === 'list' ? merged.items : [merged]) {
     if (source.kind !== 'map') throw new LineError(line, '<< takes a map, or a list of maps');
     for (const [name, field] of source.fields) {
-      if (heap.step()) yield;
+      yield;
       if (!fields.has(name)) fields.set(name, field);
     }
   }

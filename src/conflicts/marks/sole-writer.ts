@@ -4,7 +4,7 @@
 import { hybridTimeMs, type Version } from '../../versions/index.ts';
 import { mayHaveFields } from '../../versions/internal.ts';
 import { isEqual, isFields } from '../json.ts';
-import { parseContent, type Utf8Decoder } from '../parse-content.ts';
+import { parseContent } from '../parse-content.ts';
 import {
   FIRST,
   FORMAT,
@@ -37,18 +37,15 @@ interface FlatMarks {
 const MAX_BYTES = 32 * 1024;
 
 /** `chain` is from a `MarksChain`. Undefined if the general derivation is needed. @internal */
-export function marksOfSoleWriter(
-  chain: readonly Version[],
-  decode: Utf8Decoder,
-): Labels | undefined {
+export function marksOfSoleWriter(chain: readonly Version[]): Labels | undefined {
   if (chain.length < 2 || !isSimple(chain)) return undefined;
   const oldest = chain[chain.length - 1] as Version;
-  let before = parseContent(oldest, decode);
+  let before = parseContent(oldest);
   const marks = before === undefined ? undefined : flatMarksOf(oldest, countParts(before));
   if (marks === undefined) return undefined;
   for (let at = chain.length - 2; at >= 0; at--) {
     const version = chain[at] as Version;
-    const value = parseContent(version, decode);
+    const value = parseContent(version);
     if (value === undefined) return undefined;
     const changes = new PartChanges(marks.parts, marks.writes.push(writeOf(version, false)) - 1);
     changes.compare(value, before);

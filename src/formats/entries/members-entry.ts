@@ -1,7 +1,8 @@
 // The body of a `members` entry: for each member its id, address, role and store.
 import type { Member, MemberId } from '../../contracts/index.ts';
 import { ByteReader, ByteWriter, frameError } from '../../lib/bytes.ts';
-import { decodeText, readText, textBytes, writeText } from '../../lib/text.ts';
+import { decodeUtf8 } from '../../lib/encodings.ts';
+import { readText, textBytes, writeText } from '../../lib/text.ts';
 import { type Configuration, createConfiguration, type Joining } from '../../raft/index.ts';
 
 export interface MembersEntry {
@@ -68,7 +69,7 @@ export function decodeMembers(body: Uint8Array): MembersEntry {
     const part = readPart(reader);
     const incarnation = reader.u53();
     const id = readText(reader);
-    members.push({ id, address: decodeText(reader.bytes(reader.u32())) });
+    members.push({ id, address: decodeUtf8(reader.bytes(reader.u32())) });
     if (part & VOTER) config.voters.push(id);
     if (part & OUTGOING) config.outgoing.push(id);
     if (part & LEARNER) config.learners.push(id);

@@ -2,7 +2,8 @@
 // concern the core. A lost report does no harm, as there will be another one.
 import type { MemberId } from '../../contracts/index.ts';
 import { type ByteReader, type ByteWriter, frameError } from '../../lib/bytes.ts';
-import { decodeText, readText, textBytes, writeText } from '../../lib/text.ts';
+import { decodeUtf8 } from '../../lib/encodings.ts';
+import { readText, textBytes, writeText } from '../../lib/text.ts';
 import { DIGEST_BYTES, readDigest, writeDigest } from '../entries/verify-entry.ts';
 import type { VersionEntry } from '../entries/version-entry.ts';
 
@@ -111,7 +112,7 @@ export function readAddressReport(reader: ByteReader): AddressReport {
   const id = readText(reader);
   const bytes = reader.u32();
   if (bytes === 0 || bytes > MAX_ADDRESS_BYTES) throw frameError(`an address of ${bytes} bytes`);
-  return { type: 'address-report', isSure, id, address: decodeText(reader.bytes(bytes)) };
+  return { type: 'address-report', isSure, id, address: decodeUtf8(reader.bytes(bytes)) };
 }
 
 export function readOutcomeReport(reader: ByteReader): OutcomeReport {

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { checkText, invalidOption } from '../../host/index.ts';
 import { BOOLEAN, checkArgument, isPlainObject, oneOf } from '../../lib/check-arguments.ts';
+import { decodeInput } from '../../lib/decode-input.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import { checkGrants, type Grant, isPattern } from '../../lib/grants.ts';
 import { explainJson } from '../../lib/json-syntax.ts';
@@ -113,15 +114,14 @@ export function readTokenFile(path: string): Buffer {
   }
 }
 
-/** Editors add byte order marks, and PowerShell writes UTF-16. */
 export function parseTokenFile(bytes: Buffer): TokenTable {
-  const text = bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8');
+  const text = decodeInput(bytes, (fault) => invalidArgument(`the file in tokens ${fault}`));
   let tokens: unknown;
   try {
     tokens = JSON.parse(text.trim());
   } catch {
     // The parser's message quotes the text.
-    const fault = explainJson(text.replace(/^\ufeff/, ''));
+    const fault = explainJson(text);
     throw invalidArgument(
       `the file in tokens is not JSON: ${fault} It must hold a list of { name, token, may }`,
     );

@@ -2,14 +2,10 @@
 // number that JavaScript would round keeps its digits.
 import { isUtf8 } from 'node:buffer';
 import type { Write } from '../../kv/index.ts';
+import { decodeUtf8 } from '../../lib/encodings.ts';
 import type { Version } from '../../versions/index.ts';
 import { badRequest } from '../common/index.ts';
 import { mediaTypeOf } from '../exchange.ts';
-
-export interface ParsedJson {
-  readonly text: string;
-  readonly value: unknown;
-}
 
 const JSON_TYPE = 'application/json';
 /** Curl and Python's urllib send the type of a form unless they are told another one. */
@@ -38,11 +34,6 @@ export function contentOf(
 /** True for the types with which clients send JSON. */
 export function isJsonType(type: string | undefined): boolean {
   return type === MAY_BE_JSON || MEANS_JSON.includes(mediaTypeOf(type));
-}
-
-/** Returns the value with its text, or undefined if the body is not JSON in UTF-8. */
-export function parseJson(body: Uint8Array): ParsedJson | undefined {
-  return parse(withoutByteOrderMark(body));
 }
 
 /**
@@ -99,14 +90,10 @@ function withoutByteOrderMark(body: Uint8Array): Uint8Array {
 }
 
 function jsonTextOf(content: Uint8Array): string | undefined {
-  return parse(content)?.text;
-}
-
-function parse(content: Uint8Array): ParsedJson | undefined {
-  if (!isUtf8(content)) return undefined;
-  const text = bufferOf(content).toString();
   try {
-    return { text, value: JSON.parse(text) };
+    const text = decodeUtf8(content);
+    JSON.parse(text);
+    return text;
   } catch {
     return undefined;
   }

@@ -11,7 +11,7 @@ import {
 } from '../../machines/defined/index.ts';
 import { denied, requireRight } from '../access/rights.ts';
 import { badRequest, HttpError, type OutgoingResponse, wrongMethod } from '../common/index.ts';
-import { type ApiExchange, readBody, readFields } from '../exchange.ts';
+import { type ApiExchange, bodyText, readBody, readFields } from '../exchange.ts';
 import { jsonResponse } from '../responses.ts';
 import type { ServedData } from '../served-machines.ts';
 import { sendLines } from './json-lines.ts';
@@ -100,7 +100,8 @@ function pagingOf(query: QueryParameters): ListRequest {
 async function readOrder(exchange: ApiExchange): Promise<PatchOrder> {
   const by = exchange.principal.name;
   if (by === undefined) throw denied(NO_TOKENS);
-  const { text, value: body } = requireJson(await readBody(exchange, MAX_PATCH_BYTES));
+  const text = bodyText(await readBody(exchange, MAX_PATCH_BYTES));
+  const body = requireJson(text);
   const known = [...(isPlainObject(body) && 'undo' in body ? ['undo'] : CHANGE), ...COMMON];
   if (!isPlainObject(body) || Object.keys(body).some((name) => !known.includes(name))) {
     throw badRequest(`the body must be a JSON object; its fields: ${known.join(', ')}`);

@@ -1,6 +1,5 @@
 // The paths for the named machines of `openCluster`. A call is made through the member's own
 // methods, which check its input, wait for its version, and apply it exactly once.
-import { isUtf8 } from 'node:buffer';
 import type { Proposed } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { nextTurn, systemClock } from '../../host/index.ts';
@@ -17,10 +16,10 @@ import {
 import { isAllowed, requireNamespace } from '../access/rights.ts';
 import type { OutgoingResponse } from '../common/index.ts';
 import { badRequest, HttpError } from '../common/index.ts';
-import { type ApiExchange, readBody } from '../exchange.ts';
+import { type ApiExchange, bodyText, readBody } from '../exchange.ts';
 import { jsonResponse } from '../responses.ts';
 import { requireSchema, type ServedMachine } from '../served-machines.ts';
-import { isJsonType, type ParsedJson, parseJson } from './contents.ts';
+import { isJsonType } from './contents.ts';
 import { exactJson, findInexactNumber, NotJson } from './exact-json.ts';
 import { sizeOfJson } from './json-size.ts';
 import { nameIn, QueryParameters } from './request-parts.ts';
@@ -139,17 +138,18 @@ async function readInput(exchange: ApiExchange, isTyped: boolean): Promise<unkno
     const message = "the input of a call is JSON; send it with 'content-type: application/json'";
     throw new HttpError(415, 'ERR_INVALID_OPTION', message);
   }
-  if (body.length <= QUICK_BYTES) return parseInput(body, isTyped);
+  if (body.length <= QUICK_BYTES) return parseInput(bodyText(body), isTyped);
   return exchange.reservation.inTurn(async () => {
-    requireSmall(body);
-    const input = parseInput(body, isTyped);
+    const text = bodyText(body);
+    requireSmall(text);
+    const input = parseInput(text, isTyped);
     await nextTurn(systemClock);
     return input;
   });
 }
 
-function requireSmall(body: Uint8Array): void {
-  const { entries, objects } = sizeOfJson(body);
+function requireSmall(text: string): void {
+  const { entries, objects } = sizeOfJson(Buffer.from(text));
   if (objects <= MAX_OBJECTS && entries <= MAX_ENTRIES) return;
   const what =
     objects > MAX_OBJECTS
@@ -165,23 +165,23 @@ function requireCheckable(input: unknown): void {
   throw new HttpError(413, 'ERR_COMMAND_TOO_LARGE', message);
 }
 
-function parseInput(body: Uint8Array, isTyped: boolean): unknown {
-  const { text, value } = requireJson(body);
+function parseInput(text: string, isTyped: boolean): unknown {
+  const value = requireJson(text);
   return isTyped ? readTypedInput(text, 'input') : value;
 }
 
 /** Refuses a body that is not JSON, or that has a number which JavaScript would round. */
-export function requireJson(body: Uint8Array): ParsedJson {
-  const json = parseJson(body);
-  if (json === undefined) throw badRequest(`the body is not JSON in UTF-8${faultIn(body)}`);
-  requireExactNumbers(json.text);
-  return json;
-}
-
-/** The search for the fault is slower than parsing, so a long body is not searched. */
-function faultIn(body: Uint8Array): string {
-  if (!isUtf8(body) || body.includes(0)) return '; save it as UTF-8';
-  return body.length > QUICK_BYTES ? '' : `: ${explainJson(new TextDecoder().decode(body))}`;
+export function requireJson(text: string): unknown {
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch {
+    // The search for the fault is slower than parsing, so a long body is not searched.
+    const fault = text.length > QUICK_BYTES ? '' : `: ${explainJson(text)}`;
+    throw badRequest(`the body is not JSON in UTF-8${fault}`);
+  }
+  requireExactNumbers(text);
+  return value;
 }
 
 export function requireExactNumbers(json: string): void {

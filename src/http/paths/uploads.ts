@@ -3,13 +3,13 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { ConfigFormat } from '../../config/index.ts';
 import { badRequest, HttpError } from '../common/index.ts';
-import { mediaTypeOf } from '../exchange.ts';
+import { bodyText, mediaTypeOf } from '../exchange.ts';
 
 const ADVICE = 'send the file itself as the body, as curl --data-binary @FILE does';
 const JOINED =
   'the body is one line, but looks like several: curl -d @FILE removes line breaks. Use ' +
   '--data-binary @FILE, or end a single line with a line break';
-const COMMENT = /^\ufeff?\s*(#|!|\/\/)/;
+const COMMENT = /^\s*(#|!|\/\/)/;
 /** A second assignment, a comment that would hide the rest, or the line break of a form's field. */
 const FURTHER_LINE: ReadonlyMap<ConfigFormat, RegExp> = new Map([
   ['properties', /^[^=]*=.*=|^[^=:]*:.*[=:]|^[^=:#]*[=:].*#|^\s*[^=:\s]+\s+[^=:\s]+\s+\S|%0A/is],
@@ -31,7 +31,7 @@ export function checkLineBreaks(
   const isForm = mediaTypeOf(headers['content-type']) === 'application/x-www-form-urlencoded';
   const mayBeJoined = isForm || headers['user-agent']?.startsWith('curl/') === true;
   if (!mayBeJoined || body.includes(0x0a) || body.includes(0x0d)) return [];
-  const line = new TextDecoder().decode(body);
+  const line = bodyText(body);
   if (COMMENT.test(line)) throw badRequest(JOINED);
   if (FURTHER_LINE.get(format)?.test(line) !== true) return [];
   if (deletes) throw badRequest(JOINED);

@@ -1,7 +1,7 @@
 // Parses untrusted JSON. `JSON.parse` has no limits, and turns two brackets into an object of 60
 // bytes, so the depth and memory use are estimated first.
 import { frameError } from '../../lib/bytes.ts';
-import { decodeText } from '../../lib/text.ts';
+import { decodeUtf8 } from '../../lib/encodings.ts';
 import type { ChargeMemory } from '../../versions/index.ts';
 
 /** A value may have 1,000 levels, and a message adds a few. */
@@ -23,7 +23,7 @@ const CLOSE = 0x7d;
 export function parseJson(bytes: Uint8Array, charge: ChargeMemory): unknown {
   charge(memoryFor(bytes));
   try {
-    return JSON.parse(decodeText(bytes));
+    return JSON.parse(decodeUtf8(bytes));
   } catch {
     return undefined;
   }

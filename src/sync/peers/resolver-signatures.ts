@@ -2,7 +2,7 @@
 // resolvers the result depends on timing. Replication goes on all the same, because an upgrade
 // changes resolvers one site at a time.
 import { oppositeSignature } from '../../conflicts/internal.ts';
-import { encodeUtf8 } from '../../lib/encodings.ts';
+import { encodeWtf8 } from '../../lib/encodings.ts';
 import { fingerprint } from '../../lib/fingerprint.ts';
 import type { SiteHeader } from '../protocol/index.ts';
 import { DEFAULT_RESOLVER, type VersionPlanner } from '../receiver/version-planner.ts';
@@ -54,7 +54,7 @@ export class ResolverSignatures {
 }
 
 function shortened(signature: string): string {
-  const hash = signature.length > MAX_LENGTH ? `…${fingerprint(encodeUtf8(signature))}` : '';
+  const hash = signature.length > MAX_LENGTH ? `…${fingerprint(encodeWtf8(signature))}` : '';
   // A message cannot hold half of a surrogate pair.
   return Buffer.from(signature.slice(0, MAX_LENGTH) + hash).toString();
 }

@@ -20,7 +20,6 @@ import { DEFAULT_RESOLVER, type VersionPlanner } from '../receiver/version-plann
 
 /** Roughly what the reading of a version costs besides its text. */
 const OVERHEAD_BYTES = 200;
-const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 export class VersionMarker {
   readonly #log: SiteLog;
@@ -72,7 +71,7 @@ export class VersionMarker {
     const remember = this.#cache.slotFor(version);
     const chain = this.#chainOf(version);
     const lists = this.#namespaces.get(version.namespace);
-    let marks = lists === undefined ? marksOfSoleWriter(chain.versions, decode) : undefined;
+    let marks = lists === undefined ? marksOfSoleWriter(chain.versions) : undefined;
     yield chain.versions.length * OVERHEAD_BYTES + (marks ? 2 * bytesOf(...chain.versions) : 0);
     if (marks === undefined) {
       const isLocal = (each: Version) => isWrittenAt(this.#log.site, each);
@@ -96,8 +95,4 @@ export class VersionMarker {
     }
     return chain;
   }
-}
-
-function decode(bytes: Uint8Array): string {
-  return UTF8.decode(bytes);
 }

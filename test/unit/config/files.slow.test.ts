@@ -40,8 +40,6 @@ const SAVED: Record<string, (text: string) => string | Uint8Array> = {
   'without a final line end': (text) => text.trimEnd(),
   'as UTF-16LE': (text) => utf16(`\ufeff${text}`),
   'as UTF-16BE': (text) => utf16(`\ufeff${text}`).swap16(),
-  'as UTF-16LE without a mark': utf16,
-  'as UTF-16BE without a mark': (text) => utf16(text).swap16(),
 };
 
 describe.each(Object.entries(SAMPLES))('importing a %s file', (format, text) => {
@@ -64,8 +62,18 @@ describe.each(Object.entries(SAMPLES))('importing a %s file', (format, text) => 
 
   it('refuses a legacy code page, and names the line', async () => {
     await expect(imported(`a.${format}`, Buffer.from(text, 'latin1'))).rejects.toThrow(
-      /line [23]: this is not UTF-8/,
+      /line [23]: the file is not UTF-8.*save it as UTF-8/,
     );
+  });
+
+  it.each([
+    ['UTF-16LE without a mark', utf16(text)],
+    ['UTF-16BE without a mark', utf16(text).swap16()],
+    ['UTF-16 that ends within a character', utf16(`\ufeff${text}`).subarray(0, -1)],
+    ['UTF-16 with half a surrogate pair', utf16(`\ufeff${text}\ud800 `)],
+    ['UTF-32', Buffer.from(Uint32Array.from(`\ufeff${text}`, (it) => it.charCodeAt(0)).buffer)],
+  ])('refuses %s', async (_, content) => {
+    await expect(imported(`a.${format}`, content)).rejects.toThrow('save it as UTF-8');
   });
 });
 

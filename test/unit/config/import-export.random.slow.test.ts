@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
-import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { openCluster } from '../../../src/cluster/index.ts';
 import { exportKeys, type ImportOptions, importKeys } from '../../../src/config/index.ts';
 import {
@@ -101,17 +101,51 @@ describe('importKeys', () => {
     expect([result.unchanged, result.kept]).toEqual([['a'], ['b', 'c', 'd']]);
   });
 
-  it.each([
-    ['json', `{"a":[${'1,'.repeat(5000)}]}`],
-    ['json', `{"a":1 /* " */${' \t'.repeat(10_000)}}`],
-    ['yaml', `a: "${'x'.repeat(40_000)}"`],
-    ['env', '\n'.repeat(30_000)],
-  ] as const)('refuses a %s file for which the heap has no room', async (format, content) => {
-    vi.stubEnv('NODE_OPTIONS', '--max-old-space-size=1');
-    onTestFinished(() => void vi.unstubAllEnvs());
-    await expect(importKeys({ proposer, namespace: 'heap', format, content })).rejects.toThrow(
-      /does not fit into this process's heap of 1 MiB: split it/,
-    );
+  describe('with a heap of 8 MiB', () => {
+    const options = { proposer, namespace: 'limits' };
+    beforeEach(() => {
+      vi.stubEnv('NODE_OPTIONS', '--max-old-space-size=8');
+      onTestFinished(() => void vi.unstubAllEnvs());
+    });
+
+    it.each([
+      ['json', '{"a":1}', 32],
+      ['env', 'a=1', 32],
+      ['properties', 'a=1', 32],
+      ['yaml', 'a: 1', 8],
+    ] as const)('takes a %s file up to its limit on bytes', async (format, text, kib) => {
+      const plan = (bytes: number) =>
+        importKeys({ ...options, format, content: text.padEnd(bytes, '\n'), dryRun: true });
+      expect((await plan(kib * 1024)).added).toEqual(['a']);
+      await expect(plan(kib * 1024 + 1)).rejects.toThrow(
+        new RegExp(`larger than ${kib} KiB.*split the file, or raise --max-old-space-size`),
+      );
+    });
+
+    it.each(['\n', '\n#---\n'])('takes 1,000 keys with %j between them', async (between) => {
+      const plan = (length: number) => {
+        const content = Array.from({ length }, (_, at) => `k${at}=1`).join(between);
+        return importKeys({ ...options, format: 'properties', content, dryRun: true });
+      };
+      expect((await plan(1000)).added).toHaveLength(1000);
+      await expect(plan(1001)).rejects.toThrow('more than 1000 keys');
+    });
+
+    it('deletes no more keys than a file may have', async () => {
+      for (const prefix of ['a.', 'b.']) await load('crowded', many(501), { prefix });
+      await expect(load('crowded', { c: 1 }, { deleteMissing: true })).rejects.toThrow(
+        'would delete more than 1000 keys',
+      );
+      expect(await stored('crowded')).toHaveLength(1002);
+    });
+
+    it('warns of an export that is too large for an import', async () => {
+      await load('long', { a: 'x'.repeat(9000) });
+      const onWarning = vi.fn();
+      await exportKeys({ proposer, namespace: 'long', format: 'json', onWarning });
+      await exportKeys({ proposer, namespace: 'long', format: 'yaml', onWarning });
+      expect(onWarning.mock.calls).toEqual([[expect.stringContaining('an import takes 8 KiB')]]);
+    });
   });
 
   it('splits by the number of keys and by their size, and reports progress', async () => {

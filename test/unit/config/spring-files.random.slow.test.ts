@@ -59,15 +59,18 @@ describe('a .properties file', () => {
     expect(warnings).toEqual(["a name is set again, and the last value counts: 'a' and 1 more"]);
   });
 
-  it.each([
-    ['utf8', '\ufeff', []],
-    ['utf16le', '\ufeff', []],
-    ['utf16le', '', []],
-    ['latin1', '', ['A.PROPERTIES is not UTF-8, so it was read as ISO 8859-1']],
-  ] as const)('may be saved as %s after %j', async (encoding, mark, warnings) => {
-    const content = Buffer.from(`${mark}city=Zürich\r\n`, encoding);
+  it.each(['utf8', 'utf16le'] as const)('may be %s with a byte order mark', async (encoding) => {
+    const content = Buffer.from('\ufeffcity=Zürich\r\n', encoding);
     const result = await imported(content, { file: 'A.PROPERTIES' });
-    expect(result).toMatchObject({ keys: { city: 'Zürich' }, warnings });
+    expect(result).toMatchObject({ keys: { city: 'Zürich' }, warnings: [] });
+  });
+
+  it.each([
+    ['ISO 8859-1', 'Z\xfcrich'],
+    ['GBK', '\xc9\xcf\xba\xa3'],
+  ])('is refused if it is saved as %s', async (_, city) => {
+    const content = Buffer.from(`a=1\r\ncity=${city}\r\n`, 'latin1');
+    await expect(imported(content, { format })).rejects.toThrow(/line 2: .*save it as UTF-8/);
   });
 
   it.each([

@@ -7,7 +7,6 @@ import {
   marksOfSoleWriter,
   withMarks,
 } from '../../../src/conflicts/internal.ts';
-import { decodeUtf8 } from '../../../src/lib/encodings.ts';
 import { createPrng, nextFloat } from '../../../src/lib/prng.ts';
 import { hybridTimeOf } from '../../../src/versions/internal.ts';
 import { howMany } from '../../support/how-many.ts';
@@ -45,7 +44,7 @@ test('the fast path gives the same label as the general derivation, or none', ()
       const general = marked && labelsOfMarks(marked, { ctx: version.stamp.ctx, version });
       const chain = new MarksChain(version);
       older.every((previous) => chain.add(previous));
-      const fast = marksOfSoleWriter(chain.versions, decodeUtf8);
+      const fast = marksOfSoleWriter(chain.versions);
       if (fast !== undefined) {
         fastCount++;
         expect(fast, `history ${history}`).toEqual(general);

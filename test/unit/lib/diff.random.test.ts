@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { diffLines, jsonLines } from '../../../src/lib/diff.ts';
+import { diffLines } from '../../../src/lib/diff.ts';
+import { jsonLines } from '../../../src/lib/json-lines.ts';
 
 const without = (mark: string, lines: ReturnType<typeof diffLines>) =>
   lines.filter(([own]) => own !== mark).map(([, text]) => text);
@@ -18,6 +19,12 @@ test('a diff contains both texts, also when they are too long to compare', () =>
 test('a diff marks only the lines that have changed', () => {
   const diff = diffLines([...'abcde'], [...'xbcye']);
   expect(diff.flat().join('')).toBe('-a+x b c-d+y e');
+});
+
+test('a diff of a long text marks only its 50 edited lines', () => {
+  const before = Array.from({ length: 5000 }, (_, at) => `line ${at}`);
+  const after = before.map((line, at) => (at % 100 === 0 ? `${line}!` : line));
+  expect(without(' ', diffLines(before, after))).toHaveLength(100);
 });
 
 test('JSON is indented like JSON.stringify does it, and keeps long numbers', () => {

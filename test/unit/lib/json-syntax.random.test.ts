@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { compactJson, jsonLines } from '../../../src/lib/diff.ts';
+import { compactJson, jsonLines } from '../../../src/lib/json-lines.ts';
 import { checkJson, lineAt } from '../../../src/lib/json-syntax.ts';
 import { howMany } from '../../support/how-many.ts';
 

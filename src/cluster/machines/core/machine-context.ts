@@ -8,7 +8,7 @@
 // Entries from before that version of the keys are replayed as they ran.
 import type { ApplyContext } from '../../../contracts/index.ts';
 import { KV_SINCE } from '../../../kv/internal.ts';
-import { encodeUtf8 } from '../../../lib/encodings.ts';
+import { encodeWtf8 } from '../../../lib/encodings.ts';
 import { fingerprint } from '../../../lib/fingerprint.ts';
 import { createPrng, nextFloat, type Prng } from '../../../lib/prng.ts';
 
@@ -77,7 +77,7 @@ export class MachineContext implements ApplyContext {
 
   #newGenerator(): Prng {
     if (this.#isShared) return createPrng(this.index);
-    const name = encodeUtf8(this.#name);
+    const name = encodeWtf8(this.#name);
     return createPrng(this.index, fingerprint(name, 0, name.length));
   }
 }

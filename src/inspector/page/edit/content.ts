@@ -1,7 +1,7 @@
 // Converts between the content of a key and the text in the editor. JSON is never parsed, so
 // numbers keep their digits, and fields their order.
 
-import { compactJson, jsonLines } from '../../../lib/diff.ts';
+import { compactJson, jsonLines } from '../../../lib/json-lines.ts';
 import { checkJson, type JsonFault } from '../../../lib/json-syntax.ts';
 
 export interface KeyContent {

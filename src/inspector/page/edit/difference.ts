@@ -2,7 +2,8 @@
 
 import { guard } from 'lit-html/directives/guard.js';
 import { printable } from '../../../errors.ts';
-import { type DiffLine, diffLines, jsonLines } from '../../../lib/diff.ts';
+import { type DiffLine, diffLines } from '../../../lib/diff.ts';
+import { jsonLines } from '../../../lib/json-lines.ts';
 import { amount } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
 import { diffLine } from '../tabs/key-page.ts';

@@ -4,7 +4,7 @@
 // The old value alone would not make it safe to repeat: deleting the first item of `[1, 1]` would
 // succeed twice. With the latest patch, only the very next one in the list can be ours.
 import { clip } from '../../../lib/clip.ts';
-import { compactJson } from '../../../lib/diff.ts';
+import { compactJson } from '../../../lib/json-lines.ts';
 import { checkJson } from '../../../lib/json-syntax.ts';
 import { draftOf, faultOf, textContent, type ValueDraft } from '../edit/content.ts';
 import { Edit, type EditParts } from '../edit/edit.ts';

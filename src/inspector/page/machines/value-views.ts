@@ -3,7 +3,8 @@
 import { guard } from 'lit-html/directives/guard.js';
 import { printable } from '../../../errors.ts';
 import { clip } from '../../../lib/clip.ts';
-import { diffLines, jsonLines } from '../../../lib/diff.ts';
+import { diffLines } from '../../../lib/diff.ts';
+import { jsonLines } from '../../../lib/json-lines.ts';
 import { hunkList } from '../edit/difference.ts';
 import { amount, count, size as sizeText } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';

@@ -1,6 +1,7 @@
 // One key: the difference between two of its versions, and its history.
 
-import { type DiffLine, diffLines, jsonLines } from '../../../lib/diff.ts';
+import { type DiffLine, diffLines } from '../../../lib/diff.ts';
+import { jsonLines } from '../../../lib/json-lines.ts';
 import { visible } from '../../../lib/visible.ts';
 import type { KeyHistoryView, VersionSample } from '../../messages.ts';
 import { amount, dateAndTime } from '../format.ts';

@@ -1,6 +1,6 @@
 // Finds the rows whose context reaches beyond a revision of one site. Decoding a million rows would
 // block the member for seconds, so the filter reads their bytes, and decodes only likely rows.
-import { encodeUtf8 } from '../../../lib/encodings.ts';
+import { encodeWtf8 } from '../../../lib/encodings.ts';
 import type { SiteId } from '../../../versions/index.ts';
 import type { RowCursor } from './row.ts';
 
@@ -10,7 +10,7 @@ import type { RowCursor } from './row.ts';
 const [FIXED_END, FLOAT64, UINT8, UINT16, UINT32] = [0x80, 0xcb, 0xcc, 0xcd, 0xce];
 
 export function contextFilter(site: SiteId, revision: number): (row: RowCursor) => boolean {
-  const id = encodeUtf8(site);
+  const id = encodeWtf8(site);
   const steps = new Uint16Array(256).fill(id.length);
   for (const [at, byte] of id.subarray(0, -1).entries()) steps[byte] = id.length - 1 - at;
   return (row) => {

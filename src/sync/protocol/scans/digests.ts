@@ -1,6 +1,6 @@
 // Range digests: one hash for each run of consecutive keys. Two sites that have many keys in common
 // compare digests first, and then transfer only the runs that differ.
-import { encodeUtf8 } from '../../../lib/encodings.ts';
+import { encodeWtf8 } from '../../../lib/encodings.ts';
 import { fingerprint } from '../../../lib/fingerprint.ts';
 import type { SiteLog, Version } from '../../../versions/index.ts';
 import { dotText } from '../../../versions/internal.ts';
@@ -56,5 +56,5 @@ export function digestOf(versions: readonly Version[]): number {
       .sort();
     text += `${key}\n${checksum}${stamp.hlc}${dotText(stamp.dot)} ${ctx.join(' ')}\n`;
   }
-  return fingerprint(encodeUtf8(text));
+  return fingerprint(encodeWtf8(text));
 }
