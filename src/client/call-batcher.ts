@@ -50,7 +50,6 @@ export class CallBatcher {
   readonly #repeats = new Deque<RemoteCall>();
   readonly #batches = new Set<readonly RemoteCall[]>();
   readonly #congestion = new CongestionControl();
-  readonly #maxRequests: number;
   #calls = 0;
   #cautiousRequests = 0;
   #mustRewind = false;
@@ -61,9 +60,8 @@ export class CallBatcher {
   #failures = 0;
   #cancelPause: Cancel | undefined;
 
-  /** A batcher for commands has `openSession`. With `isSerial`, one request is in flight. */
-  constructor(link: ClusterLink, openSession?: SessionOpener, isSerial = false) {
-    this.#maxRequests = isSerial ? 1 : MAX_REQUESTS;
+  /** A batcher for commands has `openSession`. */
+  constructor(link: ClusterLink, openSession?: SessionOpener) {
     this.#link = link;
     this.#openSession = openSession;
   }
@@ -109,7 +107,7 @@ export class CallBatcher {
       const repeats = this.#repeats.clear().filter(({ isSettled }) => !isSettled);
       for (const call of rewind(repeats)) this.#repeats.push(call);
     }
-    const maxRequests = this.#cautiousRequests > 0 ? 1 : this.#maxRequests;
+    const maxRequests = this.#cautiousRequests > 0 ? 1 : MAX_REQUESTS;
     while (this.#cancelPause === undefined && this.#batches.size < maxRequests) {
       const first = this.#peek()?.at(0);
       if (first === undefined) return;
@@ -132,8 +130,6 @@ export class CallBatcher {
 
   #take(): readonly RemoteCall[] {
     const { session } = this;
-    // After an upgrade of the members, a busy session would never be idle by itself.
-    const mustDrain = this.#link.keepsOrder && session?.keepOrder() === false;
     const batch: RemoteCall[] = [];
     const nowMs = this.#link.clock.now();
     let bytes = 0;
@@ -162,7 +158,7 @@ export class CallBatcher {
           call.fail('ERR_SESSION_EXPIRED', message, false, call.failure);
           continue;
         }
-        if (mustDrain || !session.hasRoom) break;
+        if (!session.hasRoom) break;
         call.session = session;
         call.sequence = session.next();
       }

@@ -12,8 +12,8 @@ export class ClientSession {
   readonly id: number;
   readonly proof: string;
   readonly #settled = new Set<number>();
-  #floor = 0;
-  #last = 0;
+  #floor: number = ORDERED_FLOOR;
+  #last: number = ORDERED_FLOOR;
 
   constructor([id, proof]: OpenedSession) {
     this.id = id;
@@ -35,15 +35,6 @@ export class ClientSession {
     return this.#floor === this.#last;
   }
 
-  /** Asks the leader to keep the order of later commands. Returns false until it is idle. */
-  keepOrder(): boolean {
-    if (this.#last >= ORDERED_FLOOR) return true;
-    if (!this.isIdle) return false;
-    this.#floor = ORDERED_FLOOR;
-    this.#last = ORDERED_FLOOR;
-    return true;
-  }
-
   next(): number {
     return ++this.#last;
   }
@@ -53,7 +44,6 @@ export class ClientSession {
    * repeat is sent behind a fence for each.
    */
   gapBefore(sequence: number): readonly number[] {
-    if (sequence <= ORDERED_FLOOR) return [];
     let first = sequence;
     while (this.#settled.has(first - 1)) first--;
     const length = sequence - first > MAX_FENCES ? 0 : sequence - first;

@@ -133,7 +133,6 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A>, Watcha
   /** By `laneOf`. Each has a session. */
   readonly #writes = new Map<string | undefined, CallBatcher>();
   readonly #rereadToken: ClientSettings['rereadToken'];
-  readonly #isSerial: boolean;
   readonly #batcher = new WriteBatcher({
     send: (command, options) => this.#propose(command, options),
     maxBytes: () => this.#link.maxBatchBytes,
@@ -161,12 +160,9 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A>, Watcha
       },
     });
     this.feed = new PollingFeed(this.#link);
-    const read = (query: unknown) => this.read(query as Q);
-    const queries = new RemoteQueries(this.#link, read, this.#ended.signal);
+    const queries = new RemoteQueries(this.#link, this.#ended.signal);
     this.queryFeed = queries;
     this.#reads = new CallBatcher(this.#link);
-    // A member of an earlier release takes requests in any order.
-    this.#isSerial = settings.socket !== undefined;
   }
 
   get maxRequestBytes(): number | undefined {
@@ -197,7 +193,7 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A>, Watcha
       this.#reads.add(
         new RemoteCall(this.#link.clock, OPEN, NO_BODY, timeoutMs),
       ) as Promise<OpenedSession>;
-    const writes = new CallBatcher(this.#link, open, this.#isSerial);
+    const writes = new CallBatcher(this.#link, open);
     this.#writes.set(lane, writes);
     return writes;
   }

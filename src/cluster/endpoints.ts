@@ -88,7 +88,7 @@ export class Endpoints {
     } else if (first === 'inspector') this.#inspector(request, response);
     else if (first === 'sync' && sites !== undefined) sites.carrier.handler(request, response);
     else if (this.#api !== undefined && first === 'v1') this.#api(request, response, next);
-    else if (this.#parts.isMember && refuseUnready(request, response)) return;
+    else if (this.#parts.isMember && refuseUnready(request, response, this.#step())) return;
     else if (next !== undefined) next();
     else
       say(
@@ -120,6 +120,11 @@ export class Endpoints {
     this.#api?.close();
     this.#parts.tokens?.close();
     void this.#inspector.close();
+  }
+
+  /** Unlike the other reasons for not being ready, this one names no member or address. */
+  #step(): string | undefined {
+    return this.#parts.node()?.owner.floor.refusal()?.message;
   }
 
   #answer(path: string, request: IncomingMessage, response: ServerResponse): void {

@@ -12,12 +12,12 @@ import {
   runProgram,
   table,
 } from '../host/argument-parser/index.ts';
+import { ownVersion } from '../host/index.ts';
 import { historyCommand, SOURCE_FLAG } from './archive/archive-commands.ts';
 import { backup } from './backup.ts';
 import { convert } from './convert.ts';
 import { dump } from './dump.ts';
 import { archiveAt, type MemberStore, memberFolder } from './folder.ts';
-import { ownVersion } from './own-version.ts';
 import { recover } from './recover.ts';
 import { stat } from './stat.ts';
 import type { OpenStorage } from './stored-member.ts';

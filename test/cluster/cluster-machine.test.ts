@@ -64,16 +64,6 @@ test('a snapshot restores custom machines, and a plain one removes them', async 
   expect(await bankOn(to).balance('shop')).toBe(0n);
 });
 
-test('a state is saved in slices only once every member can read them', async () => {
-  const formatAt = async (machineVersion: number) => {
-    const machine = await create({ bank: Bank });
-    machine.apply(raise(1), { ...context, machineVersion });
-    const bytes = await bytesOf(machine);
-    return bytes[bytes.indexOf('machine/bank') + 'machine/bank'.length + 4];
-  };
-  expect([await formatAt(8), await formatAt(9)]).toEqual([1, 2]);
-});
-
 test('while a large state is encoded, keys go on, and its own calls wait', async () => {
   const List = defineMachine({
     state: () => Array.from({ length: 50_000 }, (_, at) => at),

@@ -1,7 +1,6 @@
 // A timer of a transactional machine that throws becomes a dead letter.
 import { defineMachine, FinalError, partsOf } from 'coxswain';
 import { expect, test } from 'vitest';
-import { withKeysVersion } from '../support/cluster/earlier-keys.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 import { expectAlert, metricsPage } from '../support/scrapes.ts';
 
@@ -86,10 +85,4 @@ test('it keeps its error under a leader that lacks the timer', async () => {
   await lead('c');
   await run(dead.retryAll());
   expect(await list()).toEqual(before);
-});
-
-test('no dead letter is logged that a member of 0.4.0 could not read', async () => {
-  const { list, said } = await withKeysVersion(13, () => failed(['a']));
-  expect(await list()).toEqual([]);
-  expect(said(/threw at entry/)).not.toEqual([]);
 });

@@ -148,7 +148,7 @@ describe('the status of a job', () => {
     expect(await status()).toMatchObject({ isOverdue: false, lastRun: { dueAt: 5000 } });
   });
 
-  test('is unknown if a member of an earlier release refuses the record', async () => {
+  test('is unknown if a member refuses the record', async () => {
     const { clock, cluster, clusterOn, leader, lines, status } = await world();
     const refusal = new CoxswainError('ERR_ACCESS_DENIED', 'internal', { outcome: 'not-applied' });
     const read = (query, options) =>

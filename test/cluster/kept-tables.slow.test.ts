@@ -9,7 +9,7 @@ import { DefinedPart } from '../../src/cluster/machines/core/defined-part.ts';
 import { NextStates } from '../../src/cluster/machines/supervision/next-states.ts';
 import { Notices } from '../../src/cluster/machines/supervision/notices.ts';
 import { VersionTrials } from '../../src/cluster/machines/supervision/version-trials.ts';
-import { DEFINITION, TransactionalMachine } from '../../src/machines/defined/index.ts';
+import { TransactionalMachine } from '../../src/machines/defined/index.ts';
 import { MapIndex } from '../../src/machines/defined/large-map/map-index.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 
@@ -45,9 +45,9 @@ const indexed = {
 };
 
 /** `afterTrial` runs once, between the trial and the pause. It gets the machine of the source. */
-async function release(more, { afterTrial, earlier = {}, ids = 'abc', wrap = (it) => it } = {}) {
+async function release(more, { afterTrial, earlier = {}, ids = 'abc' } = {}) {
   const previous = box(earlier);
-  const cluster = await releasing(wrap(previous), { size: ids.length });
+  const cluster = await releasing(previous, { size: ids.length });
   await cluster.run(cluster.box('a').fill());
   onTestFinished(() => vi.restoreAllMocks());
   const starts = vi.spyOn(DefinedPart.prototype, 'startVersion');
@@ -59,7 +59,7 @@ async function release(more, { afterTrial, earlier = {}, ids = 'abc', wrap = (it
     await afterTrial?.(cluster, trials.mock.calls[0][0].supervised);
     return hasPassed;
   });
-  await cluster.deploy(ids, wrap(box({ previous, ...earlier, ...more })));
+  await cluster.deploy(ids, box({ previous, ...earlier, ...more }));
   await cluster.clock.advance(7000);
   const stage = starts.mock.calls.find(([{ pause }]) => pause.version === 2)?.[0];
   const kept = stage && (stage.outline?.kept ?? []).map(([field]) => field).join();
@@ -307,15 +307,6 @@ test('a migration may catch the error for a duplicate', async () => {
   const state = () => ({ ...empty(), large: new LargeMap([['twin', { n: 7 }]]) });
   const { all } = await release({ migrate }, { ids: 'a', earlier: { state } });
   expect((await all('sizes'))[0]).toBe(-1);
-});
-
-test('the whole state is logged while version 14 of the keys is active', async () => {
-  const wrap = (machine) => ({
-    ...machine,
-    [DEFINITION]: { ...machine[DEFINITION], keysVersion: 14 },
-  });
-  const { all, kept } = await release(indexed, { ids: 'a', wrap });
-  expect([kept, await all('find', 7)]).toEqual(['', ['k7']]);
 });
 
 test('a member that is suspended in the pause is repaired, and keeps no stale table', async () => {

@@ -4,7 +4,6 @@ import { KvMachine } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
 import { ClusterMachine } from '../../src/cluster/machines/core/cluster-machine.ts';
-import { withKeysVersion } from '../support/cluster/earlier-keys.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 import type { Untyped } from '../support/defined/bank.ts';
 import { defineInMode, legacyTest } from '../support/machine-mode.ts';
@@ -128,29 +127,6 @@ test('a release waits while its migration would break a large unique index', asy
   expect(await run(box('c').find(-7))).toEqual(['twin']);
 });
 
-legacyTest.each([
-  ['its first state', Indexed, /version 2 of the machine 'box' waits, because a LargeMap/],
-  ['only its migration', second(undefined), /stays active.*index .*n.* needs version 11/],
-])('a release with an index in %s waits until every member can read it', async (_, Next, why) => {
-  const cluster = await withKeysVersion(10, () => releasing(Plain));
-  const { box, clock, deploy, failureOf, member, run, said } = cluster;
-  await run(box('a').fill(3));
-  await withKeysVersion(10, () => deploy('c', Next));
-  await deploy('ab', Next);
-  await cluster.lead('a');
-  await clock.advance(3000);
-  expect(said(why)).not.toEqual([]);
-  expect(await failureOf(box('a').index('n'))).toMatchObject({
-    code: 'ERR_VERSION_UNSUPPORTED',
-    message: expect.stringContaining('the index "n" needs version 11 of the keys'),
-  });
-  expect(member('a').node.status().machineVersion).toBe(10);
-  await deploy('c', Next);
-  await clock.advance(3000);
-  expect(await run(box('c').find(2))).toEqual(['k2']);
-  expect(said(/differ|suspended/)).toEqual([]);
-});
-
 legacyTest(
   'a first state from before indexes has none, so an earlier release can read it',
   async () => {
@@ -166,29 +142,12 @@ legacyTest(
 );
 
 const NESTED = [['n', 'city']];
-const Nested: Untyped = defineInMode({
+const _Nested: Untyped = defineInMode({
   ...parts({ indexes: { n: NESTED } }),
   version: 2,
   previous: Plain,
   migrate: ({ map }) => void map.addIndex('n', NESTED),
 } as Untyped);
-
-legacyTest('a release with a nested index waits until every member can read it', async () => {
-  const cluster = await withKeysVersion(11, () => releasing(Plain));
-  const { box, clock, deploy, failureOf, run, said } = cluster;
-  await run(box('a').set(['ann', { city: 'Bern' }]));
-  await withKeysVersion(11, () => deploy('c', Nested));
-  await deploy('ab', Nested);
-  await cluster.lead('a');
-  await clock.advance(3000);
-  expect(said(/version 2 of the machine 'box' waits, .* on a nested field/)).not.toEqual([]);
-  expect(await failureOf(box('a').index(NESTED))).toMatchObject({ code: 'ERR_INVALID_OPTION' });
-  expect(said(/the index .* is refused, .* needs version 12/)).not.toEqual([]);
-  await deploy('c', Nested);
-  await clock.advance(3000);
-  expect(await run(box('c').find('Bern'))).toEqual(['ann']);
-  expect(said(/differ|suspended/)).toEqual([]);
-});
 
 legacyTest('a first state from before nested indexes keeps only its other indexes', async () => {
   const old = await alone(defineInMode(parts({ sorted: true })), 11);

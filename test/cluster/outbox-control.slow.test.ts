@@ -2,9 +2,7 @@
 import { RetryAfterError } from 'coxswain';
 import { outboxOf } from 'coxswain/cluster';
 import { expect, test } from 'vitest';
-import { withKeysVersion } from '../support/cluster/earlier-keys.ts';
 import { listOf, never, shopping } from '../support/cluster/shopping.ts';
-import { legacyTest } from '../support/machine-mode.ts';
 
 const ONE = { size: 1 };
 
@@ -66,21 +64,6 @@ test.each([-1, Number.NaN, 1.7e12, '5', undefined])('RetryAfterError refuses %s'
     expect.objectContaining(refusal),
   );
 });
-
-legacyTest(
-  'before every member is upgraded, cancel and RetryAfterError say what they need',
-  async () => {
-    const { clock, consume, run, runs, said, shop, workers } = await withKeysVersion(11, () =>
-      shopping({}, ONE),
-    );
-    consume(workers[0], 'mail', () => Promise.reject(new RetryAfterError('429', { delayMs: 1e6 })));
-    const id = await run(shop(0).send(['mail', 1]));
-    await clock.advance(1200);
-    expect([runs.length, said(/ignores the delay of a RetryAfterError/).length]).toEqual([2, 1]);
-    const cancelling = run(outboxOf(workers[0], 'shop').cancel(id));
-    await expect(cancelling).rejects.toMatchObject({ code: 'ERR_VERSION_UNSUPPORTED' });
-  },
-);
 
 test('orderly stops use up no attempt, even if the handler throws the closing error', async () => {
   const cluster = await shopping({ attempts: 1 }, ONE);

@@ -1,7 +1,6 @@
 // The outbox in a cluster: what handlers are given, and what the machine has in the end.
 import { FinalError } from 'coxswain';
 import { expect, test } from 'vitest';
-import { withKeysVersion } from '../support/cluster/earlier-keys.ts';
 import { shopParts, shopWith } from '../support/cluster/shop.ts';
 import { fail, listOf, never, shopping } from '../support/cluster/shopping.ts';
 import { CALLERS, testCluster } from '../support/cluster/test-cluster.ts';
@@ -425,21 +424,6 @@ legacyTest('twin clusters and twin machines give other ids at the same entry', a
     for (const each of Object.values(members[0].machines)) ids.add(await run(each.id()));
   }
   expect(ids.size).toBe(4);
-});
-
-legacyTest('a machine with an outbox waits until every member can read one', async () => {
-  const cluster = await withKeysVersion(10, () => shopping());
-  cluster.consume(cluster.workers[0], 'mail');
-  await expect(cluster.send('mail', 1)).rejects.toMatchObject({ code: 'ERR_VERSION_UNSUPPORTED' });
-  expect(cluster.said(/machine 'shop' waits, because it has an outbox/)).not.toEqual([]);
-  for (const id of 'abc') {
-    await cluster.stop(id);
-    await cluster.run((await cluster.start(id)).ready());
-  }
-  await cluster.clock.advance(3000);
-  await cluster.send('mail', 2);
-  await cluster.clock.advance(2000);
-  expect(cluster.runs).toMatchObject([{ input: 2 }]);
 });
 
 test.each([

@@ -3,8 +3,6 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { CustomProposer } from '../../src/cluster/machines/calls/custom-proposer.ts';
 import type { MachineData } from '../../src/cluster/machines/inspection/machine-data.ts';
 import { Comparisons } from '../../src/cluster/machines/supervision/comparisons.ts';
-import { patchRefusal } from '../../src/cluster/machines/supervision/patch-refusal.ts';
-import { PeerVersions } from '../../src/cluster/machines/supervision/peer-versions.ts';
 import { MemberBackend } from '../../src/cluster/member/member-backend.ts';
 import { Office, officeParts } from '../support/cluster/office.ts';
 import { releasing } from '../support/cluster/releasing.ts';
@@ -150,26 +148,6 @@ test('a patch is refused if a command moves its item just before it is logged', 
   const refund = { ...COUNT, path: 'orders/1/status', old: '"open"', value: '"refunded"', guard };
   expect((await failureOf(data('b').patch(refund))).message).toContain('orders/1 has moved');
   expect(await run(box('c').get('orders'))).toEqual(orders(2, 3)[1]);
-});
-
-test('the refusal of a patch in a rolling upgrade names the members to upgrade', () => {
-  const heard = { onHeard: (_from, _announcement) => {} };
-  const node = {
-    status: () => ({ machineVersion: 1, voters: [...'abcd'], learners: [] }),
-    owner: { absent: { ids: [], neededForVersions: [...'abcd'] } },
-  };
-  const machine = { supported: [], code: [] };
-  const peers = new PeerVersions(
-    { node, machine, self: 'a', clock: { now: () => 0 }, wake() {} },
-    heard,
-  );
-  heard.onHeard('b', { phase: 'member', serves: [] });
-  heard.onHeard('c', { phase: 'member' });
-  expect(patchRefusal({ node, peers }, { name: 'box' })).toMatchObject({
-    code: 'ERR_VERSION_UNSUPPORTED',
-    message: expect.stringMatching(/; upgrade c$/),
-    retryable: true,
-  });
 });
 
 test('a transactional machine takes a patch between calls, unless it breaks a rule', async () => {

@@ -2,8 +2,6 @@
 import { LargeMap } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { IDLE_MS, MAX_SCANS } from '../../src/cluster/machines/scans/scan-views.ts';
-import { badRequest } from '../../src/http/common/index.ts';
-import { Gateway } from '../../src/http/gateway.ts';
 import { PageLoan } from '../../src/machines/defined/large-map/page.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 import type { Untyped } from '../support/defined/bank.ts';
@@ -194,18 +192,6 @@ legacyTest('a stand-in whose state is not proven gives no scan', async () => {
   await run(box('a').write(2));
   expect(await failureOf(rest(scan('c')))).toMatchObject({ code: 'ERR_DIVERGED' });
   expect(await run(rest(scan('b')))).toEqual(written(2));
-});
-
-test('a worker passes over members without scans, and says so if all are such', async () => {
-  const { failureOf, run, scan } = await filled();
-  const refuse = () => {
-    throw badRequest('a call of kind 7 is not accepted here');
-  };
-  const spy = vi.spyOn(Gateway.prototype, 'scan').mockImplementationOnce(refuse);
-  onTestFinished(() => spy.mockRestore());
-  expect(await run(rest(scan('w1')))).toEqual(written(1));
-  spy.mockImplementation(refuse);
-  expect(await failureOf(rest(scan('w1')))).toMatchObject({ code: 'ERR_VERSION_UNSUPPORTED' });
 });
 
 test.each(['a', 'w1'])('closing %s ends its scan', async (id) => {

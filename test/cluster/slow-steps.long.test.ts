@@ -2,7 +2,6 @@
 import { defineMachine, LargeMap, partsOf } from 'coxswain';
 import { ManualClock } from 'coxswain/testkit';
 import { describe, expect, test } from 'vitest';
-import { withKeysVersion } from '../support/cluster/earlier-keys.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 
 /** User code and turns of the event loop can take time on it. */
@@ -59,14 +58,10 @@ const shopOf = (step, more = {}) =>
 const upTo = (count) => Array.from({ length: count }, (_, n) => n);
 
 describe('the budget of a turn', () => {
-  test.each([13, 14])('limits done, and loses no result, under version %i', async (version) => {
+  test('limits done, and loses no result', async () => {
     const clock = new BusyClock();
-    const start = () =>
-      releasing(
-        shopOf(() => clock.step()),
-        { clock, size: 1 },
-      );
-    const { box, run, workers } = await withKeysVersion(version, start);
+    const machine = shopOf(() => clock.step());
+    const { box, run, workers } = await releasing(machine, { clock, size: 1 });
     const handled = [];
     await run(box('a').order(100));
     workers[0].consume('box', 'charge', (n) => void handled.push(n), { concurrency: 60 });

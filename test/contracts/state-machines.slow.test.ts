@@ -54,7 +54,7 @@ const kv = { commands: kvCommands, queries: kvQueries, refused };
 const numbers = Array.from({ length: 20 }, (_, at) => (at * 7) % 5);
 const texts = numbers.map((number) => `${number}é`);
 
-const both = [{ kv: 3, office: 1 }];
+const both = [{ kv: 17, office: 1 }];
 
 const suites: Readonly<Record<string, readonly Case[]>> = {
   KvMachine: stateMachineSuite(() => KvMachine.create(), kv),

@@ -1,9 +1,7 @@
 // Locks and jobs while members close, the cluster has no leader, or members start one by one.
 import { once } from 'node:events';
-import { combineMachines, createMemoryCluster, partOf } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { type HeldLock, Locks } from 'coxswain/services';
-import { ManualClock } from 'coxswain/testkit';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { World } from '../support/cluster/nodes.ts';
 import { Deferred } from '../support/node/deferred.ts';
@@ -127,7 +125,7 @@ describe('a cluster without a leader', () => {
 });
 
 describe('the machine version that locks need', () => {
-  async function open(world: World, id: string, version = 7) {
+  async function open(world: World, id: string, version = 17) {
     const grants = Object.assign(await KvMachine.create(), { version });
     const timing = { heartbeatMs: 200, electionTimeoutMs: [1000, 2000] } as const;
     const proposer = (await world.open(id, { ...timing, stateMachine: grants as never })) as never;
@@ -147,8 +145,7 @@ describe('the machine version that locks need', () => {
       await world.clock.advance(25_000);
     }
     expect(await Promise.all(calls)).toEqual([...'abcde']);
-    const said = new Set(members.flatMap(({ warnings }) => warnings));
-    expect([...said]).toEqual([expect.stringMatching(/once every member is running/)]);
+    expect(members.flatMap(({ warnings }) => warnings).join()).not.toMatch(/upgrade|release/);
     await world.close();
   });
 
@@ -157,17 +154,8 @@ describe('the machine version that locks need', () => {
     const members = [await open(world, 'a'), await open(world, 'b'), await open(world, 'c', 1)];
     const calls = members.slice(0, 2).map(({ locks }) => locks.acquire('lock').catch(String));
     for (const text of await world.value(Promise.all(calls))) {
-      expect(text).toMatch(/version 4: upgrade all members/);
+      expect(text).toMatch(/Stop all members, and start the new release/);
     }
     await world.close();
-  });
-
-  test('is a reason to add a row if combineMachines pins an earlier one', async () => {
-    const [clock, kv] = [new ManualClock(), await KvMachine.create()];
-    const stateMachine = () => combineMachines({ kv }, [{ kv: 3 }]);
-    await using cluster = await createMemoryCluster({ size: 1, clock, stateMachine });
-    const locks = new Locks({ proposer: partOf(cluster.node('a'), 'kv'), grants: kv, clock });
-    const [text] = await Promise.all([locks.acquire('lock').catch(String), clock.advance(500)]);
-    expect(text).toMatch(/version 4: add a row.*combineMachines/);
   });
 });

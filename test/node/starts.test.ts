@@ -73,7 +73,7 @@ describe('a lone voter', () => {
 describe('one state machine for several members', () => {
   test('is refused if it is a KvMachine, also as a part, and is free afterwards', async () => {
     const kv = await KvMachine.create();
-    for (const stateMachine of [() => kv, () => combineMachines({ kv }, [{ kv: 7 }])]) {
+    for (const stateMachine of [() => kv, () => combineMachines({ kv }, [{ kv: 17 }])]) {
       await expect(createMemoryCluster({ stateMachine } as never)).rejects.toMatchObject({
         code: 'ERR_INVALID_OPTION',
         message: expect.stringContaining("'a' and 'b' were given the same KvMachine"),

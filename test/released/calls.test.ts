@@ -1,18 +1,11 @@
 // The requests and responses of `POST /v1/calls` as 0.2 sent them, in hex.
 import { readFileSync } from 'node:fs';
-import { buffer } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
-import {
-  CALLS_TYPE,
-  decodeRequest,
-  decodeValue,
-  encodeValue,
-  OPEN,
-  POLL,
-} from '../../src/http/protocol/index.ts';
-import { ask, listen, served } from '../support/http/served.ts';
-import { converse, token, tokens } from './calls.ts';
+import { decodeRequest, decodeValue, encodeValue, OPEN } from '../../src/http/protocol/index.ts';
+import { ask, served } from '../support/http/served.ts';
 
+const token = 'shop-0123456789abcdef';
+const tokens = [{ name: 'shop', token, may: 'write', namespaces: ['flags'] }];
 const stored = JSON.parse(readFileSync(new URL('calls-0.2.json', import.meta.url), 'utf8'));
 const exchanges = stored.exchanges.map((pair) => pair.map((hex) => Buffer.from(hex, 'hex')));
 
@@ -43,20 +36,4 @@ test('a member answers the requests of a client from 0.2 with all that it expect
     expect(now.replies.map(([kind]) => kind)).toEqual(then.replies.map(([kind]) => kind));
     if (request.calls[0]?.[0] === OPEN) [session, proof] = now.replies[0][1];
   }
-});
-
-test('a client sends the calls of 0.2, and reads the responses of a member from 0.2', async () => {
-  // A poll has a random id.
-  const callsIn = (bytes) => {
-    const { calls, proof, session } = decodeRequest(bytes);
-    const fixed = ([kind, sequence, body]) =>
-      kind === POLL ? decodeValue(body, 'client').slice(1) : [kind, sequence, [...body]];
-    return JSON.stringify([session, proof, calls.map(fixed)]);
-  };
-  const responses = new Map(exchanges.map(([sent, received]) => [callsIn(sent), received]));
-  const { url } = await listen(async (request, response) => {
-    const known = responses.get(callsIn(await buffer(request)));
-    response.writeHead(known ? 200 : 404, { 'content-type': CALLS_TYPE }).end(known);
-  });
-  expect(await converse(url)).toEqual(stored.result);
 });

@@ -96,7 +96,7 @@ describe('a defined machine', () => {
 
   test('is a part of a combined machine, and no other part passes for it', async () => {
     const kv = await KvMachine.create();
-    const stateMachine = () => combineMachines({ kv, bank: Bank.create() }, [{ kv: 7, bank: 2 }]);
+    const stateMachine = () => combineMachines({ kv, bank: Bank.create() }, [{ kv: 17, bank: 2 }]);
     const node = await (await createMemoryCluster({ stateMachine })).leader();
     expectTypeOf(Bank.on(partOf(node, 'bank'))).toEqualTypeOf(bank);
     // @ts-expect-error this part is a KvMachine

@@ -82,8 +82,7 @@ async function* readChanges(
       if (left-- === 0) return note('there are earlier changes; raise --limit to see them');
       if (change.sharesRevision && !isShared) note(SHARED);
       isShared ||= change.sharesRevision === true;
-      // A member of 0.6.0 does not name the namespace.
-      yield { ...change, namespace: namespace || change.namespace };
+      yield change;
     }
     if (page.compactedRevision !== undefined) {
       note(`the changes up to revision ${page.compactedRevision} are no longer stored`);

@@ -240,9 +240,8 @@ function boundAsJson(text: string): string {
   return isJson ? text : JSON.stringify(text);
 }
 
-/** A member of an earlier release refuses the field `unshare`, even if it is false. */
 function commonFields(call: Invocation): object {
-  return { reason: call.required('reason'), unshare: call.has('unshare') || undefined };
+  return { reason: call.required('reason'), unshare: call.has('unshare') };
 }
 
 /** Values are sent as they were typed, because `JSON.parse` would round a long number. */

@@ -119,9 +119,7 @@ export const removeMember: CliCommand = {
     force: { help: 'removes it even if no live majority, or no sound state, would remain' },
     ...CONNECTION_FLAGS,
   },
-  // Earlier releases refuse the field `force`, so it is sent only when it is needed.
-  run: (call) =>
-    changeMembers(call, { remove: call.args, ...(call.has('force') && { force: true }) }),
+  run: (call) => changeMembers(call, { remove: call.args, force: call.has('force') }),
 };
 
 export const transfer: CliCommand = {

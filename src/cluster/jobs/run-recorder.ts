@@ -1,6 +1,6 @@
 // Records the last and the next run of a job, for `coxswain jobs` and the inspector. The record has
-// a key of its own, which members of earlier releases refuse to workers. So it is written apart
-// from the checkpoint, and a job runs the same whether or not that succeeds.
+// a key of its own. It is written apart from the checkpoint, and a job runs the same whether or
+// not that succeeds.
 import type { CoxswainError } from '../../errors.ts';
 import { KvClient } from '../../kv/index.ts';
 import { type JobRun, jobKeys, type RunRecord } from '../../kv/job-status/index.ts';

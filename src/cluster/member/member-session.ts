@@ -237,7 +237,6 @@ export class MemberSession {
     this.#isOpening = true;
     try {
       this.#session = new ClientSession([await this.#node.relay.open({}), '']);
-      this.#session.keepOrder();
     } catch (thrown) {
       const cause = thrown as CoxswainError;
       const { code, retryable } = cause;

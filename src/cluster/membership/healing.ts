@@ -124,8 +124,7 @@ class RemovalWait {
     const obstacle =
       this.#transport.refusal ??
       (other && `${other} is in another cluster of the same name, which was created again`) ??
-      'Start the other members. If their leader runs release 0.3 or earlier, transfer leadership ' +
-        'to an upgraded member. If a majority of the members is lost, stop all members, and run ' +
+      'Start the other members. If a majority of the members is lost, stop all members, and run ' +
         '`coxswain log recover` with all their data directories';
     return (
       `the data directory is damaged (${this.#problem}). This member changes nothing there until ` +

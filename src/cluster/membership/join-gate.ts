@@ -39,7 +39,7 @@ export class JoinGate {
     const { address, birth, phase } = announcement;
     const isListed = isAsListed(this.#listed, from, announcement);
     if (isListed) this.#instanceId = birth ?? this.#instanceId;
-    // A cluster with members on 0.2.0 has no ID, so only a wrong address speaks against a member.
+    // A member that has not caught up yet announces no ID, so only its address can be wrong.
     const isOurs =
       birth === undefined
         ? !this.#listed.some(({ id }) => id === from)

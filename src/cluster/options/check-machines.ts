@@ -3,7 +3,7 @@
 import { checkText, invalidOption, isThenable } from '../../host/index.ts';
 import { withMethods } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
-import type { AnyDefinedMachine } from '../../machines/defined/index.ts';
+import { type AnyDefinedMachine, checkRelease } from '../../machines/defined/index.ts';
 import type { MachineFactory } from '../machines/hand-written/machine-factory.ts';
 import type { OwnMachines } from './options.ts';
 
@@ -25,6 +25,7 @@ export function checkMachines(given: OwnMachines = {}): MachineSettings {
     if (DEFINED.accepts(machine)) machines.set(name, machine as AnyDefinedMachine);
     else factories.set(name, checkFactory(`machines.${name}`, machine));
   }
+  for (const [name, machine] of machines) checkRelease(`machines.${name}`, machine);
   return { machines, factories };
 }
 

@@ -2,7 +2,7 @@
 //
 // A query first checks that no key with the prefix was written after that revision. Another write
 // may still come between that query and the first transaction, so the transaction repeats the
-// condition. Before machine version 17, only the keys that are written have conditions.
+// condition.
 import type { WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { KvCommand, WriteCommand } from '../commands/commands.ts';
@@ -21,8 +21,6 @@ export function ifUnchangedProposer(
       const proposed = await proposer.propose({ ...command, ifUnchanged } as KvCommand, wait);
       const { result } = proposed;
       if (result.ok) return proposed;
-      if (result.reason === 'invalid' && result.message.includes("has no field 'ifUnchanged'"))
-        return proposer.propose(command, wait);
       if (result.reason !== 'condition' || result.revision <= ifUnchanged.revision) return proposed;
       throw await laterWriteError(proposer, { ...ifUnchanged, ...result }, wait ?? {});
     },

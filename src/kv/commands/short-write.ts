@@ -10,7 +10,6 @@
 import type { Shorten } from '../../machines/abilities/index.ts';
 import { isValidWrite, SYNC_NAMESPACE } from './check-command.ts';
 import type { Write, WriteCommand } from './commands.ts';
-import { KV_SINCE } from './machine-versions.ts';
 import type { WriteBatch } from './write-batch.ts';
 
 /** Results must be equal on every member, so neither this limit nor this message may change. */
@@ -20,18 +19,16 @@ export const INVALID_SHORT_WRITE =
 const JSON_TYPE = 'application/json';
 
 /** A host that has replaced `apply` to observe commands knows only their long form. */
-export function shortCommandsOf(machine: { readonly versionInForce: number }): Shorten {
-  const has = (since: number) =>
-    machine.versionInForce >= since && !Object.hasOwn(machine, 'apply');
+export function shortCommandsOf(machine: object): Shorten {
+  const isUnchanged = () => !Object.hasOwn(machine, 'apply');
   const shorten = (command: unknown) => {
     if ((command as WriteBatch | undefined)?.type === 'batch')
       return shortenBatch(command as WriteBatch);
-    return has(KV_SINCE.shortWrites) ? shortenWrite(command) : undefined;
+    return isUnchanged() ? shortenWrite(command) : undefined;
   };
-  return Object.assign(shorten, { takesBatches: () => has(KV_SINCE.batch) });
+  return Object.assign(shorten, { takesBatches: isUnchanged });
 }
 
-/** Before machine version 10, that list is refused as the command is. */
 function shortenBatch(batch: WriteBatch): readonly unknown[] | undefined {
   const { by, contentType, namespace, type: _, writes, ...others } = batch;
   const isShort = writes instanceof Uint8Array && Object.keys(others).length === 0;

@@ -11,15 +11,13 @@ import type { KvState } from '../state/kv-state.ts';
 /** In a cluster of one member, every setting that has changed counts. */
 export function wantedSettings(
   state: KvState,
-  all: Partial<KvSettings>,
+  given: Partial<KvSettings>,
   { machineVersion, members }: OwnCommandContext,
   memory: Pick<MemoryQuota, 'keepBytes'>,
 ): KvCommand | undefined {
   if (machineVersion < KV_SINCE.replicatedSettings) return undefined;
   const { adopted, settings } = state;
   const { count } = adopted;
-  const given =
-    machineVersion < KV_SINCE.maxBytes && 'maxBytes' in all ? withoutMaxBytes(all) : all;
   // A cluster begins with the settings of its first leader. All of them go into the log.
   if (count === 0) {
     const first = checkSettings({ keepBytes: firstKeepBytes(state, memory.keepBytes), ...given });
@@ -36,10 +34,6 @@ export function wantedSettings(
     return [name, isAlone || isMore(value, now) ? value : now];
   });
   return { type: 'configure', settings: Object.fromEntries(changes), adopts: count };
-}
-
-function withoutMaxBytes({ maxBytes: _, ...rest }: Partial<KvSettings>): Partial<KvSettings> {
-  return rest;
 }
 
 /** A cluster from machine version 1 adopts its first settings too, and must not lose history. */

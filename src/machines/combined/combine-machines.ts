@@ -11,11 +11,12 @@ import type { Parts, PartVersions } from './parts.ts';
  * Combines state machines, so that one cluster runs all of them. Pass the result to `RaftNode.open`
  * as `stateMachine`, and use each part through `partOf`.
  *
- * `versions` lists which version each part has. Begin with one row, such as `[{ kv: 7, orders: 1
+ * `versions` lists which version each part has. Begin with one row, such as `[{ kv: 17, orders: 1
  * }]`. When a release brings a new version of a part, or another part, add a row and keep those
  * before it: entries of the log are applied again with the versions that they had.
  *
- * Throws ERR_INVALID_OPTION for rows that do not fit the parts, and for a part with `lastApplied`.
+ * Throws ERR_INVALID_OPTION for rows that do not fit the parts, for a last row that has a
+ * `KvMachine` below version 17, and for a part with `lastApplied`.
  *
  * ```ts
  * import { combineMachines, createMemoryCluster, partOf } from 'coxswain';
@@ -24,7 +25,7 @@ import type { Parts, PartVersions } from './parts.ts';
  * const cluster = await createMemoryCluster({
  *   stateMachine: async () => {
  *     const parts = { config: await KvMachine.create(), jobs: await KvMachine.create() };
- *     return combineMachines(parts, [{ config: 7, jobs: 7 }]);
+ *     return combineMachines(parts, [{ config: 17, jobs: 17 }]);
  *   },
  * });
  * const proposer = partOf(await cluster.leader(), 'config');

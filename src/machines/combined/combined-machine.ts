@@ -13,7 +13,7 @@ import { CoxswainError } from '../../errors.ts';
 import { isThenable } from '../../host/index.ts';
 import type { LeaseAction, LeasingMachine } from '../abilities/index.ts';
 import { type PartSnapshot, PartsReader, packParts } from './combined-snapshot.ts';
-import { checkVersions } from './part-versions.ts';
+import { checkVersions, leastRowOf } from './part-versions.ts';
 import type {
   AnyMachine,
   PartAnswer,
@@ -41,6 +41,8 @@ export class CombinedMachine<P extends Parts>
   implements StateMachine<PartCommand<P>, PartResult<P>, PartQuery<P>, PartAnswer<P>>
 {
   readonly version: number;
+  /** @internal */
+  readonly leastVersion: number;
   readonly returnsCopies: boolean;
   readonly changesSince?: (index: number) => Promise<SnapshotSource>;
   readonly restoreChanges?: (
@@ -71,6 +73,7 @@ export class CombinedMachine<P extends Parts>
     this.innerMachines = all;
     this.#versions = versions.map((row) => ({ ...row }));
     this.version = versions.length;
+    this.leastVersion = leastRowOf(parts, versions);
     this.returnsCopies = all.every(({ returnsCopies }) => returnsCopies === true);
     // The node does more for machines that have these.
     if (all.some((part) => part.digest !== undefined)) this.digest = () => this.#digest();

@@ -4,6 +4,7 @@
 // could tell from that number which part has which version. The host lists it, and adds a row for
 // each release that brings a new part or a new version of one.
 import { CoxswainError } from '../../errors.ts';
+import { leastVersionOf } from '../../lib/least-version.ts';
 import type { Parts, PartVersions } from './parts.ts';
 
 const MAX_NAME_LENGTH = 100;
@@ -43,7 +44,24 @@ export function checkVersions<P extends Parts>(
     if (wanted > supported) {
       throw refused(`versions wants '${name}' at ${wanted}, but this build supports ${supported}`);
     }
+    const least = leastVersionOf(parts[name] ?? {});
+    if (wanted < least) {
+      throw refused(
+        `the last row of versions has '${name}' at ${wanted}, but it serves from version ` +
+          `${least} on. Keep the rows, and add one with ${name}: ${supported}`,
+      );
+    }
   }
+}
+
+/** The number of the row from which no active part is below its own least version. */
+export function leastRowOf<P extends Parts>(
+  parts: P,
+  versions: readonly PartVersions<P>[],
+): number {
+  const isTooOld = (row: PartVersions<P>) =>
+    Object.entries(parts).some(([name, part]) => (row[name] ?? Infinity) < leastVersionOf(part));
+  return versions.findLastIndex(isTooOld) + 2;
 }
 
 function checkVersion(name: string, version: number | undefined, before: number | undefined): void {

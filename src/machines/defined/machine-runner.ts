@@ -16,12 +16,12 @@ export interface CallStopwatch {
 /** What `openCluster` gives a machine that it runs. */
 export interface MachineRunner {
   readonly name: string;
-  /** Members of 0.6.0 and earlier lack it. */
+  /** The testkit has no stopwatch, and no `warn`. */
   readonly stopwatch?: CallStopwatch;
   /** A timer has run, or a function such as `charge.done` at the end of a message. */
   fired(kind: FiredKind, name: string, index: number, failure: StepFailure | undefined): void;
   threw(kind: 'command' | 'query', name: string, error: unknown): void;
-  /** Logs a mistake once for each `kind`. Members of 0.5.0 and earlier lack this method. */
+  /** Logs a mistake once for each `kind`. */
   warn?(kind: string, message: string): void;
 }
 

@@ -1,6 +1,6 @@
-export { answerOf, type EncodedQuery, encodeQuery, type HashedAnswer } from './answer.ts';
+export { type EncodedQuery, encodeQuery, type HashedAnswer } from './answer.ts';
 export { Pacer } from './pacer.ts';
-export { isTransient, type QueryFeed, type QueryWait, type QueryWaiter } from './query-feed.ts';
+export type { QueryFeed, QueryWait, QueryWaiter } from './query-feed.ts';
 export { queryFeedOf, type WatchableProposer } from './query-feed-of.ts';
 export { QueryWatch } from './query-watch.ts';
 export { ReadBarrier } from './read-barrier.ts';

@@ -31,9 +31,9 @@ const CAUSES: Readonly<Record<ReadLeaseRefusal, string>> = {
     "the lease is longer than a tenth of the leader's shortest election timeout. Shorten the " +
     'lease, or give all members the same timeouts',
   'not-promised':
-    'some voters run a release before 0.7.0, or the lease is longer than a tenth of their ' +
-    'shortest election timeout. Upgrade those voters, or shorten the lease',
-  unsupported: 'the leader runs a release before 0.7.0. Finish the upgrade',
+    "the lease is longer than a tenth of some voters' shortest election timeout. Shorten the " +
+    'lease, or give all members the same timeouts',
+  unsupported: 'the leader grants no read lease. Give all members the same release',
 };
 
 export class LeasedReads<Q, A> {

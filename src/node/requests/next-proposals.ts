@@ -8,6 +8,7 @@ import type { MachineUpkeep } from '../upkeep/machine-upkeep.ts';
 import type { Admission } from './admission.ts';
 import { bodyOf, Evaluation, type EvaluationParts } from './evaluation.ts';
 import type { Proposals } from './proposals.ts';
+import type { VersionFloor } from './version-floor.ts';
 
 export type NextProposalsParts<C> = EvaluationParts<C> & RepeatedCommandsParts & QueueParts;
 
@@ -17,6 +18,7 @@ interface QueueParts {
   readonly lowDisk: Pick<LowDisk, 'screenProposals'>;
   readonly proposals: Proposals;
   readonly admission: Pick<Admission<unknown>, 'admit'>;
+  readonly floor: Pick<VersionFloor, 'admit' | 'isReached'>;
   readonly sessions: SessionOrderParts['sessions'];
   readonly upkeep: Pick<MachineUpkeep, 'proposing'>;
 }
@@ -39,7 +41,7 @@ export class NextProposals<C> {
 
   /** Undefined when nothing waits, or this member may not append. */
   take(): Propose | undefined {
-    const { admission, options, proposals, state, upkeep } = this.#parts;
+    const { admission, floor, options, proposals, state, upkeep } = this.#parts;
     const { leading, snapshots } = state;
     if (leading === undefined || leading.handover !== undefined) return undefined;
     // A state machine that differs from the others would give results that are of no use.
@@ -51,7 +53,7 @@ export class NextProposals<C> {
     upkeep.proposing();
     if (proposals.waiting === 0) return undefined;
     this.#evaluation.postponeHeld();
-    const count = Math.min(admission.admit(), MAX_STEP_PROPOSALS);
+    const count = Math.min((floor.isReached ? admission : floor).admit(), MAX_STEP_PROPOSALS);
     const queued = proposals.queued();
     const admitted = queued.length > count ? queued.slice(0, count) : queued;
     const some = this.#order.admit(admitted);

@@ -145,7 +145,7 @@ export class SessionCall<T> extends PendingCall<T> {
       this.#isAnswered = true;
       return this.fail(this.#error('ERR_RESULT_LOST', message, { index, retryable: false }));
     }
-    // The leader calls these final, so that no session repeats them. The caller may try again.
+    // A session does not retry these, because that would hide the message. The caller may.
     const isTransient = code === 'ERR_QUOTA_EXCEEDED' || code === 'ERR_VERSION_UNSUPPORTED';
     if (isTransient || known instanceof StuckRefusal) {
       return this.fail(this.#error(code, message, { cause }));

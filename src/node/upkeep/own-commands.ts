@@ -8,7 +8,9 @@ import type { OwnEntries } from './own-entries.ts';
 
 export interface OwnCommandsParts {
   readonly state: RaftState;
-  readonly machine: Pick<StateMachine<never, unknown>, 'ownCommand'>;
+  readonly machine: Pick<StateMachine<never, unknown>, 'ownCommand'> & {
+    readonly leastVersion: number;
+  };
   readonly commands: Pick<Codec<unknown>, 'encode'>;
   readonly entries: Pick<OwnEntries, 'isUnderWay' | 'log' | 'stepDown'>;
   readonly applied: Pick<AppliedPoint, 'index' | 'machineVersion'>;
@@ -55,6 +57,7 @@ export class OwnCommands {
   check(nowMs: number = this.#parts.state.now): void {
     const { applied, commands, entries, machine, state } = this.#parts;
     if (machine.ownCommand === undefined || state.role !== 'leader' || entries.isUnderWay) return;
+    if (applied.machineVersion < machine.leastVersion) return;
     // Entries of earlier leaders may contain the command already, so they are applied first.
     if (applied.index < (state.log.runs.at(-1)?.from ?? 0)) return;
     if (this.#isDeferred && nowMs < this.#restedMs) return;

@@ -6,7 +6,7 @@ import type { Clock } from '../../contracts/index.ts';
 import { encodeVersion } from '../../formats/index.ts';
 import type { RaftState } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
-import type { AppliedPoint } from '../machine/applied-point.ts';
+import { type AppliedPoint, FEATURES } from '../machine/applied-point.ts';
 import { OwnTicket } from '../requests/own-ticket.ts';
 import type { Proposals } from '../requests/proposals.ts';
 import type { Upgrades } from './upgrades.ts';
@@ -19,7 +19,7 @@ export interface TimeOfDayParts {
   readonly applied: Pick<AppliedPoint, 'index' | 'loggedAheadMs'>;
   readonly queue: Pick<EventQueue, 'push'>;
   readonly offset: WallOffset;
-  readonly upgrades: Pick<Upgrades, 'canRaiseAlone' | 'inLog' | 'raiseAlone'>;
+  readonly upgrades: Pick<Upgrades, 'inLog'>;
 }
 
 /** An entry with the time of day, and how far that was ahead of log time. */
@@ -84,17 +84,12 @@ export class TimeOfDay {
       this.#isCatchingUp() ||
       (need === 'if it differs' && offset.differsFrom(told?.aheadMs ?? 0));
     if (!isDue) return;
-    const { features: known, machineVersion } = upgrades.inLog;
-    // A log with an offset has features 2, even if this member has not replayed it that far.
-    const features = inheritedMs === 0 ? known : Math.max(known, 2);
-    if (features < 2 && !upgrades.canRaiseAlone) return;
     const wallMs = Math.floor(clock.wallMs());
-    const body = encodeVersion({ features: Math.max(features, 2), machineVersion, wallMs });
+    const { machineVersion } = upgrades.inLog;
+    const body = encodeVersion({ features: FEATURES, machineVersion, wallMs });
     const ticket = new OwnTicket('version', body, (settled) => proposals.settled(settled));
     this.#next = { ticket, aheadMs: offset.aheadMs, originMs: offset.originMs };
     proposals.enqueueFirst(ticket);
-    // An older build that reads this log stops at this entry, and says why.
-    if (features < 2) upgrades.raiseAlone();
   }
 
   /** After a restart, a late clock that has passed the last entry would seem to be corrected. */

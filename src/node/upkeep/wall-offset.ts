@@ -35,11 +35,6 @@ export class WallOffset {
     return clocks === undefined ? 0 : clocks.wallMs - clocks.nowMs;
   }
 
-  /** True on a leader whose log has to say what time of day it is. */
-  get mustBeLogged(): boolean {
-    return this.#state.role === 'leader' && this.differsFrom(0);
-  }
-
   /** True when the log is wrong that says `loggedMs`. */
   differsFrom(loggedMs: number): boolean {
     return Math.abs(this.aheadMs - loggedMs) > TOLERANCE_MS;

@@ -46,21 +46,13 @@ export async function setNodeState(
       throw new CoxswainError('ERR_CONDITION', `${key} is still starting`, NOT_APPLIED);
     }
     const content = codec.encode({ ...present.content, state, incarnation: node.incarnation });
-    const { result } = await proposer
-      .propose({
-        type: 'write',
-        writes: [{ ...name, content, contentType: 'application/json', keepsLease: true }],
-        conditions: [{ ...name, revision: present.revision }],
-      })
-      .catch((error: CoxswainError) => Promise.reject(explained(error)));
+    const { result } = await proposer.propose({
+      type: 'write',
+      writes: [{ ...name, content, contentType: 'application/json', keepsLease: true }],
+      conditions: [{ ...name, revision: present.revision }],
+    });
     if (result.ok) return { ...node, state };
     const error = refusalError(result);
-    if (error.code !== 'ERR_CONDITION' || attempt === MAX_ATTEMPTS) throw explained(error);
+    if (error.code !== 'ERR_CONDITION' || attempt === MAX_ATTEMPTS) throw error;
   }
-}
-
-function explained(cause: CoxswainError): CoxswainError {
-  if (!cause.message.includes("has no field 'keepsLease'")) return cause;
-  const message = 'this needs coxswain 0.8 or later on every member: finish the upgrade first';
-  return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { ...NOT_APPLIED, cause });
 }

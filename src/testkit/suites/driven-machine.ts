@@ -156,15 +156,14 @@ export class DrivenMachine implements AppliedPosition {
     const context = this.#context();
     const transactional = isTransactionalMachine(machine) ? machine : undefined;
     await this.#run('migrate', () => {
-      // A machine from 0.5.0 lacks this method.
-      transactional?.addDeclared?.(context);
-      const blocked = transactional?.additions?.rewrites?.find(({ obstacle }) => obstacle);
+      transactional?.addDeclared(context);
+      const blocked = transactional?.additions?.rewrites.find(({ obstacle }) => obstacle);
       if (blocked !== undefined) return;
       machine.tryMigration?.(context);
       if (transactional?.additions?.obstacles().length) return;
       if (transactional !== undefined) Array.from(transactional.startVersion(context.index));
     });
-    for (const { message } of transactional?.additions?.conflicts?.() ?? []) {
+    for (const { message } of transactional?.additions?.conflicts() ?? []) {
       new HostMistakes(silentLogger).warn('conflict', message);
     }
     const [obstacle] = transactional?.additions?.obstacles() ?? [];

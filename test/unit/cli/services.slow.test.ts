@@ -1,4 +1,3 @@
-import { KvMachine } from 'coxswain/kv';
 import { ServiceRegistry } from 'coxswain/services';
 import { expect, onTestFinished, test } from 'vitest';
 import { start } from '../../support/cli.ts';
@@ -24,10 +23,4 @@ test('an operator lists nodes, drains one and brings it back', async () => {
   expect(await run('drain stock/3')).toMatchObject({ code: 1 });
   expect(await run('resume stock2/2')).toMatchObject({ code: 1 });
   expect(await run('drain stock')).toMatchObject({ code: 2 });
-});
-
-test('a drain is refused until version 17 of the keys is active', async () => {
-  const stateMachine = async () => Object.assign(await KvMachine.create(), { version: 16 });
-  const { run } = await registered({ stateMachine });
-  expect((await run('drain stock/eu/1')).complaint).toContain('finish the upgrade first');
 });

@@ -15,7 +15,7 @@ import {
 } from '../../../src/http/protocol/index.ts';
 import { ORDERED_FLOOR } from '../../../src/raft/index.ts';
 
-function clientOf(keepsOrder: boolean) {
+function clientOf() {
   const clock = new ManualClock();
   const requests: (LinkRequest & { answer(error?: CoxswainError): Promise<void> })[] = [];
   const sendHedged = (request: LinkRequest) => ({
@@ -30,20 +30,20 @@ function clientOf(keepsOrder: boolean) {
     }),
   });
   const retryDelays = { firstMs: 1, maxMs: 1 };
-  const link = { clock, keepsOrder, retryDelays, sendHedged, saw() {}, avoid() {}, refusalOf() {} };
+  const link = { clock, retryDelays, sendHedged, saw() {}, avoid() {}, refusalOf() {} };
   const batcher = new CallBatcher(link as never, async () => [1, '']);
   const write = (timeoutMs = 10_000) =>
     batcher
       .add(new RemoteCall(clock, COMMAND, new Uint8Array(1), timeoutMs))
       .then(([sequence]) => sequence)
       .catch(({ code }) => code);
-  return { clock, link, requests, write };
+  return { clock, requests, write };
 }
 
 const numbersOf = ({ calls }: LinkRequest) => calls.map(([kind, sequence]) => [kind, sequence]);
 
 test('a repeated command goes behind a fence for the one that was given up before it', async () => {
-  const { clock, requests, write } = clientOf(true);
+  const { clock, requests, write } = clientOf();
   const calls = [write(), write(100), write()];
   await clock.advance(200);
   const lost = new CoxswainError('ERR_TIMEOUT', 'late', { outcome: 'unknown', retryable: true });
@@ -58,22 +58,11 @@ test('a repeated command goes behind a fence for the one that was given up befor
 });
 
 test('a short timeout limits the other commands of a request only without a leader', async () => {
-  const { clock, requests, write } = clientOf(true);
+  const { clock, requests, write } = clientOf();
   void [write(), write(500)];
   await clock.advance(10);
   const details = { outcome: 'not-applied', retryable: true } as const;
   await requests[0].answer(new CoxswainError('ERR_NO_LEADER', 'no leader', details));
   expect(requests[0].waitMs).toBe(1000);
   expect(requests[1].waitMs).toBeLessThan(500);
-});
-
-test('a session that is never idle begins to keep its order when the members can', async () => {
-  const { clock, link, requests, write } = clientOf(false);
-  void write();
-  await clock.advance(10);
-  link.keepsOrder = true;
-  void write();
-  await clock.advance(10);
-  await requests[0].answer();
-  expect(requests.map(numbersOf)).toEqual([[[COMMAND, 1]], [[COMMAND, ORDERED_FLOOR + 1]]]);
 });

@@ -1,24 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
-import {
-  CALLS_TYPE,
-  decodeRequest,
-  encodeValue,
-  FAILED,
-  WATCH,
-} from '../../../src/http/protocol/index.ts';
+import { encodeValue, FAILED, WATCH } from '../../../src/http/protocol/index.ts';
 import { seatsMachine, valuesOf } from '../../support/defined/seats.ts';
-import {
-  ask,
-  connected,
-  listen,
-  sendCalls,
-  served,
-  stop,
-  until,
-} from '../../support/http/served.ts';
+import { connected, listen, sendCalls, served, stop, until } from '../../support/http/served.ts';
 import { open, tempFolder } from '../../support/open-cluster/members.ts';
 
 const secret = (name: string) => `${name}-0123456789abcdef`;
@@ -147,24 +132,4 @@ test('a malformed live query fails alone, and a poll for keys is refused', async
     'ERR_INVALID_OPTION',
   ]);
   expect((await sendCalls(url, [[WATCH, 0, ['id', [[7, '']]]]]))[0][0]).toBe(FAILED);
-});
-
-test('through a member that does not know live queries, a watch reads again', async () => {
-  const { direct, through, url } = await servedSeats({ handler: { urls: [] } });
-  let refusals = 0;
-  // An earlier release answers this kind as this one answers a kind that nobody knows.
-  const old = await listen(async (request, response) => {
-    const { calls, ...head } = decodeRequest(await buffer(request));
-    const own = calls.map(([kind, ...rest]) => [kind === WATCH ? 9 : kind, ...rest]);
-    const [body, headers] = [encodeValue({ ...head, calls: own }), { 'content-type': CALLS_TYPE }];
-    const { bytes } = await ask(url, 'POST /v1/calls', { body, headers });
-    const at = bytes.indexOf('kind 9');
-    if (at >= 0) refusals += bytes.write(`kind ${WATCH}`, at) && 1;
-    response.writeHead(200, headers).end(bytes);
-  });
-  const watch = valuesOf((await through(old.url)).count.watch());
-  await until(() => expect(refusals).toBeGreaterThan(1));
-  await direct.hold('1A');
-  await lastOf(watch, 1);
-  expect(watch.values).toEqual([0, 1]);
 });

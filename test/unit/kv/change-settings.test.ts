@@ -36,10 +36,7 @@ test.each(['a', 'abc'])('new start settings of members %s do not undo a change',
   expect(await settled(node)).toMatchObject({ keepVersions: 7, maxPins: 3 });
 });
 
-test.each([
-  [15, 3, 3],
-  [14, 5, 9],
-])('a second part of version %i keeps %i, then %i after changes to 3', async (two, first, next) => {
+test('the start settings of a second part undo no later change', async () => {
   const clock = new ManualClock();
   const finish = async (promise) => {
     let isOver = false;
@@ -50,7 +47,7 @@ test.each([
   const settings = { keepVersions: 5, maxPins: 5 };
   const stateMachine = async () => {
     const parts = { one: await KvMachine.create(settings), two: await KvMachine.create(settings) };
-    return combineMachines(parts, [{ one: 15, two }]);
+    return combineMachines(parts, [{ one: 17, two: 17 }]);
   };
   const cluster = await createMemoryCluster({ size: 1, stateMachine, clock });
   onTestFinished(() => finish(cluster.close()));
@@ -60,8 +57,8 @@ test.each([
     await clock.advance(1000);
     return finish(settled(partOf(node, 'two')));
   };
-  expect(await change(cluster.nodes[0])).toMatchObject({ keepVersions: first, maxPins: 5 });
+  expect(await change(cluster.nodes[0])).toMatchObject({ keepVersions: 3, maxPins: 5 });
   await finish(cluster.stop('a'));
   Object.assign(settings, { keepVersions: 9, maxPins: 9 });
-  expect(await change(await cluster.start('a'))).toMatchObject({ keepVersions: next, maxPins: 9 });
+  expect(await change(await cluster.start('a'))).toMatchObject({ keepVersions: 3, maxPins: 9 });
 });

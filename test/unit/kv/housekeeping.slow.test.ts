@@ -80,28 +80,6 @@ test('a key with ttlMs expires although it is the first write of a new cluster',
   await expect.poll(() => keys.get('k'), { timeout: 20_000 }).toBeUndefined();
 });
 
-test('a member that ignores expiry refuses ttlMs', async () => {
-  const { client, kv } = await setUp();
-  kv.machineVersion = 1;
-  client.proposer.status = () => ({ machineVersion: 1 });
-  await expect(client.set('k', 1, { ttlMs: 1 })).rejects.toMatchObject({
-    code: 'ERR_VERSION_UNSUPPORTED',
-  });
-  expect(kv.list()).toEqual([]);
-});
-
-test('under machine version 6, an expiry asks for the upgrade, also over HTTP', async () => {
-  const stateMachine = async () =>
-    Object.defineProperty(await KvMachine.create(), 'version', { value: 6 });
-  const { url } = await served({ stateMachine });
-  const keys = new KvClient({ proposer: await connected({ urls: url }), namespace: 'a' });
-  const refusal = { code: 'ERR_VERSION_UNSUPPORTED', outcome: 'not-applied' };
-  await expect(keys.set('k', 1, { ttlMs: 60_000 })).rejects.toMatchObject(refusal);
-  const response = await fetch(`${url}/v1/keys/a/k?ttl=1m`, { method: 'PUT', body: '1' });
-  expect(await response.json()).toMatchObject({ error: { code: refusal.code } });
-  expect(await keys.get('k')).toBeUndefined();
-});
-
 test('deleteMissing deletes under the prefix only, and a rollback undoes the import', async () => {
   const { client, keys, kv, load } = await shop();
   await load('{"app.a":1,"app.b":2,"other":3}');

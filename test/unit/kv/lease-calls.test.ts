@@ -25,8 +25,8 @@ test('wrong arguments and full tables reject calls for leases', async () => {
   await expect(client.grant(100)).rejects.toMatchObject({ code: 'ERR_QUEUE_FULL' });
 });
 
-test('many leases need few commands, or one each before machine version 4', async () => {
-  const { client, kv } = await setUp();
+test('many leases need few commands', async () => {
+  const { client } = await setUp();
   const leases: number[] = [];
   for (let at = 0; at < 1500; at++) leases.push(await client.grant(100));
   await client.revoke(leases[1200] ?? 0);
@@ -38,13 +38,6 @@ test('many leases need few commands, or one each before machine version 4', asyn
       return propose(...command);
     },
   });
-  for (const [version, commands] of [
-    [4, 2],
-    [3, 1502],
-  ] as const) {
-    kv.machineVersion = version;
-    sent = 0;
-    expect(await renewLeases(counting, leases)).toEqual([leases[1200]]);
-    expect(sent).toBe(commands);
-  }
+  expect(await renewLeases(counting, leases)).toEqual([leases[1200]]);
+  expect(sent).toBe(2);
 });

@@ -58,8 +58,8 @@ test('under machine version 7, maxBytes shows in no result, digest or snapshot',
   const seen = [];
   for (const settings of [{}, { maxBytes: 1 }]) {
     const site = new TestMachine(await KvMachine.create(settings), 7);
-    site.apply(site.machine.ownCommand({ machineVersion: 7, members: 3 }));
-    expect(site.machine.ownCommand({ machineVersion: 7, members: 3 })).toBeUndefined();
+    const first = { keepBytes: 1024 * 1024 };
+    expect(site.apply({ type: 'configure', settings: first, adopts: 0 }).ok).toBe(true);
     expect(site.set('a', 'text').ok).toBe(true);
     expect(site.apply({ type: 'configure', settings: { maxBytes: 1 } }).message).toBe(
       "there is no 'maxBytes'; there are site, checksumAlgorithm, keepRevisions, keepVersions, " +

@@ -222,14 +222,6 @@ test('a rollback does not revive a key that was written again before it expired'
   expect(await valuesOf(client)).toEqual({ permanent: 1 });
 });
 
-test('before machine version 10, a deletion of a prefix asks for the upgrade', async () => {
-  const { client, kv } = await setUp();
-  kv.machineVersion = 9;
-  fill(kv, 1);
-  await expect(client.deletePrefix('')).rejects.toMatchObject({ code: 'ERR_VERSION_UNSUPPORTED' });
-  expect(kv.list()).toHaveLength(1);
-});
-
 test('one query compares a bounded number of keys', async () => {
   const { kv } = await setUp();
   fill(kv, 5000);

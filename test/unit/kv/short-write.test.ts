@@ -104,13 +104,3 @@ test("a host's own codec, and code that wraps a KvMachine, get the long form", a
   const patch = (machine) => Object.assign(machine, { apply: machine.apply.bind(machine) });
   expect(await appliedBy(patch)).toMatchObject({ type: 'write' });
 });
-
-test('a node logs the long form while an earlier machine version is in force', async () => {
-  const machine = Object.assign(await KvMachine.create(), { version: 7 });
-  const apply = spyOnApply();
-  await using cluster = await createMemoryCluster({ size: 1, stateMachine: () => machine });
-  const keys = new KvClient({ proposer: await cluster.leader(), namespace: 'n' });
-  await expect.poll(() => keys.set('a', 1).then(() => machine.versionInForce)).toBe(7);
-  await keys.set('a', 2);
-  expect(apply.mock.calls.at(-1)?.[0]).toMatchObject({ type: 'write' });
-});

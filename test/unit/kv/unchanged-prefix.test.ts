@@ -78,19 +78,6 @@ describe.each(Object.entries(CALLS))('%s', (_, call) => {
     },
   );
 
-  test('works before version 17 is active', async () => {
-    const { client, kv } = await setUp();
-    let index = 0;
-    const context = { term: 1, timeMs: 1, machineVersion: 16, random: () => 0 };
-    const propose = async (command) => ({
-      result: kv.machine.apply(command, { ...context, index: ++index }),
-    });
-    const proposer = { read: client.proposer.read, propose };
-    for (const value of [1, 2, 3]) await clientOf(proposer).set('db/min', value);
-    await call(proposer, 3);
-    expect(kv.machine.revision).toBe(4);
-  });
-
   test('names the author of a write before the call', async () => {
     const { racing } = await raced(undefined);
     await expect(call(racing, 2)).rejects.toThrow('at revision 3 by ci:');

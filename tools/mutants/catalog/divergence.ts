@@ -145,8 +145,8 @@ export const DIVERGENCE: readonly Mutant[] = [
     edits: [
       {
         file: UPGRADES,
-        find: '      if (said === undefined) return;\n',
-        replace: '      if (said === undefined) continue;\n',
+        find: 'reported(id) ?? (this.#isDown(id) ? leastVersion : 0)',
+        replace: 'reported(id) ?? supported',
       },
     ],
   },

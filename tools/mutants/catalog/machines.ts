@@ -135,13 +135,6 @@ const ROWS: readonly Row[] = [
     'return ((task) => task())(() => {\n      if (!this.#may.answer)',
   ],
   [
-    'slices-before-all-can-read-them',
-    'a member of the last release is sent a snapshot that it cannot read',
-    'src/cluster/machines/core/defined-part.ts',
-    "keysVersion >= KV_SINCE.supervision ? purpose : 'whole'",
-    'purpose',
-  ],
-  [
     'burst-passes-the-quota-of-a-machine',
     'the leader logs a burst of commands that together exhaust the memory',
     QUOTA,

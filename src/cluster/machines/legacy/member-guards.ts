@@ -2,7 +2,6 @@
 import type { ApplyContext } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
 import type { ServedDispute } from '../../../http/internal.ts';
-import { KV_SINCE } from '../../../kv/internal.ts';
 import type { KeptAnswer } from '../../../machines/abilities/index.ts';
 import type { NodeStatus } from '../../../node/index.ts';
 import { callLabel, isStandInFor, type MachineReport } from '../../rules/index.ts';
@@ -94,8 +93,7 @@ export class MemberGuards implements RerunGuards {
 
   async prepareHandover(): Promise<string | undefined> {
     const { machine, node, peers } = this.#deps;
-    const { machineVersion, role } = node.status();
-    const compares = role === 'leader' && machineVersion >= KV_SINCE.supervision;
+    const compares = node.status().role === 'leader';
     const mixed = machine.inForce.filter((each) => compares && this.#code.runOtherCode(each));
     const deps = { ...this.#deps, outcomes: this.#outcomes };
     this.#isClosing = true;
@@ -149,10 +147,6 @@ export class MemberGuards implements RerunGuards {
 
   reportedBefore(local: readonly LocalReport[], past: readonly MachineReport[]): void {
     void this.#outcomes.compareWithPast(local, past);
-  }
-
-  complete(member: string, report: MachineReport): MachineReport {
-    return this.#code.complete(member, report);
   }
 
   reported(

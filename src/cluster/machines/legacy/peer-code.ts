@@ -5,10 +5,8 @@ import { kindOfCall, nameOfCall, sinceOfCall } from '../../../machines/defined/i
 import {
   type CodePrints,
   commandsIn,
-  FIRST_PROVENANCE,
   findCodeChanges,
   isStandInFor,
-  type MachineReport,
   textOf,
 } from '../../rules/index.ts';
 import type { CustomCall } from '../core/commands.ts';
@@ -38,7 +36,7 @@ export class PeerCode {
     );
   }
 
-  /** A member that is down, or runs an earlier release of this library, holds up nothing. */
+  /** A member that is down holds up nothing. */
   refusalOf({ call, machine }: CustomCall): CoxswainError | undefined {
     const name = nameOfCall(call);
     const known = this.#known.get(machine) ?? [];
@@ -65,17 +63,6 @@ export class PeerCode {
     const codes = this.#peers.members.flatMap((id) => this.#peers.codeOf(id, name) ?? []);
     const kindOf = (code: CodePrints) => `${isStandInFor(code, version)} ${textOf(code, version)}`;
     return new Set(codes.map(kindOf)).size > 1;
-  }
-
-  /** An earlier release of this library does not report that it is a stand-in. */
-  complete(member: string, report: MachineReport): MachineReport {
-    if (report.provenance !== undefined) return report;
-    const code = this.#peers.codeOf(member, report.name);
-    const version = this.#deps.machine.find(report.name)?.version ?? 0;
-    const isEarlier = this.#peers.heard.get(member)?.serves === undefined;
-    if (code === undefined || !isEarlier || !isStandInFor(code, version)) return report;
-    const provenance = { ...FIRST_PROVENANCE, unprovenAt: 1 };
-    return { ...report, version, isStandIn: true, provenance };
   }
 
   #hear(from: string): void {

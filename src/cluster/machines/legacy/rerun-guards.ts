@@ -68,8 +68,6 @@ export interface RerunGuards {
 
   /** An earlier process on this store has logged these reports for the same check. */
   reportedBefore(local: readonly LocalReport[], past: readonly MachineReport[]): void;
-  /** Adds what a member with an earlier release of this library leaves out. */
-  complete(member: string, report: MachineReport): MachineReport;
   /** The report of `member` has been added to the round. `judge` compares the states. */
   reported(
     supervised: SupervisedMachine,

@@ -9,7 +9,6 @@
 // - While no such member runs, it answers, so that a correct program does not wait.
 // - Once a stand-in has differed, it never answers, and the machine's timers are held.
 import { CoxswainError } from '../../../errors.ts';
-import { KV_SINCE } from '../../../kv/internal.ts';
 import { MIGRATE } from '../../../machines/defined/index.ts';
 import type { NodeStatus } from '../../../node/index.ts';
 import { findBetterLeader, needsItsCode } from '../../rules/index.ts';
@@ -90,8 +89,7 @@ export class StandIns {
     if (!standIn.condition.isStandIn) return false;
     if (standIn.condition.timerTerm !== undefined || standIn.machine.pendingTimers === 0)
       return false;
-    const canHold = this.#deps.node.status().machineVersion >= KV_SINCE.standIns;
-    return this.#trials.failureOf(standIn.name) === undefined ? this.defers(standIn) : canHold;
+    return this.#trials.failureOf(standIn.name) !== undefined || this.defers(standIn);
   };
 
   /** True if a query on this stand-in has to be answered by the leader. */
@@ -99,7 +97,6 @@ export class StandIns {
     const { condition } = supervised;
     if (!condition.isStandIn || condition.dispute !== undefined) return false;
     const status = this.#deps.node.status();
-    if (status.machineVersion < KV_SINCE.standIns) return false;
     const { leader = this.#deps.self, role } = status;
     const isUnknown = leader !== this.#deps.self && this.#peers.silentMs(leader) === NEVER;
     const isServed = this.#voters(status).some(({ serves }) => serves.includes(supervised.name));
@@ -182,9 +179,8 @@ export class StandIns {
   }
 
   /** Holds timers and lets them go (`../../rules/machine-status.ts`). */
-  #tendTimers({ machineVersion, term }: NodeStatus): number {
+  #tendTimers({ term }: NodeStatus): number {
     const { clock, machine, node, signal, wake } = this.#deps;
-    if (machineVersion < KV_SINCE.standIns) return NEVER;
     const served = this.served();
     const [command] = machine.inForce.flatMap((supervised): ClusterCommand[] => {
       const { condition, name: machine } = supervised;

@@ -6,7 +6,6 @@ import { nextTurn, pause, randomOf, Wakeup } from '../../../host/index.ts';
 import {
   type AttemptEnd,
   callOutbox,
-  chosenDelayOf,
   type Exchange,
   type ExchangeReply,
   type HandedMessage,
@@ -58,8 +57,6 @@ export class Consumer implements GroupMember {
   #isUnsure = false;
   /** Until then, a suspect keeps this consumer from getting messages. */
   #blockedUntilMs = Number.NEGATIVE_INFINITY;
-  /** True if the last reply came from the first rules of the outbox. */
-  #hasFirstRules = false;
   #cancelGrace: Cancel | undefined;
 
   constructor(parts: ConsumerParts, options: ConsumeOptions) {
@@ -220,7 +217,6 @@ export class Consumer implements GroupMember {
       lost: [...attempts.held().keys()],
     }) as ExchangeReply;
     this.#lease.renewed(sentMs);
-    this.#hasFirstRules = isBlocked === undefined;
     // The due time of a blocked consumer does not apply to the others in its group.
     if (!isBlocked) due.replied(heardCount, dueMs, timeMs, clock.now());
     if (handed.length > 0) due.won();
@@ -280,9 +276,6 @@ export class Consumer implements GroupMember {
     if (how === 'done' || this.#over.signal.aborted) return;
     const { group } = this.#parts;
     group.tell('warn', how, `has a handler for ${id} that ${WHAT_FOLLOWS[how]}`, error);
-    if (!this.#hasFirstRules || chosenDelayOf(error) === undefined) return;
-    const what = 'ignores the delay of a RetryAfterError until every member runs 0.4.0 or later';
-    group.tell('warn', 'delay', what);
   };
 
   #warnIfSlow(): void {

@@ -12,8 +12,7 @@ import type {
 import { inBackground } from '../core/background-steps.ts';
 
 /**
- * The machine from `create`. It lacks the members of `FunctionMachine` if the host has wrapped it,
- * or has defined it with an older copy of this library.
+ * The machine from `create`. It lacks the members of `FunctionMachine` if the host has wrapped it.
  */
 export type Instance = Omit<ReturnType<AnyDefinedMachine['create']>, 'apply'> &
   Pick<FunctionMachine, 'apply'> &
@@ -73,8 +72,8 @@ export function runCapture(
   return advance() ?? earlier?.then(finish) ?? finish();
 }
 
-/** Calls `snapshot` of the machine, which earlier releases read. It blocks the event loop. */
-export function captureWhole(machine: Instance): CapturedState {
+/** Calls `snapshot` of a wrapped machine. It blocks the event loop. */
+function captureWhole(machine: Instance): CapturedState {
   try {
     const source = machine.snapshot() as Uint8Array | Iterable<Uint8Array>;
     const chunks = source instanceof Uint8Array ? [source] : [...source];

@@ -1,7 +1,6 @@
 // Amends the requests to an outbox with what only the leader knows: the leases that were kept, and
 // how full its memory is. The log has the amended request, so a replay needs neither.
 import type { ApplyContext } from '../../../contracts/index.ts';
-import { KV_SINCE } from '../../../kv/internal.ts';
 import {
   type Exchange,
   inputOfCall,
@@ -60,8 +59,7 @@ export class OutboxRequests implements RequestAmender {
   }
 
   amend(supervised: SupervisedMachine, call: MachineCall, entry: ApplyContext): MachineCall {
-    // Before that version, a session would not recognise the retry of an amended call.
-    if (!this.mayAmend || entry.machineVersion < KV_SINCE.transactions) return call;
+    if (!this.mayAmend) return call;
     this.#leases.forgetEnded(entry.timeMs);
     const given = inputOfCall(call);
     if (!isBuiltIn(call) || !isOutboxRequest(given)) return call;

@@ -23,12 +23,8 @@ export interface AdditionObstacle extends Omit<BlockedAddition, 'machine'> {
 export interface AdditionPace {
   /** True if the member calls `build` in the background. Otherwise indexes are built at once. */
   readonly buildsAhead: boolean;
-  /** The same for `walk`, which finds the rows that lack a default. */
-  readonly walksAhead: boolean;
   /** True while another member builds an index ahead. That member would pause at the addition. */
   readonly waitsForPeers: boolean;
-  /** True while some member's release of this library reads a stored index by its name alone. */
-  readonly waitsForRelease: boolean;
   /** Changes whenever a step that has had to wait is worth another attempt. */
   progress: number;
 }

@@ -99,19 +99,14 @@ export class IndexAdditions implements IndexGuard {
     return this.#gaps.length + this.#surplus.length + this.#unrecorded.length === 0;
   }
 
-  /** A machine that has declarations has reached the release that stores them. */
-  get waitsForRelease(): boolean {
-    return this.#pace.waitsForRelease && this.#declarations.text === undefined;
-  }
-
   get isDue(): boolean {
-    return (this.#unrecorded.length > 0 && !this.waitsForRelease) || this.due().length > 0;
+    return this.#unrecorded.length > 0 || this.due().length > 0;
   }
 
   /** True while an index is going to change without anybody's help. */
   get expectsChange(): boolean {
     const isStuck = (gap: IndexGap) => gap.verdict === 'lacks-unique' && this.#duplicatesOf(gap);
-    return this.#drops.length > 0 || this.#open.some((gap) => this.#mayStore(gap) && !isStuck(gap));
+    return this.#drops.length > 0 || this.#open.some((gap) => !isStuck(gap));
   }
 
   get isBuilding(): boolean {
@@ -135,7 +130,6 @@ export class IndexAdditions implements IndexGuard {
 
   /** The declarations to log with the additions that have these titles. */
   declarationsAfter(added: readonly string[]): string | undefined {
-    if (this.waitsForRelease) return undefined;
     const isSettled = ({ title, verdict }: ComparedIndex) =>
       verdict !== 'edited' || added.includes(title);
     return this.#declarations.with(this.#compared?.filter(isSettled) ?? NONE);
@@ -190,7 +184,6 @@ export class IndexAdditions implements IndexGuard {
   }
 
   outgoing(field: string | null, name: string | null): Error | undefined {
-    if (this.waitsForRelease) return undefined;
     const edited = this.#open.filter(({ verdict }) => verdict === 'edited');
     const found = find([...edited, ...this.#drops], field, name);
     return found && new NotCreated(found.title, true);
@@ -219,7 +212,6 @@ export class IndexAdditions implements IndexGuard {
   #checkAdded(field: string | null, name: string | null): void {
     const dropped = find(this.#declared.dropped, field, name);
     if (dropped) throw new RowError(`${dropped.title} is declared as null, so no step can add it`);
-    if (this.waitsForRelease) return;
     const unrecorded = find(this.#unrecorded, field, name);
     const wait = unrecorded ? new NotCreated(unrecorded.title, true) : this.outgoing(field, name);
     if (wait !== undefined) throw wait;
@@ -230,12 +222,7 @@ export class IndexAdditions implements IndexGuard {
   }
 
   get #drops(): readonly DeclaredIndex[] {
-    if (this.waitsForRelease) return NONE;
     return this.#surplus.filter(({ title }) => !this.#attempts.failureOf(removalOf(title)));
-  }
-
-  #mayStore({ wanted }: IndexGap): boolean {
-    return !(this.waitsForRelease && keepsNulls(wanted));
   }
 
   /** Undefined while the index is being built. */
@@ -247,7 +234,7 @@ export class IndexAdditions implements IndexGuard {
 
   #additionOf(gap: IndexGap): Addition | undefined {
     const duplicates = this.#duplicatesOf(gap);
-    if (duplicates === undefined || !this.#mayStore(gap)) return undefined;
+    if (duplicates === undefined) return undefined;
     if (gap.verdict === 'lacks-unique' && duplicates > 0) return undefined;
     const [name, , isUnique] = gap.wanted;
     return this.#attempts.of(gap.subject, (draft) => {

@@ -77,7 +77,7 @@ describe('a defined machine', () => {
 
   test('is a part of a combined machine', async () => {
     const create = async () =>
-      combineMachines({ kv: await KvMachine.create(), bank: Bank.create() }, [{ kv: 7, bank: 1 }]);
+      combineMachines({ kv: await KvMachine.create(), bank: Bank.create() }, [{ kv: 17, bank: 1 }]);
     const { cluster, leader } = await startCluster({ create }, { size: 1 });
     const bankOn = (node) => Bank.on(partOf<Untyped, Untyped>(node, 'bank') as typeof leader);
     await bankOn(leader).pay({ to: 'shop', cents: 5n });

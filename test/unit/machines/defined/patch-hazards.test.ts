@@ -96,14 +96,6 @@ test('a logged guard and its stored patch mean the same in every release', async
   expect(other.patch({ undo: 1 })).toBe(2);
 });
 
-test('a patch is logged without its guard until all members know guards', () => {
-  const { apply, check, read, state } = office({ orders: orders(1, 2) });
-  const call = patchCallOf(check({ ...REFUND, guard: read('orders/1').guard }), false);
-  expect(call).toStrictEqual(patchOf({ ...REFUND, reason: 'why' }));
-  apply(call);
-  expect(state.orders[1].status).toBe('refunded');
-});
-
 test.each([
   [{ path: 'count', old: '1' }, 'count'],
   [{ path: 'bookings/4711/email', old: '"ann"' }, 'bookings/4711/email'],

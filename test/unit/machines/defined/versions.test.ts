@@ -57,7 +57,7 @@ describe('a new version of a defined machine', () => {
   test('migrates in an idle combined machine whose other part logs a command first', async () => {
     const create = async () => {
       const parts = { kv: await KvMachine.create({ keepVersions: 3 }), sums: Third.create() };
-      return combineMachines(parts, [{ kv: 7, sums: 3 }]);
+      return combineMachines(parts, [{ kv: 17, sums: 3 }]);
     };
     const { leader } = await startCluster({ create }, { size: 1 });
     expect(await Third.on(partOf<Untyped, Untyped>(leader, 'sums') as typeof leader).cents()).toBe(

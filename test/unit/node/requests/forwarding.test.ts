@@ -56,6 +56,7 @@ class Bench {
       transport,
       codec,
       proposals: this.proposals,
+      floor: { isReached: true },
       limits: { maxAppendBytes: maxBytes },
       identity,
       clock: this.clock,

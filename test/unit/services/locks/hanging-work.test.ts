@@ -60,12 +60,6 @@ test('an evicted holder is signalled at its next renewal, and never shares the l
   expect(next).toHaveReturnedWith(0);
 });
 
-test('evict names the machine version that it needs', async () => {
-  const world = await LeaseWorld.create();
-  world.machine.machineVersion = 6;
-  await expect(world.process().locks.evict('lock')).rejects.toThrow('machine version 7');
-});
-
 test('the maxHoldMs of Locks limits acquire and once, but not lead', async () => {
   const world = await LeaseWorld.create();
   const { clock, proposer } = world.process();

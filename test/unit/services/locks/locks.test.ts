@@ -212,24 +212,6 @@ test('a semaphore lets as many in as its limit says, and refuses another limit',
   expect(await one.locks.holders('pool')).toEqual([]);
 });
 
-test('a new cluster gives the first lock as soon as all members have locks', async () => {
-  const { clock, one, world } = await pair();
-  world.machine.machineVersion = 1;
-  const held = one.locks.acquire('job', { waitMs: 0 });
-  await clock.advance(500);
-  world.machine.machineVersion = 4;
-  await clock.advance(2000);
-  expect((await held).token).toBeGreaterThan(0);
-});
-
-test('while members run an earlier release, the error says what locks need', async () => {
-  const { clock, one, world } = await pair();
-  world.machine.machineVersion = 3;
-  const refused = one.locks.acquire('job').catch((error: Error) => error.message);
-  await clock.advance(13_000);
-  expect(await refused).toMatch(/locks need machine version 4/);
-});
-
 test('wrong options of locks are named', async () => {
   const { one, world } = await pair();
   const { proposer } = one;

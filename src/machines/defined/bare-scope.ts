@@ -1,9 +1,8 @@
-// The scopes that a defined machine opens for its own steps, if no runner has opened one.
+// The scope that a defined machine opens for its own steps, if no runner has opened one.
 //
 // The log of a bare `RaftNode` does not say which release of this library its members run. So no
 // entry exists at which they could all switch to a corrected rule, and they keep the first rules.
 // They accept new kinds of indexes and cursors at once, so the host must upgrade all members first.
-import type { ApplyContext } from '../../contracts/index.ts';
 import type { IndexScope, StepRule } from './large-map/index-scope.ts';
 
 const WARNINGS: Readonly<Partial<Record<StepRule, string>>> = {
@@ -11,30 +10,6 @@ const WARNINGS: Readonly<Partial<Record<StepRule, string>>> = {
     'the callback of LargeMap.update has written the same key through the map, and update has ' +
     'overwritten that write. Make the second write after update has returned',
 };
-
-/** All rules that a member of 0.4.0 can activate. They began with version 12 of the keys. */
-const RULES_OF_12: readonly StepRule[] = [
-  'abridgedCursors',
-  'declaredShape',
-  'indexLists',
-  'nestedWrites',
-  'revisedOutbox',
-  'typedBounds',
-  'wholeIndexNames',
-];
-
-/**
- * A member of 0.3.0 or 0.4.0 shares its scope with no other copy of this library, but names the
- * version of the keys in each context. The testkit names none, and tests without a scope.
- */
-export function scopeInOlderMember(
-  { keysVersion }: ApplyContext & { readonly keysVersion?: number },
-  bare: IndexScope,
-): IndexScope | undefined {
-  if (keysVersion === undefined) return undefined;
-  const supports = (rule: StepRule) => keysVersion >= 12 && RULES_OF_12.includes(rule);
-  return { ...bare, supports, accepts: supports };
-}
 
 /** `log` is called at most once for each kind of mistake. */
 export function bareScope(log: (kind: string, message: string) => void): IndexScope {
