@@ -47,13 +47,14 @@ test.each([3, 4, 5, 6])(
   },
 );
 
-test('a snapshot has the format that releases with the machine version in force read', async () => {
+test('a snapshot has format 7 at every machine version, and restores the same state', async () => {
   const machine = await TestMachine.create({ site: 'eu@1' });
-  for (const [at, format] of [1, 2, 3, 4, 4, 4, 5, 6].entries()) {
+  for (let at = 0; at < 17; at++) {
     machine.machineVersion = at + 1;
     machine.set('a', `${at}`);
     const [head] = machine.machine.snapshot() as Iterable<Uint8Array>;
-    expect(Buffer.from(head ?? []).includes(`format${String.fromCharCode(format)}`)).toBe(true);
+    expect(Buffer.from(head ?? []).includes('format\x07')).toBe(true);
+    expect((await machine.copy({ site: 'eu@1' })).machine.digest()).toBe(machine.machine.digest());
   }
 });
 

@@ -103,22 +103,22 @@ async function edited(machineVersion?: number) {
   return site;
 }
 
-test.each([
-  [16, 1],
-  [17, 0],
-])('a restore under version %i encodes %i edited versions again', async (version, count) => {
-  const site = await edited(version);
-  const bytes = bytesOf(site);
-  const [push, decode] = [
-    vi.spyOn(RowStore.prototype, 'push'),
-    vi.spyOn(RowCursor.prototype, 'version'),
-  ];
-  const copy = await restored(bytes);
-  const counts = [push.mock.calls.length, decode.mock.calls.length];
-  vi.restoreAllMocks();
-  expect(counts).toEqual([count, 0]);
-  expect(copy.digest()).toBe(site.machine.digest());
-});
+test.each([16, 17])(
+  'a restore under version %i encodes no edited version again',
+  async (version) => {
+    const site = await edited(version);
+    const bytes = bytesOf(site);
+    const [push, decode] = [
+      vi.spyOn(RowStore.prototype, 'push'),
+      vi.spyOn(RowCursor.prototype, 'version'),
+    ];
+    const copy = await restored(bytes);
+    const counts = [push.mock.calls.length, decode.mock.calls.length];
+    vi.restoreAllMocks();
+    expect(counts).toEqual([0, 0]);
+    expect(copy.digest()).toBe(site.machine.digest());
+  },
+);
 
 test('damage to any byte of the extras is refused, or changes the digest', async () => {
   const site = await edited();

@@ -31,7 +31,7 @@ export const KV: readonly Mutant[] = [
     edits: [
       {
         file: SNAPSHOT,
-        find: 'ends: log.ends(formatOf(machineVersion) > 6),',
+        find: 'ends: log.ends(),',
         replace: 'ends: [],',
       },
     ],
