@@ -1,8 +1,7 @@
 // Changes of the members that meet a member which is down, sick or healing.
+import { KvMachine } from 'coxswain/kv';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Supervisor } from '../../src/cluster/machines/supervision/supervisor.ts';
-import { DEFINITION, defineMachine } from '../../src/machines/defined/index.ts';
-import { machinesOf } from '../../tools/sim/swarm/application/machines.ts';
 import { AMPLE_BYTES } from '../../tools/sim/swarm/world/host-disk.ts';
 import { memberOf } from '../../tools/sim/swarm/world/member-options.ts';
 import {
@@ -208,18 +207,20 @@ describe('a healing member', () => {
   );
 
   test('holds back new versions until its replacement has their code', () => {
-    const idle = defineMachine({ state: () => ({}), commands: { run() {} } });
-    const older = { ...idle, [DEFINITION]: { ...idle[DEFINITION], keysVersion: 13 } };
-    const machines = (process) => ({
-      ...machinesOf(process),
-      idle: process.build.version === 1 ? older : idle,
+    let isUpgrading = false;
+    const create = KvMachine.create.bind(KvMachine);
+    const spy = vi.spyOn(KvMachine, 'create').mockImplementation(async (...given) => {
+      return Object.assign(await create(...given), !isUpgrading && { version: 17 });
     });
-    return withHosts({ machines, features: ['machine', 'logged-machine'] }, async (hosts) => {
+    onTestFinished(() => spy.mockRestore());
+    return withHosts({ features: ['machine', 'logged-machine'] }, async (hosts) => {
       const { leader, one, other, startUnlisted, until, world } = hosts;
       const upgrade = async (host) => {
         host.build = { ...host.build, version: 2 };
+        isUpgrading = true;
         await host.keepDown(() => host.stop());
         await until(() => host.isReady);
+        isUpgrading = false;
       };
       const versions = () => [
         leader.node.status().machineVersion,
@@ -234,7 +235,7 @@ describe('a healing member', () => {
       await world.leader.node.replaceMember(one.id, memberOf('d'));
       await world.wait(5000);
       const before = versions();
-      expect(before).toEqual([13, 1, 1]);
+      expect(before).toEqual([17, 1, 1]);
       world.deployment.memberIds = [leader.id, other.id, 'd'];
       await upgrade(added);
       await until(() => versions().every((version, at) => version > before[at]));
