@@ -95,6 +95,10 @@ test('a loop of reads needs no step of fake timers', async () => {
   for (let count = 0; count < MANY; count++) await cluster.keys('flags').get('go', LOCAL);
   vi.runOnlyPendingTimers();
   expect(cluster.node.metrics().counters.readsAnswered.local).toBeGreaterThanOrEqual(MANY);
+  // Closing may wait for a fake timer, which would never fire once the real ones are back.
+  let isClosed = false;
+  void cluster.close().finally(() => (isClosed = true));
+  while (!isClosed) await vi.advanceTimersByTimeAsync(10);
 });
 
 test('under a ManualClock, the event loop turns after about 500 reads', async () => {
