@@ -32,7 +32,7 @@ export class KeyCaller {
     }
     return async () => {
       const n = keyNumber(this.#calls++, keys);
-      const options = operation === 'set' ? undefined : { ifRevision: revisions[n] };
+      const options = operation === 'set' ? undefined : { ifRevision: revisions[n] ?? 0 };
       revisions[n] = (await client.set(keyName(n), keyValue(n, valueBytes), options)).revision;
     };
   }

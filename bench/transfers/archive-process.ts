@@ -40,7 +40,7 @@ async function write(): Promise<void> {
 
 async function countHistory(path?: string): Promise<number> {
   let records = 0;
-  for await (const _ of machineHistory(folder, { machine: 'bank', path })) records++;
+  for await (const _ of machineHistory(folder, { machine: 'bank', path: path ?? '' })) records++;
   return records;
 }
 

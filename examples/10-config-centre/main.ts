@@ -78,20 +78,19 @@ out.section('Promote', 'CI copies staging to production, except for the database
 const staging = { proposer: a.proposer, namespace: 'staging.shop', format: 'yaml' } as const;
 const prod = { ...staging, namespace: 'prod.shop' };
 await importKeys({ ...prod, content: '{ db: { host: db.prod }, beta: false, timeoutMs: 3000 }' });
-await importKeys({ ...staging, content: '{ db: { host: db.test }, beta: "no", timeoutMs: 30 }' });
+await importKeys({ ...staging, content: '{ db: { host: db.test }, beta: true, timeoutMs: 30 }' });
 const shop = await c.live('prod.shop');
 const nextChange = () => new Promise((resolve) => shop.once('change', resolve));
 const promotion = { ...prod, content: await exportKeys(staging), overwrite: true, except: ['db.'] };
 const plan = await importKeys({ ...promotion, dryRun: true });
 out.say(`the plan changes ${plan.changed.join(' and ')}`);
-for (const warning of plan.warnings ?? []) out.say(`warning: ${warning}`);
 const [{ undoRevision }] = await Promise.all([
   importKeys({ ...promotion, ifRevision: plan.revision, by: 'ci', reason: 'release 42' }),
   nextChange(),
 ]);
 out.proved(`the shop has ${JSON.stringify(shop)}`);
 
-out.section('Undo', 'Nobody read the warning. One call takes the whole release back.');
+out.section('Undo', 'The timeout is far too short. One call takes the whole release back.');
 if (undoRevision === undefined) throw new Error('the promotion has written nothing');
 await Promise.all([
   b.keys('prod.shop', { by: 'ben' }).rollbackPrefix('', undoRevision, { reason: 'incident' }),

@@ -23,6 +23,8 @@ export interface FileEntry {
   readonly stored: StoredContent;
   /** True if the file gives the bytes, not a value. */
   readonly isVerbatim: boolean;
+  /** True if the value has a number that is stored with other digits than the file has. */
+  readonly isRespelt?: boolean;
 }
 
 export const JSON_TYPE = 'application/json';
@@ -31,8 +33,6 @@ export const MARKERS: readonly string[] = ['$value', '$text', '$base64'];
 const DOTTED =
   'a nested name has a dot, which matters only because a nested export would split it; to keep ' +
   'such names, wrap the map that has them in $value';
-const RESPELT =
-  'a number is stored with another spelling, as 2 for 2.0; to keep the spelling, put it in quotes';
 
 export interface EntryOptions {
   readonly prefix: string;
@@ -72,7 +72,7 @@ export function* entriesOf(
         throw new LineError(line, `the keys take over ${sizeText(limits.expandedBytes)}`);
       }
       const first = entries.get(key);
-      const entry = yield* entryOf(field, () => warn(RESPELT, key));
+      const entry = yield* entryOf(field);
       if (first !== undefined && !isSameContent(first.stored, entry.stored)) {
         const message = `line ${first.line} also results in the key ${quoted(key)}`;
         throw new LineError(line, `${message}; remove one of the two`);
@@ -105,10 +105,14 @@ function markerOf({ fields }: TreeMap): string | undefined {
   return MARKERS.find((name) => fields.has(name));
 }
 
-function* entryOf({ line, tree }: TreeField, onRespelt: () => void): Steps<FileEntry> {
+function* entryOf({ line, tree }: TreeField): Steps<FileEntry> {
+  let isRespelt = false;
+  const onRespelt = () => {
+    isRespelt = true;
+  };
   const json = (text: string): FileEntry => {
     const content = encodeUtf8(text);
-    return { line, stored: { content, contentType: JSON_TYPE }, isVerbatim: false };
+    return { line, stored: { content, contentType: JSON_TYPE }, isVerbatim: false, isRespelt };
   };
   const marker = tree.kind === 'map' ? markerOf(tree) : undefined;
   if (tree.kind !== 'map' || marker === undefined) return json(yield* jsonText(tree, onRespelt));

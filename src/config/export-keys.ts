@@ -1,6 +1,6 @@
 // Writes the keys of a namespace as the text of a configuration file.
 import { readMemoryLimits, storedRevision } from '../kv/internal.ts';
-import { BOOLEAN, FUNCTION, wholeNumber } from '../lib/check-arguments.ts';
+import { BOOLEAN, FUNCTION, guard, wholeNumber } from '../lib/check-arguments.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 import type { JsonValue } from '../versions/index.ts';
 import { fileValueOf } from './entries.ts';
@@ -20,7 +20,7 @@ export interface ExportOptions extends ConfigKeys {
   /** Default: by the extension of `file`, or `json` without one. */
   readonly format?: ConfigFormat | undefined;
   /** Exports the keys as they were at this revision. Default: the present ones. */
-  readonly revision?: number | undefined;
+  readonly revision?: number;
   /** True: writes `db.port` as `port` inside `db`, in JSON or YAML. Default false. */
   readonly nested?: boolean | undefined;
   /** Is told of keys that a reader of the file may misread. Default: a process warning. */
@@ -55,7 +55,7 @@ export async function exportPieces(options: ExportOptions): Promise<readonly Buf
   checkConfigOptions('exportKeys', options, {
     nested: BOOLEAN,
     onWarning: FUNCTION,
-    revision: wholeNumber(0),
+    revision: guard(wholeNumber(0)),
   });
   const { file, namespace, onWarning } = options;
   const format = options.format ?? (file === undefined ? 'json' : formatOf(file));

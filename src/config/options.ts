@@ -5,10 +5,12 @@ import {
   ANYTHING,
   checkArgument,
   checkOptions,
+  guard,
   type Rules,
   TEXT,
   withMethods,
 } from '../lib/check-arguments.ts';
+import { withoutUndefined } from '../lib/without-undefined.ts';
 import { FORMAT } from './formats/choose-format.ts';
 
 /** The keys to import or export. `timeoutMs` applies to each read and each transaction. */
@@ -18,13 +20,13 @@ export interface ConfigKeys extends WaitOptions {
   /** The namespace of the keys. */
   readonly namespace: string;
   /** Precedes each name in the file: an import adds it, and an export removes it. Default: none. */
-  readonly prefix?: string | undefined;
+  readonly prefix?: string;
 }
 
 const RULES: Rules = {
   proposer: ANYTHING,
   namespace: ANYTHING,
-  prefix: TEXT,
+  prefix: guard(TEXT),
   file: TEXT,
   format: FORMAT,
   // The first read checks these two.
@@ -43,7 +45,7 @@ export function checkConfigOptions(call: string, options: ConfigKeys, more: Rule
 
 /** Lists the keys as bytes, all at one revision. */
 export function listStored(keys: ConfigKeys, revision?: number): KvList<Uint8Array> {
-  const { namespace, prefix, proposer, signal, timeoutMs } = keys;
+  const { namespace, prefix = '', proposer, signal, timeoutMs } = keys;
   const client = new KvClient({ proposer, namespace, codec: byteValues() });
-  return client.list(prefix, { revision, signal, timeoutMs });
+  return client.list(prefix, withoutUndefined({ revision, signal, timeoutMs }));
 }

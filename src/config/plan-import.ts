@@ -3,7 +3,7 @@
 import { invalidArgument } from '../lib/error-helpers.ts';
 import { isSameContent, JSON_TYPE, type StoredContent } from './entries.ts';
 import { type ConfigKeys, listStored } from './options.ts';
-import { PlanWarnings } from './plan-warnings.ts';
+import { PlanMistakes } from './plan-mistakes.ts';
 import type { ContentWrite, FileWrites } from './read-writes.ts';
 import { isSameJson } from './same-json.ts';
 import type { Slices, Steps } from './slices.ts';
@@ -47,14 +47,14 @@ export interface ImportPlan {
   readonly excluded: readonly string[];
   /** The revision at which the keys were compared. */
   readonly revision: number;
-  readonly warnings: PlanWarnings;
+  readonly mistakes: PlanMistakes;
 }
 
 const LISTED_AS = { add: 'added', change: 'changed', delete: 'deleted', keep: 'kept' } as const;
 
 /** Deletions come last, so that a reader of a renamed key never finds neither name. */
 export async function planImport(
-  { limits, verbatim, writes }: FileWrites,
+  { limits, respelt, verbatim, writes }: FileWrites,
   options: PlanOptions,
   slices: Slices,
 ): Promise<ImportPlan> {
@@ -65,7 +65,7 @@ export async function planImport(
   const deletions: ImportWrite[] = [];
   const keys: KeyLists = { added: [], changed: [], kept: [], unchanged: [], deleted: [] };
   const excluded: string[] = [];
-  const warnings = new PlanWarnings();
+  const mistakes = new PlanMistakes();
   const unused = new Set(except);
   const isExcluded = (key: string) => {
     const matching = except.filter((start) => key.startsWith(start, prefix.length));
@@ -80,8 +80,8 @@ export async function planImport(
     keys[LISTED_AS[action]].push(key);
     onDifference?.(difference);
     if (action === 'keep') return;
-    if (stored === undefined) warnings.added(key);
-    else if (write !== undefined) warnings.changed(key, stored, write);
+    if (stored === undefined) mistakes.added(key);
+    else if (write !== undefined) mistakes.changed(key, stored, write);
     const replacedBytes = stored?.content.length ?? 0;
     (write ? planned : deletions).push({ key, write, revision: at, replacedBytes });
     if (deletions.length <= limits.keys) return;
@@ -95,7 +95,7 @@ export async function planImport(
     const stored = contentType === undefined ? { content } : { content, contentType };
     const given = absent.get(key);
     absent.delete(key);
-    if (given === undefined) warnings.missingFromFile(key, stored);
+    if (given === undefined) mistakes.missingFromFile(key, stored);
     if (isExcluded(key)) {
       if (given !== undefined || deleteMissing) excluded.push(key);
     } else if (given === undefined) {
@@ -108,10 +108,14 @@ export async function planImport(
     else differs({ action: 'add', key: given.key, stored: undefined, given }, 0);
   };
   await slices.run(forEach(absent.values(), add));
-  if (planned.length + deletions.length > 0) warnings.checkPrefix(prefix, deletions.length);
-  for (const start of unused) warnings.unusedException(start);
+  for (const start of unused)
+    mistakes.unusedException(start, planned.length + deletions.length > 0);
+  // A file with 1.10 must not count as equal to a stored 1.1 either.
+  for (const key of [...keys.added, ...keys.changed, ...keys.unchanged]) {
+    if (respelt.has(key)) mistakes.respelt(key);
+  }
   const revision = await list.revision();
-  return { planned: planned.concat(deletions), keys, excluded, revision, warnings };
+  return { planned: planned.concat(deletions), keys, excluded, revision, mistakes };
 }
 
 function* forEach<T>(items: Iterable<T>, visit: (item: T) => unknown): Steps {

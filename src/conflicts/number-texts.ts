@@ -1,5 +1,5 @@
-// Keeps the text of the numbers in JSON through a merge. JavaScript would round a 64-bit ID that
-// another language has written, and would turn 1.10 into 1.1.
+// Keeps the text of the numbers in JSON through a merge.
+import { replaceRespelt } from '../lib/json-numbers.ts';
 
 /** A number that JavaScript would write in another way. */
 export class NumberText {
@@ -10,15 +10,11 @@ export class NumberText {
   }
 }
 
-/** Most JSON has no such number, which this search finds out faster than a scan. */
-const MAY_DIFFER = /(?:^|[:,[])\s*(?:-0|-?\d{16}|-?\d{1,15}[.eE])/;
-const QUOTE_OR_NUMBER = /"|-?\d[\d.eE+-]*/g;
 const NUMBER = /^(-?)(\d+)(?:\.(\d+))?(?:e([+-]?\d+))?$/i;
 
 /** Puts a `NumberText` wherever one is needed into `parsed`, which is `JSON.parse(text)`. */
 export function withNumberTexts(parsed: unknown, text: string): unknown {
-  const quoted = MAY_DIFFER.test(text) ? quoteNumbers(text) : text;
-  return quoted === text ? parsed : replaceNumbers(parsed, JSON.parse(quoted));
+  return replaceRespelt(parsed, text, (digits) => new NumberText(digits));
 }
 
 /** True if both are numbers with the same exact value, as 1.10 and 1.1 are. */
@@ -45,38 +41,6 @@ export function exactJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(exactJson).join()}]`;
   const fields = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
   return `{${fields.map(([name, part]) => `${JSON.stringify(name)}:${exactJson(part)}`).join()}}`;
-}
-
-/** Turns each number that needs a `NumberText` into a string. */
-function quoteNumbers(text: string): string {
-  const tokens = new RegExp(QUOTE_OR_NUMBER);
-  let [quoted, done] = ['', 0];
-  for (let found = tokens.exec(text); found !== null; found = tokens.exec(text)) {
-    const [token] = found;
-    if (token === '"') tokens.lastIndex = endOfString(text, tokens.lastIndex);
-    else if (String(Number(token)) !== token) {
-      quoted += `${text.slice(done, found.index)}"${token}"`;
-      done = tokens.lastIndex;
-    }
-  }
-  return done === 0 ? text : quoted + text.slice(done);
-}
-
-function endOfString(text: string, from: number): number {
-  let at = from;
-  while (at < text.length && text[at] !== '"') at += text[at] === '\\' ? 2 : 1;
-  return at + 1;
-}
-
-/** The two values differ only in the numbers that `quoted` has as strings. */
-function replaceNumbers(parsed: unknown, quoted: unknown): unknown {
-  if (typeof parsed === 'number' && typeof quoted === 'string') return new NumberText(quoted);
-  if (typeof parsed !== 'object' || parsed === null) return parsed;
-  const parts = parsed as Record<string, unknown>;
-  for (const name of Object.keys(parts)) {
-    parts[name] = replaceNumbers(parts[name], (quoted as typeof parts)[name]);
-  }
-  return parsed;
 }
 
 /** The sign, the digits without zeros at either end, and the exponent. */

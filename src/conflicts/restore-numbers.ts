@@ -1,4 +1,4 @@
-// Resolvers and people decide about decoded values, in which JavaScript has rounded long numbers.
+// Resolvers and people decide about decoded values, in which 1.10 has become 1.1.
 // This gives the numbers in their result the text that they had in the sides of the conflict.
 import { encodeUtf8 } from '../lib/encodings.ts';
 import type { Version } from '../versions/index.ts';

@@ -104,6 +104,7 @@ function byContent(list: readonly unknown[]): Items {
 /** Undefined unless every item has a key and no two items have the same key. */
 function byKey(list: readonly unknown[], keyBy: string): Items | undefined {
   if (list.some((item) => fieldOf(item, keyBy) === undefined)) return undefined;
-  const items = new Map(list.map((item) => [JSON.stringify(fieldOf(item, keyBy)), item]));
+  const textOf = (key: unknown) => (typeof key === 'bigint' ? String(key) : JSON.stringify(key));
+  const items = new Map(list.map((item) => [textOf(fieldOf(item, keyBy)), item]));
   return items.size === list.length ? items : undefined;
 }

@@ -3,6 +3,7 @@ import type { ChangeSink, ChangeSource, Clock, Logger } from '../contracts/index
 import {
   BOOLEAN,
   CLOCK,
+  guard,
   LOGGER,
   oneOf,
   type Rule,
@@ -36,7 +37,7 @@ export interface SyncTablesOptions {
    */
   readonly tables: readonly (string | TableOptions)[] | 'all';
   /** With `tables: 'all'`, the names of the tables to leave out. Default: none. */
-  readonly except?: readonly string[] | undefined;
+  readonly except?: readonly string[];
   /**
    * The name under which the target stores the stream's cursor. Default: derived from the source
    * and the tables, so another list of tables is another stream. With a name, only added tables are
@@ -67,7 +68,7 @@ export interface SyncTablesOptions {
    * `{ shop: 'north' }`. Sources whose keys overlap can then fill one table, because the stream
    * writes, deletes and compares only the rows with its own values. Default: none.
    */
-  readonly constants?: Readonly<Record<string, string | number | bigint>> | undefined;
+  readonly constants?: Readonly<Record<string, string | number | bigint>>;
   /** Default true. Pass false to run it with `whileLeader`. */
   readonly start?: boolean | undefined;
   /**
@@ -162,16 +163,16 @@ export const REQUIRED_RULES: Rules = {
 
 export const SYNC_TABLES_RULES: Rules = {
   ...REQUIRED_RULES,
-  except: {
+  except: guard({
     accepted: 'a list of table names',
     accepts: (value) => Array.isArray(value) && value.every(TEXT.accepts),
-  },
+  }),
   name: TEXT,
   install: BOOLEAN,
   createTables: BOOLEAN,
   writeAs: oneOf('replica', 'origin'),
   convert: CONVERTERS,
-  constants: CONSTANTS,
+  constants: guard(CONSTANTS),
   start: BOOLEAN,
   capture: oneOf('triggers', 'timestamps'),
   notify: BOOLEAN,

@@ -16,6 +16,7 @@ import { FileStorage } from '../file/index.ts';
 import { invalidOption } from '../host/index.ts';
 import { withMethods } from '../lib/check-arguments.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
+import { withoutUndefined } from '../lib/without-undefined.ts';
 import { Archive } from './archive/archive.ts';
 import { isArchive, listArchive } from './archive/archive-listing.ts';
 import { folderSource } from './archive/archive-source.ts';
@@ -138,7 +139,7 @@ export async function sourceToShow(from: MemberStore | BackupStore): Promise<Ope
 
 /** The longest log without a gap that ends at the last archived entry. */
 async function wholeArchive(archive: Archive, until?: number): Promise<Storage> {
-  const { last } = await archive.cutAt({ until });
+  const { last } = await archive.cutAt(withoutUndefined({ until }));
   const first = archive.entries.ranges.at(-1)?.first ?? last;
   const backup = await archive
     .backupUpTo({ index: first })

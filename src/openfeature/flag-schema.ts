@@ -4,7 +4,7 @@
 // swallow a rollout. So the form is decided first, and the user's schema sees only the values.
 import { isThenable, SCHEMA, type SchemaResult, type StandardSchema } from '../host/index.ts';
 import { checkArgument, isObject } from '../lib/check-arguments.ts';
-import { type FlagRollout, formOf } from './flag-form.ts';
+import { type FlagRollout, formOf } from '../lib/flag-form.ts';
 
 /** A flag as it is stored: a plain value, or a value with a gradual release. */
 export type StoredFlag<T> = T | { readonly value: T; readonly rollout?: FlagRollout<T> };

@@ -20,6 +20,6 @@
  * @module coxswain/openfeature
  */
 
+export type { FlagRollout } from '../lib/flag-form.ts';
 export { CoxswainProvider } from './coxswain-provider.ts';
-export type { FlagRollout } from './flag-form.ts';
 export { flagSchema, type StoredFlag } from './flag-schema.ts';

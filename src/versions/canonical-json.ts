@@ -43,18 +43,25 @@ export function jsonChecksum<C>(
 
 /**
  * Serializes a value so that equal values give equal strings. It sorts keys by their UTF-16 code
- * units. Like JSON.stringify, it leaves out undefined fields and writes undefined list items as
- * null. Throws ERR_INVALID_OPTION, with the path to the part, when JSON cannot hold a part of the
+ * units, and leaves out undefined fields. It writes a bigint beyond the safe integers with all its
+ * digits. Throws ERR_INVALID_OPTION, with the path to the part, when JSON cannot hold a part of the
  * value or the value is over 1000 levels deep.
  */
 export function canonicalJson(value: JsonValue): string {
-  return write(value, []);
+  return write(value, [], true);
+}
+
+/** Like `canonicalJson`, but fields keep their order. @internal */
+export function orderedJson(value: JsonValue): string {
+  return write(value, [], false);
 }
 
 /** `path`: the keys and indexes that lead from the whole value to this part. */
-function write(value: unknown, path: (string | number)[]): string {
+function write(value: unknown, path: (string | number)[], isSorted: boolean): string {
   if (typeof value === 'string') return JSON.stringify(value);
   if (value === null || typeof value === 'boolean' || Number.isFinite(value)) return String(value);
+  // A smaller bigint would be read as a number.
+  if (typeof value === 'bigint' && !Number.isSafeInteger(Number(value))) return String(value);
   if (path.length === DEPTH_MAX) throw refused(`a value is over ${DEPTH_MAX} levels deep`);
   // Cutting off a first comma would copy the text at each level of a deep value.
   let text = '';
@@ -63,18 +70,19 @@ function write(value: unknown, path: (string | number)[]): string {
     let at = 0;
     for (const item of value) {
       path.push(at++);
-      text += comma + write(item ?? null, path);
+      text += comma + write(item, path, isSorted);
       comma = ',';
       path.pop();
     }
     return `[${text}]`;
   }
   if (!isPlainObject(value)) throw refused(`${placeOf(path)} is ${kindOf(value)}`);
-  for (const key of Object.keys(value).sort()) {
+  const keys = Object.keys(value);
+  for (const key of isSorted ? keys.sort() : keys) {
     const member = value[key];
     if (member === undefined) continue;
     path.push(key);
-    text += `${comma}${JSON.stringify(key)}:${write(member, path)}`;
+    text += `${comma}${JSON.stringify(key)}:${write(member, path, isSorted)}`;
     comma = ',';
     path.pop();
   }
@@ -93,6 +101,7 @@ function placeOf(path: readonly (string | number)[]): string {
 
 function kindOf(value: unknown): string {
   if (value === undefined || typeof value === 'number') return String(value);
+  if (typeof value === 'bigint') return 'a bigint that is small enough to be a number';
   if (typeof value !== 'object' || value === null) return `a ${typeof value}`;
   const name: unknown = value.constructor?.name;
   return typeof name === 'string' && name !== '' ? `an instance of ${name}` : 'not a plain object';

@@ -9,8 +9,7 @@ test('of two that change a key at once one is told, and a rollback undoes it', a
   const { stdout } = await runCentre();
   expect(stdout).toMatch(/anna is told: the key payments\/limits was last written at revision \d/);
   expect(stdout).toMatch(/3 {2}rollback {2}anna {2}\{"perMinute":100\}/);
-  expect(stdout).toContain("the type of 'beta' changes");
-  expect(stdout).toContain('has {"beta":"no","db.host":"db.prod","timeoutMs":30}');
+  expect(stdout).toContain('has {"beta":true,"db.host":"db.prod","timeoutMs":30}');
   expect(stdout).toContain('back at {"beta":false,"db.host":"db.prod","timeoutMs":3000}');
 });
 

@@ -124,6 +124,7 @@ test('with the declarations as a type argument, a bound has the type of its fiel
     byCity: { fields: [['user', 'address', 'city'], 'endsAt'] },
   } as const;
   const sessions = new LargeMap<Session, typeof indexes>([], { sorted: true, indexes });
+  // @ts-expect-error: an undefined bound would exclude nothing
   sessions.range({ index: 'byEnd', gte: new Date(), lt: undefined });
   sessions.range({ index: 'byEnd', equals: new Date(), gt: 'key' });
   sessions.range({ index: 'byRole', gte: 'b' });
@@ -170,7 +171,7 @@ test('without the declarations, a bound has the type of some field, or of the ke
 
 test('a bound that may be right is accepted', () => {
   const sessions = new LargeMap<{ endsAt: Date }>();
-  const some = (value: IndexValue, options: RangeOptions<'endsAt'>, either?: Date | string) => [
+  const some = (value: IndexValue, options: RangeOptions<'endsAt'>, either: Date | string) => [
     sessions.range(options),
     sessions.range({ ...options, limit: 5 }),
     sessions.range({ index: 'endsAt', gt: value, lt: either, equals: [value].slice() }),

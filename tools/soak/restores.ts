@@ -63,7 +63,13 @@ async function restore(deployment: Deployment, from: string, point: RestorePoint
   const [address = ''] = await findAddresses(1);
   const { backupMs, until, untilMs } = point;
   const data = join(deployment.folder, `restored-${backupMs ?? until ?? untilMs}`);
-  await recover(from, data, { cluster: 'restored', id: 'r', address, until, untilMs });
+  await recover(from, data, {
+    cluster: 'restored',
+    id: 'r',
+    address,
+    ...(until !== undefined && { until }),
+    ...(untilMs !== undefined && { untilMs }),
+  });
   const members = `r=${address}`;
   const restored = deployment.openRestored({ name: 'restored', id: 'r', data, members });
   await deployment.until('the restored cluster did not answer', () =>

@@ -13,6 +13,7 @@ import {
 } from '../../host/argument-parser/index.ts';
 import { parseAddress } from '../../host/index.ts';
 import { shellWord } from '../../lib/shell-word.ts';
+import { withoutUndefined } from '../../lib/without-undefined.ts';
 import type { RecoverProgress } from '../../maintenance/index.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
 import { requestDownload } from '../request.ts';
@@ -121,7 +122,11 @@ export const restore: CliCommand = {
     const [file = ''] = call.args;
     const time = call.text('until-time');
     const untilMs = time === undefined ? undefined : parseTime('--until-time', time);
-    const target = { until: call.number('until'), untilMs, source: call.text('source') };
+    const target = withoutUndefined({
+      until: call.number('until'),
+      untilMs,
+      source: call.text('source'),
+    });
     const onFetched = (bytes: number) =>
       call.terminal.progress(`fetching from the store: ${(bytes / 1e6).toFixed(1)} MB`);
     if (call.has('dry-run')) {

@@ -15,6 +15,7 @@ import {
   readSettings,
 } from '../../kv/index.ts';
 import { visibleName } from '../../lib/visible.ts';
+import { withoutUndefined } from '../../lib/without-undefined.ts';
 import { CONNECTION_FLAGS, withClient } from '../connection.ts';
 
 const SETTING_FLAGS: Flags = {
@@ -107,7 +108,7 @@ its last versions: see settings --keep-versions.`,
     const onProgress = (done: number, total: number) =>
       call.terminal.progress(`${done} of ${total} revisions compacted`);
     const result = await withClient(call, (proposer) =>
-      compactHistory(proposer, { revision, onProgress }),
+      compactHistory(proposer, withoutUndefined({ revision, onProgress })),
     );
     const { freedBytes, historyBytes, oldestRevision } = result;
     const sizes = `${freedBytes} bytes of history were freed, and ${historyBytes} are left`;

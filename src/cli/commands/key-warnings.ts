@@ -1,11 +1,10 @@
 // Warnings about likely mistakes in the commands for keys. They go to stderr, and change neither
 // the output nor the exit code. So a read that fails here only leaves its warning out.
 
-import { printable } from '../../errors.ts';
+import { CoxswainError, printable } from '../../errors.ts';
 import type { Invocation } from '../../host/argument-parser/index.ts';
-import type { KvClient, KvProposer, Written } from '../../kv/index.ts';
+import type { KvProposer } from '../../kv/index.ts';
 import { listNamespaces } from '../../kv/index.ts';
-import { valueTypeOf } from '../../lib/value-type.ts';
 import { visibleName } from '../../lib/visible.ts';
 import { requestJson } from '../request.ts';
 
@@ -33,6 +32,21 @@ export async function warnOfUnknownNamespace(
   if (others !== undefined) await warn(call, `${visibleName(namespace)} has no keys; ${others}`);
 }
 
+/** If the work finds no key, a warning names the namespaces that exist. */
+export async function namingOthers<T>(
+  proposer: KvProposer,
+  call: Invocation,
+  work: Promise<T>,
+): Promise<T> {
+  try {
+    return await work;
+  } catch (error) {
+    const isRefused = error instanceof CoxswainError && error.code === 'ERR_CONDITION';
+    if (isRefused) await warnOfUnknownNamespace(proposer, call);
+    throw error;
+  }
+}
+
 /** Warns if the `added` keys are all that the namespace has, and another has nearly its name. */
 export async function warnOfSimilarNamespace(
   proposer: KvProposer,
@@ -46,22 +60,6 @@ export async function warnOfSimilarNamespace(
   if (similar === undefined) return;
   const [own, other] = [namespace, similar.name].map(visibleName);
   await warn(call, `the namespace ${own} is new, and its name is close to ${other}, which exists`);
-}
-
-/** Compares a written version with the one before it. */
-export async function warnOfOtherType(
-  keys: KvClient<Uint8Array>,
-  call: Invocation,
-  { version }: Written,
-): Promise<void> {
-  const { key } = call.key();
-  const typeOf = async (number: number) => {
-    const found = await keys.get(key, { version: number }).catch(() => undefined);
-    return found?.content && valueTypeOf(found.content, found.contentType);
-  };
-  const [from, to] = version > 1 ? await Promise.all([typeOf(version - 1), typeOf(version)]) : [];
-  if (from === undefined || to === undefined || from === to) return;
-  await warn(call, `the type of '${visibleName(key)}' has changed from ${from} to ${to}`);
 }
 
 /** The version of the command's key, if that key exists and has neither a TTL nor a lease. */

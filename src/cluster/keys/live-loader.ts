@@ -8,6 +8,8 @@ import { printable } from '../../errors.ts';
 import { isThenable } from '../../host/index.ts';
 import type { KvClient, KvVersion } from '../../kv/index.ts';
 import type { FailureLog } from '../../kv/internal.ts';
+import type { JsonValue } from '../../versions/index.ts';
+import { orderedJson } from '../../versions/internal.ts';
 import type { CachedKeys, CacheFile } from './cache-file.ts';
 import type { LiveOptions } from './live-keys.ts';
 import type { LiveSchema } from './live-schema.ts';
@@ -183,5 +185,5 @@ export class LiveLoader<V, Out> {
 }
 
 function isSameJson(one: unknown, other: unknown): boolean {
-  return JSON.stringify(one) === JSON.stringify(other);
+  return orderedJson(one as JsonValue) === orderedJson(other as JsonValue);
 }

@@ -99,8 +99,8 @@ export class SchemaClient<In, Out> extends KvClient<Out, In> {
     return this.#schema.readAll(await this.#stored.history(key, options));
   }
 
-  override list(prefix?: string, options?: ListOptions): KvList<Out> {
-    const stored = this.#stored.list(prefix, options);
+  override list(...args: [] | [prefix: string, options?: ListOptions]): KvList<Out> {
+    const stored = this.#stored.list(...args);
     const list = mapped(stored, (version) => this.#schema.read(version));
     return Object.assign(list, { revision: () => stored.revision() });
   }

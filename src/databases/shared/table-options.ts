@@ -3,6 +3,7 @@ import type { SuspendedTable } from '../../contracts/index.ts';
 import { invalidOption } from '../../host/index.ts';
 import {
   checkOptions,
+  guard,
   isPlainObject,
   type Rule,
   type Rules,
@@ -25,13 +26,13 @@ export interface TableOptions {
    * The columns to replicate; those of the primary key always are. `{ name: 'full_name' }` gives a
    * column another name in the target. Default: all columns.
    */
-  readonly columns?: readonly string[] | Readonly<Record<string, string>> | undefined;
+  readonly columns?: readonly string[] | Readonly<Record<string, string>>;
   /**
    * Replicates only some rows; a row that no longer matches leaves the target. `{ customer: 7 }`
    * compares columns with values, and is safe for values from anywhere. A string, such as
    * `'total > 0'`, is SQL that the source runs as it is. Default: all rows.
    */
-  readonly where?: RowFilter | undefined;
+  readonly where?: RowFilter;
   /**
    * Changes values on their way, such as `{ createdAt: 'unixMs' }`. Columns have their names in the
    * source. Default: the option `convert` of `syncTables`.
@@ -103,8 +104,8 @@ export const CONSTANTS: Rule = {
 const RULES: Rules = {
   from: TEXT,
   to: TEXT,
-  columns: COLUMNS,
-  where: WHERE,
+  columns: guard(COLUMNS),
+  where: guard(WHERE),
   convert: CONVERTERS,
   deletedColumn: TEXT,
   updatedColumn: TEXT,

@@ -1,7 +1,13 @@
 // Tokens and their rights, from an option or from a file.
 import { readFileSync } from 'node:fs';
 import { checkText, invalidOption } from '../../host/index.ts';
-import { BOOLEAN, checkArgument, isPlainObject, oneOf } from '../../lib/check-arguments.ts';
+import {
+  BOOLEAN,
+  checkArgument,
+  checkGuards,
+  isPlainObject,
+  oneOf,
+} from '../../lib/check-arguments.ts';
 import { decodeInput } from '../../lib/decode-input.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import { checkGrants, type Grant, isPattern } from '../../lib/grants.ts';
@@ -26,9 +32,9 @@ export interface AccessToken {
    * before the first `/` in its name, and a defined machine to the namespace with its name.
    * Default: all.
    */
-  readonly namespaces?: readonly string[] | undefined;
+  readonly namespaces?: readonly string[];
   /** In place of `namespaces`: permissions that differ between namespaces, or that use patterns. */
-  readonly grants?: readonly Grant[] | undefined;
+  readonly grants?: readonly Grant[];
   /**
    * Whether it may read `/metrics`. With `namespaces: []`, the token reads no data. Default: true
    * only for a token with neither `namespaces` nor `grants`.
@@ -144,6 +150,7 @@ function principalOf(place: string, token: AccessToken): Principal {
   checkText(`${place}.name`, name, 255);
   if (token.grants !== undefined) return principalWithGrants(place, token);
   checkArgument(`${place}.may`, may, RIGHT);
+  if (namespaces === undefined) checkGuards(`${place}.`, token, ['namespaces', 'grants']);
   if (namespaces === undefined) return { name, may, namespaces };
   const isName = (each: unknown) =>
     typeof each === 'string' && /^[^/]+$/.test(each) && each !== '*';

@@ -3,6 +3,8 @@
 import type { ConfigFormat, ImportOptions, ImportResult } from '../../config/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { KvProposer } from '../../kv/index.ts';
+import { checkRevisionExists } from '../../kv/internal.ts';
+import { withoutUndefined } from '../../lib/without-undefined.ts';
 import { type KeyRight, requireKey } from '../access/rights.ts';
 import { badRequest, HttpError, type OutgoingResponse } from '../common/index.ts';
 import { type ApiExchange, readBody } from '../exchange.ts';
@@ -59,15 +61,18 @@ export async function importFile(exchange: ApiExchange): Promise<OutgoingRespons
     content,
     signal: hungUp.signal,
     document: parameters.text('document'),
-    except: parameters
-      .text('except')
-      ?.split(',')
-      .map((start) => start.trim()),
+    except:
+      parameters
+        .text('except')
+        ?.split(',')
+        .map((start) => start.trim()) ?? [],
     reason: parameters.text('reason'),
     onWarning: (message) => void warnings.push(message),
   };
   const check = () => requireUnchanged(exchange, options, ifRevision);
   if (isPreview) return preview(options, warnings, check);
+  // An outdated plan is reported as such, and not by the mistakes that it now has.
+  check();
   const skipped =
     skip === undefined
       ? undefined
@@ -124,6 +129,7 @@ function requireUnchanged(
   revision: number | undefined,
 ): void {
   if (revision === undefined) return;
+  checkRevisionExists(revision, gateway.keys.revision);
   const name = `${namespace}/${prefix}`;
   const change = gateway.keys.changeAfter(revision, { name, isPrefix: true });
   if (change === undefined) return;
@@ -139,7 +145,7 @@ export async function exportFile(exchange: ApiExchange): Promise<OutgoingRespons
   const onWarning = (message: string) => void warnings.push(encodeURIComponent(message));
   const pieces = await exportPieces({
     ...keys,
-    revision: parameters.number('revision'),
+    ...withoutUndefined({ revision: parameters.number('revision') }),
     nested: parameters.isOn('nested'),
     onWarning,
   });
@@ -154,13 +160,13 @@ function keysOf(
   exchange: ApiExchange,
   right: KeyRight,
   parameters: QueryParameters,
-): { proposer: KvProposer; namespace: string; prefix: string | undefined; format: ConfigFormat } {
+): { proposer: KvProposer; namespace: string; prefix: string; format: ConfigFormat } {
   const { key, namespace } = keyOrNamespaceOf(exchange);
   if (key !== '') throw badRequest(NAMESPACE_ONLY);
   requireKey(exchange.principal, right, namespace);
   const format = (parameters.text('format') ?? 'json') as ConfigFormat;
   const proposer = withReadLimit(proposerOf(exchange), exchange);
-  return { proposer, namespace, prefix: parameters.text('prefix'), format };
+  return { proposer, namespace, prefix: parameters.text('prefix') ?? '', format };
 }
 
 function withReadLimit({ propose, read }: KvProposer, { reservation }: ApiExchange): KvProposer {

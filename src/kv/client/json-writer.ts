@@ -54,7 +54,7 @@ export class JsonWriter {
     this.#buffer[this.#at++] = OPEN_LIST;
     for (let at = 0; at < items.length; at++) {
       if (at > 0) this.#buffer[this.#at++] = COMMA;
-      if (!this.#value(items[at] ?? null, depth)) return false;
+      if (!this.#value(items[at], depth)) return false;
     }
     this.#buffer[this.#at++] = CLOSE_LIST;
     return true;

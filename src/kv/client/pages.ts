@@ -3,6 +3,7 @@ import type { ReadOptions } from '../../contracts/index.ts';
 import type { Interrupt } from '../../host/index.ts';
 import type { Version } from '../../versions/index.ts';
 import type { KvAnswer, KvQuery } from '../commands/commands.ts';
+import { checkRevisionExists } from '../commands/option-rules.ts';
 import type { KvProposer } from './propose-writes.ts';
 
 /** The number of keys on the first page, which shows how long the values are. */
@@ -36,10 +37,7 @@ export class Pages {
     this.#interrupt = interrupt;
   }
 
-  /**
-   * The revision at which all keys are read. It is the current one if the requested revision does
-   * not exist yet.
-   */
+  /** The revision at which all keys are read. */
   revision(): Promise<number> {
     this.#revision ??= this.#begin();
     return this.#revision;
@@ -60,7 +58,9 @@ export class Pages {
   async #begin(): Promise<number> {
     this.#first = await this.#read(FIRST_KEYS, {});
     const { revision } = this.#first;
-    return Math.min(revision, this.#options.revision ?? revision);
+    const { revision: wanted = revision } = this.#options;
+    checkRevisionExists(wanted, revision);
+    return wanted;
   }
 
   #read(limit: number, from: { readonly after?: string; readonly revision?: number }) {

@@ -2,7 +2,9 @@
 import { CoxswainError } from '../../errors.ts';
 import { wrongArgument } from '../../lib/check-arguments.ts';
 import { encodeUtf8 } from '../../lib/encodings.ts';
+import { parseWithBigInts } from '../../lib/json-numbers.ts';
 import type { JsonValue, Version } from '../../versions/index.ts';
+import { orderedJson } from '../../versions/internal.ts';
 import { JsonWriter } from './json-writer.ts';
 
 const writer = new JsonWriter();
@@ -25,7 +27,8 @@ export interface ValueCodec<V> {
 /**
  * Stores values as canonical JSON: equal values have equal bytes and the same checksum, whatever
  * the order of their fields. Throws ERR_INVALID_OPTION for a value that JSON cannot hold, such as a
- * Date.
+ * Date. An integer that would lose digits as a number, such as a 64-bit ID from another language,
+ * is read as a bigint, and is written back with all its digits.
  */
 export function jsonValues<V>(): ValueCodec<V> {
   return {
@@ -37,7 +40,7 @@ export function jsonValues<V>(): ValueCodec<V> {
       return writer.write(value as JsonValue);
     },
     decode: ({ buffer, byteLength, byteOffset }) => {
-      return JSON.parse(Buffer.from(buffer, byteOffset, byteLength).toString()) as V;
+      return parseWithBigInts(Buffer.from(buffer, byteOffset, byteLength).toString()) as V;
     },
   };
 }
@@ -47,15 +50,7 @@ export function jsonValues<V>(): ValueCodec<V> {
  * order get different bytes and checksums, so two sites that write them have a conflict.
  */
 export function orderedJsonValues<V>(): ValueCodec<V> {
-  const sorted = jsonValues<V>();
-  return {
-    ...sorted,
-    encode: (value) => {
-      // It refuses what `JSON.stringify` would change or drop.
-      const bytes = sorted.encode(value);
-      return typeof value === 'object' ? encodeUtf8(JSON.stringify(value)) : bytes;
-    },
-  };
+  return { ...jsonValues<V>(), encode: (value) => encodeUtf8(orderedJson(value as JsonValue)) };
 }
 
 /** Stores bytes as they are, and reads values of all types as bytes. */

@@ -4,6 +4,7 @@ import {
   BOOLEAN,
   checkArgument,
   FUNCTION,
+  guard,
   isPlainObject,
   type Rule,
   type Rules,
@@ -11,6 +12,7 @@ import {
   WAIT,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import { MAX_TTL_MS } from './check-command.ts';
 
 export const REVISION: Rule = wholeNumber(0);
@@ -27,8 +29,8 @@ export const CONSISTENCY: Rule = {
 };
 
 const READ_OPTIONS: Rules = { consistency: CONSISTENCY, ...WAIT };
-export const LIST_OPTIONS: Rules = { revision: FROM_ZERO, ...READ_OPTIONS };
-export const GET_OPTIONS: Rules = { revision: FROM_ZERO, version: FROM_ZERO, ...READ_OPTIONS };
+export const LIST_OPTIONS: Rules = { revision: guard(FROM_ZERO), ...READ_OPTIONS };
+export const GET_OPTIONS: Rules = { version: guard(FROM_ZERO), ...LIST_OPTIONS };
 export const HISTORY_OPTIONS: Rules = {
   before: FROM_ZERO,
   after: REVISION,
@@ -42,12 +44,12 @@ export const WATCH_OPTIONS: Rules = {
 };
 /** @internal */
 export const WRITE_OPTIONS: Rules = {
-  ifRevision: REVISION,
+  ifRevision: guard(REVISION, 'For a key that may not exist, write found?.revision ?? 0'),
   // The check of the command looks at the fields.
-  condition: {
+  condition: guard({
     accepted: 'the condition of a held lock, as in { condition: held.condition }',
     accepts: (value) => isPlainObject(value) && 'lock' in value,
-  },
+  }),
   labels: { accepted: 'strings by name', accepts: areLabels },
   lease: LEASE,
   ttlMs: wholeNumber(1, MAX_TTL_MS),
@@ -57,7 +59,7 @@ export const WRITE_OPTIONS: Rules = {
 export const PREFIX_OPTIONS: Rules = {
   dryRun: BOOLEAN,
   atomic: BOOLEAN,
-  ifRevision: REVISION,
+  ifRevision: guard(REVISION),
   reason: TEXT,
   onPlan: FUNCTION,
   onProgress: FUNCTION,
@@ -76,6 +78,12 @@ export function checkChangeArguments(
 ): void {
   checkArgument(`${call}: revision`, revision, REVISION);
   checkArgument(`${call}: name`, watched?.name, TEXT);
+}
+
+/** A revision from another cluster would pass every check for later writes. */
+export function checkRevisionExists(wanted: number, latest: number): void {
+  if (wanted <= latest) return;
+  throw invalidArgument(`revision ${wanted} does not exist yet; the latest one is ${latest}`);
 }
 
 /** Checks the arguments of `onGrant`. */

@@ -15,6 +15,7 @@ import {
   checkArgument,
   checkOptions,
   FUNCTION,
+  guard,
   isObject,
   type Rule,
   type Rules,
@@ -39,7 +40,7 @@ export interface KeyIndexOptions<V> extends WaitOptions {
    */
   readonly terms: (value: V, key: string) => IndexTerm | readonly IndexTerm[];
   /** Only keys with this prefix are indexed. Default: all in the namespace. */
-  readonly prefix?: string | undefined;
+  readonly prefix?: string;
   /** Default: the system clock. */
   readonly clock?: Pick<Clock, 'after'> | undefined;
 }
@@ -58,11 +59,11 @@ export interface IndexFindOptions extends ReadOptions {
 /** The options of `KeyIndex.range`. An entry must meet all conditions. */
 export interface IndexRangeOptions extends ReadOptions {
   /** The term begins with this. */
-  readonly prefix?: string | undefined;
+  readonly prefix?: string;
   /** The term is this one, or sorts after it. */
-  readonly from?: string | undefined;
+  readonly from?: string;
   /** The term sorts before this one. */
-  readonly before?: string | undefined;
+  readonly before?: string;
   /** Only entries after this one: the last of the previous page. */
   readonly after?: IndexEntry | undefined;
   /** Default: no limit. */
@@ -77,9 +78,15 @@ const ENTRY: Rule = {
   accepts: (value) =>
     isObject(value) && ['term', 'key'].every((name) => TEXT.accepts(Reflect.get(value, name))),
 };
-const OPEN: Rules = { ...WAIT, terms: FUNCTION, prefix: TEXT, clock: withMethods('after') };
+const OPEN: Rules = { ...WAIT, terms: FUNCTION, prefix: guard(TEXT), clock: withMethods('after') };
 const FIND: Rules = { ...WAIT, consistency: ANYTHING, after: TEXT, limit: wholeNumber(0) };
-const RANGE: Rules = { ...FIND, after: ENTRY, prefix: TEXT, from: TEXT, before: TEXT };
+const RANGE: Rules = {
+  ...FIND,
+  after: ENTRY,
+  prefix: guard(TEXT),
+  from: guard(TEXT),
+  before: guard(TEXT),
+};
 
 /**
  * A secondary index: finds keys by what is in their values. Queries are linearizable unless their

@@ -8,6 +8,7 @@ import {
   type Output,
   parseTime,
 } from '../../host/argument-parser/index.ts';
+import { withoutUndefined } from '../../lib/without-undefined.ts';
 import { type HistoryRecord, TypedJsonWriter } from '../../machines/defined/index.ts';
 import { entryLines } from '../wording.ts';
 import { type HistorySummary, machineHistory } from './machine-history.ts';
@@ -41,8 +42,7 @@ export const historyCommand: CliCommand<Output> = {
     'It may be s3://BUCKET/PREFIX.',
   async run(call) {
     const { complain, print } = call.terminal;
-    const records = machineHistory(call.args[0] ?? '', {
-      machine: call.required('machine'),
+    const filter = withoutUndefined({
       path: call.text('path'),
       command: call.text('command'),
       by: call.text('by'),
@@ -53,6 +53,8 @@ export const historyCommand: CliCommand<Output> = {
       limit: call.number('limit'),
       source: call.text('source'),
     });
+    const machine = call.required('machine');
+    const records = machineHistory(call.args[0] ?? '', { machine, ...filter });
     for (let count = 0; ; count++) {
       const { done, value } = await records.next();
       if (done === true) return void (await complain(summaryText(value, count)));

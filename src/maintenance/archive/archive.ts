@@ -14,9 +14,9 @@ import { ArchivedEntries, PREFETCHED } from './archived-entries.ts';
 /** The point in time to restore. Without one, it is the last archived entry. */
 export interface RestoreTarget {
   /** Stops before the entry with this index. */
-  readonly until?: number | undefined;
+  readonly until?: number;
   /** Stops before the first entry that is later than this time, in ms since 1970. */
-  readonly untilMs?: number | undefined;
+  readonly untilMs?: number;
   /** Chooses a cluster if the directory has files of several. The error lists the values. */
   readonly source?: string | undefined;
 }

@@ -3,7 +3,7 @@
 import type { BackupStore } from '../../backups/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { checkInteger, checkObject, checkText } from '../../host/index.ts';
-import { checkKnown } from '../../lib/check-arguments.ts';
+import { checkGuards, checkKnown } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import {
   type HistoryRecord,
@@ -20,17 +20,17 @@ export interface MachineHistoryOptions {
   /** The name of the machine in the option `machines`. */
   readonly machine: string;
   /** Lists only changes at, below or above this path, such as `accounts/ann`. */
-  readonly path?: string | undefined;
+  readonly path?: string;
   /** The name of a command, a timer or a message, or `patch` or `migrate`. */
-  readonly command?: string | undefined;
+  readonly command?: string;
   /** The name of a token, or the ID of a member. */
-  readonly by?: string | undefined;
+  readonly by?: string;
   /** The first entry, and the entry before which to stop. Default: all after the oldest backup. */
-  readonly from?: number | undefined;
-  readonly until?: number | undefined;
+  readonly from?: number;
+  readonly until?: number;
   /** The first and the last time, in ms since 1970. */
-  readonly fromMs?: number | undefined;
-  readonly untilMs?: number | undefined;
+  readonly fromMs?: number;
+  readonly untilMs?: number;
   /** The most records: a count. Default: all. */
   readonly limit?: number | undefined;
   /** Chooses a cluster if the directory has files of several. The error lists the values. */
@@ -164,6 +164,7 @@ class Search implements StepObserver {
 function checkOptions(options: MachineHistoryOptions): void {
   checkObject('options', options);
   checkKnown('', options, [...TEXTS, ...NUMBERS]);
+  checkGuards('', options, ['path', 'command', 'by', 'from', 'until', 'fromMs', 'untilMs']);
   for (const name of TEXTS) {
     if (options[name] !== undefined || name === 'machine')
       checkText(name, options[name] as string, 8192);

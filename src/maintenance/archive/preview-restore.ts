@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { type BackupStore, isUrl } from '../../backups/index.ts';
 import { msgpack } from '../../formats/index.ts';
 import { checkInteger, checkObject, checkText } from '../../host/index.ts';
-import { checkKnown } from '../../lib/check-arguments.ts';
+import { checkGuards, checkKnown } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import { appliedAt } from '../../node/index.ts';
 import { type DumpedEntry, dumped } from '../dump.ts';
@@ -76,9 +76,11 @@ export async function previewWithProgress(
 /** Undefined if `from` is no archive, and there is no target. Rejects with ERR_INVALID_OPTION. */
 export async function openTarget(
   from: unknown,
-  { source, until, untilMs }: RestoreTarget,
+  target: RestoreTarget,
   onFetched?: OnFetched,
 ): Promise<Archive | undefined> {
+  const { source, until, untilMs } = target;
+  if ((until ?? untilMs) === undefined) checkGuards('', target, ['until', 'untilMs']);
   if (until !== undefined) checkInteger('until', until, 1, Number.MAX_SAFE_INTEGER);
   if (untilMs !== undefined) checkInteger('untilMs', untilMs, 0, MAX_TIME_MS);
   if (source !== undefined) checkText('source', source, 2048);

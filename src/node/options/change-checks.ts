@@ -8,13 +8,13 @@ import {
   checkText,
   invalidOption,
 } from '../../host/index.ts';
-import { checkKnown } from '../../lib/check-arguments.ts';
+import { checkGuards, checkKnown } from '../../lib/check-arguments.ts';
 
 const lists = ['move', 'add', 'learners', 'promote', 'demote', 'remove', 'replace'] as const;
 
 /** The options of `changeMembers` that decide whether the change is made. */
 export interface ChangeConditions {
-  readonly ifVersion?: number | undefined;
+  readonly ifVersion?: number;
   readonly force?: boolean | undefined;
 }
 
@@ -22,6 +22,7 @@ export interface ChangeConditions {
 export function checkChange(change: MembershipChange, conditions: ChangeConditions = {}): void {
   const { force = false, ifVersion = 0 } = conditions;
   checkBoolean('changeMembers: force', force);
+  checkGuards('changeMembers: ', conditions, ['ifVersion']);
   checkInteger('changeMembers: ifVersion', ifVersion, 0, 2 ** 53 - 1);
   checkObject('changeMembers: change', change);
   checkKnown('changeMembers: ', change, lists);

@@ -2,6 +2,7 @@
 // every part keeps a reference to it and reads a value when it needs it.
 import { checkObject, invalidOption } from '../../host/index.ts';
 import { checkKnown } from '../../lib/check-arguments.ts';
+import { withoutUndefined } from '../../lib/without-undefined.ts';
 import { checkLease } from './lease-options.ts';
 import {
   type CheckedOptions,
@@ -73,11 +74,11 @@ const checks: Checks = {
     checkObject('limits', given);
     const known = Object.keys(limits).filter((name) => name !== 'maxCommandBytes');
     checkKnown('limits.', given, known);
-    return checkLimits({ ...limits, ...defined(given) }, transport.supports.maxFrameBytes);
+    return checkLimits({ ...limits, ...withoutUndefined(given) }, transport.supports.maxFrameBytes);
   },
   sessions: (given, { sessions }) => {
     checkObject('sessions', given);
-    return checkSessions({ ...sessions, ...defined(given) });
+    return checkSessions({ ...sessions, ...withoutUndefined(given) });
   },
   snapshot: (given, { snapshot, stateMachine, transport }) => {
     checkObject('snapshot', given);
@@ -87,16 +88,19 @@ const checks: Checks = {
     // As in `open`, `keepEntries` replaces the default of `keepBytes`.
     const isDefault = snapshot.keepBytes === snapshotDefaults(stateMachine).keepBytes;
     const exact = isDefault && given.keepEntries !== undefined ? { keepBytes: 0 } : {};
-    const wanted = withOwnWindow({ ...snapshot, ...exact, ...defined(given), ...unlimited }, given);
+    const wanted = withOwnWindow(
+      { ...snapshot, ...exact, ...withoutUndefined(given), ...unlimited },
+      given,
+    );
     return checkMaxParts(checkSnapshotSettings(wanted, maxFrameBytes), stateMachine);
   },
   stall: (given, { electionMinMs, stall }) => {
     checkObject('stall', given);
-    return checkStall({ ...stall, ...defined(given) }, electionMinMs);
+    return checkStall({ ...stall, ...withoutUndefined(given) }, electionMinMs);
   },
   lease: (given, { electionMinMs, lease }) => {
     checkObject('lease', given);
-    return checkLease({ ...lease, ...defined(given) }, electionMinMs);
+    return checkLease({ ...lease, ...withoutUndefined(given) }, electionMinMs);
   },
   maxClockOffsetMs: checkMaxClockOffset,
   verifyEveryEntries: checkVerifyEvery,
@@ -131,9 +135,4 @@ function checkOne<Name extends keyof GivenChanges>(
   const held = current[name];
   if (typeof held === 'object') return () => void Object.assign(held, value);
   return () => void Object.assign(current, { [name]: value });
-}
-
-/** A copy without the properties that are undefined. */
-function defined<T extends object>(given: T): T {
-  return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)) as T;
 }

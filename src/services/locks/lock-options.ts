@@ -4,6 +4,7 @@ import type { ClosingListener, GrantWake, KeyName, KvProposer } from '../../kv/i
 import {
   BOOLEAN,
   CLOCK,
+  guard,
   isObject,
   LOGGER,
   MAX_TIMER_MS,
@@ -105,7 +106,7 @@ export interface OnceOptions {
 /** The options of `Locks.evict`. */
 export interface EvictOptions extends WaitOptions {
   /** Evicts only the holder with this token, as `holders` shows it. Default: all holders. */
-  readonly token?: number | undefined;
+  readonly token?: number;
 }
 
 export const DEFAULT_TTL_MS = 10_000;
@@ -170,7 +171,7 @@ export const ONCE_RULES: Rules = {
   maxHoldMs: MILLISECONDS,
   signal: SIGNAL,
 };
-export const EVICT_RULES: Rules = { token: wholeNumber(1), ...WAIT };
+export const EVICT_RULES: Rules = { token: guard(wholeNumber(1)), ...WAIT };
 
 function isShort(value: unknown): boolean {
   return typeof value === 'string' && Buffer.byteLength(value) <= MAX_BYTES;

@@ -23,7 +23,7 @@ import {
   type ValueCodec,
   type Write,
 } from '../../kv/index.ts';
-import { BOOLEAN, checkOptions } from '../../lib/check-arguments.ts';
+import { BOOLEAN, checkOptions, guard } from '../../lib/check-arguments.ts';
 import { textStart } from '../../lib/clip.ts';
 import { hasCode } from '../../lib/error-helpers.ts';
 import { hasSameContent } from '../../versions/internal.ts';
@@ -160,7 +160,7 @@ export class ConflictStore<V> {
    */
   list(
     which: { readonly isOpen?: boolean } = {},
-    wait?: WaitOptions,
+    wait: WaitOptions = {},
   ): AsyncGenerator<StoredConflict<V>, void, undefined> {
     const records = this.#records.list('', wait);
     const conflicts = readConflicts(records, this.#codec, which);
@@ -340,7 +340,7 @@ async function* readConflicts<V>(
   codec: ValueCodec<V>,
   which: { readonly isOpen?: boolean },
 ): AsyncGenerator<StoredConflict<V>, void, undefined> {
-  checkOptions('list', which, { isOpen: BOOLEAN });
+  checkOptions('list', which, { isOpen: guard(BOOLEAN) });
   const { isOpen } = which;
   let failure: unknown;
   for await (const stored of records) {

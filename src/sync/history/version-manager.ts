@@ -19,7 +19,8 @@ import {
   type WriteOptions,
   type Written,
 } from '../../kv/index.ts';
-import { ANYTHING, TEXT, wholeNumber } from '../../lib/check-arguments.ts';
+import { WRITE_OPTIONS } from '../../kv/internal.ts';
+import { checkOptions, wholeNumber } from '../../lib/check-arguments.ts';
 import {
   type Base,
   compareVersions,
@@ -154,14 +155,7 @@ export class VersionManager<V> {
     options: WriteOptions = {},
   ): Promise<Version<V>> {
     checkNumber('rollbackVersion', version);
-    checkWait('rollbackVersion', options, {
-      ifRevision: wholeNumber(0),
-      reason: TEXT,
-      // The write itself checks these three.
-      condition: ANYTHING,
-      labels: ANYTHING,
-      lease: ANYTHING,
-    });
+    checkOptions('rollbackVersion', options, WRITE_OPTIONS);
     const { signal, timeoutMs } = options;
     const current = await this.getCurrent(key, { signal, timeoutMs });
     const target = await this.getVersion(key, version, { signal, timeoutMs });

@@ -5,6 +5,7 @@ import {
   checkArgument,
   checkOptions,
   FUNCTION,
+  guard,
   type Rule,
   type Rules,
   TEXT,
@@ -74,7 +75,7 @@ const REQUIRED: Rules = {
 };
 
 const OPTIONAL: Rules = {
-  prefixes: PREFIXES,
+  prefixes: guard(PREFIXES),
   longPollMs: wholeNumber(1000, MAX_LONG_POLL_MS),
   codec: withMethods('encode', 'decode'),
   clock: withMethods('now', 'after', 'wallMs'),

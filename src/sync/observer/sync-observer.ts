@@ -143,7 +143,8 @@ export class SyncObserver<V = unknown>
   }
 
   /** The keys that begin with `prefix`, in order. */
-  list(prefix: string = ''): readonly KvVersion<V>[] {
+  list(...args: [] | [prefix: string]): readonly KvVersion<V>[] {
+    const [prefix] = args.length === 0 ? [''] : args;
     checkArgument('list: prefix', prefix, TEXT);
     return this.#keys.list(prefix).map((version) => this.#decoded(version));
   }

@@ -3,7 +3,7 @@
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { Waits } from '../../host/index.ts';
-import { checkArgument, checkOptions, oneOf, TEXT } from '../../lib/check-arguments.ts';
+import { checkArgument, checkOptions, guard, oneOf, TEXT } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import { noAddress, type PeerLink } from '../client/peer-link.ts';
 import { checkWait } from '../common/check-calls.ts';
@@ -96,7 +96,7 @@ export class SyncTasks {
 
   /** Lists the tasks of this process, oldest first. */
   list(filter: SyncTaskFilter = {}): readonly SyncTask[] {
-    checkOptions('tasks.list', filter, { site: TEXT, state: oneOf(...STATES) });
+    checkOptions('tasks.list', filter, { site: guard(TEXT), state: guard(oneOf(...STATES)) });
     const { site, state } = filter;
     const runs = [...this.#runs.values()].filter((run) => {
       return (site ?? run.site) === run.site && (state ?? run.state) === run.state;

@@ -51,11 +51,10 @@ describe('the commands for keys', () => {
   it('keep long numbers, bytes and strings that look like numbers', async () => {
     const { out, run } = await centre();
     for (const typed of ['1234e56', '1.10', '1795292668348461057']) {
-      const warned = { code: 0, complaint: expect.stringContaining('add --string') };
-      expect(await run(`set a/id ${typed}`)).toMatchObject(warned);
+      await out(`set a/id ${typed} --force`);
       expect(await out('get a/id')).toBe(`${typed}\n`);
     }
-    await out(['set', 'a/o', '{"z": 1.0,\n\t"a": 2}']);
+    await out(['set', 'a/o', '{"z": 1.0,\n\t"a": 2}', '--force']);
     expect(await out('get a/o')).toBe('{"z": 1.0,\n\t"a": 2}\n');
     expect(JSON.parse(await out('get a/o --json')).value).toEqual({ z: 1, a: 2 });
     expect(await out('get a/id --json')).toContain('"value":1795292668348461057}');

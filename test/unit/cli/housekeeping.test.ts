@@ -36,7 +36,7 @@ test('flags for many keys never act on one key, and the other way round', async 
     ['delete a/x --dry-run', '--dry-run needs --prefix'],
     ['rollback a/x 1 --revision 1', 'either VERSION'],
     ['rollback a/x 1 --dry-run', '--dry-run needs --revision'],
-    ['import - --format env --into a --force', '--force needs --delete-missing'],
+    ['delete a/ --prefix', 'the prefix is empty'],
     ['import - --format env --into a --delete-missing', 'add --force'],
     ['import - --format xml --into a', ': --format is "xml"'],
     ['settings --keep-versions 0', ': --keep-versions is a whole number'],

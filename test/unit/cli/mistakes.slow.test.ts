@@ -13,16 +13,40 @@ async function centre() {
   return { leader, run, shop };
 }
 
-test('set and rollback warn of another type, and only of that', async () => {
+const release = (from, to) => `{"value":${from},"rollout":{"value":${to},"percent":1}}`;
+
+test.each([
+  ['true', 'False', 'from a boolean to a string'],
+  ['"1.2.3"', '2', 'from a string to a number'],
+  ['{"a":1}', '[]', 'from an object to a list'],
+  ['true', release(true, '"False"'), 'from a boolean to a string'],
+  [release(true, false), 'False', 'from a boolean to a string'],
+  ['1.9', '1.10', 'other digits'],
+  ['1', '1234e56', 'other digits'],
+  ['{"v":1}', '{"v":2.0}', 'other digits'],
+])('set refuses to replace %s with %s, unless it is forced', async (before, after, cause) => {
   const { run } = await centre();
-  expect(await run('set prod.shop/beta false')).toMatchObject({ code: 0, complaint: '' });
-  const typed = await run('set prod.shop/beta False --json');
-  expect(typed.code).toBe(0);
-  expect(JSON.parse(typed.out).version).toBe(3);
-  expect(typed.complaint).toMatch(/^warning: .*'beta'.* from a boolean to a string/);
-  expect((await run('rollback prod.shop/beta 1')).complaint).toMatch(/a string to a boolean/);
-  await run('delete prod.shop/beta');
-  expect((await run('set prod.shop/beta 1')).complaint).toBe('');
+  await run(`set a/x ${before}`);
+  const refusal = { code: 2, complaint: expect.stringContaining(cause) };
+  expect(await run(`set a/x ${after}`)).toMatchObject(refusal);
+  expect((await run(`set a/x ${after} --force`)).out).toContain('version 2');
+});
+
+test('set starts and ends a release, and takes null, long IDs and explicit strings', async () => {
+  const { run } = await centre();
+  const values = [release(true, false), '{"value":false}', 'true', 'null', '1795292668348461057'];
+  for (const value of [...values, '1.10 --string']) {
+    expect(await run(`set prod.shop/beta ${value}`), value).toMatchObject({
+      code: 0,
+      complaint: '',
+    });
+  }
+});
+
+test('a rollback fails for a prefix without history, but can be repeated', async () => {
+  const { run } = await centre();
+  expect((await run('rollback prod.shop/btea --revision 0')).code).toBe(1);
+  for (const _ of [1, 2]) expect((await run('rollback prod.shop --revision 0')).code).toBe(0);
 });
 
 test('set --ttl warns only when it replaces a permanent key', async () => {
@@ -34,8 +58,8 @@ test('set --ttl warns only when it replaces a permanent key', async () => {
 });
 
 test.each([
-  ['rollback NS --revision 1', 0],
-  ['rollback NS --revision 1 --dry-run --diff --json', 0],
+  ['rollback NS --revision 1', 1],
+  ['rollback NS --revision 1 --dry-run --diff --json', 1],
   ['rollback NS/beta 1', 1],
   ['delete NS --prefix', 0],
   ['delete NS/beta', 1],
@@ -44,7 +68,7 @@ test.each([
   ['history NS/beta', 1],
   ['set NS/beta true', 0],
   ['import - --format env --into NS', 0],
-])('%s warns of a misspelt namespace, and keeps its exit code', async (line, code) => {
+])('%s warns of a misspelt namespace, and exits with %i', async (line, code) => {
   const { run } = await centre();
   const misspelt = await run(line.replace('NS', 'prod.shpo'), 'a=1');
   expect(misspelt.code).toBe(code);

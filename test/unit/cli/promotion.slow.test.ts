@@ -91,38 +91,58 @@ test.each([
   expect((await keys('a/p/')).x === 2).toBe(code === 0);
 });
 
-test('--except neither writes nor deletes its keys, and warns of a misspelt name', async () => {
+test('--except neither writes nor deletes its keys, and refuses a misspelt name', async () => {
   const { keys, load } = await centre();
   await load('a/p/', '{ db: { host: prod, only: 1 }, x: 1 }');
-  const flags = 'a/p/ --overwrite --delete-missing --except db.,db.h,pasword';
-  const { complaint, out } = await load(flags, '{ db: { host: dev, new: 1 }, x: 2 }');
+  const flags = 'a/p/ --overwrite --delete-missing --except db.,db.h';
+  const file = '{ db: { host: dev, new: 1 }, x: 2 }';
+  expect((await load(`${flags},pasword`, file)).complaint).toContain("'pasword' has no effect");
+  expect((await load(`${flags},x* --force`, file)).complaint).toContain('without *');
+  expect((await keys('a/p/')).x).toBe(1);
+  const { out } = await load(flags, file);
   expect(await keys('a/p/')).toEqual({ 'db.host': 'prod', 'db.only': 1, x: 2 });
   expect(out).toContain('3 excluded');
-  expect(complaint).toMatch(/^warning: the exception 'pasword' has no effect.*\n$/);
   expect((await load('a --except db.,', 'x: 1')).complaint).toContain('--except is');
 });
 
 test.each([
-  ['', '{"flag":"false"}', "the type of 'flag' changes from a boolean to a string"],
-  ['', '{"flag":{"$text":"true"}}', 'from a boolean to content that is not JSON'],
-  ['', '{"pay":{"value":true}}', 'parts of a stored object or list'],
-  ['', '{"hosts[0]":"a"}', 'parts of a stored object or list'],
-  ['', '{"b":{"value":1,"rollout":{"value":2}}}', 'a gradual release becomes several keys'],
-  ['café', '{"x":1}', "the prefix 'café' has no separator"],
-])(
-  'the call, the command and HTTP warn of %s%s, but onWarning does not',
-  async (prefix, content, text) => {
-    const { leader, load, post } = await centre();
-    await load('a', '{ flag: false, hosts: [a], pay: { $value: { value: false } } }');
-    const options = { proposer: leader, namespace: 'a', prefix, content, format: 'json' };
-    const strict = { overwrite: true, dryRun: true, onWarning: expect.fail };
-    const warnings = [expect.stringContaining(text)];
-    expect(await importKeys({ ...options, ...strict })).toMatchObject({ warnings });
-    const answer = await post(`a?overwrite&dryRun&prefix=${encodeURIComponent(prefix)}`, content);
-    expect(answer.json()).toMatchObject({ warnings });
-    expect((await load(`a/${prefix} --overwrite`, content)).complaint).toContain(text);
-  },
-);
+  ['{"flag":"false"}', "the type of 'flag' changes from a boolean to a string"],
+  ['{"flag":{"$text":"true"}}', 'from a boolean to content that is not JSON'],
+  ['{"pay":{"value":true}}', 'parts of a stored object or list'],
+  ['{"hosts[0]":"a"}', 'parts of a stored object or list'],
+  ['{"b":{"value":1,"rollout":{"value":2}}}', 'a gradual release becomes several keys'],
+  ['{"b":[1.10]}', 'other digits'],
+  ['{"version":1.10,"b":1}', 'other digits'],
+])('a dry run lists the mistake in %s, and an import needs force', async (content, text) => {
+  const { keys, leader, load, post } = await centre();
+  await load('a', '{ flag: false, hosts: [a], pay: { $value: { value: false } }, version: 1.1 }');
+  const before = await keys('a');
+  const options = { proposer: leader, namespace: 'a', content, format: 'json', overwrite: true };
+  const warnings = [expect.stringContaining(text)];
+  expect(await importKeys({ ...options, dryRun: true })).toMatchObject({ warnings });
+  expect((await post('a?overwrite&dryRun', content)).json()).toMatchObject({ warnings });
+  await expect(importKeys(options)).rejects.toThrow(text);
+  expect((await post('a?overwrite', content)).status).toBe(400);
+  expect(await load('a --overwrite', content)).toMatchObject({ code: 2, complaint: warnings[0] });
+  expect(await keys('a')).toEqual(before);
+  expect((await load('a --overwrite --force', content)).code).toBe(0);
+  expect(await keys('a')).not.toEqual(before);
+});
+
+test('a prefix without a separator is refused, also with --force', async () => {
+  const { load } = await centre();
+  expect((await load('a/café --force', 'x: 1')).complaint).toContain("'café' has no separator");
+});
+
+test('HTTP refuses a revision that the cluster does not have', async () => {
+  const { keys, load, post, url } = await centre();
+  await load('a', 'x: 1');
+  for (const path of ['a/x', 'a/']) {
+    expect((await ask(url, `GET /v1/keys/${path}?revision=2`, { token: ADMIN })).status).toBe(400);
+  }
+  expect((await post('a?overwrite', '{"x":2}', { 'if-match': '"2"' })).status).toBe(400);
+  expect(await keys('a')).toEqual({ x: 1 });
+});
 
 test('a kept key, a value of the same type and a repeated value give no warning', async () => {
   const { load } = await centre();

@@ -22,7 +22,7 @@ async function keysOf(namespace: string) {
 
 async function imported(name: string, content: string | Uint8Array, namespace = `n${count++}`) {
   writeFileSync(join(folder, name), content);
-  await importKeys({ proposer, namespace, file: join(folder, name) });
+  await importKeys({ proposer, namespace, file: join(folder, name), force: true });
   return keysOf(namespace);
 }
 

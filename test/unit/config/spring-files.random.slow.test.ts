@@ -16,7 +16,8 @@ async function imported(content: string | Uint8Array, options: Partial<ImportOpt
   const namespace = `n${count++}`;
   const warnings: string[] = [];
   const onWarning = (message: string) => void warnings.push(message);
-  await importKeys({ proposer, namespace, content, onWarning, ...options });
+  const result = await importKeys({ proposer, namespace, content, onWarning, ...options });
+  warnings.push(...(result.warnings ?? []));
   const pairs = [];
   for await (const { content, key } of cluster.keys(namespace).list()) pairs.push([key, content]);
   return { keys: Object.fromEntries(pairs), namespace, warnings };
@@ -119,8 +120,8 @@ describe('a .properties file', () => {
 });
 
 it.each([
-  ['yaml', 'a: 2.0\nb: [1.10, 0x1F, 1e3]', /another spelling.*'a' and 3 more/],
-  ['json', '{ "a": { "$value": { "b": -0 } } }', /another spelling.*'a'$/],
+  ['yaml', 'a: 2.0\nb: [1.10, 0x1F, 1e3]', /other digits.*'a' and 1 more/],
+  ['json', '{ "a": { "$value": { "b": -0 } } }', /other digits.*'a'$/],
   ['json', '{ "hosts": { "a.example": 1 } }', /has a dot.*'hosts.a.example'$/],
   ['yaml', 'a.example: { port: 1 }', /has a dot.*'a.example'$/],
   ['yaml', 'a: { port: 1 }\na.example: { port: 2 }', /has a dot.*'a.example'$/],
@@ -128,7 +129,7 @@ it.each([
 ] as const)(
   'an import of %s warns only of what it changes in %j',
   async (format, content, told) => {
-    const { warnings } = await imported(content, { format, prefix: 'eu.' });
+    const { warnings } = await imported(content, { format, prefix: 'eu.', force: true });
     const messages = warnings.map((message) => message.replace('eu.', ''));
     expect(messages).toEqual(told ? [expect.stringMatching(told)] : []);
   },

@@ -90,11 +90,11 @@ test.each([
   expect(() => new KvClient(options as unknown as KvClientOptions<unknown>)).toThrow(message);
 });
 
-test('an undefined option counts as one that was left out', async () => {
+test('an undefined option that guards nothing counts as one that was left out', async () => {
   const { client } = await setUp();
-  const none = { ifRevision: undefined, labels: undefined, lease: undefined, reason: undefined };
+  const none = { labels: undefined, lease: undefined, reason: undefined };
   expect(await client.set('a', 1, { ...none, signal: undefined })).toMatchObject({ revision: 1 });
-  expect((await client.get('a', { revision: undefined }))?.content).toBe(1);
+  expect((await client.get('a', { consistency: undefined }))?.content).toBe(1);
 });
 
 test.each([

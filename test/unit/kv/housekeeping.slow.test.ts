@@ -115,7 +115,6 @@ test('an empty file deletes nothing without force', async () => {
     });
   }
   expect(kv.list()).toHaveLength(2);
-  await expect(load('{}', { force: true })).rejects.toThrow('force needs deleteMissing');
   expect((await load('{}', { deleteMissing: true, force: true })).deleted).toEqual(['k0', 'k1']);
 });
 

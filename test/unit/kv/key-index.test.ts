@@ -77,7 +77,15 @@ test('random writes of odd terms give the ranges and pages of a sorted list', as
     const pages: unknown[] = [];
     for (let size = -1; size < pages.length; ) {
       size = pages.length;
-      pages.push(...(await index.range({ prefix, from, before, after: pages.at(-1), limit: 2 })));
+      pages.push(
+        ...(await index.range({
+          prefix,
+          from,
+          ...(before && { before }),
+          after: pages.at(-1),
+          limit: 2,
+        })),
+      );
     }
     const fits = (term) => term.startsWith(prefix) && term >= from && !(term >= before);
     expect(pages).toEqual(all.filter(({ term }) => fits(term)));

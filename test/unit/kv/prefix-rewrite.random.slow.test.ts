@@ -54,6 +54,10 @@ test('a rollback gives the keys of any earlier revision, and can itself be undon
       const part = (state, isInside) =>
         Object.entries(state).filter(([key]) => key.startsWith(prefix) === isInside);
       const wanted = [...part(states[revision], true), ...part(states.at(-1), false)];
+      if (states.every((state) => part(state, true).length === 0)) {
+        await expect(client.rollbackPrefix(prefix, revision)).rejects.toThrow('nor history');
+        return;
+      }
       const result = await client.rollbackPrefix(prefix, revision);
       expect(await valuesOf(client)).toEqual(Object.fromEntries(wanted));
       const written = result.created + result.changed + result.deleted;

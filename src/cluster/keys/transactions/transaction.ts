@@ -43,5 +43,5 @@ export interface TransactionOptions extends WaitOptions {
   /** Short strings to store with each version, by name. */
   readonly labels?: Readonly<Record<string, string>> | undefined;
   /** Write only while a lock is held: pass its `condition`. A late holder gets ERR_CONDITION. */
-  readonly condition?: LockCondition | undefined;
+  readonly condition?: LockCondition;
 }

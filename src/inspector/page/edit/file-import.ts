@@ -123,7 +123,12 @@ export class FileImport extends BulkEdit<FileUpload> {
     const { api } = this.parts;
     if (terms !== undefined) {
       const skip = rangesOf(this.keys.map((key) => !this.includes(key))) || undefined;
-      const outcome = await api.importFile({ ...file, query: { ...file.query, skip } }, terms);
+      // The person has reviewed these warnings, and the terms keep the plan as it was.
+      const force = `${(this.#preview?.warnings.length ?? 0) > 0}`;
+      const outcome = await api.importFile(
+        { ...file, query: { ...file.query, skip, force } },
+        terms,
+      );
       return planOf(outcome, terms.revision);
     }
     const preview = await api.previewImport(file);

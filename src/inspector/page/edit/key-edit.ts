@@ -3,7 +3,7 @@
 // Each write is conditional on `base`, the version that the person has seen. If another version
 // has appeared, that becomes the base, and the person is shown it before anything can be saved. The
 // draft is never touched.
-import { valueTypeOf } from '../../../lib/value-type.ts';
+import { typeChangeOf } from '../../../lib/value-type.ts';
 import {
   contentOf,
   draftOf,
@@ -62,10 +62,11 @@ export class KeyEdit extends Edit {
   }
 
   get changedTypes(): readonly string[] {
-    const [from, to] = [this.base?.content, this.wanted].map(
-      (content) => content && valueTypeOf(content.bytes, content.type),
+    const [before, after] = [this.base?.content, this.wanted].map(
+      (one) => one && { content: one.bytes, contentType: one.type },
     );
-    return from && to && from !== to ? [`${from} becomes ${to}`] : [];
+    const change = before && after && typeChangeOf(before, after);
+    return change ? [`${change.from} becomes ${change.to}`] : [];
   }
 
   rename(name: KeyAddress): void {

@@ -56,7 +56,11 @@ export async function recoverFrom(
 export function listOrders(archive: Image, from?: number): Promise<ArchivedOrder[] | Failure> {
   return inFolders([archive], async ([folder = '']) => {
     const orders: ArchivedOrder[] = [];
-    const records = machineHistory(folder, { machine: 'shop', command: 'order', from });
+    const records = machineHistory(folder, {
+      machine: 'shop',
+      command: 'order',
+      ...(from !== undefined && { from }),
+    });
     for await (const { atMs, changes, index, input } of records) {
       const count = changes.find(({ path }) => path === 'totals/orders');
       orders.push({ id: (input as NewOrder).id, index, atMs, counts: [count?.old, count?.value] });

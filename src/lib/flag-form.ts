@@ -1,5 +1,5 @@
 // Decides which form a stored flag has. The provider and `flagSchema` must agree on that.
-import { isPlainObject } from '../lib/check-arguments.ts';
+import { isPlainObject } from './check-arguments.ts';
 
 /** The part of a flag that describes a gradual release. */
 export interface FlagRollout<T> {
