@@ -1,4 +1,4 @@
-// A stream that 5c687ee has begun keeps writing as the origin, and keeps rounding.
+// A stream that 5c687ee has begun keeps writing as the origin, and rounds no value.
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import {
   createStreams,
@@ -21,7 +21,7 @@ describe.each(KINDS.filter((kind) => kind !== 'sqlite' && has('postgres', kind))
     afterEach(() => streams.end());
     afterAll(() => Promise.all([from.close(), to.close()]));
 
-    test('rounds numbers and times with a warning, and checks foreign keys', async () => {
+    test('rejects what the target would round, and checks foreign keys', async () => {
       const schema = (number: string, time: string) => `create table sums (
         id int primary key, n ${number}, t ${time}, s varchar(${number.length}), up int,
         foreign key (up) references sums (id))`;
@@ -37,17 +37,19 @@ describe.each(KINDS.filter((kind) => kind !== 'sqlite' && has('postgres', kind))
       for (const _ of ['first start', 'with the registry']) {
         const sync = await streams.start(from, to, ['sums']);
         await sync.retry();
-        expect(await rejectedKeys(sync)).toEqual(['2', '3']);
-        expect(await to.rows('select n, t from sums where id = 1')).toEqual([
-          '-10.00|2024-01-01 10:00:00.1',
-        ]);
-        expect((await sync.verify()).mismatch).not.toContainEqual({
-          table: 'sums',
-          key: { id: '1' },
-        });
+        expect(await rejectedKeys(sync)).toEqual(['1', '2', '3']);
         await sync.close();
       }
-      expect(streams.warnings.filter((text) => text.includes('rounds values'))).toHaveLength(4);
+      await to.run(
+        kind === 'postgres'
+          ? 'alter table sums alter n type decimal(6, 3), alter t type timestamp(2)'
+          : 'alter table sums modify n decimal(6, 3), modify t datetime(2)',
+      );
+      const sync = await streams.start(from, to, ['sums']);
+      await sync.retry();
+      expect(await to.rows('select n, t from sums where id = 1')).toEqual([
+        '-9.995|2024-01-01 10:00:00.14',
+      ]);
     });
   },
 );

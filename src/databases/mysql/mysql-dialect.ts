@@ -6,7 +6,6 @@ import type { SqlDatabase } from '../shared/sql-database.ts';
 import { hashText, list } from '../shared/sql-text.ts';
 import { inTransaction, withConnection } from '../shared/transaction.ts';
 import type { SinkDialect, WriteFault } from '../sink/dialect.ts';
-import { hasFewerDigits } from '../sink/rounding.ts';
 import { baseTypeOf } from '../sink/schema.ts';
 import { runAsync } from '../sink/work.ts';
 import { errorNumberOf } from './from-mysql2.ts';
@@ -72,8 +71,6 @@ export function mysqlDialect(database: SqlDatabase): SinkDialect<MysqlStoredColu
     blame: blameMysql,
     foldName: (name) => name.toLowerCase(),
     proposeForget: (stream) => `delete from coxswain_cursor where id = '${hashText(stream)}'`,
-    findNarrowType: ({ from, native: { type } }) =>
-      hasFewerDigits(from, type, 'mysql') ? type : undefined,
     findMisreading: ({ from, native: { text, type } }) =>
       text !== undefined && baseTypeOf(from) === 'bytea'
         ? { type, reads: 'bytes as hexadecimal digits' }

@@ -12,7 +12,6 @@ import { bitsAsBytes, bytesAsBits, plainNumbers, toSourceNumber } from '../sink/
 import { baseTypeOf, type TargetColumn } from '../sink/schema.ts';
 import { isBinary, isWholeNumber, sizesOf } from './mysql-catalog.ts';
 import { membersOf, spellMysqlKey } from './mysql-keys.ts';
-import { roundValue } from './mysql-rounding.ts';
 import type { MysqlStoredColumn } from './mysql-schema.ts';
 
 export type MysqlTargetColumn = TargetColumn<MysqlStoredColumn>;
@@ -24,15 +23,14 @@ type Fit = (text: string) => string | undefined;
 export function fitterFor(
   column: MysqlTargetColumn,
 ): (value: ColumnValue) => ColumnValue | WriteFault {
-  const { from, fullType, isNullable, maxBytes, name } = column;
+  const { fullType, isNullable, maxBytes, name } = column;
   const convert = chooseFit(column);
   return (value) => {
     if (value === null) {
       const message = `column ${name} cannot be null`;
       return isNullable ? null : { kind: 'value', code: '23000', message };
     }
-    const fitted =
-      convert(value) ?? (from.mayRound ? convert(roundValue(column, value)) : undefined);
+    const fitted = convert(value);
     if (fitted !== undefined) return fitted;
     const problem = `column ${name} of the type ${fullType} cannot keep the value`;
     const code = Number.isFinite(maxBytes) ? '22001' : '22000';

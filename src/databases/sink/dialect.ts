@@ -224,8 +224,6 @@ export interface SinkDialect<Column extends StoredColumn> {
   proposeKey(table: StoredTable<Column>, key: readonly Column[]): string;
   /** The statement that lets a column be left out. */
   proposeOptional(table: StoredTable<Column>, column: Column, source: SourceTable): string;
-  /** Returns the type of a column if it has fewer digits than that of the source. */
-  findNarrowType?(column: TargetColumn<Column>): string | undefined;
   /** Says how a column reads the values of the source, if that may change their meaning. */
   findMisreading?(column: TargetColumn<Column>): Misreading | undefined;
   /** Whether a value may arrive changed, or not at all, although no trigger runs. */

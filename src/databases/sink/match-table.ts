@@ -19,7 +19,6 @@ export function sourceTables(
   { tables }: SourceDescription,
   mappings: readonly TableMapping[],
   catalog: SourceCatalog | undefined,
-  isRounding: boolean,
 ): readonly SourceTable[] {
   const dialect = catalog?.dialect;
   return tables.flatMap((shape) => {
@@ -35,8 +34,6 @@ export function sourceTables(
         dialect,
         native: native?.columns.get(column.name),
         isTyped: !isConverted && (dialect === 'postgres' || dialect === 'mysql'),
-        // A rounded key could be that of another row.
-        mayRound: isRounding && !shape.key.includes(column.name),
       }),
     );
     const key = shape.key.flatMap((name) => columns.filter((column) => column.name === name));
@@ -56,7 +53,6 @@ function addedColumn({ name, type, value }: ConstantColumn): SourceColumn {
     dialect: undefined,
     native: undefined,
     isTyped: false,
-    mayRound: false,
   };
 }
 

@@ -88,21 +88,6 @@ export async function checkConstraints(
   return objections;
 }
 
-/** Only a stream that has a cursor rounds, so these are always warnings. */
-export function checkRounding<Column extends StoredColumn>(
-  { findNarrowType, label }: SinkDialect<Column>,
-  { tables }: Introspection<Column>,
-): readonly string[] {
-  return tables.flatMap(({ columns, sql }) =>
-    columns.flatMap((column) => {
-      const type = column.from.mayRound ? findNarrowType?.(column) : undefined;
-      if (type === undefined) return [];
-      const problem = `column ${column.name} of ${sql} has the type ${type}, which rounds values`;
-      return [`${label}: ${problem}; to keep all digits, widen the type and call copy()`];
-    }),
-  );
-}
-
 export interface MeaningWarning {
   readonly text: string;
   /** The warning applies only if this query finds rows in the target. */

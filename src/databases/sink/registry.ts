@@ -26,8 +26,6 @@ export interface Feed {
 export interface RegistryEntry {
   readonly stream: string;
   readonly writeAs: WriteMode;
-  /** Whether the stream was begun by a build that let the target round values. */
-  readonly rounds?: boolean | undefined;
   readonly feeds: readonly Feed[];
   /** How often the stream was claimed. A target that has fewer claims than before was restored. */
   readonly claims?: number | undefined;

@@ -101,8 +101,6 @@ export interface SourceColumn extends ColumnShape {
   readonly native: NativeColumn | undefined;
   /** Whether every value is known to have the declared type. */
   readonly isTyped: boolean;
-  /** Whether the target may round its values. See `rounding.ts`. */
-  readonly mayRound: boolean;
   /** The value of a column that the option `constants` adds. */
   readonly constant?: string;
 }

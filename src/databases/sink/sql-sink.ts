@@ -38,7 +38,6 @@ import {
   checkConstraints,
   checkMeanings,
   checkRivals,
-  checkRounding,
   checkSharedKeys,
   checkTables,
   type MeaningWarning,
@@ -84,8 +83,6 @@ interface KnownStream {
   readonly name: string;
   /** Undefined for a new stream. */
   readonly mode: WriteMode | undefined;
-  /** See `RegistryEntry.rounds`. */
-  readonly rounds: boolean;
 }
 
 export class SqlSink<Column extends StoredColumn> implements ChangeSink {
@@ -132,7 +129,6 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       ...this.#brokenConstraints,
       ...rivals,
       ...checkTables(dialect, this.#schema),
-      ...checkRounding(dialect, this.#schema),
     ];
   }
 
@@ -191,9 +187,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
           createTables(dialect, each, early.tables),
         );
       }
-      const names = sourceTables(description, this.#options.tables, undefined, false).map(
-        targetName,
-      );
+      const names = sourceTables(description, this.#options.tables, undefined).map(targetName);
       return await dialect.transact('inspect', signal, function* (session) {
         const found = yield* wait(session.catalog.readTables(names));
         const registry = yield* loadRegistry(session.streams);
@@ -211,8 +205,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
   ): Promise<IntrospectedSource> {
     const names = description.tables.map(({ name }) => name);
     const catalog = await this.#options.source?.readCatalog(names, signal);
-    const rounds = this.#stream?.rounds ?? false;
-    const tables = sourceTables(description, this.#options.tables, catalog, rounds);
+    const tables = sourceTables(description, this.#options.tables, catalog);
     for (const table of tables) refuseSameNames(this.#dialect, table);
     return { description, catalog, tables };
   }
@@ -226,12 +219,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       return [row, yield* loadInstalledRegistry(streams)] as const;
     });
     const hasCursor = stored?.cursor !== undefined;
-    const wasRounding = this.#stream?.rounds ?? false;
     this.#learn(stream, hasCursor, registry);
-    const description = this.#schema?.source.description;
-    if (description !== undefined && this.#stream?.rounds !== wasRounding) {
-      await this.prepare(description, signal);
-    }
     return hasCursor;
   }
 
@@ -246,11 +234,10 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     return hasCursor;
   }
 
-  /** Earlier builds have always written as the origin, and have rounded. */
+  /** Earlier builds have always written as the origin. */
   #learn(name: string, hasCursor: boolean, registry: Registry): void {
     const entry = registry.entries.find(({ stream }) => stream === name);
-    const rounds = hasCursor && (entry === undefined || entry.rounds === true);
-    this.#stream = { name, mode: hasCursor ? (entry?.writeAs ?? 'origin') : undefined, rounds };
+    this.#stream = { name, mode: hasCursor ? (entry?.writeAs ?? 'origin') : undefined };
     this.#registry = registry;
   }
 
@@ -328,7 +315,6 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     const entry = writeEntry({
       stream,
       writeAs: writeAs ?? this.#stream?.mode ?? mode,
-      rounds: this.#stream?.rounds || undefined,
       feeds,
       claims,
     });

@@ -20,7 +20,6 @@ export interface TargetField extends SqliteField {
   /** The type of the column in the source. */
   readonly sourceType: string;
   readonly targetAffinity: Affinity;
-  readonly mayRound: boolean;
 }
 
 export function fieldOf(column: TargetColumn<SqliteStoredColumn>): TargetField {
@@ -35,7 +34,6 @@ export function fieldOf(column: TargetColumn<SqliteStoredColumn>): TargetField {
     affinity: isExact ? affinityOf(sourceType) : targetAffinity,
     targetAffinity,
     isExact,
-    mayRound: from.mayRound,
     isBytes: !isExact && sourceType === 'bytea',
   };
 }
@@ -54,7 +52,7 @@ export function fitValue(field: TargetField, text: ColumnValue): ExactValue {
   const number = typeof value === 'string' && looksNumeric(value) ? numberOf(value) : value;
   if (typeof number === 'string') return number;
   const isLost =
-    (Object.is(number, -0) && !field.mayRound) ||
+    Object.is(number, -0) ||
     (typeof value === 'string' && String(number) !== value) ||
     (targetAffinity === 'real' && !isSameNumber(String(value), Number(number)));
   if (!isLost) return number;

@@ -99,8 +99,6 @@ export class SqliteSource implements ChangeSource {
   readonly #idleReaders: IdleReaders;
   readonly #unreadable: UnreadableRows;
   readonly #backlog = new Backlog();
-  /** An older build that follows the same table restores its triggers. They must not alternate. */
-  #hasOpened = false;
   /** The reader that was last opened. The next new one replaces it, because its cursor is gone. */
   #lastReader: string | undefined;
 
@@ -184,7 +182,6 @@ export class SqliteSource implements ChangeSource {
     this.#cursor = { ...opened, traits };
     // The tables may have been altered since they were described: the first read looks.
     this.#schemaVersion = undefined;
-    this.#hasOpened = true;
     const incomplete = Object.keys(opened.captures).filter(
       (name) =>
         known?.captures[name] !== opened.captures[name] ||
@@ -202,7 +199,7 @@ export class SqliteSource implements ChangeSource {
   /** Creates what is missing. Returns since when the changes of each table have been captured. */
   #install(connection: SqliteConnection): Readonly<Record<string, string>> {
     if (this.#options.install) {
-      for (const statement of this.#preparation(connection, !this.#hasOpened)) {
+      for (const statement of this.#preparation(connection)) {
         connection.execute(statement);
       }
       for (const { catalog } of this.#tables) checkTriggers(connection, catalog);
@@ -220,7 +217,7 @@ export class SqliteSource implements ChangeSource {
   }
 
   /** The statements that create what is missing. An upgrade keeps the id, and so costs no copy. */
-  #preparation(connection: SqliteConnection, isUpgraded: boolean): readonly string[] {
+  #preparation(connection: SqliteConnection): readonly string[] {
     const statements = [...SOURCE_TABLES];
     const columns = connection.select('select name as c0 from pragma_table_info(?)', [CHANGE]);
     const present = Math.max(1, columns.length - 3);
@@ -230,7 +227,7 @@ export class SqliteSource implements ChangeSource {
     }
     for (const table of this.#tables) {
       const capture = readCapture(connection, table.catalog);
-      if (capture !== undefined && !(capture.isLegacy && isUpgraded)) continue;
+      if (capture !== undefined && !capture.isLegacy) continue;
       for (const name of readTriggers(connection, table.name)) {
         statements.push(`drop trigger ${name}`);
       }
@@ -434,7 +431,7 @@ export class SqliteSource implements ChangeSource {
   }
 
   ddl(signal: AbortSignal): Promise<string> {
-    return this.#run('read', signal, (each) => `${this.#preparation(each, true).join(';\n')};\n`);
+    return this.#run('read', signal, (each) => `${this.#preparation(each).join(';\n')};\n`);
   }
 }
 

@@ -10,7 +10,6 @@ import {
   readRegistry,
   writeEntry,
 } from '../../../src/databases/sink/registry.ts';
-import { roundDecimal } from '../../../src/databases/sink/rounding.ts';
 import type { StoredColumn, TargetTable } from '../../../src/databases/sink/schema.ts';
 import { runSync } from '../../../src/databases/sink/work.ts';
 
@@ -22,11 +21,6 @@ test('a chain of 100,000 rows is sorted with parents first', () => {
 
 test('an item that is larger than a part is a part by itself', () => {
   expect(splitBySize([2, 3, 9, 1, 4, 1], Number, 5)).toEqual([[2, 3], [9], [1, 4], [1]]);
-});
-
-test('a decimal is rounded half away from zero', () => {
-  const rounded = ['9.995', '-0.005', '1.004', '1.5', 'NaN'].map((text) => roundDecimal(text, 2));
-  expect(rounded.map(Number)).toEqual([10, -0.01, 1, 1.5, Number.NaN]);
 });
 
 test('an entry of the registry counts only while its stream has a cursor', () => {

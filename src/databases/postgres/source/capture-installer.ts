@@ -148,8 +148,6 @@ export interface CaptureInstallerOptions {
 export class CaptureInstaller {
   readonly #options: CaptureInstallerOptions;
   readonly #warned = new Set<string>();
-  /** An older build that follows the same table restores its function. They must not alternate. */
-  readonly #upgraded = new Set<string>();
 
   constructor(options: CaptureInstallerOptions) {
     this.#options = options;
@@ -233,25 +231,20 @@ export class CaptureInstaller {
     });
   }
 
-  /**
-   * Replacing the function misses no change. An older build creates the triggers again when it
-   * takes its turn, which it can only do as the owner of the table: for other roles, the function
-   * stays.
-   */
+  /** Replacing the function misses no change. */
   async #upgrade(
     table: PostgresSourceTable,
     { isOwned }: Capture,
     signal: AbortSignal,
   ): Promise<void> {
     const { catalog, shape } = table;
-    if (this.#options.install && isOwned && catalog.isOwned && !this.#upgraded.has(catalog.oid)) {
+    if (this.#options.install && isOwned && catalog.isOwned) {
       await this.runLocked(signal, (each) => each.query(createFunction(catalog)));
-      this.#upgraded.add(catalog.oid);
       return;
     }
     const fact = `the trigger on ${shape.name} is from an older version`;
     const risk = 'and makes writes fail if a key column is renamed';
-    this.#warn(`${fact}, ${risk}; once all members are upgraded, run ddl().source as the owner`);
+    this.#warn(`${fact}, ${risk}; run ddl().source as the owner`);
   }
 
   #warn(message: string): void {

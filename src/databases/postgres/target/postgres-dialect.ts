@@ -4,7 +4,6 @@ import type { SqlConnection, SqlDatabase } from '../../shared/sql-database.ts';
 import { BEGIN_READING, BEGIN_WRITING, list, quoteName, SCHEMA } from '../../shared/sql-text.ts';
 import { inTransaction } from '../../shared/transaction.ts';
 import type { Access, ConflictArbiter, SinkDialect } from '../../sink/dialect.ts';
-import { hasFewerDigits } from '../../sink/rounding.ts';
 import { runAsync } from '../../sink/work.ts';
 import { blamePostgres } from '../postgres-faults.ts';
 import { toPackedRows } from './copied-rows.ts';
@@ -57,8 +56,6 @@ export function postgresDialect(
     blame: blamePostgres,
     foldName: truncateName,
     proposeForget,
-    findNarrowType: ({ from, native: { type } }) =>
-      hasFewerDigits(from, type, 'postgres') ? type : undefined,
     findMisreading,
     proposeKey: ({ sql }, key) =>
       `alter table ${sql} add unique (${list(key, ({ name }) => quoteName(name))})`,

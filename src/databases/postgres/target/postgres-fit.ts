@@ -24,7 +24,6 @@ export const EXACT: RegExp =
 
 /** The types that change some values, also as arrays. So does any type with a modifier. */
 const LOSSY = /^(real|double precision|date|time.*|interval.*|money|name|"char"|bpchar)(\[\])?$|\(/;
-const ROUNDED = /^(numeric|real|double precision|money|date|time[a-z ]*|interval)(\[\])?$/;
 const NUMBER = /^(smallint|integer|bigint|numeric)/;
 const TEXT = /^(text|character|varchar)/;
 /** No UUID of RFC 9562, because its version is missing, and is found in the first digit instead. */
@@ -48,13 +47,8 @@ function isNumberForText({ from, type }: PostgresTargetColumn): boolean {
   return from.isKey && NUMBER.test(type) && TEXT.test(baseTypeOf(from));
 }
 
-function isRounded(column: PostgresTargetColumn): boolean {
-  return column.from.mayRound && ROUNDED.test(column.type) && !hasSourceType(column);
-}
-
 /** Whether the column may store another value than it is given, and must not. */
 export function mayChange(column: PostgresTargetColumn): boolean {
-  if (isRounded(column)) return false;
   return !hasSourceType(column) && (LOSSY.test(column.native.type) || isNumberForText(column));
 }
 
@@ -68,10 +62,7 @@ export function isLooseKey({ from, native }: PostgresTargetColumn): boolean {
 
 /** `stored` is an expression of the column's type, and `text` one of the type text. */
 export function holds(column: PostgresTargetColumn, stored: string, text: string): string {
-  const { native, type } = column;
-  if (isRounded(column)) {
-    return `${stored}::text is not distinct from ${text}::${type}::${native.type}::text`;
-  }
+  const { type } = column;
   if (!mayChange(column) && EXACT.test(type)) {
     return `${stored} is not distinct from ${text}::${type}`;
   }
