@@ -91,25 +91,24 @@ describe('the judge of an upgrade', () => {
 
   const burst = (...indexes: number[]) =>
     indexes.flatMap((index, at) => call(`b${at}`, 'burst', `shop/${at}`, { ...CONFIRMED, index }));
-  const deletion = (end: End) => call('d', 'delete-prefix', 'shop/', end);
-  const judgeUnder = (keys: number, calls: readonly JournalLine[]) => {
-    const versions = { eu: { keys, ledger: 1 }, us: { keys, ledger: 1 } };
+  const appendV2 = (end: End) => call('v', 'append-v2', undefined, end);
+  const judgeUnder = (ledger: number, calls: readonly JournalLine[]) => {
+    const versions = { eu: { keys: 17, ledger }, us: { keys: 17, ledger } };
     return judgeStages([{ type: 'stage', name: 'mixed', versions }, ...calls]);
   };
 
-  it('accepts batches and deletions of a prefix from version 10 on, and refusals before', () => {
-    expect(judgeUnder(8, [...burst(1, 2), ...deletion(UNSUPPORTED)])).toEqual([]);
-    expect(judgeUnder(10, [...burst(1, 1), ...deletion(CONFIRMED)])).toEqual([]);
+  it('accepts a new command from its version on, and a refusal before', () => {
+    expect(judgeUnder(1, [...burst(1, 1), ...appendV2(UNSUPPORTED)])).toEqual([]);
+    expect(judgeUnder(2, [...burst(1, 1), ...appendV2(CONFIRMED)])).toEqual([]);
   });
 
   it.each([
-    ['shared a log entry', 8, burst(1, 1)],
-    ['shared no log entry', 10, burst(1, 2)],
-    ['was confirmed before its version', 8, deletion(CONFIRMED)],
-    ['was not refused cleanly', 8, deletion({ ...UNSUPPORTED, outcome: 'unknown' })],
-    ['failed: ERR_VERSION_UNSUPPORTED', 10, deletion(UNSUPPORTED)],
-    ['no call was made', 10, []],
-  ])('reports "%s" for a stage under version %i', (finding, keys, calls) => {
-    expect(judgeUnder(keys, calls)).toEqual([expect.stringContaining(finding)]);
+    ['shared no log entry', 1, burst(1, 2)],
+    ['was confirmed before its version', 1, appendV2(CONFIRMED)],
+    ['was not refused cleanly', 1, appendV2({ ...UNSUPPORTED, outcome: 'unknown' })],
+    ['failed: ERR_VERSION_UNSUPPORTED', 2, appendV2(UNSUPPORTED)],
+    ['no call was made', 2, []],
+  ])('reports "%s" for a stage under version %i', (finding, ledger, calls) => {
+    expect(judgeUnder(ledger, calls)).toEqual([expect.stringContaining(finding)]);
   });
 });

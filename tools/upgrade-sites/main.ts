@@ -23,13 +23,13 @@ Then it runs two sites for every pairing of different builds, and for this build
 Last, it restores a site from a disk image on each side of the upgrade from the last build given.
 Without arguments, the earlier build is the last release, ${LAST_RELEASE}.
 
-  COMMIT          an earlier commit, which has openCluster and is built in a temporary folder
+  COMMIT          an earlier commit, of 0.7.0 or later, which is built in a temporary folder
   --built FOLDER  a checkout that is built already, in place of a commit; it is only read`;
 
 const NEW: NamedBuild = { name: 'this build', folder: REPOSITORY };
 const SITES = ['ap', 'eu', 'us'];
 const FIELDS_PER_SITE = 40;
-/** With these names and epochs, the writers of the object fit no label of earlier releases. */
+/** With these names and epochs, the writers of the object do not fit into one label. */
 const LONG_NAMES = ['a', 'b'].map((letter) => letter.repeat(60));
 const EPOCHS = 4;
 

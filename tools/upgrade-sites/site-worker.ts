@@ -53,7 +53,6 @@ async function readState(): Promise<SiteState> {
 }
 
 async function answer(request: SiteRequest): Promise<unknown> {
-  // In release 0.2, a wait for peers fails until the member is ready.
   await cluster.ready();
   if (request.type === 'state') return readState();
   if (request.type === 'epoch') return void (await cluster.sync?.beginEpoch());

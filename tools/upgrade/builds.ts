@@ -14,8 +14,6 @@ export interface Build {
   readonly age: 'old' | 'new';
   /** The folder with its `package.json` and `dist`. */
   readonly folder: string;
-  /** False for a build from before `openCluster`, workers and defined machines. */
-  readonly hasCluster: boolean;
   /** The newest version of `KvMachine` that it knows. */
   readonly kvVersion: number;
   /** The kind of the defined machine in the release on this build. Default: legacy. */
@@ -31,14 +29,12 @@ export function importFrom<T>(folder: string, entry: string): Promise<T> {
 
 export async function describeBuild(age: Build['age'], given: string): Promise<Build> {
   const folder = resolve(given);
-  const has = (entry: string) => existsSync(join(folder, 'dist', entry, 'index.js'));
-  const missing = ['kv', 'file', 'tcp', 'sync', 'carriers'].filter((entry) => !has(entry));
-  if (missing.length > 0) {
-    throw new UsageError(`${folder} is not built, or too old: dist lacks ${missing.join(', ')}`);
+  if (!existsSync(join(folder, 'dist', 'cluster', 'index.js'))) {
+    throw new UsageError(`${folder} is not built`);
   }
   const { KvMachine } = await importFrom<typeof import('coxswain/kv')>(folder, 'kv');
   const kvVersion = (await KvMachine.create()).version;
-  return { age, folder, hasCluster: has('cluster'), kvVersion };
+  return { age, folder, kvVersion };
 }
 
 /** It uses this checkout's packages if they include the commit's dependencies. */

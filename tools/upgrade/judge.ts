@@ -1,5 +1,5 @@
 // Compares the journals of an upgrade with what the members have at its end. It uses nothing from
-// src, so the versions below are repeated from docs/reference/formats.md.
+// src.
 import { isDeepStrictEqual } from 'node:util';
 import { type Ended, endedCalls, fitsOutcome } from '../processes/calls.ts';
 import { groupBy } from '../processes/group-by.ts';
@@ -12,10 +12,6 @@ import {
   SHARED,
   type Stage,
 } from './journal.ts';
-
-const TTL_SINCE = 7;
-const DELETE_PREFIX_SINCE = 10;
-const BATCH_SINCE = 10;
 
 type EndedCall = Ended<CallDetails>;
 
@@ -53,14 +49,8 @@ export function judgeStages(journal: readonly JournalLine[]): readonly string[] 
 /** The calls of one kind that one process has made in a stage. */
 function judgeGroup({ versions }: Stage, calls: readonly EndedCall[]): string | undefined {
   const { code, error, kind, outcome, site } = calls.at(-1) as EndedCall;
-  const { keys, ledger } = versions[site];
   const confirmed = calls.filter((call) => call.outcome === 'confirmed');
-  const isTooNew =
-    (kind.endsWith('-ttl') && keys < TTL_SINCE) ||
-    (kind === 'delete-prefix' && keys < DELETE_PREFIX_SINCE) ||
-    (kind === 'append' && ledger < 1) ||
-    (kind === 'append-v2' && ledger < 2);
-  if (isTooNew) {
+  if (kind === 'append-v2' && versions[site].ledger < 2) {
     if (confirmed.length > 0) return 'was confirmed before its version was in force';
     const isClean = code === 'ERR_VERSION_UNSUPPORTED' && outcome === 'not-applied';
     return isClean ? undefined : `was not refused cleanly: ${code}, ${outcome}, ${error}`;
@@ -68,8 +58,7 @@ function judgeGroup({ versions }: Stage, calls: readonly EndedCall[]): string | 
   if (confirmed.length === 0) return `failed: ${code}, ${error}`;
   if (kind !== 'burst') return undefined;
   const isBatched = new Set(confirmed.map(({ index }) => index)).size < confirmed.length;
-  if (isBatched === keys >= BATCH_SINCE) return undefined;
-  return `${isBatched ? 'shared a log entry' : 'shared no log entry'} under version ${keys}`;
+  return isBatched ? undefined : 'shared no log entry';
 }
 
 function* judgeKeys(calls: readonly EndedCall[], { keys }: MemberState): Generator<string> {

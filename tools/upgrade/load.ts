@@ -31,13 +31,7 @@ export class Load {
     this.#service = service;
     this.#journal = openJournal(settings.journals, settings.name);
     this.#calls = new CallRecorder<CallDetails>(settings.name, this.#journal);
-    const { ledger } = service;
-    const steps: Step[] = [(stage) => this.#set('set', stage, SHARED)];
-    if (ledger) {
-      const append = (id: string) => this.#sight(() => ledger.append(id));
-      steps.push((stage) => this.#call('append', stage, append));
-    }
-    this.#steps = settings.build.age === 'old' ? steps : [...steps, ...this.#newSteps()];
+    this.#steps = this.#createSteps();
   }
 
   /** Workers also run a job of their own, and one that old and new workers share. */
@@ -74,7 +68,7 @@ export class Load {
   /** A read may fail, as during an election. */
   async #keepReading(): Promise<void> {
     const { ledger } = this.#service;
-    while (ledger && !this.#isStopped) {
+    while (!this.#isStopped) {
       const reading = this.#sight(() => ledger.size(undefined, { consistency: 'lease' }));
       await Promise.allSettled([reading, setTimeout(READ_PAUSE_MS)]);
     }
@@ -87,20 +81,24 @@ export class Load {
     this.#journal({ type: 'sighting', site, ...seen });
   }
 
-  #newSteps(): readonly Step[] {
-    const { cluster, ledger } = this.#service as Required<Service>;
+  #createSteps(): readonly Step[] {
+    const { cluster, ledger } = this.#service;
     const count = (id: string) =>
       cluster.transaction(async (tx) => {
         const next = ((await tx.get<number>(LOCAL, COUNTER)) ?? 0) + 1;
         tx.set(LOCAL, COUNTER, next);
         tx.set(LOCAL, id, next);
       });
+    const append = (id: string) => this.#sight(() => ledger.append(id));
+    const appendV2: Step = (stage) => this.#call('append-v2', stage, (id) => ledger.appendV2(id));
     return [
+      (stage) => this.#set('set', stage, SHARED),
+      (stage) => this.#call('append', stage, append),
       (stage) => all(BURST, () => this.#set('burst', stage, SHARED)),
       (stage) => this.#call('transaction', stage, count, (id) => `${LOCAL}/${id}`),
       (stage) => this.#set('long-ttl', stage, LOCAL, '', 3_600_000),
       (stage) => this.#set('short-ttl', stage, LOCAL, '', 1000),
-      (stage) => this.#call('append-v2', stage, (id) => ledger.appendV2(id)),
+      ...(this.#settings.build.age === 'new' ? [appendV2] : []),
       (stage) => this.#deletePrefix(stage),
     ];
   }
@@ -120,7 +118,7 @@ export class Load {
   }
 
   #schedule(job: string): void {
-    this.#service.cluster?.every(job, JOB_PERIOD_MS, (dueAt) => {
+    this.#service.cluster.every(job, JOB_PERIOD_MS, (dueAt) => {
       const keyOf = (id: string) => `job/${job}/${dueAt.getTime()}/${id}`;
       const id = this.#calls.nextId();
       this.#calls.begin(

@@ -15,9 +15,9 @@ const USAGE = `npm run upgrade -- [COMMIT | --built FOLDER] [--legacy | --transa
 [--leases] [--keep]
 
 Takes two sites and their workers from an earlier build to this one, with a step back on the way.
-Their defined machine is strict, or legacy if the earlier build has no strict machines.
+Their defined machine is strict by default.
 
-  COMMIT           the earlier commit, which is built in a temporary folder;
+  COMMIT           the earlier commit, of 0.8.0 or later, which is built in a temporary folder;
                    by default the last release, ${LAST_RELEASE}
   --built FOLDER   a checkout that is built already, in place of COMMIT; it is only read
   --legacy         both releases have a legacy machine
@@ -25,12 +25,8 @@ Their defined machine is strict, or legacy if the earlier build has no strict ma
   --leases         the new members have read leases, and all processes keep reading by lease
   --keep           keeps the journals, logs and data of a run without findings too`;
 
-/** The version of KvMachine in the first release with strict machines. */
-const STRICT_SINCE = 15;
-const WITHOUT_CLUSTER = `The old build has no openCluster, so it runs plain RaftNodes. Left out:
-  - old workers and their jobs, because it has neither
-  - the defined machine on old members, because it has no defineMachine; the upgrade adds it
-  - the checks of the new worker while all members are old, because those serve no workers`;
+/** Members of an older release cannot serve beside this build. */
+const LEAST_KV_VERSION = 17;
 
 async function upgrade(folder: string, old: Build, current: Build): Promise<readonly string[]> {
   const deployment = new Deployment(folder);
@@ -80,10 +76,11 @@ await runCommand(USAGE, async () => {
     const built = values.built ?? join(folder, 'old');
     if (values.built === undefined) buildCommit(positionals[0] ?? LAST_RELEASE, built);
     const old = await describeBuild('old', built);
+    if (old.kvVersion < LEAST_KV_VERSION) {
+      throw new UsageError('a rolling upgrade begins at 0.8.0 or later');
+    }
     console.log(`From version ${old.kvVersion} of KvMachine to version ${current.kvVersion}.`);
-    if (!old.hasCluster) console.log(WITHOUT_CLUSTER);
-    const isStrict = old.kvVersion >= STRICT_SINCE && !values.legacy && !values.transactional;
-    const from = isStrict ? 'strict' : 'legacy';
+    const from = values.legacy || values.transactional ? 'legacy' : 'strict';
     const to = values.transactional ? 'transactional' : from;
     console.log(`From a ${from} machine to a ${to} one.`);
     const both = { readsByLease: values.leases === true };

@@ -1,14 +1,12 @@
 // The service that is upgraded, on the library of one build. Its new release also brings version 2
-// of its defined machine. Without `openCluster`, a member is put together from the older parts.
-import { once } from 'node:events';
-import { createServer } from 'node:http';
+// of its defined machine.
 import type { RaftNode } from 'coxswain';
 import type { Cluster } from 'coxswain/cluster';
 import type { KvAnswer, KvClient, KvCommand, KvQuery, KvResult } from 'coxswain/kv';
 import { logger } from '../processes/answer-parent.ts';
 import { type Build, importFrom } from './builds.ts';
 import { SHARED } from './journal.ts';
-import type { MemberSettings, ProcessSettings } from './messages.ts';
+import type { ProcessSettings } from './messages.ts';
 
 type Library = typeof import('coxswain');
 
@@ -20,9 +18,8 @@ interface Ledger {
 }
 
 export interface Service {
-  /** Both are undefined in a build without `openCluster`. */
-  readonly cluster?: Pick<Cluster, 'every' | 'transaction'>;
-  readonly ledger?: Ledger;
+  readonly cluster: Pick<Cluster, 'every' | 'transaction'>;
+  readonly ledger: Ledger;
   keys(namespace: string): KvClient<unknown>;
   node(): RaftNode<KvCommand, KvResult, KvQuery, KvAnswer> | undefined;
   isReady(): Promise<boolean>;
@@ -30,14 +27,13 @@ export interface Service {
 }
 
 /** A short log, so that a member that was down needs a snapshot from the other build. */
-const SNAPSHOT = { keepEntries: 1 };
+const SNAPSHOT = { keepEntries: 1, keepBytes: 0 };
 
 export async function openService(
   settings: ProcessSettings,
   fail: (error: unknown) => void,
 ): Promise<Service> {
   const { build, member, site, urls } = settings;
-  if (!build.hasCluster) return openPlainMember(settings, member as MemberSettings, fail);
   const library = await importFrom<Library>(build.folder, '.');
   const { openCluster } = await importFrom<typeof import('coxswain/cluster')>(
     build.folder,
@@ -55,7 +51,7 @@ export async function openService(
     peers: [member.peer],
     peerSecret: member.secret,
     replicate: SHARED,
-    ...(build.age === 'new' && { node: { snapshot: { ...SNAPSHOT, keepBytes: 0 } } }),
+    node: { snapshot: SNAPSHOT },
     ...(build.age === 'new' && build.readsByLease && { readLeaseMs: 100 }),
   };
   const cluster = await openCluster({ ...(role ?? { urls }), machines, logger });
@@ -110,54 +106,4 @@ function ledgerV2(library: Library, build: Build) {
   }
   // A stand-in would hand the lead back, and the upgrade has each build lead the other.
   return defineMachine({ state, version: 2, previous: 'self', migrate, commands, queries });
-}
-
-async function openPlainMember(
-  { build: { folder }, site }: ProcessSettings,
-  { data, http, id, members, peer, secret }: MemberSettings,
-  fail: (error: unknown) => void,
-): Promise<Service> {
-  const { RaftNode } = await importFrom<Library>(folder, '.');
-  const { KvClient, KvMachine } = await importFrom<typeof import('coxswain/kv')>(folder, 'kv');
-  const { FileStorage } = await importFrom<typeof import('coxswain/file')>(folder, 'file');
-  const { TcpTransport } = await importFrom<typeof import('coxswain/tcp')>(folder, 'tcp');
-  const { HttpCarrier } = await importFrom<typeof import('coxswain/carriers')>(folder, 'carriers');
-  const sync = await importFrom<typeof import('coxswain/sync')>(folder, 'sync');
-  const machine = await KvMachine.create({ site: `${site}@1` });
-  const address = members.find((member) => member.id === id)?.address ?? '';
-  const node = await RaftNode.open({
-    cluster: site,
-    id,
-    address,
-    bootstrap: members,
-    logger,
-    snapshot: SNAPSHOT,
-    stateMachine: machine,
-    storage: await FileStorage.open(data),
-    transport: new TcpTransport({ secret }),
-  });
-  node.on('fault', fail);
-  const parts = { proposer: node, machine };
-  const receivers = [new sync.VersionReceiver({ ...parts, namespace: SHARED })];
-  const carrier = new HttpCarrier({ secrets: { [peer.site]: secret } });
-  const engine = new sync.SyncEngine({ ...parts, receivers, carrier, peers: [peer], logger });
-  const { hostname, port } = new URL(`http://${http}`);
-  const server = createServer(carrier.handler).listen(Number(port), hostname);
-  await once(server, 'listening');
-  await engine.start();
-  const keys = (namespace: string) => new KvClient<unknown>({ ...parts, namespace });
-  return {
-    keys,
-    node: () => node,
-    isReady: () =>
-      keys(SHARED)
-        .get('any')
-        .then(() => true),
-    async close(drain) {
-      await drain();
-      server.close();
-      await engine.close();
-      await node.close({ transfer: true });
-    },
-  };
 }

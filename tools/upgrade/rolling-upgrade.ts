@@ -1,5 +1,5 @@
 // The course of an upgrade: two members forward, both back, all forward, and a step back that comes
-// too late. After each step, every process makes every kind of call that its build has. Some
+// too late. After each step, every process makes every kind of call. Some
 // members are killed, so that each build also continues a log that the other has left unfinished.
 import { setTimeout } from 'node:timers/promises';
 import type { Build } from './builds.ts';
@@ -29,7 +29,7 @@ export class RollingUpgrade {
   async run(): Promise<readonly string[]> {
     const [deployment, old, current] = [this.#deployment, this.#old, this.#new];
     await Promise.all(MEMBERS.map((id) => deployment.start(id, old)));
-    if (old.hasCluster) await deployment.startWorker(old);
+    await deployment.startWorker(old);
     await deployment.startWorker(current);
     await this.#stage('all members are old', 'c');
     await this.#replace('a', current);
@@ -48,7 +48,7 @@ export class RollingUpgrade {
     await this.#stage('eu is new, and us is old', 'b');
     await this.#stepBackTooLate('c');
     await this.#replace('u', current, 'kill');
-    if (old.hasCluster) await deployment.startWorker(old);
+    await deployment.startWorker(old);
     await this.#stage('both sites are new', 'c');
     return this.#finish();
   }
@@ -89,8 +89,7 @@ export class RollingUpgrade {
     }
     await setTimeout(DWELL_MS);
     openJournal(deployment.folder, 'operator')({ type: 'stage', name, versions });
-    const servesWorkers = this.#buildsOf('eu').some(({ hasCluster }) => hasCluster);
-    const checked = [...deployment.members.values(), ...(servesWorkers ? deployment.workers : [])];
+    const checked = [...deployment.members.values(), ...deployment.workers];
     await Promise.all(checked.map((each) => each.ask({ type: 'check', stage: name })));
     this.#report(`${name}; the keys of eu have version ${versions.eu.keys}`);
   }
@@ -113,7 +112,7 @@ export class RollingUpgrade {
 
   #versionsOf(site: Site) {
     const builds = this.#buildsOf(site);
-    const ledgers = builds.map(({ age, hasCluster }) => (age === 'new' ? 2 : Number(hasCluster)));
+    const ledgers = builds.map(({ age }) => (age === 'new' ? 2 : 1));
     const keys = Math.min(...builds.map(({ kvVersion }) => kvVersion));
     return { keys, ledger: Math.min(...ledgers) };
   }

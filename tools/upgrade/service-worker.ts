@@ -24,7 +24,7 @@ async function readState(): Promise<MemberState> {
       keys[`${namespace}/${key}`] = { value: content, version };
     }
   }
-  const ledger = (await service.ledger?.ids(undefined, local)) ?? [];
+  const ledger = await service.ledger.ids(undefined, local);
   return { member: settings.name, site: settings.site, keys, ledger };
 }
 
