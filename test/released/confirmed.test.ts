@@ -7,7 +7,7 @@ import { openHub } from '../support/sync/open-hub.ts';
 const SENT = `{"format":1,"revision":REVISION,"lastSyncedAt":0,"clockOffsetMs":0,"held":0,
 "confirmed":[["shop",REVISION],["north",1]],"deleted":[["north",1,7,REVISION]]}`;
 const REQUEST = `{"type":"meet","standing":{"site":"us@1","known":{},"namespaces":["shop"],
-"revision":3,"wallMs":0,"isDrained":true}}`;
+"lines":{},"revision":3,"wallMs":0,"isDrained":true}}`;
 
 test("a device's record of 0.8.0 has the unsent deletions of each namespace", async () => {
   const { openTill, pass, world } = await openHub();

@@ -52,11 +52,7 @@ export function byReference(
         return proposer.propose(command, wait);
       }
       const get: Get = async (query) => (await reader.read(query, wait)).versions[0];
-      const short = await shortened(command, get);
-      const proposed = await proposer.propose(short, wait);
-      // Until all members know machine version 6, the command is invalid and changes nothing.
-      const isUnknown = !proposed.result.ok && proposed.result.reason === 'invalid';
-      return isUnknown && short !== command ? proposer.propose(command, wait) : proposed;
+      return proposer.propose(await shortened(command, get), wait);
     },
   };
 }

@@ -23,7 +23,7 @@ export async function storeParts(site: LocalSite, deadLetter: Write): Promise<Wr
   if (whole === undefined) return deadLetter;
   const id = randomUUID();
   let count = 0;
-  await sendInSlices(whole, 0, async (content) => {
+  await sendInSlices(whole, async (content) => {
     const part = { namespace: METADATA_NAMESPACE, key: keyOfPart(id, count), content };
     await site.propose({ type: 'write', writes: [part] });
     count++;

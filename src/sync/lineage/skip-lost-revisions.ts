@@ -50,7 +50,7 @@ const MAX_BY_CLOCK = 2 ** 47;
  * `SyncEngine` starts. `openCluster` does that by itself. Keys and their histories stay; reads and
  * watches at earlier revisions fail with ERR_COMPACTED.
  *
- * Rejects with the errors of `propose`, and with ERR_INVALID_OPTION before machine version 9.
+ * Rejects with the errors of `propose`.
  */
 export async function skipLostRevisions(
   proposer: KvProposer,

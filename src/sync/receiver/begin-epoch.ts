@@ -13,7 +13,7 @@ const LOST_WRITES = /^a received version knows a write of (\S+) that never was$/
 
 /**
  * Begins an epoch if `error` says that this site has lost writes. Returns false if it says anything
- * else, or if the active machine version has no epochs.
+ * else.
  */
 export async function beginEpochAfter(error: unknown, proposer: KvProposer): Promise<boolean> {
   const isRefusal = error instanceof CoxswainError && error.code === 'ERR_VERSION_RECORD';

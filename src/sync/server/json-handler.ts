@@ -184,6 +184,7 @@ function changesAfter(
   const everything = {
     site: log.site,
     checkpoint: { cursor, namespaces },
+    lines: {},
     versionVector: {},
     namespaces,
     revision: 0,

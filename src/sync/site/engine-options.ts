@@ -54,7 +54,7 @@ export interface SyncPeer {
   readonly unsharedNamespaces?: readonly string[];
   /**
    * Makes the peer a device that may read and write only these namespaces, each of which may end
-   * with `*`. The peer must have no `addresses`, and needs release 0.7. Default: no restriction.
+   * with `*`. The peer must have no `addresses`. Default: no restriction.
    */
   readonly namespaces?: readonly string[];
 }

@@ -109,14 +109,6 @@ test('the later of two equal first versions keeps its lease and its labels', asy
   expect(await sites.settled()).toBeUndefined();
 });
 
-test('before machine version 11, a local version that stays gets no marks', async () => {
-  const sites = await MergingSites.open({ eu: { machineVersion: 10 }, us: {} });
-  for (const name of ['us', 'eu'] as const) await sites.set(name, { a: 0 });
-  await sites.send('us', 'eu');
-  expect(sites.at.eu.latest('k')?.settled).toBe(true);
-  expect(sites.at.eu.latest('k')?.labels).toBeUndefined();
-});
-
 test('a value that wins by a guess at one site and loses at another leaves a value', async () => {
   const sites = await MergingSites.open({ ...WITH_OLD, ap: {} });
   await sites.set('eu', { a: 'earlier' });

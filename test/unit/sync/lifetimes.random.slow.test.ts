@@ -3,7 +3,7 @@ import { chain, custom, lastWriterWins } from 'coxswain/conflicts';
 import { describe, expect, test } from 'vitest';
 import { createPrng, nextFloat } from '../../../src/lib/prng.ts';
 import { howMany } from '../../support/how-many.ts';
-import { MergingSites, OLD_MERGE } from '../../support/sync/merging-sites.ts';
+import { MergingSites } from '../../support/sync/merging-sites.ts';
 
 async function set(sites, name, value, options) {
   await sites.world.clock.advance(1);
@@ -77,18 +77,6 @@ test.each([
   await sites.exchange(1);
   await sites.at.eu.keys().revoke(lease);
   expect(await sites.settled()).toEqual(expected);
-});
-
-test('before version 13, a write has no label, and a merge has the time of day', async () => {
-  const sites = await MergingSites.open({ eu: { machineVersion: 12 }, us: {} });
-  await set(sites, 'eu', { eu: 1 }, { ttlMs: 3000 });
-  await set(sites, 'us', { us: 1 }, { ttlMs: 3000 });
-  expect(sites.at.eu.latest('k').labels).toBeUndefined();
-  await sites.world.clock.advance(1000);
-  await sites.send('us', 'eu');
-  const { createdAt, stamp } = sites.at.eu.latest('k');
-  expect(Number.parseInt(stamp.hlc.slice(0, 12), 16)).toBe(createdAt);
-  expect(sites.at.eu.machine.nextDeadlineMs()).toBeUndefined();
 });
 
 // Each of three sites writes once, and the sites meet at random, before and after the deadlines.
@@ -181,35 +169,6 @@ test.each([
   await sites.at.eu.keys().revoke(lease);
   expect(await sites.settled()).toEqual(expected);
 });
-
-test.each([
-  ['leased', 'later'],
-  [{ eu: 1 }, undefined],
-])('a site that decides by time alone agrees on the leased %j', async (leased, expected) => {
-  const old = { machineVersion: 13, receiver: { resolver: OLD_MERGE } };
-  const sites = await MergingSites.open({ eu: {}, us: {}, ap: old });
-  await setLeased(sites, leased);
-  await set(sites, 'us', 'later');
-  await sites.send('us', 'ap');
-  await pass(sites, 6000);
-  await sites.send('eu', 'us', 'ap');
-  expect([sites.at.us.get('k'), sites.at.ap.get('k')]).toEqual(['later', expected]);
-  expect(await sites.settled()).toBe(expected);
-});
-
-test.each(['leased', { eu: 1 }])(
-  'before version 14, the end of the lease of %j has the time of day and no label',
-  async (leased) => {
-    const sites = await MergingSites.open({ eu: { machineVersion: 13 }, us: {} });
-    await setLeased(sites, leased);
-    await set(sites, 'us', 'later');
-    await pass(sites, 6000);
-    const { createdAt, labels, stamp } = sites.at.eu.latest('k');
-    expect([Number.parseInt(stamp.hlc.slice(0, 12), 16), labels]).toEqual([createdAt, undefined]);
-    expect(await sites.settled()).toBeUndefined();
-    expect(await sites.records()).not.toEqual([]);
-  },
-);
 
 describe('with a resolver that unites lists', () => {
   function uniting(onDeletion = () => ({ type: 'passed', reason: 'a deletion' })) {

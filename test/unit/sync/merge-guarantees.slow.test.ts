@@ -16,9 +16,8 @@ async function setText(sites, name, text) {
 
 const textAt = (site) => Buffer.from(site.latest('k').content).toString();
 
-test.each([12, 13])('a whole value wins with its own time, under version %i', async (version) => {
-  const options = { machineVersion: version };
-  const sites = await MergingSites.open({ eu: options, us: options });
+test('a whole value wins with its own time', async () => {
+  const sites = await MergingSites.open({ eu: {}, us: {} });
   await sites.set('eu', 'start');
   await sites.exchange(1);
   await sites.set('eu', 'morning');

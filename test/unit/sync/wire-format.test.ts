@@ -1,5 +1,6 @@
 // Pins the bytes of every message type and of peer records. Sites that run other releases read
-// them, so `wire-format.json` may gain entries, but an existing entry must never change.
+// them, so `wire-format.json` may gain entries, but an entry must not change while its
+// release is supported.
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { loadChecksum } from '../../../src/lib/checksum.ts';
@@ -40,6 +41,7 @@ const same = [['j', 'm']];
 const header = {
   site: 'us@1',
   runId: 5,
+  lines: { 'us@1': { head: 3, runs: [[0, '0123456789abcdef', 8]] } },
   checkpoint,
   versionVector,
   historyHashes,
@@ -139,6 +141,13 @@ describe('the wire format', () => {
     expect(hexOf(codec.encode(response))).toBe(GOLDEN.responses[name]);
     const decoded = codec.decodeResponse(Buffer.from(GOLDEN.responses[name], 'hex'));
     expect(plain(decoded)).toEqual(plain(response));
+  });
+
+  test('of release 0.6 is refused', () => {
+    const [request, response] = GOLDEN['0.6'].map((hex: string) => Buffer.from(hex, 'hex'));
+    const refusal = expect.objectContaining({ code: 'ERR_PEER_REFUSED' });
+    expect(() => codec.decodeRequest(request)).toThrow(refusal);
+    expect(() => codec.decodeResponse(response)).toThrow(refusal);
   });
 });
 

@@ -1,6 +1,6 @@
 // Two readers that follow one site without being sites: an observer, and a program with a stored
 // cursor of the JSON API. Both must end with the site's keys. The site may refuse the cursor only
-// if that history is pruned or lost, and never because of a restart, an election or an upgrade.
+// if that history is pruned or lost, and never because of a restart or an election.
 import type { Cancel } from '../../../src/contracts/index.ts';
 import { byteValues } from '../../../src/kv/index.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../src/lib/encodings.ts';
@@ -108,9 +108,7 @@ export class SimReaders {
   #refused({ machine }: SimMember): void {
     const { after = 0, restores } = this.#cursor ?? {};
     const source = this.#source();
-    // Without lines, a new epoch changes the history hashes of the writes that it renames.
-    const mayRename = this.#world.plan.extremes !== undefined;
-    if (after >= machine.siteLog.floor && restores === source.restores && !mayRename) {
+    if (after >= machine.siteLog.floor && restores === source.restores) {
       this.#fail(`${source.name} refuses the valid JSON cursor ${after}`);
     }
     this.#cursor = undefined;

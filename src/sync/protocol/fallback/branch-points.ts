@@ -13,7 +13,7 @@ import {
   runAt,
 } from '../../../versions/internal.ts';
 import type { SiteHeader } from '../formats/messages.ts';
-import { hasLines, linesOf } from '../lineage/own-lines.ts';
+import { linesOf } from '../lineage/own-lines.ts';
 import { hasTerms } from './old-peers.ts';
 import { startUnseenBy } from './start-records.ts';
 
@@ -26,7 +26,7 @@ export interface BranchPoint {
 /** The first branch of this site's present epoch that a peer's lines reveal, if there is one. */
 export function findBranchPoint(log: SiteLog, theirs: Lines = {}): BranchPoint | undefined {
   const { closed, site } = log;
-  if (!hasLines(log) || theirs[site] === undefined) return undefined;
+  if (theirs[site] === undefined) return undefined;
   const before = linesOf(log, []);
   const { lines, splits } = reconcile(before, ownLinesIn(log, theirs), site);
   const points = Object.entries(lines).flatMap(([id, { runs }]) => {

@@ -91,7 +91,7 @@ export function isFromLostHistory(log: SiteLog, { key, namespace, stamp }: Versi
  */
 function knowsLostWrites(log: SiteLog, header: SiteHeader): boolean {
   const revision = ownRevision(log, header.versionVector);
-  if (Math.max(revision, header.lines?.[log.site]?.head ?? 0) > log.revision) return true;
+  if (Math.max(revision, header.lines[log.site]?.head ?? 0) > log.revision) return true;
   const reported = header.historyHashes?.[log.site];
   return revision > 0 && reported !== undefined && hasMark(log, revision, reported) === false;
 }

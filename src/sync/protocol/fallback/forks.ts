@@ -21,7 +21,7 @@ export function epochAfterFork(epoch: string, forked: SiteId, since: number): st
   return `${epoch}~${beginningOf(forked)}~${since}`;
 }
 
-/** A site id that announces a split to the sites of release 0.6, which cannot rename dots. */
+/** A site id that announces a split to sites that read both histories under release 0.6. */
 function announcementOf({ from, since, to }: Split): SiteId {
   return epochAfterFork(to.slice(0, to.lastIndexOf('.')), from, since);
 }

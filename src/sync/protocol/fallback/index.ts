@@ -1,6 +1,6 @@
 // Handles the restores that runs and lines (`versions/lineage`) cannot show:
 //
-// - The image, or a peer, is from release 0.6, and has no lines.
+// - The image, or a peer's last contact, is from release 0.6, and has no lines.
 // - The site's proposer has no terms, so a start begins no run before the first write.
 // - A process was resumed from an image of its memory, and has written within its former run.
 //

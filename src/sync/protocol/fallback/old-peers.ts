@@ -1,5 +1,6 @@
-// Decides whether runs alone reveal every restore of this site. They do not while a peer lacks
-// lines, as one of release 0.6 does, or if a start of the site begins no term.
+// Decides whether runs alone reveal every restore of this site. They do not while the last
+// contact with a peer was one without lines, as under release 0.6, or if a start of the site begins
+// no term.
 import type { SiteLog } from '../../../versions/index.ts';
 import { isHashOf, isRoot, type Lines, type Run, runAt } from '../../../versions/internal.ts';
 import type { SyncMetadata } from '../metadata/sync-metadata.ts';

@@ -44,7 +44,7 @@ export interface MetadataRecord {
 
 interface StoredContact {
   readonly format: 1;
-  /** Both the peer and this site had lines. */
+  /** Missing if the peer or this site ran release 0.6 or older. */
   readonly hasLines?: true;
 }
 
@@ -60,8 +60,8 @@ export function startRecord(
   return { key: STARTS_KEY, content, revision: before?.deleted === false ? before.revision : 0 };
 }
 
-export function contactRecord(peer: string, hasLines: boolean): MetadataRecord {
-  const contact: StoredContact = { format: 1, ...(hasLines && { hasLines }) };
+export function contactRecord(peer: string): MetadataRecord {
+  const contact: StoredContact = { format: 1, hasLines: true };
   return { key: CONTACT + peer, content: encodeUtf8(JSON.stringify(contact)) };
 }
 

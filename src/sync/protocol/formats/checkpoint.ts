@@ -32,7 +32,7 @@ export interface Checkpoint {
   readonly scan?: Scan | undefined;
   /** The scan follows a complete copy, and the cursor has skipped no transaction since. */
   readonly isRescan?: true | undefined;
-  /** During a scan. Release 0.6 omits it. */
+  /** During a scan, unless release 0.6 has stored it. */
   readonly progress?: KeyCopyProgress | undefined;
 }
 

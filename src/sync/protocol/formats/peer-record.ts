@@ -19,7 +19,7 @@ export interface CheckpointBasis {
   readonly forks?: number;
   /** How often this device had been restored, if it may only read some namespace. Absent for 0. */
   readonly splits?: number;
-  /** Both the peer and this site had lines. */
+  /** Missing if the peer or this site ran release 0.6 or older. */
   readonly hasLines?: true;
   /** The revision of a device's grants. */
   readonly grantedAt?: number;

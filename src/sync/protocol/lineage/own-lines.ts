@@ -14,11 +14,6 @@ import {
 import type { LogCursor } from '../formats/checkpoint.ts';
 import type { SiteHeader } from '../formats/messages.ts';
 
-/** False until machine version 16 is active. */
-export function hasLines({ lineage, site }: SiteLog): boolean {
-  return lineage?.lines[site] !== undefined;
-}
-
 /** The lines of this site and of the sites with these names or ids, in all of their epochs. */
 export function linesOf(log: SiteLog, sites: Iterable<string>): Lines {
   const { lineage, revision, site } = log;
@@ -39,7 +34,7 @@ function storedLines(log: SiteLog, sites: readonly string[]): Lines {
 /** The site ids whose dots may mean other writes at a peer with the lines `theirs`. */
 export function unplacedIn(log: SiteLog, theirs: Lines = {}): readonly SiteId[] {
   const { lines = {} } = log.lineage ?? {};
-  if (!hasLines(log) || areOnLines(theirs, lines)) return [];
+  if (areOnLines(theirs, lines)) return [];
   return Object.entries(theirs).flatMap(([site, line]) => {
     return areOnLines({ [site]: line }, lines) ? [] : site;
   });
@@ -54,7 +49,7 @@ export function lineageFieldFor(
   theirs: Lines = {},
 ): { readonly lineage?: LineageCondition } | undefined {
   const { lineage } = log;
-  if (lineage === undefined || !hasLines(log)) return {};
+  if (lineage === undefined) return {};
   if (!areOnLines(theirs, lineage.lines)) return undefined;
   return { lineage: { splits: lineage.splits.length, heads: headsBeyond(lineage.lines, theirs) } };
 }
@@ -68,8 +63,8 @@ export function knowsHistoryOf(
   { lines, site }: SiteHeader,
   cursor?: LogCursor,
 ): boolean {
-  const line = lines?.[site];
-  if (line === undefined || !hasLines(log)) return true;
+  const line = lines[site];
+  if (line === undefined) return true;
   const theirs = { [site]: line };
   let known = log.lineage?.lines ?? {};
   if (!areOnLines(theirs, known)) {

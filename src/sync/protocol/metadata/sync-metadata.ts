@@ -7,7 +7,6 @@ import { isSameName, isSameSet } from '../formats/checkpoint.ts';
 import { type HashedVector, VectorJoin } from '../formats/hashed-vector.ts';
 import type { SiteHeader } from '../formats/messages.ts';
 import type { SyncPeerRecord } from '../formats/peer-record.ts';
-import { hasLines } from '../lineage/own-lines.ts';
 import { ChangeIndex } from './change-index.ts';
 import { PeerRecords } from './peer-records.ts';
 
@@ -126,9 +125,9 @@ export class SyncMetadata {
     return { versionVector: cut(whole.versionVector), historyHashes: cut(whole.historyHashes) };
   }
 
-  /** True if both sites have lines, and one of them is a leaf. */
+  /** True if one of the two sites is a leaf. */
   isOnlyRoute(header: SiteHeader | undefined): boolean {
-    return header?.lines !== undefined && hasLines(this.log) && (header.isLeaf ?? this.isLeaf());
+    return header !== undefined && (header.isLeaf ?? this.isLeaf());
   }
 
   /** A hub has already cut the namespaces in a device's header down to those that it serves. */

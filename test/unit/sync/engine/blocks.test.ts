@@ -4,10 +4,7 @@ import type { SyncProposer } from 'coxswain/sync';
 import { expect, test } from 'vitest';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
-test.each([
-  [4, false],
-  [5, true],
-])('with machine version %i in force, versions are logged as a block: %s', async (version, is) => {
+test('received versions are logged as a block', async () => {
   const world = new SyncWorld();
   const logged: KvCommand[] = [];
   const proposer = (own: SyncProposer): SyncProposer => ({
@@ -19,9 +16,9 @@ test.each([
   });
   const eu = await world.site('eu', { peers: [{ site: 'us' }] });
   for (const key of ['a', 'b', 'c']) await eu.keys().set(key, key);
-  const us = await world.site('us', { peers: ['eu'], proposer, machineVersion: version });
+  const us = await world.site('us', { peers: ['eu'], proposer });
   await world.clock.until(() => us.get('c') === 'c');
   expect(us.text()).toBe(eu.text());
-  expect(logged.some((command) => 'taken' in command)).toBe(is);
+  expect(logged.some((command) => 'taken' in command)).toBe(true);
   await world.close();
 });

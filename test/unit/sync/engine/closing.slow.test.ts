@@ -77,7 +77,7 @@ describe('close', () => {
       import { KvMachine } from './src/kv/index.ts';
       import { SyncEngine, VersionReceiver } from './src/sync/index.ts';
       const machine = await KvMachine.create({ site: 'eu@1' });
-      const context = { index: 1, term: 1, timeMs: 1, machineVersion: 3, random: () => 0 };
+      const context = { index: 1, term: 1, timeMs: 1, machineVersion: 17, random: () => 0 };
       const proposer = {
         propose: async (command) => ({ result: machine.apply(command, context) }),
         read: async (query) => machine.query(query),

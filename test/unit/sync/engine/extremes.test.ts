@@ -66,8 +66,8 @@ test('a version for which the detector throws waits alone, and is tried again', 
   await world.agree();
 });
 
-test.each([6, 7])('long and deep dead letters wait under machine version %i', async (version) => {
-  const { eu, us } = await pair({ proposer: limited({ bytes: 20_000 }), machineVersion: version });
+test('long and deep dead letters wait', async () => {
+  const { eu, us } = await pair({ proposer: limited({ bytes: 20_000 }) });
   const deep = Array.from({ length: 1000 }).reduce((inner) => [inner], 1);
   eu.skewMs = 120_000;
   await eu.keys().set('deep', deep);
@@ -80,7 +80,7 @@ test.each([6, 7])('long and deep dead letters wait under machine version %i', as
   us.skewMs = 7_200_000;
   await world.clock.advance(61_000);
   const left = [...us.machine.siteLog.behind('.sync', '')].filter(({ deleted }) => !deleted);
-  expect(left.map(({ key }) => key)).toEqual(['from eu']);
+  expect(left.map(({ key }) => key)).toEqual(['from eu', 'sent eu']);
 });
 
 test('a dead letter is not replaced by a version of another key that begins alike', async () => {

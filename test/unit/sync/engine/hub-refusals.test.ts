@@ -34,24 +34,11 @@ test('removePeer does not take the place of a revocation', async () => {
   expect(engine.peers()).toMatchObject([{ site: 'till' }]);
 });
 
-test('a site adds no device before machine version 16', async () => {
-  const { world } = await openHub();
-  const { devices } = (await world.site('old', { machineVersion: 15 })).engine;
-  await expect(devices.add('till', { grants: GRANTS })).rejects.toMatchObject(
-    refusal('ERR_VERSION_UNSUPPORTED', 'needs coxswain 0.7 or later'),
-  );
-});
-
-test.each([
-  ['has no lines', { machineVersion: 15 }, 'both need coxswain 0.7 or later'],
-  [
-    'replicates too many namespaces',
-    { namespaces: ['shop', ...Array.from({ length: 256 }, (_, at) => `shop-${at}`)] },
-    'replicates 257 namespaces; the limit is 256',
-  ],
-])('a device that %s is refused, and its hub warns once', async (_, options, text) => {
+test('a device with too many namespaces is refused, and its hub warns once', async () => {
+  const namespaces = ['shop', ...Array.from({ length: 256 }, (_, at) => `shop-${at}`)];
+  const text = 'replicates 257 namespaces; the limit is 256';
   const { hub, openTill, pass, warnings } = await openHub();
-  const till = await openTill(options);
+  const till = await openTill({ namespaces });
   await till.keys().set('order', 1);
   await pass(130_000);
   expect(till.status()).toMatchObject({ state: 'refused', reason: expect.stringContaining(text) });

@@ -7,7 +7,7 @@ const CASES = [['eu'], ['eu', 'ap']].flatMap((others) =>
   [1, 6].flatMap((lost) => [1, 4, 14].map((later) => ({ others, lost, later }))),
 );
 
-async function setUp({ others }, { hasTerms = true, machineVersion = 16 }) {
+async function setUp({ others }, { hasTerms = true }) {
   const world = new SyncWorld({ hasTerms });
   const peers = [];
   for (const name of others) {
@@ -15,7 +15,7 @@ async function setUp({ others }, { hasTerms = true, machineVersion = 16 }) {
     peers.push(await world.site(name, { peers: [{ site: 'us' }, ...rest] }));
   }
   let draws = 0;
-  const options = { peers: others, machineVersion, engine: { random: () => (++draws % 97) / 97 } };
+  const options = { peers: others, engine: { random: () => (++draws % 97) / 97 } };
   const scene = {
     world,
     peers,
@@ -93,16 +93,6 @@ const SAFE = [
   ['a disk image that is written before its engine starts', writesFirst, {}],
   ['a disk image without terms', startsFirst, { hasTerms: false }],
   ['a disk image without terms that is written first', writesFirst, { hasTerms: false }],
-  ['a disk image under machine version 15', startsFirst, { machineVersion: 15 }],
-  [
-    'a disk image of version 15 that is upgraded later',
-    disk(async ({ start, us, write }) => {
-      await start(us).then(write);
-      us.machineVersion = 16;
-      await write();
-    }),
-    { machineVersion: 15 },
-  ],
   [
     'a memory image whose clock is set first',
     memory(({ us, write }) => setClock(us).then(write)),

@@ -35,27 +35,6 @@ test('a peer that returns late loses its key whose tombstone was purged', async 
   ]);
 });
 
-test('the upgrade repairs a stale key, and the site stays complete', async () => {
-  const { office, pass, till } = await pair({ machineVersion: 15 }, { machineVersion: 15 });
-  await office.keys().set('recalled', 1);
-  await pass();
-  const [receiver] = till.receivers;
-  const { plan } = receiver;
-  receiver.plan = (_, known) => plan.call(receiver, [], known);
-  await office.keys().delete('recalled');
-  await pass();
-  receiver.plan = plan;
-  expect(till.get('recalled')).toBe(1);
-  const seen = new Set();
-  till.engine.on('status', ({ isComplete }) => seen.add(isComplete));
-  for (const site of [office, till]) {
-    site.machineVersion = 16;
-    await site.keys('local').set('upgraded', true);
-  }
-  await pass(60_000);
-  expect([till.get('recalled'), [...seen]]).toEqual([undefined, [true]]);
-});
-
 const refusing = () => ({
   receiver: {
     detector: new ConflictDetector({ forbids: (_local, _remote, order) => order === 'ahead' }),

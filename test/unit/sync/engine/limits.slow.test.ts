@@ -29,22 +29,21 @@ const namesOf = (count: number) => Array.from({ length: count }, (_, at) => `key
 describe.each(['pulls', 'is pushed to'])('a site with small commands that %s', (way) => {
   const isPulling = way === 'pulls';
 
-  async function start(machineVersion = 7) {
+  async function start({ isBeyondChunks = false } = {}) {
     world = new SyncWorld();
-    const limit = { bytes: 20_000 };
+    const limit = { bytes: 20_000, isBeyondChunks };
     const eu = await world.site('eu', { peers: [isPulling ? { site: 'us' } : 'us'] });
     const us = await world.site('us', {
       peers: [isPulling ? 'eu' : { site: 'eu' }],
       proposer: limited(limit),
-      machineVersion,
     });
     await eu.keys().set('first', 1);
     await world.clock.until(() => us.get('first') === 1);
-    return { eu, us, asking: isPulling ? us : eu };
+    return { eu, us, limit, asking: isPulling ? us : eu };
   }
 
   test('gets smaller batches until they fit', async () => {
-    const { asking, eu, us } = await start(6);
+    const { asking, eu, us } = await start({ isBeyondChunks: true });
     asking.engine.pause();
     for (const key of namesOf(100)) await write(eu, [key], 2000);
     asking.engine.resume();
@@ -61,8 +60,8 @@ describe.each(['pulls', 'is pushed to'])('a site with small commands that %s', (
     expect(change.versions).toHaveLength(20);
   });
 
-  test('divides only the transaction that does not fit before machine version 7', async () => {
-    const { asking, eu, us } = await start(6);
+  test('divides only the transaction that is too long even for chunks', async () => {
+    const { asking, eu, us } = await start({ isBeyondChunks: true });
     asking.engine.pause();
     const before = us.machine.revision;
     await write(eu, ['a', 'b', 'c'], 4000);
@@ -74,7 +73,7 @@ describe.each(['pulls', 'is pushed to'])('a site with small commands that %s', (
   });
 
   test('divides no other transaction of a peer that does not count its transactions', async () => {
-    const { asking, eu, us } = await start(6);
+    const { asking, eu, us } = await start({ isBeyondChunks: true });
     const codec = new MessageCodec(await loadChecksum());
     const uncounted = ({ batch, ...message }) =>
       codec.encode({ ...message, batch: batch && { ...batch, transactions: undefined } });
@@ -91,7 +90,7 @@ describe.each(['pulls', 'is pushed to'])('a site with small commands that %s', (
   });
 
   test('keeps the parts of a long dead letter when it collects the unused ones', async () => {
-    const { eu, us } = await start(6);
+    const { eu, us } = await start({ isBeyondChunks: true });
     await write(eu, ['long'], 50_000);
     await world.clock.until(() => us.status().deadLetters === 1);
     us.skewMs = 2 * 3_600_000;
@@ -99,8 +98,8 @@ describe.each(['pulls', 'is pushed to'])('a site with small commands that %s', (
     expect(us.engine.deadLetters.list()).toMatchObject([{ version: { value: eu.get('long') } }]);
   });
 
-  test('lets a value that does not fit wait alone, until the machine is upgraded', async () => {
-    const { eu, us } = await start(6);
+  test('lets a value that does not fit wait alone, until the limit is raised', async () => {
+    const { eu, limit, us } = await start({ isBeyondChunks: true });
     await write(eu, ['long'], 50_000);
     await eu.keys().set('later', 1);
     await world.clock.until(() => us.get('later') === 1);
@@ -111,10 +110,12 @@ describe.each(['pulls', 'is pushed to'])('a site with small commands that %s', (
     const propose = vi.spyOn(us.proposer, 'propose');
     await world.clock.advance(120_000);
     expect(propose.mock.calls.filter(([{ type }]) => type !== 'forget')).toEqual([]);
-    us.machineVersion = 7;
-    await us.keys().set('after the upgrade', 1);
-    await world.agree();
-    expect(us.status().deadLetters).toBe(0);
+    await world.value(us.engine.close());
+    limit.bytes = 100_000;
+    const { machine } = us;
+    const again = await world.site('us', { peers: ['eu'], proposer: limited(limit), machine });
+    await world.agree(eu, again);
+    expect(again.status().deadLetters).toBe(0);
   });
 });
 
@@ -184,9 +185,7 @@ describe('a conflict about long values', () => {
     const eu = await world.site('eu', { peers: [{ site: 'us' }] });
     const us = await world.site('us', {
       peers: [{ site: 'eu', addresses: ['eu'], strategies: [] }],
-      proposer: limited({ bytes: values * LENGTH + 5000 }),
-      // Later versions would take a longer command in chunks.
-      machineVersion: 6,
+      proposer: limited({ bytes: values * LENGTH + 5000, isBeyondChunks: true }),
       ...options,
     });
     const pull = () => world.value(us.engine.tasks.done(us.engine.tasks.start('eu').id));
@@ -240,11 +239,5 @@ describe('a conflict about long values', () => {
     await receiver.conflicts.resolve(await record(), { type: 'source', by: 'ada' });
     expect(us.get('a')).toEqual(source);
     expect(await record()).toMatchObject({ isOpen: false, conflict: sides });
-  });
-
-  test('is written whole while a member knows no references', async () => {
-    const { pull, record } = await diverged(5, { machineVersion: 5 });
-    await pull();
-    expect((await record()).conflict).toMatchObject(sides);
   });
 });

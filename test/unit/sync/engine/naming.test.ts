@@ -28,15 +28,15 @@ async function copyOf(site: EngineSite, name: string): Promise<KvMachine> {
 }
 
 async function adoptSettings({ machine, proposer }: EngineSite): Promise<void> {
-  await proposer.propose(machine.ownCommand({ machineVersion: 7, members: 1 }));
+  await proposer.propose(machine.ownCommand({ machineVersion: machine.version, members: 1 }));
 }
 
-describe.each([6, 7])('under machine version %i', (machineVersion) => {
+describe('a site that is named later', () => {
   test('keys, deletions and leases from before a site had a name replicate', async () => {
     const us = await world.site('us', { peers: ['eu'] });
     await us.keys().set('deleted', 'older');
     await world.clock.advance(10);
-    const eu = await unnamed('eu', { peers: ['us'], machineVersion });
+    const eu = await unnamed('eu', { peers: ['us'] });
     const lease = await eu.keys().grant(600_000);
     await eu.keys().set('leased', 1, { lease });
     for (const key of ['kept', 'deleted']) await eu.keys().set(key, 1);
@@ -49,8 +49,8 @@ describe.each([6, 7])('under machine version %i', (machineVersion) => {
   });
 
   test('two sites that were both unnamed record a conflict about a key of both', async () => {
-    const eu = await unnamed('eu', { peers: ['us'], machineVersion });
-    const us = await unnamed('us', { peers: ['eu'], machineVersion });
+    const eu = await unnamed('eu', { peers: ['us'] });
+    const us = await unnamed('us', { peers: ['eu'] });
     await us.keys().set('only us', 1);
     for (const site of [eu, us]) await site.keys().set('a', site.name);
     for (const site of [eu, us]) await nameAndStart(site);

@@ -71,7 +71,14 @@ function listOf(count: number): Buffer {
 }
 
 function batchOf(site: string, count: number, version: (at: number) => object): Uint8Array {
-  const header = { site, versionVector: {}, namespaces: ['shop'], revision: 1, wallMs: 0 };
+  const header = {
+    site,
+    lines: {},
+    versionVector: {},
+    namespaces: ['shop'],
+    revision: 1,
+    wallMs: 0,
+  };
   const next = { cursor: { site, revision: 1, historyHash: 0 }, namespaces: ['shop'] };
   // One version at a time, or this process would run out of memory by its own fault.
   const slice = (from: number, to: number) =>

@@ -189,14 +189,11 @@ test('a new site takes a line of 2,000 runs, although one command cannot hold it
   expect(world.lines.asked.at(-1).bytes.length).toBeLessThan(1000);
 });
 
-test.each([
-  ['keeps its dots for an upgraded mirror', 16, true],
-  ['renames its writes for a mirror without lines', 15, false],
-])('a recovered site %s', async (_, machineVersion, keepsDots) => {
+test('a recovered site keeps its dots for a mirror', async () => {
   const peers = [{ site: 'mirror' }];
   const before = await world.site('us', { peers });
   const source = { site: 'us', addresses: ['us'], strategies: [new PullStrategy()] };
-  const mirror = await world.site('mirror', { peers: [source], machineVersion });
+  const mirror = await world.site('mirror', { peers: [source] });
   await before.keys().set('k', 1);
   await pass();
   const machine = await before.image();
@@ -207,24 +204,8 @@ test.each([
   const us = await restart(before, { machine, peers, proposer, engine: { random: () => 0.25 } });
   await us.keys().set('new', 1);
   await pass();
-  expect(us.latest('k').stamp.dot.site === site).toBe(keepsDots);
+  expect(us.latest('k').stamp.dot.site).toBe(site);
   expect([mirror.get('k'), mirror.get('new')]).toEqual([2, 1]);
-});
-
-test('restarts write nothing once a peer that never writes has been upgraded', async () => {
-  const eu = await world.site('eu', { peers: ['us'], machineVersion: 15 });
-  let us = await world.site('us', { peers: ['eu'] });
-  await us.keys().set('k', 1);
-  const writesOfRestart = async () => {
-    await pass().then(pass);
-    const { revision } = us.machine;
-    us = await restart(us, { peers: ['eu'] });
-    return us.machine.revision - revision;
-  };
-  expect(await writesOfRestart()).toBe(1);
-  await pass();
-  await restart(eu, { peers: ['us'] });
-  expect(await writesOfRestart()).toBe(0);
 });
 
 test('a mirror whose cursor has passed only unshared writes causes no fork', async () => {
@@ -265,18 +246,6 @@ test.each([
   await us.keys().set('new', 1);
   await pull();
   expect([eu.get('lost'), eu.get('new')]).toEqual([8, 1]);
-});
-
-test('beginEpoch renames no earlier write once the last old peer is gone', async () => {
-  await world.site('old', { peers: [{ site: 'us' }], machineVersion: 15 });
-  const before = await world.site('us', { peers: ['old'] });
-  await pass();
-  before.engine.removePeer('old');
-  await before.keys().set('k', 1);
-  const { dot } = before.latest('k').stamp;
-  const us = await restart(before, { peers: [{ site: 'eu' }], engine: { random: () => 0.25 } });
-  expect(await us.engine.beginEpoch()).not.toBe(dot.site);
-  expect(us.latest('k').stamp.dot).toEqual(dot);
 });
 
 test('a dry run shows the conflict between two histories, and changes no key', async () => {

@@ -11,7 +11,14 @@ import { type EngineSite, SyncWorld } from '../../../support/sync/sync-world.ts'
 
 const checksum = await loadChecksum();
 const codec = new MessageCodec(checksum);
-const header = { site: 'us@1', versionVector: {}, namespaces: ['shop'], revision: 1, wallMs: 0 };
+const header = {
+  site: 'us@1',
+  lines: {},
+  versionVector: {},
+  namespaces: ['shop'],
+  revision: 1,
+  wallMs: 0,
+};
 const cursor = { site: 'us@1', revision: 1, historyHash: 0 };
 const next = { cursor, namespaces: ['shop'] };
 const batch = { next, isMore: false, floor: 0, versions: [] };

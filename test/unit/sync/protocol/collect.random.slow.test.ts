@@ -39,7 +39,14 @@ function at(revision: number, more: Partial<Checkpoint> = {}): Checkpoint {
 }
 
 function header(checkpoint: Checkpoint | undefined, more: Partial<SiteHeader> = {}): SiteHeader {
-  const us = { site: 'us@1', versionVector: {}, namespaces: ['n'], revision: 0, wallMs: 0 };
+  const us = {
+    site: 'us@1',
+    lines: {},
+    versionVector: {},
+    namespaces: ['n'],
+    revision: 0,
+    wallMs: 0,
+  };
   return { ...us, checkpoint, ...more };
 }
 

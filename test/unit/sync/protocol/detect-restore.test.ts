@@ -30,7 +30,14 @@ function cursor(revision: number, site = eu): Cursor {
 
 function check(latest: Cursor | undefined, cursorHistory?: readonly Cursor[]) {
   const checkpoint = latest === undefined ? undefined : { cursor: latest, namespaces: ['n'] };
-  const us = { site: 'us@1', versionVector: {}, namespaces: ['n'], revision: 0, wallMs: 0 };
+  const us = {
+    site: 'us@1',
+    lines: {},
+    versionVector: {},
+    namespaces: ['n'],
+    revision: 0,
+    wallMs: 0,
+  };
   return detectRestore(eu.machine.siteLog, { ...us, checkpoint, cursorHistory });
 }
 
@@ -92,6 +99,7 @@ test('a peer that got lost writes from another site reveals the restore', async 
     const historyHashes = historyHash === undefined ? {} : { [siteLog.site]: historyHash };
     return detectRestore(siteLog, {
       ...ap,
+      lines: {},
       versionVector: { [siteLog.site]: revision },
       historyHashes,
       cursorHistory,
