@@ -39,6 +39,12 @@ export function preview(version: Version): string {
 }
 
 /** One line of JSON, as the paths under /v1 have it. */
+/** Says when a temporary version expires. Empty for a permanent one. */
+export function lifetimeOf({ expiresAt, lease }: Pick<Version, 'expiresAt' | 'lease'>): string {
+  const ends = [expiresAt && new Date(expiresAt).toISOString(), lease && `with lease ${lease}`];
+  return ends.filter(Boolean).join(' or ');
+}
+
 export function versionLine(version: Version): string {
   return jsonLine(versionJson(version));
 }

@@ -18,12 +18,15 @@ export interface ImportWrite {
   readonly replacedBytes: number;
 }
 
+/** A temporary key never equals the file's, which is permanent. */
+type StoredSide = StoredContent & { readonly expiresAt?: number; readonly lease?: number };
+
 /** A key on which the file and the cluster disagree. A side that lacks the key is undefined. */
 export interface ImportDifference {
   readonly action: 'add' | 'change' | 'delete' | 'keep';
   readonly key: string;
-  readonly stored: StoredContent | undefined;
-  readonly given: StoredContent | undefined;
+  readonly stored: StoredSide | undefined;
+  readonly given: StoredSide | undefined;
 }
 
 /** What the command and the endpoint add to the public options. */
@@ -89,10 +92,15 @@ export async function planImport(
     throw invalidArgument(`the import would delete more than ${limits.keys} keys: ${advice}`);
   };
   const list = listStored(options);
-  for await (const { content, contentType, key, revision } of list) {
+  for await (const { content, contentType, expiresAt, key, lease, revision } of list) {
     if (slices.isDue) await slices.next();
     if (content === undefined) continue;
-    const stored = contentType === undefined ? { content } : { content, contentType };
+    const stored: StoredSide = {
+      content,
+      ...(contentType !== undefined && { contentType }),
+      ...(expiresAt !== undefined && { expiresAt }),
+      ...(lease !== undefined && { lease }),
+    };
     const given = absent.get(key);
     absent.delete(key);
     if (given === undefined) mistakes.missingFromFile(key, stored);
@@ -125,7 +133,8 @@ function* forEach<T>(items: Iterable<T>, visit: (item: T) => unknown): Steps {
   }
 }
 
-function isSame(stored: StoredContent, given: StoredContent, isVerbatim: boolean): boolean {
+function isSame(stored: StoredSide, given: StoredContent, isVerbatim: boolean): boolean {
+  if ((stored.expiresAt ?? stored.lease) !== undefined) return false;
   if (isSameContent(stored, given)) return true;
   // Unless the file gives bytes, its value is JSON.
   return (

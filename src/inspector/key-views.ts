@@ -124,6 +124,8 @@ function versionSample(version: Version, showsValues: boolean, maxBytes: number)
     revision: version.revision,
     kind,
     atMs: createdAt,
+    expiresAt: version.expiresAt,
+    lease: version.lease,
     by: shortName(createdBy),
     reason: short(reason),
     type: shortName(contentType),

@@ -353,6 +353,9 @@ export interface VersionSample {
   readonly revision: number;
   readonly kind: string;
   readonly atMs: number;
+  /** The deadline and the lease of a temporary version. */
+  readonly expiresAt?: number | undefined;
+  readonly lease?: number | undefined;
   readonly by: string;
   readonly reason: string;
   readonly type: string;

@@ -33,7 +33,8 @@ const FIELDS: readonly string[] = [
 export function versionToJson({ content, ...version }: Version): JsonValue {
   const fields: Record<string, JsonValue> = {};
   for (const [name, field] of Object.entries(version)) {
-    if (field !== undefined) fields[name] = field as JsonValue;
+    // A lease and a deadline belong to the site that stores the version.
+    if (field !== undefined && FIELDS.includes(name)) fields[name] = field as JsonValue;
   }
   if (content === undefined) return fields;
   const value = jsonOf(content);

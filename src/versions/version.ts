@@ -36,6 +36,12 @@ export interface Version<V = Uint8Array> {
   readonly createdBy: string;
   readonly reason?: string;
   readonly labels?: Readonly<Record<string, string>>;
+  /** When the TTL of this version ends or has ended, in ms since 1970. Undefined without a TTL. */
+  readonly expiresAt?: number;
+  /** `expiresAt` in log time, if that is another number. Only the machine has it. @internal */
+  readonly logDeadline?: number;
+  /** The lease with which this version ends. Other sites do not see it. */
+  readonly lease?: number;
   readonly stamp: Stamp;
   /**
    * True if a decision about a conflict chose this version, and nothing was written since. Its

@@ -217,7 +217,7 @@ test.each<[RegExp, (tx: Loose) => unknown]>([
   [/tx.get: key is undefined/, (tx) => void tx.get('a')],
   [/tx.set: key is 5/, (tx) => tx.set('a', 5)],
   [/tx.get: namespace is "n\/a"/, (tx) => tx.get('n/a')],
-  [/tx.set takes no options/, (tx) => tx.set('n', 'a', 1, { ifRevision: 1 })],
+  [/tx.set: there is no option 'ifRevision'/, (tx) => tx.set('n', 'a', 1, { ifRevision: 1 })],
   [/tx.set n\/a: value .*JSON/, (tx) => tx.set('n', 'a', new Date())],
   [/write at most 1024 keys/, (tx) => many(1024).map((key) => tx.set('n', key, 1))],
   [/read or delete at most 1024/, (tx) => Promise.all(many(1025).map((key) => tx.get('n', key)))],

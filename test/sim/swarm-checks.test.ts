@@ -138,6 +138,12 @@ const CASES: [string, Change, Change?][] = [
   ['version-starts (never)', (h) => set(h, { finalTallyVersion: 0 }), (h) => h.finalTallyVersion++],
   ['purge-reaches-all (a file is left)', (h) => h.purges.push(purge({ files: ['a:/data/x'] }))],
   ['purge-date (a log file is left)', (h) => h.purges.push(purge({ overdueBackups: ['a.log'] }))],
+  ['undo (lost)', (h) => h.undos.push({ id: 'n', ...span(1000), ttlMs: 500, outcome: 'lost' })],
+  [
+    'undo (compacted)',
+    (h) => h.undos.push({ id: 'n', ...span(1000, 4000), ttlMs: 500, outcome: 'compacted' }),
+    (h) => h.events.push({ kind: 'purge', host: 'a', atMs: 2000 }),
+  ],
   [
     'keeps-running (ERR_DISK_FULL failed)',
     (h) => h.stops.push(stop('a', 'ERR_DISK_FULL')),

@@ -4,7 +4,7 @@ import type { ImportDifference } from '../../config/internal.ts';
 import { diffLines } from '../../lib/diff.ts';
 import { jsonLines } from '../../lib/json-lines.ts';
 import { visible, visibleName } from '../../lib/visible.ts';
-import { isJson, JSON_TYPE } from '../output.ts';
+import { isJson, JSON_TYPE, lifetimeOf } from '../output.ts';
 
 type DifferenceSide = ImportDifference['stored'];
 
@@ -12,7 +12,7 @@ const CONTEXT_LINES = 3;
 
 export function differenceText({ action, given, key, stored }: ImportDifference): string {
   const compare = (isIndented: boolean) =>
-    diffLines(linesOf(stored, isIndented), linesOf(given, isIndented));
+    diffLines(withLifetime(stored, isIndented), withLifetime(given, isIndented));
   const indented = compare(true);
   // If only the white space of JSON differs, indenting both sides would hide that.
   const lines = indented.some(([mark]) => mark !== ' ') ? indented : compare(false);
@@ -34,7 +34,11 @@ export function differenceJson({
   key,
   stored,
 }: ImportDifference): Record<'action' | 'file' | 'key' | 'stored', unknown> {
-  return { action, key, stored: stored && fieldsOf(stored), file: given && fieldsOf(given) };
+  return { action, key, stored: stored && sideJson(stored), file: given && sideJson(given) };
+}
+
+function sideJson(side: NonNullable<DifferenceSide>) {
+  return { ...fieldsOf(side), expiresAt: side.expiresAt, lease: side.lease };
 }
 
 function fieldsOf({ content, contentType }: NonNullable<DifferenceSide>) {
@@ -42,6 +46,11 @@ function fieldsOf({ content, contentType }: NonNullable<DifferenceSide>) {
   return isUtf8(bytes)
     ? { contentType, text: bytes.toString() }
     : { contentType, base64: bytes.toString('base64') };
+}
+
+function withLifetime(side: DifferenceSide, isIndented: boolean): readonly string[] {
+  const lifetime = lifetimeOf(side ?? {});
+  return [...linesOf(side, isIndented), ...(lifetime === '' ? [] : [`(expires ${lifetime})`])];
 }
 
 function linesOf(side: DifferenceSide, isIndented: boolean): readonly string[] {

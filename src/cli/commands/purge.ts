@@ -14,14 +14,14 @@ export const purge: CliCommand = {
   flags: {
     keys: {
       value: 'NAMESPACES',
-      help: 'also the history of these namespaces, separated by commas',
+      help: 'also the earlier versions of existing keys in these, separated by commas',
     },
     'dry-run': { help: 'shows what would be removed, and removes nothing' },
     wait: { value: 'SECONDS', help: 'how long to wait for all members; default 600' },
     ...CONNECTION_FLAGS,
   },
-  notes: `Delete the data first. Afterwards no earlier patch can be undone, and with --keys no key
-can be rolled back to an earlier revision. Backups are not changed.`,
+  notes: `Delete the data first. Afterwards no earlier patch can be undone, and a namespace that
+loses a version cannot be rolled back to before that version's end. Backups are not changed.`,
   async run(call) {
     const keys = call
       .text('keys')
@@ -43,21 +43,22 @@ function dateOf(ms: number): string {
 }
 
 function linesOf(result: PurgeResult, keys: readonly string[] | undefined): readonly string[] {
-  const { backupsUntilMs, directories, index, members, pinnedVersions } = result;
+  const { backupsUntilMs, directories, index, members, pinnedVersions, tombstones, waitsFor } =
+    result;
   const who = members.join(', ');
   return [
     index === 0
       ? `A purge would remove from ${who}:`
       : `The purge at entry ${index} has removed from ${who}:`,
     '  the log, earlier snapshots, the results that sessions keep, and the values in patches',
-    ...(keys ? [`  deleted keys, and the earlier versions of the keys in ${keys.join(', ')}`] : []),
+    `  deleted keys${keys ? `, and the earlier versions of the keys in ${keys.join(', ')}` : ''}`,
     ...directories.map(({ member, path }) => `  ${path} on ${member}`),
     ...(index === 0 && members.length > 1
       ? ['Other members also remove any data directories that they have set aside.']
       : []),
-    keys
-      ? 'Every namespace loses its list of changes, and its rollbacks to earlier revisions.'
-      : 'Deleted keys stay in their history. To remove them, add --keys.',
+    'A namespace that loses a version also loses the rollbacks that need it.',
+    ...(tombstones > 0 ? [`Names of deleted keys stay for other sites: ${tombstones}.`] : []),
+    ...(waitsFor.length > 0 ? [`Purge again when these have synced: ${waitsFor.join(', ')}.`] : []),
     ...(pinnedVersions > 0 ? [`Pinned versions stay: ${pinnedVersions}.`] : []),
     ...(backupsUntilMs === undefined
       ? []

@@ -118,6 +118,7 @@ export function checkCommandRights(principal: Principal, command: KvCommand): re
       return NO_LEASES;
     case 'evict':
     case 'compact':
+    case 'erase':
       requireRight(principal, 'admin');
       return NO_LEASES;
     case 'configure':
@@ -129,7 +130,7 @@ export function checkCommandRights(principal: Principal, command: KvCommand): re
     default:
       throw denied(
         'clients may write, grant, renew, revoke, acquire, evict, pin, ' +
-          'unpin, prune, compact and configure, and nothing else',
+          'unpin, prune, erase, compact and configure, and nothing else',
       );
   }
 }

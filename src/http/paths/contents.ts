@@ -44,7 +44,7 @@ export function isJsonType(type: string | undefined): boolean {
  */
 export function versionJson(version: Version, more: object = {}): string {
   const { content, contentType, createdAt, createdBy, deleted, key, labels, reason } = version;
-  const { revision, rolledBackTo } = version;
+  const { expiresAt, lease, revision, rolledBackTo } = version;
   const fields = {
     key,
     version: version.version,
@@ -56,6 +56,8 @@ export function versionJson(version: Version, more: object = {}): string {
     reason,
     labels,
     rolledBackTo,
+    expiresAt,
+    lease,
     ...more,
   };
   const json = JSON.stringify(fields);

@@ -109,6 +109,13 @@ export function refusalError(refusal: KvRefusal): CoxswainError {
   const details = { outcome: 'not-applied' } as const;
   switch (refusal.reason) {
     case 'invalid':
+      if (refusal.message.includes("has no field 'keepsLifetime'")) {
+        const message = 'keepTtl needs coxswain 0.9 or later on every member: finish the upgrade';
+        return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, {
+          ...details,
+          retryable: true,
+        });
+      }
       return new CoxswainError('ERR_INVALID_OPTION', `refused: ${refusal.message}`, details);
     case 'malformed':
       return new CoxswainError('ERR_VERSION_RECORD', refusal.message, details);

@@ -64,8 +64,6 @@ function findFaultInHousekeeping(query: HousekeepingQuery): string | undefined {
   if (query.type === 'changes') {
     if (!isText(query.namespace) || !isText(query.prefix))
       return 'namespace and prefix are strings';
-    if (typeof (query.restoreExpired ?? false) !== 'boolean')
-      return 'restoreExpired is true or false';
     return isWhole(query.since ?? 0) ? undefined : 'since is a number from 0';
   }
   const { limit, only = [] } = query;

@@ -53,6 +53,7 @@ export const WRITE_OPTIONS: Rules = {
   labels: { accepted: 'strings by name', accepts: areLabels },
   lease: LEASE,
   ttlMs: wholeNumber(1, MAX_TTL_MS),
+  keepTtl: BOOLEAN,
   reason: TEXT,
   ...WAIT,
 };
@@ -65,7 +66,13 @@ export const PREFIX_OPTIONS: Rules = {
   onProgress: FUNCTION,
   ...WAIT,
 };
-export const ROLLBACK_OPTIONS: Rules = { ...PREFIX_OPTIONS, restoreExpired: BOOLEAN };
+export const ROLLBACK_OPTIONS: Rules = {
+  ...PREFIX_OPTIONS,
+  restoreExpired: {
+    accepted: 'none: leave it out, because a rollback restores each key with its own TTL or lease',
+    accepts: (value) => value === false,
+  },
+};
 
 /**
  * Checks the arguments of `changeAfter` and `onChange`. A string would compare as a much later

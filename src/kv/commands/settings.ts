@@ -24,7 +24,8 @@ export interface KvSettings {
    */
   readonly site: SiteId;
   /**
-   * The number of past revisions at which the whole state can be read and watched. Default 100 000.
+   * The number of its own writes for which a namespace can be read and rolled back, and the number
+   * of all writes that can be watched. Default 100 000.
    */
   readonly keepRevisions: number;
   /** The number of versions kept for each key, however old they are. At least 1. Default 10. */

@@ -10,7 +10,7 @@ export function copyVersion(version: Version): Version {
 
 /** Returns a copy with another content. Naming each field is faster than spreading the version. */
 export function withContent<V>(version: Version, content: V | undefined): Version<V> {
-  const { labels, parents, reason, rolledBackTo, settled, stamp } = version;
+  const { expiresAt, labels, lease, parents, reason, rolledBackTo, settled, stamp } = version;
   const { ctx, dot, hlc } = stamp;
   const copy: MutableVersion<V> = {
     key: version.key,
@@ -31,6 +31,8 @@ export function withContent<V>(version: Version, content: V | undefined): Versio
   if (rolledBackTo !== undefined) copy.rolledBackTo = rolledBackTo;
   if (reason !== undefined) copy.reason = reason;
   if (labels !== undefined) copy.labels = { ...labels };
+  if (expiresAt !== undefined) copy.expiresAt = expiresAt;
+  if (lease !== undefined) copy.lease = lease;
   if (settled !== undefined) copy.settled = settled;
   return copy;
 }

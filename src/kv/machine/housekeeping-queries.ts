@@ -2,7 +2,6 @@
 // does a bounded amount of work, however many keys exist.
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { Mutable } from '../../lib/short-lived.ts';
-import type { Version } from '../../versions/index.ts';
 import type { HousekeepingQuery } from '../commands/check-query.ts';
 import type {
   KeyChange,
@@ -14,25 +13,15 @@ import type {
 import { INTERNAL_NAMESPACES } from '../commands/internal-namespaces.ts';
 import { JOBS_NAMESPACE } from '../quota/growth.ts';
 import { compacted } from '../state/change-log.ts';
-import type { KeyHistory } from '../state/history.ts';
 import type { KvState } from '../state/kv-state.ts';
 import { COUNTED_OVERHEAD_BYTES } from '../state/retention.ts';
-import { lengthOf } from '../state/rows/parted-version.ts';
+import { rollbackVerdict } from './rollback-verdict.ts';
 
 const MAX_NAMESPACES = 1000;
 const MAX_SCANNED_KEYS = 4096;
 const MAX_SCANNED_VERSIONS = 65_536;
 const MAX_CHANGES = 1024;
 const MAX_COMPARED_BYTES = 16 * 1024 * 1024;
-/** The authors of the deletions that the machine makes by itself. They are stored, and frozen. */
-const EXPIRY_AUTHOR = /^(expiry|lease \d+)$/;
-
-interface RollbackVerdict {
-  /** An object stands for a key that differs, and has its earlier state. */
-  readonly verdict: 'absent' | 'unchanged' | 'expired' | Pick<KeyChange, 'earlier'>;
-  /** True if the key differs, and its earlier value comes back only with `restoreExpired`. */
-  readonly hasExpired?: boolean;
-}
 
 type HousekeepingOf<T extends HousekeepingQuery['type']> = HousekeepingQuery & { readonly type: T };
 
@@ -85,12 +74,12 @@ function sortedAfter(names: readonly string[], after: string | undefined): reado
 }
 
 function findChanges(state: KvState, query: HousekeepingOf<'changes'>): KeyChangePage {
-  const { after, namespace, prefix, restoreExpired = false } = query;
-  const since = query.since === undefined ? undefined : wholeRevision(state, query.since);
+  const { after, namespace, prefix } = query;
+  const since =
+    query.since === undefined ? undefined : wholeRevision(state, namespace, query.since);
   const beginning = `${namespace}/${prefix}`;
   const from = after === undefined ? beginning : `${namespace}/${after}\0`;
   const keys: KeyChange[] = [];
-  const expiredKeys: string[] = [];
   const found: Mutable<KeyChangePage> = {
     since: since ?? 0,
     keys,
@@ -98,6 +87,12 @@ function findChanges(state: KvState, query: HousekeepingOf<'changes'>): KeyChang
     expired: 0,
     lastRevision: 0,
   };
+  if (since !== undefined && state.floorOf(namespace) < state.log.floor) {
+    found.laterWrites = Math.min(
+      state.revision - since,
+      state.namespaces.countAfter(namespace, since),
+    );
+  }
   let scanned = 0;
   let scannedVersions = 0;
   let comparedBytes = 0;
@@ -113,13 +108,7 @@ function findChanges(state: KvState, query: HousekeepingOf<'changes'>): KeyChang
       found.lastRevision = revision;
       found.lastKey = last;
     }
-    const isTemporary = state.expiries.has(name) || state.leases.of(name) !== undefined;
-    const now = { isDeleted: isDeletion, isTemporary };
-    const { hasExpired, verdict } = compare(history, since, now, restoreExpired);
-    if (hasExpired) {
-      expiredKeys.push(last);
-      found.expiredKeys = expiredKeys;
-    }
+    const verdict = rollbackVerdict(state, history, since, isDeletion);
     if (since !== undefined && revision > since) scannedVersions += history.countAfter(since);
     if (verdict === 'unchanged') comparedBytes += revision > found.since ? bytes : 0;
     if (verdict === 'unchanged' || verdict === 'expired') found[verdict]++;
@@ -130,47 +119,12 @@ function findChanges(state: KvState, query: HousekeepingOf<'changes'>): KeyChang
   return found;
 }
 
-function compare(
-  history: KeyHistory,
-  since: number | undefined,
-  { isDeleted, isTemporary }: { readonly isDeleted: boolean; readonly isTemporary: boolean },
-  restoreExpired: boolean,
-): RollbackVerdict {
-  if (since !== undefined && history.revision <= since)
-    return { verdict: isDeleted ? 'absent' : 'unchanged' };
-  const then = since === undefined ? undefined : history.at(since);
-  if (then === undefined || then.deleted) return { verdict: isDeleted ? 'absent' : {} };
-  const next = history.get(then.version + 1);
-  const hasEnded = next?.deleted === true && EXPIRY_AUTHOR.test(next.createdBy);
-  if ((restoreExpired || !hasEnded) && !isDeleted && isSameContent(then, history.latest))
-    return { verdict: 'unchanged' };
-  // A key is written again to prolong it, so its end need not be the next version.
-  const hasExpired = hasEnded || ((isDeleted || isTemporary) && hasExpiryAfter(history, then));
-  // Without its lease, the earlier version would stay for ever.
-  if (hasExpired && !restoreExpired) return { verdict: isDeleted ? 'expired' : {}, hasExpired };
-  return {
-    verdict: { earlier: { version: then.version, bytes: lengthOf(then) ?? 0 } },
-    hasExpired,
-  };
-}
-
-function hasExpiryAfter(history: KeyHistory, { revision }: Version): boolean {
-  for (const { createdBy } of history.deletionsAfter(revision)) {
-    if (EXPIRY_AUTHOR.test(createdBy)) return true;
-  }
-  return false;
-}
-
-function isSameContent(a: Version, b: Version): boolean {
-  if (a.contentType !== b.contentType || lengthOf(a) !== lengthOf(b)) return false;
-  if (a.checksumAlgorithm === b.checksumAlgorithm && a.checksum !== b.checksum) return false;
-  return Buffer.compare(a.content as Uint8Array, b.content as Uint8Array) === 0;
-}
-
 /** A state in the middle of a transaction never existed. */
-function wholeRevision({ log, revision }: KvState, wanted: number): number {
-  if (wanted < log.floor) throw compacted(wanted, log.floor);
-  if (wanted <= revision) return log.endOf(wanted);
+function wholeRevision(state: KvState, namespace: string, wanted: number): number {
+  const { revision } = state;
+  const floor = state.floorOf(namespace);
+  if (wanted < floor) throw compacted(wanted, floor);
+  if (wanted <= revision) return state.endOf(namespace, wanted);
   throw invalidArgument(`revision ${wanted} does not exist yet; the latest one is ${revision}`);
 }
 

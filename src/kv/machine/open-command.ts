@@ -1,5 +1,6 @@
 // Turns a command from the log into a valid one in its long form, or into a refusal.
 
+import type { ApplyContext } from '../../contracts/index.ts';
 import { findFault, findLooseFault } from '../commands/check-command.ts';
 import type { CheckedWrites } from '../commands/checked-writes.ts';
 import type { KvCommand, KvRefusal } from '../commands/commands.ts';
@@ -9,16 +10,19 @@ import { expandCommand } from '../commands/version-blocks.ts';
 import { nameOf } from '../state/key-name.ts';
 import type { KvState } from '../state/kv-state.ts';
 import { composeContents } from './composed-contents.ts';
+import { withInheritedLifetimes } from './inherited-lifetimes.ts';
 
 /** The checks against the state fill in the lists. */
 export interface OpenedCommand extends CheckedWrites {
   readonly command: KvCommand;
+  /** See `KvResult`. */
+  readonly expired?: readonly number[] | undefined;
 }
 
 export function openCommand(
   state: KvState,
   given: KvCommand,
-  machineVersion: number,
+  { machineVersion, timeMs }: Pick<ApplyContext, 'machineVersion' | 'timeMs'>,
 ): OpenedCommand | KvRefusal {
   if (Array.isArray(given) && machineVersion >= KV_SINCE.shortWrites) {
     const batch = machineVersion < KV_SINCE.batch ? undefined : expandBatch(given);
@@ -36,9 +40,19 @@ export function openCommand(
       ? findLooseFault(command)
       : findFault(command, machineVersion);
   if (message !== undefined) return { reason: 'invalid', message };
-  const due = machineVersion < KV_SINCE.ifExists ? command : withoutSkipped(state, command);
+  const inherits = command.type === 'write' && machineVersion >= KV_SINCE.storedLifetimes;
+  const timed = inherits ? withInheritedLifetimes(state, command, timeMs) : undefined;
+  const due =
+    machineVersion < KV_SINCE.ifExists ? command : withoutSkipped(state, timed?.command ?? command);
   const leased = machineVersion < KV_SINCE.keepsLease ? due : withKeptLeases(state, due);
-  return { command: leased, own, names: [], received: [], parts: composed.parts };
+  return {
+    command: leased,
+    own,
+    names: [],
+    received: [],
+    parts: composed.parts,
+    expired: timed?.expired,
+  };
 }
 
 /** Leaves out the deletions with `ifExists` whose keys are gone. No write may be left. */

@@ -21,12 +21,13 @@ type ConfigureCommand = KvCommand & { readonly type: 'configure' };
  * version: after a restore, operators need the histories, also those of deleted keys.
  */
 export function skipRevisions(state: KvState, watchers: Watchers, to: number): void {
-  const { hash, log, revision, rows, tombstones } = state;
+  const { hash, log, namespaces, revision, rows, tombstones } = state;
   if (to <= revision) return;
   const mark = log.hashes?.last ?? 0;
   for (let id = log.shiftUpTo(revision); id !== undefined; id = log.shiftUpTo(revision)) {
     if (rows.table.isDeleted(id)) tombstones.hold(id);
   }
+  namespaces.restartAt(to, state);
   state.revision = to;
   state.log = new ChangeLog(hash, rows, to);
   state.log.hashFrom({ revision: to, mark });

@@ -41,12 +41,12 @@ export function prune(state: KvState, command: PruneCommand, timeMs: number): Pr
     const first = history.get(history.latest.version - count + 1);
     if (count === history.length || first === undefined) continue;
     cuts.push({ name, revision: first.revision });
-    floor = Math.max(floor, state.log.endOf(first.revision));
+    floor = Math.max(floor, first.revision);
   }
   const countAll = () =>
     cuts.reduce((sum, { name }) => sum + (state.histories.get(name)?.length ?? 0), 0);
   const before = countAll();
-  state.retention.compact(floor);
+  state.retention.compactNamespace(namespace, floor);
   for (const { name, revision } of cuts) {
     const history = state.histories.get(name);
     if (history !== undefined) state.retention.cut(history, revision, 1);

@@ -8,6 +8,7 @@ import { compacted } from '../state/change-log.ts';
 import type { KeyHistory } from '../state/history.ts';
 import { nameOf } from '../state/key-name.ts';
 import type { KvState } from '../state/kv-state.ts';
+import { withLifetime } from '../state/stored-lifetimes.ts';
 import { copyVersion } from './copy-version.ts';
 import { answerHousekeeping } from './housekeeping-queries.ts';
 
@@ -41,7 +42,7 @@ export function answer(
     return answerHousekeeping(state, query);
   }
   const { more, revision, versions } = readVersions(state, query, maxBytes);
-  const copies = versions.map(copyVersion);
+  const copies = versions.map((version) => copyVersion(withLifetime(state, version)));
   const { lineage, settings } = state;
   if (!query.namespace.endsWith('.conflicts') || lineage.lines[settings.site] === undefined) {
     return { revision, versions: copies, more };
@@ -118,14 +119,14 @@ type QueryOfType<T extends KvQuery['type']> = KvQuery & { readonly type: T };
 function find(state: KvState, query: QueryOfType<'get'>): Version | undefined {
   const name = nameOf(query);
   if (query.version !== undefined) return state.versionOf(name, query.version);
-  const then = pastRevisionOf(state, query.revision);
+  const then = pastRevisionOf(state, query);
   const version = versionAt(state.histories.get(name), then);
   return version?.deleted === false ? version : undefined;
 }
 
 function* list(state: KvState, query: QueryOfType<'list'>): Generator<Version, void, undefined> {
   const { after, namespace, prefix } = query;
-  const then = pastRevisionOf(state, query.revision);
+  const then = pastRevisionOf(state, query);
   const beginning = `${namespace}/${prefix}`;
   const from = after === undefined ? beginning : `${namespace}/${after}\0`;
   const start = from < beginning ? beginning : from;
@@ -164,11 +165,12 @@ function* history(
  * left.
  */
 function pastRevisionOf(
-  { log, revision }: KvState,
-  wanted: number | undefined,
+  state: KvState,
+  { namespace, revision: wanted }: QueryOfType<'get' | 'list'>,
 ): number | undefined {
-  if (wanted === undefined || wanted >= revision) return undefined;
-  if (wanted < log.floor) throw compacted(wanted, log.floor);
+  if (wanted === undefined || wanted >= state.revision) return undefined;
+  const floor = state.floorOf(namespace);
+  if (wanted < floor) throw compacted(wanted, floor);
   return wanted;
 }
 

@@ -1,7 +1,10 @@
 // Summarises the latest transactions that wrote keys with a prefix. It reads the change log
 // backwards, for a bounded time, so a page may be short or empty before the end.
 import type { Mutable } from '../../lib/short-lived.ts';
-import type { ChangeLog } from '../state/change-log.ts';
+import type { Version } from '../../versions/index.ts';
+import { KeyHistory } from '../state/history.ts';
+import type { KvState } from '../state/kv-state.ts';
+import type { KeptWrite } from '../state/namespace-logs.ts';
 
 /** @internal */
 export interface ChangeSummary {
@@ -45,6 +48,13 @@ export interface ChangeRange {
   readonly limit: number;
 }
 
+interface FoundTransaction extends Pick<ChangeSummary, 'revision' | 'undoRevision'> {
+  /** Those with the prefix. */
+  readonly versions: readonly Version[];
+  /** The number of writes that were looked at. */
+  readonly visited: number;
+}
+
 type OriginSummary = Mutable<Omit<ChangeSummary, 'namespace' | 'revision' | 'undoRevision'>>;
 
 const NAMED_KEYS = 3;
@@ -52,30 +62,29 @@ const NAMED_KEYS = 3;
 const MAX_WORK = 50_000;
 const MATCH_WORK = 20;
 
-export function recentChanges(log: ChangeLog, range: ChangeRange): ChangeSummaries {
+export function recentChanges(state: KvState, range: ChangeRange): ChangeSummaries {
   const { isVisible = () => true, prefix, sinceMs = 0 } = range;
-  const matches = log.matcherOf(prefix);
+  const only = prefix.slice(0, Math.max(0, prefix.indexOf('/')));
   const changes: ChangeSummary[] = [];
   let work = 0;
-  let at = range.revision <= log.floor ? log.floor : log.endOf(range.revision);
-  while (at > log.floor) {
-    if (changes.length >= range.limit || work >= MAX_WORK) return { changes, next: at };
-    const end = at;
-    const found: number[] = [];
-    for (; at > log.floor && log.endOf(at) === end; at--) if (matches(at)) found.push(at);
-    work += end - at + MATCH_WORK * found.length;
-    if (found.length === 0) continue;
-    for (const [namespace, revisions] of byNamespace(log, found.reverse(), prefix)) {
+  for (const { revision, undoRevision, versions, visited } of transactionsOf(state, only, range)) {
+    if (changes.length >= range.limit || work >= MAX_WORK) return { changes, next: revision };
+    work += visited + MATCH_WORK * versions.length;
+    for (const [namespace, own] of byNamespace(versions)) {
       if (!isVisible(namespace)) continue;
-      const parts = byOrigin(log, revisions);
+      const parts = byOrigin(own);
       const shared = parts.length > 1 && { sharesRevision: true as const };
       for (const part of parts.filter(({ createdAt }) => createdAt >= sinceMs)) {
-        changes.push({ revision: end, undoRevision: at, namespace, ...part, ...shared });
+        changes.push({ revision, undoRevision, namespace, ...part, ...shared });
       }
     }
   }
-  const { floor } = log;
-  const reachesBack = range.revision > floor && log.rowAt(floor + 1).version().createdAt < sinceMs;
+  const { log } = state;
+  const floor = only === '' ? log.floor : state.floorOf(only);
+  const reachesBack =
+    floor === log.floor &&
+    range.revision > floor &&
+    log.rowAt(floor + 1).version().createdAt < sinceMs;
   return {
     changes,
     next: undefined,
@@ -83,27 +92,45 @@ export function recentChanges(log: ChangeLog, range: ChangeRange): ChangeSummari
   };
 }
 
-function byNamespace(
-  log: ChangeLog,
-  revisions: number[],
-  prefix: string,
-): Iterable<[string, number[]]> {
-  if (prefix !== '') return [[prefix.slice(0, prefix.indexOf('/')), revisions]];
-  const groups = new Map<string, number[]>();
-  for (const revision of revisions) {
-    const { namespace } = log.rowAt(revision).version();
-    const group = groups.get(namespace) ?? [];
-    group.push(revision);
-    groups.set(namespace, group);
+/** The latest comes first. The change log is followed by the writes that `namespace` keeps. */
+function* transactionsOf(
+  { log, namespaces, rows }: KvState,
+  namespace: string,
+  { prefix, revision: wanted }: ChangeRange,
+): Generator<FoundTransaction> {
+  const matches = log.matcherOf(prefix);
+  for (let at = wanted <= log.floor ? log.floor : log.endOf(wanted); at > log.floor; ) {
+    const revision = at;
+    const versions: Version[] = [];
+    for (; at > log.floor && log.endOf(at) === revision; at--) {
+      if (matches(at)) versions.push(log.rowAt(at).version());
+    }
+    yield { revision, undoRevision: at, versions: versions.reverse(), visited: revision - at };
+  }
+  const isMatch = rows.matcherOf(prefix);
+  for (const writes of namespaces.transactionsUpTo(namespace, wanted)) {
+    const { end: revision, revision: first } = writes[0] as KeptWrite;
+    const versions = writes
+      .filter(({ id }) => isMatch(id))
+      .map(({ id, revision }) => new KeyHistory(rows, id).rowOf(revision).version());
+    yield { revision, undoRevision: first - 1, versions, visited: writes.length };
+  }
+}
+
+function byNamespace(versions: readonly Version[]): ReadonlyMap<string, Version[]> {
+  const groups = new Map<string, Version[]>();
+  for (const version of versions) {
+    const group = groups.get(version.namespace) ?? [];
+    group.push(version);
+    groups.set(version.namespace, group);
   }
   return groups;
 }
 
 /** A batch from another site is one transaction here, but has the writes of many. Latest first. */
-function byOrigin(log: ChangeLog, revisions: readonly number[]): OriginSummary[] {
+function byOrigin(versions: readonly Version[]): OriginSummary[] {
   const parts = new Map<string, OriginSummary>();
-  for (const revision of revisions) {
-    const { createdAt, createdBy, deleted, key, reason } = log.rowAt(revision).version();
+  for (const { createdAt, createdBy, deleted, key, reason } of versions) {
     const origin = JSON.stringify([createdAt, createdBy, reason]);
     const part = parts.get(origin) ?? {
       createdAt,

@@ -1,5 +1,6 @@
 // What the inspector and the paths read from a KvState besides queries.
-import type { KeyName } from '../commands/commands.ts';
+import { INTERNAL_NAMESPACES } from '../commands/internal-namespaces.ts';
+import { JOBS_NAMESPACE } from '../quota/growth.ts';
 import { nameOf } from '../state/key-name.ts';
 import type { KvState } from '../state/kv-state.ts';
 import { type ChangeRange, type ChangeSummaries, recentChanges } from './recent-changes.ts';
@@ -10,23 +11,43 @@ export interface StateOverview {
   readonly namespaces: ReadonlyMap<string, number>;
   /** The claims that wait for a lock, in the order of their arrival. */
   waiters(lock: string): Iterable<{ readonly lease: number; readonly about: string }>;
-  /** True if the key is deleted when its lease ends, or its `keepMs` is over. */
-  expires(key: KeyName): boolean;
   /** `range.revision` must not be later than the state's. */
   changes(range: ChangeRange): ChangeSummaries;
-  /** The number of pinned versions in these namespaces. */
+  /** The number of pinned versions in these namespaces, and of deleted keys. */
   countPins(namespaces: readonly string[]): number;
+  /**
+   * Counts the users' deleted keys without pins, and finds the latest deletion. With `areHeld`,
+   * only those that are kept as tombstones for other sites. It visits every key.
+   */
+  deletions(areHeld: boolean): { readonly count: number; readonly revision: number };
 }
 
 /** @internal */
-export function overviewOf({ expiries, leases, locks, log, pins, writer }: KvState): StateOverview {
-  const expires = (key: KeyName) =>
-    leases.of(nameOf(key)) !== undefined || expiries.has(nameOf(key));
+export function overviewOf(state: KvState): StateOverview {
+  const { locks, pins, writer } = state;
   return {
     namespaces: writer.sizes,
     waiters: (lock) => locks.waiters(lock),
-    expires,
-    changes: (range) => recentChanges(log, range),
-    countPins: (names) => pins.all().filter((pin) => names.includes(pin.version.namespace)).length,
+    changes: (range) => recentChanges(state, range),
+    countPins: (names) =>
+      pins.all().filter(({ version }) => {
+        return names.includes(version.namespace) || state.revisionOf(nameOf(version)) === 0;
+      }).length,
+    deletions: (areHeld) => deletionsOf(state, areHeld),
   };
+}
+
+function deletionsOf(state: KvState, areHeld: boolean): ReturnType<StateOverview['deletions']> {
+  const { pins, rows } = state;
+  const found = { count: 0, revision: 0 };
+  for (const id of rows.allIds()) {
+    if (!rows.table.isDeleted(id)) continue;
+    const { namespace, revision } = rows.latest(id);
+    if (namespace === JOBS_NAMESPACE || INTERNAL_NAMESPACES.includes(namespace)) continue;
+    if (areHeld && revision > state.floorOf(namespace)) continue;
+    if (pins.size > 0 && pins.has(rows.latest(id).name)) continue;
+    found.count++;
+    found.revision = Math.max(found.revision, revision);
+  }
+  return found;
 }

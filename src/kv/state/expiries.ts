@@ -27,6 +27,11 @@ export class Expiries {
     return this.#byName.has(name);
   }
 
+  /** When this key expires. */
+  of(name: string): number | undefined {
+    return this.#byName.get(name)?.[1];
+  }
+
   /** When the next key expires. */
   get nextMs(): number | undefined {
     return this.size === 0 ? undefined : this.#byTime.values().next().value?.[1];

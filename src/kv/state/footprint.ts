@@ -20,7 +20,7 @@ const ROW_HEADER_BYTES = 56;
 
 export function footprintOf(state: KvState): Footprint {
   const { chunks, expiries, leases, locks, log, pins, revision, rows } = state;
-  const logBytes = (revision - log.floor) * REVISION_HEAP_BYTES;
+  const logBytes = (revision - log.floor + state.namespaces.size) * REVISION_HEAP_BYTES;
   const lifetimeBytes = leases.heapBytes + locks.heapBytes + expiries.heapBytes;
   const heapBytes = logBytes + lifetimeBytes + rows.heapBytes + pins.heapBytes;
   const rowBytes = Math.ceil(rows.rowBytes * ROW_FACTOR) + rows.table.size * KEY_INDEX_BYTES;

@@ -69,7 +69,8 @@ function ttlOfMerge(sides: readonly (Version | undefined)[], time: SiteTime): nu
   return Number.isFinite(longest) ? longest : undefined;
 }
 
-function msLeft({ createdAt, labels, stamp }: Version, time: SiteTime): number | undefined {
+/** The rest of the TTL in a version's label. */
+export function msLeft({ createdAt, labels, stamp }: Version, time: SiteTime): number | undefined {
   const [, ttlMs, hlc] = TTL.exec(labels?.[LABEL] ?? '') ?? [];
   if (hlc !== stamp.hlc) return undefined;
   // A clock that was far ahead must not extend the life of the key.

@@ -133,38 +133,32 @@ test('rollback --diff prints both values, and writes them without --dry-run', as
   expect((await run('rollback prod.shop/beta 1 --diff')).code).toBe(2);
 });
 
-test('a rollback names expired keys, and restores them for good only with its flag', async () => {
+test('a rollback restores each key with its own lifetime, and shows the deadlines', async () => {
   const { run, shop } = await centre();
-  await shop.set('level', 'info');
   const lease = await shop.grant(60_000);
-  for (const key of ['beta', 'level']) await shop.set(key, 'override', { lease });
+  await shop.set('node', 'up', { lease });
+  await run('set prod.shop/link ann --ttl 1h');
+  const deadline = new Date((await shop.get('link')).expiresAt).toISOString();
+  await run('set prod.shop/link bob --keep-ttl');
+  await shop.set('beta', true, { ttlMs: 60_000 });
+  await shop.delete('link');
   await shop.revoke(lease);
-  await shop.set('level', 'again', { ttlMs: 60_000 });
-  const line = 'rollback prod.shop --revision 2';
-  const plain = (await run(`${line} --dry-run`)).out;
-  expect(plain).toMatch(
-    /^delete +level\n.*1 stay deleted.*--restore-expired.*\n +beta\n +level\n/s,
-  );
-  expect((await run(`${line} --restore-expired --dry-run`)).out).toMatch(
-    /permanent.*\n +beta\n +level/,
-  );
-  await run(`${line} --restore-expired`);
-  expect(JSON.parse((await run('export prod.shop')).out)).toEqual({ beta: true, level: 'info' });
-  expect((await run('set prod.shop/level x --ttl 1h')).complaint).toMatch(/was a permanent key/);
-  await expect(shop.deletePrefix('', { restoreExpired: true })).rejects.toThrow(/restoreExpired/);
+  const { out } = await run('rollback prod.shop --revision 4 --diff');
+  expect(out).toMatch(/^change beta\n {2}true\n- \(expires .*1 stay deleted/s);
+  expect((await run('list prod.shop')).out).toContain(`"bob" (expires ${deadline})`);
+  expect((await run('history prod.shop/node')).out).toContain(`(expires with lease ${lease})`);
+  expect((await run('rollback prod.shop/node 1')).out).toMatch(/is absent, because version 1/);
+  expect((await run('set prod.shop/beta false --ttl 1h')).complaint).toMatch(/was a permanent key/);
 });
 
-test('restoreExpired names more than the first 1,000 keys', async () => {
-  const { leader, shop } = await centre();
-  const lease = await shop.grant(60_000);
-  const writes = Array.from({ length: 1010 }, (_, at) => {
-    return { namespace: 'prod.shop', key: `k${at}`, content: Buffer.from('1'), lease };
-  });
-  const { revision } = await proposeWrites(leader, { writes });
-  await shop.revoke(lease);
-  const named = async (restoreExpired) =>
-    (await shop.rollbackPrefix('', revision, { dryRun: true, restoreExpired })).expiredKeys.length;
-  expect([await named(false), await named(true)]).toEqual([1000, 1010]);
+test('the option that made expired keys permanent is refused, with its remedy', async () => {
+  const { run, shop } = await centre();
+  const refused = await run('rollback prod.shop --revision 1 --restore-expired');
+  expect(refused).toMatchObject({ code: 2, complaint: expect.stringContaining('leave out') });
+  await expect(shop.rollbackPrefix('', 1, { restoreExpired: true })).rejects.toThrow(
+    /leave it out/,
+  );
+  await shop.rollbackPrefix('', 1, { restoreExpired: false });
 });
 
 test('a nested export keeps names in brackets whole, and can be imported again', async () => {

@@ -210,6 +210,7 @@ test.each(TABLES)(
       ['propose', ['app', 'k', content, 0], ''],
       ['propose', { type: 'prune', namespace: 'app', policy: { maxVersions: 9 } }, ADMIN],
       ['propose', { type: 'compact', revision: 1 }, ADMIN],
+      ['propose', { type: 'erase' }, ADMIN],
       ['propose', { type: 'batch', namespace: 'app', writes: content }, WRITE],
       ['propose', { type: 'batch', namespace: '.cluster', writes: content }, ''],
       ['propose', { type: 'batch', namespace: 'app.conflicts', writes: content }, ''],

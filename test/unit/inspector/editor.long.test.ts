@@ -145,7 +145,7 @@ test('an undo says first that it takes several transactions', async () => {
   expect((await curl('GET /v1/keys/shop/')).json().keys).toHaveLength(1);
 });
 
-test('an undo names expired keys, and restores them only when the box is ticked', async () => {
+test('an undo restores a permanent key after its override has expired', async () => {
   const { cluster, put, url } = await editable();
   const shop = cluster.keys('shop');
   const { revision } = (await put('level', '1')).json();
@@ -159,11 +159,6 @@ test('an undo names expired keys, and restores them only when the box is ticked'
   await ben.press('Undo');
   await ben.fill('Back to revision', String(revision));
   await ben.enter();
-  await ben.sees(/have expired since.* level /);
-  await ben.press('Back');
-  await ben.check('Restore expired keys, as permanent keys');
-  await ben.press('Review');
-  await ben.sees(/come back as permanent keys.* level /);
   await confirm(ben, 'override');
   await ben.sees(/2 keys are back/);
   expect((await shop.get('level')).content).toBe(1);

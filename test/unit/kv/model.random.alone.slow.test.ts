@@ -92,10 +92,10 @@ test.each(runs)('machine version %i agrees with the model: seed %i', async (vers
     if (step % 20 === 0) for (const each of sites) each.tick();
     expectSame(sites, what, ({ machine }) => [machine.digest(), machine.nextDeadlineMs()]);
     if (step % 15 === 0) expectSameReads(sites, draw, commands.name(), what);
-    // Each machine goes back to the other one's snapshot, which is only read long after it was
+    // Both machines go back to the model's snapshot, which is only read long after it was
     // taken. The model has no rows, so from version 8 on each reads its own.
     if (step % 800 === 400) snapshots = machines.map((machine) => machine.snapshot());
-    if (step % 800 === 400 && version < 8) snapshots.reverse();
+    if (step % 800 === 400 && version < 8) snapshots[0] = machines[1].snapshot();
     if (step % 800 !== 700) continue;
     for (const [at, machine] of machines.entries()) {
       await machine.restore(Readable.from(snapshots[at]));

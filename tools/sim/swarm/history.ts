@@ -85,6 +85,13 @@ export interface ExpiryLook {
   readonly exists: boolean;
 }
 
+/** The rollback of a namespace whose permanent key was overridden for `ttlMs`. */
+export interface Undo extends Span {
+  readonly id: string;
+  readonly ttlMs: number;
+  readonly outcome: 'restored' | 'temporary' | 'lost' | 'compacted';
+}
+
 export interface Span {
   readonly startMs: number;
   readonly endMs: number;
@@ -180,6 +187,7 @@ export class History {
   readonly additions: Addition[] = [];
   readonly turns: Turn[] = [];
   readonly expiries: ExpiryLook[] = [];
+  readonly undos: Undo[] = [];
   readonly blocks: Block[] = [];
   readonly stops: Stop[] = [];
   readonly closes: (Moment & { readonly tookMs: number })[] = [];

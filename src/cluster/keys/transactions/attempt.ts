@@ -3,13 +3,13 @@ import { CoxswainError } from '../../../errors.ts';
 import { isThenable } from '../../../host/index.ts';
 import type { KeyName, KvProposer, Write } from '../../../kv/index.ts';
 import { checkCommand } from '../../../kv/internal.ts';
-import { checkArgument, type Rule } from '../../../lib/check-arguments.ts';
+import { BOOLEAN, checkArgument, checkOptions, type Rule } from '../../../lib/check-arguments.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
 import type { Version } from '../../../versions/index.ts';
 import { andThen, type MaybeAsync } from '../value-schema.ts';
 import { decodeValue, encodeValue, formatOf, type KeyFormat } from './key-format.ts';
 import { nameOf, type SnapshotReads } from './snapshot-reads.ts';
-import type { KeyTransaction, TransactionWork } from './transaction.ts';
+import type { KeyTransaction, TransactionSetOptions, TransactionWork } from './transaction.ts';
 
 export interface AttemptParts {
   /** Clients must have this proposer. */
@@ -38,6 +38,8 @@ export class TransactionAttempt {
   /** The length of each content among those writes. */
   readonly #lengths = new Map<string, number>();
   #writtenBytes = 0;
+  /** The keys that have lost their TTL and their lease in this transaction. */
+  readonly #permanent = new Set<string>();
   /** All writes that wait for a schema or a read, also those that a later one has replaced. */
   readonly #preparing: Promise<unknown>[] = [];
   /** The calls of `tx.get` that have not settled. */
@@ -104,17 +106,25 @@ export class TransactionAttempt {
     }
   }
 
-  readonly #set = (target: unknown, key: string, value: unknown, ...rest: unknown[]): void => {
+  readonly #set = (target: unknown, key: string, value: unknown, options: unknown = {}): void => {
     if (this.#state === 'abandoned') return;
-    const format = this.#check('tx.set', target, key, rest);
+    const format = this.#check('tx.set', target, key, []);
+    checkOptions('tx.set', options, { keepTtl: BOOLEAN });
     const { by, codec, namespace } = format;
     if (value === undefined || isThenable(value)) {
       const advice = value === undefined ? 'undefined; use tx.delete' : 'a promise; await it first';
       throw invalidArgument(`tx.set: the value of ${namespace}/${key} is ${advice}`);
     }
     const { contentType } = codec;
-    const more = { ...(contentType !== undefined && { contentType }), ...authorOf(by) };
     const name = { namespace, key };
+    // An earlier write of this transaction may have made the key permanent, or deleted it.
+    const keepsLifetime =
+      (options as TransactionSetOptions).keepTtl === true && !this.#permanent.has(nameOf(name));
+    const more = {
+      ...(contentType !== undefined && { contentType }),
+      ...(keepsLifetime && { keepsLifetime }),
+      ...authorOf(by),
+    };
     this.#plan(name, () =>
       andThen(encodeValue(format, key, value), (content) => {
         const write = { namespace, key, content, ...more };
@@ -123,6 +133,7 @@ export class TransactionAttempt {
         return write;
       }),
     );
+    if (!keepsLifetime) this.#permanent.add(nameOf(name));
   };
 
   readonly #delete = (target: unknown, key: string, ...rest: unknown[]): void => {
@@ -133,6 +144,7 @@ export class TransactionAttempt {
     const write = { ...name, delete: true, ...authorOf(by) };
     this.#plan(name, () => this.#read(name).then((version) => version && write));
     this.#count(name, undefined);
+    this.#permanent.add(nameOf(name));
   };
 
   /** Counts the content of a key in place of its earlier one. Undefined is for a deletion. */

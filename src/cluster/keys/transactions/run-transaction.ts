@@ -48,7 +48,13 @@ const STARVING_CONFLICTS = 2;
 const MAX_CONFLICTS = 32;
 const DELAYS = { firstMs: 2, maxMs: 100 };
 const NOT_APPLIED = { outcome: 'not-applied', retryable: true } as const;
-const { ifRevision: _ifRevision, lease: _lease, ttlMs: _ttlMs, ...SHARED_RULES } = WRITE_OPTIONS;
+const {
+  ifRevision: _ifRevision,
+  lease: _lease,
+  ttlMs: _ttlMs,
+  keepTtl: _keepTtl,
+  ...SHARED_RULES
+} = WRITE_OPTIONS;
 const RULES = { by: TEXT, ...SHARED_RULES };
 
 export function transactionContext(backend: Backend, ended: AbortSignal): TransactionContext {

@@ -23,12 +23,23 @@ export interface KeyTransaction {
    * Writes the key when the transaction commits. Throws for a value that the codec or the schema
    * refuses. The refusal of an asynchronous schema rejects the transaction.
    */
-  set<Out, In>(keys: KvClient<Out, In>, key: string, value: NoInfer<In>): void;
+  set<Out, In>(
+    keys: KvClient<Out, In>,
+    key: string,
+    value: NoInfer<In>,
+    options?: TransactionSetOptions,
+  ): void;
   /** Writes a JSON value, which no schema checks. */
-  set(namespace: string, key: string, value: unknown): void;
+  set(namespace: string, key: string, value: unknown, options?: TransactionSetOptions): void;
 
   /** Deletes the key when the transaction commits. A key that does not exist is no error. */
   delete<Out, In>(keys: KvClient<Out, In> | string, key: string): void;
+}
+
+/** The options of `tx.set`. */
+export interface TransactionSetOptions {
+  /** True: the key keeps its deadline and its lease. Default false: it becomes permanent. */
+  readonly keepTtl?: boolean | undefined;
 }
 
 /** The function of a transaction. It may run several times, so it should have no other effects. */

@@ -114,6 +114,8 @@ function sampleOf(one: KeyVersion, maxLength: number): VersionSample {
     revision,
     kind: content === undefined ? 'delete' : written,
     atMs: createdAt,
+    expiresAt: one.expiresAt,
+    lease: one.lease,
     by: createdBy,
     reason,
     type: content?.type ?? '',

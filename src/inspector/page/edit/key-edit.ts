@@ -34,6 +34,8 @@ export class KeyEdit extends Edit {
   base: KeyVersion | undefined;
   /** The content to write. Undefined deletes the key. */
   wanted: KeyContent | undefined;
+  /** The version that a rollback restores. */
+  restored: KeyVersion | undefined;
   overtaken: Overtaken | undefined;
   #untouched = '';
   /** The last content that was seen. A draft keeps its type even if the key has been deleted. */
@@ -58,7 +60,10 @@ export class KeyEdit extends Edit {
   }
 
   override get changesNothing(): boolean {
-    return isSameContent(this.base?.content, this.wanted);
+    const { base, restored } = this;
+    const isSameLifetime =
+      base?.expiresAt === restored?.expiresAt && base?.lease === restored?.lease;
+    return isSameLifetime && isSameContent(base?.content, this.wanted);
   }
 
   get changedTypes(): readonly string[] {
@@ -83,6 +88,7 @@ export class KeyEdit extends Edit {
     if (intent.kind === 'rollback') {
       const target = await api.get(name, { version: intent.version });
       if (target?.content === undefined) throw new Error('This version is no longer stored.');
+      this.restored = target;
       this.wanted = (await api.withLayout(name, target)).content;
     } else if (intent.kind === 'change' && this.base?.content !== undefined) {
       this.draft = draftOf(this.base.content);
@@ -116,7 +122,10 @@ export class KeyEdit extends Edit {
     });
     if (answer === undefined && !(await this.#wasApplied(reason))) return;
     this.isUncertain = false;
-    if (intent.kind === 'rollback') this.result = `Rolled back to version ${intent.version}.`;
+    if ((answer as { expired?: true } | undefined)?.expired) {
+      this.result = 'That version has expired, so the key is absent.';
+    } else if (intent.kind === 'rollback')
+      this.result = `Rolled back to version ${intent.version}.`;
     else this.result = wanted === undefined ? 'Deleted. A rollback brings it back.' : 'Saved.';
   }
 

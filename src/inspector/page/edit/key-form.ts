@@ -5,6 +5,7 @@ import { printable } from '../../../errors.ts';
 import { checkJson } from '../../../lib/json-syntax.ts';
 import { dateAndTime } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
+import { lifetimeOf } from '../tabs/key-page.ts';
 import { formatOf } from './content.ts';
 import type { DialogForm } from './dialog-form.ts';
 import { difference } from './difference.ts';
@@ -67,7 +68,7 @@ function news({ base, hasDraft, intent, isUncertain, overtaken }: KeyEdit): Dial
   return html`<p>${what}${unsaved} ${advice}</p>${difference(seen, base?.content)}`;
 }
 
-function warnings({ base, name, wanted }: KeyEdit): readonly TemplateResult[] {
+function warnings({ base, name, restored, wanted }: KeyEdit): readonly TemplateResult[] {
   if (wanted === undefined) return [];
   const { doubt } = formatOf(wanted) === 'json' ? checkJson(wanted.text ?? '') : {};
   const hasSpace = [name.namespace, name.key].some((part) => part !== part.trim());
@@ -75,10 +76,12 @@ function warnings({ base, name, wanted }: KeyEdit): readonly TemplateResult[] {
   const labels = Object.keys(base?.labels ?? {})
     .filter((label) => label !== 'sent-as')
     .join(', ');
+  const lifetime = lifetimeOf(restored ?? {});
   const wasOther = base?.content !== undefined && formatOf(base.content) !== 'json';
   return [
     !wasOther && formatOf(wanted) !== 'json' && NOT_JSON,
-    base?.expires && EXPIRES,
+    lifetime && `This version expires ${lifetime}. If that is over, the key is deleted.`,
+    !lifetime && lifetimeOf(base ?? {}) && EXPIRES,
     labels && `The new version will not have the labels of the current one: ${labels}.`,
     base?.content === undefined && hasSpace && 'The name begins or ends with a space.',
     doubt?.message,

@@ -49,8 +49,8 @@ export interface KeyVersion {
   readonly reason?: string;
   readonly labels?: Readonly<Record<string, string>>;
   readonly rolledBackTo?: number;
-  /** True if the key ends with a lease or a TTL. Only `current` sets it. */
-  readonly expires?: boolean;
+  readonly expiresAt?: number;
+  readonly lease?: number;
   /** Undefined for a deletion. Unless it is from `withLayout`, JSON has lost its line breaks. */
   readonly content: KeyContent | undefined;
 }
@@ -69,8 +69,6 @@ export interface RollbackPlan {
   readonly deleted: number;
   /** The keys that stay deleted, because their lease or their TTL has ended. */
   readonly expired: number;
-  /** The keys that come back only with `restoresExpired`. */
-  readonly expiredKeys?: readonly string[];
   readonly atomic: boolean;
   readonly changes: readonly { readonly key: string; readonly action: string }[];
   readonly undoRevision?: number;
@@ -85,7 +83,6 @@ export interface KeyPrefix {
 
 export interface RollbackTarget extends KeyPrefix {
   readonly revision: number;
-  readonly restoresExpired?: boolean;
 }
 
 export interface FileUpload extends KeyPrefix {
@@ -218,9 +215,8 @@ export class KeysApi {
 
   /** Without `terms` it only compares. */
   rollBackAll(target: RollbackTarget, terms?: WriteTerms): Promise<RollbackPlan> {
-    const { namespace, prefix, restoresExpired, revision } = target;
-    const query = { prefix, ...(restoresExpired && { restoreExpired: '' }) };
-    const request = bulk({ ...posting({ revision }), query }, terms);
+    const { namespace, prefix, revision } = target;
+    const request = bulk({ ...posting({ revision }), query: { prefix } }, terms);
     return this.#json(`rollback/${segment(namespace)}/`, request);
   }
 

@@ -9,7 +9,6 @@ import type { RollbackTarget, WriteTerms } from './keys-api.ts';
 export class NamespaceUndo extends BulkEdit<RollbackTarget> {
   /** The revision to go back to, as it was chosen or typed. */
   revision = '';
-  restoresExpired = false;
   /** A page of changes, the latest first. Undefined until it has been read. */
   changes: readonly RecentChange[] | undefined;
   /** The revisions at which this page and the next one begin. Undefined: the log's ends. */
@@ -45,8 +44,8 @@ export class NamespaceUndo extends BulkEdit<RollbackTarget> {
     if (!/^\d{1,15}$/.test(digits)) {
       throw new Error('Choose a change, or type a revision, which is a whole number.');
     }
-    const { namespace, prefix, restoresExpired } = this;
-    return { namespace, prefix, revision: Number(digits), restoresExpired };
+    const { namespace, prefix } = this;
+    return { namespace, prefix, revision: Number(digits) };
   }
 
   protected override send(target: RollbackTarget, terms?: WriteTerms): Promise<ReviewedPlan> {

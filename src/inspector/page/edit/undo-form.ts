@@ -10,13 +10,10 @@ import { SHARED_REVISION } from '../tabs/changes-tab.ts';
 import { bulkReview, titleOfPrefix } from './bulk-review.ts';
 import type { DialogForm } from './dialog-form.ts';
 import type { NamespaceUndo } from './namespace-undo.ts';
-import { checkbox, textField } from './text-field.ts';
-
-const RESTORE_EXPIRED = 'Restore expired keys, as permanent keys';
+import { textField } from './text-field.ts';
 
 export function undoForm(undo: NamespaceUndo): DialogForm {
   const target = undo.step === 'review' ? undo.reviewed?.target : undefined;
-  const review = bulkReview(undo);
   const setPrefix = (text: string) => void undo.setPrefix(text);
   return {
     title: target
@@ -27,20 +24,9 @@ export function undoForm(undo: NamespaceUndo): DialogForm {
     input: html`<p>Choose the earliest change to undo. All later ones are undone with it.</p>
       ${changeList(undo)}
       <div class="fields">${textField('Only keys with the prefix', undo.prefix, setPrefix)}
-      ${textField('Back to revision', undo.revision, undo.setter('revision'), 'numeric')}</div>
-      ${checkbox(RESTORE_EXPIRED, undo.restoresExpired, undo.setter('restoresExpired'))}`,
-    review: review && html`${review}${expiredKeys(undo)}`,
+      ${textField('Back to revision', undo.revision, undo.setter('revision'), 'numeric')}</div>`,
+    review: bulkReview(undo),
   };
-}
-
-function expiredKeys({ reviewed }: NamespaceUndo): TemplateResult | '' {
-  const keys = reviewed?.plan.expiredKeys ?? [];
-  if (keys.length === 0) return '';
-  const text = reviewed?.target.restoresExpired
-    ? 'These keys had expired, and come back as permanent keys, without a TTL or a lease:'
-    : `These keys have expired since. To bring them back, go back and tick “${RESTORE_EXPIRED}”:`;
-  return html`<div class="warning"><p>${text}</p>
-    <ul>${keys.map((key) => html`<li>${visibleName(key)}</li>`)}</ul></div>`;
 }
 
 function changeList(undo: NamespaceUndo): TemplateResult {

@@ -39,7 +39,22 @@ export function keyPage(
   return html`${showsValues ? difference(from, to) : ''}${table(head, rows)}`;
 }
 
+/** Says when a temporary version expires. Empty for a permanent one. */
+export function lifetimeOf({
+  expiresAt,
+  lease,
+}: Pick<VersionSample, 'expiresAt' | 'lease'>): string {
+  const ends = [expiresAt && dateAndTime(expiresAt), lease && `with lease ${lease}`];
+  return ends.filter(Boolean).join(' or ');
+}
+
 export function preview(sample: VersionSample): TemplateResult {
+  const lifetime = lifetimeOf(sample);
+  const value = valuePreview(sample);
+  return lifetime === '' ? value : html`${value} <span class="soft">expires ${lifetime}</span>`;
+}
+
+function valuePreview(sample: VersionSample): TemplateResult {
   const { isTruncated, text } = sample;
   if (text === undefined) return html`<span class="soft">${describe(sample)}</span>`;
   return masked(sample, html`<code>${visible(text)}${isTruncated ? '…' : ''}</code>`);

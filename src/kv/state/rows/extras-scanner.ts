@@ -2,6 +2,7 @@
 // every row, and on a device that has been used, most rows have extras.
 //
 // It knows only the usual extras, with ASCII texts. For any others, the caller decodes the version.
+import { LIFETIME_FIELDS } from './extras.ts';
 import type { RowCursor } from './row.ts';
 
 /** The first bytes of MessagePack's values. The fixed ones have a length in their low bits. */
@@ -55,6 +56,8 @@ export class ExtrasScanner {
   readonly hlc: ScannedText = newText();
   isSettled = false;
   rolledBackTo = 0;
+  /** The values of `LIFETIME_FIELDS`, with 0 for a missing one. Empty for a permanent version. */
+  readonly lifetime: number[] = [];
   #bytes: Uint8Array = new Uint8Array(0);
   #view: DataView = new DataView(this.#bytes.buffer);
   #at = 0;
@@ -64,6 +67,7 @@ export class ExtrasScanner {
   scan(row: RowCursor): boolean {
     this.parents.length = this.ctx.length = this.labels.length = this.rolledBackTo = 0;
     this.isSettled = false;
+    if (this.lifetime.length > 0) this.lifetime.length = 0;
     if (row.isPlain) return true;
     this.#bytes = row.slab.bytes;
     this.#view = row.slab.view;
@@ -87,8 +91,17 @@ export class ExtrasScanner {
       this.rolledBackTo = this.#number();
       return this.rolledBackTo !== UNUSUAL;
     }
-    this.isSettled = this.#isKey('settled') && this.#next() === TRUE;
+    if (!this.#isKey('settled')) return this.#lifetime();
+    this.isSettled = this.#next() === TRUE;
     return this.isSettled;
+  }
+
+  #lifetime(): boolean {
+    const at = LIFETIME_FIELDS.findIndex((field) => this.#isKey(field));
+    if (at < 0) return false;
+    while (this.lifetime.length < LIFETIME_FIELDS.length) this.lifetime.push(0);
+    this.lifetime[at] = this.#number();
+    return this.lifetime[at] !== UNUSUAL;
   }
 
   #stamp(): boolean {

@@ -9,6 +9,9 @@ const COUNT_END = 2 ** 48;
 /** The digits of a checksum that the head holds: all of xxh64, but not of SHA-256. */
 const CHECKSUM_DIGITS = 16;
 
+/** The fields of a temporary version. From machine version 18 on. */
+export const LIFETIME_FIELDS = ['expiresAt', 'logDeadline', 'lease'] as const;
+
 const writer = new MsgpackWriter();
 
 /** The revision of the only parent, if it is from the version's own site. Otherwise 0. */
@@ -33,6 +36,10 @@ export function encodeExtras(version: Version): Uint8Array | undefined {
   if (rolledBackTo !== undefined) extras.rolledBackTo = rolledBackTo;
   if (labels !== undefined) extras.labels = labels;
   if (settled !== undefined) extras.settled = settled;
+  for (const field of LIFETIME_FIELDS) {
+    const value = version[field];
+    if (value !== undefined) extras[field] = value;
+  }
   for (const _ in extras) return writer.write(extras);
   return undefined;
 }

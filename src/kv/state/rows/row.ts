@@ -79,6 +79,10 @@ export class RowCursor {
     return this.isObject ? this.version().deleted : this.attributes.deleted;
   }
 
+  get namespace(): string {
+    return this.isObject ? this.version().namespace : this.attributes.namespace;
+  }
+
   get attributesNumber(): number {
     return this.slab.view.getUint32(this.at + ATTRIBUTES, true);
   }

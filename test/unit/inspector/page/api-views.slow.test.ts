@@ -26,5 +26,9 @@ test('the editor knows that a key ends with a lease or a TTL', async () => {
   await cluster.node.propose({ type: 'write', writes });
   await put('plain', '1');
   const edits = await Promise.all(['leased', 'timed', 'plain'].map((key) => begin('change', key)));
-  expect(edits.map(({ base }) => base.expires)).toEqual([true, true, undefined]);
+  expect(edits.map(({ base }) => [base.lease, base.expiresAt - base.createdAt >= 60_000])).toEqual([
+    [lease, false],
+    [undefined, true],
+    [undefined, false],
+  ]);
 });

@@ -156,6 +156,7 @@ describe('a device that has lost a grant', () => {
     for (const key of ['a', 'c']) await laptop.keys('north').delete(key);
     for (let round = 0; round < 6; round++) {
       for (let at = 0; at < 10; at++) await laptop.keys('south').set('job', at);
+      await world.value(compactHistory(laptop.keys().proposer));
       await pass(61_000);
     }
     expect(laptop.latest('a', 'north')).toBeUndefined();

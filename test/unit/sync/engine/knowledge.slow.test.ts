@@ -23,7 +23,7 @@ test('a peer that returns late loses its key whose tombstone was purged', async 
   till.engine.pause();
   await till.keys().set('offline', 1);
   await office.keys().delete('order');
-  for (let count = 0; count < 30; count++) await office.keys('other').set('filler', count);
+  for (let count = 0; count < 30; count++) await office.keys().set('filler', count);
   await pass(130_000);
   expect(office.latest('order')).toBeUndefined();
   till.engine.resume();

@@ -46,7 +46,7 @@ test('a scan logs how many keys it has deleted, and a revision that has their va
   await world.clock.advance(3000);
   till.engine.pause();
   for (const key of 'abc') await till.keys().delete(key);
-  for (let at = 0; at < 10; at++) await till.keys('local').set('draft', at);
+  for (let at = 0; at < 10; at++) await till.keys().set('d', at);
   await world.clock.advance(130_000);
   till.engine.resume();
   await world.clock.advance(3000);

@@ -3,7 +3,15 @@ import type { Cluster, HandlerContext, OwnMachines } from '../../../../src/clust
 import type { ReadOptions } from '../../../../src/contracts/index.ts';
 import { CoxswainError } from '../../../../src/errors.ts';
 import { whenAborted } from '../../../../src/host/index.ts';
-import { type Addition, type Call, failureOf, type History, NEVER, type Turn } from '../history.ts';
+import {
+  type Addition,
+  type Call,
+  failureOf,
+  type History,
+  NEVER,
+  type Turn,
+  type Undo,
+} from '../history.ts';
 import type { Environment } from '../world/environment.ts';
 import type { HostProcess } from '../world/host-process.ts';
 import { callsOf } from './machines.ts';
@@ -57,6 +65,7 @@ export class Workload {
     }
     if (shop && world.has('live-query')) void this.#watch(shop);
     if (world.has('ttl')) void this.#repeat(2, () => this.#letExpire());
+    if (world.has('ttl')) void this.#repeat(8, () => this.#undoOverride());
     if (world.has('locks')) this.#takeLocks();
     if (world.has('jobs')) this.#runJob();
     if (world.has('outbox')) this.#consume();
@@ -138,6 +147,13 @@ export class Workload {
     const id = `${host}-${Math.round(startMs)}`;
     await keys.set(id, 1, { ttlMs: TTL_MS });
     const set = { startMs, endMs: world.now };
+    // Neither an undo nor a write with `keepTtl` may move the deadline.
+    const detour = this.#pick(['none', 'undo', 'keepTtl'] as const);
+    if (detour === 'keepTtl') await keys.update(id, 2, { keepTtl: true });
+    if (detour === 'undo') {
+      await keys.set(id, 1);
+      await keys.rollback(id, 1);
+    }
     for (const waitMs of [0.75 * TTL_MS, 0.6 * TTL_MS]) {
       await this.#process.wait(waitMs);
       if (world.idleness > 0) return;
@@ -147,6 +163,30 @@ export class Workload {
       const read = { startMs: askedMs, endMs: world.now };
       this.#history.expiries.push({ id, ttlMs: TTL_MS, set, read, exists });
     }
+  }
+
+  /** Overrides a permanent key for a moment, and undoes that while others write and purge. */
+  async #undoOverride(): Promise<void> {
+    const { host, startMs } = this.#beginning();
+    const id = `settings-${host}-${Math.round(startMs)}`;
+    const keys = this.#cluster.keys(id);
+    const ttlMs = this.#pick([500, TTL_MS]);
+    const { revision } = await keys.set('level', 'info');
+    await keys.set('level', this.#pick(['info', 'debug']), { ttlMs });
+    await this.#process.wait(3000);
+    if (this.#world.idleness > 0) return;
+    let outcome: Undo['outcome'];
+    try {
+      await keys.rollbackPrefix('', revision);
+      const { content, expiresAt } = (await keys.get('level')) ?? {};
+      outcome = content !== 'info' ? 'lost' : expiresAt === undefined ? 'restored' : 'temporary';
+    } catch (error) {
+      const { code, message } = error as CoxswainError;
+      // After a return to older disks, the revision may not exist yet.
+      if (code !== 'ERR_COMPACTED' && !message.includes('does not exist yet')) throw error;
+      outcome = 'compacted';
+    }
+    this.#history.undos.push({ id, startMs, endMs: this.#world.now, ttlMs, outcome });
   }
 
   async #watch(shop: ShopCalls): Promise<void> {

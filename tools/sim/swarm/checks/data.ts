@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { RECENT_ROWS } from '../application/shop.ts';
 import { type Call, type History, NEVER, type State } from '../history.ts';
 import { type Finding, seconds } from './check.ts';
-import { isRolledBack, mayBeLost } from './excuses.ts';
+import { clockSlackMs, isRolledBack, mayBeLost } from './excuses.ts';
 
 export function* confirmedIsKept(history: History): Iterable<Finding> {
   const { calls, finalState } = history;
@@ -121,4 +121,16 @@ export function* purgeDateHolds(history: History): Iterable<Finding> {
 
 export function idsIn({ keys, shop }: State): Set<string> {
   return new Set([...keys, ...shop.orders.map(({ id }) => id)]);
+}
+
+export function* undoRestores(history: History): Iterable<Finding> {
+  for (const undo of history.undos) {
+    if (undo.outcome === 'restored' || mayBeLost(history, undo)) continue;
+    // erasure.md: a purge ends the undo of a namespace with a deleted key, as after an expiry.
+    const mayHaveExpired =
+      undo.endMs - undo.startMs + clockSlackMs(history, undo.endMs) > undo.ttlMs;
+    const mayBePurged = mayHaveExpired && history.hasEvent('purge');
+    if (undo.outcome === 'compacted' && mayBePurged) continue;
+    yield [undo.outcome, `the undo of ${undo.id}`];
+  }
 }

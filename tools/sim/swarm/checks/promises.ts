@@ -18,6 +18,7 @@ export const PROMISES: Readonly<Record<string, Check>> = {
   'version-starts': data.versionStarts,
   'purge-reaches-all': data.purgeReachesAll,
   'purge-date': data.purgeDateHolds,
+  undo: data.undoRestores,
   'keeps-running': availability.keepsRunning,
   'low-disks-refuse': availability.lowDisksRefuse,
   'majority-writes': availability.majorityWrites,

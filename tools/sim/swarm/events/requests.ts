@@ -46,7 +46,10 @@ async function storeAndPurge({ host, random, world }: Strike<'purge'>): Promise<
   await cluster.keys('users').delete(key);
   await shop?.erase(secret);
   const wait = { timeoutMs: PURGE_MS };
-  const { backupsUntilMs } = await purge(cluster, { keys: ['users'], ...wait }).catch((error) => {
+  const { backupsUntilMs } = await purge(cluster, {
+    ...random.pick([{}, { keys: ['users'] }]),
+    ...wait,
+  }).catch((error) => {
     // erasure.md: leave out a namespace that another purge has emptied.
     if (!String(error).includes('no keys and no history')) throw error;
     return purge(cluster, wait);
