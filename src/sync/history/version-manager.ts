@@ -145,9 +145,9 @@ export class VersionManager<V> {
   }
 
   /**
-   * Writes the content of an earlier version again, as a new version. It writes nothing if that is
-   * the current content. Rejects with ERR_CONDITION when the earlier version has been removed or
-   * the key is not at `ifRevision`.
+   * Writes an earlier version again, as `KvClient.rollback` does. It writes nothing if the key has
+   * that content and lifetime. Rejects with ERR_CONDITION when the earlier version has been
+   * removed, when it has expired and the key is absent, or when the key is not at `ifRevision`.
    */
   async rollbackVersion(
     key: string,
@@ -160,10 +160,18 @@ export class VersionManager<V> {
     const current = await this.getCurrent(key, { signal, timeoutMs });
     const target = await this.getVersion(key, version, { signal, timeoutMs });
     const isCurrent =
-      current !== undefined && target !== undefined && hasSameContent(current, target);
+      current !== undefined &&
+      target !== undefined &&
+      hasSameContent(current, target) &&
+      current.expiresAt === target.expiresAt &&
+      current.lease === target.lease &&
+      (options.ttlMs ?? options.lease) === undefined;
     const { ifRevision = current?.revision } = options;
     if (isCurrent && ifRevision === current.revision) return current;
-    return this.#written(key, await this.#client.rollback(key, version, options));
+    const written = await this.#client.rollback(key, version, options);
+    if (written.version > 0) return this.#written(key, written);
+    const message = `version ${version} of '${key}' has expired, so the key stays absent`;
+    throw new CoxswainError('ERR_CONDITION', message, { outcome: 'not-applied' });
   }
 
   /** Finds the common ancestor of two versions, from which a three-way merge starts. */

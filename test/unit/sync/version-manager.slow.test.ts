@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createMemoryCluster } from 'coxswain';
-import { KvMachine, type KvProposer } from 'coxswain/kv';
+import { KvClient, KvMachine, type KvProposer } from 'coxswain/kv';
 import { LevelVersionStore } from 'coxswain/level';
 import { VersionManager } from 'coxswain/sync';
 import { describe, expect, it } from 'vitest';
@@ -78,6 +78,19 @@ describe.each(stores)('VersionManager over %s', (_title, open) => {
     expect(await versions.rollbackVersion('k', 1), 'it is current already').toEqual(back);
     const gone = versions.rollbackVersion('k', 9);
     await expect(gone).rejects.toMatchObject({ code: 'ERR_CONDITION' });
+  });
+
+  it('tells a temporary version from a permanent one in a rollback', async () => {
+    await using opened = await open();
+    const versions = new VersionManager<string>({ ...opened, namespace: 'n' });
+    const keys = new KvClient({ proposer: opened.proposer, namespace: 'n' });
+    const lease = await keys.grant(60_000);
+    await keys.set('k', 'same');
+    await keys.set('k', 'same', { lease });
+    expect(await versions.rollbackVersion('k', 1)).not.toHaveProperty('lease');
+    await keys.revoke(lease);
+    expect(await versions.rollbackVersion('k', 2)).toMatchObject({ version: 4, deleted: true });
+    await expect(versions.rollbackVersion('k', 2)).rejects.toThrow('has expired');
   });
 
   it('reads a long history page by page, from either end', async () => {
