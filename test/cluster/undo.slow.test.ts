@@ -5,8 +5,9 @@ import { openCluster, purge } from 'coxswain/cluster';
 import { importKeys } from 'coxswain/config';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test } from 'vitest';
+import { filesWith } from '../support/disk/files-with.ts';
 import { stop, until } from '../support/http/served.ts';
-import { open, recordingLogger } from '../support/open-cluster/members.ts';
+import { allReady, listOf, open, recordingLogger } from '../support/open-cluster/members.ts';
 
 async function timed(settings = {}) {
   const clock = new ManualClock(Date.parse('2030-01-31T00:00:00Z'));
@@ -105,4 +106,23 @@ test('a purge erases a deleted value at once, and its name when the peer has syn
   expect(await us.keys('users').get('ann')).toBeUndefined();
   expect(await purge(eu)).toMatchObject({ tombstones: 0, waitsFor: [] });
   expect(await users.history('ann')).toEqual([]);
+});
+
+test('a removed peer no longer holds a name in the files of any member', async () => {
+  const listed = await listOf('abc');
+  const site = { site: 'eu', replicate: 'users', peerSecret: 'the-secret-of-all-sites' };
+  const optionsOf = (id) => ({ ...listed(id), ...site, peers: [{ site: 'us' }] });
+  const all = await Promise.all([...'abc'].map((id) => open(optionsOf(id))));
+  await allReady(all);
+  const follower = all.find(({ node }) => node.status().role !== 'leader');
+  const left = (text) => [...'abc'].flatMap((id) => filesWith(text, listed(id).data));
+  await follower.keys('users').set('ann-elm', '12 Elm Street');
+  await follower.keys('users').delete('ann-elm');
+  expect(await purge(follower)).toMatchObject({ tombstones: 1, waitsFor: ['us'] });
+  expect(left('12 Elm Street')).toEqual([]);
+  expect(left('ann-elm')).not.toEqual([]);
+
+  for (const { sync } of all) sync.removePeer('us');
+  expect(await purge(follower)).toMatchObject({ tombstones: 0, waitsFor: [] });
+  expect(left('ann-elm')).toEqual([]);
 });
