@@ -9,6 +9,8 @@ import type { KnownMembers } from '../raft/index.ts';
 import { PROTOCOL_VERSION } from './frames/header.ts';
 
 const FORMAT_VERSION = 1;
+/** The same fields, with `isRecovering`. Earlier releases must not serve such a store. */
+const RECOVERING_FORMAT = 2;
 
 /** Everything durable about a member besides its log. */
 export interface StoreIdentity extends KnownMembers {
@@ -34,6 +36,8 @@ export interface StoreIdentity extends KnownMembers {
    * snapshot of this index or later. 0: it is right.
    */
   readonly repairFrom: number;
+  /** The store is from `recover`, and the machine's commands for that are not applied yet. */
+  readonly isRecovering?: boolean;
 }
 
 /**
@@ -76,7 +80,7 @@ export function encodeIdentity(identity: StoreIdentity): Uint8Array {
   let bytes = 1 + 5 * 8 + 1 + textBytes(identity.id) + 4;
   for (const id of identity.pins.keys()) bytes += textBytes(id) + 8;
   const writer = new ByteWriter(new Uint8Array(bytes));
-  writer.u8(FORMAT_VERSION);
+  writer.u8(identity.isRecovering === true ? RECOVERING_FORMAT : FORMAT_VERSION);
   writer.bytes(Buffer.from(identity.clusterId, 'hex'));
   writer.u53(identity.incarnation);
   writer.u53(identity.boot);
@@ -94,10 +98,10 @@ export function encodeIdentity(identity: StoreIdentity): Uint8Array {
 
 export function decodeIdentity(meta: Uint8Array): StoreIdentity {
   const version = meta[0];
-  if (version !== undefined && version !== FORMAT_VERSION) {
+  if (version !== undefined && version !== FORMAT_VERSION && version !== RECOVERING_FORMAT) {
     throw new CoxswainError(
       'ERR_STORE_FORMAT',
-      `the store has format version ${version}; this build reads ${FORMAT_VERSION}`,
+      `the store has format version ${version}; this build reads up to ${RECOVERING_FORMAT}`,
     );
   }
   try {
@@ -110,7 +114,7 @@ export function decodeIdentity(meta: Uint8Array): StoreIdentity {
 }
 
 function readIdentity(reader: ByteReader): StoreIdentity {
-  reader.u8();
+  const recovering = reader.u8() === RECOVERING_FORMAT && { isRecovering: true };
   const clusterId = Buffer.from(reader.bytes(8)).toString('hex');
   const incarnation = reader.u53();
   const boot = reader.u53();
@@ -124,5 +128,15 @@ function readIdentity(reader: ByteReader): StoreIdentity {
     pins.set(pinned, reader.u53());
   }
   reader.end();
-  return { clusterId, id, incarnation, boot, patienceMs, repairFrom, admitted, pins };
+  return {
+    clusterId,
+    id,
+    incarnation,
+    boot,
+    patienceMs,
+    repairFrom,
+    admitted,
+    pins,
+    ...recovering,
+  };
 }

@@ -112,7 +112,7 @@ test('a worker follows neither a stranger nor the cluster that was replaced', as
   await expect(worker.keys('shop').get('a')).rejects.toMatchObject(refused);
 });
 
-test('after a restore, a worker leaves alone the leases that have the ids of its own', async () => {
+test('after a restore, a worker loses its leases, and leaves alone those of others', async () => {
   const world = await centre();
   const worker = await world.worker();
   const file = await world.backup();
@@ -131,11 +131,8 @@ test('after a restore, a worker leaves alone the leases that have the ids of its
     machines,
     token,
   });
-  const leases = [];
-  while (!(leases.at(-1) > released.id)) {
-    leases.push((await member.proposer.propose({ type: 'grant', ttlMs: 60_000 })).result.lease);
-  }
-  expect(leases).toEqual(expect.arrayContaining([kept.id, released.id]));
+  const leases = [await member.keys('shop').grant(60_000)];
+  expect(leases[0]).toBeGreaterThan(released.id);
   world.member = member;
 
   await until(() => expect([held.signal.aborted, kept.signal.aborted]).toEqual([true, true]));

@@ -16,28 +16,34 @@ const name = (key: string) => ({ namespace: 'n', key });
 const write = (key: string, rest: object = {}) =>
   ({ type: 'write', writes: [{ ...name(key), ...rest }] }) as const;
 
+/** The suite's entries are 100 ms apart, and the ID of a lease is its time in microseconds. */
+const leaseOfEntry = (index: number) => (1_700_000_000_000 + 100 * index) * 1000;
+
 const kvCommands: readonly KvCommand[] = [
   write('a', { content: text('1'), contentType: 'text/plain' }),
-  { type: 'grant', ttlMs: 1000 }, // lease 2
-  { type: 'grant', ttlMs: 3000 }, // lease 3
-  write('b', { content: text('2'), lease: 2 }),
-  write('c', { content: text('3'), lease: 3 }),
-  { type: 'renew', lease: 2 },
+  { type: 'grant', ttlMs: 1000 },
+  { type: 'grant', ttlMs: 3000 },
+  write('b', { content: text('2'), lease: leaseOfEntry(2) }),
+  write('c', { content: text('3'), lease: leaseOfEntry(3) }),
+  { type: 'renew', lease: leaseOfEntry(2) },
   { ...write('a', { content: text('4') }), conditions: [{ ...name('a'), revision: 1 }] },
   { ...write('a', { content: text('5') }), conditions: [{ ...name('a'), revision: 1 }] },
   write('a'),
   write('a', { rollbackTo: 1 }),
   write('b', { content: text('6') }),
   { ...write('ü', { content: text('') }), by: 'ann', reason: 'why', labels: { x: 'y' } },
-  { type: 'write', writes: [{ ...name('c') }, { ...name('d'), content: text('7'), lease: 3 }] },
-  { type: 'grant', ttlMs: 200 }, // lease 14
-  { type: 'revoke', lease: 14 },
+  {
+    type: 'write',
+    writes: [{ ...name('c') }, { ...name('d'), content: text('7'), lease: leaseOfEntry(3) }],
+  },
+  { type: 'grant', ttlMs: 200 },
+  { type: 'revoke', lease: leaseOfEntry(14) },
   { type: 'pin', ...name('a'), version: 1, tag: 'first' },
   { type: 'pin', ...name('a'), version: 1, tag: 'again' },
   { type: 'compact', revision: 4 },
   write('a', { content: text('8') }),
-  { type: 'renew', lease: 14 },
-  write('e', { content: text('9'), lease: 2 }),
+  { type: 'renew', lease: leaseOfEntry(14) },
+  write('e', { content: text('9'), lease: leaseOfEntry(2) }),
   { type: 'prune', namespace: 'n', policy: { maxVersions: 2 } },
   { type: 'unpin', ...name('a'), version: 1 },
   write('a', { content: text('10') }),

@@ -22,62 +22,54 @@ async function place(kind: Kind, statements: string) {
 const TABLE = 'create table t (id int primary key)';
 const idsIn = (each) => each.rows('select id from t');
 
-test.skipIf(!has('sqlite'))(
-  'after a restore, takeOver lets a smaller token replicate',
-  async () => {
-    const [from, to] = [await place('sqlite', TABLE), await place('sqlite', TABLE)];
-    const [root, address, { logger }] = [tempFolder(), await freeAddress(), recordingLogger()];
-    const start = async (name: string) => {
-      const cluster = await open({ name, data: join(root, name), members: `a=${address}` });
-      await cluster.ready();
-      return cluster;
-    };
-    /** Inserts a row, and replicates it under a new leader. Resolves with that leader's token. */
-    async function replicate(name: string, id: number, takeOver = false) {
-      await from.run(`insert into t values (${id})`);
-      await using cluster = await start(name);
-      const databases = { from: from.database, to: to.database };
-      await using sync = await syncTables({
-        ...databases,
-        tables: ['t'],
-        start: false,
-        takeOver,
-        logger,
-      });
-      const token = await new Promise((resolve) => {
-        const work = (leadership) => {
-          resolve(leadership.fencingToken);
-          return sync.run(leadership);
-        };
-        cluster.node.whileLeader(work).catch(() => undefined);
-      });
-      const end = await sync.caughtUp().then(
-        () => 'done',
-        ({ code }) => code,
-      );
-      return { token, end };
-    }
-    const blue = await start('blue');
-    await blue.node.backup(join(root, 'backup'));
-    for (let count = 0; count < 50; count++) await blue.keys('shop').set('lost', count);
-    await blue.close();
-    const old = await replicate('blue', 1);
-    await recover(join(root, 'backup'), join(root, 'green'), {
-      cluster: 'green',
-      id: 'a',
-      address,
+test.skipIf(!has('sqlite'))('after a restore, a stream goes on with a larger token', async () => {
+  const [from, to] = [await place('sqlite', TABLE), await place('sqlite', TABLE)];
+  const [root, address, { logger }] = [tempFolder(), await freeAddress(), recordingLogger()];
+  const start = async (name: string) => {
+    const cluster = await open({ name, data: join(root, name), members: `a=${address}` });
+    await cluster.ready();
+    return cluster;
+  };
+  /** Inserts a row, and replicates it under a new leader. Resolves with that leader's token. */
+  async function replicate(name: string, id: number) {
+    await from.run(`insert into t values (${id})`);
+    await using cluster = await start(name);
+    const databases = { from: from.database, to: to.database };
+    await using sync = await syncTables({
+      ...databases,
+      tables: ['t'],
+      start: false,
+      logger,
     });
+    const token = await new Promise((resolve) => {
+      const work = (leadership) => {
+        resolve(leadership.fencingToken);
+        return sync.run(leadership);
+      };
+      cluster.node.whileLeader(work).catch(() => undefined);
+    });
+    const end = await sync.caughtUp().then(
+      () => 'done',
+      ({ code }) => code,
+    );
+    return { token, end };
+  }
+  const blue = await start('blue');
+  await blue.node.backup(join(root, 'backup'));
+  for (let count = 0; count < 50; count++) await blue.keys('shop').set('lost', count);
+  await blue.close();
+  const old = await replicate('blue', 1);
+  await recover(join(root, 'backup'), join(root, 'green'), {
+    cluster: 'green',
+    id: 'a',
+    address,
+  });
 
-    const refused = await replicate('green', 2);
-    expect(refused.token).toBeLessThan(old.token);
-    expect([old.end, refused.end, await idsIn(to)]).toEqual(['done', 'ERR_FENCED', ['1']]);
-    await replicate('green', 3, true);
-    expect(await idsIn(to)).toEqual(['1', '2', '3']);
-    // Once is enough: the next leader still has a smaller token than the old cluster.
-    expect((await replicate('green', 4)).token).toBeLessThan(old.token);
-    expect(await idsIn(to)).toEqual(['1', '2', '3', '4']);
-  },
-);
+  const restored = await replicate('green', 2);
+  expect(restored.token).toBeGreaterThan(old.token);
+  expect(restored.end).toBe('done');
+  expect(await idsIn(to)).toEqual(['1', '2']);
+});
 
 test.skipIf(!has('postgres')).each([
   ['the existing stream', ['7']],

@@ -46,7 +46,7 @@ function fenced({ database, fencingToken, stream }: SinkClaim, stored: number): 
   const message = `${database}: stream ${stream} was claimed with the token ${stored}`;
   const advice =
     stored > fencingToken
-      ? '; if a new or restored cluster has replaced the old one, pass takeOver: true once'
+      ? '; if a new cluster has replaced the old one, pass takeOver: true once'
       : '';
   return new CoxswainError('ERR_FENCED', `${message}, ${relation} ${fencingToken}${advice}`);
 }

@@ -1,5 +1,5 @@
-// Decides which leases a token that is limited to namespaces may use. The id of a lease is a log
-// index, which anybody can guess, and a lease has no field for its owner.
+// Decides which leases a token that is limited to namespaces may use. The id of a lease is a
+// number that anybody can guess, and a lease has no field for its owner.
 //
 // A lease belongs to the namespaces of its lock and its keys, but a new one has neither. So the
 // `grant` of such a token is proposed as the `acquire` of a lock whose name has the owner in it.

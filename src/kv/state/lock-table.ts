@@ -124,15 +124,19 @@ export class LockTable {
   }
 
   /**
-   * Grants the claim a permit. Its token also follows the clock, so that it exceeds all earlier
-   * ones even after a restore from a backup.
+   * A token, or the ID of a lease. It also follows the clock, so that it exceeds all earlier ones
+   * even after a restore from a backup.
    */
+  nextNumber(timeMs: number, least: number = 0): number {
+    this.#lastToken = Math.max(this.#lastToken + 1, Math.floor(timeMs * TOKENS_PER_MS), least);
+    return this.#lastToken;
+  }
+
+  /** Grants a waiting claim a permit. */
   grant(claim: Claim, timeMs: number): Claim {
-    const token = Math.max(this.#lastToken + 1, Math.floor(timeMs * TOKENS_PER_MS));
-    const granted = { ...claim, token };
+    const granted = { ...claim, token: this.nextNumber(timeMs) };
     const lock = this.#locks.get(claim.lock);
     if (lock === undefined) return granted;
-    this.#lastToken = token;
     this.#hash.claim(-1, claim);
     lock.waiting.delete(claim.lease);
     this.#put(lock, granted);

@@ -11,7 +11,12 @@ import type {
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { isThenable } from '../../host/index.ts';
-import type { LeaseAction, LeasingMachine } from '../abilities/index.ts';
+import type {
+  LeaseAction,
+  LeasingMachine,
+  RecoveringMachine,
+  RecoveryContext,
+} from '../abilities/index.ts';
 import { type PartSnapshot, PartsReader, packParts } from './combined-snapshot.ts';
 import { checkVersions, leastRowOf } from './part-versions.ts';
 import type {
@@ -52,6 +57,8 @@ export class CombinedMachine<P extends Parts>
   readonly digest?: () => Promise<string>;
   readonly nextDeadlineMs?: () => number | undefined;
   readonly ownCommand?: (context: OwnCommandContext) => unknown;
+  /** @internal */
+  readonly recoveryCommands?: RecoveringMachine['recoveryCommands'];
   readonly quotas?: () => readonly Quota[];
   /** @internal */
   readonly innerMachines: readonly object[];
@@ -89,6 +96,9 @@ export class CombinedMachine<P extends Parts>
     }
     if (all.some((part) => part.ownCommand !== undefined)) {
       this.ownCommand = (context) => this.#ownCommand(context);
+    }
+    if (all.some((part) => 'recoveryCommands' in part)) {
+      this.recoveryCommands = (context) => this.#recoveryCommands(context);
     }
     if (all.some((part) => part.quotas !== undefined)) {
       this.quotas = () => all.flatMap((part) => part.quotas?.() ?? []);
@@ -236,6 +246,13 @@ export class CombinedMachine<P extends Parts>
       if (command !== undefined) return { part: name, command };
     }
     return undefined;
+  }
+
+  #recoveryCommands(context: RecoveryContext): readonly PartEnvelope[] {
+    return [...this.#parts].flatMap(([name, part]) => {
+      const commands = (part as Partial<RecoveringMachine>).recoveryCommands?.(context) ?? [];
+      return commands.map((command) => ({ part: name, command }));
+    });
   }
 
   #versionOf(name: string, machineVersion: number): number | undefined {

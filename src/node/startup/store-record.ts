@@ -46,6 +46,12 @@ export class StoreRecord {
     this.#isUnwritten = true;
   }
 
+  /** The machine's commands for a recovered store are applied. */
+  recovered(): void {
+    this.#identity = { ...this.#identity, isRecovering: false };
+    this.#isUnwritten = true;
+  }
+
   /** The record that the next write must carry; undefined when the store has it already. */
   take(known: KnownMembers | undefined): Uint8Array | undefined {
     this.#follow();

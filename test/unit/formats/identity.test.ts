@@ -74,11 +74,11 @@ describe('an identity record', () => {
   });
 
   it('of a newer format is refused as such, and the versions are named', () => {
-    const record = encodeIdentity(identity).with(0, 2);
+    const record = encodeIdentity(identity).with(0, 3);
     expect(() => decodeIdentity(record)).toThrow(
       expect.objectContaining({
         code: 'ERR_STORE_FORMAT',
-        message: expect.stringMatching(/version 2.*reads 1/),
+        message: expect.stringMatching(/version 3.*reads up to 2/),
       }),
     );
   });

@@ -4,6 +4,8 @@ import type { KvCommand } from 'coxswain/kv';
 import { expect, test } from 'vitest';
 import { TestMachine } from '../../support/kv/machine.ts';
 
+/** The first ID at the time of a `TestMachine`. */
+const LEASE = 1_000_000_000;
 const SITE = 'us@1';
 const bytes = Buffer.from('x');
 
@@ -19,7 +21,7 @@ const commands: readonly object[] = [
     by: 'b',
     reason: 'r',
     labels: { l: 'm' },
-    writes: [{ ...name, content: bytes, contentType: 't', lease: 1 }],
+    writes: [{ ...name, content: bytes, contentType: 't', lease: LEASE }],
     conditions: [
       { ...name, revision: 2 },
       { namespace: 'n', fewerThan: 9 },
@@ -44,12 +46,12 @@ const commands: readonly object[] = [
     contents: [{ write: 0, parts: [bytes, { ...name, version: 1, revision: 1, from: 0, to: 1 }] }],
   },
   { type: 'grant', ttlMs: 5 },
-  { type: 'renew', lease: 1 },
-  { type: 'revoke', lease: 1 },
+  { type: 'renew', lease: LEASE },
+  { type: 'revoke', lease: LEASE },
   { type: 'compact', revision: 2 },
   { type: 'pin', ...name, version: 1, tag: 't' },
   { type: 'unpin', ...name, version: 1 },
-  { type: 'renew', leases: [1, 2] },
+  { type: 'renew', leases: [LEASE, 2] },
   {
     type: 'acquire',
     lock: 'l',
@@ -62,7 +64,7 @@ const commands: readonly object[] = [
   {
     type: 'write',
     writes: [{ ...name, content: bytes }],
-    conditions: [{ lock: 'held', token: 1_000_000_000 }],
+    conditions: [{ lock: 'held', token: LEASE + 2 }],
   },
   { type: 'prune', namespace: 'n', after: '0', policy: { maxVersions: 1, maxAgeMs: 0 } },
 ];
@@ -124,7 +126,7 @@ async function members(): Promise<readonly [TestMachine, TestMachine]> {
   const machine = await TestMachine.create({ site: SITE });
   machine.apply({ type: 'grant', ttlMs: 100 });
   machine.write([{ key: 'a', content: bytes }]);
-  machine.write([{ key: 'a', content: bytes, lease: 1 }]);
+  machine.write([{ key: 'a', content: bytes, lease: LEASE }]);
   machine.apply({ type: 'acquire', lock: 'held', claim: 'c', ttlMs: 100 });
   return [machine, await machine.copy({ site: SITE })];
 }

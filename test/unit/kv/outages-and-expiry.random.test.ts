@@ -169,6 +169,6 @@ test('an evicted holder cannot renew, and the next one waits out its lease', asy
     expect(machine.apply({ type: 'renew', leases: [lease] })).toMatchObject({ ended: [lease] });
     expect(holders()).toEqual([{ lease, token, isEvicted: true }]);
     pass(machine, 1);
-    expect(holders()).toEqual([{ lease: lease + 1, token: expect.any(Number) }]);
+    expect(holders()).toEqual([{ lease: lease + 2, token: expect.any(Number) }]);
   }
 });

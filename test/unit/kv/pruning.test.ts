@@ -106,7 +106,8 @@ test('leases and pins are part of the digest', async () => {
   machine.apply({ type: 'unpin', ...name('a'), version: 1 });
   machine.apply({ type: 'revoke', lease });
   look();
-  expect(digests.size).toBe(5);
+  // The state also remembers the last ID that it has given to a lease.
+  expect(digests.size).toBe(6);
 });
 
 test('checksumAlgorithm can be sha256', async () => {

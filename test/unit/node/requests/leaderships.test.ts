@@ -14,7 +14,13 @@ interface Run extends Deferred<string> {
 /** A leader of three, in term 1, which a majority has not answered yet. */
 class Bench {
   readonly leader = settledLeader();
-  readonly leaderships = new Leaderships(this.leader.state);
+  /** Overrides what the leader has applied: by default an entry of its term, under version 17. */
+  applied = {};
+  readonly leaderships = new Leaderships(
+    this.leader.state,
+    { at: () => ({ term: this.leader.state.term, machineVersion: 17, ...this.applied }) },
+    18,
+  );
   readonly runs: Run[] = [];
 
   start(signal?: AbortSignal): Promise<string> {
@@ -120,7 +126,7 @@ describe('work that the leader does', () => {
     expect(bench.runs).toHaveLength(1);
   });
 
-  it('is told the term, and the index of the first entry of that term as a token', async () => {
+  it('is told the term, and beside older members the index of its no-op as a token', async () => {
     const bench = new Bench();
     bench.leader.propose(1, 1, 1);
     void bench.start();
@@ -134,6 +140,21 @@ describe('work that the leader does', () => {
     await bench.check();
     expect(bench.run(1).leadership).toMatchObject({ term: 3, fencingToken: 5 });
     expect(bench.leader.state.log.runs.at(-1)).toEqual({ from: 5, term: 3 });
+  });
+
+  it('waits for an entry of its term, which may have made the tokens follow log time', async () => {
+    const bench = new Bench();
+    bench.applied = { term: 0 };
+    void bench.start();
+    bench.beat('b', 'c');
+    await bench.check();
+    expect(bench.runs).toEqual([]);
+    bench.applied = { machineVersion: 18, timeMs: 7 };
+    await bench.check();
+    bench.applied = { machineVersion: 18, timeMs: 9 };
+    void bench.start();
+    await bench.check();
+    expect(bench.runs.map(({ leadership }) => leadership.fencingToken)).toEqual([7001, 7001]);
   });
 
   it('is begun once, however often the lease is extended', async () => {

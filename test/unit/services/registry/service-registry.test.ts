@@ -129,7 +129,9 @@ describe('a registration', () => {
     const { clock, view, world } = await setUp();
     const node = await register(world.start(), 'a');
     const events = eventsOf(node);
-    for (let lease = 1; lease < 10; lease++) world.machine.apply({ type: 'revoke', lease });
+    const { machine } = world.machine;
+    const query = { type: 'list', namespace: 'services', prefix: '', limit: 1 };
+    world.machine.apply({ type: 'revoke', lease: machine.query(query).versions[0].lease });
     await clock.advance(10_000);
     expect(idsOf(view)).toBe('a');
     expect(events).toHaveLength(2);
