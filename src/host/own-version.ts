@@ -1,9 +1,2 @@
-// Reads the package's version in a checkout.
-//
-// The build replaces this module with the version itself (`tools/prepare/build-code.js`), because
-// bundlers do not carry package.json along, and Jest cannot load `import.meta`.
-import { createRequire } from 'node:module';
-
-export function ownVersion(): string {
-  return (createRequire(import.meta.url)('../../package.json') as { version: string }).version;
-}
+// The version in package.json, which bundlers do not carry along. A test keeps the two equal.
+export const OWN_VERSION: string = '0.9.0';

@@ -12,7 +12,7 @@ import {
   runProgram,
   table,
 } from '../host/argument-parser/index.ts';
-import { ownVersion } from '../host/index.ts';
+import { OWN_VERSION } from '../host/index.ts';
 import { historyCommand, SOURCE_FLAG } from './archive/archive-commands.ts';
 import { backup } from './backup.ts';
 import { convert } from './convert.ts';
@@ -192,7 +192,7 @@ export async function runCommandLine(
   complain: Print,
 ): Promise<ExitCode> {
   if (args.slice(0, 2).some((arg) => /^(version|--version|-v)$/.test(arg))) {
-    await print(`${ownVersion()}\n`);
+    await print(`${OWN_VERSION}\n`);
     return 0;
   }
   return (await runProgram(PROGRAM, args, { print, complain })) as ExitCode;

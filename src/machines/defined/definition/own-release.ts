@@ -2,11 +2,11 @@
 // Otherwise the machine would follow other rules than the log names, and a replay after an upgrade
 // would give other results. Two copies of one release, as a bundler makes them, work together.
 import { CoxswainError } from '../../../errors.ts';
-import { ownVersion } from '../../../host/index.ts';
+import { OWN_VERSION } from '../../../host/index.ts';
 
 /** Adds the version of this package to a definition. */
 export function withRelease<T extends object>(definition: T): T & { readonly release: string } {
-  const release = ownVersion();
+  const release = OWN_VERSION;
   // Members up to 0.8.0 compare no release, but they compare this field with a number.
   const refuse = () => {
     throw mismatch('a machine', release, 'an older release');
@@ -18,7 +18,7 @@ export function withRelease<T extends object>(definition: T): T & { readonly rel
 
 /** Throws ERR_INVALID_OPTION. Definitions up to 0.8.0 name no release. */
 export function requireOwnRelease(what: string, { release }: { readonly release?: string }): void {
-  if (release !== ownVersion()) throw mismatch(what, release ?? '0.8.0 or older', ownVersion());
+  if (release !== OWN_VERSION) throw mismatch(what, release ?? '0.8.0 or older', OWN_VERSION);
 }
 
 function mismatch(what: string, defined: string, running: string): CoxswainError {
