@@ -14,6 +14,7 @@ import {
   RETURNED,
   reportIn,
   type ScanChannel,
+  type SiteNames,
 } from '../http/protocol/index.ts';
 import type {
   KvAnswer,
@@ -115,6 +116,7 @@ export function createClient(
 ): ClusterClient & {
   readonly feed: Pick<PollingFeed, 'beginClosing' | 'birth'>;
   readonly maxRequestBytes: number | undefined;
+  readonly sites: SiteNames | undefined;
   ready(options: WaitOptions): Promise<void>;
   scanChannel(): ScanChannel;
   eachMember(): readonly KvProposer[];
@@ -167,6 +169,10 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A>, Watcha
 
   get maxRequestBytes(): number | undefined {
     return this.#link.maxRequestBytes;
+  }
+
+  get sites(): SiteNames | undefined {
+    return this.#link.sites;
   }
 
   get leasesValid(): AbortSignal {

@@ -30,6 +30,8 @@ export interface Backend {
   /** The name of this site, and those of the sites that it replicates with. */
   readonly site: string;
   readonly peers: readonly string[];
+  /** False on a worker until a member has answered. Until then, those names may be wrong. */
+  readonly knowsSite?: boolean;
   /** Resolves with the fault that has stopped the backend. Otherwise it stays pending. */
   readonly fault: Promise<Error>;
   /** Resolves once calls can be answered for the first time. */

@@ -1,4 +1,5 @@
 // The options of `createHandler`, and their validation.
+
 import type { Clock, Logger, WaitOptions } from '../contracts/index.ts';
 import {
   ANYTHING,
@@ -16,7 +17,7 @@ import type { Devices } from '../sync/index.ts';
 import type { Authenticator } from './access/authenticator.ts';
 import type { AccessToken } from './access/tokens.ts';
 import { parseHttpUrl } from './common/index.ts';
-import type { ScanChannel } from './protocol/index.ts';
+import type { ScanChannel, SiteNames } from './protocol/index.ts';
 import type { ServedReaders } from './readers/reader-table.ts';
 import type { ServedMachines } from './served-machines.ts';
 
@@ -95,6 +96,8 @@ export interface MemberHandlerOptions extends ApiHandlerOptions {
   readonly authenticator?: Authenticator | undefined;
   readonly readers?: ServedReaders | undefined;
   readonly lineage?: Lineage | undefined;
+  /** Workers need these names to decide where a job runs. */
+  readonly sites?: SiteNames | undefined;
   readonly machines?: ServedMachines | undefined;
   readonly scans?: ScanChannel | undefined;
   readonly sharing?: SharingParts | undefined;
@@ -119,6 +122,7 @@ const RULES: Rules = {
   authenticator: ANYTHING,
   readers: ANYTHING,
   lineage: ANYTHING,
+  sites: ANYTHING,
   machines: ANYTHING,
   scans: ANYTHING,
   sharing: ANYTHING,

@@ -1,5 +1,4 @@
 // The names that other folders of this library use, and that are not part of the API.
-export { JobWritesRefused } from './locks/job-record.ts';
 export { TTL as LOCK_TTL } from './locks/lock-options.ts';
 export { enclosingHolds } from './locks/nesting.ts';
 export { listNodes, setNodeState } from './registry/operate-nodes.ts';

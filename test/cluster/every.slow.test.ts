@@ -117,7 +117,10 @@ test.each(['.every/hung', '.jobs/hung 1970-01-01T00:01:00.000Z'])(
     ended.abort();
     await clock.advance(100);
     expect(runs).toEqual([60_000, 60_000]);
-    expect(warnings).toEqual([expect.stringContaining(`the lock '${lock}' was lost`)]);
+    expect(warnings).toEqual([
+      expect.stringContaining("has lost the job's lock"),
+      expect.stringContaining(`the lock '${lock}' was lost`),
+    ]);
   },
 );
 
@@ -188,9 +191,7 @@ test('a run that throws is repeated five times, and the next run is not affected
   });
   await clock.advance(85_000);
   expect(runs).toEqual([...Array(5).fill(40_000), 80_000]);
-  expect(lines.at(-1)).toBe(
-    'a run of a job failed, and this process does not retry it Error: no paper',
-  );
+  expect(lines.at(-1)).toBe('a run of a job failed, and is not retried Error: no paper');
 });
 
 test('a run that stops early because its process closes is repeated by another', async () => {
@@ -228,7 +229,11 @@ test('every refuses a wrong schedule, time zone, option or name at the call', as
   for (const schedule of ['0 25 * * *', '5m', '', '0 0 30 2 *', '2999-01-01T00:00:00', 5, null]) {
     expect(() => every('job', schedule, work), `${schedule}`).toThrow('every: schedule is');
   }
-  expect(() => every('job', NIGHTLY, work, { timeZone: 'Berlin' })).toThrow('an IANA name');
+  for (const timeZone of ['Berlin', 'BST', 'ist', 'PST']) {
+    expect(() => every('job', NIGHTLY, work, { timeZone })).toThrow('an IANA name');
+  }
+  for (const timeZone of ['utc', 'GMT', 'CET', 'Japan'])
+    every(timeZone, NIGHTLY, work, { timeZone });
   expect(() => every('job', NIGHTLY, work, { timezone: 'UTC' })).toThrow('accepted: timeZone');
   expect(() => every('job', 1000, work, { timeZone: 'UTC' })).toThrow('a period has no time zone');
 });
@@ -265,15 +270,6 @@ test('a changed schedule makes up only for runs that were missed after the chang
     await settled(cluster.close());
   }
   expect(runs).toEqual(['1970-01-02T02:00:00.000Z', '1970-01-03T03:00:00.000Z']);
-});
-
-test('a run whose writes are refused is logged as final, and is not repeated', async () => {
-  const { clock, clusterOn, leader, lines } = await backedWorld({ size: 1 });
-  let runs = 0;
-  clusterOn(leader).every('report', 20_000, () => [{ namespace: 'a', key: 'b', content: ++runs }]);
-  await clock.advance(30_000);
-  expect(runs).toBe(1);
-  expect(lines).toEqual([expect.stringMatching(/^the writes of a job were refused.*a\/b/)]);
 });
 
 test.each([
@@ -446,19 +442,6 @@ test.each([
   expect(stored).toMatchObject({ content: 'c', version: 1 });
 });
 
-test('the leader, a follower and a worker each try a failing run five times', async () => {
-  const { clock, processOf } = await testCluster();
-  const tries = [];
-  for (const id of CALLERS) {
-    processOf(id).every('report', '5 0 0 * * *', () => {
-      tries.push(id);
-      throw new Error('no paper');
-    });
-  }
-  await clock.advance(40_000);
-  expect(tries.sort()).toEqual(CALLERS.flatMap((id) => Array(5).fill(id)));
-});
-
 test('a run waits for the end of an outage, of which each process warns once', async () => {
   const { clock, heal, isolate, lines, processOf, run } = await testCluster();
   for (const id of CALLERS) processOf(id).every('report', '5 0 0 * * *', () => recordOf(id));
@@ -569,16 +552,6 @@ test('no process begins a run during a slow one, and only the latest run follows
     'end',
     30,
   ]);
-});
-
-test('no process retries a run whose writes were refused', async () => {
-  const { clock, lines, processOf, run } = await testCluster();
-  let runs = 0;
-  const work = () => [...recordOf('any'), { namespace: 'runs', key: 'bad', content: ++runs }];
-  for (const id of CALLERS) processOf(id).every('report', '5 0 0 * * *', work);
-  await clock.advance(30_000);
-  expect([runs, await run(processOf('c').keys('runs').get('by'))]).toEqual([1, undefined]);
-  expect(lines.filter((line) => line.includes('the writes of a job were refused'))).toHaveLength(1);
 });
 
 test.each([

@@ -1,6 +1,5 @@
 import { once } from 'node:events';
 import { hostname } from 'node:os';
-import { CoxswainError } from 'coxswain';
 import { KvClient } from 'coxswain/kv';
 import { describe, expect, test } from 'vitest';
 import { backedWorld } from '../support/open-cluster/backends.ts';
@@ -148,22 +147,26 @@ describe('the status of a job', () => {
     expect(await status()).toMatchObject({ isOverdue: false, lastRun: { dueAt: 5000 } });
   });
 
-  test('is unknown if a member refuses the record', async () => {
-    const { clock, cluster, clusterOn, leader, lines, status } = await world();
-    const refusal = new CoxswainError('ERR_ACCESS_DENIED', 'internal', { outcome: 'not-applied' });
-    const read = (query, options) =>
-      query.key === 'runs/a' ? Promise.reject(refusal) : cluster.proposer.read(query, options);
-    const runs: number[] = [];
-    const worker = clusterOn(leader, { proposer: { ...cluster.proposer, read } });
-    worker.every('a', 5000, (dueAt) => void runs.push(+dueAt));
-    await clock.advance(11_000);
-    expect(runs).toEqual([5000, 10_000]);
-    expect(lines).toEqual([expect.stringContaining('its runs are not affected')]);
-    expect(await status()).toEqual({
-      name: 'a',
-      schedule: 5000,
-      lastRun: { dueAt: 10_000, result: 'unknown' },
-      isOverdue: false,
+  test.each([
+    ['leaves the new schedule in place', false],
+    ['is corrected before it is overdue if it writes like 0.8.0', true],
+  ])('the last run of an old schedule %s', async (_, isOldRelease) => {
+    const { clock, cluster, clusterOn, leader, settled, status } = await world();
+    const old = cluster.every('a', 2000, () => undefined);
+    await clock.advance(3000);
+    clusterOn(leader).every('a', '0 2 * * *', () => undefined);
+    await clock.advance(4000);
+    await settled(old.stop());
+    if (isOldRelease) {
+      const records = new KvClient({ proposer: cluster.proposer, namespace: '.cluster' });
+      const { lastRun } = await status();
+      await settled(records.set('runs/a', { schedule: '2000', nextAt: 8000, lastRun }));
+      await clock.advance(60_000);
+    }
+    expect(await status()).toMatchObject({
+      schedule: '0 2 * * *',
+      nextAt: 7_200_000,
+      lastRun: { dueAt: 6000 },
     });
   });
 

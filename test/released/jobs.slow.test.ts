@@ -26,6 +26,16 @@ describe.each(['log', 'snapshot'])('a %s of 0.8.0', (folder) => {
     expect(ran).toEqual(['broken']);
   });
 
+  test('keeps for ever the record of a job that `once` has found', async () => {
+    const { cluster, jump, keys } = await openStore();
+    const records = cluster.keys('.jobs');
+    await cluster.locks.once('invoices', () => undefined);
+    jump();
+    await keys.set('reported', 0);
+    await expect.poll(() => records.get('cleanup'), PATIENTLY).toBeUndefined();
+    expect(await cluster.locks.once('invoices', () => undefined)).toEqual({ ran: false });
+  });
+
   test('has the recurring jobs, of which one makes up for a missed run', async () => {
     const { cluster, expected, keys } = await openStore();
     const stored = expected.jobs.map(({ isOverdue: _, ...job }) => job);

@@ -34,10 +34,11 @@ function nextOf({ isOverdue, nextAt, runningIn }: JobStatus): string {
 }
 
 function resultOf({ lastRun }: JobStatus): string {
-  if (lastRun?.durationMs === undefined) return lastRun?.result ?? '-';
+  if (lastRun?.process === undefined) return lastRun?.result ?? '-';
   const { attempts = 1, durationMs, error, process, result } = lastRun;
   const again = attempts > 1 ? `, attempt ${attempts}` : '';
-  return `${result} after ${durationMs} ms on ${process}${again}${error ? `: ${error}` : ''}`;
+  const after = durationMs === undefined ? '' : ` after ${durationMs} ms`;
+  return `${result}${after} on ${process}${again}${error ? `: ${error}` : ''}`;
 }
 
 function timeOf(atMs: number | undefined): string {

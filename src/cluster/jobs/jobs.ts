@@ -25,10 +25,11 @@ export interface EveryOptions {
   readonly timeZone?: string | undefined;
   /**
    * True: if runs were missed while every process was down, the latest of them is made up for, and
-   * the earlier ones are skipped. False: all of them are skipped. Default true.
+   * the earlier ones are skipped. False: all of them are skipped, but a run that has begun is still
+   * retried. Default true.
    */
   readonly catchUp?: boolean | undefined;
-  /** The site that runs the job. With `peers`, give either this or `inEachSite`. */
+  /** The site that runs the job. If the members have `peers`, give either this or `inEachSite`. */
   readonly site?: string | undefined;
   /** True: each site runs the job for itself. Default false. */
   readonly inEachSite?: boolean | undefined;
@@ -90,15 +91,19 @@ export class Jobs {
     checkText('every: name', name, MAX_NAME_BYTES);
     checkArgument('every: work', work, FUNCTION);
     checkOptions('every', options, RULES);
-    const { catchUp = true, maxHoldMs, timeZone } = options;
+    const { catchUp = true, inEachSite, maxHoldMs, site, timeZone } = options;
     const schedule = parseSchedule(when, timeZone, backend.clock.wallMs());
-    const runsHere = this.#runsHere(name, options);
+    if (inEachSite && site !== undefined) {
+      throw invalidOption('every: site', site, 'none, together with inEachSite');
+    }
+    const runsHere = () => this.#runsHere(name, { inEachSite, site });
+    const mayRunHere = backend.knowsSite === false || runsHere();
     if (this.#handles.has(name)) throw invalidOption('every: name', name, 'a name that no job has');
     if (this.#closing.aborted)
       throw new CoxswainError('ERR_CLOSED', 'every: the cluster was closed');
     if (schedule.warning !== undefined) backend.logger.warn({ job: name }, schedule.warning);
     const plan = { name, schedule, work, catchUp, maxHoldMs, backend };
-    const job = runsHere ? this.#start(plan) : undefined;
+    const job = mayRunHere ? this.#start(plan, runsHere) : undefined;
     const handle: JobHandle = {
       get next() {
         return job?.next;
@@ -118,7 +123,10 @@ export class Jobs {
   }
 
   /** Each job has its own `Locks`, for which stopping the job looks like closing the member. */
-  #start(plan: Omit<JobParts, 'interrupted' | 'locks' | 'signal'>): JobHandle {
+  #start(
+    plan: Omit<JobParts, 'checkSite' | 'interrupted' | 'locks' | 'signal'>,
+    runsHere: () => boolean,
+  ): JobHandle {
     const { clock, logger, proposer } = this.#backend;
     const endLoop = new AbortController();
     const endWork = new AbortController();
@@ -141,7 +149,17 @@ export class Jobs {
       ttlMs: this.#ttlMs,
       about: processName(),
     });
-    const job = new Job({ ...plan, locks, signal: endLoop.signal, interrupted: endWork.signal });
+    // A worker may not have known its site at the call.
+    const checkSite = () => {
+      try {
+        if (!runsHere()) endLoop.abort();
+      } catch (err) {
+        logger.error({ err, job: plan.name }, 'a job is refused, and does not run in this process');
+        endLoop.abort();
+      }
+    };
+    const signals = { signal: endLoop.signal, interrupted: endWork.signal };
+    const job = new Job({ ...plan, locks, checkSite, ...signals });
     const leave = whenAborted(this.#closing, () => stopNow(this.#closing.reason));
     const loop: Promise<void> = job.run().then(async () => {
       while (releases.length > 0) await Promise.all(releases.splice(0));
@@ -173,7 +191,6 @@ export class Jobs {
       const message = `every: with peers, each site would run the job '${name}': ${choice}`;
       throw invalidArgument(message);
     }
-    if (inEachSite) throw invalidOption('every: site', site, 'none, together with inEachSite');
     if (site === localSite || peers.includes(site)) return site === localSite;
     throw invalidOption(
       'every: site',

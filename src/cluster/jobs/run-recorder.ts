@@ -1,35 +1,43 @@
-// Records the last and the next run of a job, for `coxswain jobs` and the inspector. The record has
-// a key of its own. It is written apart from the checkpoint, and a job runs the same whether or
-// not that succeeds.
-import type { CoxswainError } from '../../errors.ts';
-import { KvClient } from '../../kv/index.ts';
-import { type JobRun, jobKeys, type RunRecord } from '../../kv/job-status/index.ts';
+// Keeps the record of a job's attempts, and of its next run. An attempt is recorded before its work
+// starts, so that it counts even if that work ends its process.
+import { CoxswainError } from '../../errors.ts';
+import { KvClient, type LockCondition } from '../../kv/index.ts';
+import {
+  type BegunAttempt,
+  type JobRun,
+  jobKeys,
+  lostRun,
+  type RunRecord,
+  runRecordIn,
+} from '../../kv/job-status/index.ts';
 import { withoutCredentials } from '../../lib/check-arguments.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import type { Backend } from '../backend.ts';
 import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';
-import { processName } from '../process-name.ts';
 import type { JobSchedule } from './schedule.ts';
 
 export type RecorderBackend = Pick<Backend, 'clock' | 'logger' | 'proposer'>;
 
-/** An attempt that has begun. `startedMs` is from the monotonic clock. */
-export interface JobAttempt {
-  readonly dueMs: number;
-  readonly attempts: number;
-  readonly startedAt: number;
-  readonly startedMs: number;
+/** Returns undefined to keep the record. */
+type RecordChange = (stored: RunRecord) => RunRecord | undefined;
+
+interface UpdateOptions {
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal;
+  readonly condition?: LockCondition;
 }
 
-/** The job, its lock and closing wait for each call. */
-const TIMEOUT_MS = 2000;
+/** The job, its lock and closing wait for each call that ends an attempt. */
+const BRIEFLY = { timeoutMs: 2000 };
 const MAX_ERROR_LENGTH = 300;
 
 export class RunRecorder {
   readonly #name: string;
   readonly #schedule: JobSchedule;
   readonly #backend: RecorderBackend;
-  readonly #records: KvClient<RunRecord>;
+  readonly #records: KvClient<unknown>;
+  /** The end of an attempt that the cluster has not confirmed. */
+  #unconfirmed: RecordChange | undefined;
   #hasWarned = false;
 
   constructor(name: string, schedule: JobSchedule, backend: RecorderBackend) {
@@ -39,56 +47,90 @@ export class RunRecorder {
     this.#records = new KvClient({ proposer: backend.proposer, namespace: CLUSTER_NAMESPACE });
   }
 
+  async read(signal: AbortSignal): Promise<RunRecord> {
+    if (this.#unconfirmed !== undefined) await this.#update(this.#unconfirmed, { signal });
+    this.#unconfirmed = undefined;
+    return (await this.#get({ signal })).record;
+  }
+
   /** Records the first run after `doneMs`, unless the record has a later one. It never rejects. */
-  planned(doneMs: number): Promise<void> {
-    const planned = this.#planAfter(doneMs);
-    return this.#update((stored) => {
+  async planned(doneMs: number): Promise<void> {
+    const plan = this.#planAfter(doneMs);
+    const change: RecordChange = (stored) => {
       const isKnown =
-        stored?.schedule === planned.schedule &&
-        (planned.nextAt === null || Number(stored.nextAt) >= planned.nextAt);
-      return isKnown ? undefined : { ...planned, lastRun: stored?.lastRun };
-    });
-  }
-
-  /** Call it while the job's lock is held. It never rejects. */
-  ended(attempt: JobAttempt, result: JobRun['result'], error?: unknown): Promise<void> {
-    const { attempts, dueMs, startedAt, startedMs } = attempt;
-    const lastRun: JobRun = {
-      dueAt: dueMs,
-      result,
-      startedAt,
-      durationMs: Math.round(this.#backend.clock.now() - startedMs),
-      attempts,
-      process: processName(),
-      ...(result === 'failed' && { error: summaryOf(error) }),
+        stored.schedule === plan.schedule &&
+        (plan.nextAt === null || Number(stored.nextAt) >= plan.nextAt);
+      return isKnown ? undefined : { ...stored, ...plan };
     };
-    // The lock may have expired, and another process may have begun a later attempt.
-    return this.#update((stored) => {
-      const { dueAt = 0, startedAt: otherStart = 0, process } = stored?.lastRun ?? {};
-      const isLater = dueAt >= dueMs && otherStart > startedAt && process !== lastRun.process;
-      return isLater && result !== 'succeeded' ? undefined : { ...this.#planAfter(dueMs), lastRun };
+    await this.#update(change, BRIEFLY).catch((error: unknown) => this.#log(error));
+  }
+
+  /** An attempt that is still open has lost the lock, and so has failed. */
+  async begun(attempt: BegunAttempt, condition: LockCondition, signal: AbortSignal): Promise<void> {
+    const change: RecordChange = (stored) => ({
+      ...stored,
+      lastRun: stored.running ? lostRun(stored.running) : stored.lastRun,
+      running: attempt,
+    });
+    await this.#update(change, { condition, signal });
+  }
+
+  /** Takes back an attempt whose work has not started. It never rejects. */
+  withdrawn(attempt: BegunAttempt): Promise<void> {
+    return this.#end(({ running, ...rest }) => (isSame(running, attempt) ? rest : undefined));
+  }
+
+  /** A later call for the same attempt replaces the result. It never rejects. */
+  ended(run: JobRun): Promise<void> {
+    return this.#end(({ running, ...stored }) => {
+      // The lock may have expired, and another process may have begun a later attempt.
+      const last = running ?? stored.lastRun;
+      if (last !== undefined && !isSame(last, run) && (running || isLater(last, run))) return;
+      // In a rolling deploy, the old schedule must not replace the new one.
+      const isOwn = stored.schedule === this.#schedule.text || this.isAbandoned(stored);
+      return { ...stored, ...(isOwn && this.#planAfter(run.dueAt)), lastRun: run };
     });
   }
 
-  #planAfter(doneMs: number): RunRecord {
+  /** True if the record has another schedule, whose next run nobody has begun on time. */
+  isAbandoned({ nextAt, running, schedule }: RunRecord): boolean {
+    if (schedule === this.#schedule.text || running !== undefined) return false;
+    return (nextAt ?? 0) <= this.#backend.clock.wallMs();
+  }
+
+  #planAfter(doneMs: number): { schedule: string; nextAt: number | null } {
     const nextAt = this.#schedule.next(doneMs);
     return { schedule: this.#schedule.text, nextAt: Number.isFinite(nextAt) ? nextAt : null };
   }
 
-  /** `change` returns undefined to keep the record. */
-  async #update(change: (stored: RunRecord | undefined) => RunRecord | undefined): Promise<void> {
-    const key = jobKeys(this.#name).runs;
-    const wait = { timeoutMs: TIMEOUT_MS };
-    // Each conflict is with a process that starts or ends a run, so a few attempts are enough.
-    for (let left = 3; left > 0; left--) {
+  async #end(change: RecordChange): Promise<void> {
+    this.#unconfirmed = change;
+    try {
+      await this.#update(change, BRIEFLY);
+      this.#unconfirmed = undefined;
+    } catch (error) {
+      this.#log(error);
+    }
+  }
+
+  async #get(options: UpdateOptions): Promise<{ record: RunRecord; revision: number }> {
+    const stored = await this.#records.get(jobKeys(this.#name).runs, options);
+    return { record: runRecordIn(stored?.content), revision: stored?.revision ?? 0 };
+  }
+
+  async #update(change: RecordChange, { condition, ...wait }: UpdateOptions): Promise<void> {
+    // Each conflict is with a process that starts, or ends a run, so a few attempts are enough.
+    for (let left = 3; ; left--) {
+      const { record, revision } = await this.#get(wait);
+      const changed = change(record);
+      if (changed === undefined) return;
+      const options = { ...wait, ifRevision: revision, ...(condition && { condition }) };
       try {
-        const stored = await this.#records.get(key, wait);
-        const record = change(stored?.content);
-        if (record === undefined) return;
-        await this.#records.set(key, record, { ...wait, ifRevision: stored?.revision ?? 0 });
-        return;
-      } catch (error) {
-        if ((error as CoxswainError).code !== 'ERR_CONDITION') return this.#log(error);
+        return void (await this.#records.set(jobKeys(this.#name).runs, changed, options));
+      } catch (cause) {
+        const { code, message } = cause as CoxswainError;
+        if (code !== 'ERR_CONDITION') throw cause;
+        if (left === 1) throw new CoxswainError(code, message, { cause, retryable: true });
       }
     }
   }
@@ -99,12 +141,23 @@ export class RunRecorder {
     const isExpected = retryable || outcome === 'unknown' || code === 'ERR_CLOSED';
     const level = isExpected || this.#hasWarned ? 'debug' : 'warn';
     this.#hasWarned ||= !isExpected;
-    const message = 'the status of a job could not be recorded; its runs are not affected';
-    this.#backend.logger[level]({ err, job: this.#name }, message);
+    this.#backend.logger[level]({ err, job: this.#name }, 'the status of a job was not recorded');
   }
 }
 
-function summaryOf(error: unknown): string {
+function isSame(one: Partial<JobRun> | undefined, other: Partial<JobRun>): boolean {
+  const fields = ['dueAt', 'attempts', 'startedAt', 'process'] as const;
+  return fields.every((field) => one?.[field] === other[field]);
+}
+
+function isLater(other: Partial<JobRun>, run: JobRun): boolean {
+  if (other.dueAt !== run.dueAt) return Number(other.dueAt) > run.dueAt;
+  if (run.result === 'succeeded') return false;
+  return other.result === 'succeeded' || Number(other.attempts) >= Number(run.attempts);
+}
+
+/** The text of an error for the record. */
+export function summaryOf(error: unknown): string {
   const words = messageOf(error).split(/(\s+)/, MAX_ERROR_LENGTH);
   const shown = words.map((word) => (word.includes('://') ? withoutCredentials(word) : word));
   return shown.join('').slice(0, MAX_ERROR_LENGTH);

@@ -25,6 +25,8 @@ const SIX_FIELDS =
   'six fields begin with the second, so this ? is not in a day field; for an expression from ' +
   'AWS, remove the year, and write weekdays by name';
 const QUESTION_MARK = 'the schedule of a job has ? outside its day fields, where it means *';
+/** `Intl` also accepts other names of three letters, and takes BST for Bangladesh. */
+const ABBREVIATION = /^(?!UTC|UCT|GMT|[CEMW]ET|[EHM]ST|PRC|RO[CK])[a-z]{3}$/i;
 
 /** Throws ERR_INVALID_OPTION. */
 export function parseSchedule(
@@ -42,11 +44,14 @@ export function parseSchedule(
 }
 
 function cronSchedule(pattern: string, timezone: string, nowMs: number): JobSchedule {
+  const notIana = () =>
+    invalidOption('every: timeZone', timezone, "an IANA name such as 'Europe/Berlin'");
+  if (ABBREVIATION.test(timezone)) throw notIana();
   let zone: Intl.DateTimeFormat;
   try {
     zone = new Intl.DateTimeFormat('en', { timeZone: timezone, timeZoneName: 'longOffset' });
   } catch {
-    throw invalidOption('every: timeZone', timezone, "an IANA name such as 'Europe/Berlin'");
+    throw notIana();
   }
   let cron: Cron;
   try {

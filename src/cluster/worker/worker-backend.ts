@@ -2,6 +2,7 @@
 // over HTTP.
 import { type ClientWiring, createClient } from '../../client/internal.ts';
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
+import type { SiteNames } from '../../http/internal.ts';
 import type { KvProposer } from '../../kv/index.ts';
 import type { Backend } from '../backend.ts';
 import { Endpoints } from '../endpoints.ts';
@@ -16,12 +17,12 @@ export class WorkerBackend implements Backend {
   readonly logger: Logger;
   readonly hasStoredState = false;
   readonly lives: OpenLives = new OpenLives();
-  readonly site: string;
-  readonly peers: readonly string[];
   /** A worker has nothing that could stop it. */
   readonly fault: Promise<Error> = new Promise(() => undefined);
   readonly endpoints: Endpoints;
   readonly #client: ReturnType<typeof createClient>;
+  /** From the options. A member of 0.8.0 does not name its site. */
+  readonly #given: SiteNames;
   #isClosing = false;
 
   /** Waits for no member. Throws ERR_INVALID_OPTION. */
@@ -34,8 +35,7 @@ export class WorkerBackend implements Backend {
     this.feed = this.#client.feed;
     this.clock = clock;
     this.logger = logger;
-    this.site = site;
-    this.peers = peers;
+    this.#given = { site, peers };
     this.endpoints = new Endpoints({
       node: () => undefined,
       isLive: () => true,
@@ -49,6 +49,18 @@ export class WorkerBackend implements Backend {
     });
     // The first answer brings the revision at which watches begin. Calls report their own errors.
     this.#client.ready({ timeoutMs: 10_000 }).catch(() => undefined);
+  }
+
+  get knowsSite(): boolean {
+    return this.#client.maxRequestBytes !== undefined;
+  }
+
+  get site(): string {
+    return (this.#client.sites ?? this.#given).site;
+  }
+
+  get peers(): readonly string[] {
+    return (this.#client.sites ?? this.#given).peers;
   }
 
   get maxCommandBytes(): number | undefined {

@@ -31,6 +31,7 @@ export {
   type ScanAnswer,
   type ScanChannel,
   type ScanQuestion,
+  type SiteNames,
   WATCH,
   type WatchAnswer,
   type WatchQuestion,

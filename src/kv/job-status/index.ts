@@ -2,5 +2,13 @@
 // `/v1/` and the inspector derive from it.
 
 export { allJobs, type JobPage, listJobs, pageOfJobs } from './list-jobs.ts';
-export { type JobRun, jobKeys, type RunRecord, type StoredSchedule } from './records.ts';
+export {
+  type BegunAttempt,
+  type JobRun,
+  jobKeys,
+  lostRun,
+  type RunRecord,
+  runRecordIn,
+  type StoredSchedule,
+} from './records.ts';
 export type { JobStatus } from './status.ts';

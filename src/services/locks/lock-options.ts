@@ -95,7 +95,7 @@ export interface LeadOptions {
 
 /** The options of `Locks.once`. */
 export interface OnceOptions {
-  /** The minimum time for which the job is remembered as done, in ms. Default: 7 days. */
+  /** The minimum time for which the job is remembered as done, in ms. Default: for ever. */
   readonly keepMs?: number | undefined;
   /** As for `acquire`. Another process then does the job, unless this one records it first. */
   readonly maxHoldMs?: number | undefined;
@@ -111,7 +111,6 @@ export interface EvictOptions extends WaitOptions {
 
 export const DEFAULT_TTL_MS = 10_000;
 const DAY_MS = 86_400_000;
-export const DEFAULT_KEEP_MS: number = 7 * DAY_MS;
 
 const MAX_BYTES = 1024;
 /** A transaction can have a condition for each of them. */

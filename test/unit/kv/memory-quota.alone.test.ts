@@ -91,8 +91,9 @@ test('a full cluster renews leases, grants locks, publishes leaders and records 
   };
   await locks.lead('leader', lead, { publish: { namespace: 'n', key: 'leader' } });
   const work = vi.fn(async () => [{ namespace: 'n', key: 'report', content }]);
-  await expect(locks.once('job', work)).rejects.toThrow(/is recorded, but the writes .* quota/);
-  expect(await locks.once('job', work)).toMatchObject({ ran: false });
+  await expect(locks.once('job', work)).rejects.toThrow(/writes were refused: .* quota/);
+  expect(await locks.once('job', () => undefined)).toEqual({ ran: true });
+  expect(await locks.once('job', work)).toEqual({ ran: false });
   expect(work).toHaveBeenCalledOnce();
 });
 

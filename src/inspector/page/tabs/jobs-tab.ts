@@ -54,10 +54,11 @@ function scheduleOf({ schedule, timeZone = '' }: JobSample): string {
 }
 
 function resultOf({ lastRun }: JobSample): string | TemplateResult {
-  if (lastRun?.durationMs === undefined) return lastRun?.result ?? NONE;
+  if (lastRun?.process === undefined) return lastRun?.result ?? NONE;
   const { attempts = 1, durationMs, error, process, result } = lastRun;
   const again = attempts > 1 ? `, attempt ${attempts}` : '';
-  const details = `after ${duration(durationMs)} on ${process}${again}`;
+  const after = durationMs === undefined ? '' : `after ${duration(durationMs)} `;
+  const details = `${after}on ${process}${again}`;
   const outcome = printable(error ? `${result}: ${error}` : result);
   return html`<span class=${result === 'failed' ? 'alarm' : ''}>${outcome}</span>
     <div class="soft">${printable(details)}</div>`;

@@ -139,6 +139,13 @@ describe.skipIf(!hasPromtool)('the members of openCluster', () => {
     expect(await scrapes.alerts(BY_JOB)).toMatchObject([{ job: 'shop', job_name: 'bills "B"\\é' }]);
   });
 
+  test('raise an alert for a job whose process has died', async () => {
+    const { crash, scrapes, watch, workers } = await watched({ workers: 1 });
+    workers[0].every('report', '20 0 0 * * *', () => crash('w1'));
+    await watch(150);
+    expect(await scrapes.fired()).toContain('job-failed');
+  });
+
   test('raise an alert for a job that nobody runs, until its schedule is deleted', async () => {
     const { clock, isolate, members, run, scrapes, watch, workers } = await watched({ workers: 1 });
     const sources = [nodeReadings(members[0].node)];

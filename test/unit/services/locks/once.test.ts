@@ -1,3 +1,4 @@
+import { CoxswainError } from 'coxswain';
 import { KvClient, KvMachine } from 'coxswain/kv';
 import { expect, test, vi } from 'vitest';
 import { LeaseWorld } from '../../../support/services/lease-world.ts';
@@ -68,15 +69,40 @@ test('a job is recorded once although the response was lost', async () => {
   expect(world.machine.list()).toEqual(['report="done"@1']);
 });
 
-test.each([4, 6, 7])('a job is forgotten after keepMs in machine version %i', async (version) => {
+test('a job is forgotten after keepMs', async () => {
   const world = await LeaseWorld.create();
-  world.machine.machineVersion = version;
   const { locks } = world.process();
   const once = async () => (await locks.once('job', async () => undefined, { keepMs: HOUR })).ran;
   expect([await once(), await once()]).toEqual([true, false]);
   await world.clock.advance(HOUR);
   world.tick();
   expect(await once()).toBe(true);
+});
+
+test.each([
+  ['without keepMs', {}],
+  ['with keepMs, and then found by a call without it,', { keepMs: HOUR }],
+])('a job that is done %s is remembered for ever', async (_, first) => {
+  const world = await LeaseWorld.create();
+  const { locks, proposer } = world.process();
+  const once = async (options = {}) => (await locks.once('job', () => undefined, options)).ran;
+  const record = () => new KvClient({ proposer, namespace: '.jobs' }).get('job');
+  expect([await once(first), await once()]).toEqual([true, false]);
+  const { revision } = await record();
+  await world.clock.advance(400 * 24 * HOUR);
+  world.tick();
+  expect([await once({ keepMs: 1 }), await once()]).toEqual([false, false]);
+  expect(await record()).toMatchObject({ revision });
+});
+
+test('a caller that may not write learns that a job with an expiring record is done', async () => {
+  const world = await LeaseWorld.create();
+  await world.process().locks.once('job', () => undefined, { keepMs: HOUR });
+  const { locks, proposer, warnings } = world.process();
+  const propose = () => Promise.reject(new CoxswainError('ERR_ACCESS_DENIED', 'only reads'));
+  Object.assign(proposer, { propose });
+  expect(await locks.once('job', () => undefined)).toEqual({ ran: false });
+  expect(warnings).toEqual([expect.stringContaining('may still expire')]);
 });
 
 const cyclic: unknown[] = [];
@@ -97,6 +123,8 @@ test.each([
   ['a map', new Map([['key', 1]])],
   ['a list that contains itself', cyclic],
   ['an endless iterator', endless()],
+  ['a version that was read', { ...report, stamp: {}, deleted: false }],
+  ['a name', { namespace: 'n', key: 'k' }],
   ['versions that were read', [{ ...report, content: 'text', stamp: {}, deleted: false }]],
 ])('a job that returns %s is recorded, and writes nothing', async (_, result) => {
   const world = await LeaseWorld.create();
@@ -116,36 +144,39 @@ test.each([
   ['no room for the record', many, /1024 writes/],
   ['a missing key to delete', [report, { namespace: 'n', key: 'b', delete: true }], /not exist/],
   ['a lease that has ended', [{ ...report, lease: 999 }], /lease 999 has ended/],
-])('a job whose writes have %s is recorded without them, and says so', async (_, writes, why) => {
+  ['text as the content of a single write', { ...report, content: 'text' }, /content/],
+])('a job whose writes have %s has failed, and runs again', async (_, writes, why) => {
   const world = await LeaseWorld.create();
-  const work = vi.fn(async () => writes);
-  const [first, second] = [1, 2].map(() => world.process().locks.once('job', work));
-  await expect(first).rejects.toThrow(/'job' was done and is recorded, but the writes/);
+  const first = world.process().locks.once('job', () => writes);
+  await expect(first).rejects.toThrow(/'job' has failed, because its writes were refused/);
   await expect(first).rejects.toThrow(why);
-  expect([await second, world.machine.list()]).toEqual([{ ran: false }, []]);
+  await expect(first).rejects.toMatchObject({ outcome: 'not-applied' });
+  expect(world.machine.list()).toEqual([]);
+  expect(await world.process().locks.once('job', () => [report])).toEqual({ ran: true });
 });
 
-test('a job that returns one bare write gets a warning, and a Set counts as a list', async () => {
+test('a job whose iterator throws has failed', async () => {
+  const { locks } = (await LeaseWorld.create()).process();
+  function* work() {
+    yield report;
+    throw new Error('no paper');
+  }
+  await expect(locks.once('job', work)).rejects.toThrow('no paper');
+  expect(await locks.once('job', () => undefined)).toEqual({ ran: true });
+});
+
+test.each([
+  ['a single write', report],
+  ['a Set', new Set([report])],
+])('%s counts as a list of writes', async (_, result) => {
   const world = await LeaseWorld.create();
-  const { locks, warnings } = world.process();
-  await locks.once('first', async () => report);
-  expect([warnings, world.machine.list()]).toEqual([
-    [expect.stringMatching(/instead of a list/)],
-    [],
-  ]);
-  await locks.once('second', async () => new Set([report]));
+  await world.process().locks.once('job', () => result);
   expect(world.machine.list()).toEqual(['report="done"@1']);
 });
 
-test.each([6, 7])('records of jobs never block locks in machine version %i', async (version) => {
+test('records of jobs take no leases from locks', async () => {
   const world = new LeaseWorld(await KvMachine.create({ maxLeases: 3 }));
-  world.machine.machineVersion = version;
-  const { locks, proposer, warnings } = world.process();
-  for (let job = 0; job < 10; job++) await locks.once(`job ${job}`, () => undefined);
+  const { locks } = world.process();
+  for (let job = 0; job < 10; job++) await locks.once(`${job}`, () => undefined, { keepMs: HOUR });
   expect(await locks.run('other', () => 'ran')).toBe('ran');
-  const keys: string[] = [];
-  for await (const { key } of new KvClient({ proposer, namespace: '.jobs' }).list()) keys.push(key);
-  expect(keys).toHaveLength(10);
-  // Without a lease, an earlier version cannot make a record expire.
-  expect(warnings).toHaveLength(version === 6 ? 8 : 0);
 });
