@@ -22,6 +22,7 @@ const turn = (kind, id, atMs, more = {}) => ({
   end: 'returned',
   ...more,
 });
+const jobAttempt = (atMs, end) => turn('job', 'j', atMs, { end, nextMs: 60_000 });
 const failure = (code: string) => ({ code, message: 'failed' });
 const stop = (host, code, faults = []) => ({ ...failure(code), host, atMs: 9000, faults });
 const expiry = (atMs, exists) => ({
@@ -220,6 +221,22 @@ const CASES: [string, Change, Change?][] = [
   ['runs-alone (an old token)', (h) => set(h.turns[1], { token: 1 })],
   ['work-resumes (lock)', (h) => stopEarly(h, 'lock')],
   ['work-resumes (job)', (h) => stopEarly(h, 'job')],
+  ['job-writes-once (twice)', (h) => set(h, { jobWrites: new Map([['j', 2]]) })],
+  [
+    'job-writes-once (lost)',
+    (h) => set(h, { jobWrites: new Map() }).doneJobs.push({ id: 'j', ...span(5000) }),
+    (h) => h.jobWrites.set('j', 1),
+  ],
+  [
+    'job-attempts (too many)',
+    (h) => h.jobAttempts.push(...SECONDS.slice(0, 6).map((atMs) => jobAttempt(atMs, 'died'))),
+    (h) => set(h.jobAttempts[0], { isInterrupted: true }),
+  ],
+  [
+    'job-is-retried (dropped)',
+    (h) => set(h, { jobWrites: new Map() }).jobAttempts.push(jobAttempt(1000, 'aborted')),
+    (h) => h.jobWrites.set('j', 1),
+  ],
   ['scrub-repairs (missing)', (h) => h.scrubs.push({ damage: '', problems: ['missing'] })],
   ['restore (backups, another state)', (h) => restore(h, withKeys(h))],
   ['restore (backups, another history)', (h) => restore(h, withKeys(h, 'k', 'x'))],

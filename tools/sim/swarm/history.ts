@@ -76,6 +76,16 @@ export interface Turn {
   end: 'returned' | 'threw' | 'aborted' | 'died' | undefined;
 }
 
+/** An attempt at a job that returns a write: a run of a recurring job, or the work of `once`. */
+export interface JobAttempt extends Pick<Turn, 'end' | 'endMs' | 'host' | 'startMs'> {
+  /** The key that the job writes. */
+  readonly id: string;
+  /** For a recurring job: when the next run is due. */
+  readonly nextMs?: number;
+  /** Its process had begun to close. */
+  isInterrupted: boolean;
+}
+
 /** A look at a key with a time to live, just after another write was confirmed. */
 export interface ExpiryLook {
   readonly id: string;
@@ -186,6 +196,11 @@ export class History {
   readonly calls: Call[] = [];
   readonly additions: Addition[] = [];
   readonly turns: Turn[] = [];
+  readonly jobAttempts: JobAttempt[] = [];
+  /** The calls of `once` that have resolved. */
+  readonly doneJobs: (Span & { readonly id: string })[] = [];
+  /** At the end: how often the key of each job was written. */
+  jobWrites: ReadonlyMap<string, number> | undefined;
   readonly expiries: ExpiryLook[] = [];
   readonly undos: Undo[] = [];
   readonly blocks: Block[] = [];

@@ -16,6 +16,7 @@ import type { Environment } from '../world/environment.ts';
 import type { HostProcess } from '../world/host-process.ts';
 import { callsOf } from './machines.ts';
 import { REFUSAL, type ShopCalls } from './shop.ts';
+import { WritingJobs } from './writing-jobs.ts';
 
 /** The pause between two writes of a process. Other calls take multiples of it. */
 const PAUSES_MS = { sick: 800, calm: 2500, rare: 12_000 };
@@ -67,7 +68,12 @@ export class Workload {
     if (world.has('ttl')) void this.#repeat(2, () => this.#letExpire());
     if (world.has('ttl')) void this.#repeat(8, () => this.#undoOverride());
     if (world.has('locks')) this.#takeLocks();
-    if (world.has('jobs')) this.#runJob();
+    if (world.has('jobs')) {
+      this.#runJob();
+      const jobs = new WritingJobs(this.#process);
+      jobs.schedule();
+      void this.#repeat(6, () => jobs.runOnce());
+    }
     if (world.has('outbox')) this.#consume();
     if (world.has('read-leases')) void this.#rush(shop);
   }

@@ -157,7 +157,10 @@ function reaches(sample: Sample, host: string): boolean {
   );
 }
 
-function longestStretch(samples: readonly Sample[], test: (sample: Sample) => boolean): number {
+export function longestStretch(
+  samples: readonly Sample[],
+  test: (sample: Sample) => boolean,
+): number {
   let [longestMs, sinceMs] = [0, NEVER];
   for (const sample of samples) {
     sinceMs = test(sample) ? Math.min(sinceMs, sample.atMs) : NEVER;

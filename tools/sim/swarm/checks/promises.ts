@@ -4,6 +4,7 @@ import * as availability from './availability.ts';
 import * as background from './background-work.ts';
 import type { Check } from './check.ts';
 import * as data from './data.ts';
+import * as jobs from './jobs.ts';
 import * as leadership from './leadership.ts';
 import * as recovery from './recovery.ts';
 import * as sickness from './sick-members.ts';
@@ -35,6 +36,9 @@ export const PROMISES: Readonly<Record<string, Check>> = {
   'handler-once': background.handlerOnce,
   'runs-alone': background.runsAlone,
   'work-resumes': background.workResumes,
+  'job-writes-once': jobs.jobWritesOnce,
+  'job-attempts': jobs.attemptsAreCounted,
+  'job-is-retried': jobs.begunRunIsRetried,
   'scrub-repairs': recovery.scrubRepairs,
   restore: recovery.restoreIsExact,
   'unique-index': recovery.indexIsUnique,

@@ -2,6 +2,7 @@
 // Each wait ends as soon as it can, so only a failing seed pays for the limits.
 import { callsOf, readState } from '../application/machines.ts';
 import type { Order } from '../application/shop.ts';
+import { readJobWrites } from '../application/writing-jobs.ts';
 import { beyondHealingFromMs } from '../checks/excuses.ts';
 import { NEVER, type State, type Turn } from '../history.ts';
 import { PREFERRED } from '../plans/plan.ts';
@@ -53,6 +54,8 @@ export async function playCalm(world: World, sampler: Sampler): Promise<void> {
   for (const { id, process } of world.everyone) {
     if (process?.cluster !== undefined) states.set(id, await readState(process.cluster));
   }
+  const reader = world.leader?.process?.cluster;
+  if (world.has('jobs') && reader !== undefined) history.jobWrites = await readJobWrites(reader);
   // Live queries need a moment for the last change.
   await world.wait(POLL_MS);
   history.final = { states, version: world.deployment.build.version };
