@@ -66,3 +66,16 @@ test('each certificate has a metric, and the first to expire has a reading', asy
   );
   expect(Math.round(ms / DAY_MS)).toBe(15);
 });
+
+test('a member also watches the private authority of its certificate for HTTPS', async () => {
+  const clock = new ManualClock(Date.now());
+  const { lines, logger } = recordingLogger();
+  const own = former.issue(['a'], 60);
+  const settings = { tcp: {}, https: () => own, ca: [late.ca, own.ca].flat(), logger };
+  const watch = new CertificateWatch(settings, clock);
+  void watch.run(new AbortController().signal);
+  await clock.advance(1);
+  const days = watch.remainingMs().map(([kind, ms]) => [kind, Math.round(ms / DAY_MS)]);
+  expect(Object.fromEntries(days)).toEqual({ https: 60, 'https-authority': 2 });
+  expect(lines).toHaveLength(1);
+});

@@ -8,7 +8,7 @@ import { pause } from '../../host/index.ts';
 import { EXPIRY_NOTICE_MS } from '../../monitor/internal.ts';
 import type { ClusterSettings } from '../options/settings.ts';
 
-type WatchedSettings = Pick<ClusterSettings, 'https' | 'logger'> & {
+type WatchedSettings = Pick<ClusterSettings, 'ca' | 'https' | 'logger'> & {
   readonly tcp: Pick<ClusterSettings['tcp'], 'tls'>;
 };
 
@@ -19,7 +19,11 @@ const SUBJECTS = {
   member: "this member's certificate",
   authority: "the certificate of the members' authority",
   https: 'the certificate for HTTPS',
+  'https-authority': 'the certificate of the authority for HTTPS',
 };
+
+type CertificateKind = keyof typeof SUBJECTS;
+type Pem = string | Buffer | readonly (string | Buffer)[];
 
 export class CertificateWatch {
   readonly #settings: WatchedSettings;
@@ -51,23 +55,33 @@ export class CertificateWatch {
   }
 
   async #readHttps(): Promise<void> {
-    const { https } = this.#settings;
-    if (https !== undefined) this.#note('https', Math.min(...parse(https().cert).map(expiryOf)));
+    const { ca, https } = this.#settings;
+    if (https !== undefined) this.#noteChain('https', 'https-authority', https().cert, ca);
   }
 
   async #readTls(): Promise<void> {
     const { tls } = this.#settings.tcp;
     if (tls === undefined) return;
     const { ca, cert } = typeof tls === 'function' ? await tls() : tls;
-    const chain = parse(cert);
-    this.#note('member', Math.min(...chain.map(expiryOf)));
-    // During a rotation, the list also has an authority on which this member does not depend.
-    const issuers = parse(ca).filter(({ publicKey }) => chain.some((own) => own.verify(publicKey)));
-    if (issuers.length === 0) this.#expiriesMs.delete('authority');
-    else this.#note('authority', Math.max(...issuers.map(expiryOf)));
+    this.#noteChain('member', 'authority', cert, ca);
   }
 
-  #note(certificate: keyof typeof SUBJECTS, atMs: number): void {
+  #noteChain(
+    own: CertificateKind,
+    authority: CertificateKind,
+    cert: Pem,
+    ca: Pem | undefined,
+  ): void {
+    const chain = parse(cert);
+    this.#note(own, Math.min(...chain.map(expiryOf)));
+    // During a rotation, the list also has an authority on which this member does not depend.
+    const trusted = ca === undefined ? [] : parse(ca);
+    const issuers = trusted.filter(({ publicKey }) => chain.some((one) => one.verify(publicKey)));
+    if (issuers.length === 0) this.#expiriesMs.delete(authority);
+    else this.#note(authority, Math.max(...issuers.map(expiryOf)));
+  }
+
+  #note(certificate: CertificateKind, atMs: number): void {
     this.#expiriesMs.set(certificate, atMs);
     const leftMs = atMs - this.#clock.wallMs();
     if (leftMs >= EXPIRY_NOTICE_MS) return;
@@ -84,7 +98,7 @@ export class CertificateWatch {
   }
 }
 
-function parse(pem: string | Buffer | readonly (string | Buffer)[]): readonly X509Certificate[] {
+function parse(pem: Pem): readonly X509Certificate[] {
   const blocks = [pem].flat().join('\n').match(PEM);
   if (blocks === null) throw new Error('there is no certificate in PEM format');
   return blocks.map((block) => new X509Certificate(block));
