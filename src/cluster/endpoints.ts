@@ -17,7 +17,7 @@ import {
   prometheusText,
   prometheusType,
 } from '../monitor/index.ts';
-import { machineMetrics } from '../monitor/internal.ts';
+import { labelledBy, machineMetrics } from '../monitor/internal.ts';
 import type { MemberNode } from './member/member-proposer.ts';
 import type { Sites } from './member/sites.ts';
 
@@ -145,7 +145,7 @@ export class Endpoints {
         ...(this.#parts.monitors?.(member) ?? []),
         ...(machines ? [machineMetrics(member, machines.read)] : []),
       ];
-      const sources = [...[node() ?? []].flat().flatMap(ofNode), ...monitors];
+      const sources = [...[node() ?? []].flat().flatMap(ofNode), labelledBy(node(), monitors)];
       response.writeHead(200, { 'content-type': prometheusType }).end(prometheusText(sources));
     } else if (tokens === undefined)
       say(response, 403, this.#parts.isMember ? ELSEWHERE : OF_WORKER);
