@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
@@ -226,4 +227,14 @@ test('each reload of the tokens is logged with the names that differ, and no sec
     { added: [], changed: ['ann'], removed: ['ann'], notice: true },
     { added: [], changed: [], removed: [], notice: true },
   ]);
+});
+
+test("a member refuses to start if its admin's token is also an entry of tokens", async () => {
+  const token = 'a-token-in-both-places';
+  const sha256 = createHash('sha256').update(token).digest('hex');
+  for (const secret of [{ token }, { sha256 }]) {
+    const tokens = [{ name: 'shop', may: 'read', ...secret }];
+    const opening = open({ data: ':memory:', token, tokens });
+    await expect(opening).rejects.toThrow("also the entry 'shop'");
+  }
 });

@@ -79,9 +79,20 @@ const HIDDEN = '(not shown)';
  *
  * @internal
  */
-export function checkTokens(tokens: readonly AccessToken[] | string): void {
-  if (typeof tokens !== 'string') return void tableOf(tokens);
-  parseTokenFile(readTokenFile(tokens));
+export function checkTokens(tokens: readonly AccessToken[] | string, admin?: string): void {
+  const table =
+    typeof tokens === 'string' ? parseTokenFile(readTokenFile(tokens)) : tableOf(tokens);
+  refuseAdminEntry(table, admin);
+}
+
+/** Neither meaning may win: the token would have more rights than its entry, now or without it. */
+export function refuseAdminEntry(table: TokenTable, admin: string | undefined): void {
+  const entry = admin === undefined ? undefined : table.get(secretDigest(admin));
+  if (entry === undefined) return;
+  throw invalidArgument(
+    `the admin's token is also the entry '${entry.name}' in tokens. Remove the option token or ` +
+      'COXSWAIN_TOKEN from this member, or give the admin a token of its own',
+  );
 }
 
 /** Throws ERR_INVALID_OPTION, which shows no secret. */
