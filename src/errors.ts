@@ -408,6 +408,8 @@ export interface ErrorDetails {
   readonly retryAfterMs?: number | undefined;
   /** The name of the unique index of a `LargeMap` that has refused a duplicate. */
   readonly uniqueIndex?: string | undefined;
+  /** See `CoxswainError.original`. */
+  readonly original?: unknown;
   readonly cause?: unknown;
 }
 
@@ -428,6 +430,11 @@ export class CoxswainError extends Error {
   readonly retryAfterMs: number | undefined;
   /** The name of the unique index of a `LargeMap` that has refused a duplicate. */
   declare readonly uniqueIndex?: string;
+  /**
+   * What a schema, a codec or a resolver has reported about a stored value: its issues, or what it
+   * has thrown. That may quote the value, so this field is not enumerable, and loggers omit it.
+   */
+  declare readonly original?: unknown;
 
   constructor(code: ErrorCode, message: string, details: ErrorDetails = {}) {
     const options = details.cause === undefined ? undefined : { cause: details.cause };
@@ -440,6 +447,8 @@ export class CoxswainError extends Error {
     this.leader = details.leader;
     this.retryAfterMs = details.retryAfterMs;
     if (details.uniqueIndex !== undefined) this.uniqueIndex = details.uniqueIndex;
+    if (details.original !== undefined)
+      Object.defineProperty(this, 'original', { value: details.original });
   }
 
   /**

@@ -23,6 +23,8 @@ export interface Backend {
   readonly logger: Logger;
   /** True if a read with the consistency `local` shows what an earlier process has stored. */
   readonly hasStoredState: boolean;
+  /** What tells this cluster from others while it does not answer, such as a worker's URLs. */
+  readonly addresses: readonly string[];
   /** Only a worker has it. Each of the proposers reads from one member, and makes one attempt. */
   eachMember?(): readonly KvProposer[];
   /** `live` registers here, if the process serves metrics. */

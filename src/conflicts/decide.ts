@@ -1,6 +1,6 @@
 // Asks a resolver for a decision and checks the answer. An error names the resolver that failed.
 import { CoxswainError } from '../errors.ts';
-import { messageOf } from '../lib/error-helpers.ts';
+import { invalidArgument, withoutData } from '../lib/error-helpers.ts';
 import { checkResolver } from './check-resolver.ts';
 import type { Conflict } from './conflict.ts';
 import type { ConflictResolver, DeterministicResolver, Resolution } from './resolver.ts';
@@ -52,12 +52,12 @@ function signed<V>(answer: unknown, name: string): Decision<V> {
     if (answer.type !== 'merged' || 'value' in answer) return { by: name, ...answer };
     throw failure(
       name,
-      new TypeError(
+      invalidArgument(
         "it answered 'merged' without a value; to delete the key, use value: undefined",
       ),
     );
   }
-  throw failure(name, new TypeError("its answer is not a resolution such as { type: 'source' }"));
+  throw failure(name, invalidArgument("its answer is not a resolution such as { type: 'source' }"));
 }
 
 function isResolution<V>(answer: unknown): answer is Resolution<V> {
@@ -66,6 +66,6 @@ function isResolution<V>(answer: unknown): answer is Resolution<V> {
 
 function failure(name: string, cause: unknown): CoxswainError {
   if (cause instanceof CoxswainError && cause.code === 'ERR_RESOLVER') return cause;
-  const message = `the resolver ${name} failed: ${messageOf(cause)}`;
-  return new CoxswainError('ERR_RESOLVER', message, { cause });
+  const { original, text } = withoutData(cause);
+  return new CoxswainError('ERR_RESOLVER', `the resolver ${name} failed: ${text}`, { original });
 }

@@ -19,6 +19,18 @@ export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);
 }
 
+/**
+ * Describes what the host's code has thrown when it was given stored data. A foreign message may
+ * quote that data, so `text` has only the name of such an error.
+ */
+export function withoutData(thrown: unknown): { text: string; original: unknown } {
+  if (thrown instanceof CoxswainError)
+    return { text: thrown.message, original: thrown.original ?? thrown };
+  const { name } = Object(thrown);
+  const isName = typeof name === 'string' && /^\w*(Error|Exception)$/.test(name);
+  return { text: `it threw ${isName ? name : 'an error'}`, original: thrown };
+}
+
 export function asError(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown));
 }

@@ -36,14 +36,10 @@ export function liveMetrics(all: readonly LiveStats[]): readonly Metric[] {
   return metricsOf(LIVE, [...worst.values()].flatMap(partsOf));
 }
 
-/** The worst values in the process. They are 0 without readers, so that alerts resolve. */
+/** The worst age in the process. It is 0 without readers, so that alerts resolve. */
 export function liveReadings(all: readonly LiveStats[], member: string): readonly Reading[] {
-  const highest = (field: 'ageMs' | 'ignoredCount') =>
-    all.reduce((most, stats) => Math.max(most, stats[field]), 0);
-  return [
-    ['live_age_ms', Math.min(highest('ageMs'), Number.MAX_SAFE_INTEGER), member],
-    ['live_ignored_keys', highest('ignoredCount'), member],
-  ];
+  const oldestMs = all.reduce((most, { ageMs }) => Math.max(most, ageMs), 0);
+  return [['live_age_ms', Math.min(oldestMs, Number.MAX_SAFE_INTEGER), member]];
 }
 
 function partsOf(stats: LiveStats): readonly MonitorPart[] {

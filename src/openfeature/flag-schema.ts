@@ -2,7 +2,13 @@
 //
 // A union of the forms would not do: an object schema with defaults accepts any object, and would
 // swallow a rollout. So the form is decided first, and the user's schema sees only the values.
-import { isThenable, SCHEMA, type SchemaResult, type StandardSchema } from '../host/index.ts';
+import {
+  isThenable,
+  ownIssue,
+  SCHEMA,
+  type SchemaResult,
+  type StandardSchema,
+} from '../host/index.ts';
 import { checkArgument, isObject } from '../lib/check-arguments.ts';
 import { type FlagRollout, formOf } from '../lib/flag-form.ts';
 
@@ -31,9 +37,9 @@ function checkFlag(stored: unknown, validate: Validate): PendingResult {
   const form = formOf(stored);
   switch (form.kind) {
     case 'plain':
-      return validate(stored);
+      return andThen(validate(stored), (whole) => checkPlain(stored, whole, validate));
     case 'malformed':
-      return { issues: [{ message: form.fault, path: ['rollout'] }] };
+      return { issues: [ownIssue(form.fault, ['rollout'])] };
     case 'ended':
       return andThen(validate(stored), (whole) => checkEnded(form.value, whole, validate));
     case 'rollout':
@@ -48,6 +54,14 @@ function checkFlag(stored: unknown, validate: Validate): PendingResult {
   }
 }
 
+/** A schema that coerces would take `{ value: false, description }` for `true`. */
+function checkPlain(stored: unknown, whole: FlagResult, validate: Validate): PendingResult {
+  if (whole.issues || isObject(whole.value) || !isObject(stored) || !('value' in stored))
+    return whole;
+  const issues = [ownIssue('may have only the fields value and rollout', [])];
+  return andThen(validate(stored.value), (inner) => (inner.issues ? whole : { issues }));
+}
+
 /** `whole` is the verdict on `{ value }` as a plain object, which counts if it keeps that field. */
 function checkEnded(value: unknown, whole: FlagResult, validate: Validate): PendingResult {
   if (!whole.issues && isObject(whole.value) && 'value' in whole.value) return whole;
@@ -60,7 +74,10 @@ function checkEnded(value: unknown, whole: FlagResult, validate: Validate): Pend
 
 function below(steps: readonly string[], { issues = [] }: FlagResult): FlagResult {
   return {
-    issues: issues.map(({ message, path = [] }) => ({ message, path: [...steps, ...path] })),
+    issues: issues.map((issue) => {
+      const { message, path = [] } = issue;
+      return { ...issue, message, path: [...steps, ...path] };
+    }),
   };
 }
 

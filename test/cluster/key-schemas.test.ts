@@ -358,5 +358,5 @@ test('an asynchronous zod check that rejects leaves no promise unhandled', async
   const keys = cluster.keys('n', { schema });
   await expect(settled(keys.set('a', 'x'))).rejects.toThrow('threw: down 1');
   await settled(cluster.keys('n').set('a', 'x'));
-  await expect(settled(keys.get('a'))).rejects.toThrow('threw: down 2');
+  await expect(settled(keys.get('a'))).rejects.toMatchObject({ original: { message: 'down 2' } });
 });

@@ -19,7 +19,10 @@ async function shop() {
 test('each key has its own schema, whose default fills the key while it is missing', async () => {
   const { follow, write } = await shop();
   await write('constructor', '"unchecked"');
-  const hosts = z.string().transform(async (text) => text.split(','));
+  const hosts = z
+    .string()
+    .transform(async (text) => text.split(','))
+    .optional();
   const live = await follow({
     schemas: { pool: z.number().default(10), hosts, note: z.string().optional() },
   });
@@ -39,7 +42,11 @@ test('each key has its own schema, whose default fills the key while it is missi
 test.each([
   ['no schema', {}, 'text'],
   ['schema', { schema: z.number() }, '"20"'],
-  ['schemas', { schemas: { a: z.number(), b: z.number(), c: z.number().default(0) } }, '"20"'],
+  [
+    'schemas',
+    { schemas: { a: z.number(), b: z.number().optional(), c: z.number().default(0) } },
+    '"20"',
+  ],
 ])(
   'with %s, a new reader finds the last good value, but no deleted one',
   async (_, options, bad) => {
@@ -74,4 +81,35 @@ test('live warns of an empty namespace only if other namespaces have keys', asyn
   await settled(cluster.live('shpo'));
   await clock.advance(3000);
   expect(lines).toEqual(["live('shpo') finds no keys; these namespaces exist: shop {}"]);
+});
+
+test('a required key that is deleted keeps its last good value, for all readers', async () => {
+  const { follow, write } = await shop();
+  const options = { schemas: { max: z.number(), note: z.string().optional() } };
+  await write('max', '5');
+  await write('note', '"text"');
+  const running = await follow(options);
+  await write('max', '"many"', undefined);
+  await write('note', undefined);
+  const readers = [running, await follow(options)];
+  for (const live of readers) {
+    expect([live.toJSON(), Object.keys(live.state.ignored)]).toEqual([{ max: 5 }, ['max']]);
+  }
+  await write('max', '6');
+  for (const live of readers) expect([live.get('max'), live.state.ignored]).toEqual([6, undefined]);
+});
+
+test.each([
+  ['was never written', []],
+  ['has only had a bad value', ['"many"']],
+])('live needs a default to start if a required key %s', async (_, texts) => {
+  const { follow, write } = await shop();
+  await write('max', ...texts);
+  const schemas = { max: z.number() };
+  await expect(follow({ schemas })).rejects.toMatchObject({
+    code: 'ERR_VERSION_RECORD',
+    message: expect.stringContaining("no good value for the required 'max'"),
+  });
+  const live = await follow({ schemas, defaults: { max: 1 } });
+  expect([live.get('max'), Object.keys(live.state.ignored)]).toEqual([1, ['max']]);
 });

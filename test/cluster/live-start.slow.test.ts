@@ -124,13 +124,17 @@ test('a member that hangs behind a load balancer does not hide the keys of anoth
 
 test("live starts from its cache after a proxy's answer, but not a member's refusal", async () => {
   const token = 'shop-0123456789abcdef';
-  const { url } = await served({ handler: { token } });
-  await ask(url, 'PUT /v1/keys/flags/beta', { token, body: 'true' });
+  const member = await open({ data: ':memory:', token });
+  await member.keys('flags').set('beta', true);
+  let handle = member.handler;
+  const { url } = await listen((request, response) => handle(request, response));
   const options = { cache: join(tempFolder(), 'flags.json'), defaults: { beta: false } };
-  await (await open({ urls: url, token })).live('flags', options);
+  const first = await open({ urls: url, token });
+  await first.live('flags', options);
+  await first.close();
   for (const status of [200, 302, 401, 403, 404]) {
-    const proxy = await listen((_, response) => response.writeHead(status).end('no backend'));
-    const worker = await open({ urls: proxy.url, token });
+    handle = (_, response) => response.writeHead(status).end('no backend');
+    const worker = await open({ urls: url, token });
     const live = await worker.live('flags', options);
     expect([live.get('beta'), live.state.source, live.state.error.code]).toEqual([
       true,
@@ -139,6 +143,7 @@ test("live starts from its cache after a proxy's answer, but not a member's refu
     ]);
     await expect(worker.live('flags', { defaults: {} })).rejects.toThrow(`status ${status}`);
   }
+  handle = member.handler;
   const refused = await open({ urls: url, token: `${token}-old` });
   await expect(refused.live('flags', options)).rejects.toMatchObject({ code: 'ERR_ACCESS_DENIED' });
 });

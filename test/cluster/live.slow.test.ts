@@ -168,8 +168,9 @@ async function unreliable() {
     onChange: (...both) => door.kv.machine.onChange(...both),
     onGrant: () => undefined,
   };
-  const process = (more = {}) =>
+  const process = (more = {}, addresses = ['a', 'b']) =>
     world.clusterOn(world.leader, {
+      addresses,
       proposer: { read, propose() {} },
       feed: Object.assign(feed, more),
     });
@@ -272,7 +273,9 @@ test('live takes keys that were deleted while it was away for deleted', async ()
 });
 
 test('a cache file of many pieces and odd keys is read as written, and not if cut', async () => {
-  const file = new CacheFile(join(tempFolder(), 'cache'), ',"keys":[é', jsonValues());
+  const cluster = { addresses: Array.from({ length: 500 }, (_, at) => `${at}`), feed: {} };
+  const namespace = `,"keys":[é${'\x01'.repeat(1000)}`;
+  const file = new CacheFile(join(tempFolder(), 'cache'), namespace, jsonValues(), cluster);
   const values = new Map(Array.from({ length: 3000 }, (_, at) => [`"],\\😀\n${at}`, [at]]));
   const keys = { revision: 7, confirmedAt: 9, values: values.set('long', 'x'.repeat(200_000)) };
   await file.write(keys);
@@ -320,8 +323,9 @@ test("the cache has the stored keys, and not the defaults of a release's schemas
     pool: 20,
     later: 1,
   });
-  expect((await opened(process(), 'flags', { defaults: {}, schemas })).toJSON()).toEqual({
+  expect((await opened(process(), 'flags', { defaults: { later: 2 }, schemas })).toJSON()).toEqual({
     pool: 20,
+    later: 2,
   });
 });
 
@@ -337,4 +341,73 @@ test('onLiveState reports each end and start of an outage once, until cancelled'
     await clock.advance(10_000);
   }
   expect(errors).toEqual([undefined, OUTAGE, undefined]);
+});
+
+test('in an outage, a cache serves only a process with an address of its writer', async () => {
+  const { cache, door, lines, opened, process, set } = await unreliable();
+  set('skipPayment', 'true');
+  (await opened(process(), 'flags', { cache })).close();
+  door.error = OUTAGE;
+  const options = { cache, defaults: { skipPayment: false } };
+  const valueAt = async (...addresses) =>
+    (await opened(process({}, addresses), 'flags', options)).get('skipPayment');
+  expect([await valueAt('b', 'c'), await valueAt('c')]).toEqual([true, false]);
+  expect(lines.join()).toContain('a cluster with other addresses');
+});
+
+test.each([
+  ['another cluster at the same address', 'two.1', ['a'], false],
+  ['a restored copy at another address', 'one.2', ['c'], false],
+  ['the same cluster at another address', 'one.1', ['c'], true],
+])('the cache as a last good value for %s', async (_, birth, addresses, wanted) => {
+  const { cache, opened, process, set, wipe } = await unreliable();
+  set('skipPayment', 'true');
+  (await opened(process({ birth: 'one.1' }), 'flags', { cache })).close();
+  await wipe();
+  set('skipPayment', 'no JSON');
+  const options = { cache, defaults: { skipPayment: false } };
+  const live = await opened(process({ birth }, addresses), 'flags', options);
+  expect(live.get('skipPayment')).toBe(wanted);
+});
+
+test("the keys of another cluster's cache do not count as lost", async () => {
+  const { cache, opened, process, set, wipe } = await unreliable();
+  set('skipPayment', 'true');
+  (await opened(process(), 'flags', { cache })).close();
+  await wipe();
+  const live = await opened(process({}, ['c']), 'flags', { cache });
+  expect([live.size, live.state.error]).toEqual([0, undefined]);
+});
+
+test('a kept required key neither hides a loss of the keys, nor passes for one', async () => {
+  const { cache, clock, door, lines, opened, process, set, wipe } = await unreliable();
+  const options = { cache, schemas: { max: z.number() } };
+  set('max', '1');
+  door.kv.apply({ type: 'write', writes: [{ namespace: 'flags', key: 'max', delete: true }] });
+  (await opened(process(), 'flags', options)).close();
+  const live = await opened(process(), 'flags', options);
+  expect([live.get('max'), live.state.error]).toEqual([1, undefined]);
+  expect(lines.join()).not.toContain('restored');
+  set('other', '2');
+  await clock.advance(2000);
+  await wipe();
+  await clock.advance(10_000);
+  expect([live.toJSON(), live.state.error.code]).toEqual([
+    { max: 1, other: 2 },
+    'ERR_WRONG_CLUSTER',
+  ]);
+});
+
+test('in an outage, live waits rather than start without a required key', async () => {
+  const { cache, door, eventually, lines, opened, process, set } = await unreliable();
+  set('other', '1');
+  (await opened(process(), 'flags', { cache })).close();
+  set('max', '5');
+  door.error = OUTAGE;
+  const opening = process().live('flags', { cache, defaults: {}, schemas: { max: z.number() } });
+  let first: unknown;
+  void opening.then((live) => (first = live.toJSON()));
+  await eventually(() => expect(lines.join()).toContain("no good value for the required 'max'"));
+  door.error = undefined;
+  await eventually(() => expect(first).toEqual({ max: 5, other: 1 }));
 });

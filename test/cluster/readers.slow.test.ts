@@ -1,6 +1,9 @@
-import { nodeReadings } from 'coxswain/monitor';
+import { nodeReadings, prometheusText } from 'coxswain/monitor';
+import { ManualClock } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
+import { ReaderTable } from '../../src/http/readers/reader-table.ts';
+import { readerMetrics } from '../../src/monitor/reader-metrics.ts';
 import { ask, listen, until } from '../support/http/served.ts';
 import {
   allReady,
@@ -64,10 +67,11 @@ test.each(['member', 'worker', 'sharing process'])(
         (source) => `source{namespace="shop",source="${source}"} 0`,
       ),
     ]);
-    if (kind === 'member')
+    if (kind !== 'sharing process')
       expect([...nodeReadings(member.node).read()]).toContainEqual(['live_ignored_keys', 1, 'a']);
-    if (kind === 'worker')
-      await expectAlert('live-ignores-keys', (await ask(own, 'GET /metrics')).text);
+    const { text } = await ask(url, 'GET /metrics');
+    expect(text).toMatch(/^coxswain_readers{.*namespace="shop"} 2$/m);
+    await expectAlert('live-ignores-keys', text);
     for (const live of lives) live.close();
     expect(await samples()).toBeNull();
   },
@@ -85,13 +89,35 @@ test('a missing required key is logged once, and listed until it exists again', 
   const becomes = (wanted) =>
     until(async () => {
       const { readers } = await readersAt(url);
-      expect(readers.map(({ isCurrent, missingKeys }) => isCurrent && missingKeys)).toEqual(wanted);
+      expect(readers.map(({ isCurrent, ignored }) => isCurrent && ignored)).toEqual(wanted);
     });
   await shop.delete('pool');
   await shop.set('other', 1);
   await member.live('shop', { name: 'late', schemas });
   await becomes([['pool'], ['pool']]);
-  expect(JSON.stringify(lines).match(/required 'pool'\./g)).toHaveLength(1);
+  expect(JSON.stringify(lines).match(/required key 'pool'/g)).toHaveLength(1);
   await shop.set('pool', 6);
-  await becomes([undefined, undefined]);
+  await becomes([[], []]);
+});
+
+test('a member counts the stale readers of each namespace, until they fall silent', async () => {
+  const clock = new ManualClock();
+  const table = new ReaderTable(clock);
+  const metrics = readerMetrics((await open({ data: ':memory:' })).node, () => table.all());
+  const report = { name: 'pod', source: 'cluster', revision: 1, ignored: [], ignoredCount: 0 };
+  for (const [id, namespace, isStale] of [
+    ['1', 'shop', true],
+    ['2', 'shop', true],
+    ['3', 'shop', false],
+    ['4', 'mail', false],
+  ])
+    table.note('app', { ...report, id, namespace, isStale });
+  const text = prometheusText([metrics]);
+  expect(text.match(/(?<=^coxswain_readers_stale{.*namespace=).*/gm)).toEqual([
+    '"shop"} 2',
+    '"mail"} 0',
+  ]);
+  await expectAlert('readers-stale', text);
+  await clock.advance(10_000);
+  expect([metrics.collect(), [...metrics.read()][0]]).toEqual([[], ['readers_stale', 0, 'a']]);
 });

@@ -63,7 +63,7 @@ test.each<[string, Answer, string]>([
   [
     'treats every value as an object',
     ({ source }) => ({ type: (source.content as Doc)['a'] === 1 ? 'source' : 'both' }),
-    'the resolver broken failed: Cannot read properties of null',
+    'the resolver broken failed: it threw TypeError',
   ],
   ['answers with nothing', () => undefined, 'its answer is not a resolution'],
   ['merges without a value', () => ({ type: 'merged' }), "it answered 'merged' without a value"],

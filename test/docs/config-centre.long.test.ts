@@ -59,7 +59,7 @@ test("the guide's members, tokens, nginx, promotion and undo work together", asy
   const write = (name, text) => writeFileSync(join(folder, name), text);
   for (const [name, pem] of Object.entries(certificates)) write(`${name}.pem`, pem);
   write('secret', 'the-secret-of-these-members');
-  write('tokens.json', blocks('json')[0]);
+  write('tokens.json', blocks('json')[0].replace(/<(\w+)'s token>/g, 'the-sample-token-of-$1'));
   const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
     (name) => `${name}_temp_path ${name};`,
   );
@@ -75,7 +75,7 @@ test("the guide's members, tokens, nginx, promotion and undo work together", asy
   });
   background('nginx', ['-p', folder, '-c', 'nginx.conf', '-e', 'stderr']);
   const shell = async (script) => {
-    const options = { cwd: folder, env: { ...env, COXSWAIN_TOKEN: 'replace-this-token-of-ci' } };
+    const options = { cwd: folder, env: { ...env, COXSWAIN_TOKEN: 'the-sample-token-of-ci' } };
     return (await promisify(execFile)('sh', ['-ec', script], options)).stdout;
   };
   const curl = (path, port = ports[6]) => {
@@ -84,7 +84,7 @@ test("the guide's members, tokens, nginx, promotion and undo work together", asy
   };
   for (const port of [...ports.slice(0, 3), ports[6]]) await until(() => curl('ready', port));
   const urls = `https://localhost:${ports[6]}`;
-  const worker = await open({ urls, token: 'replace-this-token-of-shop', ca: certificates.ca });
+  const worker = await open({ urls, token: 'the-sample-token-of-shop', ca: certificates.ca });
   const live = await worker.live('prod.shop', { name: 'pod-1' });
   const seen = [];
   live.on('change', () => seen.push(live.get('timeoutMs')));

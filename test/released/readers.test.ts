@@ -34,10 +34,12 @@ test('members exchange their readers in the frames of 0.7.0, and answer no outsi
   expect(await asked).toMatchObject(table.list('shop'));
 });
 
-test('a member keeps the missing keys in a report of 0.8.0', () => {
+test('a member lists the missing keys in a report of 0.8.0 as ignored', () => {
   const report = JSON.parse(`{${REPORT},"missingKeys":["timeoutMs"],"missingCount":1}`);
   const table = new ReaderTable(new ManualClock());
   expect(isReaderReport(report)).toBe(true);
   table.note('app', report);
-  expect(table.list('shop').readers).toMatchObject([report]);
+  expect(table.list('shop').readers).toMatchObject([
+    { ignored: ['pool', 'timeoutMs'], ignoredCount: 2 },
+  ]);
 });

@@ -8,6 +8,7 @@ declare const cluster: Cluster;
 const schemas = {
   pool: z.number().default(10),
   beta: z.boolean(),
+  note: z.string().optional(),
   port: z.coerce.number(),
   hosts: z.string().transform((text) => text.split(',')),
   unit: v.optional(v.string(), 'MB'),
@@ -15,9 +16,10 @@ const schemas = {
 const live = await cluster.live('shop', { schemas, defaults: { hosts: 'a,b' } });
 expectTypeOf(live.get('pool')).toEqualTypeOf<number>();
 expectTypeOf(live.get('unit')).toEqualTypeOf<string>();
-expectTypeOf(live.get('beta')).toEqualTypeOf<boolean | undefined>();
-expectTypeOf(live.get('port')).toEqualTypeOf<number | undefined>();
-expectTypeOf(live.toJSON().hosts).toEqualTypeOf<string[] | undefined>();
+expectTypeOf(live.get('beta')).toEqualTypeOf<boolean>();
+expectTypeOf(live.get('port')).toEqualTypeOf<number>();
+expectTypeOf(live.toJSON().hosts).toEqualTypeOf<string[]>();
+expectTypeOf(live.get('note')).toEqualTypeOf<string | undefined>();
 onLiveState(live, () => undefined);
 // @ts-expect-error The key is misspelt.
 live.get('pol');

@@ -10,6 +10,8 @@ const FORMAT = 1;
 const PIECE_LENGTH = 64 * 1024;
 /** A namespace of 1 KiB may take six times as much in JSON. */
 export const MAX_HEADER_BYTES: number = 8 * 1024;
+/** That many digests fit into the header beside such a namespace. */
+export const MAX_SOURCES = 64;
 const KEYS = /[,{]\s*"keys"\s*:\s*\[/;
 const ENTRY = /\s*,?\s*(\[\s*"(?:[^"\\]|\\.)*"\s*,\s*"[^"]*"\s*\])/y;
 const END = /^\s*\]\s*\}\s*$/;
@@ -21,12 +23,15 @@ export interface CacheHeader {
   readonly confirmedAt: number;
   /** The instance ID of that cluster. Earlier releases ignore it. */
   readonly birth?: string | undefined;
+  /** Digests of the addresses of that cluster. Releases up to 0.8.0 write none. */
+  readonly sources?: readonly string[] | undefined;
 }
 
 export type EncodedKey = readonly [key: string, bytes: Uint8Array];
 
-export function headerText({ birth, confirmedAt, namespace, revision }: CacheHeader): string {
-  const fields = { format: FORMAT, namespace, revision, confirmedAt, birth, keys: [] };
+export function headerText(header: CacheHeader): string {
+  const { birth, confirmedAt, namespace, revision, sources } = header;
+  const fields = { format: FORMAT, namespace, revision, confirmedAt, birth, sources, keys: [] };
   return JSON.stringify(fields).slice(0, -2);
 }
 
@@ -47,12 +52,16 @@ export function* cacheText(header: CacheHeader, entries: Iterable<EncodedKey>): 
 export function parseHeader(text: string): CacheHeader & { readonly length: number } {
   const found = KEYS.exec(text);
   const length = found === null ? 0 : found.index + found[0].length;
-  const { birth, confirmedAt, format, namespace, revision } =
+  const { birth, confirmedAt, format, namespace, revision, sources } =
     found === null ? {} : JSON.parse(`${text.slice(0, length)}]}`);
   if (format !== FORMAT || !Number.isSafeInteger(revision) || !Number.isFinite(confirmedAt)) {
     throw new Error('it does not begin like a cache file');
   }
-  return { confirmedAt, namespace, revision, length, ...(typeof birth === 'string' && { birth }) };
+  const cluster = {
+    ...(typeof birth === 'string' && { birth }),
+    ...(Array.isArray(sources) && { sources }),
+  };
+  return { confirmedAt, namespace, revision, length, ...cluster };
 }
 
 /** Parses the text after the header. Throws if it is damaged or cut short. */

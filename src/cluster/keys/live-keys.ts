@@ -28,18 +28,20 @@ export interface LiveSchemaOptions<In, Out = In> extends LiveOptions<NoInfer<In>
 export type KeySchemas = Readonly<Record<string, StandardSchema<unknown, unknown>>>;
 
 type TypesOf<S extends KeySchemas[string]> = NonNullable<S['~standard']['types']>;
-/** The input type `unknown` does not say whether the schema accepts a missing value. */
-type IfMissing<In> = unknown extends In ? undefined : undefined extends In ? never : undefined;
 
-/** The outputs of some schemas. A key may be undefined unless its schema has a default. */
+/** The outputs of some schemas. */
 export type ValuesOfSchemas<S extends KeySchemas> = {
-  [K in keyof S]: TypesOf<S[K]>['output'] | IfMissing<TypesOf<S[K]>['input']>;
+  [K in keyof S]: TypesOf<S[K]>['output'];
 };
 
 /** The options of `Cluster.live` with a schema for each key. `V` is what `codec` decodes. */
 export interface TypedLiveOptions<S extends KeySchemas, V = unknown>
   extends Omit<LiveOptions<V>, 'defaults'> {
-  /** Like `schema`, for one key each. A schema's default fills a key that has no value. */
+  /**
+   * Like `schema`, for one key each. A schema's default fills a key that has no value. A key whose
+   * schema refuses `undefined` is required: while it is missing, it keeps its last good value.
+   * Without such a value, `live` rejects with ERR_VERSION_RECORD.
+   */
   readonly schemas: S;
   /** The values for a start while the cluster is down. With `{}`, those of the schemas apply. */
   readonly defaults?: NoInfer<{ readonly [K in keyof S]?: TypesOf<S[K]>['input'] }> | undefined;
@@ -65,8 +67,9 @@ export interface LiveState {
    */
   readonly error?: Error;
   /**
-   * The keys whose present values fail the schema or cannot be decoded, each with its error. They
-   * keep their last good values. It is absent if there are none.
+   * The keys whose present values fail the schema or cannot be decoded, and the required keys that
+   * are missing, each with its error. They keep their last good values. It is absent if there are
+   * none.
    */
   readonly ignored?: Readonly<Record<string, Error>>;
 }

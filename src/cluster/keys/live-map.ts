@@ -140,11 +140,12 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
     this.#schema = new LiveSchema(options, namespace, clock);
     this.#clientOf = (proposer) => new KvClient({ proposer, machine, namespace, codec });
     this.#keys = this.#clientOf(proposer);
-    this.#cache = cache === undefined ? undefined : new CacheFile(cache, namespace, codec);
+    this.#cache =
+      cache === undefined ? undefined : new CacheFile(cache, namespace, codec, context.backend);
     this.#writer = this.#cache && new CacheWriter(this.#cache, logger);
     this.#log = new FailureLog(this.#subject, logger, clock);
     const parts = { subject: this.#subject, schema: this.#schema, cache: this.#cache };
-    this.#loader = new LiveLoader({ ...parts, options, log: this.#log, logger });
+    this.#loader = new LiveLoader({ ...parts, options, feed: machine, log: this.#log, logger });
     this.#follower = new KeyFollower('live', {
       client: this.#keys,
       prefix: '',
@@ -209,7 +210,6 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
   /** What the list of readers says about this one. */
   report(): ReaderReport {
     const { ignored } = this.#values;
-    const { missing } = this.#loader;
     const { id, name, namespace } = this.#reader;
     return {
       id,
@@ -220,10 +220,6 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
       isStale: this.#log.error !== undefined,
       ignored: reportedKeys(ignored.keys()),
       ignoredCount: ignored.size,
-      ...(missing.length > 0 && {
-        missingKeys: reportedKeys(missing),
-        missingCount: missing.length,
-      }),
     };
   }
 
@@ -295,6 +291,11 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
       const found = await this.#load(planned, members);
       if (this.#source !== undefined || this.#follower.ended.aborted) return;
       if (found === undefined) continue;
+      const refusal = this.#loader.refusalOf(found.values);
+      if (refusal !== undefined) {
+        this.#log.note('required', 'cannot start while the cluster is unavailable', refusal);
+        continue;
+      }
       const { confirmedAt = Number.NEGATIVE_INFINITY } = found;
       const source = planned === 'later-disk' ? 'disk' : planned;
       this.#source = source;
@@ -357,7 +358,11 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
     const { birth } = this.#context.backend.feed;
     const listed = { versions, client: this.#keys, read: { signal: this.#follower.ended } };
     const values = await this.#loader.fromList(listed, this.#source && this.#values);
-    const former = await this.#lostKeys(values.stored, revision);
+    const former = await this.#lostKeys(values.listedCount > 0, revision);
+    // A fallback may have started this reader during the list.
+    for (const key of values.ignored.keys()) values.keep(key, [values, this.#values]);
+    const refusal = this.#loader.refusalOf(values);
+    if (refusal !== undefined) throw refusal;
     const changed = this.isObserved ? await changedKeys(this.#values.shown, values.shown) : [];
     this.#follower.ended.throwIfAborted();
     if (isRecreated(birth, this.#context.backend.feed.birth)) {
@@ -375,7 +380,6 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
     this.#instanceId = birth;
     this.#loss = undefined;
     this.#source = 'cluster';
-    this.#loader.findMissing(values);
     this.#writer?.changed(revision);
     this.announce(changed);
   }
@@ -384,7 +388,7 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
    * Returns the last keys that this process or its cache has seen, if the cluster no longer has the
    * history that they are from. Throws ERR_WRONG_CLUSTER while it has no keys to replace them.
    */
-  async #lostKeys(values: Map<string, V>, revision: number): Promise<CachedKeys<V> | undefined> {
+  async #lostKeys(hasKeys: boolean, revision: number): Promise<CachedKeys<V> | undefined> {
     const isInMemory =
       this.#source === 'disk'
         ? this.#context.backend.eachMember !== undefined
@@ -397,9 +401,8 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
     const isLost = this.#loss !== undefined || revision < last.revision || isOtherInstance;
     const existed = !isLost && (await this.#existed(key, last.revision));
     // Without that history, an empty namespace is no proof of a loss, but is worth a copy.
-    if (existed ?? values.size > 0) return undefined;
-    if (values.size > 0 || existed === undefined)
-      return isInMemory ? last : this.#loader.readCache();
+    if (existed ?? hasKeys) return undefined;
+    if (hasKeys || existed === undefined) return isInMemory ? last : this.#loader.readCache();
     const message =
       `the cluster was recreated, or restored from an old backup: it has no keys in this ` +
       `namespace, which had some at revision ${last.revision}. Restore a backup, or write a key`;
@@ -410,7 +413,9 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
   /** Resolves with undefined if the cluster no longer stores that revision. */
   async #existed(key: string, revision: number): Promise<boolean | undefined> {
     try {
-      return (await this.#keys.get(key, { revision, signal: this.#follower.ended })) !== undefined;
+      const version = await this.#keys.get(key, { revision, signal: this.#follower.ended });
+      // A required key has a value even while it is missing.
+      return version !== undefined || this.#loader.isRequired(key);
     } catch (error) {
       const { code } = error as CoxswainError;
       if (code === 'ERR_COMPACTED') return undefined;
@@ -428,7 +433,6 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
       for (const [at, version] of versions.entries()) {
         this.#loader.take(this.#values, version, checked[at] as KvVersion<Out>);
       }
-      this.#loader.findMissing(this.#values);
       this.#revision = revision;
       this.#writer?.changed(revision);
       if (findChanged !== undefined) this.announce(findChanged());

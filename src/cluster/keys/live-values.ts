@@ -3,8 +3,9 @@
 import type { CoxswainError } from '../../errors.ts';
 import type { KvVersion } from '../../kv/index.ts';
 
-/** A key whose present version cannot be used. */
+/** A key whose present version cannot be used, or that is required and missing. */
 interface IgnoredVersion {
+  /** 0 for a missing key. */
   readonly revision: number;
   readonly error: CoxswainError;
 }
@@ -14,6 +15,8 @@ export class LiveValues<In, Out> {
   /** Without a schema, it is the same map as `stored`. */
   readonly shown: Map<string, Out>;
   readonly ignored: Map<string, IgnoredVersion> = new Map();
+  /** The number of keys in the list that the values began with. */
+  listedCount = 0;
   readonly #fills: ReadonlyMap<string, Out> | undefined;
 
   /** Readers get `fills` in place of missing keys. It is undefined if there is no schema. */

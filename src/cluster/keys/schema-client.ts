@@ -20,6 +20,7 @@ import {
   type Written,
 } from '../../kv/index.ts';
 import { checkArgument, TEXT, withMethods } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { Version } from '../../versions/index.ts';
 import { type MaybeAsync, ValueSchema } from './value-schema.ts';
 import type { WriteOrder } from './write-order.ts';
@@ -83,7 +84,8 @@ export class SchemaClient<In, Out> extends KvClient<Out, In> {
     const check = async () => {
       const { signal, timeoutMs } = options ?? {};
       const earlier = await this.#stored.get(key, { version, signal, timeoutMs });
-      if (earlier?.deleted === false) await this.#schema.check('rollback', key, earlier.content);
+      if (earlier?.deleted === false)
+        await this.#schema.check('rollback', key, earlier.content, 'stored');
     };
     // The write itself refuses what is no version number.
     const checked =
@@ -151,7 +153,7 @@ function forIndexes<In, Out>(codec: ValueCodec<In>, schema: ValueSchema<In, Out>
     const output = schema.readValue('it fails the schema', codec.decode(bytes));
     if (!isThenable(output)) return output;
     output.then(undefined, () => undefined);
-    throw new TypeError('an index needs a synchronous schema');
+    throw invalidArgument('an index needs a synchronous schema');
   };
   return { ...typeOf(codec), encode: (value) => codec.encode(value as unknown as In), decode };
 }

@@ -17,7 +17,7 @@ import {
   withDeadline,
 } from '../../host/index.ts';
 import type { KvVersion, ValueCodec } from '../../kv/index.ts';
-import { messageOf } from '../../lib/error-helpers.ts';
+import { withoutData } from '../../lib/error-helpers.ts';
 import { findStableInput, type SchemaReading, type StableInput } from './stable-input.ts';
 
 /** It is a promise only if the schema is asynchronous. */
@@ -38,8 +38,13 @@ export class ValueSchema<In, Out> {
   }
 
   /** Throws or rejects with ERR_INVALID_INPUT. */
-  check(call: string, key: string, value: unknown): MaybeAsync<Out> {
-    return checkBySchema(this.#schema, value, `${call} ${this.#namespace}/${key}`, 'value');
+  check(
+    call: string,
+    key: string,
+    value: unknown,
+    kind: 'new' | 'stored' = 'new',
+  ): MaybeAsync<Out> {
+    return checkBySchema(this.#schema, value, `${call} ${this.#namespace}/${key}`, 'value', kind);
   }
 
   /** Returns the bytes to store. Throws or rejects with ERR_INVALID_INPUT, or like the codec. */
@@ -93,7 +98,8 @@ export class ValueSchema<In, Out> {
     const subject = `version ${version.version} of ${this.#namespace}/${key} fails the schema`;
     const passed = (output: Out) => ({ ...version, content: output });
     const failed = (cause: unknown) => {
-      const error = new CoxswainError('ERR_VERSION_RECORD', messageOf(cause), { cause });
+      const { original, text } = withoutData(cause);
+      const error = new CoxswainError('ERR_VERSION_RECORD', text, { original });
       return { ...version, content: undefined, error };
     };
     const checked = attempt(() => this.readValue(subject, content));
@@ -110,7 +116,7 @@ export class ValueSchema<In, Out> {
 
   /** Throws or rejects with ERR_INVALID_INPUT. It rejects with ERR_TIMEOUT after a few seconds. */
   readValue(subject: string, value: unknown): MaybeAsync<Out> {
-    const checked = checkBySchema(this.#schema, value, subject, 'value');
+    const checked = checkBySchema(this.#schema, value, subject, 'value', 'stored');
     if (!isThenable(checked)) return checked;
     const late = () => new CoxswainError('ERR_TIMEOUT', `${subject}: no result in ${CHECK_MS} ms`);
     return withDeadline({ clock: this.#clock, ms: CHECK_MS, late }, () => checked as Promise<Out>);

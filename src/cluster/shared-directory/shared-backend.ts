@@ -10,6 +10,7 @@ import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import { wasClosed } from '../../lib/error-helpers.ts';
 import type { Backend } from '../backend.ts';
 import type { Cluster } from '../cluster.ts';
+import { memberAddresses } from '../cluster-addresses.ts';
 import { OpenLives } from '../keys/open-lives.ts';
 import { handWrittenCalls, type UntypedCalls } from '../machines/hand-written/calls.ts';
 import { LOCKS_GRACE_MS } from '../member/close-node.ts';
@@ -32,6 +33,7 @@ export class SharedBackend implements Backend {
   readonly feed: Backend['feed'];
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly addresses: readonly string[];
   readonly lives: OpenLives = new OpenLives();
   readonly site: string;
   readonly peers: readonly string[];
@@ -97,6 +99,7 @@ export class SharedBackend implements Backend {
     this.handler = this.#handler.handler;
     this.clock = clock;
     this.logger = logger;
+    this.addresses = memberAddresses(settings);
     this.site = sites.site;
     this.peers = sites.peers.map(({ site }) => site);
     this.fault = new Promise((resolve) => {

@@ -5,6 +5,7 @@ import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import type { SiteNames } from '../../http/internal.ts';
 import type { KvProposer } from '../../kv/index.ts';
 import type { Backend } from '../backend.ts';
+import { workerAddresses } from '../cluster-addresses.ts';
 import { Endpoints } from '../endpoints.ts';
 import { OpenLives } from '../keys/open-lives.ts';
 import type { WorkerSettings } from '../options/settings.ts';
@@ -15,6 +16,7 @@ export class WorkerBackend implements Backend {
   readonly feed: Backend['feed'];
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly addresses: readonly string[];
   readonly hasStoredState = false;
   readonly lives: OpenLives = new OpenLives();
   /** A worker has nothing that could stop it. */
@@ -36,6 +38,7 @@ export class WorkerBackend implements Backend {
     this.clock = clock;
     this.logger = logger;
     this.#given = { site, peers };
+    this.addresses = workerAddresses(connect);
     this.endpoints = new Endpoints({
       node: () => undefined,
       isLive: () => true,

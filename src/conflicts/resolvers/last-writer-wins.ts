@@ -1,4 +1,5 @@
 import { checkOptions, FUNCTION } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { Conflict } from '../conflict.ts';
 import { endsLeaseOf } from '../ends-lease.ts';
 import type { DeterministicResolver, Resolution } from '../resolver.ts';
@@ -35,7 +36,7 @@ function decide<V>(conflict: Conflict<V>, by: (content: V | undefined) => number
   const source = by(conflict.source.content);
   const target = by(conflict.target.content);
   if (Number.isNaN(source - target) && source !== target) {
-    throw new TypeError("its option 'by' did not return a number");
+    throw invalidArgument("its option 'by' did not return a number");
   }
   if (source !== target) return { type: source > target ? 'source' : 'target' };
   const newer = newerSide(conflict);

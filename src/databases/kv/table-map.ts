@@ -139,7 +139,8 @@ export class TableMap {
     try {
       return work();
     } catch (error) {
-      const { message } = error as Error;
+      // The parser's message quotes the value.
+      const message = error instanceof SyntaxError ? 'it is not JSON' : (error as Error).message;
       const what = column === '' ? 'the value' : `the value of ${column}`;
       throw new CoxswainError('ERR_SCHEMA', `${this.table}: ${what} is refused: ${message}`);
     }

@@ -18,7 +18,7 @@ export interface ReaderReport {
   /** The first few keys whose values the reader cannot use. */
   readonly ignored: readonly string[];
   readonly ignoredCount: number;
-  /** The first few keys that a schema requires, and that do not exist. Absent if there are none. */
+  /** A worker of 0.8.0 reports the missing required keys here, and not in `ignored`. */
   readonly missingKeys?: readonly string[];
   readonly missingCount?: number;
 }

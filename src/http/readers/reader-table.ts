@@ -1,6 +1,6 @@
 // The readers of `live` that have reported to this member lately. They are kept only in memory.
 import type { Clock, MemberId } from '../../contracts/index.ts';
-import type { ReaderReport } from '../protocol/index.ts';
+import { type ReaderReport, reportedKeys } from '../protocol/index.ts';
 
 export interface HeardReader extends ReaderReport {
   /** The name of its token, if it has one. */
@@ -52,20 +52,11 @@ export class ReaderTable {
     const atMs = this.#clock.now();
     if (atMs - this.#sweptMs >= SWEEP_EVERY_MS) this.#sweep(atMs);
     // Further fields could have any size.
-    const { id, ignored, ignoredCount, isStale, name, namespace, revision, source } = sent;
-    const { missingKeys, missingCount = missingKeys?.length ?? 0 } = sent;
-    const missing = missingKeys && { missingKeys, missingCount };
-    const report = {
-      id,
-      namespace,
-      name,
-      source,
-      revision,
-      isStale,
-      ignored,
-      ignoredCount,
-      ...missing,
-    };
+    const { id, isStale, name, namespace, revision, source } = sent;
+    const { missingKeys = [], missingCount = missingKeys.length } = sent;
+    const ignored = reportedKeys([...sent.ignored, ...missingKeys]);
+    const ignoredCount = sent.ignoredCount + missingCount;
+    const report = { id, namespace, name, source, revision, isStale, ignored, ignoredCount };
     const ofToken = this.#heard.get(token) ?? new Map();
     if (!ofToken.has(id)) {
       if (this.#size >= MAX_READERS || ofToken.size >= MAX_READERS / 2) {
@@ -89,6 +80,13 @@ export class ReaderTable {
       }
     }
     return { readers, isTruncated: nowMs - this.#overflowMs < KEEP_MS };
+  }
+
+  /** The reports of all namespaces. */
+  all(): readonly ReaderReport[] {
+    this.#sweep(this.#clock.now());
+    const heard = [...this.#heard.values()].flatMap((ofToken) => [...ofToken.values()]);
+    return [...this.#own(), ...heard.map(({ report }) => report)];
   }
 
   #sweep(nowMs: number): void {

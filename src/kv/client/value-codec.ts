@@ -2,6 +2,7 @@
 import { CoxswainError } from '../../errors.ts';
 import { wrongArgument } from '../../lib/check-arguments.ts';
 import { encodeUtf8 } from '../../lib/encodings.ts';
+import { withoutData } from '../../lib/error-helpers.ts';
 import { parseWithBigInts } from '../../lib/json-numbers.ts';
 import type { JsonValue, Version } from '../../versions/index.ts';
 import { orderedJson } from '../../versions/internal.ts';
@@ -103,16 +104,19 @@ export function decodeContent<V>(version: Version, codec: ValueCodec<V>): V | un
   }
   try {
     return codec.decode(content);
-  } catch (cause) {
-    throw undecoded(version, String(cause), cause);
+  } catch (thrown) {
+    const { original, text } = withoutData(thrown);
+    const isNoJson = wanted === 'application/json' && thrown instanceof SyntaxError;
+    const why = thrown instanceof CoxswainError ? text : `the codec refuses it: ${text}`;
+    throw undecoded(version, isNoJson ? 'it is not JSON' : why, original);
   }
 }
 
 function undecoded(
   { key, namespace, version }: Version,
   why: string,
-  cause?: unknown,
+  original?: unknown,
 ): CoxswainError {
   const message = `version ${version} of ${namespace}/${key} cannot be decoded: ${why}`;
-  return new CoxswainError('ERR_VERSION_RECORD', message, { cause });
+  return new CoxswainError('ERR_VERSION_RECORD', message, { original });
 }

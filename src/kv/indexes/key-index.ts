@@ -24,7 +24,7 @@ import {
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
-import { asError } from '../../lib/error-helpers.ts';
+import { asError, withoutData } from '../../lib/error-helpers.ts';
 import { isRefusal } from '../client/failure-log.ts';
 import { KeyFollower } from '../client/key-follower.ts';
 import { KvClient } from '../client/kv-client.ts';
@@ -227,7 +227,9 @@ export class KeyIndex<V> implements Disposable {
       entries.set(key, []);
       entries.skipped.set(key, asError(thrown));
       const message = `a KeyIndex of '${this.#namespace}' lacks keys; see its property skipped`;
-      this.#mistakes.tell(message, thrown);
+      const { original, text } = withoutData(thrown);
+      const why = `the key '${key}' cannot be indexed: ${text}`;
+      this.#mistakes.tell(message, new CoxswainError('ERR_VERSION_RECORD', why, { original }));
     }
   }
 }

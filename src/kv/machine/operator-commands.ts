@@ -35,8 +35,7 @@ export function skipRevisions(state: KvState, watchers: Watchers, to: number): v
 }
 
 /**
- * A leader was started before every entry of its term. So a user's change in that term is newer
- * than the leader's start settings, and wins in whichever order the two reach the log.
+ * A user's change wins over a leader's start settings, in whichever order the two reach the log.
  */
 export function configure(state: KvState, { adopts, settings: changes }: ConfigureCommand): void {
   const { adopted, machineVersion, revision, settings } = state;

@@ -1,6 +1,7 @@
 // Decides which of its start settings a new leader proposes. While members are restarted one by one
 // with new settings, members with old ones may lead as well. So a setting wins if it is new and
-// keeps more. A member with old settings can then never make the others forget data.
+// keeps more. A member with old settings can then never make the others forget data. A setting that
+// a user has changed is never proposed.
 import type { OwnCommandContext } from '../../contracts/index.ts';
 import type { KvCommand } from '../commands/commands.ts';
 import { KV_SINCE } from '../commands/machine-versions.ts';
@@ -25,6 +26,7 @@ export function wantedSettings(
   }
   const isAlone = members === 1;
   const wanted = Object.entries(given).filter(([name, value]) => {
+    if (isChanged(state, name)) return false;
     const before = adopted.settings[name as keyof KvSettings];
     return isAlone ? value !== before : isMore(value, before);
   });
@@ -34,6 +36,35 @@ export function wantedSettings(
     return [name, isAlone || isMore(value, now) ? value : now];
   });
   return { type: 'configure', settings: Object.fromEntries(changes), adopts: count };
+}
+
+/** Says which start settings have no effect, now or once this member leads. */
+export function unusedSettings(
+  state: KvState,
+  given: Partial<KvSettings>,
+  { members }: OwnCommandContext,
+): string | undefined {
+  const { adopted, settings } = state;
+  if (adopted.count === 0) return undefined;
+  const unused = Object.entries(given).flatMap(([name, value]) => {
+    const active = settings[name as keyof KvSettings];
+    // The sync engine reports another name of the site.
+    if (name === 'site' || value === active) return [];
+    const isComing = !isChanged(state, name) && (members === 1 || isMore(value, active));
+    return isComing ? [] : `${name} is ${active}, not ${value}`;
+  });
+  if (unused.length === 0) return undefined;
+  return (
+    `the cluster's settings differ from this member's start options: ${unused.join('; ')}. ` +
+    'Correct the options, or change the settings with `coxswain settings` (changeSettings)'
+  );
+}
+
+/** Before machine version 18, a change may show only as a difference from the start settings. */
+function isChanged({ adopted, settings }: KvState, name: string): boolean {
+  if (name === 'site') return false;
+  const field = name as keyof KvSettings;
+  return adopted.changed?.includes(name) === true || settings[field] !== adopted.settings[field];
 }
 
 /** A cluster from machine version 1 adopts its first settings too, and must not lose history. */

@@ -16,6 +16,7 @@ import type {
   LeasingMachine,
   RecoveringMachine,
   RecoveryContext,
+  WarningMachine,
 } from '../abilities/index.ts';
 import { type PartSnapshot, PartsReader, packParts } from './combined-snapshot.ts';
 import { checkVersions, leastRowOf } from './part-versions.ts';
@@ -213,6 +214,13 @@ export class CombinedMachine<P extends Parts>
       // A machine need not read to the end.
       for await (const _ of own);
     }
+  }
+
+  warningOfOptions(context: OwnCommandContext): string | undefined {
+    const warnings = [...this.#parts.values()].map((part) =>
+      (part as Partial<WarningMachine>).warningOfOptions?.(context),
+    );
+    return warnings.filter(Boolean).join('. ') || undefined;
   }
 
   memberStarted(member?: StartedMemberInfo): void {

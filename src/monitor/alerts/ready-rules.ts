@@ -421,9 +421,21 @@ const CONFIGURATION_RULES: readonly ReadyRule[] = [
       threshold: 0,
       holdMs: MINUTE_MS,
       severity: 'warning',
-      advice: 'A process cannot use a value: the list of readers names the key.',
+      advice: 'A process cannot use a value, or lacks one: the list of readers names the key.',
     },
-    query: 'coxswain_live_ignored_keys',
+    query: 'max by (cluster_name, namespace) (coxswain_readers_ignored_keys)',
+  },
+  {
+    rule: {
+      name: 'readers-stale',
+      metric: 'readers_stale',
+      when: '>',
+      threshold: 0,
+      holdMs: 2 * MINUTE_MS,
+      severity: 'warning',
+      advice: 'A process gets no changes of its keys: the list of readers names it.',
+    },
+    query: 'max by (cluster_name, namespace) (coxswain_readers_stale)',
   },
 ];
 

@@ -11,6 +11,7 @@ import {
 import { isEqual, newerSide, sideOfEqual } from '../../conflicts/internal.ts';
 import type { Clock } from '../../contracts/index.ts';
 import { byteValues, decodeVersion, type ValueCodec, type Write } from '../../kv/index.ts';
+import { withoutData } from '../../lib/error-helpers.ts';
 import type { Version } from '../../versions/index.ts';
 import { writesOfResolver } from '../conflict-records/decided-writes.ts';
 import { type ConflictRecord, decodeConflict } from '../conflict-records/stored-conflict.ts';
@@ -106,8 +107,8 @@ export function decided<T>(
 }
 
 export function undecided(by: string, error: unknown): DecisionWrites {
-  // A parser's message may end within a character, and no record can hold that.
-  const reason = Buffer.from(String((error as Error)?.message ?? error)).toString();
+  // A message may end within a character, and no record can hold that.
+  const reason = Buffer.from(withoutData(error).text).toString();
   return { decision: { type: 'deferred', by, reason }, writes: [], isFailed: true };
 }
 

@@ -107,7 +107,7 @@ describe('a resolver', () => {
 
   // Otherwise the conflict would count as resolved.
   it('is named in the error when it fails', () => {
-    const error = { code: 'ERR_RESOLVER', message: 'the resolver mine failed: no network' };
+    const error = { code: 'ERR_RESOLVER', message: 'the resolver mine failed: it threw Error' };
     expect(() => decide(failing('mine'), conflict)).toThrow(expect.objectContaining(error));
     const outer = chain(siteWins<Doc>([]), route([], failing('mine')));
     expect(() => decide(outer, conflict)).toThrow(expect.objectContaining(error));

@@ -62,3 +62,34 @@ test('the start settings of a second part undo no later change', async () => {
   Object.assign(settings, { keepVersions: 9, maxPins: 9 });
   expect(await change(await cluster.start('a'))).toMatchObject({ keepVersions: 3, maxPins: 9 });
 });
+
+test('a member says once that its option differs, but not during a replay', async () => {
+  const clock = new ManualClock();
+  const warnings = [];
+  const warn = (_, text) => text.includes('start options') && warnings.push(text);
+  const logger = { debug() {}, info() {}, warn, error() {} };
+  const settings = { keepVersions: 10 };
+  const stateMachine = () => KvMachine.create({ ...settings });
+  const cluster = await clock.run(createMemoryCluster({ size: 3, clock, logger, stateMachine }));
+  onTestFinished(() => clock.run(cluster.close()));
+  const leader = await clock.run(cluster.leader());
+  const follower = cluster.ids.find((id) => id !== leader.id);
+  const after = async (work) => {
+    await clock.run(work);
+    await clock.advance(3000);
+    return warnings.splice(0);
+  };
+  const restart = async (keepVersions) => {
+    settings.keepVersions = keepVersions;
+    await clock.run(cluster.stop(follower));
+    return after(cluster.start(follower));
+  };
+  const saying = (text) => expect.stringContaining(`keepVersions is ${text}`);
+  expect(await restart(50)).toEqual([]);
+  expect(await restart(5)).toEqual([saying('10, not 5')]);
+  expect(await after(changeSettings(leader, { keepVersions: 1 }))).toHaveLength(3);
+  expect(await restart(1)).toEqual([]);
+  expect(await restart(50)).toEqual([saying('1, not 50')]);
+  expect(await after(leader.transferLeadership(follower))).toEqual([]);
+  expect(cluster.machine(follower).settings.keepVersions).toBe(1);
+});

@@ -97,14 +97,49 @@ test.each([
   expect(all[1].machine.digest()).toBe(leader.machine.digest());
 });
 
-test('a new start option of a later leader still raises a changed setting', async () => {
-  const old = await TestMachine.create(few);
-  settle(old, [old]);
-  old.apply({ type: 'configure', settings: { keepVersions: 3 } });
-  const all = [await old.copy(many), old];
-  for (const each of all) each.term++;
-  settle(all[0], all);
-  expect(old.machine.settings.keepVersions).toBe(5);
+test.each([
+  ['to another value', 3, 18, 2],
+  ['to the value that it had', 2, 18, 2],
+  ['in a cluster of one member', 3, 18, 1],
+  ['by the release before', 3, 17, 2],
+])(
+  'no later leader overrides a setting that was changed %s',
+  async (_, value, version, members) => {
+    const old = await TestMachine.create(few);
+    old.machineVersion = version;
+    settle(old, [old]);
+    old.apply({ type: 'configure', settings: { keepVersions: value } });
+    old.term++;
+    old.set('a', 'begins the term');
+    const all = [await old.copy({ ...many, keepRevisions: 9 }), old].slice(0, members);
+    for (const each of all) Object.assign(each, { term: each.term + 1, machineVersion: 18 });
+    settle(all[0], all);
+    expect(all[0].machine.settings).toMatchObject({ keepVersions: value, keepRevisions: 9 });
+    expect(new Set(all.map(({ machine }) => machine.digest())).size).toBe(1);
+  },
+);
+
+test.each([
+  [17, 5],
+  [18, 3],
+])('version %i: logged start settings of a later term leave %i', async (version, left) => {
+  const member = await TestMachine.create(few);
+  member.machineVersion = version;
+  settle(member, [member]);
+  member.apply({ type: 'configure', settings: { keepVersions: 3 } });
+  member.term++;
+  member.apply({ type: 'configure', settings: many, adopts: 1 });
+  expect(member.machine.settings.keepVersions).toBe(left);
+});
+
+test('a copy of a site that was named by a change can start under another name', async () => {
+  const first = await TestMachine.create();
+  settle(first, [first]);
+  first.apply({ type: 'configure', settings: { site: 'eu@1' } });
+  const copy = await first.copy({ site: 'us@1' });
+  copy.term++;
+  settle(copy, [copy]);
+  expect(copy.machine.settings.site).toBe('us@1');
 });
 
 test('a rename before any write and the first settings leaves all members equal', async () => {

@@ -56,7 +56,8 @@ test('each form of a rollout gives its reason or its error', async () => {
     [release({ only: ['7'] }), 7, { value: 'new', variant: 'rollout' }],
     [release({ percent: 0 }), undefined, { value: 'old', reason: 'DEFAULT' }],
     [release({ percent: 100 }), undefined, { value: 'new', reason: 'SPLIT' }],
-    [release({ percent: 50 }), undefined, failure('TARGETING_KEY_MISSING')],
+    [release({ percent: 50 }), undefined, { value: 'old', reason: 'DEFAULT' }],
+    [release({ percent: 99.99 }), '', { value: 'old', reason: 'DEFAULT' }],
     [release({ percent: 100, value: 1 }), 'ann', failure('TYPE_MISMATCH')],
     [{ value: 'new' }, 'ann', { value: 'new', reason: 'STATIC' }],
     [{ value: 'old', rolout: {} }, 'ann', failure('TYPE_MISMATCH')],
@@ -206,7 +207,15 @@ test.each([
   [limits, { value: {}, rollout: { value: { max: 'x' } } }, ['rollout', 'value', 'max']],
   [limits, { value: { max: 'x' } }, ['value', 'max']],
   [z.boolean(), { value: 1, rollout: { value: true } }, ['value']],
+  [z.coerce.boolean(), { value: false, description: 'text' }, []],
   [z.boolean(), { value: false, rolout: { value: true } }, []],
 ])('flagSchema names the place of a mistake, case %#', (schema, stored, path) => {
   expect(flagSchema(schema)['~standard'].validate(stored).issues).toMatchObject([{ path }]);
+});
+
+test('flagSchema lets a schema turn an object with the field value into a number', () => {
+  const size = z
+    .object({ value: z.number(), unit: z.literal('kB') })
+    .transform(({ value }) => value * 1000);
+  expect(flagSchema(size)['~standard'].validate({ value: 2, unit: 'kB' })).toEqual({ value: 2000 });
 });

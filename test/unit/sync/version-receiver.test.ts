@@ -103,7 +103,7 @@ describe('a resolver that fails', () => {
     throw new Error('no idea');
   };
   it.each<[string, ConflictResolver<unknown>, RegExp]>([
-    ['throws', custom('mine', throwing, { deterministic: false }), /mine failed: no idea/],
+    ['throws', custom('mine', throwing, { deterministic: false }), /mine failed: it threw Error$/],
     ['never settles', custom('mine', never, { deterministic: false }), /within 70 ms/],
     ['gives a very long reason', custom('mine', () => long, { deterministic: false }), /^x+.$/u],
     ['passes without a base', siteWins([]), /same-rank/],

@@ -28,9 +28,6 @@ export interface ReaderSample {
   /** The first few. */
   readonly ignored: readonly string[];
   readonly ignoredCount: number;
-  /** The first few keys that it requires, and that do not exist. */
-  readonly missingKeys?: readonly string[];
-  readonly missingCount?: number;
 }
 
 export interface ReadersView {

@@ -12,32 +12,22 @@ export function readersPanel({ error, view }: LoadedView<ReadersView>): Template
   const { isTruncated = false, missing = [], readers = [] } = view ?? {};
   const behind = readers.filter(({ isCurrent }) => !isCurrent).length;
   const ignoring = readers.filter(({ ignoredCount }) => ignoredCount > 0).length;
-  const lacking = readers.filter(({ missingCount }) => missingCount).length;
   const problems = [
     behind > 0 && `${count(behind)} behind`,
     ignoring > 0 && `${count(ignoring)} with ignored values`,
-    lacking > 0 && `${count(lacking)} without a required key`,
     missing.length > 0 && `no answer from ${list(missing)}`,
     isTruncated && 'the list is not complete',
     error,
   ].filter(Boolean);
   const state = problems.join(', ') || (readers.length > 0 ? 'up to date' : '');
   const title = view ? amount(readers.length, 'reader', 'readers') : 'Readers';
-  const rank = ({ ignoredCount, isCurrent, missingCount = 0 }: ReaderSample) =>
-    Number(isCurrent && ignoredCount + missingCount === 0);
+  const rank = ({ ignoredCount, isCurrent }: ReaderSample) =>
+    Number(isCurrent && ignoredCount === 0);
   const rows = [...readers]
     .sort((a, b) => rank(a) - rank(b))
     .slice(0, MAX_ROWS)
     .map(rowOf);
-  const head = [
-    'Reader',
-    'State',
-    'Revision',
-    'Ignored keys',
-    'Missing keys',
-    'Token',
-    'Last heard',
-  ];
+  const head = ['Reader', 'State', 'Revision', 'Ignored keys', 'Token', 'Last heard'];
   return html`<details class="readers">
     <summary class=${problems.length > 0 ? 'alarm' : 'soft'}
       >${title}${state && `: ${state}`}</summary>
@@ -48,15 +38,12 @@ export function readersPanel({ error, view }: LoadedView<ReadersView>): Template
 
 function rowOf(reader: ReaderSample): readonly string[] {
   const { ageMs, ignored, ignoredCount, isCurrent, isStale, member, name, revision } = reader;
-  const { missingCount = 0, missingKeys = [] } = reader;
-  const complete = missingCount > 0 ? 'lacks keys' : 'up to date';
-  const current = ignoredCount > 0 ? 'ignores values' : complete;
+  const current = ignoredCount > 0 ? 'ignores values' : 'up to date';
   return [
     name,
     isCurrent ? current : isStale ? 'stale' : 'behind',
     `${revision}`,
     keyList(ignored, ignoredCount),
-    keyList(missingKeys, missingCount),
     reader.token ?? '',
     `${span(ageMs)} ago, by ${member}`,
   ];

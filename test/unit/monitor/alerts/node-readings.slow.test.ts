@@ -78,7 +78,7 @@ test('every alert about nodes has a reading', async () => {
   const names = new Set([...nodeReadings(leader).read()].map(([metric]) => metric));
   const metrics = alertRules().map(({ metric }) => metric);
   const others =
-    /^(sync_|job_|backup_|live_|tokens_|certificate_|timer_overdue_ms|blocked_additions)/;
+    /^(sync_|job_|backup_|live_|readers_|tokens_|certificate_|timer_overdue_ms|blocked_additions)/;
   const missing = metrics.filter((name) => !others.test(name) && !names.has(name));
   expect(missing).toEqual([]);
 });
