@@ -153,9 +153,9 @@ test('an undo restores a permanent key after its override has expired', async ()
   const lease = await shop.grant(60_000);
   await shop.set('level', 2, { lease });
   await shop.revoke(lease);
-  await cluster.live('shop', { schemas: { level: z.number(), 'level ': z.string() } });
+  await cluster.live('shop', { schemas: { level: z.number(), 'level ': z.string().optional() } });
   const ben = await visit(url, 'ben', { namespace: 'shop' });
-  await ben.sees(/1 without a required key.*level\\u0020 ignored by readers/);
+  await ben.sees(/1 with ignored values.*level\\u0020 ignored by readers/);
   await ben.press('Undo');
   await ben.fill('Back to revision', String(revision));
   await ben.enter();
