@@ -7,7 +7,14 @@
 import type { KvAnswer, KvCommand, KvMachine, KvResult } from '../../kv/index.ts';
 import { checkCommand } from '../../kv/internal.ts';
 import type { SequenceName } from '../../raft/index.ts';
-import { denied, isAllowed, type KeyRight, LEASE_OWNERS, namespaceOfLock } from './rights.ts';
+import {
+  decidingNamespace,
+  denied,
+  isAllowed,
+  type KeyRight,
+  LEASE_OWNERS,
+  namespaceOfLock,
+} from './rights.ts';
 import type { Principal } from './tokens.ts';
 
 /** Each attempt of a call must result in the same command. Throws ERR_INVALID_OPTION. */
@@ -49,7 +56,8 @@ export function requireLease(
   for (const held of machine.namesOfLease(lease)) {
     isEmpty = false;
     const owner = ownerIn(held);
-    const namespace = namespaceOfLock(held);
+    const key = held.slice(held.indexOf('/') + 1);
+    const namespace = decidingNamespace(principal, right, namespaceOfLock(held), key);
     if (owner === undefined ? isAllowed(principal, right, namespace) : owner === name) continue;
     throw denied(`lease ${lease} has an owner, a key or a lock that is closed to '${name}'`);
   }

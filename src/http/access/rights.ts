@@ -3,7 +3,12 @@
 // Whatever is not listed here is refused, so a new command is closed to clients until it is added.
 import { CoxswainError } from '../../errors.ts';
 import type { Condition, KvCommand, KvMachine, KvQuery, Write } from '../../kv/index.ts';
-import { INTERNAL_NAMESPACES, PURGED_NAMESPACES } from '../../kv/internal.ts';
+import {
+  INTERNAL_NAMESPACES,
+  namespaceOfService,
+  PURGED_NAMESPACES,
+  REGISTRY_NAMESPACE,
+} from '../../kv/internal.ts';
 import { isObject } from '../../lib/check-arguments.ts';
 import { type Grant, isGranted } from '../../lib/grants.ts';
 import type { Principal, Right } from './tokens.ts';
@@ -51,7 +56,29 @@ export function requireKey(
   if (owner === undefined && INTERNAL_NAMESPACES.includes(namespace) && !principal.sharesFolder) {
     throw denied(`the namespace '${namespace}' is internal`);
   }
-  requireNamespace(principal, right, owner ?? namespace);
+  requireNamespace(principal, right, owner ?? decidingNamespace(principal, right, namespace, key));
+}
+
+/** Like `requireKey`, for all keys that begin with `prefix`. */
+export function requirePrefix(
+  principal: Principal,
+  right: KeyRight,
+  namespace: unknown,
+  prefix: unknown,
+): void {
+  const isOfService = namespace === REGISTRY_NAMESPACE && typeof prefix === 'string';
+  requireKey(principal, right, namespace, isOfService ? prefix : '');
+}
+
+/** A permission in `services` covers all services. Without it, the service's namespace decides. */
+export function decidingNamespace(
+  principal: Principal,
+  right: KeyRight,
+  namespace: string,
+  key: string,
+): string {
+  if (namespace !== REGISTRY_NAMESPACE || isAllowed(principal, right, namespace)) return namespace;
+  return namespaceOfService(key) ?? namespace;
 }
 
 export function requireNamespace(principal: Principal, right: KeyRight, namespace: string): void {
@@ -145,7 +172,7 @@ export function checkQueryRights(principal: Principal, query: KvQuery): readonly
       return NO_LEASES;
     case 'list':
       if (!isListOfJobs(query) || principal.namespaces !== undefined) {
-        requireKey(principal, 'read', query.namespace);
+        requirePrefix(principal, 'read', query.namespace, query.prefix);
       }
       return NO_LEASES;
     case 'changes':

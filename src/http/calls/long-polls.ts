@@ -3,7 +3,7 @@
 import type { Cancel, WaitOptions } from '../../contracts/index.ts';
 import { whenAborted } from '../../host/index.ts';
 import { requireLease } from '../access/lease-owners.ts';
-import { requireKey } from '../access/rights.ts';
+import { requirePrefix } from '../access/rights.ts';
 import type { Principal } from '../access/tokens.ts';
 import { aheadError, readChanges } from '../changes.ts';
 import { badRequest } from '../common/index.ts';
@@ -143,7 +143,7 @@ export class LongPolls {
       };
     const changesOf = ([name, isPrefix, after]: PollItem): WireReply => {
       const at = name.indexOf('/');
-      requireKey(principal, 'read', name.slice(0, Math.max(0, at)));
+      requirePrefix(principal, 'read', name.slice(0, Math.max(0, at)), name.slice(at + 1));
       if (after > keys.revision) throw aheadError(after, keys.revision);
       const { bytes, revision, transactions } = readChanges(keys, { name, isPrefix }, after, room);
       room -= bytes;

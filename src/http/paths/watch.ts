@@ -9,7 +9,7 @@ import { CoxswainError } from '../../errors.ts';
 import { whenAborted } from '../../host/index.ts';
 import type { Transaction, WatchedNames } from '../../kv/index.ts';
 import { assert } from '../../lib/assert.ts';
-import { requireKey } from '../access/rights.ts';
+import { requirePrefix } from '../access/rights.ts';
 import { aheadError, bytesOf, readChanges } from '../changes.ts';
 import { badRequest, isOver, type OutgoingResponse, outputOf } from '../common/index.ts';
 import type { ApiExchange } from '../exchange.ts';
@@ -35,7 +35,7 @@ export async function watchKeys(exchange: ApiExchange): Promise<undefined> {
   const { key, namespace } = keyOrNamespaceOf(exchange);
   const parameters = new QueryParameters(exchange, key === '' ? ['prefix', 'after'] : ['after']);
   const name = parameters.text('prefix') ?? key;
-  requireKey(principal, 'read', namespace);
+  requirePrefix(principal, 'read', namespace, name);
   const from = request.headers['last-event-id']?.toString() || parameters.text('after');
   const { cluster, revision } = POSITION.exec(from ?? '')?.groups ?? {};
   if (from !== undefined && revision === undefined) {
@@ -239,9 +239,9 @@ class ChangeStream {
   #isAllowed(): boolean {
     const { parts, principal, request } = this.#exchange;
     if (principal.name === undefined) return true;
-    const [namespace] = this.#watched.name.split('/', 1);
+    const [namespace, ...rest] = this.#watched.name.split('/');
     try {
-      requireKey(parts.authenticator.principalOf(request), 'read', namespace);
+      requirePrefix(parts.authenticator.principalOf(request), 'read', namespace, rest.join('/'));
       return true;
     } catch {
       return false;

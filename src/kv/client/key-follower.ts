@@ -231,7 +231,7 @@ export class KeyFollower<V> {
   }
 
   async #readRevision(signal: AbortSignal): Promise<number> {
-    const query = revisionQuery(this.#namespace);
+    const query = revisionQuery(this.#namespace, this.#options.prefix);
     const wait = { signal, timeoutMs: ANSWER_MS };
     const read = this.#options.heartbeatOptions?.(wait) ?? wait;
     const { revision } = await this.#options.client.proposer.read(query, read);

@@ -1,4 +1,5 @@
 // The stored form of a registration: JSON under the key `SERVICE/ID` in the namespace `services`.
+import { REGISTRY_NAMESPACE } from '../../kv/internal.ts';
 import {
   checkOptions,
   isPlainObject,
@@ -47,7 +48,7 @@ export interface NodeRecord {
   readonly incarnation?: number;
 }
 
-export const NAMESPACE = 'services';
+export const NAMESPACE: string = REGISTRY_NAMESPACE;
 
 const TEXT_255: Rule = {
   accepted: 'a string of 1 to 255 characters',
