@@ -2,7 +2,7 @@
 import { defineMachine, LargeMap } from 'coxswain';
 import { openCluster } from 'coxswain/cluster';
 import { exportKeys, importKeys } from 'coxswain/config';
-import { compactHistory, KeyIndex } from 'coxswain/kv';
+import { compactHistory, KeyIndex, KvClient } from 'coxswain/kv';
 import { machineHistory, previewRestore } from 'coxswain/maintenance';
 import { SyncObserver, VersionManager } from 'coxswain/sync';
 import { afterAll, expect, test } from 'vitest';
@@ -107,4 +107,22 @@ test.each([
   const next = (await keys.list().revision()) + 1;
   await expect(call(next)).rejects.toThrow(`revision ${next} does not exist yet`);
   expect(await keys.history('a')).toHaveLength(2);
+});
+
+test('a local read waits for a revision that only its own member lacks', async () => {
+  const { revision } = await keys.get('a');
+  const lagging = { revision: revision - 1, versions: [], more: false };
+  const read = async (query, options) =>
+    options.consistency === 'local' ? lagging : cluster.proposer.read(query, options);
+  const proposer = { propose: expect.unreachable, read };
+  const local = new KvClient({ proposer, namespace: 'n', consistency: 'local' });
+  expect((await local.get('a', { revision })).content).toBe(1);
+  expect((await local.list('', { revision }).next()).value.content).toBe(1);
+});
+
+test('a deletion refuses a plan whose revision a restore has skipped', async () => {
+  const { revision } = await keys.get('a');
+  await cluster.proposer.propose({ type: 'skip', to: revision + 1000 });
+  const deleting = keys.deletePrefix('', { ifRevision: revision + 1 });
+  await expect(deleting).rejects.toMatchObject({ code: 'ERR_COMPACTED' });
 });

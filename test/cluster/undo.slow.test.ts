@@ -79,6 +79,26 @@ test('an undo of several transactions works after others have filled the change 
   expect(result).toMatchObject({ atomic: false, created: 1100 });
 });
 
+test("an undo restores another site's permanent key after a local lease has ended", async () => {
+  const shared = { data: ':memory:', replicate: 'shop', peerSecret: 'the-secret-of-all-sites' };
+  const eu = await open({ ...shared, site: 'eu', peers: [{ site: 'us' }] });
+  const server = createServer(eu.handler);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => stop(server));
+  const addresses = [`http://127.0.0.1:${server.address().port}`];
+  const shop = (await open({ ...shared, site: 'us', peers: [{ site: 'eu', addresses }] })).keys(
+    'shop',
+  );
+  await eu.keys('shop').set('limit', 100);
+  await until(async () => expect(await shop.get('limit')).toBeDefined());
+  const { revision } = await shop.get('limit');
+  const lease = await shop.grant(60_000);
+  await shop.set('limit', 5, { lease });
+  await shop.revoke(lease);
+  await shop.rollbackPrefix('', revision);
+  expect((await shop.get('limit')).content).toBe(100);
+});
+
 test('a purge erases a deleted value at once, and its name when the peer has synced', async () => {
   const shared = { data: ':memory:', replicate: 'users', peerSecret: 'the-secret-of-all-sites' };
   const eu = await open({ ...shared, site: 'eu', peers: [{ site: 'us' }] });

@@ -43,7 +43,10 @@ describe.each([
     const member = { id: 'z', address: 'z' };
     await recover(join(root, 'monday.backup'), join(root, 'z'), { cluster: 'new', ...member });
     const [{ locks, node }] = (await openMembers(root, clockAt(1), [member], 'new')) as [Member];
-    expect(await readContents(node)).toMatchObject(expected().backup);
+    const { backup } = expected();
+    // A restored cluster skips the revisions that it may have lost.
+    const list = { ...backup.list, revision: backup.list.revision + 1e9 };
+    expect(await readContents(node)).toMatchObject({ ...backup, list });
     expect(await locks.once('in the snapshot', vi.fn())).toEqual({ ran: false });
     expect(await locks.once('in the log', vi.fn())).toEqual({ ran: true });
     await node.close();

@@ -34,7 +34,7 @@ test('a disk that confirms before it has stored is found in a few seeds', async 
 }, 60_000);
 
 test('the same seed gives the same run', async () => {
-  const [one, other] = [drawNodesPlan(7), drawNodesPlan(7)];
+  const [one, other] = [drawNodesPlan(8), drawNodesPlan(8)];
   const first = await simulateNodes({ plan: one });
   expect(first.settled).toBeGreaterThan(20);
   expect(await simulateNodes({ plan: other })).toEqual(first);

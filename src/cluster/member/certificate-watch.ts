@@ -73,10 +73,10 @@ export class CertificateWatch {
     ca: Pem | undefined,
   ): void {
     const chain = parse(cert);
-    this.#note(own, Math.min(...chain.map(expiryOf)));
+    this.#note(kind, Math.min(...chain.map(expiryOf)));
     // During a rotation, the list also has an authority on which this member does not depend.
     const trusted = ca === undefined ? [] : parse(ca);
-    const issuers = trusted.filter(({ publicKey }) => chain.some((one) => one.verify(publicKey)));
+    const issuers = trusted.filter(({ publicKey }) => chain.some((own) => own.verify(publicKey)));
     if (issuers.length === 0) this.#expiriesMs.delete(authority);
     else this.#note(authority, Math.max(...issuers.map(expiryOf)));
   }

@@ -3,10 +3,9 @@
 import type { ConfigFormat, ImportOptions, ImportResult } from '../../config/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { KvProposer } from '../../kv/index.ts';
-import { checkRevisionExists } from '../../kv/internal.ts';
 import { withoutUndefined } from '../../lib/without-undefined.ts';
 import { type KeyRight, requireKey } from '../access/rights.ts';
-import { badRequest, HttpError, type OutgoingResponse } from '../common/index.ts';
+import { badRequest, type OutgoingResponse } from '../common/index.ts';
 import { type ApiExchange, readBody } from '../exchange.ts';
 import { proposerOf } from '../request-proposer.ts';
 import { jsonResponse } from '../responses.ts';
@@ -16,6 +15,7 @@ import {
   keyOrNamespaceOf,
   NAMESPACE_ONLY,
   QueryParameters,
+  withPrecondition,
 } from './request-parts.ts';
 import { checkLineBreaks, refuseForm } from './uploads.ts';
 
@@ -68,18 +68,16 @@ export async function importFile(exchange: ApiExchange): Promise<OutgoingRespons
         .map((start) => start.trim()) ?? [],
     reason: parameters.text('reason'),
     onWarning: (message) => void warnings.push(message),
+    ...withoutUndefined({ ifRevision }),
   };
-  const check = () => requireUnchanged(exchange, options, ifRevision);
-  if (isPreview) return preview(options, warnings, check);
-  // An outdated plan is reported as such, and not by the mistakes that it now has.
-  check();
+  if (isPreview) return withPrecondition(preview(options, warnings));
   const skipped =
     skip === undefined
       ? undefined
-      : await keysAt(skip, { ...options, proposer: withReadLimit(proposerOf(exchange), exchange) });
-  // The writes are conditional on the keys that the plan has read, so no write slips in between.
-  const result = await runImport({ ...options, onPlan: check }, { skipped });
-  if (options.dryRun === true) check();
+      : await withPrecondition(
+          keysAt(skip, { ...options, proposer: withReadLimit(proposerOf(exchange), exchange) }),
+        );
+  const result = await withPrecondition(runImport(options, { skipped }));
   return jsonResponse(JSON.stringify(withWarnings(result, warnings)));
 }
 
@@ -107,11 +105,9 @@ function withWarnings(result: ImportResult, ofFile: readonly string[]): ImportRe
 async function preview(
   options: ImportOptions,
   warnings: readonly string[],
-  check: () => void,
 ): Promise<OutgoingResponse> {
   const { previewImport } = await import('../../config/internal.ts');
   const { result, typeChanges, writes } = await previewImport(options);
-  check();
   let bytes = 0;
   const contents = writes.slice(0, PREVIEWED.keys).flatMap((write) => {
     const { content, contentType, key } = write;
@@ -121,20 +117,6 @@ async function preview(
   });
   const fields = JSON.stringify({ ...withWarnings(result, warnings), typeChanges }).slice(0, -1);
   return jsonResponse(`${fields},"contents":[${contents.join(',')}]}`);
-}
-
-function requireUnchanged(
-  { parts: { gateway } }: ApiExchange,
-  { namespace, prefix = '' }: ImportOptions,
-  revision: number | undefined,
-): void {
-  if (revision === undefined) return;
-  checkRevisionExists(revision, gateway.keys.revision);
-  const name = `${namespace}/${prefix}`;
-  const change = gateway.keys.changeAfter(revision, { name, isPrefix: true });
-  if (change === undefined) return;
-  const written = `a key in ${name} was written at revision ${change.revision}`;
-  throw new HttpError(412, 'ERR_CONDITION', `${written}: read the keys again, and retry`);
 }
 
 export async function exportFile(exchange: ApiExchange): Promise<OutgoingResponse> {

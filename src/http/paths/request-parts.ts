@@ -4,9 +4,10 @@
 // turn a path in one namespace into a path in another.
 import type { IncomingHttpHeaders } from 'node:http';
 import type { ReadOptions } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
 import type { KeyName } from '../../kv/index.ts';
 import { parseDuration } from '../../lib/parse-duration.ts';
-import { badRequest } from '../common/index.ts';
+import { badRequest, HttpError } from '../common/index.ts';
 import type { ApiExchange } from '../exchange.ts';
 
 /** A proxy that compresses a response makes its tag weak, and shells remove quotes. */
@@ -123,5 +124,16 @@ function decode(text: string): string {
     return decodeURIComponent(escaped);
   } catch {
     throw badRequest('the URL is not percent-encoded UTF-8; write a percent sign as %25');
+  }
+}
+
+/** Answers with 412 if the work is refused because of `if-match`. */
+export async function withPrecondition<T>(work: Promise<T>): Promise<T> {
+  try {
+    return await work;
+  } catch (error) {
+    const isRefused = error instanceof CoxswainError && error.outcome === 'not-applied';
+    if (!isRefused || error.code !== 'ERR_CONDITION') throw error;
+    throw new HttpError(412, error.code, error.message);
   }
 }

@@ -3,8 +3,8 @@ import type { ReadOptions } from '../../contracts/index.ts';
 import type { Interrupt } from '../../host/index.ts';
 import type { Version } from '../../versions/index.ts';
 import type { KvAnswer, KvQuery } from '../commands/commands.ts';
-import { checkRevisionExists } from '../commands/option-rules.ts';
 import type { KvProposer } from './propose-writes.ts';
+import { readAtRevision } from './read-at-revision.ts';
 
 /** The number of keys on the first page, which shows how long the values are. */
 const FIRST_KEYS = 100;
@@ -57,20 +57,17 @@ export class Pages {
 
   async #begin(): Promise<number> {
     this.#first = await this.#read(FIRST_KEYS, {});
-    const { revision } = this.#first;
-    const { revision: wanted = revision } = this.#options;
-    checkRevisionExists(wanted, revision);
-    return wanted;
+    return this.#options.revision ?? this.#first.revision;
   }
 
   #read(limit: number, from: { readonly after?: string; readonly revision?: number }) {
     const { isKey, namespace, prefix, proposer, read, revision: at } = this.#options;
     const earlier = at === undefined ? {} : { revision: at };
-    const query: KvQuery =
+    const query: Extract<KvQuery, { type: 'get' | 'list' }> =
       isKey === true
         ? { type: 'get', namespace, key: prefix }
         : { type: 'list', namespace, prefix, limit, ...earlier, ...from };
-    return this.#interrupt.during((signal) => proposer.read(query, { ...read, signal }));
+    return this.#interrupt.during((signal) => readAtRevision(proposer, query, { ...read, signal }));
   }
 }
 

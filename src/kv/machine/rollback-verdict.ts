@@ -45,8 +45,9 @@ export function rollbackVerdict(
   // A key is written again to prolong it, so its end need not be the next version.
   const isGuessed = authors !== undefined && !(isRecorded && isOwn(state, then));
   if (isGuessed && (isDeleted || isTemporary(present))) {
-    for (const { createdBy } of history.deletionsAfter(then.revision)) {
-      if (authors.test(createdBy)) return gone;
+    for (const end of history.deletionsAfter(then.revision)) {
+      // A version ends at the site that has written it.
+      if (authors.test(end.createdBy) && writerOf(end) === writerOf(then)) return gone;
     }
   }
   const { expiresAt, version } = then;
@@ -64,8 +65,12 @@ function unrecordedEnds(state: KvState, then: Version, isRecorded: boolean): Reg
   return isComplete ? undefined : LEASE_END;
 }
 
-function isOwn({ settings }: KvState, { stamp }: Version): boolean {
-  return siteNameOf(stamp.dot.site) === siteNameOf(settings.site);
+function isOwn({ settings }: KvState, version: Version): boolean {
+  return writerOf(version) === siteNameOf(settings.site);
+}
+
+function writerOf({ stamp }: Version): string {
+  return siteNameOf(stamp.dot.site);
 }
 
 function isSameContent(a: Version, b: Version): boolean {

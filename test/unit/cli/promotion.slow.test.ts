@@ -211,3 +211,13 @@ test('changes follows all pages, and says when its list is not complete', async 
   expect(await count('--since 12h')).toEqual([10, expect.stringContaining('up to revision 110')]);
   expect(await count('--since 2999-01-01T00:00Z')).toEqual([0, '']);
 });
+
+test('writes to another namespace do not void the plan of an import over HTTP', async () => {
+  const { keys, load, post, run } = await centre();
+  await load('a', 'x: 1');
+  await run('settings --keep-revisions 2');
+  await load('b', '{ p: 1, q: 1, r: 1, s: 1, t: 1 }');
+  for (const value of [2, 3]) await run(`set b/p ${value}`);
+  expect((await post('a?overwrite', '{"x":2}', { 'if-match': '"1"' })).status).toBe(200);
+  expect(await keys('a')).toEqual({ x: 2 });
+});

@@ -156,8 +156,7 @@ test('a watch can go on from the revision of a list', async () => {
   seen.push((await changes.next()).value?.versions[0]?.content);
   expect(seen).toEqual([1, 2]);
   expect(await client.list('', { revision: 1 }).revision()).toBe(1);
-  // There is none like it yet: all pages are of the present one.
-  expect(await client.list('', { revision: 99 }).revision()).toBe(2);
+  await expect(client.list('', { revision: 3 }).revision()).rejects.toThrow('does not exist yet');
 });
 
 test('long values are read a few at a time', async () => {

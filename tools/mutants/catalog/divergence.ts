@@ -61,8 +61,8 @@ export const DIVERGENCE: readonly Mutant[] = [
     edits: [
       {
         file: 'src/node/requests/leaderships.ts',
-        find: '    const isTrusted = snapshots.repairFrom === 0;\n',
-        replace: '    const isTrusted = snapshots.repairFrom >= 0;\n',
+        find: 'const isLeading = snapshots.repairFrom === 0 &&',
+        replace: 'const isLeading = snapshots.repairFrom >= 0 &&',
       },
     ],
   },

@@ -31,8 +31,8 @@ export const HTTP: readonly Mutant[] = fromRows('docs/guide/http.md', [
     'writer-may-compact',
     'a token that is no admin compacts the history or evicts the holder of a lock',
     RIGHTS,
-    "    case 'compact':\n      requireRight(principal, 'admin');",
-    "    case 'compact':",
+    "    case 'erase':\n      requireRight(principal, 'admin');",
+    "    case 'erase':",
   ],
   [
     'all-namespaces-are-listed',

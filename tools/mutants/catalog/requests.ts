@@ -142,8 +142,8 @@ import { unreachable } from '../lib/assert.ts';
     edits: [
       {
         file: 'src/node/startup/startup.ts',
-        find: 'const identity = { ...known, boot: known.boot + 1, patienceMs };',
-        replace: 'const identity = { ...known, patienceMs };',
+        find: 'const booted = { ...known, boot: known.boot + 1, patienceMs };',
+        replace: 'const booted = { ...known, patienceMs };',
       },
     ],
   },

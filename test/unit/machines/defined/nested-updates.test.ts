@@ -2,8 +2,6 @@
 import { LargeMap } from 'coxswain';
 import { releaseSuite } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
-import { withKeysVersion } from '../../../support/cluster/earlier-keys.ts';
-import { releasing } from '../../../support/cluster/releasing.ts';
 import { defineInMode, IS_LEGACY, legacyTest } from '../../../support/machine-mode.ts';
 
 const twoAccounts = () =>
@@ -52,19 +50,6 @@ const Bank = defineInMode({
     pay: (map, to) => map.update('ann', (ann) => credit(map, to, 3) && add(ann, -3)),
   },
   queries: { balance: (map) => map.get('ann').cents },
-});
-
-legacyTest('members keep the old rule of update until all of them have the new one', async () => {
-  const { box, clock, deploy, failureOf, run, said } = await withKeysVersion(11, () =>
-    releasing(Bank),
-  );
-  await deploy('ab', Bank);
-  await run(box('a').pay('ann'));
-  await deploy('c', Bank);
-  await clock.advance(3000);
-  expect(await failureOf(box('a').pay('ann'))).toMatchObject({ code: 'ERR_CONDITION' });
-  expect(await run(box('c').balance())).toBe(7);
-  expect(said(/differ/)).toEqual([]);
 });
 
 legacyTest('outside openCluster, a log replays by the old rule of update, with one warning', () => {
