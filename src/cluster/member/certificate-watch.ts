@@ -67,7 +67,7 @@ export class CertificateWatch {
   }
 
   #noteChain(
-    own: CertificateKind,
+    kind: CertificateKind,
     authority: CertificateKind,
     cert: Pem,
     ca: Pem | undefined,
