@@ -53,6 +53,19 @@ test('a lock from before a cluster was created again is lost, and frees no new o
   expect(await run(young.locks.holders('invoices'))).toHaveLength(1);
 });
 
+test('a worker neither reads nor writes in an empty cluster at its address', async () => {
+  const { crash, run, start, workers } = await testCluster({ size: 1, workers: 1 });
+  const accounts = workers[0].keys('accounts');
+  await run(accounts.set('ann', 100));
+  await crash('a');
+  const empty = await start('a', { emptyDisk: true });
+  await run(empty.ready());
+  const refusal = { code: 'ERR_WRONG_CLUSTER', message: expect.stringContaining('restart') };
+  await expect(run(accounts.get('ann'))).rejects.toMatchObject(refusal);
+  await expect(run(accounts.set('bob', 50))).rejects.toMatchObject(refusal);
+  expect(await run(empty.keys('accounts').get('bob'))).toBeUndefined();
+});
+
 test('the birth id takes no revision, and the records of several members take one', async () => {
   const revisionOf = async (size: number) => {
     const { clock, members, run } = await testCluster({ size, workers: 0 });

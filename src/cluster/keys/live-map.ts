@@ -17,8 +17,8 @@ import { KvClient, type KvProposer, type KvVersion, orderedJsonValues } from '..
 import { FailureLog, isRefusal, KeyFollower, revisionQuery } from '../../kv/internal.ts';
 import { isPlainObject, type Rules, TEXT, WAIT, withMethods } from '../../lib/check-arguments.ts';
 import { textStart } from '../../lib/clip.ts';
+import { isRecreated } from '../../lib/origin.ts';
 import type { Backend } from '../backend.ts';
-import { isRecreated } from '../origin.ts';
 import { processName } from '../process-name.ts';
 import { type CachedKeys, CacheFile } from './cache-file.ts';
 import { CacheWriter } from './cache-writer.ts';

@@ -178,7 +178,7 @@ test('a local read on a lagging member is never older than what the client saw',
 test.each([
   ['the same members and a shorter history', 1, 0],
   ['other members and a longer history', 2, 20],
-])('a cluster recreated with %s fails watches, and takes writes', async (_, size, writes) => {
+])('a bare cluster that is recreated with %s fails watches', async (_, size, writes) => {
   const [old, fresh] = [
     await served({ handler: { urls: [] } }),
     await served({ size, handler: { urls: [] } }),
@@ -203,8 +203,12 @@ test.each([
     .catch((error) => error);
   target = fresh;
   old.members.a.handler.close();
-  expect(await failure).toMatchObject({ code: 'ERR_COMPACTED' });
-  expect(await keys.set('k', 'again')).toMatchObject({ version: writes + 1 });
+  // With the same members, nothing tells a bare cluster from its own older disks.
+  const isSame = size === old.cluster.ids.length;
+  const refusal = { code: 'ERR_WRONG_CLUSTER' };
+  expect(await failure).toMatchObject(isSame ? { code: 'ERR_COMPACTED' } : refusal);
+  const outcome = await keys.set('k', 'again').catch((error) => error);
+  expect(outcome).toMatchObject(isSame ? { version: writes + 1 } : refusal);
 });
 
 test('a write that is aborted before its answer has the outcome unknown', async () => {
