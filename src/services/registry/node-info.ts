@@ -16,9 +16,9 @@ export interface NodeInfo {
    * that runs an earlier release.
    */
   readonly registeredAt?: number;
-  /** The state that the node reports. Only `up` gets new calls. */
+  /** What the node reports, or `draining` during an operator's drain. Only `up` gets new calls. */
   readonly state: 'starting' | 'up' | 'draining';
-  /** Its share of the calls, from 1 to 1000. Most nodes have 100. */
+  /** Its share of the calls, from 1 to 1000. Most nodes have 100. An operator may override it. */
   readonly weight: number;
   readonly zone?: string;
   readonly version?: string;

@@ -1,6 +1,6 @@
 // Keeps one node in the registry for as long as its process runs, and registers it again after an
-// outage that outlasted its lease. An operator may edit the node's state or weight, which the
-// registration then adopts.
+// outage that outlasted its lease. It also copies the operator's drain and weight into its own
+// key, where views of 0.8.0 look for them.
 
 import { randomUUID } from 'node:crypto';
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
@@ -14,19 +14,23 @@ import {
   withWaitOptions,
 } from '../../host/index.ts';
 import type { KvProposer, KvVersion } from '../../kv/index.ts';
+import { operatorKeyOf } from '../../kv/internal.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { KeptLease } from '../locks/kept-lease.ts';
 import type { NodeInfo } from './node-info.ts';
 import {
   checkChanges,
+  isDrainedByEdit,
   keyOf,
   type NodeChanges,
   type NodeRecord,
   type NodeRegistration,
   nodeOf,
   recordOf,
+  withOverride,
 } from './node-record.ts';
+import { readOverride } from './operate-nodes.ts';
 import type { ViewParts } from './service-view.ts';
 
 /** The events of a `Registration`. */
@@ -82,10 +86,8 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
   #written = 0;
   /** The latest revision of the key that the watch has seen since the last write began. */
   #seen = 0;
-  /** What this process may have written since it last set `#node`. Finding that is no edit. */
-  readonly #unconfirmed = new Set<string>();
-  /** True from `drain` until the next update of the state. No edit of the state counts then. */
-  #isLeaving = false;
+  /** A drain from before version 18 of the keys. It outlasts the node's writes and its lease. */
+  #isDrainedByEdit = false;
   readonly #waiting = new Set<PendingUpdate>();
   #node: NodeInfo | undefined;
   /** The revision of this process's last write; Infinity before the first. */
@@ -110,7 +112,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
   ): Promise<Registration> {
     checkOptions('register', options, WAIT);
     const registration = new Registration(parts, node);
-    if (parts.canWatch) void registration.#guard();
+    if (parts.canWatch) registration.#watchKeys();
     void registration.#reconcile();
     try {
       await registration.#confirmed('register', options);
@@ -141,7 +143,8 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
   }
 
   /**
-   * Updates the registration. Omitted fields keep their values.
+   * Updates the registration. Omitted fields keep their values. An operator's drain or weight takes
+   * precedence for as long as it lasts.
    *
    * Rejects with ERR_TIMEOUT after `timeoutMs`, by default 10,000, and with ERR_ABORTED. The change
    * is still made, as soon as the cluster is reachable. Rejects with ERR_CLOSED once the
@@ -152,9 +155,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     checkOptions('update', options, WAIT);
     const given = Object.entries(changes).filter(([, value]) => value !== undefined);
     this.#desired = { ...this.#desired, ...Object.fromEntries(given) };
-    if (changes.state !== undefined) this.#isLeaving &&= changes.state === 'draining';
-    this.#change++;
-    this.#wake();
+    this.#rewrite();
     await this.#confirmed('update', options);
   }
 
@@ -163,7 +164,6 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
    * call `deregister`. Rejects like `update`.
    */
   drain(options: WaitOptions = {}): Promise<void> {
-    this.#isLeaving = true;
     return this.update({ state: 'draining' }, options);
   }
 
@@ -253,23 +253,24 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     this.#seen = 0;
     const lease = await this.#leased();
     const present = await kv.get(this.#key, { signal });
+    // An operator's command after this read also changes the node's key, or wakes the watch.
+    const override = await readOverride(kv, this.#key, signal);
     if (this.#lease !== lease) return;
     const isOwn = present?.content?.process === this.#process;
     // After a restore, the key may be from an earlier process.
     if (present !== undefined && !isOwn && present.revision > this.#revision) {
-      return this.#replacedBy(nodeOf(present));
+      return this.#replacedBy(nodeOf(present, override));
     }
-    if (isOwn) this.#adoptEdit(present);
+    if (isOwn) this.#isDrainedByEdit = isDrainedByEdit(present.content);
     const change = this.#change;
-    const value = this.#recordAfter(isOwn ? present : undefined);
+    const value = withOverride(this.#recordAfter(isOwn ? present : undefined), override);
     const ifRevision = present?.revision ?? 0;
     const revision = await this.#store(value, ifRevision, lease);
-    const node = nodeOf({ key: this.#key, revision, content: value });
+    const node = nodeOf({ key: this.#key, revision, content: value }, override);
     if (node === undefined || signal.aborted || this.#lease !== lease) return;
     this.#node = node;
     this.#revision = revision;
     this.#written = change;
-    this.#unconfirmed.clear();
     for (const each of this.#waiting) if (each.change <= change) each.resolve();
     if (!this.#isLost) return;
     this.#isLost = false;
@@ -280,11 +281,9 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     const options = { ifRevision, lease: lease.id, signal: this.#over.signal };
     try {
       const { revision } = await this.#parts.kv.set(this.#key, value, options);
-      this.#unconfirmed.add(editableIn(value));
       return revision;
     } catch (thrown) {
       const error = thrown as CoxswainError;
-      if (error.outcome !== 'not-applied') this.#unconfirmed.add(editableIn(value));
       // If no other writer has changed the key since the last refusal, the lease has expired.
       if (error.code === 'ERR_CONDITION') {
         const attempt = `${lease.id} ${ifRevision}`;
@@ -295,21 +294,6 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     }
   }
 
-  /** An update that is not stored yet wins over an edit of the same field. */
-  #adoptEdit(present: KvVersion<NodeRecord>): void {
-    const [stored, edited] = [this.#node, nodeOf(present)];
-    if (stored === undefined || edited === undefined) return;
-    if (this.#unconfirmed.has(editableIn(edited))) return;
-    const { state, weight } = recordOf(this.#desired, { process: this.#process });
-    this.#desired = {
-      ...this.#desired,
-      state: state === stored.state && !this.#isLeaving ? edited.state : state,
-      weight: weight === stored.weight ? edited.weight : weight,
-    };
-    // The next edit may come before this one is written back.
-    this.#node = { ...stored, state: edited.state, weight: edited.weight };
-  }
-
   /** `own` is the present version of the key, if that names this process. */
   #recordAfter(own: KvVersion<NodeRecord> | undefined): NodeRecord {
     const { clock, draining } = this.#parts;
@@ -317,10 +301,13 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     const isKnown = own !== undefined && own.content?.registeredAt === this.#node?.registeredAt;
     const earlier = isKnown ? this.#node : own && nodeOf(own);
     const registeredAt = earlier?.registeredAt ?? Math.floor(clock.wallMs());
+    const node = draining.aborted
+      ? { ...this.#desired, state: 'draining' as const }
+      : this.#desired;
     return {
-      ...recordOf(this.#desired, { process: this.#process, registeredAt }),
+      ...recordOf(node, { process: this.#process, registeredAt }),
       ...(earlier && { incarnation: earlier.incarnation }),
-      ...(draining.aborted && { state: 'draining' }),
+      ...(this.#isDrainedByEdit && { state: 'draining' }),
     };
   }
 
@@ -350,19 +337,24 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     if (isNews) this.emit('lost', error);
   }
 
-  /** Watches the key for other writers: it may be taken over, edited or deleted. */
-  async #guard(): Promise<void> {
+  /** The node's key may be taken over or deleted, and the operator's key may change. */
+  #watchKeys(): void {
+    void this.#guard(this.#key, (revision) => this.#saw(revision));
+    void this.#guard(operatorKeyOf(this.#key), () => this.#rewrite());
+  }
+
+  async #guard(key: string, saw: (revision: number) => void): Promise<void> {
     const { background, kv } = this.#parts;
     const { signal } = this.#over;
     for (let failures = 1; !signal.aborted; failures++) {
       try {
-        for await (const { versions } of kv.watch({ key: this.#key }, { signal })) {
+        for await (const { versions } of kv.watch({ key }, { signal })) {
           failures = 1;
-          this.#saw(versions.at(-1)?.revision ?? 0);
+          saw(versions.at(-1)?.revision ?? 0);
         }
       } catch {
         // The next changes were compacted. One of them may have come from another writer.
-        this.#saw(Number.POSITIVE_INFINITY);
+        saw(Number.POSITIVE_INFINITY);
       }
       await pause(background, this.#delayMs(failures), signal);
     }
@@ -370,6 +362,11 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
 
   #saw(revision: number): void {
     this.#seen = Math.max(this.#seen, revision);
+    this.#wake();
+  }
+
+  #rewrite(): void {
+    this.#change++;
     this.#wake();
   }
 
@@ -384,8 +381,4 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     this.#over.abort(new CoxswainError('ERR_CLOSED', message, { outcome: 'not-applied' }));
     this.#wake();
   }
-}
-
-function editableIn({ state, weight }: Pick<NodeInfo, 'state' | 'weight'>): string {
-  return `${state} ${weight}`;
 }

@@ -14,7 +14,14 @@ import { FailureLog, isRefusal, KeyFollower } from '../../kv/internal.ts';
 import { checkSignal } from '../resilience/waiting.ts';
 import { isServing, isWell } from './fitness.ts';
 import type { Judge, NodeInfo } from './node-info.ts';
-import { type NodeRecord, nodeOf } from './node-record.ts';
+import {
+  type NodeRecord,
+  nodeOf,
+  type Override,
+  overriddenKeyOf,
+  overrideOf,
+  type Stored,
+} from './node-record.ts';
 import { type ViewChange, ViewNodes } from './view-nodes.ts';
 import { ViewWatch } from './view-watch.ts';
 
@@ -40,6 +47,9 @@ export class ServiceView {
   readonly #service: string;
   readonly #parts: ViewParts;
   readonly #members: ViewNodes;
+  /** The registrations and the operator's overrides, both by the key of the node. */
+  readonly #records = new Map<string, Stored>();
+  readonly #overrides = new Map<string, Override>();
   readonly #watches = new Map<ViewWatch, () => void>();
   readonly #mistakes: HostMistakes;
   readonly #log: FailureLog;
@@ -157,11 +167,12 @@ export class ServiceView {
   }
 
   async #replace(versions: AsyncIterable<KvVersion<NodeRecord>>, revision: number): Promise<void> {
-    const nodes: NodeInfo[] = [];
-    for await (const version of versions) {
-      const node = this.#nodeOf(version);
-      if (node !== undefined) nodes.push(node);
-    }
+    const listed: KvVersion<NodeRecord>[] = [];
+    for await (const version of versions) listed.push(version);
+    this.#records.clear();
+    this.#overrides.clear();
+    for (const version of listed) this.#store(version);
+    const nodes = [...this.#records.keys()].flatMap((key) => this.#nodeAt(key) ?? []);
     this.#revision = revision;
     this.#isRead = true;
     this.#notify(this.#members.replace(nodes, this.#parts.background.now()));
@@ -169,8 +180,9 @@ export class ServiceView {
 
   #apply(versions: readonly KvVersion<NodeRecord>[], revision: number): void {
     for (const version of versions) {
-      const node = this.#nodeOf(version);
-      const id = version.key.slice(this.#service.length + 1);
+      const key = this.#store(version);
+      const node = this.#nodeAt(key);
+      const id = key.slice(this.#service.length + 1);
       const how = version.reason === EXPIRED ? 'lost' : 'left';
       const now = this.#parts.background.now();
       this.#notify(node ? this.#members.put(node, now) : this.#members.remove(id, how, now));
@@ -178,14 +190,31 @@ export class ServiceView {
     this.#revision = revision;
   }
 
-  #nodeOf(version: KvVersion<NodeRecord>): NodeInfo | undefined {
-    const node = nodeOf(version);
-    if (node === undefined && !version.deleted) {
-      const { error = new CoxswainError('ERR_VERSION_RECORD', 'it is not a registration') } =
-        version;
-      this.#mistakes.tell('a key of the registry was ignored', error, { key: version.key });
-    }
-    return node;
+  /** Returns the key of the node that the version is about. */
+  #store(version: KvVersion<NodeRecord>): string {
+    const { content, key, revision } = version;
+    const overridden = overriddenKeyOf(key);
+    if (overridden !== undefined) {
+      const override = overrideOf(content);
+      if (override === undefined) this.#ignore(version, "an operator's drain or weight");
+      if (override === undefined) this.#overrides.delete(overridden);
+      else this.#overrides.set(overridden, override);
+    } else if (nodeOf(version) === undefined) {
+      this.#ignore(version, 'a registration');
+      this.#records.delete(key);
+    } else this.#records.set(key, { content, key, revision });
+    return overridden ?? key;
+  }
+
+  #nodeAt(key: string): NodeInfo | undefined {
+    const record = this.#records.get(key);
+    return record && nodeOf(record, this.#overrides.get(key));
+  }
+
+  #ignore({ deleted, error, key }: KvVersion<NodeRecord>, wanted: string): void {
+    if (deleted) return;
+    const cause = error ?? new CoxswainError('ERR_VERSION_RECORD', `it is not ${wanted}`);
+    this.#mistakes.tell('a key of the registry was ignored', cause, { key });
   }
 
   #notify(changes: readonly ViewChange[]): void {

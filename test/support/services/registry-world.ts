@@ -3,6 +3,7 @@
 import { KvMachine, type KvProposer, type KvSettings } from 'coxswain/kv';
 import { ServiceRegistry, type ServiceView, type ViewChange } from 'coxswain/services';
 import { ManualClock } from 'coxswain/testkit';
+import { listRegistry } from '../../../src/services/internal.ts';
 import { TestMachine } from '../kv/machine.ts';
 import { proposerOf } from '../kv/proposer.ts';
 
@@ -70,6 +71,10 @@ export class RegistryWorld {
     }
     this.clock.after(100, () => this.#tick());
   }
+}
+
+export async function listNodes(proposer: KvProposer, service?: string) {
+  return (await listRegistry(proposer, service)).nodes;
 }
 
 export function idsOf({ nodes }: ServiceView): string {

@@ -315,6 +315,7 @@ describe('rights', () => {
     services: ['', readers],
     'services drain': ['stock/1', writers],
     'services resume': ['stock/1', writers],
+    'services weight': ['stock/1 50', writers],
     members: ['', ['admin']],
     'members add': ['a elsewhere', ['admin']],
     'members remove': ['a', ['admin']],
@@ -350,8 +351,7 @@ describe('rights', () => {
       const machine = cluster.machine(leader.id);
       const registry = new ServiceRegistry({ proposer: leader, machine });
       onTestFinished(() => registry.close());
-      const state = name === 'services resume' ? 'draining' : 'up';
-      await registry.register({ service: 'stock', id: '1', address: 'http://one', state });
+      await registry.register({ service: 'stock', id: '1', address: 'http://one' });
     }
     const args = `${name} ${rest}`.trim().split(' ');
     for (const kind of ['none', 'unknown', ...tokens.map((one) => one.name)]) {

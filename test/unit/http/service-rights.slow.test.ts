@@ -3,8 +3,9 @@ import { systemClock } from 'coxswain';
 import { KvClient } from 'coxswain/kv';
 import { ServiceRegistry } from 'coxswain/services';
 import { expect, onTestFinished, test } from 'vitest';
-import { listNodes, setNodeState } from '../../../src/services/internal.ts';
+import { setNodeState } from '../../../src/services/internal.ts';
 import { connected, served, until } from '../../support/http/served.ts';
+import { listNodes } from '../../support/services/registry-world.ts';
 
 const DENIED = { code: 'ERR_ACCESS_DENIED' };
 const GRANTS = {

@@ -179,7 +179,8 @@ describe('two processes with one id', () => {
     const content = Buffer.from(JSON.stringify(record));
     shop.onApplied = (type) => {
       if (type !== 'write') return;
-      const writes = [{ namespace: 'services', key: 'stock/a', content }];
+      const { lease } = world.machine.apply({ type: 'grant', ttlMs: 9000 });
+      const writes = [{ namespace: 'services', key: 'stock/a', content, lease }];
       world.machine.apply({ type: 'write', writes });
     };
     await first.update({ weight: 2 }).catch(() => undefined);
@@ -245,6 +246,7 @@ describe('a registry', () => {
   test.each([
     [{ service: 'a/b', id: 'a', address: 'x' }, 'service is "a/b"; accepted: a string of 1 to 255'],
     [{ service: 'a', address: 'x' }, 'id is null'],
+    [{ service: 'a', id: '.operator/a', address: 'x' }, "does not begin with '.operator/'"],
     [{ service: 'a', id: 'a', address: 'x', weight: 0 }, 'weight is 0; accepted: a whole number'],
     [{ service: 'a', id: 'a', address: 'x', status: 'up' }, "no option 'status'"],
     [{ service: 'a', id: 'a', address: 'x', metadata: { cpus: 4 } }, 'metadata is an object'],
