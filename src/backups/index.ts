@@ -1,4 +1,4 @@
-export { BACKUP_FOLDER, backupFolder } from './backup-folder.ts';
+export { BACKUP_FOLDER, backupFolder, useFolderRecord } from './backup-folder.ts';
 export { type NamedBackup, type NamedLog, parseBackupName, parseLogName } from './backup-name.ts';
 export {
   type BackedUpNode,
@@ -10,7 +10,10 @@ export {
 } from './backup-schedule.ts';
 export type { BackupObject, BackupStore } from './backup-store.ts';
 export { compareStamps } from './file-order.ts';
+export type { FolderRecord } from './folder-marker.ts';
 export { inSlices } from './in-slices.ts';
 export { isRefusal } from './is-refusal.ts';
+export { ownerOf } from './owner-marker.ts';
 export { requireS3Sdk } from './s3/s3-store.ts';
 export { isUrl } from './s3/s3-url.ts';
+export { seriesStore } from './series-prefix.ts';

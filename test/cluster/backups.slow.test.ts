@@ -1,8 +1,8 @@
-import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from 'coxswain';
 import { openCluster } from 'coxswain/cluster';
-import { backupFolder, recover } from 'coxswain/maintenance';
+import { backupFolder, recover, verify } from 'coxswain/maintenance';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import {
   freeAddress,
@@ -25,6 +25,7 @@ test('old backups are removed, but those from before a lost disk can be recovere
   const backups = { folder, everyMs: DAY_MS, keep: 2 };
   const names = () =>
     readdirSync(folder)
+      .filter((name) => !name.startsWith('.'))
       .map((name) => name.replace(/^a_.*_|T[\d.]+Z\.backup$/g, ''))
       .sort();
   const run = async (day: number, expected: string[]) => {
@@ -39,12 +40,80 @@ test('old backups are removed, but those from before a lost disk can be recovere
   await run(3, ['19700103', '19700104']);
   rmSync(member.data, { recursive: true });
   await run(4, ['19700103', '19700104', '19700105']);
+  await run(5, ['19700103', '19700104', '19700105', '19700106']);
 
   const last = join(folder, readdirSync(folder).find((name) => name.includes('19700104')) ?? '');
   const data = join(tempFolder(), 'a');
   await recover(last, data, { cluster: 'again', ...member.members[0] });
   const again = await open({ ...member, data, name: 'again' });
   expect((await again.keys('flags').get('day'))?.content).toBe(2);
+});
+
+test('a restored cluster with the same name removes no backup of its ancestor', async () => {
+  const [member, folder] = [(await listOf('a'))('a'), tempFolder()];
+  const backups = { folder, everyMs: DAY_MS, keep: 1 };
+  const names = () => readdirSync(folder).filter((name) => name.endsWith('.backup'));
+  const run = async (day: number, options: object) => {
+    const cluster = await open({ ...member, ...options, backups, clock: onDay(day) });
+    await expect.poll(() => names().join(), PATIENTLY).toContain(`1970010${day + 1}`);
+    return cluster;
+  };
+  const restore = async (name: string, from: string) => {
+    const data = join(tempFolder(), 'a');
+    await recover(join(folder, from), data, { cluster: name, ...member.members[0] });
+    return { data, name };
+  };
+  await (await run(1, {})).close();
+  const [first = ''] = names();
+  const [one, other] = [await restore('again', first), await restore('again', first)];
+  await (await run(2, one)).close();
+  const earlier = names();
+  await (await run(3, other)).close();
+  await run(4, other);
+  // A member removes its own old backup last.
+  await expect.poll(() => names().join(), PATIENTLY).not.toContain('19700104');
+  expect(names()).toEqual(expect.arrayContaining(earlier));
+});
+
+test('the files of a lost disk expire, and leave no gap', async () => {
+  const [member, folder] = [await listOf('abc'), tempFolder()];
+  const backups = { folder, everyMs: 1000, keep: 2, logEveryMs: 1000 };
+  const start = (id: string) => open({ ...member(id), backups, replaceAfterMs: 1000 });
+  const [a, b, c] = await Promise.all([start('a'), start('b'), start('c')]);
+  await c.ready();
+  const prefix = `c_${c.node.owner.stores().get('c')}`;
+  const left = () => readdirSync(folder).filter((name) => name.includes(prefix));
+  await expect.poll(() => left().join(), PATIENTLY).toContain('.backup');
+  await c.close();
+  rmSync(member('c').data, { recursive: true });
+  const next = await start('c');
+  await expect.poll(left, PATIENTLY).toEqual([]);
+  await Promise.all([a, b, next].map((each) => each.close()));
+  expect((await verify(folder)).findings).toEqual([]);
+});
+
+test('after a restart, no backup goes to the mount point of a missing share', async () => {
+  const [member, folder, share] = [
+    (await listOf('a'))('a'),
+    tempFolder(),
+    join(tempFolder(), 'share'),
+  ];
+  const [{ lines, logger }, http] = [recordingLogger(), await freeAddress()];
+  const options = { ...member, backups: { folder, everyMs: 1000, keep: 2 }, logger, http };
+  const before = await open(options);
+  await expect.poll(() => existsSync(join(member.data, 'backups.json')), PATIENTLY).toBe(true);
+  await before.close();
+  renameSync(folder, share);
+  mkdirSync(folder);
+  const cluster = await open(options);
+  await expect.poll(() => lines.join(), PATIENTLY).toContain('a backup failed');
+  await cluster.keys('flags').set('beta', true);
+  expect(readdirSync(folder)).toEqual([]);
+  await expectAlert('backup-overdue', await (await fetch(`http://${http}/metrics`)).text());
+  renameSync(share, folder);
+  const earlier = readdirSync(folder);
+  const added = () => readdirSync(folder).filter((name) => !earlier.includes(name));
+  await expect.poll(() => added().join(), PATIENTLY).toContain('.backup');
 });
 
 test('a backup that fails is logged and shows in /metrics, and writes go on', async () => {

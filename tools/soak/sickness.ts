@@ -53,7 +53,7 @@ async function flipWhileRunning(deployment: Deployment, slot: Slot): Promise<voi
   await confirmWrites(deployment, slot, 'a flipped bit');
 }
 
-/** The member heals from its peers. Then this removes what the guide tells operators to remove. */
+/** The member heals from its peers. Then this removes the files of its former store. */
 async function flipWhileStopped(deployment: Deployment, slot: Slot): Promise<void> {
   const data = join(deployment.folder, memberOf(slot));
   const backups = join(deployment.folder, BACKUPS);

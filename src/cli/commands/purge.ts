@@ -62,7 +62,7 @@ function linesOf(result: PurgeResult, keys: readonly string[] | undefined): read
     ...(pinnedVersions > 0 ? [`Pinned versions stay: ${pinnedVersions}.`] : []),
     ...(backupsUntilMs === undefined
       ? []
-      : ['Remove the backups of former members, and old versions in a bucket, yourself.']),
+      : ['Remove the backups of an earlier cluster, and old versions in a bucket, yourself.']),
     backupsUntilMs === undefined
       ? 'No member makes scheduled backups. Your own backups still have the data.'
       : `If later backups succeed, no backup has the data after ${dateOf(backupsUntilMs)}.`,

@@ -178,6 +178,11 @@ export class VersionStore
     return this.#node.status();
   }
 
+  /** @internal */
+  get owner(): Pick<KvNode['owner'], 'stores'> {
+    return this.#node.owner;
+  }
+
   /** Backs up everything into a new directory or a stream, as `RaftNode.backup` does. */
   backup(to: BackupTarget, options?: WaitOptions): Promise<LogPosition> {
     return this.#node.backup(to, options);

@@ -5,6 +5,7 @@ import {
   type NamedLog,
   parseBackupName,
   parseLogName,
+  seriesStore,
 } from '../../backups/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { LatestPurge } from '../../formats/index.ts';
@@ -130,7 +131,11 @@ function areOneCluster(members: readonly MemberFiles[]): boolean {
     new Set(members.flatMap((own) => own[field] ?? [])).size > 1;
   const identities = members.flatMap(({ backups, prefix }) => {
     const incarnation = storeOf(prefix);
-    return backups.map(({ identity }) => ({ ...identity, incarnation }));
+    const series = seriesStore(prefix);
+    return backups.flatMap(({ identity }) => [
+      { ...identity, incarnation },
+      ...(series ? [{ ...identity, ...series, pins: new Map() }] : []),
+    ]);
   });
   return !differ('clusterId') && !differ('birth') && !isRecreated(identities);
 }

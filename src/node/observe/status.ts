@@ -2,7 +2,7 @@
 import type { MemberId } from '../../contracts/index.ts';
 import { incarnationText } from '../../formats/index.ts';
 import type { ProgressMode, RaftState, Role, SnapshotHead } from '../../raft/index.ts';
-import { incarnationOf, isPassive } from '../../raft/index.ts';
+import { incarnationOf, isPassive, membersOf } from '../../raft/index.ts';
 
 /**
  * The role, term and log positions of a member at one moment.
@@ -156,6 +156,15 @@ export interface StatusParts
 
 /** Runs of terms that a status shows: a count. */
 const MAX_RUNS = 16;
+
+/** `own` is the incarnation of this member's store, which a first member does not pin. */
+export function storesOf(state: RaftState, own: number): ReadonlyMap<MemberId, string | undefined> {
+  const entries = membersOf(state.config).map((id) => {
+    const store = incarnationOf(state, id) ?? (id === state.id ? own : undefined);
+    return [id, store === undefined ? undefined : incarnationText(store)] as const;
+  });
+  return new Map(entries);
+}
 
 export function statusOf(state: RaftState, more: StatusParts): NodeStatus {
   const { running } = more;

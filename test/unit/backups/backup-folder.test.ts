@@ -1,4 +1,4 @@
-import { readdirSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { backupFolder } from 'coxswain/maintenance';
@@ -6,6 +6,7 @@ import { expect, test } from 'vitest';
 import { tempFolder } from '../../support/open-cluster/members.ts';
 
 const { signal } = new AbortController();
+const MARKER = '.coxswain-backups';
 const onDay = (day: number, prefix = 'shop') => `${prefix}_2020010${day}T000000.000Z.backup`;
 
 test('a backup folder keeps nothing of a stream that fails', async () => {
@@ -25,8 +26,24 @@ test('a backup folder removes what a crash has left, but only for the same prefi
   const others = ['notes.partial', `${onDay(1, 'other')}.partial`, `${onDay(3)}.partial`];
   for (const name of [...others, `${onDay(1)}.partial`]) writeFileSync(join(folder, name), '');
   await backupFolder(folder).put(onDay(2), Readable.from(['whole']), signal);
-  expect(readdirSync(folder).sort()).toEqual([...others, onDay(2)].sort());
+  expect(readdirSync(folder).sort()).toEqual([...others, MARKER, onDay(2)].sort());
   expect(statSync(join(folder, onDay(2))).mode & 0o777).toBe(0o600);
+});
+
+test('a backup folder that has vanished or lost its marker is not used', async () => {
+  const folder = join(tempFolder(), 'backups');
+  const store = backupFolder(folder);
+  const put = (day: number) => store.put(onDay(day), Readable.from(['whole']), signal);
+  await put(1);
+  rmSync(folder, { recursive: true });
+  await expect(put(2)).rejects.toThrow('has vanished');
+  expect(existsSync(folder)).toBe(false);
+  mkdirSync(folder);
+  await expect(put(2)).rejects.toThrow(join(folder, MARKER));
+  await expect(store.list(signal)).rejects.toMatchObject({ code: 'ERR_STORE_FAILED' });
+  writeFileSync(join(folder, MARKER), '');
+  await put(2);
+  expect(await store.list(signal)).toEqual([onDay(2)]);
 });
 
 test.each(['backups', 's3://bucket'])('a store that is spread from %s reads no files', (path) => {

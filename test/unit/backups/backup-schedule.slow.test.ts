@@ -1,15 +1,18 @@
 // Schedules on a manual clock, with a store in memory that can misbehave.
+import { rmSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { CoxswainError, MemoryStorage, type SnapshotStore } from 'coxswain';
 import {
   type BackupScheduleOptions,
   type BackupStore,
+  backupFolder,
   scheduleBackups,
 } from 'coxswain/maintenance';
 import { AlertManager, alertRules } from 'coxswain/monitor';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { World } from '../../support/cluster/nodes.ts';
+import { PATIENTLY, tempFolder } from '../../support/open-cluster/members.ts';
 
 const [MINUTE_MS, HOUR_MS] = [60_000, 3_600_000];
 const named = (time: string, prefix = 'shop') => `${prefix}_${time}00.000Z.backup`;
@@ -261,10 +264,35 @@ test('whileLeader runs a schedule, whose names begin with the id of the cluster'
   const backups = scheduleBackups(options);
   const ended = node.whileLeader((leadership) => backups.run(leadership)).catch(({ code }) => code);
   await world.clock.until(() => backups.lastBackupAt !== undefined);
-  expect(names()).toEqual([named('20200101T0000', node.status().cluster)]);
+  const prefix = `${node.status().cluster}-a-${node.owner.stores().get('a')}`;
+  expect(names()).toEqual([named('20200101T0000', prefix)]);
   await expect(backups.run(new AbortController())).rejects.toThrow('running already');
   await world.close();
   expect(await ended).toBe('ERR_CLOSED');
+});
+
+test('a cluster that starts again on an empty disk removes no backup of the lost one', async () => {
+  const lost = await setUp([], { prefix: undefined });
+  lost.start();
+  await lost.pass(61);
+  const { names, node, pass, start } = await setUp(lost.names(), { prefix: undefined });
+  expect(node.status().cluster).toBe(lost.node.status().cluster);
+  start();
+  await pass(241);
+  expect(names()).toEqual(expect.arrayContaining(lost.names()));
+  expect(names()).toHaveLength(4);
+});
+
+test('a directory that vanishes makes its backups overdue at once', async () => {
+  const folder = tempFolder();
+  const { clock, errors, start } = await setUp([], { to: backupFolder(folder) });
+  const { backups } = start();
+  await expect.poll(() => backups.lastBackupAt, PATIENTLY).toBeDefined();
+  rmSync(folder, { recursive: true });
+  await expect
+    .poll(() => clock.advance(10_000).then(() => errors.join()), PATIENTLY)
+    .toContain('has vanished');
+  expect(backups.lastBackupAt).toBeUndefined();
 });
 
 test('scheduleBackups names the option that is wrong', async () => {

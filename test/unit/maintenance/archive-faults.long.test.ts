@@ -225,7 +225,7 @@ test('the date of a purge covers a backup that is dated ahead', async () => {
   const { clock, member, restart, run, store, world } = await archiving({ everyMs: 10_000 });
   await restart(() => world.clockOffsets.set('a', 100 * HOUR_MS));
   await restart(() => world.clockOffsets.set('a', 0));
-  const before = store.names('');
+  const before = [...store.names('.backup'), ...store.names('.log')];
   const { backupsUntilMs } = await run(purge(member()));
   await clock.advance(Math.min(HOUR_MS, backupsUntilMs - clock.wallMs()));
   expect(before.filter((name) => store.files.has(name))).toEqual([]);

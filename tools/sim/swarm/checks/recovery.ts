@@ -99,8 +99,7 @@ function mayHaveGap(history: History): boolean {
     (samples.some(({ well }) => !well.includes(id)) || history.hasEvent('flip-running', 'purge')) &&
     warnings.some(({ host, message }) => host === id && message.includes('the archive lacks'));
   const ids = samples[0]?.members.map(({ id }) => id) ?? [];
-  // backups.md: a backup from a lost data directory does not expire, unlike the log files that
-  // follow it.
+  // limits.md: the files of a lost data directory can outlast the log files that follow them.
   if (!hasFeature(history.plan, 'long-retention') && ids.some(hasLost)) return true;
   return ids.every((id) => hasLost(id) || hasGap(id));
 }

@@ -1,5 +1,6 @@
 // After the storm: gives the cluster time to recover and to finish its work, and reads its state.
 // Each wait ends as soon as it can, so only a failing seed pays for the limits.
+import { parseMarkerName } from '../../../../src/backups/owner-marker.ts';
 import { callsOf, readState } from '../application/machines.ts';
 import type { Order } from '../application/shop.ts';
 import { readJobWrites } from '../application/writing-jobs.ts';
@@ -88,16 +89,22 @@ async function outliveBackups(world: World): Promise<void> {
   );
   if (due.length === 0) return;
   await world.wait(waitMs);
-  // The operator has to remove the files of data directories that were replaced.
-  const prefixes = world.members.map(
-    ({ id, process }) => `${id}_${process?.backend?.member.store}_`,
-  );
+  const prefixes = expiringPrefixes(world).map((prefix) => `${prefix}_`);
   const files = [...store.files].filter(([name]) => prefixes.some((each) => name.startsWith(each)));
   for (const purge of due) {
     purge.overdueBackups = files.flatMap(([name, bytes]) =>
       bytes.includes(purge.secret) ? name : [],
     );
   }
+}
+
+/** erasure.md: the operator removes files without the cluster's marker, and abandoned histories. */
+function expiringPrefixes({ history, members, store }: World): readonly string[] {
+  const present = members.map(({ id, process }) => `${id}_${process?.backend?.member.store}`);
+  if (history.rollbacks.length > 0) return present;
+  const markers = [...store.files.keys()].flatMap((name) => parseMarkerName(name) ?? []);
+  const owner = markers.find(({ prefix }) => present.includes(prefix))?.owner;
+  return [...present, ...markers.flatMap((each) => (each.owner === owner ? each.prefix : []))];
 }
 
 /** Waits for the calls, timers and messages that are pending, and for the latest version. */
