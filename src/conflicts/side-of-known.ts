@@ -1,7 +1,7 @@
 // Two sites may have resolved the same writes in two ways. Nothing is left to merge then, so one of
 // the two versions is kept, whatever the resolver says. Otherwise the sites would go on forever.
-import type { Version } from '../versions/index.ts';
-import { includes, type Labelled, writesIn } from '../versions/internal.ts';
+import type { Labelled, Version } from '../versions/index.ts';
+import { includes, writesIn } from '../versions/internal.ts';
 import { newerSide, type Side } from './sides.ts';
 
 /**

@@ -17,11 +17,7 @@ import {
 import type { VersionKind } from './version.ts';
 import { MAX_LABELS } from './version-limits.ts';
 
-/**
- * The fields of a version that these functions need.
- *
- * @internal
- */
+/** The fields of a version that tell which writes it stands for. */
 export interface Labelled {
   readonly stamp: Stamp;
   readonly kind?: VersionKind;

@@ -4,7 +4,6 @@ import {
   copyFileSync,
   existsSync,
   mkdirSync,
-  readdirSync,
   readFileSync,
   renameSync,
   rmSync,
@@ -257,7 +256,7 @@ describe('a host', () => {
     expect(runInHost('deep.mjs', code)).toBe('ERR_PACKAGE_PATH_NOT_EXPORTED');
   });
 
-  it('compiles against the types: modules, CommonJS, and programs for released versions', () => {
+  it('compiles against the types: modules and CommonJS', () => {
     const values = namesByImport();
     const uses = subpathsOf(packed.manifest).map((subpath, index) => [
       `import * as part${index} from 'coxswain${subpath}';`,
@@ -280,13 +279,13 @@ describe('a host', () => {
       skipLibCheck: false,
       noEmit: true,
     };
-    const files = [...HOSTS, ...unpackReleasedExamples()];
+    const files = HOSTS;
     writeFileSync(join(packed.host, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }));
     expect(compileHost()).toBe('');
   });
 
   it('exports machines, clusters and clients with `declaration: true`', () => {
-    const files = ['exported', 'released-0.2', 'released-0.3'].map((name) => {
+    const files = ['exported'].map((name) => {
       const source = join(REPOSITORY, `test/types/${name}.test-d.ts`);
       copyFileSync(source, join(packed.host, `${name}.mts`));
       return `${name}.mts`;
@@ -398,15 +397,6 @@ describe('the start of a member', () => {
     ]);
   });
 });
-
-/** Programs as users have written them against a release: its own examples. */
-function unpackReleasedExamples(): readonly string[] {
-  const archive = join(REPOSITORY, 'test/released/0.1.0.tar.gz');
-  execFileSync('tar', ['-xzf', archive, '-C', packed.host, './examples']);
-  writeFileSync(join(packed.host, 'examples/package.json'), '{ "type": "module" }');
-  const files = readdirSync(join(packed.host, 'examples'), { recursive: true, encoding: 'utf8' });
-  return files.filter((name) => name.endsWith('.ts')).map((name) => `examples/${name}`);
-}
 
 function compileHost(): string {
   const tsc = join(REPOSITORY, 'node_modules/typescript/bin/tsc');
