@@ -398,6 +398,18 @@ test('a kept required key neither hides a loss of the keys, nor passes for one',
   ]);
 });
 
+test('a release may retire a required key, and change the default of another', async () => {
+  const { cache, door, lines, opened, process, set } = await unreliable();
+  set('max', '1');
+  door.kv.apply({ type: 'write', writes: [{ namespace: 'flags', key: 'max', delete: true }] });
+  const schemas = { max: z.number(), pool: z.number() };
+  (await opened(process(), 'flags', { cache, schemas, defaults: { pool: 5 } })).close();
+  const next = { schemas: { ...schemas, max: z.number().default(0) }, defaults: { pool: 50 } };
+  const live = await opened(process(), 'flags', { cache, ...next });
+  expect([live.toJSON(), live.state.error]).toEqual([{ max: 0, pool: 50 }, undefined]);
+  expect(lines.join()).not.toContain('restored');
+});
+
 test('in an outage, live waits rather than start without a required key', async () => {
   const { cache, door, eventually, lines, opened, process, set } = await unreliable();
   set('other', '1');

@@ -414,8 +414,10 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
   async #existed(key: string, revision: number): Promise<boolean | undefined> {
     try {
       const version = await this.#keys.get(key, { revision, signal: this.#follower.ended });
-      // A required key has a value even while it is missing.
-      return version !== undefined || this.#loader.isRequired(key);
+      if (version !== undefined || this.#loader.isRequired(key)) return true;
+      // A key that an earlier release has required has kept its value since its deletion.
+      const history = await this.#keys.history(key, { signal: this.#follower.ended });
+      return history.some((each) => each.deleted && each.revision <= revision);
     } catch (error) {
       const { code } = error as CoxswainError;
       if (code === 'ERR_COMPACTED') return undefined;
@@ -477,7 +479,7 @@ export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
       revision: this.#revision,
       confirmedAt,
       birth: this.#instanceId,
-      values: this.#values.stored,
+      values: this.#values.withoutDefaults(this.#loader.defaults),
     };
   }
 }

@@ -43,6 +43,15 @@ export class LiveValues<In, Out> {
       this.set(key, source.stored.get(key) as In, source.shown.get(key) as Out);
   }
 
+  /** The values that are from the cluster. A default in the cache would outlast its release. */
+  withoutDefaults(defaults: LiveValues<In, Out> | undefined): Map<string, In> {
+    const { ignored, stored } = this;
+    const isDefault = (key: string) =>
+      defaults?.stored.has(key) === true && defaults.stored.get(key) === stored.get(key);
+    const keys = [...ignored.keys()].filter(isDefault);
+    return keys.length === 0 ? stored : new Map([...stored].filter(([key]) => !keys.includes(key)));
+  }
+
   set(key: string, stored: In, shown: Out): void {
     this.stored.set(key, stored);
     if (this.shown !== (this.stored as unknown)) this.shown.set(key, shown);
