@@ -136,6 +136,17 @@ test.each([
   expect(runs).toEqual([5000]);
 });
 
+test('an attempt counts if its process closes after an uncaught exception', async () => {
+  const { clock, start, status } = await world();
+  let runs = 0;
+  const { close, every } = start();
+  every('report', DAILY, (dueAt, held) => ++runs && untilAborted(dueAt, held), NO_CATCH_UP);
+  await clock.until(() => runs === 1, 30_000, 100);
+  process.emit('uncaughtExceptionMonitor', new Error('a stream has failed'), 'uncaughtException');
+  await close();
+  expect((await status()).lastRun).toMatchObject({ result: 'failed', attempts: 1 });
+});
+
 test('without catchUp, a process finishes a run that one of 0.8.0 has begun', async () => {
   const { clock, observer, records, settled, start } = await world();
   await settled(records.set('jobs/report', 0));

@@ -12,7 +12,7 @@ const token = 'a-token-for-this-test-only';
 
 test.each([
   ['no site', {}],
-  ['a wrong site', { site: 'us', peers: 'eu' }],
+  ['a wrong site', { site: 'us' }],
 ])('a worker with %s runs jobs as its member does', async (_, names) => {
   const http = await freeAddress();
   const sites = { site: 'eu', peers: 'us', replicate: 'orders', peerSecret: `${token}-too` };
@@ -32,4 +32,10 @@ test.each([
     expect.stringMatching(/^a job is refused.*this site or a peer: eu, us/),
   ]);
   expect(() => add('later')).toThrow("pass { site: 'eu' }");
+});
+
+test('a worker with its own peers refuses a job without a site at once', async () => {
+  const urls = `http://${await freeAddress()}`;
+  const worker = await open({ urls, token, site: 'eu', peers: 'us' });
+  expect(() => worker.every('report', 100, () => undefined)).toThrow("pass { site: 'eu' }");
 });

@@ -97,7 +97,9 @@ export class Jobs {
       throw invalidOption('every: site', site, 'none, together with inEachSite');
     }
     const runsHere = () => this.#runsHere(name, { inEachSite, site });
-    const mayRunHere = backend.knowsSite === false || runsHere();
+    const isUnsure = backend.knowsSite === false;
+    // Before its member has answered, a worker's own peers may already show a mistake.
+    const mayRunHere = ((!isUnsure || backend.peers.length > 0) && runsHere()) || isUnsure;
     if (this.#handles.has(name)) throw invalidOption('every: name', name, 'a name that no job has');
     if (this.#closing.aborted)
       throw new CoxswainError('ERR_CLOSED', 'every: the cluster was closed');

@@ -144,7 +144,6 @@ test.each([
   ['no room for the record', many, /1024 writes/],
   ['a missing key to delete', [report, { namespace: 'n', key: 'b', delete: true }], /not exist/],
   ['a lease that has ended', [{ ...report, lease: 999 }], /lease 999 has ended/],
-  ['text as the content of a single write', { ...report, content: 'text' }, /content/],
 ])('a job whose writes have %s has failed, and runs again', async (_, writes, why) => {
   const world = await LeaseWorld.create();
   const first = world.process().locks.once('job', () => writes);
@@ -172,6 +171,17 @@ test.each([
   const world = await LeaseWorld.create();
   await world.process().locks.once('job', () => result);
   expect(world.machine.list()).toEqual(['report="done"@1']);
+});
+
+test.each([
+  ['a file', { key: 'report.pdf', content: report.content }],
+  ['a row', { ...report, content: 'text' }],
+])('a job that returns %s has succeeded, and writes nothing', async (_, result) => {
+  const world = await LeaseWorld.create();
+  const { locks } = world.process();
+  expect(await locks.once('job', () => result)).toEqual({ ran: true });
+  expect(await locks.once('job', () => result)).toEqual({ ran: false });
+  expect(world.machine.list()).toEqual([]);
 });
 
 test('records of jobs take no leases from locks', async () => {
