@@ -101,3 +101,21 @@ test('a damaged member stays while it may have the last sound state, or its stor
   const followers = before.followers.map((one) => ({ ...one, silentMs: 0 }));
   expect(planMembers({ ...before, followers }).step).toBeUndefined();
 });
+
+test('a replaced host that returns at its listed address displaces no live member', () => {
+  const before = view(0, 0, 0);
+  const stepWith = (incarnation: string, silentMs: number) =>
+    planMembers({
+      ...before,
+      voters: members.with(4, { id: 'e', address: 'elsewhere' }),
+      followers: before.followers.map((one) => ({
+        ...one,
+        stranger: false,
+        incarnation,
+        silentMs,
+      })),
+    }).step?.change;
+  expect(stepWith('3', 9999)).toBeUndefined();
+  expect(stepWith('3', 10_000)).toEqual({ move: [members[4]] });
+  expect(stepWith('1', 0)).toEqual({ move: [members[4]] });
+});

@@ -5,9 +5,9 @@ import type { Logger } from '../../contracts/index.ts';
 export const NOT_ADDED: string =
   'it waits for the leader to add it, which needs a majority of the members. After a lost disk, ' +
   "the leader does that by itself, usually within 20 s. If the leader's " +
-  'list lacks this member, run `npx coxswain members add ID ADDRESS`, or restart the others with ' +
-  'the longer list. If a majority has lost its disks, use `npx coxswain log recover` on one ' +
-  'member only';
+  'list lacks this member, or has its former address, run `npx coxswain members add ID ADDRESS`, ' +
+  'or restart the others with the new list. If a majority has lost its disks, use ' +
+  '`npx coxswain log recover` on one member only';
 
 interface NodeWarning {
   readonly hasEvenVoters?: boolean;

@@ -21,6 +21,8 @@ export interface ExpectedMembers {
 /** @internal */
 export class AbsentMembers {
   expected: ExpectedMembers | undefined;
+  /** After this long a silence, adding a member's id at another address replaces that member. */
+  replaceAfterMs: number | undefined;
   /** True while this leader writes the records that `expected` reads. */
   isRecording = false;
   readonly #leaving = new Set<readonly MemberId[]>();
@@ -69,6 +71,10 @@ export class AbsentMembers {
   temporarily(change: MembershipChange): MembershipChange {
     this.#temporary.add(change);
     return change;
+  }
+
+  isTemporary(change: MembershipChange): boolean {
+    return this.#temporary.has(change);
   }
 
   /** The members that calls are removing or replacing for good. Their healing has to wait. */
