@@ -1,5 +1,4 @@
 // Names the type that a reader of a stored value gets, and finds changes of that type.
-import { decodeUtf8 } from './encodings.ts';
 import { formOf } from './flag-form.ts';
 
 const JSON_MEDIA_TYPE = /^application\/json *(;|$)/i;
@@ -60,7 +59,7 @@ function typesOf({ content, contentType }: TypedContent): readonly ValueType[] {
 
 function releasedValuesIn(content: Uint8Array): readonly unknown[] | undefined {
   try {
-    const form = formOf(JSON.parse(decodeUtf8(content)));
+    const form = formOf(JSON.parse(new TextDecoder('utf-8').decode(content)));
     if (form.kind === 'ended') return [form.value];
     return form.kind === 'rollout' ? [form.value, form.rollout.value] : undefined;
   } catch {

@@ -15,7 +15,6 @@ import type {
   LeaseAction,
   LeasingMachine,
   RecoveringMachine,
-  RecoveryContext,
   WarningMachine,
 } from '../abilities/index.ts';
 import { type PartSnapshot, PartsReader, packParts } from './combined-snapshot.ts';
@@ -59,7 +58,7 @@ export class CombinedMachine<P extends Parts>
   readonly nextDeadlineMs?: () => number | undefined;
   readonly ownCommand?: (context: OwnCommandContext) => unknown;
   /** @internal */
-  readonly recoveryCommands?: RecoveringMachine['recoveryCommands'];
+  readonly recoveryCommands?: (store: string, wallMs: number) => readonly unknown[];
   readonly quotas?: () => readonly Quota[];
   /** @internal */
   readonly innerMachines: readonly object[];
@@ -99,7 +98,7 @@ export class CombinedMachine<P extends Parts>
       this.ownCommand = (context) => this.#ownCommand(context);
     }
     if (all.some((part) => 'recoveryCommands' in part)) {
-      this.recoveryCommands = (context) => this.#recoveryCommands(context);
+      this.recoveryCommands = (store, wallMs) => this.#recoveryCommands(store, wallMs);
     }
     if (all.some((part) => part.quotas !== undefined)) {
       this.quotas = () => all.flatMap((part) => part.quotas?.() ?? []);
@@ -256,9 +255,9 @@ export class CombinedMachine<P extends Parts>
     return undefined;
   }
 
-  #recoveryCommands(context: RecoveryContext): readonly PartEnvelope[] {
+  #recoveryCommands(store: string, wallMs: number): readonly PartEnvelope[] {
     return [...this.#parts].flatMap(([name, part]) => {
-      const commands = (part as Partial<RecoveringMachine>).recoveryCommands?.(context) ?? [];
+      const commands = (part as Partial<RecoveringMachine>).recoveryCommands?.(store, wallMs) ?? [];
       return commands.map((command) => ({ part: name, command }));
     });
   }
