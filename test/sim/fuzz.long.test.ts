@@ -28,7 +28,7 @@ test('the fuzzer finds an error that is not typed, and says which frame it was',
 
 test('the fuzzer finds a request that reads outside the namespaces of its token', async () => {
   const { fuzzRequests } = await import('../../tools/fuzz/requests.ts');
-  const { Authenticator } = await import('../../src/http/index.ts');
+  const { Authenticator } = await import('../../src/http/internal.ts');
   const unlimited = { name: 'shop', may: 'admin', namespaces: undefined };
   vi.spyOn(Authenticator.prototype, 'principalOf').mockReturnValue(unlimited);
   // Each new sample changes what a seed tries, so no single seed is sure to find it.
