@@ -43,11 +43,13 @@ export class LiveValues<In, Out> {
       this.set(key, source.stored.get(key) as In, source.shown.get(key) as Out);
   }
 
-  /** The values that are from the cluster. A default in the cache would outlast its release. */
+  /** Leaves out the defaults of missing required keys, which would outlast their release. */
   withoutDefaults(defaults: LiveValues<In, Out> | undefined): Map<string, In> {
     const { ignored, stored } = this;
     const isDefault = (key: string) =>
-      defaults?.stored.has(key) === true && defaults.stored.get(key) === stored.get(key);
+      ignored.get(key)?.revision === 0 &&
+      defaults?.stored.has(key) === true &&
+      defaults.stored.get(key) === stored.get(key);
     const keys = [...ignored.keys()].filter(isDefault);
     return keys.length === 0 ? stored : new Map([...stored].filter(([key]) => !keys.includes(key)));
   }
