@@ -56,8 +56,12 @@ test.each(['member', 'worker', 'sharing process'])(
     const lives = [await reader.live('shop', { schema: z.number() }), await reader.live('shop')];
     await until(async () => expect((await readersAt(url)).readers).toHaveLength(2));
     const own = await urlOf(reader);
+    // Only a member adds these labels.
+    const labels = 'cluster_name="default",member="a",';
     const samples = async () =>
-      (await ask(own, 'GET /metrics')).text.match(/(?<=^coxswain_live_).*/gm);
+      (await ask(own, 'GET /metrics')).text
+        .replaceAll(labels, '')
+        .match(/(?<=^coxswain_live_).*/gm);
     expect(await samples()).toEqual([
       expect.stringMatching(/^age_seconds{namespace="shop"} \d/),
       expect.stringMatching(/^revision{namespace="shop"} [1-9]/),

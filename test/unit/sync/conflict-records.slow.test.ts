@@ -121,7 +121,7 @@ test('open conflicts are in the status, and logged at a limited rate and at star
     key: 'key 0',
     peer: 'us',
     resolver: 'broken',
-    reason: expect.stringMatching(/JSON/),
+    reason: expect.stringMatching(/SyntaxError/),
   };
   expect(lines[0]).toMatchObject({ level: 'warn', fields });
   expect(sites.at.eu.status('us').openConflicts).toBe(12);
