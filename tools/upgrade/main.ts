@@ -26,7 +26,7 @@ Their defined machine is strict by default.
   --keep           keeps the journals, logs and data of a run without findings too`;
 
 /** Members of an older release cannot serve beside this build. */
-const LEAST_KV_VERSION = 17;
+const MIN_KV_VERSION = 17;
 
 async function upgrade(folder: string, old: Build, current: Build): Promise<readonly string[]> {
   const deployment = new Deployment(folder);
@@ -76,7 +76,7 @@ await runCommand(USAGE, async () => {
     const built = values.built ?? join(folder, 'old');
     if (values.built === undefined) buildCommit(positionals[0] ?? LAST_RELEASE, built);
     const old = await describeBuild('old', built);
-    if (old.kvVersion < LEAST_KV_VERSION) {
+    if (old.kvVersion < MIN_KV_VERSION) {
       throw new UsageError('a rolling upgrade begins at 0.8.0 or later');
     }
     console.log(`From version ${old.kvVersion} of KvMachine to version ${current.kvVersion}.`);

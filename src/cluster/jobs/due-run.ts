@@ -4,7 +4,7 @@ import type { JobRun, RunRecord } from '../../kv/job-status/index.ts';
 /** The work of one run is started this often, by all processes together. */
 export const MAX_ATTEMPTS = 5;
 /** `once` remembers a run that has succeeded for this long, plus the time to the next run. */
-export const LEAST_KEEP_MS = 3_600_000;
+export const MIN_KEEP_MS = 3_600_000;
 
 export interface JobProgress {
   /** The planned time of the last run that has succeeded. */
@@ -38,7 +38,7 @@ export function dueMsOf(
   const { dueAt = doneMs, durationMs = 0, startedAt = 0 } = begun;
   if (dueAt <= doneMs || dueAt > nowMs) return undefined;
   // The attempt may have succeeded just before its process died, which `once` must still know.
-  const isRemembered = dueAt === latestMs || nowMs < startedAt + durationMs + LEAST_KEEP_MS;
+  const isRemembered = dueAt === latestMs || nowMs < startedAt + durationMs + MIN_KEEP_MS;
   return isRemembered ? dueAt : undefined;
 }
 

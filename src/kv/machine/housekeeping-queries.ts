@@ -1,6 +1,6 @@
 // Answers the queries with which operators list namespaces, and plan deletions and rollbacks. Each
 // does a bounded amount of work, however many keys exist.
-import { invalidArgument } from '../../lib/error-helpers.ts';
+
 import type { Mutable } from '../../lib/short-lived.ts';
 import type { HousekeepingQuery } from '../commands/check-query.ts';
 import type {
@@ -11,6 +11,7 @@ import type {
   RetentionShortage,
 } from '../commands/commands.ts';
 import { INTERNAL_NAMESPACES } from '../commands/internal-namespaces.ts';
+import { checkRevisionExists } from '../commands/option-rules.ts';
 import { JOBS_NAMESPACE } from '../quota/growth.ts';
 import { compacted } from '../state/change-log.ts';
 import type { KvState } from '../state/kv-state.ts';
@@ -124,8 +125,8 @@ function wholeRevision(state: KvState, namespace: string, wanted: number): numbe
   const { revision } = state;
   const floor = state.floorOf(namespace);
   if (wanted < floor) throw compacted(wanted, floor);
-  if (wanted <= revision) return state.endOf(namespace, wanted);
-  throw invalidArgument(`revision ${wanted} does not exist yet; the latest one is ${revision}`);
+  checkRevisionExists(wanted, revision);
+  return state.endOf(namespace, wanted);
 }
 
 /** Once the old versions exceed `keepBytes`, any revision but the last ones may be removed. */
