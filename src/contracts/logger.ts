@@ -1,4 +1,4 @@
-// Where a node writes its log messages. A pino logger fits. By default nothing is logged.
+// Where a node writes its log messages. A pino logger fits. The default prints to stderr.
 
 /**
  * Receives log lines, as fields and a message. A pino logger fits as it is.

@@ -1,7 +1,7 @@
 // The entry to this folder: builds a source, a sink and the pipeline between them.
 
 import type { ChangeSink, ChangeSource, Clock, Logger } from '../contracts/index.ts';
-import { guardLogger, stderrLogger, systemClock } from '../host/index.ts';
+import { guardLogger, systemClock } from '../host/index.ts';
 import { checkArgument, checkOptions } from '../lib/check-arguments.ts';
 import { createSink, takesCopiedRows } from './create-sink.ts';
 import { createSource } from './create-source.ts';
@@ -45,7 +45,7 @@ export async function syncTables(given: SyncTablesOptions): Promise<TableSync> {
     checkArgument(`syncTables: ${name}`, Reflect.get(given, name), rule);
   }
   const { clock = systemClock, from, install = true, to } = given;
-  const logger = guardLogger(given.logger ?? stderrLogger);
+  const logger = guardLogger(given.logger);
   const options = {
     ...given,
     from: 'connect' in from ? detectSilence(from, { clock, logger }) : from,

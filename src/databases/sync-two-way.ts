@@ -1,5 +1,5 @@
 // The entry to two-way tables: builds a stream for each direction, with versions on their rows.
-import { guardLogger, stderrLogger, systemClock } from '../host/index.ts';
+import { guardLogger, systemClock } from '../host/index.ts';
 import {
   checkArgument,
   checkOptions,
@@ -90,7 +90,7 @@ export async function syncTwoWay(options: SyncTwoWayOptions): Promise<TwoWaySync
   const fromSecondary = await assembleDirection(options, false, signal);
   const directions = [fromPrimary, fromSecondary];
   const isNew = !directions.some(({ checked }) => checked.hasCursor);
-  const logger = guardLogger(options.logger ?? stderrLogger);
+  const logger = guardLogger(options.logger);
   await checkPair(fromPrimary, fromSecondary, { isNew, logger }, signal);
   for (const { source } of directions) await source.install(signal);
   const sync = new TwoWaySync(fromPrimary.sync, fromSecondary.sync, options.clock ?? systemClock);
@@ -114,7 +114,7 @@ async function assembleDirection(
   signal: AbortSignal,
 ): Promise<TwoWayDirection> {
   const { clock = systemClock, notify = false, takeOver = false } = shared;
-  const logger = guardLogger(shared.logger ?? stderrLogger);
+  const logger = guardLogger(shared.logger);
   const from = detectSilence(isPrimary ? primary : secondary, { clock, logger });
   const to = detectSilence(isPrimary ? secondary : primary, { clock, logger });
   const [identity] = await Promise.all([checkDatabase(from, signal), checkDatabase(to, signal)]);

@@ -5,13 +5,17 @@ import type { Logger } from '../contracts/index.ts';
 import { printable } from '../errors.ts';
 import { unwatched } from './promise-watch.ts';
 import { silentLogger } from './silent-logger.ts';
+import { stderrLogger } from './stderr-logger.ts';
+
+const defaultLogger = /* @__PURE__ */ guardLogger(stderrLogger);
 
 export class HostMistakes {
   readonly #logger: Logger;
   readonly #warned = new Set<string>();
 
   constructor(logger: Logger) {
-    this.#logger = logger;
+    // Warnings of the process go to stderr too, and are not repeated.
+    this.#logger = logger === defaultLogger ? silentLogger : logger;
   }
 
   /** Logs each error, but emits each warning only once: some functions are called all the time. */
@@ -32,8 +36,12 @@ export class HostMistakes {
   }
 }
 
-/** Wraps the host's logger so that it never throws, and gets each message as one safe line. */
-export function guardLogger(logger: Logger): Logger {
+/**
+ * Wraps the host's logger so that it never throws, and gets each message as one safe line. Without
+ * a logger, warnings, errors and recoveries go to stderr.
+ */
+export function guardLogger(logger: Logger | undefined): Logger {
+  if (logger === undefined) return defaultLogger;
   let hasWarned = false;
   const guard = (level: keyof Logger) => (fields: object, message: string) => {
     try {

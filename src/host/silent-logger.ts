@@ -1,4 +1,4 @@
-// The default logger. It logs nothing.
+// A logger for a part whose messages another part reports. It is never a default.
 import type { Logger } from '../contracts/index.ts';
 
 const say = () => undefined;

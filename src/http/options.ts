@@ -85,7 +85,7 @@ export interface ApiHandlerOptions {
   readonly maxWatchers?: number | undefined;
   /** The `devices` of a hub's `SyncEngine`, which admins then manage under `/v1/devices`. */
   readonly devices?: Devices | undefined;
-  /** Receives warnings and unexpected errors. Default: they are emitted as process warnings. */
+  /** Receives warnings and unexpected errors. Default: they go to stderr. */
   readonly logger?: Logger | undefined;
   /** Default: the system clock. Tests use a `ManualClock`. */
   readonly clock?: Clock | undefined;

@@ -64,6 +64,7 @@ export interface MemoryClusterOptions<C, R, Q = never, A = never, M = StateMachi
    * election and no timeout. If `stall.loopMs` is given, the default is `systemClock`.
    */
   readonly clock?: Clock;
+  /** Default: warnings and errors go to stderr. */
   readonly logger?: Logger;
   readonly checkInvariants?: boolean;
 }

@@ -72,7 +72,7 @@ export interface TcpTransportOptions {
    * count. Default 100.
    */
   readonly maxFailures?: number;
-  /** Logs refused and lost connections. Default: no log. */
+  /** Logs refused and lost connections. Default: warnings and errors go to stderr. */
   readonly logger?: Logger;
   /** Default: the system's. */
   readonly clock?: Clock;
@@ -84,7 +84,7 @@ export interface TcpSettings
   > {
   readonly security: Security;
   readonly listen: string | undefined;
-  readonly logger: Logger | undefined;
+  readonly logger: Logger;
 }
 
 const defaults = {
@@ -129,7 +129,7 @@ export function checkTcpOptions(options: TcpTransportOptions): TcpSettings {
   if (listen !== undefined) parseAddress('listen', listen);
   checkFunctions('clock', clock, ['now', 'wallMs', 'after', 'soon']);
   if (logger !== undefined) checkFunctions('logger', logger, ['debug', 'info', 'warn', 'error']);
-  const safe = logger && guardLogger(logger);
+  const safe = guardLogger(logger);
   return { ...numbers, clock, listen, logger: safe, reconnectMs, security: securityOf(options) };
 }
 

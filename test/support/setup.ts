@@ -10,6 +10,16 @@ fc.configureGlobal({ seed: TEST_SEED });
 // Tests load the development build of lit-html, which warns that it is one.
 Object.assign(globalThis, { litIssuedWarnings: new Set(['dev-mode']) });
 
+// Tests cause faults on purpose, which the default logger would print. SHOW_LOG=1 shows them.
+if (!process.env['SHOW_LOG'] && !Object.hasOwn(process.stderr, 'dropsLog')) {
+  const write = process.stderr.write.bind(process.stderr);
+  const isLog = (text: unknown) => typeof text === 'string' && text.startsWith('coxswain: ');
+  Object.assign(process.stderr, {
+    dropsLog: true,
+    write: (...args: Parameters<typeof write>) => isLog(args[0]) || write(...args),
+  });
+}
+
 // Work that a test leaves hanging keeps its AsyncLocalStorage enabled. Before Node.js 24, each such
 // storage slows down every promise of the later test files in this process.
 afterAll(trackAsyncContexts());

@@ -1,11 +1,13 @@
 // Writes the folders that are damaged. Each belongs to the only member of a cluster. Of each
 // storage, one was closed, and the other one's process was killed. One more has a snapshot in
 // parts. Also says what a copy has to return, if it returns anything.
+
 import { cpSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout } from 'node:timers/promises';
 import { FileStorage } from '../../src/file/index.ts';
+import { silentLogger } from '../../src/host/index.ts';
 import { MemoryNetwork, RaftNode, type StateMachine, type Storage } from '../../src/index.ts';
 import { LevelStorage, type System } from '../../src/level/index.ts';
 import { nodeSystem } from '../../src/level/node-system.ts';
@@ -131,6 +133,7 @@ async function openNode(
   const { open } = name === 'file' ? FileStorage : LevelStorage;
   const storage: Storage = await open(folder, { system: unlocked });
   return RaftNode.open({
+    logger: silentLogger,
     cluster: 'damaged',
     id: 'a',
     address: 'a',

@@ -2,6 +2,7 @@
 // refuses must change nothing: every command is still committed.
 
 import { FrameCodec } from '../../src/formats/frames/frame-codec.ts';
+import { silentLogger } from '../../src/host/index.ts';
 import {
   type Identity,
   MemoryNetwork,
@@ -105,6 +106,7 @@ export async function disturbCluster(seed: number, frames: number): Promise<Dist
   const nodes = await Promise.all(
     IDS.map((id, at) =>
       RaftNode.open<number, number>({
+        logger: silentLogger,
         cluster: 'fuzz',
         id,
         address: id,

@@ -1,6 +1,8 @@
 // Sends changed copies of real messages to a site: as requests, and as the answers that it and an
 // observer read. Each is refused with a typed error or is handled, and the site goes on working.
+
 import { CoxswainError, type ErrorCode } from '../../src/errors.ts';
+import { silentLogger } from '../../src/host/index.ts';
 import { type Checksum, loadChecksum } from '../../src/lib/checksum.ts';
 import { createPrng, nextInteger, type Prng } from '../../src/lib/prng.ts';
 import { ConsistencyChecker, SyncObserver } from '../../src/sync/index.ts';
@@ -35,7 +37,13 @@ export async function fuzzSites(seed: number, count: number, tally: Tally): Prom
   const carrier = world.lines.carrier('edge');
   const { clock } = world;
   const options = { name: 'edge', source: 'eu', addresses: ['eu'], namespace: 'shop' };
-  const observer = new SyncObserver({ ...options, carrier, clock, random: () => 0.5 });
+  const observer = new SyncObserver({
+    logger: silentLogger,
+    ...options,
+    carrier,
+    clock,
+    random: () => 0.5,
+  });
   observer.start().catch(() => undefined);
   const checker = new ConsistencyChecker({ engine: us.engine, clock });
   const faults: string[] = [];

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import type { Server } from 'node:http';
 import { diskError, diskSystem, makeFolder } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { formatAddress } from '../../host/index.ts';
+import { formatAddress, silentLogger } from '../../host/index.ts';
 import { reasonOf } from '../../lib/error-helpers.ts';
 import { TcpTransport } from '../../tcp/index.ts';
 import type { Endpoints } from '../endpoints.ts';
@@ -72,8 +72,7 @@ export async function checkMemberPort(settings: ClusterSettings, folder: string)
 }
 
 async function probePort({ listed, name, self, tcp }: ClusterSettings): Promise<void> {
-  const { logger: _logger, ...silent } = tcp;
-  const transport = new TcpTransport(silent);
+  const transport = new TcpTransport({ ...tcp, logger: silentLogger });
   for (const { address } of listed) transport.checkAddress(address);
   try {
     await transport.open(identityWithoutStore(name, self), () => undefined);

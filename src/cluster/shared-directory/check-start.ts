@@ -9,8 +9,7 @@ import type { ClusterSettings } from '../options/settings.ts';
 /** It opens nothing, and calls no factory. Rejects with ERR_INVALID_OPTION. */
 export async function checkStart(settings: ClusterSettings): Promise<void> {
   const { clock, kv, listed, machines, memoryBytes, sites } = settings;
-  const { logger: _logger, ...tcp } = settings.tcp;
-  const transport = new TcpTransport(tcp);
+  const transport = new TcpTransport(settings.tcp);
   for (const { address } of listed) transport.checkAddress(address);
   const site = sites.isNamed ? { site: `${sites.site}@1` } : {};
   const keys = await KvMachine.create({ ...kv, ...site }, { memoryBytes });

@@ -21,7 +21,7 @@ import type {
   SuspendedTable,
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { silentLogger } from '../../host/index.ts';
+import { guardLogger } from '../../host/index.ts';
 import { Backlog, NEWEST_RECORDS } from '../shared/backlog.ts';
 import { MAX_BATCH_RECORDS } from '../shared/batch-limits.ts';
 import { IdleReaders } from '../shared/idle-readers.ts';
@@ -103,9 +103,9 @@ export class SqliteSource implements ChangeSource {
   #lastReader: string | undefined;
 
   constructor(options: SqliteSourceOptions) {
-    const { clock, database, logger = silentLogger } = options;
+    const { clock, database, logger } = options;
     this.#options = options;
-    this.#idleReaders = new IdleReaders(database.label, clock, logger);
+    this.#idleReaders = new IdleReaders(database.label, clock, guardLogger(logger));
     this.#unreadable = new UnreadableRows(database.label, clock);
   }
 

@@ -5,7 +5,6 @@ import {
   guardLogger,
   HostEmitter,
   HostMistakes,
-  silentLogger,
   systemClock,
 } from '../../host/index.ts';
 import {
@@ -59,7 +58,7 @@ export interface AlertManagerOptions {
   readonly node?: MonitoredNode;
   /** Default: the system clock. */
   readonly clock?: Clock;
-  /** Default: nothing is logged. */
+  /** Default: warnings and errors go to stderr. */
   readonly logger?: Logger;
 }
 
@@ -120,7 +119,7 @@ export class AlertManager
     this.#everyMs = everyMs;
     this.#node = node;
     this.#clock = clock;
-    const guarded = logger === undefined ? silentLogger : guardLogger(logger);
+    const guarded = guardLogger(logger);
     this.#mistakes = new HostMistakes(guarded);
     this.#notifier =
       notify && new Notifier(notify, options.clock ?? systemClock, clock, guarded, this.#mistakes);

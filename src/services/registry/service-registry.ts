@@ -2,7 +2,7 @@
 // the instances.
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { backgroundClock, guardLogger, silentLogger, systemClock } from '../../host/index.ts';
+import { backgroundClock, guardLogger, systemClock } from '../../host/index.ts';
 import { KvClient, type KvClientOptions, type KvProposer } from '../../kv/index.ts';
 import {
   CLOCK,
@@ -39,7 +39,7 @@ export interface ServiceRegistryOptions {
   readonly ttlMs?: number | undefined;
   /** Default: the system clock. */
   readonly clock?: Clock | undefined;
-  /** Is told when a view cannot follow the registry, and when it can again. Default: none. */
+  /** Is told when a view cannot follow the registry, and when it can again. Default: stderr. */
   readonly logger?: Logger | undefined;
 }
 
@@ -85,7 +85,7 @@ export class ServiceRegistry implements AsyncDisposable {
       background: clock ?? backgroundClock,
       clock: clock ?? systemClock,
       closing: this.#closing.signal,
-      logger: logger === undefined ? silentLogger : guardLogger(logger),
+      logger: guardLogger(logger),
       open: new Set(),
       draining: this.#draining.signal,
     };

@@ -50,7 +50,7 @@ export interface ConsistencyCheckerOptions {
   readonly maxBytesPerSec?: number;
   /** Default: the system clock. */
   readonly clock?: Clock;
-  /** Logs errors thrown by listeners. Default: nothing is logged. */
+  /** Logs errors thrown by listeners. Default: they are emitted as process warnings. */
   readonly logger?: Logger;
 }
 

@@ -37,7 +37,7 @@ export interface SyncObserverOptions<V> {
   readonly codec?: ValueCodec<V>;
   /** Default: the system clock. */
   readonly clock?: Clock;
-  /** Default: nothing is logged. */
+  /** Default: warnings and errors go to stderr. */
   readonly logger?: Logger;
   /**
    * Returns random numbers from 0 to 1. Set it to make a test repeatable. Default: `Math.random`.

@@ -2,14 +2,7 @@
 // long polling. It does not vote or write, and the source keeps no state for it.
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import {
-  guardLogger,
-  HostEmitter,
-  pause,
-  silentLogger,
-  systemClock,
-  Waits,
-} from '../../host/index.ts';
+import { guardLogger, HostEmitter, pause, systemClock, Waits } from '../../host/index.ts';
 import { jsonValues, type KvVersion, type ValueCodec } from '../../kv/index.ts';
 import { decodeAmongOthers } from '../../kv/internal.ts';
 import { checkArgument, TEXT } from '../../lib/check-arguments.ts';
@@ -111,7 +104,7 @@ export class SyncObserver<V = unknown>
     this.#clock = clock;
     this.#codec = codec;
     this.#failureDetector = new FailureDetector(clock, options.addresses);
-    this.#logger = guardLogger(options.logger ?? silentLogger);
+    this.#logger = guardLogger(options.logger);
     this.#reader = new SourceReader(options, clock, this.#failureDetector);
     this.#waits = new Waits(clock);
   }

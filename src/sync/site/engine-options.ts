@@ -110,7 +110,7 @@ export interface SyncEngineOptions {
   readonly maxTombstones?: number;
   /** Default: the system clock. */
   readonly clock?: Clock;
-  /** Default: nothing is logged. */
+  /** Default: warnings and errors go to stderr. */
   readonly logger?: Logger;
   /**
    * Returns random numbers from 0 to 1. Set it to make a test repeatable. Default: `node:crypto`.

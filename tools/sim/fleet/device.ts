@@ -1,7 +1,9 @@
 // One site of a fleet: a machine that applies commands at once, and a real engine.
+
 import type { ConflictResolver } from '../../../src/conflicts/index.ts';
 import type { AskOptions, Clock } from '../../../src/contracts/index.ts';
 import { CoxswainError } from '../../../src/errors.ts';
+import { silentLogger } from '../../../src/host/index.ts';
 import { type KvCommand, KvMachine, type KvProposer, type Write } from '../../../src/kv/index.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../src/lib/encodings.ts';
 import {
@@ -72,6 +74,7 @@ export class Device implements KvProposer, Reachable {
       });
     this.#carrier = new DeviceCarrier(this.#world, name);
     this.#engine = new SyncEngine({
+      logger: silentLogger,
       ...shared,
       receivers: [new VersionReceiver<unknown>(options)],
       carrier: this.#carrier,

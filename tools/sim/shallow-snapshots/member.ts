@@ -1,6 +1,8 @@
 // One member of a run: a disk and a database that stay, and the processes that use them.
+
 import type { Transport } from '../../../src/contracts/index.ts';
 import type { CoxswainError } from '../../../src/errors.ts';
+import { silentLogger } from '../../../src/host/index.ts';
 import type { MemoryNetwork } from '../../../src/memory/index.ts';
 import { RaftNode } from '../../../src/node/index.ts';
 import { type DiskCall, SimulatedDisk, systemError } from '../../../src/testkit/disk/index.ts';
@@ -106,6 +108,7 @@ export class DatabaseMember {
     const isAlive = () => this.#process === own;
     const step = (name: string) => this.#step(own, name);
     return RaftNode.open({
+      logger: silentLogger,
       cluster: 'lists',
       id,
       address: id,

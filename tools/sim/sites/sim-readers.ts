@@ -1,7 +1,9 @@
 // Two readers that follow one site without being sites: an observer, and a program with a stored
 // cursor of the JSON API. Both must end with the site's keys. The site may refuse the cursor only
 // if that history is pruned or lost, and never because of a restart or an election.
+
 import type { Cancel } from '../../../src/contracts/index.ts';
+import { silentLogger } from '../../../src/host/index.ts';
 import { byteValues } from '../../../src/kv/index.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../src/lib/encodings.ts';
 import { SyncObserver } from '../../../src/sync/index.ts';
@@ -39,6 +41,7 @@ export class SimReaders {
     this.#world = world;
     this.#source = source;
     this.#observer = new SyncObserver({
+      logger: silentLogger,
       name: 'observer',
       source: source().name,
       addresses: ['a', 'b'],

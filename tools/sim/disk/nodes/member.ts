@@ -1,7 +1,9 @@
 // One member of a run: a disk that stays, and processes that come and go on it, each with its own
 // clock and transport.
+
 import type { Storage, Transport } from '../../../../src/contracts/index.ts';
 import type { CoxswainError } from '../../../../src/errors.ts';
+import { silentLogger } from '../../../../src/host/index.ts';
 import {
   type KvAnswer,
   type KvCommand,
@@ -142,6 +144,7 @@ export class Member {
     this.machine = machine;
     this.#starts++;
     return RaftNode.open({
+      logger: silentLogger,
       cluster: 'keys',
       id: this.id,
       address: this.id,
