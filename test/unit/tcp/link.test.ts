@@ -1,6 +1,7 @@
 // Which of two connections with a member stays open, without sockets.
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
+import { silentLogger } from '../../../src/host/index.ts';
 import { TcpLink } from '../../../src/tcp/link.ts';
 import { Talk } from '../../support/tcp/talk.ts';
 
@@ -11,7 +12,13 @@ test.each([
   const talks = [new Talk(peer, true), new Talk(peer, false)].map((talk) => talk.become('open'));
   const [{ clock }] = talks as [Talk];
   const call = () => undefined;
-  const parts = { call, clock, logger: undefined, random: () => 0, reconnectMs: [1, 2] as const };
+  const parts = {
+    call,
+    clock,
+    logger: silentLogger,
+    random: () => 0,
+    reconnectMs: [1, 2] as const,
+  };
   const link = new TcpLink(peer, 'm', parts);
   for (const { connection } of talks) link.opened(connection, false);
   expect(talks.map(({ connection }) => connection.isOpen)).toEqual(stay);
@@ -22,7 +29,7 @@ test('a lost peer is probed at once, and only that probe can report it as gone',
   const clock = new ManualClock();
   let calls = 0;
   const reconnectMs = [50, 2000] as const;
-  const parts = { call: () => calls++, clock, logger: undefined, random: () => 0, reconnectMs };
+  const parts = { call: () => calls++, clock, logger: silentLogger, random: () => 0, reconnectMs };
   const link = new TcpLink('a', 'm', parts);
   const { connection } = new Talk('a', true).become('open');
   const callsAfterLoss = async () => {
