@@ -32,7 +32,7 @@ export interface EndpointsParts {
   readonly lives?: MetricSource;
   /** Undefined if there are no tokens. */
   readonly tokens: Authenticator | undefined;
-  /** A worker knows no token but its own, which opens its metrics to other hosts. */
+  /** A worker knows no token but its own, which opens its metrics. */
   readonly hasOwnToken?: (request: IncomingMessage) => boolean;
   readonly isMember: boolean;
   readonly inspected?: Pick<InspectorOptions, 'edit' | 'keys' | 'showValues'>;
@@ -42,7 +42,7 @@ export interface EndpointsParts {
 
 const PLAIN_TEXT = 'text/plain; charset=utf-8';
 const ELSEWHERE = 'Only requests from this host are accepted. The option `token` changes that.';
-const OF_WORKER = "A request from another host needs this worker's token as its bearer token.";
+const OF_WORKER = "Send this worker's token as the bearer token.";
 const NO_TOKEN = 'Send a bearer token that has `metrics: true`, or is not limited to namespaces.';
 
 export class Endpoints {
@@ -57,8 +57,8 @@ export class Endpoints {
     const { node, sites, tokens } = parts;
     this.#parts = parts;
     this.#isAllowed = (request) => {
-      if (tokens === undefined)
-        return isLocalRequest(request) || parts.hasOwnToken?.(request) === true;
+      if (parts.hasOwnToken !== undefined) return parts.hasOwnToken(request);
+      if (tokens === undefined) return isLocalRequest(request);
       const principal = tokens.bearerOf(request);
       return principal !== undefined && principal.namespaces === undefined;
     };
@@ -128,7 +128,8 @@ export class Endpoints {
   }
 
   #answer(path: string, request: IncomingMessage, response: ServerResponse): void {
-    const { backups, isLive, lives, machines, node, obstacle, sites, tokens } = this.#parts;
+    const { backups, isLive, isMember, lives, machines, node, obstacle, sites, tokens } =
+      this.#parts;
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       say(response, 405, 'Use GET.', { allow: 'GET, HEAD' });
     } else if (path === '/live') {
@@ -147,9 +148,8 @@ export class Endpoints {
       ];
       const sources = [...[node() ?? []].flat().flatMap(ofNode), labelledBy(node(), monitors)];
       response.writeHead(200, { 'content-type': prometheusType }).end(prometheusText(sources));
-    } else if (tokens === undefined)
-      say(response, 403, this.#parts.isMember ? ELSEWHERE : OF_WORKER);
-    else say(response, 401, NO_TOKEN, { 'www-authenticate': 'Bearer' });
+    } else if (tokens === undefined && isMember) say(response, 403, ELSEWHERE);
+    else say(response, 401, isMember ? NO_TOKEN : OF_WORKER, { 'www-authenticate': 'Bearer' });
   }
 }
 

@@ -37,7 +37,7 @@ export async function openCluster<M extends OwnMachines = Record<never, never>>(
   options: ClusterOptions<M> = {},
 ): Promise<Cluster<M>> {
   const ofWorker = checkWorkerOptions(options, process.env);
-  if (ofWorker !== undefined) return workerCluster(new WorkerBackend(ofWorker), ofWorker);
+  if (ofWorker !== undefined) return workerCluster(await WorkerBackend.open(ofWorker), ofWorker);
   const settings = checkClusterOptions(options, process.env);
   if (settings.isShared) {
     const shared = await SharedBackend.open(settings);

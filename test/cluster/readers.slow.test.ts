@@ -47,19 +47,20 @@ test('each member lists the readers of all members, or names those that it lacks
 test.each(['member', 'worker', 'sharing process'])(
   'a %s is listed, and has one series for each namespace',
   async (kind) => {
+    const token = 'the-token-of-the-worker';
     const member = await open(
       kind === 'sharing process' ? { data: tempFolder(), shared: true } : { data: ':memory:' },
     );
     await member.keys('shop').set('pool', 'many');
     const url = await urlOf(member);
-    const reader = kind === 'worker' ? await open({ urls: url }) : member;
+    const reader = kind === 'worker' ? await open({ urls: url, token }) : member;
     const lives = [await reader.live('shop', { schema: z.number() }), await reader.live('shop')];
     await until(async () => expect((await readersAt(url)).readers).toHaveLength(2));
     const own = await urlOf(reader);
     // Only a member adds these labels.
     const labels = 'cluster_name="default",member="a",';
     const samples = async () =>
-      (await ask(own, 'GET /metrics')).text
+      (await ask(own, 'GET /metrics', { token })).text
         .replaceAll(labels, '')
         .match(/(?<=^coxswain_live_).*/gm);
     expect(await samples()).toEqual([

@@ -169,9 +169,9 @@ test("a forwarded request for a worker's metrics needs the worker's token", asyn
   const headers = { 'x-forwarded-for': '192.0.2.1' };
   for (const [own, sent, status] of [
     [token, token, 200],
-    [token, next, 403],
-    [token, undefined, 403],
-    [undefined, undefined, 403],
+    [token, next, 401],
+    [token, undefined, 401],
+    [undefined, undefined, 401],
   ]) {
     const { url } = await listen((await open({ urls, token: own })).handler);
     expect((await ask(url, 'GET /metrics', { token: sent, headers })).status).toBe(status);

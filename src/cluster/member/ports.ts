@@ -1,4 +1,4 @@
-// Opens a member's HTTP port, and checks its other port before its folder is touched.
+// Opens the HTTP port of a process, and checks a member's other port before its folder is touched.
 import nodeCluster from 'node:cluster';
 import { once } from 'node:events';
 import type { Server } from 'node:http';
@@ -26,7 +26,7 @@ export const SEVERAL_PROCESSES: string =
 
 /** Rejects with ERR_TRANSPORT. */
 export async function listenForHttp(
-  { clock, http, https, logger }: ClusterSettings,
+  { clock, http, https, logger }: Pick<ClusterSettings, 'clock' | 'http' | 'https' | 'logger'>,
   endpoints: Pick<Endpoints, 'handler' | 'upgrade'>,
 ): Promise<Server | undefined> {
   if (http === undefined) return undefined;

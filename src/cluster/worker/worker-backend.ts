@@ -1,14 +1,21 @@
 // The backend of a process that is not a member. It has no disk and no vote, and reaches members
 // over HTTP.
+import type { Server } from 'node:http';
 import { type ClientWiring, createClient } from '../../client/internal.ts';
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
+import type { CoxswainError } from '../../errors.ts';
+import { formatAddress } from '../../host/index.ts';
 import type { SiteNames } from '../../http/internal.ts';
 import type { KvProposer } from '../../kv/index.ts';
 import type { Backend } from '../backend.ts';
 import { workerAddresses } from '../cluster-addresses.ts';
 import { Endpoints } from '../endpoints.ts';
 import { OpenLives } from '../keys/open-lives.ts';
+import { closeServer, listenForHttp, takenPort } from '../member/ports.ts';
 import type { WorkerSettings } from '../options/settings.ts';
+
+const TAKEN =
+  'another process has the port in COXSWAIN_HTTP, so this worker serves no probes and no metrics';
 
 export class WorkerBackend implements Backend {
   readonly proposer: Backend['proposer'];
@@ -25,7 +32,25 @@ export class WorkerBackend implements Backend {
   readonly #client: ReturnType<typeof createClient>;
   /** From the options. A member of 0.8.0 does not name its site. */
   readonly #given: SiteNames;
+  #server: Server | undefined;
   #isClosing = false;
+
+  /** Also opens the port in `http`. Rejects with ERR_INVALID_OPTION or ERR_TRANSPORT. */
+  static async open(settings: WorkerSettings): Promise<WorkerBackend> {
+    const { http, logger, mayBeTaken } = settings;
+    const backend = new WorkerBackend(settings);
+    try {
+      // The port alone must not keep a script from ending.
+      backend.#server = (await listenForHttp(settings, backend.endpoints))?.unref();
+    } catch (error) {
+      if (!mayBeTaken || takenPort(error as CoxswainError) === undefined) {
+        await backend.close();
+        throw error;
+      }
+      logger.warn({ address: http && formatAddress(http) }, TAKEN);
+    }
+    return backend;
+  }
 
   /** Waits for no member. Throws ERR_INVALID_OPTION. */
   constructor(settings: WorkerSettings, wiring?: ClientWiring) {
@@ -87,7 +112,7 @@ export class WorkerBackend implements Backend {
     this.endpoints.closeStreams();
   }
 
-  close(): Promise<void> {
-    return this.#client.close();
+  async close(): Promise<void> {
+    await Promise.all([this.#client.close(), closeServer(this.#server)]);
   }
 }
