@@ -48,6 +48,7 @@ export async function writeLocalFiles(folder: string, ports: Ports): Promise<voi
     write(`${id}.tokens.json`, tokens);
     const script = local('member.sh')
       .replace('/var/lib/coxswain', id)
+      .replace('/backup/config', 'backups')
       .replace('tokens.json', `${id}.tokens.json`)
       .replace('0.0.0.0:7480', `127.0.0.1:${ports.https[id]}`)
       .replace('node_modules/.bin/coxswain', () => '"$NODE" "$COMMAND"');

@@ -9,10 +9,18 @@ export COXSWAIN_HTTP=0.0.0.0:7480
 export COXSWAIN_HTTP_URLS=https://a.internal:7480,https://b.internal:7480,https://c.internal:7480
 export COXSWAIN_TOKENS="/etc/coxswain/tokens.json"
 
-# These three are only for peers and devices.
-export COXSWAIN_SITE=centre
-export COXSWAIN_DEVICES=true
-export COXSWAIN_CA_FILE="/etc/coxswain/ca.pem"
+# A backup every day, and the log every ten seconds. Mount this directory from other hardware.
+export COXSWAIN_BACKUP_FOLDER="/backup/config"
+export COXSWAIN_BACKUP_EVERY_MS=86400000
+export COXSWAIN_BACKUP_KEEP=7
+export COXSWAIN_BACKUP_LOG_EVERY_MS=10000
+
+# For a second region, enable these lines. Its members have them too, but with COXSWAIN_SITE=us and
+# COXSWAIN_PEERS=main=https://config.internal. A new namespace needs a restart of both regions.
+# export COXSWAIN_PEERS=us=https://config.us.internal
+# export COXSWAIN_PEER_SECRET_FILE="/etc/coxswain/peer-secret"
+# export COXSWAIN_REPLICATE=prod.shop,prod.stock
+# export COXSWAIN_CA_FILE="/etc/coxswain/ca.pem"
 
 # Without npx in between, SIGTERM reaches the member.
 exec node_modules/.bin/coxswain serve --edit --cert "/etc/coxswain/cert.pem" --key "/etc/coxswain/key.pem"

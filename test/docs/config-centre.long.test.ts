@@ -70,6 +70,7 @@ test("the guide's members, tokens, nginx, promotion and undo work together", asy
     const own = serve
       .replace('ID=a', `ID=${id}`)
       .replace('/var/lib/coxswain', join(folder, id))
+      .replace('/backup/config', join(folder, 'backups'))
       .replace('0.0.0.0:7480', `127.0.0.1:${ports[at]}`);
     return background('sh', ['-c', own]);
   });

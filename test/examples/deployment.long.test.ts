@@ -1,6 +1,6 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { adviceFor } from '../../examples/25-deployment/local-deployment.ts';
 
@@ -31,9 +31,13 @@ test('the deployment serves commands, and Prometheus watches its three members',
   await expect.poll(count, PATIENTLY).toBe('3');
   expect((await ask('rules')).groups[0].rules.length).toBeGreaterThan(10);
 
+  const folder = /^The files: +(.*)/m.exec(output)[1];
+  const backups = () => readdirSync(`${folder}/backups`).filter((it) => it.endsWith('.backup'));
+  await expect.poll(backups, PATIENTLY).toHaveLength(3);
+
   child.kill('SIGINT');
   expect(await once(child, 'exit')).toEqual([0, null]);
-  expect(existsSync(/^The files: +(.*)/m.exec(output)[1])).toBe(false);
+  expect(existsSync(folder)).toBe(false);
 });
 
 test('the deployment names the Debian package of a missing program', () => {

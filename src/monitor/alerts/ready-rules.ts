@@ -72,6 +72,11 @@ export function readyRules(options: AlertRulesOptions): readonly ReadyRule[] {
 function quorumRules(timeoutMs: number): readonly ReadyRule[] {
   const canCommit = 'max by (cluster_name) (coxswain_cluster_can_commit)';
   const before = `last_over_time(coxswain_cluster_can_commit[${REMEMBERED}])`;
+  // A restored cluster has a new name, and is scraped at the addresses of the old one.
+  const dayAgo = `coxswain_cluster_can_commit offset ${REMEMBERED}`;
+  const successor = `(coxswain_cluster_can_commit == 1 unless ${dayAgo})`;
+  const atSameTarget = `${before} and ignoring (member, cluster_name) ${successor}`;
+  const replaced = `max by (cluster_name) (${atSameTarget})`;
   const members = 'group by (cluster_name, member) (coxswain_voters)';
   return [
     {
@@ -85,7 +90,7 @@ function quorumRules(timeoutMs: number): readonly ReadyRule[] {
         advice: 'Writes are blocked: start the members that are down, and check their network.',
       },
       query: canCommit,
-      also: `max by (cluster_name) (${before}) unless ${canCommit}`,
+      also: `max by (cluster_name) (${before}) unless ${canCommit} unless ${replaced}`,
     },
     {
       rule: {

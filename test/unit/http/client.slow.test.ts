@@ -368,4 +368,5 @@ test('a write that cannot open its session names the cause once', async () => {
   isDown = true;
   const { message } = await keys.set('k', 1, { timeoutMs: 1000 }).catch((error) => error);
   expect(message.match(/no result in time/g)).toHaveLength(1);
+  expect(message).toContain('502, so this is a proxy that cannot reach a member');
 });

@@ -25,7 +25,13 @@ export class DeployedSite {
 
   private constructor(deployment: LocalDeployment) {
     this.deployment = deployment;
-    this.credentials = { ca: deployment.read('ca.pem'), token: deployment.read('shop.token') };
+    const token = randomBytes(24).toString('hex');
+    this.credentials = { ca: deployment.read('ca.pem'), token };
+    // The load uses more namespaces than a service's token grants.
+    const writer = { name: 'drill', token, may: 'write' };
+    for (const id of IDS) {
+      this.#edit(`${id}.tokens.json`, (text) => JSON.stringify([...JSON.parse(text), writer]));
+    }
     this.urls = [deployment.urlOf('nginx')];
     this.memberUrls = IDS.map((id) => deployment.urlOf(id));
     this.#network = new Network(IDS, (id) => deployment.ports.raft[id as Id]);
@@ -43,6 +49,8 @@ export class DeployedSite {
       Number(proxy.split(':')[1]),
     ]);
     await this.deployment.start(id, {
+      COXSWAIN_SITE: 'centre',
+      COXSWAIN_DEVICES: 'true',
       NODE_OPTIONS: `--import=${new URL('reroute.js', import.meta.url)}`,
       ROUTES: JSON.stringify(Object.fromEntries(routes)),
     });

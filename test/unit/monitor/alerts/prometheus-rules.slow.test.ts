@@ -39,6 +39,22 @@ const cases: readonly RulesTest[] = [
       '15m': {},
     }),
   },
+  ...[
+    ['ends when a restored cluster commits at an old address', 'a:1', '_x60 1x40', undefined],
+    ['goes on although a cluster at another address commits', 'z:1', '1x100', {}],
+  ].map(([name, instance, values, atEnd]) => ({
+    name: `no-leader ${name}`,
+    interval: '15s',
+    input_series: [
+      series('cluster_can_commit', `${a},instance="a:1"`, '1x3'),
+      series('cluster_can_commit', 'member="b",instance="b:1"', '1x3'),
+      {
+        series: `coxswain_cluster_can_commit{cluster_name="c-2",${a},instance="${instance}"}`,
+        values,
+      },
+    ],
+    alert_rule_test: expecting('no-leader', { '14m': {}, '24m': atEnd }),
+  })),
   {
     name: 'member-down fires for a silent peer, and for one that nobody can name',
     interval: '15s',
