@@ -27,8 +27,8 @@ const STRICT: readonly Row[] = [
     'step-keeps-a-context',
     'a command sees the asynchronous context of another caller',
     'src/machines/defined/recorder/pending-state.ts',
-    'inEmptyContext(() => this.#record(run, room, check))',
-    'this.#record(run, room, check)',
+    'inEmptyContext(() => this.#record(run, room, check, mode))',
+    'this.#record(run, room, check, mode)',
   ],
 ];
 

@@ -46,8 +46,7 @@ export class RuleCheck implements ChangeCheck {
       if (this.#step.kind !== 'patch' && written.changesForm(field)) {
         throw violationError(textOfRefusal(field, 'record', field, OTHER_FORM));
       }
-      const changes = written.changes.get(field);
-      if (!changes?.some(({ kind }) => kind === 'put' || kind === 'putEntry')) continue;
+      if (!written.hasValues(field)) continue;
       const { rows, shape } = written.of(field);
       for (const row of rows) {
         const reason = 'value' in row ? this.refusalOfRow(field, row, state) : undefined;

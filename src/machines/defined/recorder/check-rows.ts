@@ -20,6 +20,7 @@ import {
   unchangeableRow,
 } from './refusals.ts';
 import { mayHoldNaN, warnOfNaNRow } from './row-warnings.ts';
+import { findObjectTable } from './separate-rows.ts';
 import {
   type Fields,
   isShareable,
@@ -108,7 +109,11 @@ class RowCheck {
   }
 
   *#field(state: Fields, field: string): CheckSteps {
-    const shape = tableShapeOf(state[field]);
+    const value = state[field];
+    const shape = tableShapeOf(value);
+    if (isObject(value) && shapeOf(value) === 'record' && (yield* findObjectTable(value))) {
+      return yield* this.#object(state, field);
+    }
     if (shape === undefined) {
       yield* this.#rows(null, 'record', [[field, state[field]]], (_, copy) =>
         setField(state, field, copy),
@@ -121,6 +126,18 @@ class RowCheck {
     }
     this.#claim(state[field] as object, [null, 'record', field]);
     yield* this.#table(field, shape, state[field] as object);
+  }
+
+  *#object(state: Fields, field: string): CheckSteps {
+    let table = state[field] as Fields;
+    if (isLocked(table)) {
+      table = Object.setPrototypeOf({ ...table }, Object.getPrototypeOf(table));
+      setField(state, field, table);
+    }
+    this.#claim(table, [null, 'record', field]);
+    yield* this.#rows(field, 'object', Object.entries(table), (key, copy) =>
+      setField(table, key as string, copy),
+    );
   }
 
   *#table(field: string | null, shape: TableType, table: object): CheckSteps {

@@ -32,7 +32,7 @@ export function warnOfNaN(
         : [decodeKey(change.entry, 0), decodeEntryValue(change.entry, 0, false)];
     if (!partsIn([key, row]).includes(Number.NaN)) continue;
     const table = change.field === null ? state : (state as Fields)[change.field];
-    const shape = tableShapeOf(table) ?? 'record';
+    const shape = tableShapeOf(table) ?? (change.field === null ? 'record' : 'object');
     const field = shape === 'record' ? (key as string) : change.field;
     if (!hasConstraint(field)) warnOfNaNRow(field, shape, key);
   }

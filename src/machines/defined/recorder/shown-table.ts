@@ -10,6 +10,7 @@ import { pathOfTable } from './shapes.ts';
 
 /** Implemented by `KeyedDraft`. */
 export interface ShownRows {
+  readonly field: string | null;
   readonly size: number;
   has(key: unknown): boolean;
   get(key: unknown): unknown;
@@ -24,9 +25,6 @@ export interface ShownRows {
 type ShownTable = Map<unknown, unknown> & { readonly [DRAFT]: { rows: ShownRows } };
 type TableMethods = Record<string | symbol, unknown> & ThisType<ShownTable>;
 type NamedProperty = { readonly name: string | symbol; readonly property: PropertyDescriptor };
-
-/** The only real entry. `structuredClone` and `v8.serialize` refuse this function, and quote it. */
-const NOT_CLONEABLE = () => 'a table: clone new Map(table) or new Set(table), since the table';
 
 const COMMON: TableMethods = {
   has(key: unknown) {
@@ -120,7 +118,9 @@ export class ShownTables {
 }
 
 export function shownTable(shape: 'map' | 'set', rows: ShownRows): object {
-  const shown = shape === 'map' ? new Map().set(NOT_CLONEABLE, 0) : new Set().add(NOT_CLONEABLE);
+  // The only real entry. `structuredClone` and `v8.serialize` refuse a symbol, and quote it.
+  const path = Symbol(pathOfTable(rows.field));
+  const shown = shape === 'map' ? new Map().set(path, 0) : new Set().add(path);
   for (const { name, property } of PROPERTIES[shape]) Object.defineProperty(shown, name, property);
   return Object.defineProperty(shown, DRAFT, { value: { rows } });
 }

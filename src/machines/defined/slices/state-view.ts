@@ -29,7 +29,7 @@ export function viewOfState(state: unknown, options: WalkOptions): WalkOptions {
 function viewOfTable(value: object): TableView | undefined {
   if (isMap(value)) return { keys: [...value.keys()], rows: [...value.values()], size: value.size };
   if (isSet(value)) return { keys: undefined, rows: [...value], size: value.size };
-  if (!Array.isArray(value)) return undefined;
+  if (!Array.isArray(value)) return isPlainObject(value) ? viewOfFields(value, 0) : undefined;
   const size = value.length;
   return isDense(value)
     ? { keys: undefined, rows: value.slice(), size }

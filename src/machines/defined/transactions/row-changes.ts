@@ -120,7 +120,8 @@ function noteChange(rows: RowComparison, table: unknown, change: RowChange): voi
   const key = 'entry' in change ? decodeKey(change.entry, 0) : change.key;
   const path = prefix + stepOf(Array.isArray(table) ? String(key) : key);
   let before = () => rowIn(table, key);
-  const replaced = shapeOf(table as object) === 'record' ? before().old : undefined;
+  const isField = change.field === null && shapeOf(table as object) === 'record';
+  const replaced = isField ? before().old : undefined;
   if (tableShapeOf(replaced) !== undefined) {
     removeAll(rowsOfTable(`${path}/`, replaced));
     before = ABSENT;

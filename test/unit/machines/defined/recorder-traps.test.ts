@@ -12,6 +12,7 @@ import {
   readOnly,
 } from '../../../../src/machines/defined/recorder/index.ts';
 import type { Untyped } from '../../../support/defined/bank.ts';
+import { recordStep } from '../../../support/defined/record-step.ts';
 
 type Command = (state: Untyped) => unknown;
 
@@ -44,7 +45,7 @@ function record(state, command: Command) {
     result = copyOf(command(draft), 'result');
   };
   try {
-    const recording = pending.record(run, () => 2 ** 20);
+    const recording = recordStep(pending, run);
     return { result, recording };
   } finally {
     pending.drop();
@@ -180,7 +181,7 @@ const REFUSED: readonly (readonly [Command, string])[] = [
   ],
   [(s) => Reflect.set(s, 'x', new (class Mine extends Map {})()), 'state.x is an instance of Mine'],
   [(s) => Reflect.setPrototypeOf(s.list[0], URL.prototype), 'state.list[0] is an instance of URL'],
-  [(s) => Reflect.set(s.config, Symbol('a'), 1), 'state.config[Symbol(a)] has a symbol as its key'],
+  [(s) => Reflect.set(s.config, Symbol('a'), 1), 'state.config cannot have a symbol as a key'],
   [
     (s) => Reflect.defineProperty(s.config, 'x', { get: () => 1, enumerable: true }),
     'state.config.x is a getter or a setter',
@@ -228,9 +229,10 @@ describe('a command', () => {
   test.each([
     [(s) => s.large.update('a', (row) => row.cents--) && s.large.set('c', { mail: 'b' }), /unique/],
     [(s) => s.large.set('c', { inner: new LargeMap() }), /get\("c"\).inner is an instance of/],
-    [(s) => structuredClone(s.users), /clone new Map\(table\)/],
-    [(s) => structuredClone(s.list), /could not be cloned/],
-    [(s) => structuredClone(s), /could not be cloned/],
+    [(s) => structuredClone(s.users), /cannot copy state\.users, .* new Map\(map\)/],
+    [(s) => structuredClone(s.list), /cannot copy state\.list, .*\[\.\.\.array\]/],
+    [(s) => structuredClone(s), /cannot copy state, .*Clone the rows/],
+    [(s) => structuredClone(s.large.get('a')), /row of a LargeMap\. Copy that row with a spread/],
     [(s) => Map.prototype.set.call(s.users, 'ann', 1), /method of its prototype/],
   ])('that throws changes nothing: %s', (command, pattern) => {
     const state = create();
@@ -360,7 +362,7 @@ describe('checkRows', () => {
     [{ a: new Set([{}]) }, 'state.a cannot have an object as a key'],
     [{ a: new Array(2) }, 'state.a is a top-level array, which cannot have holes'],
     [{ a: Object.assign(new Map(), { b: 1 }) }, 'state.a cannot have the property "b"'],
-    [{ a: nested(501) }, 'state.a is nested more than 500 levels deep'],
+    [{ a: nested(502) }, 'state.a.next is nested more than 500 levels deep'],
     [{ [Symbol('a')]: 1 }, 'state[Symbol(a)] has a symbol as its key'],
     [Object.defineProperty({}, 'a', { get: () => 1 }), 'state.a is a getter'],
     [Object.freeze({ a: 1 }), 'cannot be frozen'],
@@ -393,6 +395,9 @@ describe('checkRows', () => {
     let [step, count] = [steps.next(), 0];
     for (; !step.done; step = steps.next()) count++;
     expect(count).toBeGreaterThan(2);
-    expect(step.value.map(([path]) => path)).toEqual(['state.row', 'state.large.get("big")']);
+    expect(step.value.map(([path]) => path)).toEqual([
+      'state.row.numbers',
+      'state.large.get("big")',
+    ]);
   });
 });
