@@ -46,7 +46,7 @@ async function failed(ids) {
 test('it is kept over snapshots, fires the alert, and runs once after a fix', async () => {
   const { box, dead, deploy, lines, list, member, run, said } = await failed(['a', 'final']);
   const error = { name: 'TypeError', message: 'timers.expire threw: no account for a' };
-  expect(await run(dead.retryAll())).toBe(1);
+  expect(await run(dead.retryTimers('expire'))).toBe(1);
   const letter = { id: 'timer-1', name: 'expire', timer: 1, input: 'a', attempts: 2, error };
   expect(await list()).toMatchObject([letter]);
   expect(member('b').node.metrics().health.reasons).toContain('messages-stuck');
@@ -73,7 +73,7 @@ test('cancelling the timer deletes it, also in the middle of a retry', async () 
     false,
   ]);
   await deploy('abc', holdsOf(false));
-  await run(dead.retryAll());
+  await run(dead.retryTimers('expire'));
   expect((await run(box('a').notes())).map(([id]) => id)).toEqual(['cancels b', 'c']);
   expect(await list()).toEqual([]);
 });
@@ -83,6 +83,14 @@ test('it keeps its error under a leader that lacks the timer', async () => {
   const before = await list();
   await deploy('c', defineMachine({ ...partsOf(holdsOf(false)), transactional: true, timers: {} }));
   await lead('c');
-  await run(dead.retryAll());
+  await run(dead.retryTimers('expire'));
   expect(await list()).toEqual(before);
+});
+
+test('retryAll and another name leave it alone', async () => {
+  const { box, dead, deploy, list, run } = await failed(['a']);
+  const before = await list();
+  await deploy('abc', holdsOf(false));
+  expect([await run(dead.retryAll()), await run(dead.retryTimers('other'))]).toEqual([0, 0]);
+  expect([await list(), await run(box('a').notes())]).toEqual([before, []]);
 });

@@ -58,16 +58,13 @@ test.each([
   ['LargeMap', setTo(1), 1],
   ['Map', ({ issues }) => void issues.get('ours'), 0],
   ['LargeMap', ({ issues }) => void issues.addIndex('org', 'org'), 0],
-])(
-  'migrate causes a warning only if it edits an undeclared %s (%#)',
-  async (kind, migrate, count) => {
-    const indexes = kind === 'Map' ? undefined : {};
-    const { deploy, said } = await openTracker(trackerWith(indexes));
-    const previous = trackerWith(indexes, { state: () => ({ seen: [] }) });
-    await deploy('a', trackerWith(indexes, { previous, migrate }));
-    expect(said(/migrate changes the data in state.issues/)).toHaveLength(count);
-  },
-);
+])('migrate fails only if it edits an undeclared %s (%#)', async (kind, migrate, count) => {
+  const indexes = kind === 'Map' ? undefined : {};
+  const { deploy, said } = await openTracker(trackerWith(indexes));
+  const previous = trackerWith(indexes, { state: () => ({ seen: [] }) });
+  await deploy('a', trackerWith(indexes, { previous, migrate }));
+  expect(said(/migrate changes the data in state.issues/)).toHaveLength(count);
+});
 
 test('a machine may replace all its commands, but not its fields too', async () => {
   const { box, deploy, run } = await openTracker();

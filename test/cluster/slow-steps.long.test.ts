@@ -80,7 +80,7 @@ describe('the budget of a turn', () => {
     const { box, member, run } = await releasing(machine, { clock, size: 1 });
     await run(box('a').wait(50));
     await clock.advance(5000);
-    expect(await run(member('a').deadMessages('box').retryAll())).toBe(50);
+    expect(await run(member('a').deadMessages('box').retryTimers('end'))).toBe(50);
     expect([runs, await run(box('a').ended())]).toEqual([100, upTo(50)]);
     expect(clock.mostStepsInTurn).toBeLessThan(7);
   });
@@ -207,6 +207,6 @@ test('timers that throw wait once their dead letters exceed the quota', async ()
   expect(said(/no room for more dead letters/)).toHaveLength(1);
   isFixed = true;
   await clock.advance(7000);
-  expect(await run(member('a').deadMessages('box').retryAll())).toBeLessThan(2500);
+  expect(await run(member('a').deadMessages('box').retryTimers('end'))).toBeLessThan(2500);
   expect(await run(box('a').ended())).toEqual(upTo(3000));
 });

@@ -30,7 +30,7 @@ test.each([
   const holds = await unpackHolds();
   const cluster = await opened(holds);
   expect(await deadLettersOf(cluster)).toEqual(holds.stored.letters);
-  await cluster.deadMessages('holds').retryAll();
+  await cluster.deadMessages('holds').retryTimers(holds.stored.letters[0].name);
   expect(await cluster.machines.holds.expired()).toEqual(['Köln', 'Riga']);
 });
 

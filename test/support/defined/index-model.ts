@@ -8,7 +8,10 @@ interface ModelIndex {
 
 const RANKS = ['boolean', 'number', 'bigint', 'object', 'string'];
 
+const isNull = (value: unknown) => value === null || value === undefined;
+
 function order(one: Untyped, other: Untyped): number {
+  if (isNull(one) || isNull(other)) return Number(isNull(one)) - Number(isNull(other));
   const byType = RANKS.indexOf(typeof one) - RANKS.indexOf(typeof other);
   if (byType !== 0) return byType;
   const [left, right] = [one.valueOf(), other.valueOf()];
@@ -73,23 +76,31 @@ export class IndexModel {
       const next = row[fixed.length];
       const holds = (bound: unknown, ...signs: number[]) =>
         bound === undefined ||
-        (typeof next === typeof bound && signs.includes(Math.sign(order(next, bound))));
+        (!isNull(next) &&
+          typeof next === typeof bound &&
+          signs.includes(Math.sign(order(next, bound))));
       return (
-        row.every(IndexModel.accepts) &&
         orderOfRows(fixed, row) === 0 &&
         (prefix === undefined || (typeof next === 'string' && next.startsWith(prefix))) &&
         holds(after, reverse ? -1 : 1) &&
         [holds(gt, 1), holds(gte, 0, 1), holds(lt, -1), holds(lte, 0, -1)].every(Boolean)
       );
     };
-    const rows = [...this.entries].map(([key, value]) => [
-      ...fields.map((f) => fieldOf(value, f)),
-      key,
-    ]);
+    const rows = [...this.entries]
+      .map(([key, value]) => [...fields.map((f) => fieldOf(value, f)), key])
+      .filter((row) => row.every((it, at) => IndexModel.accepts(it) || (at > 0 && isNull(it))));
     const keys = rows
       .filter(isWanted)
       .sort(orderOfRows)
       .map((row) => row.at(-1));
+    const given = [...fixed, bounds[0] ?? prefix].slice(0, fields.length);
+    for (const [at, bound] of keys.length === 0 ? given.entries() : []) {
+      const found = rows
+        .filter((row) => orderOfRows(fixed.slice(0, at), row) === 0 && !isNull(row[at]))
+        .map((row) => typeof row[at]);
+      if (bound === undefined || found.length === 0 || found.includes(typeof bound)) continue;
+      throw Object.assign(new Error('mistyped bound'), { code: 'ERR_INVALID_OPTION' });
+    }
     return reverse ? keys.reverse() : keys;
   }
 

@@ -136,7 +136,8 @@ export class Callers implements History {
       case 'patch':
         return this.#patch(process);
       case 'retry':
-        return cluster.deadMessages('wallet').retryAll(options);
+        await cluster.deadMessages('wallet').retryAll(options);
+        return cluster.deadMessages('wallet').retryTimers('later', options);
     }
   }
 

@@ -95,7 +95,7 @@ export class ConsumerGroup {
   async #follow(signal: AbortSignal): Promise<void> {
     const { clock, name, proposer } = this.parts;
     const watches = new MachineWatches(proposer);
-    const query = { name: OUTLOOK, since: 1, schema: undefined };
+    const query = { name: OUTLOOK, since: 1 };
     for (let failures = 1; !signal.aborted; failures++) {
       let delayMs = retryDelayMs(failures, RETRY_DELAYS, 1);
       try {

@@ -107,7 +107,10 @@ export class HandlerRuns {
     this.#running.set(id, run);
     if (isSuspect) suspects.add(message);
     new Promise((resolve) => resolve(handler(unwrap(input), context))).then(
-      (result) => (isNativeError(result) ? this.#threw(run, result) : this.#returned(run, result)),
+      (result) => {
+        const error = failureIn(result);
+        return error === undefined ? this.#returned(run, result) : this.#threw(run, error);
+      },
       (thrown) => this.#threw(run, thrown),
     );
   }
@@ -245,4 +248,19 @@ function plainError(thrown: unknown): AttemptError {
   const error = errorIn(reply) as AttemptError;
   const delayMs = chosenDelayOf(thrown);
   return delayMs === undefined ? error : { ...error, delayMs };
+}
+
+/** The tag also finds the `Response` of a package such as undici or node-fetch. */
+function failureIn(result: unknown): Error | undefined {
+  if (isNativeError(result)) return result;
+  try {
+    const response = Object(result);
+    if (response[Symbol.toStringTag] !== 'Response' || response.ok !== false) return undefined;
+    // A response holds its connection until its body is read.
+    if (response.body?.locked === false) response.body.cancel().catch(() => undefined);
+    return new Error(`the handler has returned a response with the status ${response.status}`);
+  } catch {
+    // A result that cannot be read cannot be saved either, which is reported then.
+    return undefined;
+  }
 }

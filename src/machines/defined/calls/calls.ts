@@ -6,14 +6,13 @@
 
 import type { Clock, Proposer, ReadOptions, WaitOptions } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
-import { closeSignalOf, pauseCall, SendOrder, systemClock } from '../../../host/index.ts';
+import { andThen, closeSignalOf, pauseCall, SendOrder, systemClock } from '../../../host/index.ts';
 import { checkArgument, checkOptions, WAIT, withMethods } from '../../../lib/check-arguments.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
 import type { WaitingVersion } from '../../abilities/index.ts';
 import { awaitedIn } from '../additions/not-created.ts';
 import type { CheckedDefinition } from '../definition/check-definition.ts';
 import {
-  callOf,
   DESCRIBE,
   type MachineCall,
   type MachineDescription,
@@ -25,7 +24,13 @@ import {
   refusalIn,
   sinceOfCall,
 } from './envelopes.ts';
-import { type CallMethod, InputChecks, inTime, remaining } from './input-checks.ts';
+import {
+  type CallMethod,
+  type CheckedCall,
+  InputChecks,
+  inTime,
+  remaining,
+} from './input-checks.ts';
 import { openReply } from './open-reply.ts';
 import { MachineWatches } from './watches.ts';
 
@@ -44,17 +49,20 @@ const PROPOSER = withMethods('propose');
 const UPGRADE_WAIT_MS = 2000;
 const POLL_MS = 10;
 const MAX_POLL_MS = 250;
+/** While a cluster takes no raw input, its callers ask again after this time. */
+const RAW_POLL_MS = 1000;
 /** The default of `requestTimeoutMs`. */
 const DEFAULT_MS = 10_000;
 
 /** Returns `on` for one definition. */
-export function createBinder({ commands, queries }: CheckedDefinition): (to: unknown) => object {
+export function createBinder(definition: CheckedDefinition): (to: unknown) => object {
+  const { commands, queries, transactional } = definition;
   const callers = new WeakMap<object, object>();
   return (target) => {
     checkArgument('on: proposer', target, PROPOSER);
     const known = callers.get(target as object);
     if (known !== undefined) return known;
-    const caller = new MachineCaller(target as CallTarget);
+    const caller = new MachineCaller(target as CallTarget, transactional === true);
     const { clock = systemClock, machineName } = target as CallTarget;
     const methods: [string, CallMethod][] = [];
     const checks = new InputChecks(machineName, clock, closeSignalOf(target as object));
@@ -63,9 +71,11 @@ export function createBinder({ commands, queries }: CheckedDefinition): (to: unk
     }
     const watches = new MachineWatches(target as CallTarget);
     for (const [name, { input: schema, since }] of queries) {
-      const send: CallMethod = (input, options) => caller.query(name, since, input, options);
+      const send = (call: CheckedCall, options?: ReadOptions) => caller.query(call, since, options);
+      const toCall = (input: unknown, subject: string) =>
+        andThen(checks.checkOf(name, QUERY, schema, subject)(input), caller.toWatch);
       const watch = (input?: unknown, options?: WaitOptions) =>
-        watches.watch({ name, since, schema }, input, options);
+        watches.watch({ name, since, toCall }, input, options);
       methods.push([name, Object.assign(checks.query(name, schema, send), { watch })]);
     }
     const calls = Object.fromEntries(methods);
@@ -84,28 +94,38 @@ class MachineCaller {
   /** The commands and the active version, as the member last described them. */
   #commands: ReadonlySet<string> = new Set();
   #version = 1;
+  #takesRaw = false;
+  /** When to ask the member whether the leader parses raw input. */
+  #rawDueMs: number;
   #hasWaitedInVain = false;
   /** The version that was active when a wait last failed. Only later commands can be blocked. */
   #blockedAbove = 1;
   /** The latest lookup of the commands, until the code that has caused it returns. */
   #lookup: (WaitOptions & { readonly done: Promise<void> }) | undefined;
 
-  constructor(target: CallTarget) {
+  constructor(target: CallTarget, isTransactional: boolean) {
     this.#target = target;
     this.#canRead = typeof target.read === 'function';
     this.#clock = target.clock ?? systemClock;
+    const mayTakeRaw = isTransactional && this.#canRead && target.machineName !== undefined;
+    this.#rawDueMs = mayTakeRaw ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
+  }
+
+  get #isRawUnknown(): boolean {
+    return !this.#takesRaw && this.#clock.now() >= this.#rawDueMs;
   }
 
   /** The usual call is no async function, which would add a tenth to its cost. */
-  readonly command = (call: MachineCall, options?: WaitOptions): Promise<unknown> => {
-    const name = nameOfCall(call);
-    const since = sinceOfCall(call);
+  readonly command = (call: CheckedCall, options?: WaitOptions): Promise<unknown> => {
+    const name = nameOfCall(call.parsed);
+    const since = sinceOfCall(call.parsed);
     const isKnown = !this.#canRead || (since <= this.#version && this.#commands.has(name));
-    const mustWait = this.#order.isBusy || this.#isBehindBlocked(since);
+    const mustWait = this.#order.isBusy || this.#isRawUnknown || this.#isBehindBlocked(since);
     return isKnown && !mustWait ? this.#send(call, options) : this.#sendInOrder(call, options);
   };
 
-  #send(call: MachineCall, options: WaitOptions | undefined): Promise<unknown> {
+  #send({ parsed, raw }: CheckedCall, options: WaitOptions | undefined): Promise<unknown> {
+    const call = this.#takesRaw ? raw : parsed;
     const proposed = this.#target.propose(call, options);
     return proposed.then(({ index, result }) =>
       openReply(nameOfCall(call), this.#withLacking(result), index),
@@ -117,9 +137,9 @@ class MachineCaller {
    * a wait has been in vain, a release is under way. From then on only the commands of that
    * release wait for each other, so that the old ones go on.
    */
-  async #sendInOrder(call: MachineCall, given: WaitOptions | undefined): Promise<unknown> {
-    const name = nameOfCall(call);
-    const since = sinceOfCall(call);
+  async #sendInOrder(call: CheckedCall, given: WaitOptions | undefined): Promise<unknown> {
+    const name = nameOfCall(call.parsed);
+    const since = sinceOfCall(call.parsed);
     if (given !== undefined) checkOptions(name, given, WAIT);
     const clock = this.#clock;
     const startMs = clock.now();
@@ -130,7 +150,7 @@ class MachineCaller {
     };
     const isBlocked = since > this.#version && this.#hasWaitedInVain;
     const prepare = async (earlier: Promise<unknown>) => {
-      if (!this.#commands.has(name)) await this.#checkCommand(name, given);
+      if (!this.#commands.has(name) || this.#isRawUnknown) await this.#checkCommand(name, given);
       await (isBlocked ? inTime(name, earlier, left(), clock) : awaitVersion(earlier));
     };
     const send = async () => {
@@ -155,21 +175,30 @@ class MachineCaller {
     return since > this.#blockedAbove && this.#blocked.isBusy;
   }
 
-  async query(name: string, since: number, input: unknown, given?: ReadOptions) {
+  async query({ parsed, raw }: CheckedCall, since: number, given?: ReadOptions) {
+    const name = nameOfCall(parsed);
     if (!this.#canRead) {
       const message = `${name}: a session answers no queries; call it on the node`;
       throw invalidArgument(message);
     }
-    const call = callOf(name, QUERY, input, this.#target.machineName);
     const startMs = given === undefined ? 0 : this.#clock.now();
     const left = () => remaining(given, startMs, this.#clock);
-    let reply = await this.#target.read(call, given);
+    const asks = this.#isRawUnknown;
+    if (asks) await this.#lookUp(name, given);
+    const call = this.#takesRaw ? raw : parsed;
+    let reply = await this.#target.read(call, asks ? left() : given);
     if (isEarly(reply) && (await this.#awaitVersion(name, since, left()))) {
       reply = await this.#target.read(call, left());
     }
     if (awaitedIn(reply) !== undefined) reply = await this.#awaitAddition(call, reply, left());
     return openReply(name, this.#withLacking(reply));
   }
+
+  /** A watch outlasts an outage, so it goes on with the parsed input if no member answers. */
+  readonly toWatch = ({ parsed, raw }: CheckedCall): MachineCall | Promise<MachineCall> => {
+    const choose = () => (this.#takesRaw ? raw : parsed);
+    return this.#isRawUnknown ? this.#lookUp(nameOfCall(raw), {}).then(choose, choose) : choose();
+  };
 
   /** A build is awaited for the whole timeout, but another leader only briefly. */
   async #awaitAddition(call: MachineCall, refusal: MachineReply, options: ReadOptions | undefined) {
@@ -241,7 +270,9 @@ class MachineCaller {
     const { signal, timeoutMs } = options;
     try {
       const reply = await this.#target.read(DESCRIBE, { signal, timeoutMs, consistency: 'local' });
-      const { commands, version } = openReply(name, reply) as MachineDescription;
+      const { commands, takesRaw, version } = openReply(name, reply) as MachineDescription;
+      this.#takesRaw = takesRaw === true;
+      this.#rawDueMs = Math.max(this.#rawDueMs, this.#clock.now() + RAW_POLL_MS);
       this.#commands = new Set(commands);
       if (version > this.#version) this.#hasWaitedInVain = false;
       this.#version = version;

@@ -11,11 +11,17 @@ import { NOT_PLAIN, plainCopy } from './plain-copy.ts';
 /**
  * A call of a defined machine as it is logged. It carries the version that added the command, so
  * that a member which does not know the name refuses it exactly when the others do. A query
- * has 0 in that place.
+ * has 0 in that place. A fourth item marks the input as raw: it lists the fields that the caller's
+ * schema ignores. The leader parses such an input, and never logs it.
  *
  * @category Defined machines
  */
-export type MachineCall = readonly [name: string, since: number, input: unknown];
+export type MachineCall = readonly [
+  name: string,
+  since: number,
+  input: unknown,
+  ignored?: readonly string[],
+];
 
 /**
  * The result of a `MachineCall` as it travels back, and as a session stores it.
@@ -105,6 +111,8 @@ export interface MachineDescription {
   readonly commands: readonly string[];
   /** The version that each of those commands needs. */
   readonly since: readonly number[];
+  /** True once every member can parse a raw input. */
+  readonly takesRaw?: boolean;
 }
 
 /** Throws ERR_COMMAND_ENCODING. */
@@ -117,6 +125,10 @@ export function callOf(name: string, since: number, input: unknown, machine?: st
     const message = `${subjectOf(machine, name)}: ${error.message}`;
     throw new CoxswainError('ERR_COMMAND_ENCODING', message, details);
   }
+}
+
+export function rawCallOf(call: MachineCall, ignored: readonly string[]): MachineCall {
+  return [call[0], call[1], call[2], ignored];
 }
 
 export function libraryCommand(input: unknown): MachineCall {
@@ -149,6 +161,11 @@ export function nameOfCall(call: MachineCall): string {
 
 export function inputOfCall(call: MachineCall): unknown {
   return call[2];
+}
+
+/** Undefined unless the input is raw. */
+export function ignoredOfCall(call: MachineCall): readonly unknown[] | undefined {
+  return call[3];
 }
 
 /** The version that added the command. */
@@ -200,7 +217,7 @@ export function refusalIn(reply: MachineReply): CallRefusal | undefined {
 }
 
 export function isCall(value: unknown): value is MachineCall {
-  if (!Array.isArray(value) || value.length !== 3) return false;
+  if (!Array.isArray(value) || value.length !== (Array.isArray(value[3]) ? 4 : 3)) return false;
   return typeof value[0] === 'string' && Number.isSafeInteger(value[1]);
 }
 

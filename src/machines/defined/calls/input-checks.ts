@@ -1,5 +1,5 @@
-// Checks the input of a call by its schema, in the caller and before anything is sent. A member
-// never runs a schema in `apply`: another version of its library could decide otherwise.
+// Checks the input of a call by its schema, in the caller and before anything is sent. The call
+// gets both forms of its input, since only its sender knows whether the leader parses a raw one.
 //
 // A schema may be asynchronous. Commands must be sent in the order in which they were called, so
 // while one is being checked, later ones wait behind it, with or without a schema of their own.
@@ -15,13 +15,22 @@ import {
 import { ANYTHING, WAIT, wrongArgument } from '../../../lib/check-arguments.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
 import type { NamedFunction } from '../definition/check-definition.ts';
-import { callOf, type MachineCall, subjectOf } from './envelopes.ts';
+import { callOf, inputOfCall, type MachineCall, QUERY, rawCallOf, subjectOf } from './envelopes.ts';
+import { ignoredFields } from './raw-input.ts';
 
 export type CallMethod = (input?: unknown, options?: ReadOptions) => Promise<unknown>;
-type SendCall = (call: MachineCall, options?: WaitOptions) => Promise<unknown>;
+
+export interface CheckedCall {
+  readonly parsed: MachineCall;
+  /** The same as `parsed` if the schema is asynchronous, or only its output can be encoded. */
+  readonly raw: MachineCall;
+}
+
+type SendCall = (call: CheckedCall, options?: ReadOptions) => Promise<unknown>;
 
 /** As long as a request of a node may take by default. */
 const CHECK_MS = 10_000;
+const NO_FIELDS: readonly string[] = [];
 const READ = { ...WAIT, consistency: ANYTHING };
 
 export class InputChecks {
@@ -38,15 +47,12 @@ export class InputChecks {
 
   command(name: string, { input: schema, since }: NamedFunction, send: SendCall): CallMethod {
     const subject = subjectOf(this.#machine, name);
-    const toCall = (input: unknown) => callOf(name, since, input, this.#machine);
+    const check = this.checkOf(name, since, schema, subject);
     return marked(schema, (input, options) => {
       try {
         if (isSecondInput(options)) throw secondInput(subject, options);
         // The call has a copy of the input, so the caller may change its own while this waits.
-        const call =
-          schema === undefined
-            ? toCall(input)
-            : andThen(checkBySchema(schema, input, subject, 'input'), toCall);
+        const call = check(input);
         if (!isThenable(call) && !this.#order.isBusy) return send(call, options);
         const startMs = this.#clock.now();
         return this.#order.send(
@@ -60,25 +66,60 @@ export class InputChecks {
     });
   }
 
-  query(name: string, schema: StandardSchema | undefined, send: CallMethod): CallMethod {
+  query(name: string, schema: StandardSchema | undefined, send: SendCall): CallMethod {
     const subject = subjectOf(this.#machine, name);
-    const checkAndSend: CallMethod =
-      schema === undefined
-        ? send
-        : async (input, options) => {
-            const checked = checkBySchema(schema, input, subject, 'input');
-            if (!isThenable(checked)) return send(checked, options);
-            const startMs = this.#clock.now();
-            return send(
-              await inTime(subject, checked, options, this.#clock, this.#closing),
-              remaining(options, startMs, this.#clock),
-            );
-          };
+    const check = this.checkOf(name, QUERY, schema, subject);
+    const checkAndSend: CallMethod = async (input, options) => {
+      const call = check(input);
+      if (!isThenable(call)) return send(call, options);
+      const startMs = this.#clock.now();
+      return send(
+        await inTime(subject, call, options, this.#clock, this.#closing),
+        remaining(options, startMs, this.#clock),
+      );
+    };
     return marked(schema, (input, options) =>
       isSecondInput(options)
         ? Promise.reject(secondInput(subject, options))
         : checkAndSend(input, options),
     );
+  }
+
+  checkOf(
+    name: string,
+    since: number,
+    schema: StandardSchema | undefined,
+    subject: string,
+  ): (input: unknown) => CheckedCall | PromiseLike<CheckedCall> {
+    const toCall = (input: unknown) => callOf(name, since, input, this.#machine);
+    const onlyParsed = (output: unknown) => {
+      const parsed = toCall(output);
+      return { parsed, raw: parsed };
+    };
+    return (input) => {
+      if (schema === undefined) {
+        const parsed = toCall(input);
+        return { parsed, raw: rawCallOf(parsed, NO_FIELDS) };
+      }
+      // A schema may change its input.
+      const given = unlessRefused(toCall, input);
+      const output = checkBySchema(schema, input, subject, 'input');
+      if (given === undefined || isThenable(output)) return andThen(output, onlyParsed);
+      const ignored = ignoredFields(schema, inputOfCall(given), output);
+      return { parsed: toCall(output), raw: rawCallOf(given, ignored) };
+    };
+  }
+}
+
+/** A schema may turn a value that cannot be encoded, such as a `URL`, into plain data. */
+function unlessRefused(
+  toCall: (input: unknown) => MachineCall,
+  input: unknown,
+): MachineCall | undefined {
+  try {
+    return toCall(input);
+  } catch {
+    return undefined;
   }
 }
 

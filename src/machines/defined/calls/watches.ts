@@ -2,7 +2,7 @@
 
 import type { Proposer, WaitOptions } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
-import { checkBySchema, isThenable, pause, type StandardSchema } from '../../../host/index.ts';
+import { isThenable, pause } from '../../../host/index.ts';
 import { checkOptions, WAIT } from '../../../lib/check-arguments.ts';
 import { invalidArgument } from '../../../lib/error-helpers.ts';
 import { type QueryFeed, QueryWatch, queryFeedOf, ReadBarrier } from '../../live-queries/index.ts';
@@ -26,7 +26,8 @@ type WatchTarget = Pick<Proposer<MachineCall, MachineReply, MachineCall, Machine
 export interface WatchedQuery {
   readonly name: string;
   readonly since: number;
-  readonly schema: StandardSchema | undefined;
+  /** Checks and copies the input. Default: it only copies. */
+  readonly toCall?: (input: unknown, subject: string) => MachineCall | PromiseLike<MachineCall>;
 }
 
 /** How long a watch waits for a version that may soon be activated, as in a new cluster. */
@@ -49,17 +50,14 @@ export class MachineWatches {
 
   /** It never throws. The input is checked and copied at once, since the caller may change it. */
   watch(watched: WatchedQuery, input: unknown, options: WaitOptions = {}): QueryWatch<unknown> {
-    const { name, schema, since } = watched;
+    const { name, since, toCall } = watched;
     const { machineName } = this.#target;
     const subject = `${subjectOf(machineName, name || 'outbox')}.watch`;
     try {
       checkOptions(subject, options, WAIT);
       const feed = queryFeedOf(this.#target);
       if (feed === undefined) throw cannotWatch(subject);
-      const toCall = (checked: unknown) => callOf(name, QUERY, checked, machineName);
-      const checked = schema === undefined ? input : checkBySchema(schema, input, subject, 'input');
-      const isPending = schema !== undefined && isThenable(checked);
-      const query = isPending ? Promise.resolve(checked).then(toCall) : toCall(checked);
+      const query = toCall?.(input, subject) ?? callOf(name, QUERY, input, machineName);
       // The first call of `next` reports the rejection, and may never be made.
       if (isThenable(query)) query.then(undefined, () => undefined);
       const start = {

@@ -21,7 +21,7 @@ export function patchRefusal(
   const run = (state: unknown) => changeState({ ...contents, state }, request);
   const check = new RuleCheck(rules, { kind: 'patch', name: 'patch' });
   try {
-    pending.record(run, () => Number.POSITIVE_INFINITY, check);
+    pending.record(run, () => Number.POSITIVE_INFINITY, check, { keepsNaN: true });
     return undefined;
   } catch (error) {
     if (error instanceof StateDamaged) throw error;

@@ -32,10 +32,6 @@ export class RuleCheck implements ChangeCheck {
     this.#step = step;
   }
 
-  hasConstraint(field: string | null): boolean {
-    return this.#rules.constraints.has(field);
-  }
-
   readonly watch = (row: unknown): void => this.#read.add(row);
 
   /** Throws ERR_CONDITION. */

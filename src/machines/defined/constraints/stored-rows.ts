@@ -69,10 +69,9 @@ export function requireConstrainedFields({ constraints }: CheckedRules, state: u
 export function* describeViolations(
   rules: CheckedRules,
   state: unknown,
-  kind: 'migrate' | 'stored',
   { isExempt, onlyKeys }: RowSelection = {},
 ): Generator<undefined, string | undefined, undefined> {
-  const check = new RuleCheck(rules, { kind, name: kind });
+  const check = new RuleCheck(rules, { kind: 'migrate', name: 'migrate' });
   const texts: string[] = [];
   let [checked, count] = [0, 0];
   for (const row of constrainedRows(rules, state, 0, 0, onlyKeys)) {

@@ -1,11 +1,13 @@
-// Warns when an index leaves out an entry that its author probably expects in it. An entry whose
-// field is missing or null is left out on purpose.
+// Finds the entries that an index leaves out, although their author probably expects them in it. A
+// transaction cannot write such an entry, but an index may be built over stored ones. An entry
+// whose first field is missing or null is left out on purpose.
 import { shownKey } from '../../../encoding/msgpackr/index.ts';
 import { HostMistakes, silentLogger } from '../../../host/index.ts';
+import { invalidArgument } from '../../../lib/error-helpers.ts';
 import { decodeKey } from './entry-codec.ts';
 import { type FieldName, namesOf, writeField } from './field-reader.ts';
 import { type IndexDefinition, type IndexedField, titleOf, titleOfField } from './index-options.ts';
-import { indexScope } from './index-scope.ts';
+import { indexScope, refusedWrite } from './index-scope.ts';
 import { SortKey } from './sort-key.ts';
 
 interface WatchedField {
@@ -21,40 +23,46 @@ const OUTSIDE = /* @__PURE__ */ new HostMistakes(silentLogger);
 
 export class SkippedEntries {
   readonly #definition: IndexDefinition;
-  /** Empty once a mistake was found, so that later entries cost nothing. */
-  #watched: readonly WatchedField[] | undefined;
+  readonly #watched: readonly WatchedField[];
+  /** Once a mistake was found, later entries cost nothing. */
+  #hasFound = false;
   #warning: string | undefined;
 
   constructor(definition: IndexDefinition) {
     this.#definition = definition;
+    this.#watched = definition[1].map(watch);
   }
 
   /** Looks at an entry that the index has left out. */
   note(entry: Buffer, start: number): void {
-    const [name, fields, isUnique] = this.#definition;
-    this.#watched ??= fields.map(watch);
-    for (const field of this.#watched) {
-      const mistake = mistakeIn(entry, start, field);
-      if (mistake === undefined) continue;
-      const effect = isUnique ? ' and does not check it for duplicates' : '';
-      const key = shownKey(decodeKey(entry, start));
-      this.#warning = `LargeMap: ${titleOf(name)} leaves out the entry ${key}${effect}, ${mistake}`;
-      this.#watched = [];
-      return;
-    }
+    if (this.#hasFound) return;
+    this.#warning = this.#describe(entry, start, 'leaves out');
+    this.#hasFound = this.#warning !== undefined;
+  }
+
+  refuse(entry: Buffer): void {
+    const message = this.#describe(entry, 0, 'cannot hold');
+    if (message !== undefined) throw refusedWrite(invalidArgument(message));
   }
 
   /** Logs the mistake, if one was found. After a restore, the next write logs it. */
   report(): void {
     if (this.#warning === undefined) return;
-    warnOfMistake(`skipped ${JSON.stringify(this.#definition)}`, this.#warning);
+    (indexScope() ?? OUTSIDE).warn(`skipped ${JSON.stringify(this.#definition)}`, this.#warning);
     this.#warning = undefined;
   }
-}
 
-/** Logs once for each `kind`. */
-export function warnOfMistake(kind: string, message: string): void {
-  (indexScope() ?? OUTSIDE).warn(kind, message);
+  #describe(entry: Buffer, start: number, verb: string): string | undefined {
+    const [name, , isUnique] = this.#definition;
+    for (const field of this.#watched) {
+      const mistake = mistakeIn(entry, start, field);
+      if (mistake === undefined) continue;
+      const effect = isUnique ? ' and does not check it for duplicates' : '';
+      const key = shownKey(decodeKey(entry, start));
+      return `LargeMap: ${titleOf(name)} ${verb} the entry ${key}${effect}, ${mistake}`;
+    }
+    return undefined;
+  }
 }
 
 function watch(field: IndexedField): WatchedField {

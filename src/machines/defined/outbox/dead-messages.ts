@@ -42,8 +42,10 @@ export interface DeadMessages {
    * Resolves with false if the message is not dead.
    */
   retry(id: string, options?: WaitOptions): Promise<boolean>;
-  /** Retries every dead letter once, and resolves with their number, even if some fail again. */
+  /** Retries every dead message once, but no timer. Resolves with their number. */
   retryAll(options?: WaitOptions): Promise<number>;
+  /** Runs every dead timer with this name once. Resolves with their number. */
+  retryTimers(name: string, options?: WaitOptions): Promise<number>;
   /** Deletes a message; neither `done` nor `failed` runs. Resolves with false if it is not dead. */
   drop(id: string, options?: WaitOptions): Promise<boolean>;
 }
@@ -84,6 +86,25 @@ export async function retryDeadMessages(
   return total;
 }
 
+/** Retries each timer by its ID, in the order of the list. */
+export async function retryDeadTimers(
+  proposer: OutboxProposer,
+  name: string,
+  options: WaitOptions = {},
+): Promise<{ readonly retried: number; readonly stillDead: number }> {
+  const total = { retried: 0, stillDead: 0 };
+  const retry = ({ id }: ListedMessage) =>
+    call(proposer, { type: 'retry', id, after: 0, limit: 1 }, options);
+  for await (const { messages } of pages(proposer, 'dead', options)) {
+    const timers = messages.filter((each) => each.timer !== undefined && each.name === name);
+    for (const { count, stillDead = 0 } of await Promise.all(timers.map(retry))) {
+      total.retried += count;
+      total.stillDead += stillDead;
+    }
+  }
+  return total;
+}
+
 export function deadMessagesOf(proposer: OutboxProposer): DeadMessages {
   const change = async (type: 'retry' | 'drop', id: string, options: WaitOptions = {}) => {
     checkArgument(`${type}: id`, id, TEXT);
@@ -100,6 +121,11 @@ export function deadMessagesOf(proposer: OutboxProposer): DeadMessages {
     async retryAll(options = {}) {
       checkOptions('retryAll', options, WAIT);
       return (await retryDeadMessages(proposer, options)).retried;
+    },
+    async retryTimers(name, options = {}) {
+      checkArgument('retryTimers: name', name, TEXT);
+      checkOptions('retryTimers', options, WAIT);
+      return (await retryDeadTimers(proposer, name, options)).retried;
     },
     retry: (id, options) => change('retry', id, options),
     drop: (id, options) => change('drop', id, options),

@@ -85,12 +85,15 @@ function retry(step: OutboxStep, message: StoredMessage): MessageChange {
 }
 
 /** One pass, which keeps at most twice as many numbers as are wanted. */
-function lowestDead(store: MessageStore, { after, limit }: OperatorRequest): readonly number[] {
+function lowestDead(store: MessageStore, request: OperatorRequest): readonly number[] {
+  const { after, limit, skipsTimers } = request;
+  const isTimer = (number: number) => timerOf(store.get(number) as StoredMessage) !== undefined;
   const lowest = (all: number[]) => all.sort((one, other) => one - other).slice(0, limit);
   let kept: number[] = [];
   let bound = Number.POSITIVE_INFINITY;
   for (const number of store.dead) {
-    if (number <= after || number > bound || kept.push(number) < 2 * limit) continue;
+    if (number <= after || number > bound || (skipsTimers === true && isTimer(number))) continue;
+    if (kept.push(number) < 2 * limit) continue;
     kept = lowest(kept);
     bound = kept.at(-1) ?? 0;
   }

@@ -72,6 +72,8 @@ export interface OperatorRequest extends AnyRequest {
   readonly inAnyState?: boolean;
   /** The leader adds it: it has no timers with these names, so their dead letters stay. */
   readonly unknownTimers?: readonly string[];
+  /** The leader adds it to a retry without `id`, which then concerns no timer. */
+  readonly skipsTimers?: boolean;
 }
 
 export type OutboxProposer = Pick<Proposer<MachineCall, MachineReply>, 'propose'>;

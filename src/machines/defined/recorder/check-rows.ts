@@ -19,13 +19,10 @@ import {
   USE_PLAIN_DATA,
   unchangeableRow,
 } from './refusals.ts';
-import { mayHoldNaN, warnOfNaNRow } from './row-warnings.ts';
 import { findObjectTable } from './separate-rows.ts';
 import {
   type Fields,
   isShareable,
-  LARGE_ROW_BYTES,
-  type LargeRow,
   pathOfRow,
   pathOfTable,
   type Shape,
@@ -34,7 +31,7 @@ import {
   type TableType,
   tableShapeOf,
 } from './shapes.ts';
-import { partsIn } from './watched-value.ts';
+import { mayHoldNaN, refuseNaNRow } from './stored-nan.ts';
 
 type CheckSteps<R = void> = Generator<undefined, R, undefined>;
 
@@ -42,7 +39,8 @@ type CheckSteps<R = void> = Generator<undefined, R, undefined>;
 const SLICE_ITEMS = 8192;
 /** The search in the bytes of a page takes as long as this many of those. */
 const PAGE_ITEMS = 8;
-const MAX_LARGE_ROWS = 8;
+/** The buffer of a longer row is not kept for the next one. */
+const LARGE_ROW_BYTES = 64 * 1024;
 /** A larger Map blocks the event loop for too long when it grows. */
 const HOLDERS_PER_MAP = 2 ** 20;
 
@@ -50,8 +48,7 @@ const HOLDERS_PER_MAP = 2 ** 20;
 type Holder = readonly [field: string | null, shape: Shape, key: unknown];
 
 /**
- * Yields every few ms, and returns the first rows over 64 KiB. Throws `RowError`, also for a row
- * over `maxRowBytes`. It warns of NaN, except in the `constrained` fields.
+ * Yields every few ms. Throws `RowError`, also for a row over `maxRowBytes`.
  *
  * It replaces some parts of the state by equal copies: a row that shares a Date or a frozen object
  * with another row, and a table that is frozen or read-only. A snapshot keeps objects shared but
@@ -60,16 +57,14 @@ type Holder = readonly [field: string | null, shape: Shape, key: unknown];
 export function* checkRows(
   state: unknown,
   maxRowBytes: number = Number.POSITIVE_INFINITY,
-  constrained: Iterable<string | null> = [],
-): Generator<undefined, readonly LargeRow[], undefined> {
-  const check = new RowCheck(maxRowBytes, constrained);
+  refusesNaN: boolean = false,
+): Generator<undefined, void, undefined> {
+  const check = new RowCheck(maxRowBytes, refusesNaN);
   if (isObject(state)) yield* check.state(state);
   else copyOf(state, 'state');
-  return check.largeRows;
 }
 
 class RowCheck {
-  readonly largeRows: LargeRow[] = [];
   readonly #holders: Map<object, Holder | null>[] = [new Map()];
   #walk = this.#newWalk();
   #items = 0;
@@ -77,15 +72,11 @@ class RowCheck {
   #value: unknown;
   #isRowShared = false;
   readonly #maxBytes: number;
-  /** A longer row gets a warning, or is refused. */
-  readonly #usualBytes: number;
-  /** The fields that have a constraint, or have had their warning. */
-  readonly #acceptsNaN: Set<string | null>;
+  readonly #refusesNaN: boolean;
 
-  constructor(maxBytes: number, constrained: Iterable<string | null>) {
-    this.#acceptsNaN = new Set(constrained);
+  constructor(maxBytes: number, refusesNaN: boolean) {
+    this.#refusesNaN = refusesNaN;
     this.#maxBytes = maxBytes;
-    this.#usualBytes = Math.min(LARGE_ROW_BYTES, maxBytes);
   }
 
   *state(state: object): CheckSteps {
@@ -159,7 +150,7 @@ class RowCheck {
     const tablePath = pathOfTable(field);
     // A flat record is never large, and so needs no walk. A field of the state may have too many
     // keys to list them twice.
-    const skipsFlat = shape !== 'record' && this.#usualBytes >= MAX_FLAT_BYTES;
+    const skipsFlat = shape !== 'record' && this.#maxBytes >= MAX_FLAT_BYTES;
     for (const [key, row] of rows) {
       checkKey(tablePath, key);
       this.#row = [field, shape, key];
@@ -169,7 +160,7 @@ class RowCheck {
       if (keys !== undefined) {
         this.#claim(row as object, this.#row);
         if (this.#isRowShared) replace(key, { ...(row as object) });
-        if (keys.some((name) => Number.isNaN((row as Fields)[name]))) this.#noteNaN(this.#row, row);
+        if (this.#refusesNaN) refuseNaNRow(field, shape, key, row);
         if (this.#isSliceOver(1 + 2 * keys.length)) yield;
         continue;
       }
@@ -182,14 +173,13 @@ class RowCheck {
       if (fault !== undefined) throw new RowError(`${fault}; ${USE_PLAIN_DATA}`);
       if (this.#isRowShared) replace(key, storedCopy(row as object, new Map()));
       const bytes = walk.writer.length;
+      if (bytes > this.#maxBytes) throw unchangeableRow(path(), bytes, this.#maxBytes);
       // The search in a large row could not be done in slices.
-      if (bytes <= LARGE_ROW_BYTES && mayHoldNaN(walk.writer.peek(), bytes)) {
-        this.#noteNaN(this.#row, row);
-      }
-      if (bytes <= this.#usualBytes) walk.reset();
+      if (bytes > LARGE_ROW_BYTES) this.#walk = this.#newWalk();
       else {
-        this.#noteLarge(path(), bytes);
-        this.#walk = this.#newWalk();
+        const mayHold = this.#refusesNaN && mayHoldNaN(walk.writer.peek(), bytes);
+        if (mayHold) refuseNaNRow(field, shape, key, row);
+        walk.reset();
       }
       if (this.#isSliceOver(walk.items + (bytes >>> 6))) yield;
     }
@@ -198,10 +188,11 @@ class RowCheck {
   /** The entries of a LargeMap were checked when they were set. */
   *#entries(field: string | null, map: object): CheckSteps {
     for (const page of (LargeMap.storeOf(map) as EntryStore).pages) {
-      for (let slot = 0; page.liveBytes > this.#usualBytes && slot < page.count; slot++) {
-        if (page.lengthOf(slot) <= this.#usualBytes) continue;
+      for (let slot = 0; page.liveBytes > this.#maxBytes && slot < page.count; slot++) {
+        if (page.lengthOf(slot) <= this.#maxBytes) continue;
         const key = decodeKey(page.bytes, page.startOf(slot));
-        this.#noteLarge(pathOfRow(field, 'largeMap', key), page.lengthOf(slot));
+        const path = pathOfRow(field, 'largeMap', key);
+        throw unchangeableRow(path, page.lengthOf(slot), this.#maxBytes);
       }
       this.#searchForNaN(field, page);
       if (this.#isSliceOver(PAGE_ITEMS)) yield;
@@ -210,20 +201,13 @@ class RowCheck {
 
   #searchForNaN(field: string | null, page: Page): void {
     const { bytes, count } = page;
-    if (this.#acceptsNaN.has(field) || !bytes.includes(NAN)) return;
+    if (!this.#refusesNaN || !bytes.includes(NAN)) return;
     for (let slot = 0; slot < count; slot++) {
       const start = page.startOf(slot);
       if (!bytes.subarray(start, start + page.lengthOf(slot)).includes(NAN)) continue;
       const row = decodeEntryValue(bytes, start, false);
-      this.#noteNaN([field, 'largeMap', decodeKey(bytes, start)], row);
+      refuseNaNRow(field, 'largeMap', decodeKey(bytes, start), row);
     }
-  }
-
-  #noteNaN([table, shape, key]: Holder, row: unknown): void {
-    const field = shape === 'record' ? (key as string) : table;
-    if (this.#acceptsNaN.has(field) || !partsIn(row).includes(Number.NaN)) return;
-    this.#acceptsNaN.add(field);
-    warnOfNaNRow(field, shape, key);
   }
 
   #newWalk(): StateWalk {
@@ -250,11 +234,6 @@ class RowCheck {
     }
     if (this.#holders[0]?.size === HOLDERS_PER_MAP) this.#holders.unshift(new Map());
     this.#holders[0]?.set(object, holder);
-  }
-
-  #noteLarge(path: string, bytes: number): void {
-    if (bytes > this.#maxBytes) throw unchangeableRow(path, bytes, this.#maxBytes);
-    if (this.largeRows.length < MAX_LARGE_ROWS) this.largeRows.push([path, bytes]);
   }
 
   #isSliceOver(items: number): boolean {

@@ -5,6 +5,10 @@ import { RowError } from './refusals.ts';
 export interface RunMode {
   /** Gives the function an ordinary copy of each plain object, in the place of its draft. */
   readonly copiesObjects?: boolean;
+  /** The keys whose `LargeMap.update` is tracked, as `update-watch.ts` describes. */
+  readonly trackedKeys?: ReadonlySet<string>;
+  /** For a step that passes on stored rows, or the value of an operator. */
+  readonly keepsNaN?: boolean;
 }
 
 /** The step has changed nothing. */

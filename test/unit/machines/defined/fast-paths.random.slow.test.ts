@@ -129,7 +129,10 @@ test('a command that reads, changes, shares or stores flat rows has the same out
         if (what !== 'change') map.set(2, what === 'share' ? map.get(1) : [map.get(1)]);
       };
       const state = new Map([[1, recordOf(entries)]]);
-      return [hexOf(new PendingState(state).record(command, ROOM)?.bytes), walked(state)];
+      return [
+        hexOf(new PendingState(state).record(command, ROOM, undefined, { keepsNaN: true })?.bytes),
+        walked(state),
+      ];
     }),
   );
   fc.assert(holds, RUNS);
@@ -161,7 +164,9 @@ test('changes do the same from their bytes as from their list, also after a malf
         list.push(set.add(key).size);
       }
     };
-    const { bytes, changes } = new PendingState(create()).record(command, ROOM);
+    const { bytes, changes } = new PendingState(create()).record(command, ROOM, undefined, {
+      keepsNaN: true,
+    });
     expect(() => applyRows(create(), bytes.subarray(0, -1))).toThrow();
     const results = [bytes, decodeChanges(bytes), changes].map((given) => {
       const state = create();

@@ -134,7 +134,7 @@ function compare(maps: Untyped[], model: IndexModel, draw: Untyped): void {
   const refusal = outcomeOf(() => model.keysIn(options));
   if (refusal !== 'done')
     return assert.equal(
-      outcomeOf(() => maps[0].range(options)),
+      outcomeOf(() => [...maps[0].range(options)]),
       refusal,
     );
   const keys: string[] = [];

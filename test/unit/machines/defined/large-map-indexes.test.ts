@@ -150,7 +150,7 @@ test('a list of names indexes a nested field, and a name with a dot a top-level 
     expect.stringMatching(/"flat" leaves out .*"c".*\[\["home","city"\]\]/),
   ]);
   expect(['nested', 'flat'].map((index) => keysOf(map.range({ index })))).toEqual(['cd', 'a']);
-  expect(() => map.set('e', { home: shared })).toThrow('has the same home.city as the entry "d"');
+  expect(() => map.set('e', { home: shared })).toThrow('has the same home.city as another entry');
 });
 
 test.each([[['a']], [Buffer.of(1)], [{}], [new Set()]])(

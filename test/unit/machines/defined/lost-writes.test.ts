@@ -49,7 +49,7 @@ const afterUpdate =
   (change) =>
   ({ map }) => {
     const kept = [];
-    map.update('k', (row) => kept.push(row));
+    map.update('k', (row) => void kept.push(row));
     change(kept[0], map);
   };
 
@@ -61,7 +61,7 @@ test.each([
   ['returned an object', update((row) => ({ n: 0, left: row.n }), 'one')],
   ['changed after update', afterUpdate((row) => row.n++)],
   ['changed after update', afterUpdate((row) => row.list.pop())],
-  ['changed after update', afterUpdate((row, map) => row.n++ && map.update('k', () => 0))],
+  ['changed after update', afterUpdate((row, map) => row.n++ && map.update('k', () => undefined))],
   ['changed after set', afterUpdate((row, map) => map.set('k', row) && row.n++)],
   ['caught', caught(({ map }) => map.set('k', new URL('a:b')))],
   ['caught', caught(({ map }) => map.set(7, {}))],

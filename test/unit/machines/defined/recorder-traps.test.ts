@@ -387,17 +387,9 @@ describe('checkRows', () => {
     expect([state.a, state.b, state.fromMap?.length]).toEqual([['user', 'more'], ['user'], 2]);
   });
 
-  test('yields within a table and within a row, and names the large rows', () => {
+  test('yields within a table and within a row', () => {
     const numbers = Array.from({ length: 50_000 }, (_, n) => n);
     expect([...checkRows({ numbers })].length).toBeGreaterThan(4);
-    const large = new LargeMap(Object.entries({ small: '', big: 'x'.repeat(70_000) }));
-    const steps = checkRows({ row: { numbers }, large });
-    let [step, count] = [steps.next(), 0];
-    for (; !step.done; step = steps.next()) count++;
-    expect(count).toBeGreaterThan(2);
-    expect(step.value.map(([path]) => path)).toEqual([
-      'state.row.numbers',
-      'state.large.get("big")',
-    ]);
+    expect([...checkRows({ row: { numbers } })].length).toBeGreaterThan(2);
   });
 });

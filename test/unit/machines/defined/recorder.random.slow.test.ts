@@ -47,7 +47,9 @@ function compare(state, before, program) {
   const run = (draft) => {
     seen = program(draft);
   };
-  const { error, value: recording } = attempt(() => state.record(run, () => 2 ** 20));
+  const { error, value: recording } = attempt(() =>
+    state.record(run, () => 2 ** 20, undefined, { keepsNaN: true }),
+  );
   if (plain.error) {
     assert.deepEqual([plain.error.message, error?.message], ['planned', 'planned']);
     return { outcome: 'threw' };

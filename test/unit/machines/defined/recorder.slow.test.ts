@@ -75,19 +75,6 @@ describe('the limits', () => {
     expect(() => record(state, command)).toThrow(tooLarge(/the last in state.large;/));
     expect(exactly(state)).toBe(before);
   });
-
-  test('a recording names its rows over 64 KiB', () => {
-    const { largeRows } = record({ map: new Map(), large: new LargeMap() }, (s) => {
-      s.text = 'x'.repeat(70_000);
-      s.map.set('ann', [s.text]).set('bob', 'x'.repeat(65_000));
-      s.large.set('cy', s.text);
-    });
-    expect(largeRows.map(([path, bytes]) => [path, Math.floor(bytes / 1000)])).toEqual([
-      ['state.map.get("ann")', 70],
-      ['state.large.get("cy")', 70],
-      ['state.text', 70],
-    ]);
-  });
 });
 
 describe('the cost', () => {

@@ -46,7 +46,7 @@ test('the rows before a step and its new rows equal the rows after it and its ol
         const listed = (side) => rows.filter((row) => side in row).map((row) => textOf(row[side]));
         const before = rowsOf(model);
         run(model);
-        pending.record(run, () => 9999, check);
+        pending.record(run, () => 9999, check, { keepsNaN: true });
         expect([...before, ...listed('value')].sort()).toEqual(
           [...rowsOf(model), ...listed('old')].sort(),
         );

@@ -1,15 +1,16 @@
-// Warns of a range that probably selects other entries than its author expects. Such a range is not
-// refused, because an index may hold several types.
+// Refuses a range that is empty because its bound has the wrong type. An index may hold several
+// types, so only its contents can show that.
+import { invalidArgument } from '../../../lib/error-helpers.ts';
 import { titleOf } from './index-options.ts';
+import { follows } from './index-scope.ts';
 import type { MapIndex } from './map-index.ts';
 import { type RangeOptionsWithNulls, SELECTING } from './range-bounds.ts';
-import { warnOfMistake } from './skipped-entries.ts';
 import { type IndexValue, isIndexValue, SortKey, sortTypeOf } from './sort-key.ts';
 
 const KEY = /* @__PURE__ */ new SortKey();
 
-/** Call it for a range that has found nothing. */
-export function warnOfMistypedBounds(
+/** Call it for a range that has found nothing. Throws ERR_INVALID_OPTION. */
+export function refuseMistypedBounds(
   { definition, name, tree }: MapIndex,
   options: RangeOptionsWithNulls,
 ): void {
@@ -24,10 +25,11 @@ export function warnOfMistypedBounds(
     if (holds(begin().startOfType(value).copy(), begin().endOfType(value).copy())) continue;
     // Nulls sort outside of all types, and prove no mistake.
     if (!holds(begin().startOfType(false).copy(), begin().endOfType('').copy())) return;
+    if (!follows('boundTypes')) return;
     const option = at < fixed.length ? 'equals' : bound;
     const message =
       `LargeMap: range: ${option} is a ${sortTypeOf(value)}, but ${titleOf(name)} has only ` +
-      'values of other types there, so the range is empty. Convert the bound first';
-    return warnOfMistake(`mistyped ${option} ${name}`, message);
+      'values of other types there. Convert the bound first';
+    throw invalidArgument(message);
   }
 }
