@@ -73,6 +73,7 @@ export class Endpoints {
       hub: sites?.engine,
       machines: parts.machines && { ...parts.machines, hasTokens: tokens !== undefined },
       leaderSample: parts.leaderSample,
+      isForAdmins: tokens !== undefined,
       ...parts.inspected,
     };
     this.#inspector = createInspector(options);

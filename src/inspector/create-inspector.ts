@@ -64,7 +64,7 @@ export function createInspector(options: InspectorOptions): Inspector {
   const find = typeof nodes === 'function' ? nodes : () => nodes;
   const isWatched = () => !streams.isEmpty;
   const publish: Publish = (event, message) => streams.send(event, message);
-  const { leaderSample, machines }: MemberInspectorOptions = options;
+  const { isForAdmins = false, leaderSample, machines }: MemberInspectorOptions = options;
   const observer = new Observer(find, clock, publish, isWatched, leaderSample);
   const reporter = new Reporter({
     alerts,
@@ -81,7 +81,7 @@ export function createInspector(options: InspectorOptions): Inspector {
   const files = new PageFiles({ api: apiPathOf(options), machines: machineDataAccessOf(options) });
   const nowMs = () => clock.wallMs();
   const parts = { actions, files, guard, members, observer, reporter, streams, nowMs };
-  const handler = new Handler({ ...parts, keys, namespaces, showValues });
+  const handler = new Handler({ ...parts, isForAdmins, keys, namespaces, showValues });
   const close = async () => {
     handler.close();
     observer.close();

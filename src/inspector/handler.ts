@@ -23,6 +23,8 @@ export interface HandlerParts extends Pick<InspectorOptions, 'keys' | 'namespace
   readonly actions: readonly InspectorAction[];
   readonly files: Pick<PageFiles, 'find'>;
   readonly guard: Guard;
+  /** True if every visitor is an admin, who can read the errors of jobs with a command too. */
+  readonly isForAdmins: boolean;
   readonly members: Readonly<Record<string, string>>;
   readonly observer: Observer;
   readonly reporter: Pick<Reporter, 'send'>;
@@ -109,7 +111,7 @@ export class Handler {
     response: ServerResponse,
     { name, query }: Extract<InspectorRoute, { to: 'view' }>,
   ): void {
-    const { keys, namespaces, nowMs, showValues = false } = this.#parts;
+    const { isForAdmins, keys, namespaces, nowMs, showValues = false } = this.#parts;
     if (keys === undefined) {
       this.#say(response, 404, 'This inspector has no keys. The option `keys` adds them.');
       return;
@@ -117,7 +119,7 @@ export class Handler {
     const allowed = namespaces?.(request);
     const viewer = {
       machine: typeof keys === 'function' ? keys() : keys,
-      showsValues: showValues,
+      showsValues: showValues || (isForAdmins && name === 'jobs.json'),
       namespaces: allowed === undefined ? undefined : new Set(allowed),
     };
     const views = {

@@ -132,6 +132,8 @@ export interface MemberInspectorOptions extends InspectorOptions {
     | { readonly member: string; readonly hasTokens?: boolean; read(): readonly MachineStats[] }
     | undefined;
   readonly leaderSample?: LeaderSample | undefined;
+  /** True if `access` admits only admins. */
+  readonly isForAdmins?: boolean;
 }
 
 const NAMES: readonly string[] = [
@@ -148,6 +150,7 @@ const NAMES: readonly string[] = [
   'alerts',
   'machines',
   'leaderSample',
+  'isForAdmins',
   'actions',
   'clock',
 ];

@@ -1,5 +1,5 @@
 // JSON that stands for exactly one value. `JSON.stringify` turns NaN into null and a Map into {},
-// and `JSON.parse` rounds long numbers. Both say nothing, so the functions here refuse instead.
+// and says nothing, so the function here refuses instead.
 import { pathStep } from '../../host/index.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { clip } from '../../lib/clip.ts';
@@ -11,39 +11,10 @@ const MAX_DEPTH = 1000;
 /** A small result can hold one object many times, and each would be written out. */
 const MAX_LENGTH = 64 * 1024 * 1024;
 const MAX_SHOWN = 200;
-/** Every number with at most 15 digits and a short exponent keeps its value. */
-const MAY_BE_INEXACT = /\d{16}|\d[eE][+-]?\d{3}/;
-/** The shortest inexact number is `1e309`. */
-const SHORT_NUMBER = 4;
-const NUMBER = /-?\d[\d.eE+-]*/y;
 
 /** Leaves out undefined properties, since a missing one reads the same. Throws `NotJson`. */
 export function exactJson(value: unknown, root: string): string {
   return new ExactWriter(root).write(value);
-}
-
-/** Returns the first number in valid JSON that `JSON.parse` would change, beyond a fraction. */
-export function findInexactNumber(json: string): string | undefined {
-  if (!MAY_BE_INEXACT.test(json)) return undefined;
-  for (let at = 0, isInText = false; at < json.length; at++) {
-    if (json[at] === '"') isInText = !isInText;
-    else if (json[at] === '\\') at++;
-    else if (!isInText) {
-      NUMBER.lastIndex = at;
-      const [number] = NUMBER.exec(json) ?? [];
-      if (number === undefined) continue;
-      if (number.length > SHORT_NUMBER && !isExact(number)) return clip(number, MAX_SHOWN);
-      at += number.length - 1;
-    }
-  }
-  return undefined;
-}
-
-function isExact(text: string): boolean {
-  const value = Number(text);
-  if (!Number.isFinite(value)) return false;
-  if (value === 0) return !/^[^eE]*[1-9]/.test(text);
-  return /[.eE]/.test(text) || String(value) === text || BigInt(text) === BigInt(value);
 }
 
 class ExactWriter {

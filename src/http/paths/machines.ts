@@ -5,6 +5,7 @@ import { CoxswainError } from '../../errors.ts';
 import { nextTurn, systemClock } from '../../host/index.ts';
 import { clip } from '../../lib/clip.ts';
 import { hasMoreValues } from '../../lib/count-values.ts';
+import { findInexactNumber } from '../../lib/json-numbers.ts';
 import { explainJson } from '../../lib/json-syntax.ts';
 import {
   NotWhole,
@@ -20,7 +21,7 @@ import { type ApiExchange, bodyText, readBody } from '../exchange.ts';
 import { jsonResponse } from '../responses.ts';
 import { requireSchema, type ServedMachine } from '../served-machines.ts';
 import { isJsonType } from './contents.ts';
-import { exactJson, findInexactNumber, NotJson } from './exact-json.ts';
+import { exactJson, NotJson } from './exact-json.ts';
 import { sizeOfJson } from './json-size.ts';
 import { nameIn, QueryParameters } from './request-parts.ts';
 

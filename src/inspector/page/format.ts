@@ -52,7 +52,7 @@ export function list(words: readonly string[]): string {
   return `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
 }
 
-/** Returns the CSS class for a term's colour. Consecutive terms never look alike. */
+/** The CSS class for a term's colour. Consecutive terms never look alike, and none is red. */
 export function hue(term: number): string {
-  return `t${term % 5}`;
+  return `t${term % 4}`;
 }

@@ -1,7 +1,8 @@
 // The templates of the page. Reasons, names and values come from users, and a character such as
-// U+202E would reverse the text around it. So whatever a template shows has them as escapes.
+// U+202E would reverse the text around it, and U+200B would make two names look the same. So
+// whatever a template shows has such characters as escapes.
 import { html as litHtml, svg as litSvg, type TemplateResult } from 'lit-html';
-import { printable } from '../../errors.ts';
+import { visibleText } from '../../lib/visible.ts';
 
 export type { TemplateResult };
 
@@ -29,5 +30,5 @@ function escapeShown(strings: TemplateStringsArray, values: readonly unknown[]):
 /** Keeps line breaks and tabs. */
 function escaped(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(escaped);
-  return typeof value === 'string' ? value.replace(/[^\n\t\r]+|\r(?!\n)/g, printable) : value;
+  return typeof value === 'string' ? value.replace(/[^\n\t\r]+|\r(?!\n)/g, visibleText) : value;
 }

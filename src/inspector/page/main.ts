@@ -6,7 +6,7 @@ import { banner } from './cluster/banner.ts';
 import { charts } from './cluster/charts.ts';
 import { detail } from './cluster/detail.ts';
 import { feed } from './cluster/feed.ts';
-import { judge } from './cluster/judge.ts';
+import { judge, type PageVerdict } from './cluster/judge.ts';
 import { lanes } from './cluster/lanes.ts';
 import { includeMachines } from './cluster/machine-verdict.ts';
 import { reportOf } from './cluster/report.ts';
@@ -18,6 +18,7 @@ import { fetchWithToken } from './data/fetch-with-token.ts';
 import { LONGEST_MS, PageModel } from './data/model.ts';
 import { inspectorViews, ViewLoader } from './data/view-loader.ts';
 import { Editor } from './edit/editor.ts';
+import { tokenIn } from './edit/sign-in-form.ts';
 import { zone } from './format.ts';
 import { html, type TemplateResult } from './html.ts';
 import { MachineBrowser, NEEDS_ADMIN } from './machines/machine-browser.ts';
@@ -37,7 +38,8 @@ const SHORT_MS = 120_000;
 const MAX_STORIES = 10;
 /** How long a button waits for the second, confirming press. */
 const CONFIRM_MS = 5000;
-const ADMINS_ONLY = "This page needs an admin's token.";
+const RETRYING = 'This page keeps trying.';
+const ADMINS_ONLY = "If tokens have permissions, this page needs an admin's token.";
 
 class InspectorPage {
   readonly #app: HTMLElement;
@@ -69,6 +71,8 @@ class InspectorPage {
   #isRefused = false;
   /** The token that an inspector has refused last. */
   #wrongToken = '';
+  /** Why the inspector at this address has no stream for this page. */
+  #unavailable: PageVerdict | undefined;
   #isCopied = false;
   /** The button that was pressed once. */
   #pending = '';
@@ -88,7 +92,7 @@ class InspectorPage {
     }
     this.#tokenForm.addEventListener('submit', (event) => {
       event.preventDefault();
-      this.#signIn(this.#tokenForm['token'].value.trim());
+      this.#signIn(tokenIn(this.#tokenForm['token']));
     });
     this.#connect(this.#home, []);
     setInterval(() => {
@@ -129,7 +133,15 @@ class InspectorPage {
         onRefused: () => {
           this.#isRefused = true;
           this.#wrongToken = this.#settings.token;
+          const account = this.#editor?.account;
+          // The token may have been demoted.
+          if (account?.owner?.may === 'admin') account.check();
           this.#draw();
+        },
+        onUnavailable: (text) => {
+          if (url !== this.#home) return;
+          this.#isRefused = false;
+          this.#unavailable = { level: 'unknown', title: 'No data', text, todo: RETRYING };
         },
       },
       members,
@@ -142,6 +154,7 @@ class InspectorPage {
   #onHello(from: string, { actions, hasKeys = false, members, pages }: InspectorHello): void {
     this.#isRefused = false;
     if (from === this.#home) {
+      this.#unavailable = undefined;
       this.#actions = actions;
       this.#hasKeys = hasKeys;
     }
@@ -188,7 +201,7 @@ class InspectorPage {
     const isWrong = token !== '' && token === this.#wrongToken && !isChecking && !owner;
     this.#tokenForm.classList.toggle('wrong', isWrong);
     // `/v1/` also refuses a good token that has come without TLS, and says so.
-    const cause = printable(editor?.account.problem ?? (this.#machines ? ADMINS_ONLY : ''));
+    const cause = printable(editor?.account.problem ?? ADMINS_ONLY);
     if (this.#cause.textContent !== cause) this.#cause.textContent = cause;
     this.#drawCluster();
   }
@@ -209,7 +222,8 @@ class InspectorPage {
     const { choose, chosen, isLong } = this.#settings;
     const view = viewOf(this.#model, Date.now());
     const reports = this.#model.reports(view.nowMs);
-    const verdict = includeMachines(judge(view), machinesOf(reports));
+    const unavailable = view.members.some(({ isHeard }) => isHeard) ? undefined : this.#unavailable;
+    const verdict = unavailable ?? includeMachines(judge(view), machinesOf(reports));
     const samples = view.members.flatMap(({ sample }) => sample ?? []);
     const cluster = samples[0]?.cluster ?? '';
     const mark = verdict.level === 'warn' || verdict.level === 'bad' ? '⚠' : '';
@@ -266,9 +280,10 @@ class InspectorPage {
 
   #account(): TemplateResult | '' {
     const { may, name } = this.#editor?.account.owner ?? {};
-    if (name === undefined) return '';
+    const signOut = html`<button @click=${() => this.#signOut()}>Sign out</button>`;
+    if (name === undefined) return this.#settings.token === '' || this.#isRefused ? '' : signOut;
     return html`<span class="account">${name}${may === 'read' ? ' (read only)' : ''}</span>
-      <button @click=${() => this.#signOut()}>Sign out</button>`;
+      ${signOut}`;
   }
 
   #themeButton(): TemplateResult {

@@ -1,6 +1,6 @@
 // What the visitor has done, as lines in the list of what happened.
 import type { Story } from '../../inspector/page/cluster/stories.ts';
-import type { ActName, Deed } from './world.ts';
+import type { ActName, Deed, Drop } from './world.ts';
 
 const TEXTS: Readonly<Record<ActName, string>> = {
   write: 'accepted a write',
@@ -23,6 +23,18 @@ export function storiesOfDeeds(deeds: readonly Deed[]): readonly Story[] {
     stories.push(storyOf(deed, count));
   }
   return stories;
+}
+
+/** Writes of one member that are dropped together are one line. */
+export function storiesOfDrops(drops: readonly Drop[]): readonly Story[] {
+  const isSame = (one: Drop, other: Drop) => one.atMs === other.atMs && one.member === other.member;
+  return drops.flatMap((drop) => {
+    const all = drops.filter((each) => isSame(each, drop));
+    if (all[0] !== drop) return [];
+    const writes = all.length === 1 ? 'a write, which is' : `${all.length} writes, which are`;
+    const text = `had accepted ${writes} now dropped: no client was told “done”`;
+    return { atMs: drop.atMs, who: drop.member, text, tone: 'warn' };
+  });
 }
 
 function storyOf({ atMs, member: who = '', name }: Deed, count: number): Story {

@@ -3,7 +3,6 @@ import { html, render, type TemplateResult } from 'lit-html';
 import { FORMAT } from '../../inspector/messages.ts';
 import { banner } from '../../inspector/page/cluster/banner.ts';
 import { feed } from '../../inspector/page/cluster/feed.ts';
-import { judge } from '../../inspector/page/cluster/judge.ts';
 import { lanes } from '../../inspector/page/cluster/lanes.ts';
 import { type Chosen, ring } from '../../inspector/page/cluster/ring.ts';
 import { storiesOf } from '../../inspector/page/cluster/stories.ts';
@@ -11,8 +10,9 @@ import { type PageClusterView, viewOf } from '../../inspector/page/cluster/view.
 import { PageModel } from '../../inspector/page/data/model.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import { type PlaygroundRun, readRun, writeRun } from './address.ts';
-import { storiesOfDeeds } from './deeds.ts';
+import { storiesOfDeeds, storiesOfDrops } from './deeds.ts';
 import { drawFlight, LEGEND } from './flights.ts';
+import { judgePartitions, withPartitions } from './partitions.ts';
 import { TALES, type Tale } from './tales.ts';
 import { type ActName, LONGEST_MS, World } from './world.ts';
 
@@ -156,7 +156,7 @@ class Playground {
 
   /** Returns what it shows. */
   #drawRing(): { readonly view: PageClusterView; readonly chosen: Chosen } {
-    const view = viewOf(this.#model, MIDNIGHT_MS + this.#world.nowMs);
+    const view = withPartitions(viewOf(this.#model, MIDNIGHT_MS + this.#world.nowMs), this.#world);
     const choose = (id: string): void => {
       this.#chosen = id;
       this.#draw();
@@ -173,6 +173,7 @@ class Playground {
     const stories = [
       ...storiesOf(this.#world.happened, STORIES),
       ...storiesOfDeeds(this.#world.deeds),
+      ...storiesOfDrops(this.#world.drops),
     ];
     const latest = stories.sort((a, b) => b.atMs - a.atMs).slice(0, STORIES);
     const { home } = this.#app.dataset;
@@ -181,7 +182,7 @@ class Playground {
           ${home === undefined ? '' : html`<a href=${home}>Inspector</a>`}</header>
         <p class="intro">Five members run in this page, on the Raft code of production and a hundred
           times slower. Follow a story, or do what you like.</p>
-        ${this.#tales()}${this.#scene()}${this.#controls()}${banner(judge(view))}
+        ${this.#tales()}${this.#scene()}${this.#controls()}${banner(judgePartitions(view))}
         <section class="cluster">
           <div>${this.#ring}${this.#buttons(chosen.id)}</div>
           ${lanes({ view, momentsOf, spanMs: SPAN_MS, chosen, cells: CELLS })}${LEGEND}</section>
@@ -247,19 +248,27 @@ class Playground {
   }
 
   #buttons(id: string | undefined): TemplateResult {
-    const member = this.#world.members.find((each) => each.id === id);
-    if (id === undefined || member === undefined) {
-      return html`<p class="actions">Choose a member.</p>`;
-    }
-    const button = (name: ActName, text: string, of = id): TemplateResult => {
+    const world = this.#world;
+    const button = (name: ActName, text: string, of: string): TemplateResult => {
       return html`<button @click=${() => this.#act(name, of)}>${text}</button>`;
     };
-    const isCut = this.#world.isCut(id);
+    // The banner asks for these, whichever member is chosen.
+    const repairs = world.members
+      .filter((each) => each.id !== id)
+      .map(
+        ({ id: of, up }) => html`${up ? '' : button('start', `Start ${of}`, of)}
+        ${world.isCut(of) ? button('connect', `Connect ${of}`, of) : ''}`,
+      );
+    const member = world.members.find((each) => each.id === id);
+    if (id === undefined || member === undefined) {
+      return html`<p class="actions">Choose a member. ${repairs}</p>`;
+    }
     const writer = member.up && member.state.role === 'leader' ? id : 'leader';
+    const isCut = world.isCut(id);
     return html`<p class="actions">${button('write', 'Write', writer)}
-      ${member.up ? button('stop', `Stop ${id}`) : button('start', `Start ${id}`)}
-      ${isCut ? button('connect', `Connect ${id}`) : button('cut off', `Cut off ${id}`)}
-      ${isCut ? '' : button('mute', `Mute ${id}`)}</p>`;
+      ${member.up ? button('stop', `Stop ${id}`, id) : button('start', `Start ${id}`, id)}
+      ${isCut ? button('connect', `Connect ${id}`, id) : button('cut off', `Cut off ${id}`, id)}
+      ${isCut ? '' : button('mute', `Mute ${id}`, id)} ${repairs}</p>`;
   }
 }
 

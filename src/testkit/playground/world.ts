@@ -41,6 +41,12 @@ export interface Deed {
   readonly member: string | undefined;
 }
 
+/** A write that `member` had accepted, and in whose place another entry is committed. */
+export interface Drop {
+  readonly atMs: number;
+  readonly member: string;
+}
+
 export interface Flight {
   readonly letter: Letter;
   readonly sentMs: number;
@@ -82,6 +88,7 @@ export class World {
   readonly members: readonly SimMember[];
   readonly happened: Happened[] = [];
   readonly deeds: Deed[] = [];
+  readonly drops: Drop[] = [];
   nowMs = 0;
   flights: readonly Flight[] = [];
   readonly #acts: readonly Act[];
@@ -92,6 +99,7 @@ export class World {
   readonly #muted = new Set<string>();
   readonly #cut = new Set<string>();
   readonly #random: Prng;
+  #uncommitted: { readonly member: string; readonly index: number; readonly term: number }[] = [];
   #done = 0;
   #serial = 0;
 
@@ -191,6 +199,18 @@ export class World {
   #write(member: SimMember): void {
     const op = { serial: ++this.#serial, call: String(this.#serial), size: 10 };
     this.#step(member, { type: 'propose', bodies: [{ length: 10 }], wallMs: this.nowMs }, [op]);
+    const { log, term } = member.state;
+    this.#uncommitted.push({ member: member.id, index: log.last, term });
+  }
+
+  /** Once a later term has committed an entry, no further entry of an earlier term can follow. */
+  #settle({ state: { commit, log } }: SimMember): void {
+    const termAt = (index: number) => log.runs.findLast(({ from }) => from <= index)?.term ?? 0;
+    this.#uncommitted = this.#uncommitted.filter(({ index, member, term }) => {
+      if (index > commit && term >= termAt(commit)) return true;
+      if (index > commit || termAt(index) !== term) this.drops.push({ atMs: this.nowMs, member });
+      return false;
+    });
   }
 
   get #nowUs(): number {
@@ -242,6 +262,7 @@ export class World {
     const { leader, role, term } = member.state;
     if (role !== oldRole || term !== oldTerm) this.#tell(member.id, { what: 'role', role, term });
     if (leader !== oldLeader) this.#tell(member.id, { what: 'leader', leader, term });
+    this.#settle(member);
     const index = Math.max(0, ...applied);
     if (index > 0) this.#step(member, { type: 'applied', index });
   }

@@ -63,6 +63,9 @@ export async function editable({ base = '', rewrite = (url: string) => url, ...o
     url: url + base,
     interceptors,
     revoke,
+    /** Leaves only this token, with another permission. */
+    change: (name: string, may: string) =>
+      writeFileSync(tokens, JSON.stringify([{ name, may, token: secret(name) }])),
     curl,
     put: (key: string, body: string | Buffer, type?: string) =>
       curl(`PUT ${path(key)}?reason=by+hand`, body, type),

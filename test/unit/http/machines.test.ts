@@ -2,7 +2,8 @@
 import { LargeMap } from 'coxswain';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { exactJson, findInexactNumber } from '../../../src/http/paths/exact-json.ts';
+import { exactJson } from '../../../src/http/paths/exact-json.ts';
+import { findInexactNumber } from '../../../src/lib/json-numbers.ts';
 import { defineInMode } from '../../support/machine-mode.ts';
 import { CheckedTotal, served, totalWith } from '../../support/open-cluster/hand-written.ts';
 

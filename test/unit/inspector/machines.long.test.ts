@@ -55,7 +55,7 @@ test('without edit, an admin reads the data only with showValues, and has no but
   expect(first.tab.requests.filter((one) => one.includes('/v1/'))).toEqual([]);
   const shown = await editableOffice({ edit: false, showValues: true });
   const second = await signIn(browser, shown.url, 'rita', { tab: 'Machines' });
-  await second.sees(/refused\. This page needs an admin's token/);
+  await second.sees(/refused\. .*this page needs an admin's token/);
   await second.fill('Token', secret('anna'));
   await second.enter();
   await second.sees(/count number 1.*Read only/);

@@ -184,7 +184,7 @@ describe('the page of the inspector', () => {
     const tab = await browser.open(`${await serve()}/`, DESK);
     await tab.emulate({ 'prefers-color-scheme': scheme });
     await says(tab, /Healthy/);
-    const texts = ['ink', 'soft', 'good', 'warn', 'bad', 't0', 't1', 't2', 't3', 't4'];
+    const texts = ['ink', 'soft', 'good', 'warn', 'bad', 't0', 't1', 't2', 't3'];
     const pairs = [
       ...texts.map((text) => [text, 'card']),
       ...['good', 'warn', 'bad'].map((tone) => [tone, `${tone}-page`]),

@@ -1,8 +1,10 @@
 // The playground as people get it: a file that a browser opens without a server.
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { writeRun } from '../../../src/testkit/playground/address.ts';
 import { TALES } from '../../../src/testkit/playground/tales.ts';
 import { Browser, findBrowser, type Tab } from '../../support/browser/browser.ts';
+import { look } from '../../support/inspector/visits.ts';
 
 const path = findBrowser();
 const FILE = pathToFileURL('docs/playground.html').href;
@@ -80,6 +82,23 @@ describe('docs/playground.html', () => {
     await tab.until(`${time} === 3`);
     const scene = await tab.read(`document.querySelector('.scene').textContent`);
     expect(scene).not.toContain('explode');
+  });
+
+  test('marks members that are cut off, and has the buttons that the banner asks for', async () => {
+    const acts = [
+      ['stop', 'a'],
+      ['cut off', 'b'],
+      ['cut off', 'c'],
+    ];
+    const run = acts.map(([name, member], at) => ({ atMs: 8000 + at, name, member }));
+    const tab = await open(writeRun({ seed: 1, acts: run, atMs: 25_000 }));
+    await look({ tab }, 'playground-cut');
+    const verdict = await tab.read(`document.querySelector('.verdict').innerText`);
+    expect(verdict).toMatch(/b and c are cut off.*2 of 5.*Connect b and c, or start a/s);
+    expect(await tab.read(`document.querySelectorAll('.dot.cut-off').length`)).toBe(2);
+    await press(tab, 'Start a');
+    await press(tab, 'Connect b');
+    await tab.until(`/start.a.*connect.b/.test(location.hash)`);
   });
 
   test('fits a telephone, with the members on the first screen', async () => {

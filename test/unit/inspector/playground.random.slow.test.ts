@@ -6,7 +6,7 @@ import { viewOf } from '../../../src/inspector/page/cluster/view.ts';
 import { PageModel } from '../../../src/inspector/page/data/model.ts';
 import { createPrng, nextInteger } from '../../../src/lib/prng.ts';
 import { readRun, writeRun } from '../../../src/testkit/playground/address.ts';
-import { storiesOfDeeds } from '../../../src/testkit/playground/deeds.ts';
+import { storiesOfDeeds, storiesOfDrops } from '../../../src/testkit/playground/deeds.ts';
 import { TALES, type Tale } from '../../../src/testkit/playground/tales.ts';
 import { type Act, OPTIONS, World } from '../../../src/testkit/playground/world.ts';
 import { howMany } from '../../support/how-many.ts';
@@ -205,4 +205,14 @@ describe('a run of the playground', () => {
     expect(() => readRun(hash)).toThrow(RangeError);
     expect(() => readRun(hash)).toThrow(message);
   });
+});
+
+test('the feed tells of the writes that a cut-off leader has lost, and of no others', () => {
+  const dropsOf = (name: string) => {
+    const world = new World(TALES.find((tale) => tale.name === name));
+    world.runUntil(40_000);
+    return storiesOfDrops(world.drops).map(({ text }) => text);
+  };
+  expect(dropsOf('Leader cut off')).toEqual([expect.stringMatching(/2 writes, .* dropped/)]);
+  expect([...dropsOf('Leader lost'), ...dropsOf('Follower behind')]).toEqual([]);
 });

@@ -76,7 +76,8 @@ function judgeBlocked({ blockedSinceMs, leading, members, nowMs }: PageClusterVi
 
 function judgeWriting(view: PageClusterView): PageVerdict {
   const led = `${view.leader} leads in term ${view.term}`;
-  const spare = spareOf(view);
+  const unconfirmed = unconfirmedOf(view);
+  const spare = unconfirmed.length > 0 ? '' : spareOf(view);
   const inState = (...states: readonly MemberState[]) => {
     return view.members.filter(({ state }) => states.includes(state)).map(({ id }) => id);
   };
@@ -96,7 +97,8 @@ function judgeWriting(view: PageClusterView): PageVerdict {
   if (lost.length > 0) {
     const heard = view.leading?.health.votersHeard;
     const total = view.members.filter(({ isVoter }) => isVoter).length;
-    const withVoters = heard === undefined ? '' : `, with ${heard} of ${total} voters`;
+    const withVoters =
+      heard === undefined || spare === '' ? '' : `, with ${heard} of ${total} voters`;
     const text = `${led}, and writes continue${withVoters}. ${spare}`;
     return { level: 'warn', title: lost.join('; '), text, todo: adviceFor(view) };
   }
@@ -105,6 +107,10 @@ function judgeWriting(view: PageClusterView): PageVerdict {
     const ids = behind.map(({ id }) => id);
     const title = say(ids, 'is catching up', 'are catching up');
     return { level: 'warn', title, text: `${led}, and writes continue. ${spare}` };
+  }
+  if (unconfirmed.length > 0) {
+    const title = `${view.leader} does not know the state of ${list(unconfirmed)} yet`;
+    return { level: 'unknown', title, text: `${led}, and writes continue.` };
   }
   const ill = view.members.find(({ isHeard, sample }) => isHeard && sample?.health.reasons.length);
   if (ill !== undefined) {
@@ -123,6 +129,14 @@ function judgeWriting(view: PageClusterView): PageVerdict {
   }
   if (view.leading === undefined) return judgeFromFollowers(view, `${led}. ${spare}`);
   return { level: 'good', title: 'Healthy', text: `${led}. ${spare}` };
+}
+
+/** A new leader counts every member as heard, until its election timeout has passed. */
+function unconfirmedOf({ leading }: PageClusterView): readonly string[] {
+  const { electionTimeoutMs = 0, peers = [] } = leading ?? {};
+  return peers
+    .filter(({ match, silentMs }) => match === undefined && silentMs <= electionTimeoutMs)
+    .map(({ id }) => id);
 }
 
 function judgeUpgrade({ members }: PageClusterView, text: string): PageVerdict | undefined {

@@ -46,7 +46,7 @@ function describe(event: Happened, all: readonly Happened[]): StoryText | undefi
     case 'role':
       return describeRole(event, all);
     case 'leader':
-      return undefined;
+      return describeLeader(event, all);
     case 'members':
       return [`The voters are now ${list(event.voters)}`, 'plain', ''];
     case 'snapshot':
@@ -73,7 +73,7 @@ function describeRole(
 ): StoryText | undefined {
   if (role === 'candidate') {
     const roles = all.flatMap((each) => (each.what === 'role' ? each : []));
-    if (roles.some((each) => each.role === 'leader' && each.term === term)) return undefined;
+    if (all.some((each) => namesLeader(each, term))) return undefined;
     const isOver = roles.some((each) => each.term > term);
     return [`asked for votes in term ${term}${isOver ? ', and nobody won' : ''}`, 'warn'];
   }
@@ -81,7 +81,26 @@ function describeRole(
   const found = all.find((each) => {
     return each.what === 'leader' && each.member === member && each.term === term && each.leader;
   });
-  const silentMs = found?.what === 'leader' ? (found.silentMs ?? 0) : 0;
+  return leads(member, term, found?.what === 'leader' ? found.silentMs : 0);
+}
+
+/** A follower's page has no events of the leader. It tells of each term's leader once. */
+function describeLeader(
+  event: Extract<Happened, { what: 'leader' }>,
+  all: readonly Happened[],
+): StoryText | undefined {
+  const { leader, silentMs, term } = event;
+  const news = all.filter((each) => namesLeader(each, term));
+  if (leader === undefined || news[0] !== event) return undefined;
+  return news.some(({ what }) => what === 'role') ? undefined : leads(leader, term, silentMs);
+}
+
+function namesLeader(event: Happened, term: number): boolean {
+  if (event.what === 'role') return event.term === term && event.role === 'leader';
+  return event.what === 'leader' && event.term === term && event.leader !== undefined;
+}
+
+function leads(leader: string, term: number, silentMs = 0): StoryText {
   const gap = silentMs > NOTABLE_MS ? `, after ${span(silentMs)} without a leader` : '';
-  return [`leads in term ${term}${gap}`, hue(term)];
+  return [`leads in term ${term}${gap}`, hue(term), leader];
 }

@@ -11,7 +11,7 @@ import { type KnownMember, SILENT_MS } from '../data/model.ts';
  * - `silent`: the page no longer hears from it, and has no other information.
  * - `down`: neither hears from it.
  * - `stopped`: its process runs, but the node was closed or has stopped after an error.
- * - `unknown`: the page is not connected to it, nor to a leader that could report on it.
+ * - `unknown`: neither the page nor a leader has current news of it.
  */
 export type MemberState =
   | 'leader'
@@ -167,13 +167,17 @@ function stateOf(
   const { heardMs, sample } = heard.known(id);
   const unheardMs = nowMs - heardMs;
   const peer = leading?.peers.find((each) => each.id === id);
-  const isMissed = peer !== undefined && peer.silentMs > (leading?.electionTimeoutMs ?? 0);
+  const timeoutMs = leading?.electionTimeoutMs ?? 0;
+  const isMissed = peer !== undefined && peer.silentMs > timeoutMs;
   const place = learners.includes(id) ? 'learner' : 'follower';
   if (sample !== undefined && unheardMs <= SILENT_MS) {
     if (!sample.isRunning) return 'stopped';
     if (id === leading?.member) return 'leader';
-    if (sample.role === 'leader') return 'old-leader';
-    if (isMissed) return 'cut-off';
+    // The last sample of a killed process stays fresh for a while. Only a later one shows life.
+    if (sample.role === 'leader') {
+      return heardMs >= replacedMs(heard, sample.term) ? 'old-leader' : 'unknown';
+    }
+    if (isMissed) return peer.silentMs - unheardMs > timeoutMs / 2 ? 'cut-off' : 'silent';
     return sample.role === 'follower' ? place : 'candidate';
   }
   const sinceMs = heard.expected().get(id);
@@ -188,6 +192,14 @@ function stateOf(
   // new leader counts the silence from its own election.
   const isAnswering = peer.match !== undefined && peer.silentMs < unheardMs - SILENT_MS / 2;
   return isAnswering ? 'unreachable' : 'silent';
+}
+
+/** When the page first saw a later term than this one. */
+function replacedMs(heard: ViewSource, term: number): number {
+  const firsts = heard.members.flatMap(
+    (id) => heard.known(id).moments.find((moment) => moment.term > term)?.atMs ?? [],
+  );
+  return firsts.length === 0 ? -Infinity : Math.min(...firsts);
 }
 
 function newest<T extends { readonly term: number }>(all: readonly T[]): T | undefined {

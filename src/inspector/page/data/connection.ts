@@ -1,10 +1,12 @@
 // The event stream from one inspector. It reconnects whenever the stream ends.
+import { textStart } from '../../../lib/clip.ts';
 import { FORMAT, type InspectorHello } from '../../messages.ts';
 import { fetchWithToken } from './fetch-with-token.ts';
 import type { PageModel } from './model.ts';
 import { readEvents } from './read-events.ts';
 
 const RETRY_MS = 1000;
+const MAX_REASON = 200;
 /** A live stream is never silent for this long. */
 const DEAD_MS = 5000;
 
@@ -17,6 +19,8 @@ export interface ConnectionParts {
   /** Called after an event that should be drawn at once. */
   readonly onUrgent: () => void;
   readonly onRefused: () => void;
+  /** The inspector has accepted the token, and says why it has no stream for this page. */
+  readonly onUnavailable: (reason: string) => void;
 }
 
 export class StreamConnection {
@@ -62,6 +66,10 @@ export class StreamConnection {
         signal: AbortSignal.any([until, dead.signal]),
       });
       if (response.status === 401) return true;
+      const isText = response.headers.get('content-type')?.startsWith('text/plain');
+      if (response.status === 503 && isText) {
+        this.#parts.onUnavailable(textStart(await response.text(), MAX_REASON).trim());
+      }
       if (!response.ok || response.body === null) return false;
       for await (const { data, name } of readEvents(response.body)) {
         clearTimeout(timer);

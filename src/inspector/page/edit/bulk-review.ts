@@ -45,7 +45,7 @@ export function bulkReview(
 }
 
 export function titleOfPrefix({ namespace, prefix }: KeyPrefix): string {
-  return printable(prefix === '' ? namespace : `${namespace}/${prefix}…`);
+  return visibleName(namespace) + (prefix === '' ? '' : `/${visibleName(prefix)}…`);
 }
 
 function allCounts({ changed, created, deleted }: ReviewedPlan): string {

@@ -6,9 +6,8 @@ import { type DiffLine, diffLines } from '../../../lib/diff.ts';
 import { jsonLines } from '../../../lib/json-lines.ts';
 import { amount } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
-import { diffLine } from '../tabs/key-page.ts';
+import { hunkLines } from '../tabs/key-page.ts';
 import { base64Lines, formatOf, type KeyContent } from './content.ts';
-import { hunksOf } from './hunks.ts';
 
 /** Undefined stands for a key that does not exist. */
 export function difference(before: KeyContent | undefined, after: KeyContent | undefined): unknown {
@@ -26,9 +25,7 @@ function render(before: KeyContent | undefined, after: KeyContent | undefined): 
 
 export function hunkList(lines: readonly DiffLine[], heading?: TemplateResult): TemplateResult {
   return html`<div class="diff" tabindex="0" role="group" aria-label="Difference">${heading}
-    ${hunksOf(lines).map((line) =>
-      typeof line === 'string' ? html`<code class="soft">⋯ ${line}</code>` : diffLine(line),
-    )}</div>`;
+    ${hunkLines(lines)}</div>`;
 }
 
 function linesOf(content: KeyContent | undefined, isIndented: boolean): readonly string[] {

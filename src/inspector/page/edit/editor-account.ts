@@ -55,12 +55,18 @@ export class EditorAccount {
     if (this.#settings.editToken === '') return;
     const answer = await this.api.owner().catch((error: ApiError) => error);
     if (check !== this.#checks) return;
+    const before = this.#state;
     const isError = answer instanceof Error;
     this.isChecking = false;
     this.problem = isError ? answer.message : '';
     if (isError && !answer.isDenied) {
       setTimeout(() => void (check === this.#checks && this.#check()), RETRY_MS);
     } else this.owner = isError ? undefined : answer;
-    this.#onChange();
+    // A change loads all views again, and a refused view would then cause the next check.
+    if (this.#state !== before) this.#onChange();
+  }
+
+  get #state(): string {
+    return JSON.stringify([this.owner, this.problem, this.isChecking]);
   }
 }

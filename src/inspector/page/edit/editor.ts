@@ -78,8 +78,8 @@ export class Editor {
       return mayWrite ? this.#keyTools(view, place) : '';
     };
     const body = browser('Keys', this.#loader, this.#redraw, {
-      tools: (view) => html`${tools(view)}
-        ${namespace && readersPanel(this.#readers.read(namespace))}
+      tools: (view, hasFailed) => html`${tools(view)}
+        ${namespace && !hasFailed ? readersPanel(this.#readers.read(namespace)) : ''}
         <p class="notice" role="status" tabindex="-1">${this.#notice.text}</p>`,
       ignoredKeys: namespace ? ignoredKeys(this.#readers.read(namespace)) : [],
       versionAction: mayWrite ? (version) => this.#rollBack(version, place) : undefined,

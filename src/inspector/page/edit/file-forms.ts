@@ -1,7 +1,7 @@
 // What the dialog shows for an import and for an export.
 
 import { live } from 'lit-html/directives/live.js';
-import { printable } from '../../../errors.ts';
+import { visibleName } from '../../../lib/visible.ts';
 import { html, type TemplateResult } from '../html.ts';
 import { bulkReview, titleOfPrefix } from './bulk-review.ts';
 import type { DialogForm } from './dialog-form.ts';
@@ -71,7 +71,7 @@ function importInput(edit: FileImport): TemplateResult {
 export function exportForm(edit: FileExport): DialogForm {
   const nested = checkbox('Nest names at their dots', edit.isNested, edit.setter('isNested'));
   return {
-    title: `Export ${printable(edit.namespace)}`,
+    title: `Export ${visibleName(edit.namespace)}`,
     action: 'Download',
     forward: 'Download',
     isDestructive: false,

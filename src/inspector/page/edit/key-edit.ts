@@ -37,6 +37,7 @@ export class KeyEdit extends Edit {
   /** The version that a rollback restores. */
   restored: KeyVersion | undefined;
   overtaken: Overtaken | undefined;
+  readonly #firstName: KeyAddress;
   #untouched = '';
   /** The last content that was seen. A draft keeps its type even if the key has been deleted. */
   #model: KeyContent | undefined;
@@ -45,6 +46,7 @@ export class KeyEdit extends Edit {
     super(parts);
     this.intent = intent;
     this.name = name;
+    this.#firstName = name;
   }
 
   get namespace(): string {
@@ -56,7 +58,9 @@ export class KeyEdit extends Edit {
   }
 
   override get isDirty(): boolean {
-    return this.draft.text !== this.#untouched;
+    const { key, namespace } = this.#firstName;
+    const isRenamed = this.name.key !== key || this.name.namespace !== namespace;
+    return isRenamed || this.draft.text !== this.#untouched;
   }
 
   override get changesNothing(): boolean {
@@ -136,7 +140,9 @@ export class KeyEdit extends Edit {
     // Whatever is older than `latest` is in the history that is read after it.
     const latest = await api.current(this.name);
     const { versions } = await api.history(this.name, { after, limit: MAX_SEARCHED });
-    for (const one of versions) {
+    for (const [at, one] of versions.entries()) {
+      // A write that follows another version than the base has not had this condition.
+      if (conditionOf(versions[at - 1] ?? this.base) !== conditionOf(this.base)) continue;
       if (one.createdBy !== author() || one.reason !== reason) continue;
       if (isSameContent((await api.withLayout(this.name, one)).content, this.wanted)) return true;
     }

@@ -3,6 +3,7 @@
 import { guard } from 'lit-html/directives/guard.js';
 import { printable } from '../../../errors.ts';
 import { checkJson } from '../../../lib/json-syntax.ts';
+import { visibleName } from '../../../lib/visible.ts';
 import { dateAndTime } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
 import { lifetimeOf } from '../tabs/key-page.ts';
@@ -25,7 +26,8 @@ export function keyForm(edit: KeyEdit, field: ValueField): DialogForm {
   const isNew = intent.kind === 'create' && (step !== 'review' || base?.content === undefined);
   const verbs = { create: 'Change', change: 'Change', delete: 'Delete', rollback: 'Roll back' };
   const verb = isNew ? 'Create' : verbs[intent.kind];
-  const subject = isNew && step !== 'review' ? 'a key' : printable(`${name.namespace}/${name.key}`);
+  const subject =
+    isNew && step !== 'review' ? 'a key' : [name.namespace, name.key].map(visibleName).join('/');
   const target = intent.kind === 'rollback' ? ` to version ${intent.version}` : '';
   return {
     title: `${verb} ${subject}${target}`,

@@ -18,7 +18,7 @@ export function undoForm(undo: NamespaceUndo): DialogForm {
   return {
     title: target
       ? `Undo ${titleOfPrefix(target)} to revision ${target.revision}`
-      : `Undo changes in ${printable(undo.namespace)}`,
+      : `Undo changes in ${visibleName(undo.namespace)}`,
     action: 'Undo',
     isDestructive: true,
     input: html`<p>Choose the earliest change to undo. All later ones are undone with it.</p>

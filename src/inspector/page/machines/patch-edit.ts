@@ -5,6 +5,7 @@
 // succeed twice. With the latest patch, only the very next one in the list can be ours.
 import { clip } from '../../../lib/clip.ts';
 import { compactJson } from '../../../lib/json-lines.ts';
+import { findInexactNumber } from '../../../lib/json-numbers.ts';
 import { checkJson } from '../../../lib/json-syntax.ts';
 import { draftOf, faultOf, textContent, type ValueDraft } from '../edit/content.ts';
 import { Edit, type EditParts } from '../edit/edit.ts';
@@ -75,7 +76,7 @@ export class PatchEdit extends Edit<MachineApi> {
   }
 
   override get isDirty(): boolean {
-    return this.draft.text !== this.#untouched;
+    return this.key !== '' || this.draft.text !== this.#untouched;
   }
 
   override get changesNothing(): boolean {
@@ -97,7 +98,9 @@ export class PatchEdit extends Edit<MachineApi> {
 
   protected override async review(): Promise<void> {
     const { draft } = this;
+    if (this.needsKey && this.key === '') throw new Error('Name a key.');
     if (faultOf(draft) !== undefined) return;
+    refuseInexact(draft.text);
     const outcome = await this.#readAgain();
     if (outcome === 'applied') this.result += ' That was your earlier attempt, not any later text.';
     if (outcome === 'applied' || outcome === 'changed' || draft !== this.draft) return;
@@ -230,6 +233,16 @@ export class PatchEdit extends Edit<MachineApi> {
     if (step === undefined || step.startsWith('~#')) return undefined;
     return step.startsWith('~=') ? keyOfStep(step) : JSON.stringify(keyOfStep(step));
   }
+}
+
+/** The member would refuse these after the review. */
+function refuseInexact(json: string): void {
+  const number = findInexactNumber(json);
+  if (number !== undefined) {
+    throw new Error(`JavaScript cannot hold ${number} exactly. Use a string, or a $bigint.`);
+  }
+  const { duplicate } = checkJson(json);
+  if (duplicate !== undefined) throw new Error(`The field ${duplicate} occurs twice. Remove one.`);
 }
 
 /** The member writes paths and numbers in its own way. */

@@ -2,7 +2,7 @@
 
 import { printable } from '../../../errors.ts';
 import { clip } from '../../../lib/clip.ts';
-import { checkJson } from '../../../lib/json-syntax.ts';
+import { visibleName } from '../../../lib/visible.ts';
 import type { DialogForm } from '../edit/dialog-form.ts';
 import { checkbox, textField } from '../edit/text-field.ts';
 import { typeQuestion } from '../edit/type-question.ts';
@@ -24,7 +24,7 @@ const FORMS =
 
 export function patchForm(edit: PatchEdit, field: ValueField): DialogForm {
   const { intent, step } = edit;
-  const named = (path: string) => printable(clip(path, MAX_TITLE)) || 'the state';
+  const named = (path: string) => visibleName(clip(path, MAX_TITLE)) || 'the state';
   const titles = {
     set: `Change ${named(intent.path)}`,
     delete: `Delete ${named(intent.path)}`,
@@ -51,12 +51,11 @@ function input(edit: PatchEdit, field: ValueField): TemplateResult {
 
 function review(edit: PatchEdit): TemplateResult {
   const { mayUnshare, old, sharing, value } = edit;
-  const doubt = value === undefined ? undefined : checkJson(value).doubt?.message;
-  const warnings = [value?.includes('{"$same":') && SHARED, doubt];
+  const isShared = value?.includes('{"$same":');
   const unshare = html`<div class="warning"><p>${printable(sharing ?? '')}</p>
     ${checkbox('Separate the paths', mayUnshare, edit.setter('mayUnshare'), 'consent')}</div>`;
   return html`${jsonDifference(old, value)}<p class="soft">${NO_CODE}</p>
-    ${warnings.map((text) => (text ? html`<p class="warning">${printable(text)}</p>` : ''))}
+    ${isShared ? html`<p class="warning">${SHARED}</p>` : ''}
     ${typeQuestion(edit, "The machine's code")}${sharing === undefined ? '' : unshare}`;
 }
 

@@ -5,6 +5,7 @@ import { live } from 'lit-html/directives/live.js';
 import { repeat } from 'lit-html/directives/repeat.js';
 import { printable } from '../../../errors.ts';
 import { clip } from '../../../lib/clip.ts';
+import { visibleName } from '../../../lib/visible.ts';
 import { checkbox, selectField } from '../edit/text-field.ts';
 import { typedIn } from '../edit/value-field.ts';
 import { html, type TemplateResult } from '../html.ts';
@@ -241,5 +242,5 @@ function columnsOfPage(page: SeenPage): Columns | undefined {
 
 /** A key that is empty, or has white space at an end, is put in quotes. */
 function keyText(key: string): string {
-  return printable(clip(/^$|^\s|\s$/.test(key) ? `"${key}"` : key, MAX_KEY));
+  return visibleName(clip(/^$|^\s|\s$/.test(key) ? `"${key}"` : key, MAX_KEY));
 }

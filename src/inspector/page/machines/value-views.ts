@@ -5,6 +5,7 @@ import { printable } from '../../../errors.ts';
 import { clip } from '../../../lib/clip.ts';
 import { diffLines } from '../../../lib/diff.ts';
 import { jsonLines } from '../../../lib/json-lines.ts';
+import { visible } from '../../../lib/visible.ts';
 import { hunkList } from '../edit/difference.ts';
 import { amount, count, size as sizeText } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
@@ -36,7 +37,7 @@ export function valueLine({ partial, start, type, value }: SeenValue): TemplateR
 }
 
 export function jsonLine(json: string): TemplateResult {
-  return html`<code>${printable(clip(json, LINE_LENGTH))}</code>`;
+  return html`<code>${visible(clip(json, LINE_LENGTH))}</code>`;
 }
 
 export function valueBlock(text: string, isJson: boolean): unknown {

@@ -20,16 +20,19 @@ const PERIODS = [
   [1000, 's'],
 ] as const;
 
-/** It loads the jobs only while it is open. */
+/** While another tab is open, it loads the first page, for the number of failed jobs. */
 export function jobsTab(loader: ViewLoader<JobsView>): Tab {
   const place = fragment();
-  if (place.get('tab') !== TITLE) return { title: TITLE, alarms: 0, body: html`` };
-  const { error, view } = loader.read(`jobs.json?${place}`);
+  const isOpen = place.get('tab') === TITLE;
+  const after = isOpen ? place.get('after') : null;
+  const { error, view } = loader.read(`jobs.json?${new URLSearchParams(after ? { after } : {})}`);
+  const alarms = view?.items.filter(({ lastRun }) => lastRun?.result === 'failed').length ?? 0;
+  if (!isOpen) return { title: TITLE, alarms, body: html`` };
   const body = html`<section class="feed browser">
     <div class="path"><strong>Recurring jobs</strong></div>
     ${error === undefined ? '' : html`<p class="alarm">${error}</p>`}
     ${guard([view], () => view && contents(view, place.has('after')))}</section>`;
-  return { title: TITLE, alarms: 0, body };
+  return { title: TITLE, alarms, body };
 }
 
 function contents({ items, next, showsValues }: JobsView, isLaterPage: boolean): TemplateResult {

@@ -4,6 +4,7 @@ import { type DiffLine, diffLines } from '../../../lib/diff.ts';
 import { jsonLines } from '../../../lib/json-lines.ts';
 import { visible } from '../../../lib/visible.ts';
 import type { KeyHistoryView, VersionSample } from '../../messages.ts';
+import { hunksOf } from '../edit/hunks.ts';
 import { amount, dateAndTime } from '../format.ts';
 import { html, type TemplateResult } from '../html.ts';
 import { masked } from '../masked.ts';
@@ -71,23 +72,39 @@ function difference(
 ): TemplateResult {
   if (to === undefined) return html`<p class="alarm">The chosen version is not stored.</p>`;
   const sides = from === undefined ? [to] : [from, to];
-  const lines = diffLines(linesOf(from ?? to), linesOf(to));
+  const compare = (isIndented: boolean) =>
+    diffLines(linesOf(from ?? to, isIndented), linesOf(to, isIndented));
+  const differs = (all: readonly DiffLine[]) => all.some(([mark]) => mark !== ' ');
+  const indented = compare(true);
+  // If only the white space of JSON differs, indenting both sides would hide that.
+  const changed = differs(indented) ? indented : compare(false);
+  const lines = differs(changed) ? hunkLines(changed) : indented.map(diffLine);
+  const isRetyped = sides.every(({ bytes }) => bytes !== undefined) && sides[0]?.type !== to.type;
+  const types = sides.map(({ type }) => type || 'no type').join(' → ');
   const notes = sides.flatMap(({ bytes, isTruncated, text, version }) => {
     if (isTruncated) return `Only the first 64 KiB of version ${version} are shown.`;
     return text === undefined && bytes !== undefined ? `Version ${version} is not text.` : [];
   });
   const title = from ? `From version ${from.version} to ${to.version}` : `Version ${to.version}`;
   return html`<h2>${title}. ${notes.join(' ')}</h2>
-    ${masked(to, html`<div class="diff" tabindex="0">${lines.map(diffLine)}</div>`)}`;
+    ${isRetyped ? html`<p class="warning">The type has changed: ${types}.</p>` : ''}
+    ${masked(to, html`<div class="diff" tabindex="0">${lines}</div>`)}`;
 }
 
-export function diffLine([mark, text]: DiffLine): TemplateResult {
+/** Shows only the changes and their context. */
+export function hunkLines(lines: readonly DiffLine[]): readonly TemplateResult[] {
+  return hunksOf(lines).map((line) =>
+    typeof line === 'string' ? html`<code class="soft">⋯ ${line}</code>` : diffLine(line),
+  );
+}
+
+function diffLine([mark, text]: DiffLine): TemplateResult {
   const shown = text.split('\t').map(visible).join('\t');
   return html`<code class=${MARKS[mark]}>${mark} ${shown}</code>`;
 }
 
-function linesOf(sample: VersionSample): readonly string[] {
+function linesOf(sample: VersionSample, isIndented: boolean): readonly string[] {
   const { text, type } = sample;
   if (text === undefined) return [`(${describe(sample)})`];
-  return type === 'application/json' ? jsonLines(text) : text.split('\n');
+  return isIndented && type === 'application/json' ? jsonLines(text) : text.split('\n');
 }

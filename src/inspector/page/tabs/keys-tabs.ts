@@ -22,7 +22,8 @@ const HIDDEN = 'Values are hidden. The option showValues of the host shows them.
 
 /** What the editor adds to the views of keys. */
 export interface EditControls {
-  readonly tools: (view: KeysView | LocksView | undefined) => TemplateResult;
+  /** `hasFailed` is true if an error is shown in place of the view. */
+  readonly tools: (view: KeysView | LocksView | undefined, hasFailed: boolean) => TemplateResult;
   /** The keys of this namespace whose present values some reader ignores. */
   readonly ignoredKeys: readonly string[];
   readonly versionAction: ((version: VersionSample) => TemplateResult) | undefined;
@@ -63,7 +64,7 @@ export function browser(
   // The page is drawn twice a second, but a view changes only when it has been loaded again.
   return html`<section class="feed browser"><div class="path">${breadcrumbs(tab, place)}
     ${field('search', 'Search', 'Search in names')}${field('prefix', 'Prefix', 'Only this prefix')}
-    </div>${controls?.tools(view)}
+    </div>${controls?.tools(view, view === undefined && error !== undefined)}
     ${error === undefined ? '' : html`<p class="alarm">${error}</p>`}
     ${guard([view, JSON.stringify(controls?.ignoredKeys)], loaded)}</section>`;
 }

@@ -147,3 +147,44 @@ describe('how far a member is behind', () => {
     expect(behind({ live }, 'c')).toBeUndefined();
   });
 });
+
+describe('just after a failover', () => {
+  const elected = (silentMs: number, match?: number) =>
+    leader('', {
+      term: 4,
+      peers: [
+        { id: 'b', match, silentMs },
+        { id: 'c', match: 100, silentMs: 40 },
+      ],
+    });
+  const c = follower('c', { term: 4 });
+  /** The last sample of b is still fresh. */
+  const withLast = (a: MemberSample, b: MemberSample, ageMs: number) => {
+    const source = heard({ live: [a, b, c] });
+    const last = { ...source.known('b'), heardMs: NOW_MS - ageMs };
+    const known = (id: string) => (id === 'b' ? last : source.known(id));
+    return judge(viewOf({ ...source, known }, NOW_MS));
+  };
+  const UNKNOWN = { level: 'unknown', title: 'a does not know the state of b yet' };
+
+  test('the cluster is not healthy before the new leader has heard everybody', () => {
+    const found = verdict({ live: [elected(300), c] });
+    expect(found).toEqual({ ...UNKNOWN, text: 'a leads in term 4, and writes continue.' });
+  });
+
+  test('the old leader runs only if it has been heard since the election', () => {
+    const old = follower('b', { role: 'leader', leader: 'b' });
+    expect(withLast(elected(300), old, 900)).toMatchObject(UNKNOWN);
+    expect(withLast(elected(300), old, 100).title).toBe('b runs, but is cut off');
+  });
+
+  test('a follower runs only if it has been heard well after the leader has lost it', () => {
+    expect(withLast(elected(1200, 100), follower('b'), 1400).title).toBe('b is silent');
+    expect(withLast(elected(1200, 100), follower('b'), 300).title).toBe('b runs, but is cut off');
+  });
+
+  test('nobody is asked for a new build before that member has answered', () => {
+    const waitingVersions = [{ machine: 'keys', version: 18, lacking: ['b'] }];
+    expect(verdict({ live: [{ ...elected(300), waitingVersions }, c] })).toMatchObject(UNKNOWN);
+  });
+});

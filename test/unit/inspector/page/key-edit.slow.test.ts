@@ -180,3 +180,21 @@ describe('the edit of a key', () => {
     },
   );
 });
+
+test('an equal write from another tab, after a third one, does not pass for this one', async () => {
+  const { put, reviewed } = await page();
+  await put('limit', '1');
+  const refused = await reviewed('change', 'limit', () => '2');
+  await put('limit', '3');
+  await (await reviewed('change', 'limit', () => '2')).advance();
+  await refused.advance();
+  expect(refused).toMatchObject({ result: '', step: 'input' });
+  expect(refused.overtaken).toBeDefined();
+});
+
+test('a typed name counts as a draft', async () => {
+  const edit = await (await page()).begin('create', '');
+  expect(edit.isDirty).toBe(false);
+  edit.rename({ namespace: 'shop', key: 'new' });
+  expect(edit.isDirty).toBe(true);
+});

@@ -169,3 +169,12 @@ legacyTest('the deletion of a field that holds a shared object needs consent to 
   await edit.advance();
   expect(edit.result).toBe('Saved as patch 1.');
 });
+
+test.each([
+  [{ kind: 'set', path: 'count' }, '12345678901234567890', /exactly/],
+  [{ kind: 'set', path: 'count' }, '{"a":1,"a":2}', /occurs twice/],
+  [{ kind: 'add', path: '' }, '1', /Name a key/],
+])('the patch %o with %s does not reach the review', async (intent, text, problem) => {
+  const edit = await (await editableOffice()).begin(intent, text);
+  expect(edit).toMatchObject({ step: 'input', problem: expect.stringMatching(problem) });
+});
