@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type LiveKeys, openCluster } from 'coxswain/cluster';
 import type { ProcessResult } from '../processes/messages.ts';
+import { ownAuthorization } from '../processes/own-authorization.ts';
 import { serveMeasurements } from '../processes/serve-loads.ts';
 import { timeChanges, type WatchLoad } from './time-changes.ts';
 
@@ -23,7 +24,7 @@ async function measure(load: WatchLoad): Promise<ProcessResult> {
 /** Readers report with their next heartbeat. A build without the list has 0. */
 async function countListed(expected: number): Promise<number> {
   for (let attempt = 1; ; attempt++) {
-    const response = await fetch(`${urls.at(-1)}/v1/readers/app`);
+    const response = await fetch(`${urls.at(-1)}/v1/readers/app`, { headers: ownAuthorization() });
     if (response.status === 404) return 0;
     const { readers } = (await response.json()) as { readers: { isCurrent: boolean }[] };
     const listed = readers.filter(({ isCurrent }) => isCurrent).length;

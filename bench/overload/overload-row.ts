@@ -7,6 +7,7 @@ import type { Store } from '../clients/stores.ts';
 import { asciiKeyName, keyValue, NAMESPACE } from '../keys/workload.ts';
 import { compileScript } from '../processes/compile-script.ts';
 import { foldersIn } from '../processes/contenders.ts';
+import { ownAuthorization } from '../processes/own-authorization.ts';
 import { ProcessGroup } from '../processes/process-group.ts';
 import { percentile } from '../report/statistics.ts';
 
@@ -139,7 +140,12 @@ async function write(writer: Writer, { hasReason, inFlight, windowMs }: Overload
 /** The highest numbers of all members. */
 async function statusOf(urls: readonly string[]): Promise<MemberStatus> {
   const all = await Promise.all(
-    urls.map(async (url) => (await (await fetch(`${url}/v1/status`)).json()) as MemberStatus),
+    urls.map(
+      async (url) =>
+        (await (
+          await fetch(`${url}/v1/status`, { headers: ownAuthorization() })
+        ).json()) as MemberStatus,
+    ),
   );
   const highest = (name: keyof MemberStatus) => Math.max(...all.map((status) => status[name]));
   return { term: highest('term'), last: highest('last'), revision: highest('revision') };

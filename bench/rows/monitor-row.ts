@@ -72,7 +72,7 @@ class Monitoring implements AsyncDisposable {
   }
 
   async start(): Promise<void> {
-    this.#inspector = createInspector({ nodes: this.#nodes });
+    this.#inspector = createInspector({ nodes: this.#nodes, access: () => true });
     this.#visitor.send((this.#server.address() as AddressInfo).port);
     await once(this.#visitor, 'message');
   }

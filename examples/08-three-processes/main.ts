@@ -49,7 +49,7 @@ try {
   out.title('Three processes', 'Members on disk, over TCP; 16 writers; SIGKILL for the leader.');
   out.section('Start');
   await Promise.all(processes.ids.map((id) => processes.start(id)));
-  tell('', `three members are ready; try: curl ${urls[0]}/v1/status`);
+  tell('', `three members are ready; try: npx coxswain status --url ${urls[0]}`);
 
   out.section('Write, and lose the leader');
   const proposer = await connect({ urls, requestTimeoutMs: 60_000 });

@@ -1,6 +1,7 @@
 // Starts and kills the members. Each is `npx coxswain serve`, with its own folder and ports.
-import { type ChildProcess, fork } from 'node:child_process';
+import { type ChildProcess, execFileSync, fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { createServer } from 'node:net';
@@ -10,10 +11,14 @@ import type { NodeStatus } from 'coxswain';
 
 const IDS = ['a', 'b', 'c'];
 const LOOK_MS = 20;
+const FIRST_PORT = 30_000;
+const FIRST_ASSIGNED_PORT = 32_768;
 
 export class Processes {
   readonly urls: ReadonlyMap<string, string>;
   readonly #environments: ReadonlyMap<string, NodeJS.ProcessEnv>;
+  /** Members without a token accept the one that `npx coxswain token` prints. */
+  readonly #token = String(execFileSync(process.execPath, [findCommand(), 'token'])).trim();
   readonly #running = new Map<string, ChildProcess>();
 
   /** `root`: the folder for all that they keep. */
@@ -22,7 +27,6 @@ export class Processes {
     const members = IDS.map((id, at) => `${id}=127.0.0.1:${ports[at]}`).join();
     const secret = randomBytes(24).toString('hex');
     const environments = IDS.map((id, at) => {
-      // Without a token, a member serves only this machine.
       const http = `127.0.0.1:${ports[IDS.length + at]}`;
       const own = { COXSWAIN_ID: id, COXSWAIN_DATA: join(root, id), COXSWAIN_HTTP: http };
       const common = { COXSWAIN_MEMBERS: members, COXSWAIN_SECRET: secret };
@@ -81,7 +85,8 @@ export class Processes {
   }
 
   async #status(id: string): Promise<NodeStatus> {
-    const response = await fetch(`${this.urls.get(id)}/v1/status`);
+    const headers = { authorization: `Bearer ${this.#token}` };
+    const response = await fetch(`${this.urls.get(id)}/v1/status`, { headers });
     return (await response.json()) as NodeStatus;
   }
 
@@ -109,12 +114,23 @@ export function findCommand(): string {
   return join(dirname(manifest), require(manifest).bin.coxswain);
 }
 
+/**
+ * A port for a server that starts later, or starts again. A port that the system assigns would not
+ * do: while the server is down, any outgoing connection may take it.
+ */
 export async function freePort(): Promise<number> {
-  const server = createServer();
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as { port: number };
-  server.close();
-  await once(server, 'close');
-  return port;
+  for (let port = FIRST_PORT; port < FIRST_ASSIGNED_PORT; port++) {
+    // The UDP port of the same number stays bound, so that no other example chooses it.
+    const claim = createSocket('udp4').unref().bind(port, '127.0.0.1');
+    try {
+      await once(claim, 'listening');
+      const server = createServer().listen(port, '127.0.0.1');
+      await once(server, 'listening');
+      await once(server.close(), 'close');
+      return port;
+    } catch {
+      claim.close();
+    }
+  }
+  throw new Error('no port is free');
 }

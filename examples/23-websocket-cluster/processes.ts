@@ -2,10 +2,10 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { freePort } from '../08-three-processes/processes.ts';
 
 const PROGRAM = fileURLToPath(new URL('member.ts', import.meta.url));
 
@@ -78,9 +78,5 @@ export async function until(what: string, look: () => boolean | Promise<boolean>
 }
 
 export async function freePorts(ids: readonly string[]): Promise<ReadonlyMap<string, number>> {
-  const servers = ids.map((id) => [id, createServer().listen(0, '127.0.0.1')] as const);
-  await Promise.all(servers.map(([, server]) => once(server, 'listening')));
-  const ports = new Map(servers.map(([id, one]) => [id, (one.address() as AddressInfo).port]));
-  await Promise.all(servers.map(([, server]) => once(server.close(), 'close')));
-  return ports;
+  return new Map(await Promise.all(ids.map(async (id) => [id, await freePort()] as const)));
 }

@@ -1,6 +1,12 @@
 // Requests the paths under /v1 for operators, from the first member that can answer.
 import type { IncomingMessage } from 'node:http';
-import { callsUrlOf, isTimeout, MemberEndpoint, type PathRequest } from '../client/internal.ts';
+import {
+  callsUrlOf,
+  isTimeout,
+  MemberEndpoint,
+  type PathRequest,
+  tokenFor,
+} from '../client/internal.ts';
 import { CoxswainError } from '../errors.ts';
 import type { Invocation } from '../host/argument-parser/index.ts';
 import { systemClock, whenAborted } from '../host/index.ts';
@@ -216,7 +222,8 @@ function requestOne(
   { ca, insecure, requestTimeoutMs, token }: CliConnection,
   sent: PathRequest,
 ): Promise<IncomingMessage> {
-  const endpoint = new MemberEndpoint(callsUrlOf(base, insecure), { ca, token, socket: undefined });
+  const url = callsUrlOf(base, insecure);
+  const endpoint = new MemberEndpoint(url, { ca, ...tokenFor([url], token) });
   return endpoint.fetch(sent, requestTimeoutMs);
 }
 

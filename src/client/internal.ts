@@ -2,4 +2,10 @@
 export { ClientSession, laneOf, type NumberedCall, rewind } from './client-session.ts';
 export { createClient } from './connect.ts';
 export { isTimeout, MemberEndpoint, type PathRequest } from './endpoint.ts';
-export { type CallsEndpoint, type ClientWiring, callsUrlOf, type Posted } from './options.ts';
+export {
+  type CallsEndpoint,
+  type ClientWiring,
+  callsUrlOf,
+  type Posted,
+  tokenFor,
+} from './options.ts';

@@ -12,7 +12,7 @@ export function memberCluster<M extends OwnMachines>(
   settings: CallSettings,
 ): Cluster<M> {
   const extras = {
-    handler: backend.endpoints.handler,
+    prepareHandler: () => backend.endpoints.prepare(),
     sync: backend.sites?.engine,
     get node() {
       return backend.node as Cluster['node'];
@@ -25,7 +25,11 @@ export function workerCluster<M extends OwnMachines>(
   backend: WorkerBackend,
   settings: CallSettings & MachineSettings,
 ): Cluster<M> {
-  const extras = { handler: backend.endpoints.handler, node: undefined, sync: undefined };
+  const extras = {
+    prepareHandler: () => backend.endpoints.prepare(),
+    node: undefined,
+    sync: undefined,
+  };
   const calls = [...settings.factories.keys()].map(
     (name) => [name, handWrittenCalls(name, backend)] as const,
   );

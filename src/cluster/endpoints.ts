@@ -1,7 +1,7 @@
 // What a member answers over HTTP: probes, metrics, the inspector, clients and other sites.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { NodeHandler } from '../carriers/index.ts';
-import { isLocalRequest, originForm } from '../http/common/index.ts';
+import { originForm } from '../http/common/index.ts';
 import type { ApiHandler } from '../http/index.ts';
 import { type Authenticator, refuseUnready, refuseUnreadyUpgrade } from '../http/internal.ts';
 import {
@@ -30,10 +30,7 @@ export interface EndpointsParts {
   readonly backups?: () => MetricSource | undefined;
   readonly monitors?: (node: MemberNode) => readonly MetricSource[];
   readonly lives?: MetricSource;
-  /** Undefined if there are no tokens. */
-  readonly tokens: Authenticator | undefined;
-  /** A worker knows no token but its own, which opens its metrics. */
-  readonly hasOwnToken?: (request: IncomingMessage) => boolean;
+  readonly tokens: Pick<Authenticator, 'bearerOf' | 'close' | 'explainRefusal' | 'prepare'>;
   readonly isMember: boolean;
   readonly inspected?: Pick<InspectorOptions, 'edit' | 'keys' | 'showValues'>;
   readonly machines?: MemberInspectorOptions['machines'];
@@ -41,8 +38,6 @@ export interface EndpointsParts {
 }
 
 const PLAIN_TEXT = 'text/plain; charset=utf-8';
-const ELSEWHERE = 'Only requests from this host are accepted. The option `token` changes that.';
-const OF_WORKER = "Send this worker's token as the bearer token.";
 const NO_TOKEN = 'Send a bearer token that has `metrics: true`, or is not limited to namespaces.';
 
 export class Endpoints {
@@ -57,23 +52,21 @@ export class Endpoints {
     const { node, sites, tokens } = parts;
     this.#parts = parts;
     this.#isAllowed = (request) => {
-      if (parts.hasOwnToken !== undefined) return parts.hasOwnToken(request);
-      if (tokens === undefined) return isLocalRequest(request);
       const principal = tokens.bearerOf(request);
       return principal !== undefined && principal.namespaces === undefined;
     };
     // The page shows the status and the members, which `/v1/` shows only to admins.
     const isAdmin: Authorize = (request, scope) =>
-      scope === 'static' || tokens?.bearerOf(request)?.may === 'admin';
+      scope === 'static' || tokens.bearerOf(request)?.may === 'admin';
     const options: MemberInspectorOptions = {
       nodes: () => [node() ?? []].flat(),
-      access: tokens === undefined ? 'loopback' : isAdmin,
+      access: isAdmin,
       sync: sites?.monitor,
       conflicts: sites?.conflicts,
       hub: sites?.engine,
-      machines: parts.machines && { ...parts.machines, hasTokens: tokens !== undefined },
+      machines: parts.machines,
       leaderSample: parts.leaderSample,
-      isForAdmins: tokens !== undefined,
+      isForAdmins: true,
       ...parts.inspected,
     };
     this.#inspector = createInspector(options);
@@ -83,7 +76,6 @@ export class Endpoints {
     const { sites } = this.#parts;
     const [path = ''] = originForm(request.url ?? '').split('?', 1);
     const [, first] = path.split('/', 2);
-    if (path === '/metrics' || first === 'inspector') this.#api?.warnIfUnguarded(request);
     if (path === '/live' || path === '/ready' || path === '/metrics') {
       this.#answer(path, request, response);
     } else if (first === 'inspector') this.#inspector(request, response);
@@ -98,6 +90,12 @@ export class Endpoints {
         'Not found. The endpoints are /live, /ready, /metrics, /v1/, /inspector/.',
       );
   };
+
+  /** Returns `handler`, for a server. Throws ERR_INVALID_OPTION if there can be no token. */
+  prepare(): NodeHandler {
+    this.#parts.tokens.prepare();
+    return this.handler;
+  }
 
   /** The listener for `upgrade`, on a server whose requests are `UpgradableRequest`s. */
   upgrade(request: IncomingMessage, head: Uint8Array): void {
@@ -119,7 +117,7 @@ export class Endpoints {
   closeStreams(): void {
     this.#isClosing = true;
     this.#api?.close();
-    this.#parts.tokens?.close();
+    this.#parts.tokens.close();
     void this.#inspector.close();
   }
 
@@ -129,8 +127,7 @@ export class Endpoints {
   }
 
   #answer(path: string, request: IncomingMessage, response: ServerResponse): void {
-    const { backups, isLive, isMember, lives, machines, node, obstacle, sites, tokens } =
-      this.#parts;
+    const { backups, isLive, lives, machines, node, obstacle, sites, tokens } = this.#parts;
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       say(response, 405, 'Use GET.', { allow: 'GET, HEAD' });
     } else if (path === '/live') {
@@ -140,7 +137,7 @@ export class Endpoints {
       // The reason names members and their addresses.
       const shown = this.#isAllowed(request) ? `not ready: ${why}` : 'not ready';
       say(response, why === undefined ? 200 : 503, why === undefined ? 'ready' : shown);
-    } else if (tokens?.bearerOf(request)?.metrics ?? this.#isAllowed(request)) {
+    } else if (tokens.bearerOf(request)?.metrics ?? this.#isAllowed(request)) {
       const monitors = [sites?.monitor ?? [], backups?.() ?? [], lives ?? []].flat();
       const ofNode = (member: MemberNode) => [
         nodeMetrics(member),
@@ -149,8 +146,10 @@ export class Endpoints {
       ];
       const sources = [...[node() ?? []].flat().flatMap(ofNode), labelledBy(node(), monitors)];
       response.writeHead(200, { 'content-type': prometheusType }).end(prometheusText(sources));
-    } else if (tokens === undefined && isMember) say(response, 403, ELSEWHERE);
-    else say(response, 401, isMember ? NO_TOKEN : OF_WORKER, { 'www-authenticate': 'Bearer' });
+    } else {
+      const problem = tokens.bearerOf(request) ? NO_TOKEN : tokens.explainRefusal(request);
+      say(response, 401, problem, { 'www-authenticate': 'Bearer' });
+    }
   }
 }
 

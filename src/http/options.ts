@@ -69,9 +69,8 @@ export interface ApiHandlerOptions {
   readonly token?: string | undefined;
   /**
    * Tokens and their permissions, or the path of a JSON file with such a list, which is read again
-   * every second. Give every member the same. Without `token` and `tokens`, every request that
-   * seems to come from this host has all permissions, also one from a proxy that adds no forwarding
-   * header.
+   * every second. Give every member the same. Without `token` and `tokens`, the handler accepts
+   * the generated token that `coxswain token` prints.
    */
   readonly tokens?: readonly AccessToken[] | string | undefined;
   /** The URLs at which clients reach all members. A client that knows one learns the others. */

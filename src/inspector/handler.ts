@@ -83,9 +83,9 @@ export class Handler {
       return;
     }
     const isStatic = route.to === 'file' || route.to === 'redirect';
-    const refusal = await this.#parts.guard(request, isStatic ? 'static' : 'data');
+    const isAllowed = await this.#parts.guard(request, isStatic ? 'static' : 'data');
     if (isOver(response)) return;
-    if (refusal !== undefined) this.#say(response, refusal.status, refusal.text, sharing);
+    if (!isAllowed) this.#say(response, 401, '', sharing);
     else if (this.#isClosed) this.#say(response, 503, 'The inspector is closed.', sharing);
     else if (route.to === 'file') await this.#sendFile(response, route.name, method === 'HEAD');
     else if (route.to === 'redirect') {
@@ -163,7 +163,7 @@ export class Handler {
     });
     if (request.method === 'HEAD') return void response.end();
     const isStillAllowed = async () =>
-      (await this.#parts.guard(request, 'data')) === undefined &&
+      (await this.#parts.guard(request, 'data')) &&
       (isRestricted || namespaces?.(request) === undefined);
     streams.add(response, hello, { isRestricted, isStillAllowed });
     observer.watched();

@@ -197,7 +197,7 @@ export interface DeviceSample {
 }
 
 /** Whether the page reads the data of defined machines through `/v1/`, or why it does not. */
-export type MachineDataAccess = 'shown' | 'hidden' | 'no-tokens';
+export type MachineDataAccess = 'shown' | 'hidden';
 
 /** A custom machine on one member. Unknown values are undefined. */
 export interface MachineSample extends Pick<CardSample, 'level' | 'text' | 'todo'> {

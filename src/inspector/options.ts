@@ -65,14 +65,14 @@ export interface InspectorOptions {
   /**
    * Access control for the data:
    *
-   * - `'loopback'`, the default: browsers on this machine. A proxy on this machine that adds no
-   *   forwarding header counts as one, so do not use it behind a proxy.
    * - `{ token }`: anyone who enters the token, a random string of at least 16 characters. The page
    *   prompts for it. Use it only behind TLS.
    * - a function: every request for which it returns true. It is also called for the files of the
    *   page. Use it with your server's sessions or single sign-on.
+   *
+   * Default: anyone who enters the generated token, which `coxswain token` prints.
    */
-  readonly access?: 'loopback' | { readonly token: string } | Authorize;
+  readonly access?: { readonly token: string } | Authorize;
   /**
    * The URLs of the members' inspectors, by member id: `https://b.example.org/inspector/`, or a
    * path such as `/b/inspector/` if one proxy serves them all. The page then connects to each
@@ -110,7 +110,7 @@ export interface InspectorOptions {
   /**
    * Lets visitors edit keys. The page then reads and writes them through `/v1/`, with a bearer
    * token that it asks for, so that token's permissions apply, and not `access`, `namespaces` or
-   * `showValues`. Mount `createHandler` from `coxswain/http`, with tokens, on the same origin. True
+   * `showValues`. Mount `createHandler` from `coxswain/http`, on the same origin. True
    * expects it beside the inspector, at `../v1/`; otherwise give its path, such as `/api/v1/`.
    * Default false.
    */
@@ -128,9 +128,7 @@ export type LeaderSample = (own: MemberSample) => MemberSample | undefined;
 
 /** What `openCluster` adds. */
 export interface MemberInspectorOptions extends InspectorOptions {
-  readonly machines?:
-    | { readonly member: string; readonly hasTokens?: boolean; read(): readonly MachineStats[] }
-    | undefined;
+  readonly machines?: { readonly member: string; read(): readonly MachineStats[] } | undefined;
   readonly leaderSample?: LeaderSample | undefined;
   /** True if `access` admits only admins. */
   readonly isForAdmins?: boolean;
@@ -200,8 +198,7 @@ export function machineDataAccessOf(
 ): MachineDataAccess | undefined {
   const { edit = false, machines, showValues = false } = options;
   if (machines === undefined) return undefined;
-  if (edit === false && !showValues) return 'hidden';
-  return machines.hasTokens === true ? 'shown' : 'no-tokens';
+  return edit === false && !showValues ? 'hidden' : 'shown';
 }
 
 function checkKeyOptions({ keys, namespaces, showValues = false }: InspectorOptions): void {
@@ -225,12 +222,15 @@ function checkNodes(nodes: unknown): void {
 }
 
 function checkAccess(access: InspectorOptions['access']): void {
-  if (access === undefined || access === 'loopback' || typeof access === 'function') return;
+  if (access === undefined || typeof access === 'function') return;
   if (typeof access === 'object' && access !== null && 'token' in access) {
     checkToken('access.token', access.token);
     return;
   }
-  throw invalidOption('access', '(not shown)', "'loopback', { token } or a function");
+  const accepted =
+    "{ token } or a function. In place of 'loopback', leave the option out, and enter the token " +
+    'that `npx coxswain token` prints';
+  throw invalidOption('access', '(not shown)', accepted);
 }
 
 function checkAddress(name: string, address: string): void {

@@ -36,7 +36,7 @@ export function createCertificates(
     return { socket, refuse: (id) => refusalOf(socket, id, isMember) };
   };
   return {
-    isAllowed: () => true,
+    refuseHost: () => undefined,
     dial: async (at, _attempt, signal) => {
       const options = { ...(await optionsOf()), ...tls13, ...at };
       // `refuse` compares the certificate with the member's id. The name of the host does not

@@ -37,7 +37,7 @@ export function createSharedSecret(given: string | readonly string[]): Security 
       // Whoever has connected with a secret that has leaked must not stay connected.
       for (const [socket, name] of sockets) if (keyNamed(name) === null) socket.destroy();
     },
-    isAllowed: () => true,
+    refuseHost: () => undefined,
     dial: async (at, attempt, signal) => {
       // While a secret is being replaced, the other side may not know the first one.
       const { name, psk } = keys[attempt % keys.length] as Key;

@@ -4,6 +4,7 @@ import { systemClock } from 'coxswain';
 import { openCluster } from 'coxswain/cluster';
 import { backupFolder, recover, verify } from 'coxswain/maintenance';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { fetchSigned } from '../support/http/own-token.ts';
 import {
   freeAddress,
   listOf,
@@ -109,7 +110,7 @@ test('after a restart, no backup goes to the mount point of a missing share', as
   await expect.poll(() => lines.join(), PATIENTLY).toContain('a backup failed');
   await cluster.keys('flags').set('beta', true);
   expect(readdirSync(folder)).toEqual([]);
-  await expectAlert('backup-overdue', await (await fetch(`http://${http}/metrics`)).text());
+  await expectAlert('backup-overdue', await (await fetchSigned(`http://${http}/metrics`)).text());
   renameSync(share, folder);
   const earlier = readdirSync(folder);
   const added = () => readdirSync(folder).filter((name) => !earlier.includes(name));
@@ -125,7 +126,7 @@ test('a backup that fails is logged and shows in /metrics, and writes go on', as
   const cluster = await open({ ...(await listOf('a'))('a'), backups, logger, http });
   await expect.poll(() => lines.join(), PATIENTLY).toContain('a backup failed');
   await expect(cluster.keys('flags').set('beta', true)).resolves.toBeDefined();
-  const metrics = await (await fetch(`http://${http}/metrics`)).text();
+  const metrics = await (await fetchSigned(`http://${http}/metrics`)).text();
   expect(metrics).toMatch(/^coxswain_backup_age_seconds\{.*member="a"\} \d{10}/m);
   expect(metrics).toMatch(/^coxswain_backup_period_seconds\{.*\} 86400$/m);
   await expectAlert('backup-overdue', metrics);

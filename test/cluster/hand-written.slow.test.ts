@@ -7,6 +7,7 @@ import * as v from 'valibot';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { CALLS_TYPE, COMMAND, decodeValue, encodeValue } from '../../src/http/protocol/index.ts';
+import { fetchSigned } from '../support/http/own-token.ts';
 import { Bank } from '../support/open-cluster/bank.ts';
 import { CheckedTotal, served, Total, totalWith } from '../support/open-cluster/hand-written.ts';
 import { listOf, onManualClock, open, PATIENTLY } from '../support/open-cluster/members.ts';
@@ -317,7 +318,7 @@ describe('the schema of a machine that is written by hand', () => {
     const body = encodeValue({ cluster: '', index: 0, waitMs: 5000, session, floor: 0, calls });
     const send = async () => {
       const init = { method: 'POST', headers: { 'content-type': CALLS_TYPE }, body };
-      const bytes = await (await fetch(`${url}/v1/calls`, init)).arrayBuffer();
+      const bytes = await (await fetchSigned(`${url}/v1/calls`, init)).arrayBuffer();
       return decodeValue(decodeValue(new Uint8Array(bytes), 'member').replies[0], 'member');
     };
     const first = await send();

@@ -3,6 +3,7 @@ import { defineMachine, LargeMap } from 'coxswain';
 import { expect, test } from 'vitest';
 import { sharedCallOf } from '../../src/machines/defined/index.ts';
 import { releasing } from '../support/cluster/releasing.ts';
+import { fetchSigned } from '../support/http/own-token.ts';
 import { listen } from '../support/http/served.ts';
 import { listOf, onManualClock, open } from '../support/open-cluster/members.ts';
 
@@ -179,7 +180,7 @@ test('the statistics count each command', async () => {
   for (const n of upTo(10)) await settled(note({ n }));
   await settled(ended(upTo(10).map((n) => note({ n, throws: n > 6 }))));
   const { url } = await listen(cluster.handler);
-  const metrics = await (await fetch(`${url}/metrics`)).text();
+  const metrics = await (await fetchSigned(`${url}/metrics`)).text();
   expect(metrics).toMatch(/calls_total.*"note".* 20$/m);
   expect(metrics).toMatch(/errors_total.*"note".* 3$/m);
 });

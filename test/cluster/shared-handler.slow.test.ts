@@ -7,6 +7,7 @@ import { text } from 'node:stream/consumers';
 import { KvClient } from 'coxswain/kv';
 import express from 'express';
 import { expect, onTestFinished, test } from 'vitest';
+import { SIGNED } from '../support/http/own-token.ts';
 import { connected } from '../support/http/served.ts';
 import { totalWith } from '../support/open-cluster/hand-written.ts';
 import { freeAddress, listOf, open, PATIENTLY } from '../support/open-cluster/members.ts';
@@ -63,12 +64,10 @@ test('a request from another machine stays one, also when it names another origi
   };
   const local = { url: '/v1/status', headers: {}, connection: { remoteAddress: '127.0.0.1' } };
   const headers = { 'coxswain-request': btoa(JSON.stringify(local)) };
-  const open = await pair({}, fromAfar);
-  for (const path of ['/v1/status', '/metrics', '/inspector/events']) {
-    expect(await open(path, { headers })).toMatch(/^403/);
-  }
   const guarded = await pair(TOKENS, fromAfar);
-  expect(await guarded('/v1/status', { headers: bearer(ADMIN) })).toMatch(/^403.*without TLS/);
+  expect(await guarded('/v1/status', { headers: { ...headers, ...bearer(ADMIN) } })).toMatch(
+    /^403.*without TLS/,
+  );
 });
 
 test("a host's routes, mount path and body parsers work as with a member", async () => {
@@ -84,7 +83,7 @@ test("a host's routes, mount path and body parsers work as with a member", async
   expect(await ask('/raw/v1/keys/app/key', put())).toMatch(/^20/);
   expect(await ask('/parsed/v1/keys/app/key', put({}, '{}'))).toMatch(/^500.*body parser/);
   expect(await ask('/ops/inspector', { redirect: 'manual' })).toMatch(/^30/);
-  expect(await ask('/v1/keys/app/key', { headers: { via: 'proxy' } })).toMatch(/^403/);
+  expect(await ask('/v1/keys/app/key', { headers: { authorization: '' } })).toMatch(/^401/);
   expect(await ask('/v1/keys/app/key', put({}, '1'.repeat(9_000_000)))).toMatch(/^413/);
   expect(await ask('/ready')).toBe('200 ready\n');
 });
@@ -101,7 +100,9 @@ test('the handler works on an HTTP/2 server', async () => {
     server.close();
   });
   await text(
-    session.request({ ':method': 'PUT', ':path': '/v1/keys/app/key', ...JSON_BODY }).end('7'),
+    session
+      .request({ ':method': 'PUT', ':path': '/v1/keys/app/key', ...JSON_BODY, ...SIGNED })
+      .end('7'),
   );
   expect((await other.keys('app').get('key'))?.content).toBe(7);
 });
@@ -155,7 +156,10 @@ test('a closing process is not ready and ends its streams, while the others go o
   const [holder, other] = [await join(), await join()];
   await Promise.all([holder.ready(), other.ready()]);
   const [own, others] = [await mounted(holder.handler), await mounted(other.handler)];
-  const [stream] = await once(request(`${own}/v1/watch/app`).end(), 'response');
+  const [stream] = await once(
+    request(`${own}/v1/watch/app`, { headers: SIGNED }).end(),
+    'response',
+  );
   expect(stream.statusCode).toBe(200);
   await holder.close(async () => {
     await text(stream);

@@ -8,6 +8,7 @@ import { nodeReadings } from 'coxswain/monitor';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { CLOSE, OPEN } from '../../src/http/protocol/index.ts';
+import { OWN_TOKEN } from '../support/http/own-token.ts';
 import { ask, listen, sendCalls, served, until } from '../support/http/served.ts';
 import { callsMessage, upgraded } from '../support/http/upgraded.ts';
 import { open, recordingLogger, tempFolder } from '../support/open-cluster/members.ts';
@@ -171,7 +172,8 @@ test("a forwarded request for a worker's metrics needs the worker's token", asyn
     [token, token, 200],
     [token, next, 401],
     [token, undefined, 401],
-    [undefined, undefined, 401],
+    [undefined, '', 401],
+    [undefined, OWN_TOKEN, 200],
   ]) {
     const { url } = await listen((await open({ urls, token: own })).handler);
     expect((await ask(url, 'GET /metrics', { token: sent, headers })).status).toBe(status);

@@ -1,6 +1,7 @@
 // What probes, workers and HTTP callers see of a member below version 17 of the keys.
 import { expect, test } from 'vitest';
 import { withKeysVersion } from '../support/cluster/earlier-keys.ts';
+import { fetchSigned } from '../support/http/own-token.ts';
 import { allReady, freeAddress, listOf, open, PATIENTLY } from '../support/open-cluster/members.ts';
 
 const STEP = 'Stop all members, and start the new release';
@@ -14,7 +15,7 @@ test('beside an older member, /ready, workers and HTTP callers get the step', as
   const http = await freeAddress();
   await open({ ...optionsOf('b'), http });
   const answerOf = async (path, init) => {
-    const response = await fetch(`http://${http}${path}`, init);
+    const response = await fetchSigned(`http://${http}${path}`, init);
     return `${response.status} ${await response.text()}`;
   };
   await expect.poll(() => answerOf('/ready'), PATIENTLY).toMatch(new RegExp(`^503 .*${STEP}`));

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { bundle } from '../support/bundle.ts';
 import { openPair, server } from '../support/databases/pair.ts';
+import { fetchSigned } from '../support/http/own-token.ts';
 import { Fleet } from '../support/open-cluster/fleet.ts';
 import { tempFolder } from '../support/open-cluster/members.ts';
 
@@ -32,7 +33,7 @@ test.skipIf(server === undefined)(
     const call = async (name, input = null) => {
       const init = { method: 'POST', headers: { 'content-type': 'application/json' } };
       const url = `${fleet.url('a', 'http')}/v1/machines/ledger/${name}`;
-      const response = await fetch(url, { ...init, body: JSON.stringify(input) });
+      const response = await fetchSigned(url, { ...init, body: JSON.stringify(input) });
       expect(response.status).toBe(200);
       return (await response.json()).result;
     };

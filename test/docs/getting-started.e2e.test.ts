@@ -8,6 +8,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { bundle } from '../support/bundle.ts';
 import { start } from '../support/cli.ts';
 import { readPage } from '../support/docs/pages.ts';
+import { OWN_HOME } from '../support/http/own-token.ts';
 import { freeAddress } from '../support/open-cluster/members.ts';
 
 const PORTS = ['7400', '7401', '7402', '7480', '7481', '7482'];
@@ -23,7 +24,11 @@ const until = (check) => vi.waitFor(check, { timeout: 60_000, interval: 20 });
 
 function launch(line, members) {
   const given = [...line.matchAll(/(COXSWAIN_\w+)=(\S+)/g)].map(([, ...pair]) => pair);
-  const env = { ...Object.fromEntries(given), ...(members && { COXSWAIN_MEMBERS: members }) };
+  const env = {
+    ...OWN_HOME,
+    ...Object.fromEntries(given),
+    ...(members && { COXSWAIN_MEMBERS: members }),
+  };
   const child = spawn(process.execPath, [app], { cwd: folder, env });
   const run = { child, output: '', ended: once(child, 'exit') };
   child.stdout.setEncoding('utf8').on('data', (text) => {

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
+import { OWN_TOKEN } from '../support/http/own-token.ts';
 import { served } from '../support/http/served.ts';
 import { defineInMode } from '../support/machine-mode.ts';
 import { CheckedTotal, served as servedWith } from '../support/open-cluster/hand-written.ts';
@@ -14,7 +15,12 @@ const guide = await read('http.md');
 
 /** The environment has no proxy settings, so requests go straight to the test's server. */
 function run(program, args, url, cwd) {
-  const env = { PATH: process.env.PATH, URL: url };
+  const env = {
+    PATH: process.env.PATH,
+    URL: url,
+    TOKEN: OWN_TOKEN,
+    AUTH: `authorization: Bearer ${OWN_TOKEN}`,
+  };
   return new Promise((resolve) =>
     execFile(program, args, { env, cwd }, (_, stdout) => resolve(stdout)),
   );

@@ -8,6 +8,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { First, report } from '../../examples/21-bookings/bookings.ts';
 import { startPayments } from '../../examples/21-bookings/payments.ts';
 import { bundle } from '../support/bundle.ts';
+import { OWN_HOME } from '../support/http/own-token.ts';
 import { Fleet } from '../support/open-cluster/fleet.ts';
 import { open } from '../support/open-cluster/members.ts';
 
@@ -35,7 +36,7 @@ async function selling() {
     } else {
       const env = { JOURNAL, PAYMENTS: payments.url, RELEASE: fleet.env['RELEASE'] };
       const worker = spawn(process.execPath, [program], {
-        env: { ...env, COXSWAIN_URLS: `${urls}` },
+        env: { ...env, ...OWN_HOME, COXSWAIN_URLS: `${urls}` },
       });
       fleet.adopt(id, worker);
     }

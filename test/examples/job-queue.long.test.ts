@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Queue } from '../../examples/20-job-queue/queue.ts';
 import { bundle } from '../support/bundle.ts';
+import { OWN_HOME } from '../support/http/own-token.ts';
 import { Fleet } from '../support/open-cluster/fleet.ts';
 import { open } from '../support/open-cluster/members.ts';
 import { prepareExample } from '../support/run-example.ts';
@@ -31,7 +32,7 @@ test('every job ends as done or dead, and none is acknowledged twice', async () 
   const journaled = (kind) =>
     [...readFileSync(JOURNAL, 'utf8').matchAll(RegExp(`${kind} (\\d+)`, 'g'))].map(([, id]) => +id);
   const startWorker = () => {
-    const env = { COXSWAIN_URLS: urls.join(), JOURNAL };
+    const env = { ...OWN_HOME, COXSWAIN_URLS: urls.join(), JOURNAL };
     const worker = spawn(process.execPath, [program], { env, stdio: 'ignore' });
     onTestFinished(() => void worker.kill(9));
     return worker;

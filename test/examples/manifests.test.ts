@@ -86,7 +86,7 @@ describe('kubernetes.yaml', () => {
     expect(Object.keys(settingsOf(member))).toEqual(expect.arrayContaining(Object.keys(secrets)));
     const env = { ...settingsOf(member), ...secrets, COXSWAIN_ID: 'configuration-1' };
     const { api, http, tcp } = checkClusterOptions({}, env);
-    expect([api.insecure, tcp.insecure, api.urls?.length]).toEqual([true, false, 3]);
+    expect([api.insecure, tcp.insecure, api.urls?.length]).toEqual([true, undefined, 3]);
     expect(member.ports).toContainEqual({ name: 'http', containerPort: http?.port });
   });
 

@@ -30,7 +30,7 @@ async function run(contents: string, format: Format): Promise<string> {
   const plugins = [withoutPeers];
   await build({ stdin, outfile, format, plugins, bundle: true, platform: 'node' });
   // No program is found on this path, so there is no `flock`.
-  const env = { PATH: folder };
+  const env = { PATH: folder, HOME: folder };
   return execFileSync(process.execPath, [outfile], { cwd: folder, encoding: 'utf8', env });
 }
 

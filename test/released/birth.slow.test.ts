@@ -2,6 +2,7 @@
 import { readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { fetchSigned } from '../support/http/own-token.ts';
 import { freeAddress, open } from '../support/open-cluster/members.ts';
 import { machines } from './birth.ts';
 import { unpack } from './unpack.ts';
@@ -39,7 +40,7 @@ test('a log of version 11 replays with the random numbers that its machines drew
 
 test('a stored value with the label sent-as is listed with its text and its value', async () => {
   const { url } = await openMember(join(unpack(ARCHIVE, 'a'), 'a'));
-  const listed = await (await fetch(`${url}/v1/keys/places`)).text();
+  const listed = await (await fetchSigned(`${url}/v1/keys/places`)).text();
   expect(listed).toContain('"text":"10115","value":10115');
 });
 

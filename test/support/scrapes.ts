@@ -2,6 +2,7 @@
 import { prometheusRules } from 'coxswain/monitor';
 import type { ManualClock } from 'coxswain/testkit';
 import { expect } from 'vitest';
+import { SIGNED } from './http/own-token.ts';
 import { hasPromtool, promtool } from './promtool.ts';
 
 /** The pages of the targets that answer, by `JOB/INSTANCE`. */
@@ -80,7 +81,7 @@ export async function expectAlert(name: string, page: string): Promise<void> {
 export function metricsPage({ handler }): string {
   let page = '';
   const socket = { remoteAddress: '127.0.0.1' };
-  const request = { method: 'GET', url: '/metrics', headers: { host: 'localhost' }, socket };
+  const request = { method: 'GET', url: '/metrics', headers: SIGNED, socket };
   const response = { writeHead: () => response, end: (text) => (page = text) };
   handler(request, response);
   expect(page).toMatch(/^(# HELP|$)/);

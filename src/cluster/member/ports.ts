@@ -7,6 +7,7 @@ import { CoxswainError } from '../../errors.ts';
 import { formatAddress, silentLogger } from '../../host/index.ts';
 import { reasonOf } from '../../lib/error-helpers.ts';
 import { TcpTransport } from '../../tcp/index.ts';
+import type { Security } from '../../tcp/internal.ts';
 import type { Endpoints } from '../endpoints.ts';
 import { identityWithoutStore } from '../membership/discovery.ts';
 import type { ClusterSettings } from '../options/settings.ts';
@@ -58,21 +59,28 @@ export async function closeServer(server: Server | undefined): Promise<void> {
  * Workers of node:cluster try the port while they hold the folder's lock. Programs rely on
  * ERR_STORE_LOCKED there, and the probe of one worker must not take the port from the winner.
  */
-export async function checkMemberPort(settings: ClusterSettings, folder: string): Promise<void> {
-  if (!nodeCluster.isWorker || settings.isShared) return probePort(settings);
+export async function checkMemberPort(
+  settings: ClusterSettings,
+  folder: string,
+  security: Security | undefined,
+): Promise<void> {
+  if (!nodeCluster.isWorker || settings.isShared) return probePort(settings, security);
   await makeFolder(folder).catch((cause: unknown) => {
     throw diskError(`create ${folder}`, cause);
   });
   const lock = await diskSystem.lockFolder?.(folder);
   try {
-    await probePort(settings);
+    await probePort(settings, security);
   } finally {
     await lock?.close();
   }
 }
 
-async function probePort({ listed, name, self, tcp }: ClusterSettings): Promise<void> {
-  const transport = new TcpTransport({ ...tcp, logger: silentLogger });
+async function probePort(
+  { listed, name, self, tcp }: ClusterSettings,
+  security: Security | undefined,
+): Promise<void> {
+  const transport = new TcpTransport({ ...tcp, logger: silentLogger }, security);
   for (const { address } of listed) transport.checkAddress(address);
   try {
     await transport.open(identityWithoutStore(name, self), () => undefined);

@@ -4,12 +4,13 @@ import { KvMachine, type KvProposer } from '../../kv/index.ts';
 import { TcpTransport } from '../../tcp/index.ts';
 import { ClusterMachine } from '../machines/core/cluster-machine.ts';
 import { loadSites } from '../member/load-sites.ts';
+import { MembersSecret } from '../member/members-secret.ts';
 import type { ClusterSettings } from '../options/settings.ts';
 
 /** It opens nothing, and calls no factory. Rejects with ERR_INVALID_OPTION. */
 export async function checkStart(settings: ClusterSettings): Promise<void> {
   const { clock, kv, listed, machines, memoryBytes, sites } = settings;
-  const transport = new TcpTransport(settings.tcp);
+  const transport = new TcpTransport(settings.tcp, MembersSecret.of(settings)?.security);
   for (const { address } of listed) transport.checkAddress(address);
   const site = sites.isNamed ? { site: `${sites.site}@1` } : {};
   const keys = await KvMachine.create({ ...kv, ...site }, { memoryBytes });

@@ -38,7 +38,6 @@ export class SharedBackend implements Backend {
   readonly site: string;
   readonly peers: readonly string[];
   readonly fault: Promise<Error>;
-  readonly handler: Cluster['handler'];
   readonly handWritten: readonly (readonly [name: string, calls: UntypedCalls])[];
   readonly #sockets: SocketFolder;
   readonly #succession: Succession;
@@ -60,6 +59,7 @@ export class SharedBackend implements Backend {
     await checkStart(settings);
     const backend = new SharedBackend(settings, await SocketFolder.open(settings.folder));
     try {
+      if (settings.http !== undefined) backend.prepareHandler();
       await backend.#start();
       return backend;
     } catch (error) {
@@ -96,7 +96,6 @@ export class SharedBackend implements Backend {
     // The member answers the commands of keys as a KvMachine does, which the types cannot say.
     this.proposer = proposer as unknown as Backend['proposer'];
     this.feed = this.#client.feed;
-    this.handler = this.#handler.handler;
     this.clock = clock;
     this.logger = logger;
     this.addresses = memberAddresses(settings);
@@ -105,6 +104,10 @@ export class SharedBackend implements Backend {
     this.fault = new Promise((resolve) => {
       this.#reportFault = resolve;
     });
+  }
+
+  prepareHandler(): Cluster['handler'] {
+    return this.#handler.prepare();
   }
 
   get hasStoredState(): boolean {

@@ -52,19 +52,24 @@ export class SharedHandler {
 
   constructor(parts: SharedHandlerParts) {
     const { api, logger } = parts.settings;
-    const hasTokens = api.token !== undefined || api.tokens !== undefined;
     this.#parts = parts;
     this.#endpoints = new Endpoints({
       node: () => undefined,
       isLive: parts.isLive,
       obstacle: () => this.#obstacle(),
       sites: undefined,
-      tokens: hasTokens ? new Authenticator(api, backgroundClock, logger) : undefined,
+      tokens: new Authenticator(api, backgroundClock, logger),
       isMember: true,
     });
   }
 
-  readonly handler: NodeHandler = (request, response, next) => {
+  /** As `Endpoints.prepare`. */
+  prepare(): NodeHandler {
+    this.#endpoints.prepare();
+    return this.#handler;
+  }
+
+  readonly #handler: NodeHandler = (request, response, next) => {
     const path = pathOf(request);
     const [, first] = path.split('/', 2);
     const { devices, peers } = this.#parts.settings.sites;

@@ -5,17 +5,19 @@ import { type ClientWiring, createClient } from '../../client/internal.ts';
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import { formatAddress } from '../../host/index.ts';
-import type { SiteNames } from '../../http/internal.ts';
+import { OWN_USER, type SiteNames } from '../../http/internal.ts';
 import type { KvProposer } from '../../kv/index.ts';
 import type { Backend } from '../backend.ts';
 import { workerAddresses } from '../cluster-addresses.ts';
-import { Endpoints } from '../endpoints.ts';
+import { Endpoints, type EndpointsParts } from '../endpoints.ts';
 import { OpenLives } from '../keys/open-lives.ts';
 import { closeServer, listenForHttp, takenPort } from '../member/ports.ts';
 import type { WorkerSettings } from '../options/settings.ts';
 
 const TAKEN =
   'another process has the port in COXSWAIN_HTTP, so this worker serves no probes and no metrics';
+const OF_WORKER =
+  "Send this worker's token as the bearer token. If it has none, `npx coxswain token` prints it.";
 
 export class WorkerBackend implements Backend {
   readonly proposer: Backend['proposer'];
@@ -55,7 +57,7 @@ export class WorkerBackend implements Backend {
   /** Waits for no member. Throws ERR_INVALID_OPTION. */
   constructor(settings: WorkerSettings, wiring?: ClientWiring) {
     const { clock, connect, logger, peers, rereadToken, site } = settings;
-    this.#client = createClient(connect, { rereadToken, ...wiring });
+    this.#client = createClient(connect, { ...(rereadToken && { rereadToken }), ...wiring });
     // Members take the calls of custom machines as well, which the client's types cannot say.
     this.proposer = this.#client as unknown as Backend['proposer'];
     this.requestTimeoutMs = connect.requestTimeoutMs;
@@ -70,9 +72,8 @@ export class WorkerBackend implements Backend {
       // An outage of the cluster must not take every worker out of its load balancer.
       obstacle: () => (this.#isClosing ? 'this worker is closing' : undefined),
       sites: undefined,
-      tokens: undefined,
+      tokens: workerTokens(this.#client),
       lives: this.lives,
-      hasOwnToken: ({ headers }) => this.#client.isOwnToken(headers.authorization),
       isMember: false,
     });
     // The first answer brings the revision at which watches begin. Calls report their own errors.
@@ -115,4 +116,14 @@ export class WorkerBackend implements Backend {
   async close(): Promise<void> {
     await Promise.all([this.#client.close(), closeServer(this.#server)]);
   }
+}
+
+/** A worker knows no token but the one that it sends. */
+function workerTokens(client: ReturnType<typeof createClient>): EndpointsParts['tokens'] {
+  return {
+    bearerOf: ({ headers }) => (client.isOwnToken(headers.authorization) ? OWN_USER : undefined),
+    explainRefusal: () => OF_WORKER,
+    prepare: () => undefined,
+    close: () => undefined,
+  };
 }

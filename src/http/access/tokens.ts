@@ -44,7 +44,7 @@ export interface AccessToken {
 
 /** The sender of a request. */
 export interface Principal {
-  /** Undefined for a local program, if there are no tokens. */
+  /** Undefined for the generated token, and for the processes that share a data directory. */
   readonly name: string | undefined;
   /** Its highest right in any namespace. `isAllowed` decides for one namespace. */
   readonly may: Right;

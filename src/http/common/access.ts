@@ -1,17 +1,11 @@
-// The two rules by which HTTP endpoints let a request in: it is from this machine, or has a token.
+// Reads a request's token, and tells by which way the request has come.
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { invalidOption } from '../../host/index.ts';
-import { authorityOf } from './mount.ts';
 
 const TOKEN = /^[\x21-\x7e]{16,1024}$/;
 const BEARER = /^bearer +(?=\S)/i;
 const LOOPBACK_SOCKET = /^(::ffff:)?127\.\d+\.\d+\.\d+$|^::1$/;
-const LOOPBACK_HOST = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:\d+)?$/i;
-/**
- * Behind a proxy every visitor seems to be on this machine. A proxy that sends none of these, such
- * as nginx with a bare `proxy_pass`, cannot be told from a local program.
- */
 const PROXY_HEADERS = ['forwarded', 'via', 'x-forwarded-for', 'x-forwarded-host', 'x-real-ip'];
 
 /** The connection on which a request has reached this machine. */
@@ -33,19 +27,6 @@ export function hostOf({ headers }: IncomingMessage): string | undefined {
   return typeof authority === 'string' ? authority : headers.host;
 }
 
-/**
- * Guards against DNS rebinding: another web site can point its own name at 127.0.0.1, and so reach
- * this server from a visitor's browser. Such a request has that site's name as its host.
- */
-export function isLocalRequest(request: IncomingMessage): boolean {
-  return (
-    LOOPBACK_SOCKET.test(connectionOf(request).remoteAddress ?? '') &&
-    LOOPBACK_HOST.test(hostOf(request) ?? '') &&
-    LOOPBACK_HOST.test(authorityOf(request.url ?? '') ?? 'localhost') &&
-    !isForwarded(request)
-  );
-}
-
 /** True if a proxy says that it has passed the request on. */
 export function isForwarded({ headers }: IncomingMessage): boolean {
   return PROXY_HEADERS.some((name) => headers[name] !== undefined);
@@ -56,6 +37,10 @@ export function isConfidential(request: IncomingMessage): boolean {
   const { encrypted, remoteAddress = '::1' } = connectionOf(request);
   return encrypted === true || LOOPBACK_SOCKET.test(remoteAddress);
 }
+
+/** How a caller gets the token of a process that was given none. */
+export const GENERATED_ADVICE: string =
+  'As the user that runs this process, `npx coxswain token` prints the token';
 
 /** Returns a check for this bearer token, whose timing reveals nothing about it. */
 export function bearerCheck(token: string): (request: IncomingMessage) => boolean {

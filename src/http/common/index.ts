@@ -5,10 +5,10 @@ export {
   type CallerConnection,
   checkToken,
   connectionOf,
+  GENERATED_ADVICE,
   hostOf,
   isConfidential,
   isForwarded,
-  isLocalRequest,
   RELAYED_FROM,
   secretDigest,
 } from './access.ts';
@@ -26,4 +26,4 @@ export {
   type OutgoingResponse,
   outputOf,
 } from './response.ts';
-export { checkAuthorities, parseHttpUrl } from './url.ts';
+export { checkAuthorities, isLoopbackUrl, parseHttpUrl } from './url.ts';

@@ -22,16 +22,11 @@ export interface MountedPath {
   readonly query: string;
 }
 
-const SCHEME_AND_AUTHORITY = /^https?:\/\/([^/?#]*)\/?/i;
+const SCHEME_AND_AUTHORITY = /^https?:\/\/[^/?#]*\/?/i;
 
 /** The path and query of a request target, which may be a whole URL (RFC 9112, 3.2.2). */
 export function originForm(target: string): string {
   return target.startsWith('/') ? target : target.replace(SCHEME_AND_AUTHORITY, '/');
-}
-
-/** The host and port in a request target. Undefined if it is only a path. */
-export function authorityOf(target: string): string | undefined {
-  return target.startsWith('/') ? undefined : SCHEME_AND_AUTHORITY.exec(target)?.[1];
 }
 
 /**

@@ -13,7 +13,7 @@ export function parseHttpUrl(name: string, address: string, isInsecureAllowed: b
   if (url.username !== '' || url.password !== '') {
     throw new CoxswainError('ERR_INVALID_OPTION', `${name} has a user; accepted: ${ACCEPTED}`);
   }
-  const isSecure = url.protocol === 'https:' || isInsecureAllowed || isLoopback(url.hostname);
+  const isSecure = url.protocol === 'https:' || isInsecureAllowed || isLoopbackUrl(url);
   const isHttp = url.protocol === 'https:' || url.protocol === 'http:';
   if (!isHttp || !isSecure || url.search !== '' || url.hash !== '' || url.port === '0') {
     throw invalidOption(name, address, ACCEPTED);
@@ -21,8 +21,8 @@ export function parseHttpUrl(name: string, address: string, isInsecureAllowed: b
   return url;
 }
 
-/** `hostname` comes from a `URL`, so an IP address is already in canonical form. */
-function isLoopback(hostname: string): boolean {
+/** A `URL` has an IP address in canonical form. */
+export function isLoopbackUrl({ hostname }: URL): boolean {
   return hostname === 'localhost' || hostname === '[::1]' || /^127(?:\.\d+){3}$/.test(hostname);
 }
 

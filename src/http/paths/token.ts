@@ -5,7 +5,7 @@ import type { ApiExchange } from '../exchange.ts';
 import { jsonResponse } from '../responses.ts';
 import { requireBarePath } from './request-parts.ts';
 
-/** It needs no leader. On a member without tokens, a local program has no name. */
+/** It needs no leader. The generated token has no name. */
 export async function getToken(exchange: ApiExchange): Promise<OutgoingResponse> {
   requireBarePath(exchange);
   return jsonResponse(principalJson(exchange.principal));

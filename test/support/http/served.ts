@@ -10,6 +10,7 @@ import { onTestFinished, vi } from 'vitest';
 import { HttpServer } from '../../../src/cluster/member/http-server.ts';
 import { CALLS_TYPE, decodeValue, encodeValue } from '../../../src/http/protocol/index.ts';
 import { freePort } from '../../../tools/sim/free-ports.ts';
+import { OWN_TOKEN } from './own-token.ts';
 
 export const until = (check) => vi.waitFor(check, { timeout: 20_000, interval: 5 });
 
@@ -87,8 +88,8 @@ export async function connected(options) {
   return client;
 }
 
-/** Sends the path as it is. `fetch` would resolve dots in it. */
-export async function open(url, line, { body, token, headers } = {}) {
+/** Sends the path as it is. `fetch` would resolve dots in it. An empty `token` sends none. */
+export async function open(url, line, { body, token = OWN_TOKEN, headers } = {}) {
   const [method, path] = line.split(' ');
   const all = { ...(token && { authorization: `Bearer ${token}` }), ...headers };
   const sent = request(url, { method, path, headers: all, agent: false }).end(body);

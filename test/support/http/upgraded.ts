@@ -5,6 +5,7 @@ import https from 'node:https';
 import { onTestFinished } from 'vitest';
 import { HEADER_BYTES, MessageReader, writeHeader } from '../../../src/encoding/framing/index.ts';
 import { CALLS_PROTOCOL, decodeValue, POLL, REQUEST } from '../../../src/http/protocol/index.ts';
+import { SIGNED } from './own-token.ts';
 import { encodeCalls, until } from './served.ts';
 
 /** A call that waits for a key that nobody writes. */
@@ -23,7 +24,7 @@ export function callsMessage(calls = [], more = {}) {
 }
 
 export async function upgraded(url, more = {}, options = {}) {
-  const headers = { connection: 'upgrade', upgrade: CALLS_PROTOCOL, ...more };
+  const headers = { connection: 'upgrade', upgrade: CALLS_PROTOCOL, ...SIGNED, ...more };
   const { get } = url.startsWith('https') ? https : http;
   const sent = get(url, { path: '/v1/calls', headers, agent: false, ...options });
   sent.on('response', ({ statusCode }) => sent.destroy(new Error(`status ${statusCode}`)));

@@ -51,5 +51,7 @@ export async function tourKeys(browser: Browser, size): Promise<void> {
   if (size === PHONE) await anna.press('Menu');
   await look(anna, 'menu');
   await anna.press('Sign out');
-  await expect.poll(() => anna.text(), { timeout: 20_000 }).toMatch(/Token Sign in$/);
+  await expect
+    .poll(() => anna.text(), { timeout: 20_000 })
+    .toMatch(/Token Sign in If no token .* prints one\.$/);
 }

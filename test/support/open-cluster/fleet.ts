@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished } from 'vitest';
+import { fetchSigned, OWN_HOME } from '../http/own-token.ts';
 import { freePort } from '../tcp/members.ts';
 import { tempFolder } from './members.ts';
 
@@ -56,7 +57,7 @@ export class Fleet {
     for (const id of ids) {
       const { app, http } = this.places.get(id) as Place;
       const own = { COXSWAIN_ID: id, COXSWAIN_DATA: this.folder(id), PORT: `${app}` };
-      const env = { ...this.env, ...own, COXSWAIN_HTTP: `127.0.0.1:${http}` };
+      const env = { ...OWN_HOME, ...this.env, ...own, COXSWAIN_HTTP: `127.0.0.1:${http}` };
       this.adopt(id, spawn(process.execPath, [this.program], { env }));
     }
   }
@@ -68,7 +69,7 @@ export class Fleet {
   }
 
   async ready(ids: string) {
-    const status = (url: string) => fetch(url).then(({ status }) => status, String);
+    const status = (url: string) => fetchSigned(url).then(({ status }) => status, String);
     for (const id of ids) {
       await expect.poll(() => status(`${this.url(id, 'http')}/ready`), LONG).toBe(200);
       await expect.poll(() => status(`${this.url(id, 'app')}/flags`), LONG).toBe(200);
@@ -106,7 +107,7 @@ export class Fleet {
   async leaderOf(voters: number): Promise<string> {
     const find = async () => {
       for (const id of this.serving) {
-        const text = await (await fetch(`${this.url(id, 'http')}/metrics`)).text();
+        const text = await (await fetchSigned(`${this.url(id, 'http')}/metrics`)).text();
         const gauge = (name: string) => new RegExp(`_${name}\\{.*\\} ${voters}\n`).test(text);
         if (gauge('voters') && gauge('voters_heard')) return id;
       }
@@ -121,7 +122,7 @@ export class Fleet {
     const json = { headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
     const init = { method, ...(body !== undefined && json) };
     const signal = AbortSignal.timeout(LONG.timeout);
-    const response = await fetch(this.url(id, 'app') + path, { ...init, signal });
+    const response = await fetchSigned(this.url(id, 'app') + path, { ...init, signal });
     return { status: response.status, body: await response.json() };
   }
 }

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished } from 'vitest';
+import { fetchSigned } from '../http/own-token.ts';
 import { listOf, open, PATIENTLY, recordingLogger } from './members.ts';
 
 export async function sharedFolder(common = {}) {
@@ -26,6 +27,6 @@ export async function mounted(listener: RequestListener): Promise<string> {
 }
 
 export async function answerOf(url: string, init: RequestInit = {}): Promise<string> {
-  const response = await fetch(url, init);
+  const response = await fetchSigned(url, init);
   return `${response.status} ${await response.text()}`;
 }

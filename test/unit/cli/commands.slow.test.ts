@@ -340,7 +340,7 @@ describe('rights', () => {
   it('are tested for every command that calls a member', () => {
     // The commands that need `openCluster` have their rights in their own test files.
     expect(
-      [...COMMANDS.keys()].filter((name) => !TABLE[name] && !/^(serve|machine )/.test(name)),
+      [...COMMANDS.keys()].filter((name) => !TABLE[name] && !/^(serve|token|machine )/.test(name)),
     ).toEqual(['purge', 'outbox', 'resolve', 'restore']);
   });
 

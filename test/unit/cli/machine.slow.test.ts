@@ -8,6 +8,7 @@ import { patchOf } from '../../released/patches.ts';
 import { start } from '../../support/cli.ts';
 import { Office } from '../../support/cluster/office.ts';
 import type { Untyped } from '../../support/defined/bank.ts';
+import { fetchSigned } from '../../support/http/own-token.ts';
 import { defineInMode, legacyTest } from '../../support/machine-mode.ts';
 import { open, PATIENTLY, tempFolder } from '../../support/open-cluster/members.ts';
 import { mounted } from '../../support/open-cluster/shared.ts';
@@ -24,7 +25,7 @@ async function served(options: object = { tokens }) {
   const cli = (name, ...more) =>
     start(['machine', name, 'shop', ...more, '--url', url, '--token', 'admin'.repeat(4)]).ended;
   const send = (part, may, body?, headers = {}) =>
-    fetch(`${url}/v1/machine-data/shop/${part}`, {
+    fetchSigned(`${url}/v1/machine-data/shop/${part}`, {
       method: body === undefined ? 'GET' : 'POST',
       headers: { ...(may && { authorization: `Bearer ${may.repeat(4)}` }), ...headers },
       body: typeof body === 'object' ? JSON.stringify(body) : body,
@@ -145,14 +146,11 @@ test('a token that is not an admin’s sees nothing, and cannot log a patch as a
   expect(await shop.get('count')).toBe(1);
 });
 
-test('without tokens, a local program reads, and nobody patches', async () => {
-  const { send, shop } = await served({});
+test('the generated token reads and patches, under the name admin', async () => {
+  const { send } = await served({});
   expect(await (await send('state?path=count', undefined)).json()).toMatchObject({ value: 1 });
-  expect((await send('patches', undefined, PATCH)).status).toBe(403);
-  const page = { origin: 'https://example.com' };
-  expect((await send('state', undefined, undefined, page)).status).toBe(403);
-  expect((await send('messages', undefined, { retry: 'x' }, page)).status).toBe(403);
-  expect(await shop.get('count')).toBe(1);
+  expect((await send('patches', undefined, PATCH)).status).toBe(200);
+  expect(await (await send('patches', undefined)).text()).toContain('"by":"admin"');
 });
 
 test.each([

@@ -7,6 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { bundle } from '../../support/bundle.ts';
+import { OWN_HOME, OWN_TOKEN } from '../../support/http/own-token.ts';
 import { freeAddress, tempFolder } from '../../support/open-cluster/members.ts';
 
 const cli = join(await bundle(['src/cli/main.ts']), 'src/cli/main.mjs');
@@ -42,6 +43,7 @@ const BOTH = '{ bank: Bank, total: () => new Total() }';
 async function place() {
   const [cwd, http, address] = [tempFolder(), await freeAddress(), await freeAddress()];
   const env = {
+    ...OWN_HOME,
     COXSWAIN_HTTP: http,
     COXSWAIN_URLS: `http://${http}`,
     COXSWAIN_MEMBERS: `a=${address}`,
@@ -50,6 +52,8 @@ async function place() {
   const curl = async (path: string, ...args: string[]) => {
     const retry = ['--retry', '20', '--retry-delay', '1', '-w', '%{http_code}'];
     const { stdout } = await exec('curl', [
+      '-H',
+      `authorization: Bearer ${OWN_TOKEN}`,
       '-s',
       ...retry,
       `http://${http}/v1/machines${path}`,

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { bundle } from '../../support/bundle.ts';
+import { fetchSigned, OWN_HOME } from '../../support/http/own-token.ts';
 import { freeAddress, tempFolder } from '../../support/open-cluster/members.ts';
 
 const cli = join(await bundle(['src/cli/main.ts']), 'src/cli/main.mjs');
@@ -57,6 +58,7 @@ describe('coxswain serve', () => {
     const [first = '', ...lines] = blocks.join('').trim().split('\n');
     const [cwd, http, address] = [tempFolder(), await freeAddress(), await freeAddress()];
     const env = {
+      ...OWN_HOME,
       COXSWAIN_HTTP: http,
       COXSWAIN_URLS: `http://${http}`,
       COXSWAIN_MEMBERS: `a=${address}`,
@@ -71,8 +73,8 @@ describe('coxswain serve', () => {
       expect(stdout).toContain(line.split(' # ')[1] ?? '');
     }
     const inspect = async () => {
-      await fetch(`http://${http}/v1/keys/flags/beta`).then((answer) => answer.text());
-      const answer = await fetch(`http://${http}/inspector/keys.json?namespace=flags`);
+      await fetchSigned(`http://${http}/v1/keys/flags/beta`).then((answer) => answer.text());
+      const answer = await fetchSigned(`http://${http}/inspector/keys.json?namespace=flags`);
       return (await answer.json()).items.map(({ key, text }) => [key, text]);
     };
     expect(await inspect()).toEqual([['beta', undefined]]);
@@ -92,33 +94,18 @@ describe('coxswain serve', () => {
     expect(await member.stop('SIGTERM')).toBe(0);
   }, 60_000);
 
-  it('makes a token for --edit only if it has none, and otherwise hints at that flag', async () => {
+  it('shows no token, but says which command prints the one that it accepts', async () => {
     const http = await freeAddress();
-    const args = ['--data', tempFolder(), '--http', http];
     const env = { COXSWAIN_MEMBERS: `a=${await freeAddress()}` };
-    const statusWith = async (token) => {
-      const headers = token ? { authorization: `Bearer ${token}` } : {};
-      return (await fetch(`http://${http}/v1/token`, { headers })).status;
-    };
-    const plain = await serve(args, env);
-    expect(plain.welcome).toMatch(/add --edit/);
-    await plain.stop('SIGTERM');
-
-    const first = await serve([...args, '--edit'], env);
-    const [, token] = /export COXSWAIN_TOKEN=(\w+)/.exec(first.welcome) ?? [];
-    await expect.poll(() => statusWith(token), { timeout: 20_000 }).toBe(200);
-    expect(await statusWith('')).toBe(401);
-    await first.stop('SIGTERM');
-
-    const second = await serve([...args, '--json'], { ...env, COXSWAIN_EDIT: 'true' });
-    const { token: next } = JSON.parse(second.welcome);
-    await expect.poll(() => statusWith(next), { timeout: 20_000 }).toBe(200);
-    expect(await statusWith(token)).toBe(401);
-    await second.stop('SIGTERM');
-
-    const given = await serve([...args, '--edit'], { ...env, COXSWAIN_TOKEN: token });
-    await expect.poll(() => statusWith(token), { timeout: 20_000 }).toBe(200);
-    expect(given.welcome).not.toMatch(new RegExp(`${token}|COXSWAIN_TOKEN=`));
+    const { welcome } = await serve(['--data', tempFolder(), '--http', http, '--edit'], env);
+    const token = (await run('token')).trim();
+    const statusWith = async (headers) =>
+      (await fetch(`http://${http}/v1/token`, { headers })).status;
+    const headers = { authorization: `Bearer ${token}` };
+    await expect.poll(() => statusWith(headers), { timeout: 20_000 }).toBe(200);
+    expect(await statusWith({})).toBe(401);
+    expect(welcome).toContain('npx coxswain token');
+    expect(welcome).not.toContain(token);
   }, 90_000);
 
   it('asks for a folder if it has none', async () => {

@@ -7,6 +7,7 @@ import { KvClient } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { CLOSE, COMMAND, OPEN, POLL } from '../../../src/http/protocol/index.ts';
+import { OWN_TOKEN } from '../../support/http/own-token.ts';
 import {
   ask,
   connected,
@@ -321,17 +322,12 @@ test('metrics need a token for all namespaces, and the inspector that of an admi
   }
 });
 
-test('without tokens, foreign hosts, proxies and web pages are refused', async () => {
+test('without tokens, only the generated token is accepted', async () => {
   const { url } = await served();
-  expect((await ask(url, 'GET /v1/status')).status).toBe(200);
-  for (const headers of [
-    { host: 'a.invalid' },
-    { 'x-forwarded-for': '192.0.2.1' },
-    { origin: 'https://a.invalid' },
-    { 'sec-fetch-site': 'cross-site' },
-  ]) {
-    expect((await ask(url, 'GET /v1/status', { headers })).status).toBe(403);
-  }
+  const statusWith = async (token) => (await ask(url, 'GET /v1/status', { token })).status;
+  expect(await Promise.all([OWN_TOKEN, '', secret('admin')].map(statusWith))).toEqual([
+    200, 401, 401,
+  ]);
 });
 
 test('remote plain text needs insecure, and tokens in URLs and cookies are refused', async () => {

@@ -12,10 +12,11 @@ import {
   POLL,
   QUERY,
 } from '../../../src/http/protocol/index.ts';
+import { SIGNED } from '../../support/http/own-token.ts';
 import { ask, encodeCalls, open, sendCalls, stream, until } from '../../support/http/served.ts';
 
 const MIB = 1024 * 1024;
-const headers = { 'content-type': CALLS_TYPE };
+const headers = { 'content-type': CALLS_TYPE, ...SIGNED };
 const times = (length, value) => Array.from({ length }, () => value);
 let member: ChildProcess;
 let url: string;

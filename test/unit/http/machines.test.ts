@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { exactJson } from '../../../src/http/paths/exact-json.ts';
 import { findInexactNumber } from '../../../src/lib/json-numbers.ts';
+import { fetchSigned } from '../../support/http/own-token.ts';
 import { defineInMode } from '../../support/machine-mode.ts';
 import { CheckedTotal, served, totalWith } from '../../support/open-cluster/hand-written.ts';
 
@@ -25,7 +26,7 @@ const MACHINES = { shop: Shop, 'my shop/2': Shop, total: CheckedTotal, private: 
 async function start(more = {}) {
   const { url } = await served(MACHINES, more);
   const send = async (path: string, init: RequestInit) => {
-    const response = await fetch(`${url}/v1/machines${path}`, init);
+    const response = await fetchSigned(`${url}/v1/machines${path}`, init);
     return { status: response.status, ...(await response.json()) };
   };
   const post = (path: string, body?: string, headers = {}) =>
@@ -65,7 +66,6 @@ test('a refused call over HTTP names its cause, and changes nothing', async () =
     [post('/shop/order', 'tea'), 400, /not JSON/],
     [post('/shop/order', '[9007199254740993]'), 400, /9007199254740993/],
     [post('/shop/order', '1', { 'content-type': 'text/csv' }), 415, /application\/json/],
-    [post('/shop/order', '1', { origin: 'https://example.org' }), 403, /web pages/],
     [post('/shop/order', `"${'x'.repeat(3_000_000)}"`), 413, /bytes/],
     [post('/shop/order', `[${'{},'.repeat(300_000)}0]`), 413, /objects and arrays/],
     [post('/shop/order', JSON.stringify({ ...Array(70_000).fill(0) })), 413, /dictionaries/],

@@ -6,6 +6,7 @@ import { ManualClock } from 'coxswain/testkit';
 import express from 'express';
 import fastify from 'fastify';
 import { expect, onTestFinished, test } from 'vitest';
+import { SIGNED } from '../../support/http/own-token.ts';
 import { ask, connected, listen, served, stream, until } from '../../support/http/served.ts';
 
 const put = (url, key, body, headers) => ask(url, `PUT /v1/keys/app/${key}`, { body, headers });
@@ -170,7 +171,7 @@ test('the handler mounts into Express, Fastify and node:http2', async () => {
   const server = createServer(handler).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const session = connect(`http://127.0.0.1:${server.address().port}`);
-  const events = session.request({ ':path': '/v1/watch/app?after=2' });
+  const events = session.request({ ':path': '/v1/watch/app?after=2', ...SIGNED });
   let text = '';
   events.on('data', (chunk) => {
     text += chunk;

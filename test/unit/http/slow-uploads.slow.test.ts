@@ -5,6 +5,7 @@ import { systemClock } from 'coxswain';
 import { expect, onTestFinished, test } from 'vitest';
 import { MemberEndpoint } from '../../../src/client/endpoint.ts';
 import { CALLS_TYPE, DIRECT_CONNECTION } from '../../../src/http/protocol/index.ts';
+import { SIGNED } from '../../support/http/own-token.ts';
 import { encodeCalls, listen, served } from '../../support/http/served.ts';
 
 test.each([
@@ -14,7 +15,7 @@ test.each([
   let nowMs = 0;
   const clock = { ...systemClock, now: () => (nowMs += 250) };
   const { url } = await served({ handler: { clock } });
-  const headers = { 'content-type': CALLS_TYPE, connection: DIRECT_CONNECTION, ...more };
+  const headers = { 'content-type': CALLS_TYPE, connection: DIRECT_CONNECTION, ...SIGNED, ...more };
   const statuses = new Set();
   const sent = request(`${url}/v1/calls`, { method: 'POST', headers, agent: false });
   sent.on('information', ({ statusCode }) => statuses.add(statusCode)).end(encodeCalls([]));

@@ -1,8 +1,9 @@
 // What generic HTTP clients and proxies rely on.
 import { openCluster } from 'coxswain/cluster';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { closeServer, listenForHttp } from '../../../src/cluster/member/ports.ts';
 import { refuseUnready } from '../../../src/http/internal.ts';
+import { fetchSigned } from '../../support/http/own-token.ts';
 import { ask, listen, served, stream } from '../../support/http/served.ts';
 
 const token = '0123456789abcdef';
@@ -11,12 +12,10 @@ const EVENTS = { accept: 'text/event-stream' };
 const RETRY = /^retry: 1000\n: \{"error":.*\}\n$/;
 
 async function mounted(options = {}) {
-  const logger = { debug() {}, info() {}, warn: vi.fn(), error() {} };
-  const cluster = await openCluster({ data: ':memory:', logger, ...options });
+  const cluster = await openCluster({ data: ':memory:', ...options });
   onTestFinished(() => cluster.close());
   await cluster.ready();
-  const warnings = () => logger.warn.mock.calls.filter(([, text]) => /without a token/.test(text));
-  return { cluster, warnings, ...(await listen(cluster.handler)) };
+  return { cluster, ...(await listen(cluster.handler)) };
 }
 
 test('an EventSource is told to retry while a member is unready, full or closing', async () => {
@@ -72,16 +71,10 @@ test('every path that takes GET takes HEAD, and a whole URL as its target', asyn
   expect((await ask(url, 'PUT /v1/status', { token })).headers.allow).toBe('GET, HEAD');
 });
 
-test('a member without tokens refuses a target with a foreign host', async () => {
-  const { url } = await served();
-  const headers = { host: 'localhost' };
-  expect((await ask(url, 'GET http://site.invalid/v1/status', { headers })).status).toBe(403);
-});
-
 test('a string from fetch has its text, and its value too if it is JSON', async () => {
   const { url } = await served();
   const stored = async (body, headers = {}) => {
-    await fetch(`${url}/v1/keys/app/k`, { method: 'PUT', body, headers });
+    await fetchSigned(`${url}/v1/keys/app/k`, { method: 'PUT', body, headers });
     const { text, value } = (await ask(url, 'GET /v1/keys/app/k?meta')).json();
     return { text, value };
   };
@@ -99,22 +92,6 @@ test('a body that no command can hold is refused before it is parsed', async () 
   const body = JSON.stringify('x'.repeat(99_000));
   expect((await ask(url, 'PUT /v1/keys/app/k', { body })).status).toBe(200);
 });
-
-test.each(['/v1/status', '/metrics', '/inspector/locks.json'])(
-  'a mounted handler warns once when it serves %s without a token',
-  async (path) => {
-    const { cluster, url, warnings } = await mounted();
-    await ask(url, 'GET /ready');
-    await ask(url, `GET ${path}`, { headers: { 'x-forwarded-for': '192.0.2.1' } });
-    const ownPort = await listen(cluster.handler, () => undefined);
-    expect((await ask(ownPort.url, `GET ${path}`)).status).toBe(200);
-    expect(warnings()).toHaveLength(0);
-    await ask(url, `GET ${path}`);
-    expect(warnings()).toHaveLength(1);
-    await ask(url, 'GET /v1/leader');
-    expect(warnings()).toHaveLength(1);
-  },
-);
 
 test("a member's port keeps idle connections for longer than a load balancer does", async () => {
   const handler = (_request, response) => response.end();

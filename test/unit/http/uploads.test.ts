@@ -1,5 +1,6 @@
 // Files that a client has changed on their way to the import path.
 import { expect, test } from 'vitest';
+import { fetchSigned } from '../../support/http/own-token.ts';
 import { ask, served } from '../../support/http/served.ts';
 
 const FORM = { 'content-type': 'application/x-www-form-urlencoded' };
@@ -16,7 +17,10 @@ test('an import refuses a form with a file', async () => {
   const { stored, url } = await setUp();
   const body = new FormData();
   body.set('file', new Blob(['a=3\n']), 'app.properties');
-  const response = await fetch(`${url}/v1/import/app?format=properties`, { method: 'POST', body });
+  const response = await fetchSigned(`${url}/v1/import/app?format=properties`, {
+    method: 'POST',
+    body,
+  });
   expect([response.status, await stored()]).toEqual([415, { a: '1', b: '2' }]);
 });
 

@@ -214,7 +214,9 @@ test('whoever is not an admin sees only their keys, and a reader has no buttons'
   await ben.sees(/shop/);
   expect(await ben.text()).not.toMatch(/vault|Cluster|Locks|Healthy/);
   await ben.press('Sign out');
-  await expect.poll(() => ben.text(), { timeout: 20_000 }).toMatch(/Token Sign in$/);
+  await expect
+    .poll(() => ben.text(), { timeout: 20_000 })
+    .toMatch(/Token Sign in If no token .* prints one\.$/);
   const rita = await visit(url, 'rita', { namespace: 'shop', key: 'k' });
   await rita.sees(/rita \(read only\).*From version 1 to 2/);
   expect(await rita.text()).not.toMatch(/Edit|Delete|Roll back/);

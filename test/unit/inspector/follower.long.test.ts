@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { Browser, findBrowser } from '../../support/browser/browser.ts';
 import { Visitor } from '../../support/browser/visitor.ts';
+import { SIGN_IN } from '../../support/http/own-token.ts';
 import { listen } from '../../support/http/served.ts';
 import { DESK, look } from '../../support/inspector/visits.ts';
 import { allReady, listOf, open } from '../../support/open-cluster/members.ts';
@@ -18,7 +19,7 @@ test("a follower's page shows the leader's view, and warns of a lost member", as
   const { url } = await listen(shown.handler);
   const browser = new Browser(path);
   own.onTestFinished(() => browser[Symbol.asyncDispose]());
-  const tab = await browser.open(`${url}/inspector/`, DESK);
+  const tab = await browser.open(`${url}/inspector/`, DESK, SIGN_IN);
   await tab.until(`document.title === 'default – Healthy'`);
   await look(new Visitor(tab), 'follower-healthy');
   const { id } = other.node;

@@ -4,6 +4,7 @@ import { connect, createServer, type OutgoingHttpHeaders } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { createInspector, type InspectorOptions } from 'coxswain/inspector';
 import { afterEach, expect, test, vi } from 'vitest';
+import { SIGNED } from '../../support/http/own-token.ts';
 
 const ends: (() => unknown)[] = [];
 afterEach(async () => {
@@ -26,11 +27,11 @@ async function serve(options: Partial<InspectorOptions> = {}) {
   return { ask, inspector, origin, statusOf };
 }
 
-test('by HTTP/2 the stream goes to this machine, but not under another name', async () => {
+test('by HTTP/2 the stream needs the token', async () => {
   const { ask, inspector, statusOf } = await serve();
-  const stream = ask({ ':path': '/events' });
+  const stream = ask({ ':path': '/events', ...SIGNED });
   expect(String((await once(stream, 'data'))[0])).toMatch(/^event: hello/);
-  expect(await statusOf({ ':path': '/events', ':authority': 'other.test' })).toBe(403);
+  expect(await statusOf({ ':path': '/events' })).toBe(401);
   await Promise.all([once(stream, 'end'), inspector.close()]);
 });
 

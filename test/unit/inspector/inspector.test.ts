@@ -12,6 +12,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vite
 import type { InspectorHello, MemberSample } from '../../../src/inspector/messages.ts';
 import { readEvents } from '../../../src/inspector/page/data/read-events.ts';
 import { World } from '../../support/cluster/nodes.ts';
+import { fetchSigned, SIGNED } from '../../support/http/own-token.ts';
 
 const TOKEN = 'a-token-of-this-test';
 // Its clock stands still during the tests. In real time, a busy machine would cause elections.
@@ -50,7 +51,10 @@ async function ask(
   headers: Readonly<Record<string, string>> = {},
   method = 'GET',
 ): Promise<IncomingMessage> {
-  const asked = request(url, { method, headers: { connection: 'close', ...headers } }).end();
+  const asked = request(url, {
+    method,
+    headers: { connection: 'close', ...SIGNED, ...headers },
+  }).end();
   const [response] = (await once(asked, 'response')) as [IncomingMessage];
   response.on('error', () => undefined).destroy();
   return response;
@@ -62,7 +66,7 @@ describe('the stream of the inspector', () => {
   test('begins with what happened before, and continues with samples of every member', async () => {
     const clock = new ManualClock();
     const url = await serve(inspect({ clock }));
-    const { body } = await fetch(`${url}/events`);
+    const { body } = await fetchSigned(`${url}/events`);
     await clock.advance(500);
     const samples = new Map<string, MemberSample>();
     let hello: InspectorHello | undefined;
@@ -84,7 +88,7 @@ describe('the stream of the inspector', () => {
     const url = await serve(inspect({ nodes: () => nodes, clock }));
     nodes = nodes.slice(1);
     await clock.advance(1000);
-    const { body } = await fetch(`${url}/events`);
+    const { body } = await fetchSigned(`${url}/events`);
     for await (const { data } of readEvents(body as ReadableStream<Uint8Array>)) {
       expect(JSON.parse(data).members).toEqual(['a', 'b', 'c']);
       break;
@@ -99,7 +103,7 @@ describe('the stream of the inspector', () => {
     await clock.advance(1000);
     nodes = () => members();
     await clock.advance(500);
-    const { body } = await fetch(`${url}/events`);
+    const { body } = await fetchSigned(`${url}/events`);
     for await (const { data } of readEvents(body as ReadableStream<Uint8Array>)) {
       expect(JSON.parse(data).members).toEqual(['a', 'b', 'c']);
       break;
@@ -112,7 +116,7 @@ describe('the stream of the inspector', () => {
     [{ sync: new SyncMonitor() }, ['hello', 'report', 'sample']],
     [{ sync: undefined }, ['hello', 'sample']],
   ])('has a first report at once, if there is something to report: %o', async (options, names) => {
-    const { body } = await fetch(`${await serve(inspect(options))}/events`);
+    const { body } = await fetchSigned(`${await serve(inspect(options))}/events`);
     const seen = new Set<string>();
     for await (const { name } of readEvents(body as ReadableStream<Uint8Array>)) {
       if (name !== 'happened') seen.add(name);
@@ -124,7 +128,7 @@ describe('the stream of the inspector', () => {
   test('ends when the inspector is closed, so that the server can close', async () => {
     const inspector = inspect();
     const url = await serve(inspector);
-    const { body } = await fetch(`${url}/events`);
+    const { body } = await fetchSigned(`${url}/events`);
     await inspector.close();
     for await (const _ of readEvents(body as ReadableStream<Uint8Array>));
     expect(await statusOf(`${url}/events`)).toBe(503);
@@ -143,7 +147,7 @@ describe('the stream of the inspector', () => {
       const url = await serve(
         inspect({ access, clock, keys: await KvMachine.create(), namespaces }),
       );
-      const text = (await fetch(`${url}/events`)).text();
+      const text = (await fetchSigned(`${url}/events`)).text();
       await clock.advance(16_000);
       now = change;
       await clock.advance(20_000);
@@ -155,7 +159,7 @@ describe('the stream of the inspector', () => {
   test('answers HEAD without opening a stream', async () => {
     const url = await serve(inspect());
     for (let page = 0; page < 17; page++) {
-      expect((await fetch(`${url}/events`, { method: 'HEAD' })).status).toBe(200);
+      expect((await fetchSigned(`${url}/events`, { method: 'HEAD' })).status).toBe(200);
     }
   });
 
@@ -179,20 +183,18 @@ describe('the stream of the inspector', () => {
   test('is refused to the seventeenth page', async () => {
     const url = await serve(inspect());
     const streams = [];
-    for (let page = 0; page < 16; page++) streams.push(await fetch(`${url}/events`));
+    for (let page = 0; page < 16; page++) streams.push(await fetchSigned(`${url}/events`));
     expect(await statusOf(`${url}/events`)).toBe(503);
     for (const { body } of streams) await body?.cancel();
   });
 });
 
 describe('the inspector shows its data', () => {
-  test('only on its own machine, by default', async () => {
+  test('only to the generated token, by default', async () => {
     const url = await serve(inspect());
     expect(await statusOf(`${url}/events`)).toBe(200);
-    // The name of another site leads to this address, or a proxy stands in between.
-    expect(await statusOf(`${url}/events`, { host: 'evil.example' })).toBe(403);
-    expect(await statusOf(`${url}/events`, { host: '127.0.0.1.evil.example' })).toBe(403);
-    expect(await statusOf(`${url}/events`, { 'x-forwarded-for': '127.0.0.1' })).toBe(403);
+    expect(await statusOf(`${url}/events`, { authorization: '' })).toBe(401);
+    expect(() => inspect({ access: 'loopback' })).toThrow('npx coxswain token');
   });
 
   test('to everybody with the token, and the others hear nothing', async () => {

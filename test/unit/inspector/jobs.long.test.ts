@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { Browser, findBrowser } from '../../support/browser/browser.ts';
+import { SIGN_IN } from '../../support/http/own-token.ts';
 import { listen } from '../../support/http/served.ts';
 import { open } from '../../support/open-cluster/members.ts';
 
@@ -17,7 +18,11 @@ test('the tab for jobs shows their runs on a telephone, and markup as text', asy
   const { url } = await listen(cluster.handler);
   const browser = new Browser(path);
   own.onTestFinished(() => browser[Symbol.asyncDispose]());
-  const tab = await browser.open(`${url}/inspector/#tab=Jobs`, { width: 390, height: 800 });
+  const tab = await browser.open(
+    `${url}/inspector/#tab=Jobs`,
+    { width: 390, height: 800 },
+    SIGN_IN,
+  );
   const words = /onerror.*every 1 s.*failed: <img.* pid \d+.*invoices 0 2 .*Berlin – – \d{4}-/;
   await tab.until(`${words}.test((document.body?.innerText ?? '').replace(/\\s+/g, ' '))`);
   expect(await tab.read(`document.querySelectorAll('img').length`)).toBe(0);

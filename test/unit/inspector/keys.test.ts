@@ -48,7 +48,7 @@ test('showValues: false also hides the values of conflicts', async () => {
 });
 
 test('a visitor with a list of namespaces sees no other keys, locks or conflicts', async () => {
-  const namespaces = ({ headers }) => (headers.authorization ? undefined : ['shop']);
+  const namespaces = ({ headers }) => (headers.cookie ? undefined : ['shop']);
   const { acquire, client, get, url, view } = await inspected({ namespaces, conflicts });
   for (const namespace of ['shop', 'shopping']) {
     await client(namespace).set('a/b', 1);
@@ -61,7 +61,7 @@ test('a visitor with a list of namespaces sees no other keys, locks or conflicts
   }
   const [restricted, admin] = [
     await stream(url, '/events'),
-    await stream(url, '/events', { token: 'any' }),
+    await stream(url, '/events', { headers: { cookie: 'any' } }),
   ];
   await until(() => expect(admin.text).toContain('contested'));
   expect(restricted.text).toMatch(/event: hello/);

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { defineMachine, LargeMap } from 'coxswain';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { Browser, findBrowser } from '../../support/browser/browser.ts';
+import { SIGN_IN } from '../../support/http/own-token.ts';
 import { listen } from '../../support/http/served.ts';
 import { secret } from '../../support/inspector/editing.ts';
 import { editableOffice } from '../../support/inspector/office.ts';
@@ -38,9 +39,12 @@ test('the tab for machines shows their figures on a telephone, and markup as tex
   const cluster = await open({ data: ':memory:', machines: { [MARKUP]: Shop }, showValues: true });
   await Promise.allSettled([cluster.machines[MARKUP].order(), cluster.machines[MARKUP].refund()]);
   const { url } = await listen(cluster.handler);
-  const tab = await browser.open(`${url}/inspector/#tab=Machines`, { width: 390, height: 800 });
-  const words =
-    /onerror.*Version 1 .*Pending timers 1 Last comparison equal.*refund.*onerror.*has no tokens/;
+  const tab = await browser.open(
+    `${url}/inspector/#tab=Machines`,
+    { width: 390, height: 800 },
+    SIGN_IN,
+  );
+  const words = /onerror.*Version 1 .*Pending timers 1 Last comparison equal.*refund.*onerror/;
   await tab.until(`${words}.test((document.body?.innerText ?? '').replace(/\\s+/g, ' '))`);
   expect(await tab.read(`document.querySelectorAll('img').length`)).toBe(0);
   expect(await tab.read('document.documentElement.scrollWidth')).toBeLessThanOrEqual(390);

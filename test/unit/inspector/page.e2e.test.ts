@@ -37,7 +37,7 @@ afterEach(async () => {
 });
 
 async function serve(options: Partial<InspectorOptions> = {}): Promise<string> {
-  const inspector = createInspector({ nodes: () => cluster.nodes, ...options });
+  const inspector = createInspector({ nodes: () => cluster.nodes, access: () => true, ...options });
   const server = createServer(inspector).listen(0, '127.0.0.1');
   await once(server, 'listening');
   ends.push(async () => {
@@ -159,7 +159,7 @@ describe('the page of the inspector', () => {
   });
 
   test('ends its stream in a tab that was opened in the background', async () => {
-    const inspector = createInspector({ nodes: cluster.nodes });
+    const inspector = createInspector({ nodes: cluster.nodes, access: () => true });
     const server = createServer(inspector).listen(0, '127.0.0.1');
     ends.push(() => inspector.close().then(() => server.close()));
     const stream = new Promise<ServerResponse>((resolve) => {

@@ -39,7 +39,7 @@ afterEach(async () => {
 });
 
 async function serve(options: Partial<InspectorOptions> = {}): Promise<string> {
-  const inspector = createInspector({ nodes: () => cluster.nodes, ...options });
+  const inspector = createInspector({ nodes: () => cluster.nodes, access: () => true, ...options });
   const server = createServer(inspector).listen(0, '127.0.0.1');
   await once(server, 'listening');
   ends.push(async () => {

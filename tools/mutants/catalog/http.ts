@@ -70,11 +70,11 @@ export const HTTP: readonly Mutant[] = fromRows('docs/guide/http.md', [
     'this.#use(new Map([...this.#table, ...parseTokenFile(bytes)]));\n        logger',
   ],
   [
-    'web-page-is-a-local-program',
-    'a member without tokens serves any web page that is open on its machine',
+    'any-token-is-the-generated-one',
+    'a member without tokens serves every request',
     AUTHENTICATOR,
-    'isLocalRequest(request) && !isFromPage(request)',
-    'isLocalRequest(request)',
+    'digest === this.#findGenerated() ? OWN_USER : undefined',
+    'OWN_USER',
   ],
   [
     'if-match-is-ignored',

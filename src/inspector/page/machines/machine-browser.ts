@@ -36,14 +36,9 @@ export interface BrowserParts {
 }
 
 export const NEEDS_ADMIN = "The data of machines is shown only for an admin's token.";
-const REFUSALS = {
-  hidden:
-    'The data of machines is hidden. With tokens, the option showValues of the host shows it to ' +
-    'admins, and edit also lets them correct it.',
-  'no-tokens':
-    "Only an admin's token may read the data of machines in a browser, and this member has no " +
-    'tokens. Set its option token, or run npx coxswain machine get on its host.',
-};
+const HIDDEN =
+  'The data of machines is hidden. The option showValues of the host shows it to admins, and ' +
+  'edit also lets them correct it.';
 const READ_ONLY = 'Read only. The option edit of the host allows patches and retries.';
 const UNCERTAIN = 'It is not known whether your change was applied. The lists will show it.';
 const PANELS = new Map<string, (parts: PanelParts, previous?: MachinePanel) => MachinePanel>([
@@ -88,7 +83,7 @@ export class MachineBrowser {
   #render(): TemplateResult | '' {
     const { access, editor, redraw } = this.#parts;
     const section = (body: unknown) => html`<section class="feed browser">${body}</section>`;
-    if (access !== 'shown') return section(html`<p class="soft">${REFUSALS[access]}</p>`);
+    if (access !== 'shown') return section(html`<p class="soft">${HIDDEN}</p>`);
     if (editor !== undefined && editor.account.owner?.may !== 'admin') {
       this.close();
       const form = signInForm(editor.account, "An admin's token", redraw);
