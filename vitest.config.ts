@@ -1,7 +1,6 @@
 // The name of a test file says where it runs. CONTRIBUTING.md has the table of suffixes.
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
-import { testsImporting } from './tools/compile/importing-tests.ts';
 import { slowestFiles } from './tools/compile/slowest-files.ts';
 import { compiledTests, twoCopies } from './tools/compile/vitest-plugins.ts';
 
@@ -23,11 +22,6 @@ const VERSIONED_RULES = [
 ];
 
 const SECOND_COPY = 'test/cluster/second-copy.test.ts';
-
-/** These files run with strict machines in their usual projects, and again in this mode. */
-const BOTH_MODES = testsImporting('test/support/machine-mode.ts');
-const LEGACY = { MACHINE_MODE: 'legacy' };
-const bothModes = (suffix: string) => BOTH_MODES.filter((it) => it.endsWith(`.${suffix}.test.ts`));
 
 /** Finds or starts PostgreSQL, MariaDB and Redis. */
 const SERVERS = { globalSetup: 'test/databases/server.ts' };
@@ -72,14 +66,11 @@ const PROJECTS = {
   databases: { ...SHARED, ...SERVERS, include: [DATABASES], exclude: [...NOT_QUICK, ...ALONE] },
   slow: { ...SHARED, ...SERVERS, include: [named('slow')], exclude: [named('alone.slow')] },
   'slow-alone': { include: [named('alone.slow')] },
-  'two-copies': { ...SHARED, env: LEGACY, include: [SECOND_COPY, ...VERSIONED_RULES] },
+  'two-copies': { ...SHARED, include: [SECOND_COPY, ...VERSIONED_RULES] },
   // npm run test:e2e
   e2e: { ...LONG, execArgv: SHORT_RUNS, include: [named('e2e')] },
   // npm run test:share, and npm run search
-  legacy: { ...SHARED, env: LEGACY, include: BOTH_MODES, exclude: ['e2e', 'long'].map(named) },
-  'legacy-e2e': { ...LONG, execArgv: SHORT_RUNS, env: LEGACY, include: bothModes('e2e') },
   long: { ...SEARCH, include: [named('long')] },
-  'legacy-long': { ...SEARCH, env: { ...SEARCH.env, ...LEGACY }, include: bothModes('long') },
   // npm run search
   random: { ...SEARCH, include: [named('random'), named('random.*')] },
 };

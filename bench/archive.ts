@@ -5,15 +5,15 @@ import { coxswainBank } from './transfers/coxswain-bank.ts';
 import { cellsOf, measureSystems } from './transfers/measure-systems.ts';
 
 const LOAD = { clients: 64, isHot: false };
-const ARCHIVING = coxswainBank('archiving every second', 'transactional', {
+const ARCHIVING = coxswainBank('archiving every second', 'plain', {
   options: (root) => ({
     backups: { folder: join(root, 'backups'), everyMs: 2 ** 40, keep: 9, logEveryMs: 1000 },
   }),
 });
 const SYSTEMS = [
-  coxswainBank('neither', 'transactional'),
+  coxswainBank('neither', 'plain'),
   ARCHIVING,
-  coxswainBank('scrubbing without a pause', 'transactional', {
+  coxswainBank('scrubbing without a pause', 'plain', {
     options: () => ({ node: { scrubEveryMs: 1 } }),
   }),
 ];

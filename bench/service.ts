@@ -73,7 +73,7 @@ export const service: Bench = {
       rows: rows.flatMap((row) => cellsOf(systems, row)),
       notes: [
         'in brackets: this figure divided by that of PostgreSQL, as a median of the rounds',
-        `the machine is strict; leases: readLeaseMs is ${READ_LEASE_MS}, and reads are by lease`,
+        `leases: readLeaseMs is ${READ_LEASE_MS}, and reads are by lease`,
         'a write is a transfer, and a read gets one balance; mixed: a tenth are writes',
         `not linearizable: coxswain reads with maxStalenessMs ${MAX_STALENESS_MS}`,
         'each instance has 8 connections to PostgreSQL, unless PGPOOL sets another number',

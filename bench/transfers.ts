@@ -1,7 +1,5 @@
 // Measures durable transfers from one Node.js process, beside PostgreSQL and Redis.
 
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
 import { buildsOf } from './processes/builds.ts';
 import { coxswainBank, type TransferSystem } from './transfers/coxswain-bank.ts';
@@ -24,13 +22,12 @@ export const transfers: Bench = {
     const rows = await measureSystems(context, systems, LOADS, 600);
     const table = {
       title: 'transfers: durable transfers from one Node.js process',
-      columns: ['in flight', 'system', 'transfers/s', 'transactional ÷ this', 'CPU µs'],
+      columns: ['in flight', 'system', 'transfers/s', 'coxswain ÷ this', 'CPU µs'],
       rows: cellsOf(systems, rows),
       notes: [
         'a transfer checks a balance, changes two of 10,000 accounts, and adds a row of history',
         'with constraints: a function checks each account, and an invariant checks their total',
         'with constraints, the target at 64 in flight is a ratio of at most 1.25',
-        'strict: the target is a ratio of at most 1.11',
         'in two groups: half of the callers start one turn of the event loop later',
         "CPU µs is the CPU time of a system's servers and client for one transfer",
         ...missing.map((name) => `${name} is left out, because it is not installed`),
@@ -41,15 +38,8 @@ export const transfers: Bench = {
 };
 
 function ownBanks({ options }: BenchContext): readonly TransferSystem[] {
-  return buildsOf(options).flatMap(({ folder, name, nodeFlags }, at) => {
-    const transactional = coxswainBank(`${name}, transactional`, 'transactional', { nodeFlags });
-    const logging = coxswainBank(`${name}, logging commands`, 'commands', { nodeFlags });
-    const hasTransactions = existsSync(join(folder, 'docs/guide/transactional.md'));
-    if (!hasTransactions) return [logging];
-    const checked = existsSync(join(folder, 'docs/guide/constraints.md'))
-      ? [coxswainBank(`${name}, with constraints`, 'constraints', { nodeFlags })]
-      : [];
-    const strict = at === 0 ? [coxswainBank(`${name}, strict`, 'strict', { nodeFlags })] : [];
-    return [transactional, ...strict, ...checked, ...(options.brief ? [] : [logging])];
-  });
+  return buildsOf(options).flatMap(({ name, nodeFlags }) => [
+    coxswainBank(name, 'plain', { nodeFlags }),
+    coxswainBank(`${name}, with constraints`, 'constraints', { nodeFlags }),
+  ]);
 }

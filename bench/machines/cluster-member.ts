@@ -2,7 +2,7 @@
 // it leads or follows: cluster-member.ts FOLDER ADDRESS ALL ADDRESSES
 import type { ProcessLoad, ProcessResult } from '../processes/messages.ts';
 import { measureLoad, serveMeasurements } from '../processes/serve-loads.ts';
-import { ACCOUNTS, Bank } from '../rows/machine-row.ts';
+import { ACCOUNTS, Bank } from './bank.ts';
 import { openMachines } from './open-machines.ts';
 
 const { cluster, settle } = await openMachines({ bank: Bank });

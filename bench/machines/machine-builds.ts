@@ -8,7 +8,7 @@ import { type Entrance, startMembers } from '../keys/key-clusters.ts';
 import { ProcessGroup } from '../processes/process-group.ts';
 import { formatNumber } from '../report/numbers.ts';
 import { median, medianRatio } from '../report/statistics.ts';
-import { hookFor, RowRunner } from '../rows/row-runner.ts';
+import { hookFor } from '../rows/row-runner.ts';
 
 /** The samples of this build, and those of the other one. */
 type BuildSamples = readonly [own: number[], other: number[]];
@@ -27,7 +27,6 @@ const TOLERANCE = 0.05;
 export async function machineBuilds(context: BenchContext, checkout: string): Promise<BenchReport> {
   // Both builds load through the same hooks.
   const folders = [process.cwd(), checkout];
-  const inMemory = await measureInMemory(context, folders);
   const loads = [
     ['leader', 64],
     ['leader', 1],
@@ -40,16 +39,13 @@ export async function machineBuilds(context: BenchContext, checkout: string): Pr
     context.progress(`machines, round ${round}: openCluster on both builds`);
     await measureClusters(context, inTurn(folders, round), calls);
   }
-  const rows = [
-    ['one process, 256 in flight', ...cellsOf('CPU µs', inMemory)],
-    ...calls.flatMap(({ at, clients, cpuUs, perSecond }) => {
-      const load = `openCluster, ${clients} at the ${at}`;
-      return [
-        [load, ...cellsOf('calls/s', perSecond)],
-        [load, ...cellsOf('CPU µs', cpuUs)],
-      ];
-    }),
-  ];
+  const rows = calls.flatMap(({ at, clients, cpuUs, perSecond }) => {
+    const load = `openCluster, ${clients} at the ${at}`;
+    return [
+      [load, ...cellsOf('calls/s', perSecond)],
+      [load, ...cellsOf('CPU µs', cpuUs)],
+    ];
+  });
   const table = {
     title: `machines: a payment on this build, beside ${checkout}`,
     columns: ['load', 'figure', 'here', 'there', '× there'],
@@ -59,27 +55,7 @@ export async function machineBuilds(context: BenchContext, checkout: string): Pr
       `to reach (▼): this build is at most ${100 * TOLERANCE} % worse`,
     ],
   };
-  return { tables: [table], records: [{ inMemory }, ...calls] };
-}
-
-async function measureInMemory(
-  { options, progress }: BenchContext,
-  folders: readonly string[],
-): Promise<BuildSamples> {
-  // The processor time of a call keeps falling for about the first 50 pairs.
-  const load = options.smoke
-    ? { calls: 300, pairs: 1, warmPairs: 0 }
-    : { calls: 2560, pairs: 61, warmPairs: 60 };
-  const samples: BuildSamples = [[], []];
-  for (let round = 0; round < options.rounds; round++) {
-    progress(`machines, round ${round + 1}: one process on both builds`);
-    for (const [build, folder] of inTurn(folders, round)) {
-      const spec = { kind: 'machine', amounts: 'number', inFlight: 256, ...load } as const;
-      const { definedUs } = await new RowRunner(false, folder).measure(spec);
-      samples[build]?.push(median(definedUs));
-    }
-  }
-  return samples;
+  return { tables: [table], records: calls };
 }
 
 /**

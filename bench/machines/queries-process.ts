@@ -1,10 +1,10 @@
-// Runs a query over one table: queries-process.ts MODE CONTAINER flat|nested ROWS
+// Runs a query over one table: queries-process.ts CONTAINER flat|nested ROWS
 import { defineMachine, LargeMap } from 'coxswain';
 import { serveMeasurements } from '../processes/serve-loads.ts';
 import { median } from '../report/statistics.ts';
 
 const QUERIES = 5;
-const [mode, container, shape, count] = process.argv.slice(2);
+const [container, shape, count] = process.argv.slice(2);
 
 function createTable() {
   const entries = Array.from({ length: Number(count) }, (_, at) => {
@@ -16,7 +16,8 @@ function createTable() {
 }
 
 const machine = defineMachine({
-  ...(mode === 'transactional' && { transactional: true }),
+  // The build to compare with may be 0.8.0, which has other modes.
+  strict: true,
   state: () => ({ accounts: createTable() }),
   commands: { nothing: () => undefined },
   queries: {

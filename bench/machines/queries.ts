@@ -1,4 +1,4 @@
-// Measures a query that adds up a whole table, with and without `transactional`.
+// Measures a query that adds up a whole table.
 import type { BenchContext, BenchReport } from '../bench.ts';
 import { buildsOf, rotated } from '../processes/builds.ts';
 import { startScript } from '../processes/contenders.ts';
@@ -17,18 +17,14 @@ const TABLES = [
 export async function measureQueries({ options, progress }: BenchContext): Promise<BenchReport> {
   const count = options.smoke ? 1000 : 100_000;
   const builds = buildsOf(options);
-  const systems = [
-    ...builds.map((build) => ({ ...build, mode: 'transactional' })),
-    { ...builds[0], mode: 'logging commands' },
-  ];
   const records = [];
   for (const [container, shape] of options.brief ? TABLES.slice(0, 1) : TABLES) {
     progress(`queries: ${container}, ${shape} rows`);
     const group = new ProcessGroup();
     try {
-      const running = systems.map(({ mode, name, nodeFlags }) => ({
-        name: `${name}, ${mode}`,
-        script: startScript(group, PROCESS, [mode, container, shape, String(count)], nodeFlags),
+      const running = builds.map(({ name, nodeFlags }) => ({
+        name,
+        script: startScript(group, PROCESS, [container, shape, String(count)], nodeFlags),
         ms: [] as number[],
       }));
       await Promise.all(running.map(({ script }) => script.ready()));
@@ -46,7 +42,7 @@ export async function measureQueries({ options, progress }: BenchContext): Promi
   }
   const table = {
     title: `queries: a sum over ${formatNumber(count)} rows`,
-    columns: ['table', 'machine', 'ms', 'transactional ÷ this'],
+    columns: ['table', 'build', 'ms', 'first ÷ this'],
     rows: records.flatMap(({ container, results, shape }) =>
       results.map(({ ms, name }) => [
         `${container}, ${shape} rows`,

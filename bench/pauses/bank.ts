@@ -81,7 +81,6 @@ export function bankOf(container: Container, version: number): AnyDefinedMachine
   return define({ ...PARTS, state, previous, migrate: version === 2 ? addField : addIndex });
 }
 
-/** A build of coxswain without `strict` needs a version for the same index. */
 function withAddedIndex(release: number): AnyDefinedMachine {
   const added = release >= EDITED_INDEX ? (['owner', 'cents'] as const) : 'owner';
   const defaults = release >= ADDED_DEFAULT && { defaults: { accounts: { limit: 100 } } };
@@ -90,11 +89,5 @@ function withAddedIndex(release: number): AnyDefinedMachine {
   const large = ({ accounts }: Bank) => accounts as LargeMap<Account, string>;
   const firstOwner = (bank: Bank) => [...large(bank).range({ index: 'added', limit: 1 })];
   const parts = { ...PARTS, ...defaults, state, queries: { ...PARTS.queries, firstOwner } };
-  try {
-    return define({ ...parts, strict: true, previous: bankOf('LargeMap', 2), migrate: addIndex });
-  } catch (error) {
-    if (!String(error).includes('strict')) throw error;
-    const migrate = (bank: Bank) => void large(bank).addIndex('added', 'owner');
-    return define({ ...parts, previous: bankOf('LargeMap', 3), migrate });
-  }
+  return define({ ...parts, strict: true, previous: bankOf('LargeMap', 2), migrate: addIndex });
 }

@@ -5,7 +5,6 @@ import { measureEdits } from './edits-row.ts';
 import { measureKeyState } from './key-state-row.ts';
 import { measureLayout } from './layout-row.ts';
 import { measureLoad } from './load-row.ts';
-import { measureMachine } from './machine-row.ts';
 import { measureFieldVersions, measureMirrorRestart } from './mirror-row.ts';
 import { measureMonitor } from './monitor-row.ts';
 import { measureReconcile, measureSketchTax } from './reconcile-row.ts';
@@ -41,8 +40,6 @@ async function measure(spec: RowSpec): Promise<object> {
       return measureKeyState(spec);
     case 'layout':
       return measureLayout(spec);
-    case 'machine':
-      return measureMachine(spec);
     case 'monitor':
       return measureMonitor(spec);
     case 'reconcile':

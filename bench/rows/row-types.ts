@@ -225,23 +225,6 @@ export interface RegistryResult {
   readonly lastMs: number;
 }
 
-export interface MachineSpec {
-  readonly kind: 'machine';
-  readonly amounts: 'number' | 'bigint';
-  readonly inFlight: number;
-  /** The calls in one sample. */
-  readonly calls: number;
-  /** The number of samples from each of the two machines. */
-  readonly pairs: number;
-  readonly warmPairs: number;
-}
-
-/** The processor time of the whole process for each call, sample by sample. */
-export interface MachineResult {
-  readonly byHandUs: readonly number[];
-  readonly definedUs: readonly number[];
-}
-
 export interface MonitorSpec {
   readonly kind: 'monitor';
   readonly inFlight: number;
@@ -338,7 +321,6 @@ export type RowSpec =
   | MirrorRestartSpec
   | EditsSpec
   | LayoutSpec
-  | MachineSpec
   | MonitorSpec
   | ReconcileSpec
   | SketchTaxSpec
@@ -355,7 +337,6 @@ export interface RowResults {
   readonly mirrorRestart: ConflictsResult;
   readonly edits: EditsResult;
   readonly layout: LayoutResult;
-  readonly machine: MachineResult;
   readonly monitor: MonitorResult;
   readonly reconcile: ReconcileResult;
   readonly 'sketch-tax': SketchTaxResult;

@@ -37,7 +37,7 @@ function answer(path: string | undefined): Promise<unknown> {
 
 async function openMember(): Promise<ServiceBank> {
   const { openCluster } = await import('coxswain/cluster');
-  const machines = { bank: bankOf('strict') };
+  const machines = { bank: bankOf('plain') };
   const cluster = await openCluster({ ...(JSON.parse(settings) as object), machines });
   await cluster.ready();
   const { balance, count, transfer } = cluster.machines.bank;

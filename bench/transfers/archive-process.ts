@@ -18,7 +18,7 @@ async function write(): Promise<void> {
   mkdirSync(folder);
   const members = (await findAddresses(3)).map((address, at) => ({ id: `m${at}`, address }));
   const backups = { folder, everyMs: 2 ** 40, keep: 9, logEveryMs: 1000 };
-  const options = { members, backups, machines: { bank: bankOf('transactional') } };
+  const options = { members, backups, machines: { bank: bankOf('plain') } };
   const all = await Promise.all(
     members.map(({ id }) => openCluster({ ...options, id, data: join(root, id) })),
   );

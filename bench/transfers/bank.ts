@@ -30,13 +30,12 @@ const invariants: Invariants<Balances> = {
     0,
 };
 
-export type BankMode = 'commands' | 'constraints' | 'strict' | 'transactional';
+export type BankMode = 'constraints' | 'plain';
 
 export function bankOf(mode: BankMode) {
   return defineMachine({
-    // An earlier build refuses these options, even if they are false.
-    ...(mode !== 'commands' && { transactional: true }),
-    ...(mode === 'strict' && { strict: true }),
+    // The build to compare with may be 0.8.0, which has other modes.
+    strict: true,
     ...(mode === 'constraints' && { constraints, invariants }),
     state: () => ({
       accounts: new Map<number, number>(),

@@ -6,7 +6,6 @@ type Order = { customer: string; item: string; count: number };
 const KEEP_MS = 60_000;
 
 export const Shop = defineMachine({
-  strict: true,
   state: () => ({
     orders: new LargeMap<Order>([], { indexes: { customer: 'customer' } }),
     sold: new Map<string, number>(),

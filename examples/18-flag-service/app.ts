@@ -8,7 +8,6 @@ const refusal = (code: string, message: string, data?: object) =>
   Object.assign(new Error(message), { code, data });
 
 const Stock = defineMachine({
-  strict: true,
   state: () => new Map<string, number>(),
   constraints: (count) => Number.isSafeInteger(count),
   commands: {

@@ -19,7 +19,6 @@ function end(queue: State, { id, receipt, error }: Job, context: CommandContext)
 }
 
 export const Queue = defineMachine({
-  strict: true,
   state,
   commands: {
     add(queue, { task, delayMs = 0 }: { task: string; delayMs?: number }, context) {

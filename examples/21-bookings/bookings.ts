@@ -89,7 +89,6 @@ const queries = {
 
 // Each command, timer, done and failed is all or nothing.
 export const First = defineMachine({
-  strict: true,
   state,
   // No command can store a booking without a valid price, not even in a later release.
   constraints: { bookings: ({ cents }) => Number.isSafeInteger(cents) && cents >= 0 },
@@ -109,7 +108,6 @@ const normalized = <T extends Order>(order: T): T => ({
 export const Second = defineMachine({
   ...partsOf(First),
   previous: First,
-  strict: true,
   migrate({ bookings }) {
     for (const [id, booking] of bookings) bookings.set(id, normalized(booking));
   },

@@ -2,7 +2,6 @@
 import { defineMachine, type MessageDone } from 'coxswain';
 
 export const Shop = defineMachine({
-  strict: true,
   state: () => ({ orders: new Map<number, string>(), unsent: new Set<number>() }),
   commands: {
     order({ orders, unsent }, item: string, { enqueue, index }) {

@@ -40,12 +40,28 @@ const KEYS = {
   'local/kept/1': once('kept'),
   'local/job/all/1000/j1': once('j1'),
 };
-const A: MemberState = { member: 'a', site: 'eu', keys: KEYS, ledger: ['added'] };
-const U: MemberState = { member: 'u', site: 'us', keys: { 'shop/set': once('set') }, ledger: [] };
+const A: MemberState = { member: 'a', site: 'eu', keys: KEYS, ledger: ['added'], books: [] };
+const U: MemberState = {
+  member: 'u',
+  site: 'us',
+  keys: { 'shop/set': once('set') },
+  ledger: [],
+  books: [],
+};
 
 describe('the judge of an upgrade', () => {
   it('accepts members that have what the journal confirms', () => {
     expect(judgeStates(JOURNAL, [A, { ...A, member: 'b' }, U])).toEqual([]);
+  });
+
+  it('finds a book that has lost an entry, is not converted, or has a deleted field', () => {
+    const journal = [...JOURNAL, ...call('e', 'enter-plain', undefined, CONFIRMED)];
+    const book = { name: 'plain', ids: [], spoiled: 0, cover: 'red', isConverted: false } as const;
+    expect(judgeStates(journal, [{ ...A, books: [book] }])).toEqual([
+      "a: the book 'plain' has e (confirmed) 0 times",
+      "a: the book 'plain' keeps the changes of a command that throws",
+      "a: the book 'plain' has its deleted field again",
+    ]);
   });
 
   it('finds a confirmed write that was added to the journal, at both sites', () => {

@@ -118,15 +118,6 @@ test('migrate gets the additions of a release that was skipped', async () => {
   expect(await run(box('a').sum())).toBe(1002);
 });
 
-test('without strict, each start warns of a missing field and index', async () => {
-  const mode = { transactional: true };
-  const { box, deploy, run, said } = await openShop({ size: 1 }, shopWith({}, {}, mode));
-  await deploy('aa', shopWith(EMAIL, NEWS, mode));
-  expect(await run(box('a').fields())).toEqual(['users', 'seen']);
-  expect(said(/state.invoice is declared, but not stored/)).toHaveLength(2);
-  expect(said(/email.* on state.users is declared, but not stored/)).toHaveLength(2);
-});
-
 test('a table of another kind causes a warning, and an edited index causes none', async () => {
   const { deploy, said } = await openShop({ size: 1 }, shopWith(CITY));
   await deploy('a', shopWith({ city: 'email' }, { seen: new Set() }));

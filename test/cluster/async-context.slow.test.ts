@@ -14,7 +14,7 @@ function contexts() {
   return { storage, note, seen };
 }
 
-test.each([true, false])('a machine runs in an empty context (strict: %s)', async (strict) => {
+test('a machine runs in an empty context', async () => {
   const { note, seen, storage } = contexts();
   const go = (state, _, { after, enqueue }) => {
     note('command')();
@@ -23,8 +23,8 @@ test.each([true, false])('a machine runs in an empty context (strict: %s)', asyn
     enqueue('mail', false);
   };
   const box = defineMachine({
-    strict,
-    ...(strict && { constraints: { n: note('rule') }, invariants: { all: note('rule') } }),
+    constraints: { n: note('rule') },
+    invariants: { all: note('rule') },
     state: () => ({ n: 0 }),
     commands: { go, enter: () => storage.enterWith('an earlier command') },
     queries: { ask: note('query') },
@@ -40,15 +40,7 @@ test.each([true, false])('a machine runs in an empty context (strict: %s)', asyn
     await clock.advance(1000);
     expect(storage.getStore()).toBe('request');
   });
-  const names = [
-    'command',
-    'query',
-    'timer',
-    'done',
-    'failed',
-    'apply',
-    ...(strict ? ['rule'] : []),
-  ];
+  const names = ['command', 'query', 'timer', 'done', 'failed', 'apply', 'rule'];
   expect(seen).toEqual(new Set(names.map((name) => `${name}: undefined`)));
 });
 

@@ -42,15 +42,3 @@ test('a command that is too large changes nothing, even if it catches the error'
   await expect(run(box('a').pay(70))).rejects.toMatchObject({ code: 'ERR_COMMAND_TOO_LARGE' });
   expect(await run(box('a').size())).toBe(0);
 });
-
-test('a command can catch the error for an oversized message, and go on', async () => {
-  const sendLong = (rows, key, { enqueue }) => {
-    rows.set(key, 'debited');
-    enqueue('mail', key === '2 1' ? TEXT.repeat(60) : TEXT);
-  };
-  const { box, run } = await payroll(sendLong, decline);
-  await run(box('a').pay(0));
-  const calls = [0, 1, 2, 3].map((count) => box('a').pay(count));
-  expect(await run(Promise.all(calls))).toEqual(['paid', 'paid', 'declined', 'paid']);
-  expect(await run(box('a').size())).toBe(6);
-});

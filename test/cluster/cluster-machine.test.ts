@@ -7,9 +7,7 @@ import { expect, test, vi } from 'vitest';
 import { ClusterMachine } from '../../src/cluster/machines/core/cluster-machine.ts';
 import { ReceivedState } from '../../src/cluster/machines/state/received-state.ts';
 import { EntryContext } from '../../src/node/machine/entry-context.ts';
-import { banksOf } from '../support/open-cluster/bank.ts';
-
-const { Bank, NewBank } = banksOf({ transactional: false });
+import { Bank, NewBank } from '../support/open-cluster/bank.ts';
 
 const context = { index: 1, term: 1, timeMs: 0, machineVersion: 9, random: () => 0 };
 const write = { type: 'write', writes: [{ namespace: 'a', key: 'b', content: Buffer.of(1) }] };

@@ -1,9 +1,9 @@
 // The contract in docs/concepts/consistency.md, for keys and machines on whole members and workers.
+import { defineMachine } from 'coxswain';
 import { describe, expect, test } from 'vitest';
 import { CALLERS, testCluster } from '../support/cluster/test-cluster.ts';
-import { defineInMode } from '../support/machine-mode.ts';
 
-const Cell = defineInMode({
+const Cell = defineMachine({
   state: () => ({ value: '' }),
   commands: { set: (state, value) => (state.value = value) },
   queries: { get: ({ value }) => value },
@@ -136,7 +136,7 @@ test('a leader without followers answers no write or read of a worker', async ()
 });
 
 test.each(['b', 'w1'])('a command of %s is applied once if its leader dies on it', async (id) => {
-  const Counter = defineInMode({
+  const Counter = defineMachine({
     state: () => ({ count: 0 }),
     commands: { add: (state) => ++state.count },
   });

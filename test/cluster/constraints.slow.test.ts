@@ -87,8 +87,6 @@ test.each([
 });
 
 test.each([
-  [{ transactional: false, constraints: {} }, 'only a transactional machine can have constraints'],
-  [{ transactional: undefined, invariants: {} }, 'can have invariants'],
   [{ constraints: { accounts: v.objectAsync({}) } }, 'a synchronous Standard Schema'],
   [{ constraints: { accounts: [Account, null] } }, 'constraints.accounts'],
   [{ constraints: { acounts: Account } }, 'constraints.acounts names no field'],
@@ -161,7 +159,7 @@ test('a migration whose writes to a LargeMap would be lost is refused', async ()
     await clock.advance(3000);
   };
   await release(({ accounts }) => void accounts.update('ann', () => ({ cents: 500 })));
-  expect(said(/stays active.*returned a new value for the key.*ann/)).not.toEqual([]);
+  expect(said(/stays active.*ann.*has returned an object/)).not.toEqual([]);
   await release((state) => {
     const total = { cents: 0 };
     const totals = new LargeMap([['all', total]]);
@@ -179,11 +177,9 @@ test('a migration is checked like a command', async () => {
   const migrate = (state) => {
     const row = { cents: Number.NaN };
     state.accounts.set('ann', row);
-    row.cents = 1;
   };
   await deploy('a', walletWith({ previous, migrate }));
   await clock.advance(3000);
-  expect(said(/ann.* was changed after set/)).toHaveLength(1);
   expect(said(/ann\W+would be stored with NaN/)).not.toEqual([]);
 });
 
@@ -203,10 +199,9 @@ test.each([
   ['passes on', after(Extended, { constraints: {} }), ['accounts', 'kept', 'cards']],
   [
     'replaces some of',
-    after(Extended, { constraints: { accounts: [] }, invariants: { kept: () => true } }),
+    after(Extended, { constraints: { accounts: () => true }, invariants: { kept: () => true } }),
     ['cards'],
   ],
-  ['removes', after(Extended, { constraints: undefined, invariants: undefined }), []],
 ])('a definition %s the rules from partsOf', async (_, machine, broken) => {
   const { box, run } = await releasing(machine, { size: 1 });
   const { card, put, remove } = box('a');

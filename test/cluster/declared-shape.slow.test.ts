@@ -1,16 +1,14 @@
 // A migrated state must have the fields and indexes that `state` declares.
-import { LargeMap } from 'coxswain';
+import { defineMachine, LargeMap } from 'coxswain';
 import { releaseSuite } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
 import { releasing } from '../support/cluster/releasing.ts';
-import { defineInMode, IS_LEGACY, legacyTest } from '../support/machine-mode.ts';
 
 const unique = { indexes: { email: { fields: ['email'], unique: true } } };
 const stateWith =
   (options, more = {}) =>
   () => ({
     users: new LargeMap([], options),
-    ...(IS_LEGACY && { shards: [new LargeMap([], options)] }),
     payments: [],
     limits: { daily: 5 },
     stock: { apples: 1 },
@@ -22,9 +20,9 @@ const commands = {
   forget: (state) => delete state.payments,
 };
 const queries = { paid: ({ payments }) => payments?.length };
-const First = defineInMode({ state: stateWith(unique), commands, queries });
+const First = defineMachine({ state: stateWith(unique), commands, queries });
 const second = (more) =>
-  defineInMode({ previous: First, state: stateWith(unique), commands, queries, ...more });
+  defineMachine({ previous: First, state: stateWith(unique), commands, queries, ...more });
 const inPlace = (change) => ({ migrate: (state) => void change(state) });
 const replacing = (name, create) => ({ migrate: (state) => ({ ...state, [name]: create() }) });
 
@@ -57,55 +55,14 @@ test.each([
   expect(await faultOf(second(more))).toBeUndefined();
 });
 
-legacyTest.each([
-  [
-    'rebuilds a map',
-    replacing('users', () => new LargeMap()),
-    /index "email" on state.users.*addIndex/,
-  ],
-  ['does not sort', { state: stateWith({ ...unique, sorted: true }) }, /setSorted\(true\)/],
-  [
-    'keeps other options',
-    { state: stateWith({ indexes: { email: 'email' } }) },
-    /dropIndex\("email"\) and addIndex/,
-  ],
-  ['rebuilds a map in a list', replacing('shards', () => [new LargeMap()]), /on state.shards\[0\]/],
-  [
-    "lacks an index, with previous: 'self'",
-    { previous: 'self', version: 2, state: stateWith({ ...unique, sorted: true }) },
-    /order by key/,
-  ],
-])('releaseSuite finds a migration that %s', async (_, more, words) => {
-  expect(await faultOf(second(more))).toMatch(words);
-});
-
-legacyTest(
-  "releaseSuite accepts a migration that removes a field, with previous: 'self'",
-  async () => {
-    const more = { previous: 'self', version: 2, ...inPlace((it) => delete it.limits) };
-    expect(await faultOf(second(more))).toBeUndefined();
-  },
-);
-
-test('without strict, a deleted field is refused, unless migrate makes it optional', async () => {
-  const lax = { transactional: !IS_LEGACY, state: stateWith(unique), commands, queries };
-  const previous = defineInMode(lax);
-  const release = (more) =>
-    releaseSuite(previous, defineInMode({ ...lax, previous, ...more }), {
-      commands: [previous.call('forget')],
-    }).at(-1);
-  await expect(release({}).run()).rejects.toThrow(/state.payments.*set it to undefined/);
-  await release({ migrate: (state) => ({ payments: undefined, ...state }) }).run();
-});
-
-const Jobs = defineInMode({
+const Jobs = defineMachine({
   state: () => ({ phase: { kind: 'idle' }, seats: new Map(), tries: 0, owner: undefined }),
   commands: {
     begin: (state) => void Object.assign(state, { phase: { kind: 'running' }, owner: 'ann' }),
   },
 });
 const jobsWith = (more, migrate) =>
-  defineInMode({
+  defineMachine({
     previous: Jobs,
     state: () => ({ ...Jobs.create().state, ...more }),
     migrate,
@@ -149,20 +106,6 @@ test('the trial keeps the old version if the migration would erase a field', asy
   expect(await run(box('b').pay(5))).toBe(2);
 });
 
-legacyTest(
-  'members whose migration erases a field are repaired by a corrected leader',
-  async () => {
-    const { box, clock, deploy, lead, run, said } = await releasing(First);
-    await run(box('a').pay(5));
-    await deploy('abc', Careless);
-    await deploy('a', second());
-    await lead('a');
-    await clock.advance(3000);
-    expect(said(/suspended.*has state.payments/)).not.toEqual([]);
-    expect(await run(box('c').paid())).toBe(1);
-  },
-);
-
 test('only in a legacy machine can a later version correct a refused migration', async () => {
   const { box, clock, deploy, lead, run, said } = await releasing(First);
   const Third = second({
@@ -176,5 +119,5 @@ test('only in a legacy machine can a later version correct a refused migration',
   expect(said(/migration to version 2 has failed/)).not.toEqual([]);
   await deploy('bc', Third);
   await clock.advance(3000);
-  expect(await run(box('a').paid())).toBe(IS_LEGACY ? 2 : 0);
+  expect(await run(box('a').paid())).toBe(0);
 });

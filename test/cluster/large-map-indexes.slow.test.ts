@@ -1,12 +1,11 @@
 // Indexes in a cluster: when they are allowed, and how large ones are built.
-import { LargeMap } from 'coxswain';
+import { defineMachine, LargeMap } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
 import { ClusterMachine } from '../../src/cluster/machines/core/cluster-machine.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 import type { Untyped } from '../support/defined/bank.ts';
-import { defineInMode, legacyTest } from '../support/machine-mode.ts';
 
 const UNIQUE = { fields: ['n'], unique: true };
 const parts = (options?: object): Untyped => ({
@@ -33,9 +32,9 @@ const parts = (options?: object): Untyped => ({
     find: ({ map }, equals) => [...map.range({ index: 'n', equals })].map(([key]) => key),
   },
 });
-const Plain: Untyped = defineInMode(parts());
+const Plain: Untyped = defineMachine(parts());
 const second = (options: object | undefined, previous: Untyped = Plain): Untyped =>
-  defineInMode({
+  defineMachine({
     ...parts(options),
     version: 2,
     previous,
@@ -65,28 +64,25 @@ async function alone(Machine: Untyped, keysVersion: number, version = 1) {
   };
 }
 
-legacyTest.each(['a command', 'migrate'])(
-  '%s builds a large index in many turns',
-  async (where) => {
-    const { apply, clock, own, query, raise } = await alone(Indexed, 11);
-    apply('fill', 20_000);
-    if (where === 'migrate') raise(2);
-    else void apply('index', UNIQUE);
-    const index = LargeMap.storeOf(own.machine.state.map).indexes;
-    const sizes = new Set<number>();
-    const look = () => {
-      sizes.add(index.externalBytes);
-      if (own.isBusy) clock.soon(look);
-    };
-    look();
-    const found = query('find', 19_999);
-    expect(found).toBeInstanceOf(Promise);
-    expect(await clock.run(found)).toEqual([0, ['k19999']]);
-    expect(sizes.size).toBeGreaterThan(3);
-  },
-);
+test.each(['a command', 'migrate'])('%s builds a large index in many turns', async (where) => {
+  const { apply, clock, own, query, raise } = await alone(Indexed, 11);
+  apply('fill', 20_000);
+  if (where === 'migrate') raise(2);
+  else void apply('index', UNIQUE);
+  const index = LargeMap.storeOf(own.machine.state.map).indexes;
+  const sizes = new Set<number>();
+  const look = () => {
+    sizes.add(index.externalBytes);
+    if (own.isBusy) clock.soon(look);
+  };
+  look();
+  const found = query('find', 19_999);
+  expect(found).toBeInstanceOf(Promise);
+  expect(await clock.run(found)).toEqual([0, ['k19999']]);
+  expect(sizes.size).toBeGreaterThan(3);
+});
 
-legacyTest.each([UNIQUE, 'n'])(
+test.each([UNIQUE, 'n'])(
   'a command can use the large index %j that it has added',
   async (index) => {
     const { apply, clock } = await alone(Plain, 11);
@@ -127,42 +123,15 @@ test('a release waits while its migration would break a large unique index', asy
   expect(await run(box('c').find(-7))).toEqual(['twin']);
 });
 
-legacyTest(
-  'a first state from before indexes has none, so an earlier release can read it',
-  async () => {
-    const old = await alone(Plain, 10);
-    const { apply, own, query, raise } = await alone(second({ sorted: true }, 'self'), 10);
-    for (const each of [apply, old.apply]) each('fill', 3);
-    const bytesOf = (machine) => Buffer.concat([...machine.capture('copy').chunks]);
-    expect(bytesOf(own)).toEqual(bytesOf(old.own));
-    expect(query('find', 1)[3]).toBe('ERR_INVALID_OPTION');
-    raise(2);
-    expect(own.fault.message).toContain('needs version 11');
-  },
-);
-
 const NESTED = [['n', 'city']];
-const _Nested: Untyped = defineInMode({
+const _Nested: Untyped = defineMachine({
   ...parts({ indexes: { n: NESTED } }),
   version: 2,
   previous: Plain,
   migrate: ({ map }) => void map.addIndex('n', NESTED),
 } as Untyped);
 
-legacyTest('a first state from before nested indexes keeps only its other indexes', async () => {
-  const old = await alone(defineInMode(parts({ sorted: true })), 11);
-  const { own } = await alone(second({ sorted: true, indexes: { n: NESTED } }, 'self'), 11);
-  expect(own.machine.digest()).toEqual(old.own.machine.digest());
-});
-
-legacyTest('a migration that lacks a nested index is told the call that adds it', async () => {
-  const { clock, deploy, said } = await releasing(Plain);
-  await deploy('abc', second({ indexes: { n: UNIQUE, city: NESTED } }));
-  await clock.advance(2000);
-  expect(said(/Call addIndex.*fields\W+\[\[\W+n\W+city\W+\]\]/)).not.toEqual([]);
-});
-
-legacyTest.each([
+test.each([
   [11, 0],
   [12, 3],
 ])('under version %i of the keys, a purge by a text leaves %i numbers', async (version, left) => {

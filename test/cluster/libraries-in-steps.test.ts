@@ -55,10 +55,8 @@ test('a transactional machine stores a Set that immer has frozen', async () => {
   }
 });
 
-test.each([
-  ['in a legacy machine', usersWith({})],
-  ['if the property holds data', usersWith({ strict: true }, 1)],
-])('a frozen Set with a property is refused %s', async (_, machine) => {
+test('a frozen Set with a property that holds data is refused', async () => {
+  const machine = usersWith({}, 1);
   const { box, failureOf } = await releasing(machine, { size: 1 });
   expect((await failureOf(box('a').put('large'))).message).toMatch(/has the property "add"/);
 });

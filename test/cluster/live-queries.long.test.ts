@@ -1,9 +1,10 @@
 // Live queries on three members of `openCluster`, with real folders and ports.
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { defineMachine } from 'coxswain';
 import { expect, test } from 'vitest';
 import { valuesOf } from '../support/defined/seats.ts';
-import { defineInMode, legacyTest } from '../support/machine-mode.ts';
 import {
   allReady,
   freeAddress,
@@ -14,7 +15,7 @@ import {
 } from '../support/open-cluster/members.ts';
 
 const counterOf = (step: () => number, more = {}) =>
-  defineInMode({
+  defineMachine({
     state: () => ({ total: 0 }),
     commands: { add: (state) => (state.total += step()) },
     queries: { total: (state) => state.total },
@@ -37,21 +38,18 @@ async function three(machineOf: (id: string) => unknown) {
   return { clusters, start, worker };
 }
 
-legacyTest(
-  'an outvoted member gives its watchers nothing, and then the repaired state',
-  async () => {
-    const { clusters, worker } = await three((id) => counterOf(() => (id === 'c' ? 100 : 1)));
-    const [a, , c] = clusters.map(({ machines }) => machines.counter);
-    const isTroubled = () => clusters[2].node.metrics().health.reasons.includes('machine-differs');
-    const early = valuesOf(c.total.watch());
-    await lastOf(early, 0);
-    await a.add();
-    await expect.poll(isTroubled, { ...PATIENTLY, interval: 1 }).toBe(true);
-    const late = [valuesOf(c.total.watch()), valuesOf((await worker('c')).total.watch())];
-    for (const watch of [early, ...late]) await lastOf(watch, 1);
-    expect(late.map(({ values }) => values)).toEqual([[1], [1]]);
-  },
-);
+test('an outvoted member gives its watchers nothing, and then the repaired state', async () => {
+  const { clusters, worker } = await three((id) => counterOf(() => (id === 'c' ? 100 : 1)));
+  const [a, , c] = clusters.map(({ machines }) => machines.counter);
+  const isTroubled = () => clusters[2].node.metrics().health.reasons.includes('machine-differs');
+  const early = valuesOf(c.total.watch());
+  await lastOf(early, 0);
+  await a.add();
+  await expect.poll(isTroubled, { ...PATIENTLY, interval: 1 }).toBe(true);
+  const late = [valuesOf(c.total.watch()), valuesOf((await worker('c')).total.watch())];
+  for (const watch of [early, ...late]) await lastOf(watch, 1);
+  expect(late.map(({ values }) => values)).toEqual([[1], [1]]);
+});
 
 test('a watch of a worker only rises while members restart, and sees a migration', async () => {
   const { clusters, start, worker } = await three(() => Counter);
@@ -79,22 +77,15 @@ test('a watch of a worker only rises while members restart, and sees a migration
   expect(watch.values).toEqual([...new Set(watch.values)].sort((one, other) => one - other));
 });
 
-legacyTest(
-  'a machine that is suspended on all members fails its watches with the cause',
-  async () => {
-    const endless = (): number => endless() + 1;
-    const { clusters, worker } = await three(() => counterOf(endless));
-    const { counter } = clusters[0].machines;
-    const watches = [
-      valuesOf(counter.total.watch()),
-      valuesOf((await worker('abc')).total.watch()),
-    ];
-    for (const watch of watches) await lastOf(watch, 0);
-    await counter.add(undefined, { timeoutMs: 500 }).catch(() => undefined);
-    for (const { ended } of watches)
-      expect(await ended).toMatchObject({ code: 'ERR_STATE_MACHINE' });
-  },
-);
+test('a machine that is suspended on all members fails its watches with the cause', async () => {
+  const endless = (): number => endless() + 1;
+  const { clusters, worker } = await three(() => counterOf(endless));
+  const { counter } = clusters[0].machines;
+  const watches = [valuesOf(counter.total.watch()), valuesOf((await worker('abc')).total.watch())];
+  for (const watch of watches) await lastOf(watch, 0);
+  await counter.add(undefined, { timeoutMs: 500 }).catch(() => undefined);
+  for (const { ended } of watches) expect(await ended).toMatchObject({ code: 'ERR_STATE_MACHINE' });
+});
 
 test('a withdrawn token ends a watch whose result does not change', async () => {
   const [tokens, token] = [join(tempFolder(), 'tokens.json'), 'app-0123456789abcdef'];

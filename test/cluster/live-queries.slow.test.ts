@@ -1,10 +1,15 @@
-import { combineMachines, createMemoryCluster, partOf } from 'coxswain';
+import {
+  combineMachines,
+  createMemoryCluster,
+  defineMachine,
+  partOf,
+  replayMachine,
+} from 'coxswain';
 import { ManualClock } from 'coxswain/testkit';
 import * as v from 'valibot';
 import { expect, onTestFinished, test } from 'vitest';
 import { CALLERS, testCluster } from '../support/cluster/test-cluster.ts';
 import { seatsMachine, valuesOf } from '../support/defined/seats.ts';
-import { defineInMode, legacyTest } from '../support/machine-mode.ts';
 import { onManualClock } from '../support/open-cluster/members.ts';
 
 async function onMember() {
@@ -118,7 +123,7 @@ test('the input of a watch passes its schema once, and a wrong one fails next', 
     v.number(),
     v.transformAsync(async (count) => count + ++checks),
   );
-  const Sum = defineInMode({
+  const Sum = defineMachine({
     state: () => ({ sum: 0 }),
     commands: { add: (state) => ++state.sum },
     queries: { plus: { input, run: ({ sum }, more) => sum + more } },
@@ -133,9 +138,9 @@ test('the input of a watch passes its schema once, and a wrong one fails next', 
   await expect(plus.watch(1, { every: 1 }).next()).rejects.toThrow("no option 'every'");
 });
 
-legacyTest('on a member that is cut off, the first result waits, or times out', async () => {
+test('on a member that is cut off, the first result waits, or times out', async () => {
   const { Seats } = seatsMachine();
-  const { clock, cluster, follower, leader, settled } = await onNodes(Seats.create);
+  const { clock, cluster, follower, leader, settled } = await onNodes(() => replayMachine(Seats));
   const { count } = Seats.on(follower);
   const old = valuesOf(count.watch());
   await clock.until(() => old.values.length === 1);
@@ -150,10 +155,13 @@ legacyTest('on a member that is cut off, the first result waits, or times out', 
   expect([old.values, fresh.values]).toEqual([[0, 1], [1]]);
 });
 
-legacyTest('a snapshot that a follower installs reaches its watch', async () => {
+test('a snapshot that a follower installs reaches its watch', async () => {
   const { Seats } = seatsMachine();
   const options = { snapshot: { keepEntries: 0, keepBytes: 0 } };
-  const { clock, cluster, follower, leader, settled } = await onNodes(Seats.create, options);
+  const { clock, cluster, follower, leader, settled } = await onNodes(
+    () => replayMachine(Seats),
+    options,
+  );
   const { values } = valuesOf(Seats.on(follower).count.watch());
   const origins = [];
   follower.on('snapshot', ({ origin }) => origins.push(origin));
@@ -167,9 +175,9 @@ legacyTest('a snapshot that a follower installs reaches its watch', async () => 
   expect([values, origins]).toEqual([[0, 3], ['received']]);
 });
 
-legacyTest('a watch through partOf ends with its node, and leaves no listener', async () => {
+test('a watch through partOf ends with its node, and leaves no listener', async () => {
   const { Seats } = seatsMachine();
-  const create = () => combineMachines({ seats: Seats.create() }, [{ seats: 1 }]);
+  const create = () => combineMachines({ seats: replayMachine(Seats) }, [{ seats: 1 }]);
   const { clock, follower, leader, settled } = await onNodes(create);
   const seats = Seats.on(partOf(leader, 'seats'));
   const watch = seats.count.watch();
@@ -216,7 +224,7 @@ test.each(CALLERS)('on %s, a slow reader gets the last result across an election
 });
 
 test.each(CALLERS)('on %s, each watcher gets a copy, and sees another order', async (id) => {
-  const Queue = defineInMode({
+  const Queue = defineMachine({
     state: () => ({ order: ['x', 'y'] }),
     commands: { reverse: ({ order }) => void order.reverse() },
     queries: { all: ({ order }) => new Map(order.map((key) => [key, true])) },

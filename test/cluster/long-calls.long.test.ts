@@ -1,11 +1,11 @@
 // Commands and results that are longer than the default frame and the default request.
+import { defineMachine } from 'coxswain';
 import { openCluster } from 'coxswain/cluster';
 import { expect, test } from 'vitest';
-import { defineInMode } from '../support/machine-mode.ts';
 import { allReady, freeAddress, listOf, open } from '../support/open-cluster/members.ts';
 
 const machines = {
-  text: defineInMode({
+  text: defineMachine({
     state: () => ({}),
     commands: {
       count: (_, text: string) => text.length,

@@ -20,14 +20,13 @@ function fail(_state, kind) {
 
 const parts = { state: () => ({ n: 0 }), commands: { buy: fail }, queries: { ask: fail } };
 const shop = defineMachine({ ...parts, strict: true });
-const old = defineMachine({ ...parts, transactional: true });
 const thrownBy = (call) => call.catch(({ code, data }) => ({ code, data }));
 
-test('only a strict machine sends the data of an error, to members, workers and HTTP', async () => {
+test('a machine sends the data of an error, to members, workers and HTTP', async () => {
   const token = 'a-token-for-this-test';
   const byHand = totalWith({ input: z.number(), query: () => fail(0, 'plain') });
-  const { member, url } = await served({ shop, old, byHand }, { token });
-  const worker = await open({ urls: [url], token, machines: { shop, old } });
+  const { member, url } = await served({ shop, byHand }, { token });
+  const worker = await open({ urls: [url], token, machines: { shop } });
   const post = async (path, kind) => {
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
     const request = { method: 'POST', headers, body: `"${kind}"` };
@@ -40,12 +39,10 @@ test('only a strict machine sends the data of an error, to members, workers and 
       for (const kind of ['plain', 'zero', 'rich']) {
         expect((await thrownBy(machines.shop[name](kind))).data).toEqual(DATA[kind]);
       }
-      expect(await thrownBy(machines.old[name]('plain'))).toEqual({ code: 'SOLD_OUT' });
     }
     expect((await post(`shop/${name}`, 'plain')).data).toEqual(DATA.plain);
     expect((await post(`shop/${name}`, 'rich')).warning).toContain('not JSON');
     expect(await post(`shop/${name}?typed`, 'rich')).toHaveProperty('data');
-    expect(await post(`old/${name}`, 'plain')).not.toHaveProperty('data');
   }
   expect(await post('byHand/read', '')).not.toHaveProperty('data');
 });

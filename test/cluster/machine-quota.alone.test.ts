@@ -6,37 +6,33 @@ import { onManualClock } from '../support/open-cluster/members.ts';
 
 const One = defineMachine({ state: () => ({ n: 0 }), commands: { order: (shop) => ++shop.n } });
 
-test.each([false, true])(
-  'a full machine takes only commands that make room, even in a burst (transactional: %s)',
-  async (transactional) => {
-    const hoard = defineMachine({
-      transactional,
-      state: () => ({ all: [] }),
-      commands: {
-        add: ({ all }) => all.push(Buffer.alloc(100_000)),
-        clear: { whenFull: true, run: ({ all }) => all.splice(0).length },
-      },
-    });
-    // The machines of this member may take 1 MiB.
-    const options = { machines: { hoard, shop: One }, memoryBytes: 16 * 1024 * 1024 };
-    const { cluster, settled } = await onManualClock(undefined, options);
-    const { add, clear } = cluster.machines.hoard;
-    const ends = await settled(Promise.allSettled(Array.from({ length: 200 }, () => add())));
-    const accepted = ends.filter(({ status }) => status === 'fulfilled').length;
-    expect(accepted).toBeGreaterThan(8);
-    expect(accepted).toBeLessThan(14);
-    expect(ends.at(-1).reason).toMatchObject({
-      code: 'ERR_QUOTA_EXCEEDED',
-      outcome: 'not-applied',
-      message: expect.stringMatching(/machine 'hoard'. Make room with its command clear/),
-    });
-    expect(await settled(cluster.machines.shop.order())).toBe(1);
-    await settled(cluster.keys('app').set('a', 1));
-    const [, , cleared] = await settled(Promise.allSettled([add(), add(), clear()]));
-    expect(cleared.value).toBe(accepted);
-    expect(await settled(add())).toBe(1);
-  },
-);
+test('a full machine takes only commands that make room, even in a burst', async () => {
+  const hoard = defineMachine({
+    state: () => ({ all: [] }),
+    commands: {
+      add: ({ all }) => all.push(Buffer.alloc(100_000)),
+      clear: { whenFull: true, run: ({ all }) => all.splice(0).length },
+    },
+  });
+  // The machines of this member may take 1 MiB.
+  const options = { machines: { hoard, shop: One }, memoryBytes: 16 * 1024 * 1024 };
+  const { cluster, settled } = await onManualClock(undefined, options);
+  const { add, clear } = cluster.machines.hoard;
+  const ends = await settled(Promise.allSettled(Array.from({ length: 200 }, () => add())));
+  const accepted = ends.filter(({ status }) => status === 'fulfilled').length;
+  expect(accepted).toBeGreaterThan(8);
+  expect(accepted).toBeLessThan(14);
+  expect(ends.at(-1).reason).toMatchObject({
+    code: 'ERR_QUOTA_EXCEEDED',
+    outcome: 'not-applied',
+    message: expect.stringMatching(/machine 'hoard'. Make room with its command clear/),
+  });
+  expect(await settled(cluster.machines.shop.order())).toBe(1);
+  await settled(cluster.keys('app').set('a', 1));
+  const [, , cleared] = await settled(Promise.allSettled([add(), add(), clear()]));
+  expect(cleared.value).toBe(accepted);
+  expect(await settled(add())).toBe(1);
+});
 
 test('each command of a shared call counts against the quota of a machine', async () => {
   const hoard = defineMachine({

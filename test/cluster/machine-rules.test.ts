@@ -1,28 +1,14 @@
-// The pure rules for a custom machines: whose state holds, and which changes of code are named.
+// The pure rules for custom machines: whose state holds, and which edits keep a log from replay.
 import { defineMachine } from 'coxswain';
-import { expect, test, vi } from 'vitest';
-import { Outcomes } from '../../src/cluster/machines/legacy/outcomes.ts';
+import { expect, test } from 'vitest';
 import { Comparisons } from '../../src/cluster/machines/supervision/comparisons.ts';
-import {
-  compareStates,
-  findCodeChanges,
-  findFirstDifference,
-} from '../../src/cluster/rules/index.ts';
-import {
-  FIRST_PROVENANCE,
-  hasFailedAlone,
-  withThrows,
-} from '../../src/cluster/rules/provenance.ts';
+import { compareStates, editedCalls, editedStart } from '../../src/cluster/rules/index.ts';
 
-/**
- * One report for each of a to d. `-`: none yet; `!`: suspended; `x?`: unsaved; `x~`: outvoted;
- * `x^`: a command has thrown only there.
- */
+/** One report for each of a to d. `-`: none yet; `!`: suspended; `x?`: unsaved; `x~`: outvoted. */
 function verdictOf(states: string, leader = 'a') {
   const reports = states.split(' ').flatMap((state, at) => {
     const [digest, mark] = state;
-    const provenance = mark === '^' ? { ...FIRST_PROVENANCE, hasFailedAlone: true } : undefined;
-    const more = { isUnsaved: mark === '?', isOutvoted: mark === '~', provenance };
+    const more = { isUnsaved: mark === '?', isOutvoted: mark === '~' };
     const report = digest === '!' ? { isSuspended: true } : { digest, ...more };
     return digest === '-' ? [] : [['abcd'[at], report]];
   });
@@ -39,7 +25,6 @@ test.each([
   ['x y - y', 'a', 'nobody repairs nobody'],
   ['x y z', 'b', 'b repairs ac'],
   ['x~ y z', 'a', 'b repairs ac'],
-  ['x^ y z', 'a', 'b repairs ac'],
   ['x? y? z', 'a', 'c repairs ab'],
   ['! ! x', 'a', 'c repairs ab'],
   ['! ! !', 'a', 'nobody repairs nobody'],
@@ -53,10 +38,7 @@ test.each(['isOutvoted', 'isSuspended'])(
   (trouble) => {
     const box = { name: 'box', condition: {}, note() {} };
     const parts = { self: 'a', clock: { now: () => 0 }, isHistory: () => false };
-    const comparisons = new Comparisons(
-      { ...parts, machine: { find: () => box } },
-      { guards: () => undefined },
-    );
+    const comparisons = new Comparisons({ ...parts, machine: { find: () => box } }, {});
     const report = (check, member, more) =>
       comparisons.reported({ check, member, machines: [{ name: 'box', ...more }] });
     const round = { voters: [...'abc'], leader: 'a' };
@@ -69,89 +51,24 @@ test.each(['isOutvoted', 'isSuspended'])(
   },
 );
 
-function windowOf(replies, from = 5) {
-  const outcomes = new Outcomes(from);
-  for (const [at, reply] of replies.entries()) outcomes.add('pay', from + at + 1, reply);
-  return outcomes.take(100);
-}
-
-test.each([
-  ['a number', [0, 1], [0, 1.5], 1],
-  ['a field', [0, { a: [1, 'x'] }], [0, { a: [1, 'y'] }], 1],
-  ['bytes', [0, Buffer.of(1, 2)], [0, Buffer.of(2, 1)], 1],
-  ['a result and an error', [0, undefined], [1, 'Error', '', undefined], 1],
-  ['the message of an error', [1, 'TypeError', 'a', 7], [1, 'TypeError', 'b', 7], undefined],
-])('outcomes that differ in %s are told apart at the position %4$s', (_, one, other, position) => {
-  const [first, second] = [one, other].map((reply) => windowOf([[0, 0], reply, [0, 0]]));
-  expect(findFirstDifference(first, second)).toBe(position);
-});
-
-test('the outcomes of a member that has just started are compared from their end', () => {
-  const all = windowOf([
-    [0, 1],
-    [0, 2],
-    [0, 3],
-  ]);
-  expect(
-    findFirstDifference(
-      all,
-      windowOf(
-        [
-          [0, 2],
-          [0, 3],
-        ],
-        0,
-      ),
-    ),
-  ).toBeUndefined();
-  expect(
-    findFirstDifference(
-      all,
-      windowOf(
-        [
-          [0, 9],
-          [0, 3],
-        ],
-        0,
-      ),
-    ),
-  ).toBe(-2);
-  const cut = windowOf(Array.from({ length: 2000 }, (_, at) => [0, at]));
-  expect(findFirstDifference(cut, windowOf([[0, 1999]], 0))).toBeUndefined();
-});
-
 const add = (state) => state.n++;
-const codeOf = (more) =>
-  defineMachine({ state: () => ({ n: 0 }), commands: { add }, ...more }).create().code;
+const define = (more) => defineMachine({ state: () => ({ n: 0 }), commands: { add }, ...more });
+const codeOf = (more) => define({ timers: { ring: add }, ...more }).create().code;
+const subtract = (state) => state.n--;
 
 test.each([
   [{}, []],
-  [{ commands: { add: (state) => state.n-- } }, ["its command 'add' differs"]],
-  [{ commands: { add, more: add } }, ["its command 'more' was added or removed"]],
-  [{ version: 2, commands: { add, more: add } }, ["its command 'more' was added or removed"]],
-  [{ version: 2, commands: { add: (state) => state.n--, more: { since: 2, run: add } } }, []],
-  [{ version: 2, state: () => ({ n: 0, vat: 19 }) }, ['its initial state differs']],
-])('a change of code is named unless a version covers it: %#', (more, phrases) => {
-  expect(findCodeChanges(codeOf({}), codeOf(more)).phrases).toEqual(phrases);
+  [{ commands: { add: subtract } }, ["command 'add'"]],
+  [{ timers: { ring: subtract } }, ["timer 'ring'"]],
+  [{ commands: { add, more: subtract } }, []],
+  [{ previous: define({}), commands: { add: subtract } }, []],
+])('only a function of the active version counts as edited: %#', (more, labels) => {
+  expect(editedCalls(codeOf({}), codeOf(more), 1)).toEqual(labels);
 });
 
-test('defineMachine warns once about commands that read the clock, but not about a comment', () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-  const commands = {
-    visit: (times) => times.push(Date.now()),
-    draw: (times) => times.push(Math.random()),
-    dated: (times, ms) => times.push(new Date(ms)),
-    careful: new Function('times', '// not Date.now()\nreturn times.length'),
-  };
-  defineMachine({ state: () => [], commands }).create();
-  const messages = warn.mock.calls.map(([message]) => message);
-  warn.mockRestore();
-  expect(messages).toEqual([
-    expect.stringContaining("'visit' calls Date.now(), and the command 'draw' calls Math.random()"),
-  ]);
-});
-
-test('the provenance of a state shows a throw that another state has not had', () => {
-  const [once, twice] = [[7], [7, 9]].map((at) => [withThrows(FIRST_PROVENANCE, at)]);
-  expect([hasFailedAlone(twice, once), hasFailedAlone(once, twice)]).toEqual([true, false]);
+test('an edited migrate counts only for the entry that has run it', () => {
+  const [one, other] = [add, subtract].map((migrate) => codeOf({ previous: define({}), migrate }));
+  expect(editedStart(one, other, [1, 2])).toBe('function migrate');
+  expect(editedStart(one, other, [0, 2])).toBeUndefined();
+  expect(editedStart(one, one, [1, 2])).toBeUndefined();
 });

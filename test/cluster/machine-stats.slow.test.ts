@@ -1,10 +1,10 @@
 // What the inspector and `/metrics` of `openCluster` say about the custom machines.
+import { defineMachine } from 'coxswain';
 import { expect, test, vi } from 'vitest';
 import { ask, listen, stream, until } from '../support/http/served.ts';
-import { defineInMode, IS_LEGACY, legacyTest } from '../support/machine-mode.ts';
 import { onManualClock, recordingLogger } from '../support/open-cluster/members.ts';
 
-const Shop = defineInMode({
+const Shop = defineMachine({
   state: () => ({ items: [] as unknown[] }),
   commands: {
     order({ items }, item: string, context) {
@@ -72,19 +72,12 @@ test('/metrics has the size, calls, errors, timers and comparison of each machin
 test('the inspector shows machines, and their error messages only with showValues', async () => {
   const [shop, byHand] = await (await busyShop()).report();
   // In a transactional machine, the timer that has thrown is a dead letter.
-  const level = IS_LEGACY ? 'good' : 'warn';
+  const level = 'warn';
   expect(shop).toMatchObject({ level, version: 1, pendingTimers: 1, compared: 'equal' });
   expect(shop.calls.shown[0]).toMatchObject({ name: 'order', errors: 1, lastError: 'RangeError' });
   expect(byHand).toMatchObject({ name: 'total', text: 'It is written by hand.' });
   const [shown] = await (await busyShop({ showValues: true })).report();
   expect(shown.calls.shown[0].lastError).toBe('RangeError: no secret is sold');
-});
-
-legacyTest('the inspector marks a machine whose state cannot be saved', async () => {
-  const { report, settled, shop } = await busyShop();
-  await settled(shop.hoard());
-  const [first] = await report();
-  expect(first).toMatchObject({ level: 'bad', text: expect.stringContaining('cannot be saved') });
 });
 
 async function verdictOf(clock, url) {
@@ -96,7 +89,7 @@ async function verdictOf(clock, url) {
 }
 
 test('the inspector says how many dead letters are timers', async () => {
-  const mail = defineInMode({
+  const mail = defineMachine({
     transactional: true,
     state: () => ({}),
     commands: { send: (_, __, { after, enqueue }) => void [enqueue('mail'), after(1, 'mail')] },
@@ -114,7 +107,7 @@ test('the inspector says how many dead letters are timers', async () => {
 });
 
 test('the inspector warns while the outbox has a dead letter', async () => {
-  const Mail = defineInMode({
+  const Mail = defineMachine({
     state: () => ({}),
     commands: { send: (_, to: string, { enqueue }) => void enqueue('mail', to) },
     outbox: { mail: { attempts: 1 } },
@@ -129,38 +122,32 @@ test('the inspector warns while the outbox has a dead letter', async () => {
   expect(await verdictOf(clock, url)).toBe('good: It works normally.');
 });
 
-test.each([false, true])(
-  'the inspector warns for 15 minutes after a TypeError, with transactional: %s',
-  async (transactional) => {
-    const Till = defineInMode({
-      transactional: transactional as true,
-      state: () => ({}),
-      commands: {
-        pay(_, order?: { secret: number }) {
-          if (order.secret < 0) throw new Error('refused');
-        },
+test('the inspector warns for 15 minutes after a TypeError', async () => {
+  const Till = defineMachine({
+    state: () => ({}),
+    commands: {
+      pay(_, order?: { secret: number }) {
+        if (order.secret < 0) throw new Error('refused');
       },
-    });
-    const { clock, cluster, settled } = await onManualClock(0, { machines: { till: Till } });
-    const { url } = await listen(cluster.handler);
-    const pay = (order) => settled(Promise.allSettled([cluster.machines.till.pay(order)]));
-    const verdict = () => verdictOf(clock, url);
-    await pay({ secret: -1 });
-    expect(await verdict()).toBe('good: It works normally.');
-    await pay(undefined);
-    await pay({ secret: -1 });
-    await pay({ secret: 1 });
-    expect(await verdict()).toBe(
-      "warn: The command 'pay' threw a TypeError in the last 15 minutes.",
-    );
-    await clock.advance(15 * 60_000);
-    expect(await verdict()).toBe('good: It works normally.');
-  },
-);
+    },
+  });
+  const { clock, cluster, settled } = await onManualClock(0, { machines: { till: Till } });
+  const { url } = await listen(cluster.handler);
+  const pay = (order) => settled(Promise.allSettled([cluster.machines.till.pay(order)]));
+  const verdict = () => verdictOf(clock, url);
+  await pay({ secret: -1 });
+  expect(await verdict()).toBe('good: It works normally.');
+  await pay(undefined);
+  await pay({ secret: -1 });
+  await pay({ secret: 1 });
+  expect(await verdict()).toBe("warn: The command 'pay' threw a TypeError in the last 15 minutes.");
+  await clock.advance(15 * 60_000);
+  expect(await verdict()).toBe('good: It works normally.');
+});
 
 test('a metric, the log output and the inspector name the slow command', async () => {
   const work = (_, ms) => void vi.spyOn(clock, 'now').mockReturnValueOnce(clock.now() + ms);
-  const box = defineInMode({
+  const box = defineMachine({
     state: () => ({}),
     commands: { quick() {}, work },
     queries: { look: work },

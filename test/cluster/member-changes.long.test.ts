@@ -111,7 +111,7 @@ describe('a new member', () => {
     }));
 
   test('holds back a version whose trial has begun before it was added', () =>
-    withHosts({ size: 1, features: ['logged-machine'] }, async ({ leader, until, world }) => {
+    withHosts({ size: 1, features: ['second-machine'] }, async ({ leader, until, world }) => {
       const { vet } = Supervisor.prototype;
       const trial = vi.spyOn(Supervisor.prototype, 'vet');
       onTestFinished(() => trial.mockRestore());
@@ -213,7 +213,7 @@ describe('a healing member', () => {
       return Object.assign(await create(...given), !isUpgrading && { version: 17 });
     });
     onTestFinished(() => spy.mockRestore());
-    return withHosts({ features: ['machine', 'logged-machine'] }, async (hosts) => {
+    return withHosts({ features: ['machine', 'second-machine'] }, async (hosts) => {
       const { leader, one, other, startUnlisted, until, world } = hosts;
       const upgrade = async (host) => {
         host.build = { ...host.build, version: 2 };

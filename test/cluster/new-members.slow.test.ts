@@ -1,15 +1,14 @@
 // What a member gets when it is empty or was long absent, when it is ready, and when it may leave.
+import { defineMachine } from 'coxswain';
 import { expect, test } from 'vitest';
 import { clusterWorld } from '../support/cluster/cluster-world.ts';
-import { defineInMode, legacyTest } from '../support/machine-mode.ts';
 
 /** All builds have the same text, so nothing warns of the change. Each payment calls `fee`. */
 const wallet = (fee: () => number) => ({
-  wallet: defineInMode({
+  wallet: defineMachine({
     state: () => ({ cents: 1000 }),
     commands: {
       pay: (state, cents) => (state.cents -= cents + fee()),
-      spoil: (state) => void Object.assign(state, { callback: () => 0 }),
     },
     queries: { cents: (state) => state.cents },
   }),
@@ -21,12 +20,10 @@ function laterBuild() {
   return build;
 }
 
-const overflow = (): number => overflow() + 1;
-
-async function wallets(feeOf: (id: string) => () => number = () => () => 1) {
+async function wallets() {
   const parts = await clusterWorld({ replaceAfterMs: 1000 });
   const { clock, run, world } = parts;
-  await parts.startAll((id) => wallet(feeOf(id)));
+  await parts.startAll(() => wallet(() => 1));
   const on = (id: string) => world.running.get(id).cluster;
   const member = (id: string) => world.running.get(id).backend.member;
   const cents = (id: string) => run(on(id).machines.wallet.cents());
@@ -73,57 +70,20 @@ test('a member that was absent during a release runs no command from before it',
   expect([await cents('c'), build.payments]).toEqual([899, 0]);
 });
 
-legacyTest('a member that was absent for a moment catches up from the log', async () => {
-  const { on, pay, run, start, world } = await wallets();
+test('a member that was absent for a moment catches up from the log', async () => {
+  const { cents, on, pay, run, start, world } = await wallets();
   await run(world.stop('c'));
   await pay();
   await run(on('a').node.takeSnapshot());
-  let payments = 0;
-  await run(
-    (
-      await start(
-        'c',
-        wallet(() => ++payments),
-      )
-    ).ready(),
-  );
-  expect(payments).toBe(1);
+  await run((await start('c', laterBuild().machines)).ready());
+  expect([await cents('c'), on('c').node.status().snapshot]).toEqual([899, undefined]);
 });
 
-legacyTest('a lost disk is replaced from the log while a state cannot be saved', async () => {
-  const { cents, clock, on, pay, replace, run } = await wallets();
-  await pay();
-  await run(on('a').machines.wallet.spoil());
-  await clock.advance(1000);
-  await replace(
-    'c',
-    wallet(() => 1),
-  );
-  expect([await cents('c'), on('c').node.status().base]).toEqual([899, 0]);
-});
+const suspend = (member) => member.machine.find('wallet').suspend(new Error('no memory'), 1);
 
-legacyTest('a member whose replay has gone wrong is ready only after its repair', async () => {
-  const { clock, member, on, pay, run, start, world } = await wallets();
-  await pay();
-  await clock.advance(100);
-  world.crash('c');
-  world.network.delayMs = [10, 10];
-  const build = laterBuild();
-  const restarted = await start('c', build.machines);
-  const obstacles = new Set<string | undefined>();
-  let isReady = false;
-  void restarted.ready().then(() => (isReady = true));
-  await clock.until(() => obstacles.add(member('c').obstacle) && isReady);
-  expect(build.payments).toBe(1);
-  expect([...obstacles].join()).toContain("'wallet' has diverged on this member");
-  expect(await run(on('c').machines.wallet.cents(undefined, { consistency: 'local' }))).toBe(899);
-});
-
-legacyTest('members stay ready while a machine is suspended on all of them', async () => {
-  const { clock, member, on } = await wallets(() => overflow);
-  on('a')
-    .machines.wallet.pay(100)
-    .catch(() => undefined);
+test('members stay ready while a machine is suspended on all of them', async () => {
+  const { clock, member } = await wallets();
+  for (const id of 'abc') suspend(member(id));
   await clock.advance(3000);
   for (const id of 'abc') {
     expect([member(id).stats()[0].state, member(id).obstacle]).toEqual(['suspended', undefined]);
@@ -131,14 +91,15 @@ legacyTest('members stay ready while a machine is suspended on all of them', asy
 });
 
 async function onlyTheLeaderIsSound() {
-  const parts = await wallets((id) => (id === 'a' ? () => 1 : overflow));
+  const parts = await wallets();
+  for (const id of 'bc') suspend(parts.member(id));
   parts.world.network.delayMs = [10, 10];
   await parts.pay();
   await parts.clock.until(() => parts.member('a').stats()[0].comparison?.differing.length === 2);
   return { ...parts, node: parts.on('a').node };
 }
 
-legacyTest.each([
+test.each([
   ['removed', { remove: ['a'] }],
   ['demoted', { demote: ['a'] }],
   ['replaced', { replace: [{ id: 'a', by: { id: 'd', address: 'd:7400' } }] }],
@@ -153,13 +114,13 @@ legacyTest.each([
   expect(node.members().version).toBe(version);
 });
 
-legacyTest('the last sound member leaves once another one has been repaired', async () => {
+test('the last sound member leaves once another one has been repaired', async () => {
   const { cents, node, run } = await onlyTheLeaderIsSound();
   await run(node.removeMember('a'));
   expect([await cents('b'), await cents('c')]).toEqual([899, 899]);
 });
 
-legacyTest('force removes the last sound member without waiting', async () => {
+test('force removes the last sound member without waiting', async () => {
   const { clock, node } = await onlyTheLeaderIsSound();
   node.removeMember('a', { force: true }).catch(() => undefined);
   await clock.advance(1);

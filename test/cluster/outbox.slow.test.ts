@@ -1,11 +1,10 @@
 // The outbox in a cluster: what handlers are given, and what the machine has in the end.
-import { FinalError } from 'coxswain';
+import { defineMachine, FinalError } from 'coxswain';
 import { expect, test } from 'vitest';
 import { shopParts, shopWith } from '../support/cluster/shop.ts';
 import { fail, listOf, never, shopping } from '../support/cluster/shopping.ts';
 import { CALLERS, testCluster } from '../support/cluster/test-cluster.ts';
 import type { Untyped } from '../support/defined/bank.ts';
-import { defineInMode, IS_LEGACY, legacyTest } from '../support/machine-mode.ts';
 
 test('a worker gets the input, done gets the result, and both can enqueue', async () => {
   const { clock, consume, ends, members, run, runs, send, shop, workers } = await shopping();
@@ -92,10 +91,7 @@ test('a FinalError fails at once, and a done that throws is logged', async () =>
   await clock.advance(5000);
   expect(runs).toHaveLength(2);
   const error = { name: 'FinalError', message: 'declined', code: 402 };
-  expect(await ends()).toEqual([
-    ['failed', 1, error],
-    ...(IS_LEGACY ? [['done', 2, 'throw']] : []),
-  ]);
+  expect(await ends()).toEqual([['failed', 1, error]]);
   expect(said(/outbox.charge.done of the machine 'shop' threw.*done is broken/)).toHaveLength(3);
 });
 
@@ -208,7 +204,7 @@ test('a rolling release repeats no handler, and pending messages meet the new do
   const { clock, consume, ends, members, run, runs, shop, wait } = cluster;
   const parts = shopParts();
   parts.outbox.charge.done = ({ ends }, { input }) => ends.push(['new', input]);
-  const machines = { shop: defineInMode({ ...parts, previous: shopWith() } as Untyped) };
+  const machines = { shop: defineMachine({ ...parts, previous: shopWith() } as Untyped) };
   const serve = (member) => consume(member, 'charge', () => wait(700), { concurrency: 3 });
   members.forEach(serve);
   await run(shop().sendMany(['charge', 120]));
@@ -279,7 +275,7 @@ test('results and errors over maxCommandBytes do not block the consumer of a wor
     { node },
   );
   // A change set has the result, and also the row in which `done` stores it.
-  const length = IS_LEGACY ? 5000 : 3000;
+  const length = 3000;
   consume(workers[0], 'charge', (n) => {
     if (n === 1) throw new Error('€'.repeat(4000));
     return 'x'.repeat(n === 0 ? 100_000 : length);
@@ -318,12 +314,12 @@ test('an error that is returned, has no message, or cannot be read fails its att
   expect(said(/has thrown.*: only text/)).toHaveLength(1);
 });
 
-legacyTest('pending messages whose name a release has removed are reported', async () => {
+test('pending messages whose name a release has removed are reported', async () => {
   const { clock, run, said, shop, start, stop } = await shopping({}, { size: 1 });
   await run(shop(0).send(['mail', 1]));
   await stop('a');
-  const parts = { ...shopParts(), outbox: {}, version: 2, previous: 'self' };
-  const { node } = await start('a', { machines: { shop: defineInMode(parts) } });
+  const parts = { ...shopParts(), outbox: {} };
+  const { node } = await start('a', { machines: { shop: defineMachine(parts) } });
   await clock.advance(6000);
   expect(node.metrics().health.reasons).toEqual(['messages-stuck']);
   expect(said(/messages 'mail' in the machine 'shop' are waiting.*: 1\./)).toHaveLength(1);
@@ -368,7 +364,7 @@ test.each([
 test('many long inputs and results pass in portions', async () => {
   const { clock, consume, ends, runs, send, workers } = await shopping();
   // A change set also has the row in which `done` stores the input and the result.
-  const [input, result] = IS_LEGACY ? [900_000, 250_000] : [400_000, 90_000];
+  const [input, result] = [400_000, 90_000];
   for (let n = 0; n < 6; n++) await send('charge', `${n}`.repeat(input));
   consume(workers[0], 'charge', () => '€'.repeat(result));
   await clock.advance(500);
@@ -380,16 +376,14 @@ test('bad input is refused by name, and the machine goes on', async () => {
   const { consume, members, run, send, shop } = await shopping();
   await expect(send('sms', 1)).rejects.toThrow(/shop.send: context.enqueue: name.*charge, mail/);
   await expect(send('mail', 1, 7)).rejects.toThrow(/context.enqueue: key/);
-  await expect(run(shop().sendFunction())).rejects.toThrow(
-    IS_LEGACY ? /'mail' cannot be saved.*input\.run/ : /input\.run is a function/,
-  );
+  await expect(run(shop().sendFunction())).rejects.toThrow(/input\.run is a function/);
   await expect(run(shop().sendLong())).rejects.toThrow(/'mail' takes more than 2 MiB/);
   expect(() => consume(members[0], 'sms')).toThrow(/consume: name.*sms.*charge/);
   expect(() => consume(members[0], 'mail', fail, { limit: 1 })).toThrow(/limit/);
   expect(() => members[0].deadMessages('shoe')).toThrow(/deadMessages: machine/);
   expect(await send('mail', 1)).toHaveLength(36);
   const { outbox, ...without } = shopParts();
-  expect(() => defineInMode({ ...without, previous: shopWith() })).toThrow(
+  expect(() => defineMachine({ ...without, previous: shopWith() })).toThrow(
     /outbox.charge.*pending/,
   );
   expect(() => shopWith({ retryDelayMs: 9, maxRetryDelayMs: 8 })).toThrow(/maxRetryDelayMs/);
@@ -409,15 +403,12 @@ test('messages and leases reach a member with a new disk through a snapshot', as
   expect([runs.length, said(/differ/)]).toEqual([4, []]);
 });
 
-legacyTest('twin clusters and twin machines give other ids at the same entry', async () => {
+test('twin clusters and twin machines give other ids at the same entry', async () => {
   const ids = new Set();
-  const Twice = defineInMode({
-    state: () => ({ id: '' }),
-    commands: {},
-    version: 2,
-    migrate: (state, _, { enqueue }) => void Object.assign(state, { id: enqueue('mail') }),
+  const Twice = defineMachine({
+    state: () => ({}),
+    commands: { id: (_, __, { enqueue }) => enqueue('mail') },
     outbox: { mail: {} },
-    queries: { id: { since: 2, run: ({ id }) => id } },
   });
   for (const seed of [1, 2]) {
     const { members, run } = await testCluster({ machines: { x: Twice, y: Twice }, size: 1, seed });
@@ -504,7 +495,7 @@ test('messages with one key never overlap, on any consumer, while the leader is 
 });
 
 test('the same message has another ID in each machine and in each cluster', async () => {
-  const Twice = defineInMode({
+  const Twice = defineMachine({
     state: () => ({}),
     outbox: { mail: {} },
     commands: { send: (_, __, { enqueue }) => enqueue('mail', 1) },

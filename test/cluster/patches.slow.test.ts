@@ -1,12 +1,14 @@
 // Patches in a cluster: releases, repairs, snapshots and live queries.
+
+import { defineMachine } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { CustomProposer } from '../../src/cluster/machines/calls/custom-proposer.ts';
 import type { MachineData } from '../../src/cluster/machines/inspection/machine-data.ts';
 import { Comparisons } from '../../src/cluster/machines/supervision/comparisons.ts';
 import { MemberBackend } from '../../src/cluster/member/member-backend.ts';
+import { damageable } from '../support/cluster/damageable.ts';
 import { Office, officeParts } from '../support/cluster/office.ts';
 import { releasing } from '../support/cluster/releasing.ts';
-import { defineInMode, legacyTest } from '../support/machine-mode.ts';
 
 const COUNT = { by: 'ann', reason: 'why', path: 'count', old: '1', value: '2' };
 
@@ -37,7 +39,7 @@ test('a patch reaches all members, indexes and live queries, and outlasts a snap
 
 test('no patch is taken while a release waits, and none from before it is undone', async () => {
   const { box, data, deploy, failureOf, run, clock } = await offices();
-  const Next = defineInMode({ ...officeParts(), previous: Office, migrate() {} });
+  const Next = defineMachine({ ...officeParts(), previous: Office, migrate() {} });
   await run(data('a').patch(COUNT));
   await deploy('c', Next);
   for (const id of 'abc') {
@@ -71,43 +73,32 @@ test('no patch is taken while members differ', async () => {
   expect(await run(box('b').get('count'))).toBe(1);
 });
 
-legacyTest('a repair brings the list of patches along', async () => {
+test('a repair brings the list of patches along', async () => {
   const { box, clock, data, deploy, run, said } = await offices();
-  await deploy('c', defineInMode(officeParts('c')));
+  const damaged = damageable(defineMachine(officeParts()));
+  await deploy('c', damaged.machine);
   await run(data('a').patch(COUNT));
-  await run(box('a').differ());
+  damaged.state().stray = true;
+  await run(box('a').fill(1));
   await clock.advance(5000);
   expect(said(/has taken the state/)).toHaveLength(1);
   expect((await run(data('c').patches({ limit: 9 }))).entries).toHaveLength(1);
 });
 
-legacyTest('an export ends with an error if its member has differed meanwhile', async () => {
+test('an export ends with an error if its member has differed meanwhile', async () => {
   const { box, clock, data, deploy, failureOf, run } = await offices();
-  await deploy('c', defineInMode(officeParts('c')));
+  const damaged = damageable(defineMachine(officeParts()));
+  await deploy('c', damaged.machine);
   await run(box('a').fill(3000));
   const [one, other, third] = [1, 2, 3].map(() => data('c').export());
   for (const chunks of [one, other]) await run(chunks.next());
   expect(await failureOf(third.next())).toMatchObject({ code: 'ERR_QUEUE_FULL' });
-  await run(box('a').differ());
+  damaged.state().stray = true;
+  await run(box('a').fill(1));
   await clock.advance(5000);
   expect(await failureOf(one.next())).toMatchObject({ code: 'ERR_DIVERGED' });
   expect(await failureOf(data('c').export().next())).toBeUndefined();
 });
-
-legacyTest(
-  'members stay equal after a patch of a frozen object that only one has restored',
-  async () => {
-    const { box, clock, data, deploy, member, run, said } = await offices();
-    await run(box('a').freeze());
-    await run(box('c').get('count'));
-    await run(member('c').node.takeSnapshot());
-    await deploy('c', Office);
-    await run(data('a').patch({ ...COUNT, path: 'rules/limits/0' }));
-    await clock.advance(5000);
-    expect(said(/differs/)).toEqual([]);
-    for (const id of 'abc') expect(await run(box(id).get('sameRules'))).toEqual({ limits: [2, 2] });
-  },
-);
 
 test('a patch of an object with too many keys is refused before it is logged', async () => {
   const { box, data, failureOf, member, run } = await offices();
@@ -153,7 +144,7 @@ test('a patch is refused if a command moves its item just before it is logged', 
 test('a transactional machine takes a patch between calls, unless it breaks a rule', async () => {
   const opened = vi.spyOn(MemberBackend, 'open');
   onTestFinished(() => opened.mockRestore());
-  const Till = defineInMode({
+  const Till = defineMachine({
     transactional: true,
     state: () => ({ count: 1, calls: 0, rows: [] }),
     commands: { read: (till) => [++till.calls, till.count] },
@@ -176,7 +167,7 @@ test('a transactional machine takes a patch between calls, unless it breaks a ru
 });
 
 test('a call that follows an uncommitted patch runs on the patched state', async () => {
-  const Till = defineInMode({
+  const Till = defineMachine({
     state: () => ({ count: 1 }),
     commands: { add: (till, more) => (till.count += more) },
     queries: { get: (till, field) => till[field] },

@@ -2,7 +2,7 @@
 import { defineMachine } from 'coxswain';
 import { expect, test } from 'vitest';
 import { releasing } from '../support/cluster/releasing.ts';
-import { Deleted, First, Second, Stripped, secondWith } from '../support/cluster/seats.ts';
+import { Deleted, First, Second, secondWith } from '../support/cluster/seats.ts';
 
 test('members run the earlier definition until the last one is upgraded', async () => {
   const { box, clock, deploy, failureOf, lead, run, said } = await releasing(First);
@@ -31,51 +31,22 @@ test('a new cluster begins with the newest state, and does not migrate', async (
   expect(await run(box('b').seatOf('Zoe'))).toBe('1A');
 });
 
-test.each([
-  [Deleted, 'Put it back as previous'],
-  [Stripped, 'an initial state with byName, but neither previous nor migrate'],
-])('a folder whose migration is gone is refused, and opens with previous', async (Box, words) => {
-  const { box, run, startWith, stop } = await releasing(First, { size: 1 });
-  await run(box('a').book(['1A', 'Zoe']));
-  await stop('a');
-  await expect(startWith('a', Box)).rejects.toMatchObject({
-    code: 'ERR_VERSION_UNSUPPORTED',
-    message: expect.stringMatching(
-      new RegExp(`'box' in this data directory has version 1.*${words}`),
-    ),
-  });
-  await startWith('a', Second);
-  expect(await run(box('a').seatOf('Zoe'))).toBe('1A');
-});
-
-test('a folder whose migration changes only a unit is refused once that is deleted', async () => {
-  const till = (factor, more = {}) =>
-    defineMachine({
-      state: () => ({ sum: 0 }),
-      commands: {
-        pay(it, euros) {
-          it.sum += factor * euros;
-          return it.sum / factor;
-        },
-      },
-      ...more,
+test.each([[Deleted, 'Put it back as previous']])(
+  'a folder whose migration is gone is refused, and opens with previous',
+  async (Box, words) => {
+    const { box, run, startWith, stop } = await releasing(First, { size: 1 });
+    await run(box('a').book(['1A', 'Zoe']));
+    await stop('a');
+    await expect(startWith('a', Box)).rejects.toMatchObject({
+      code: 'ERR_VERSION_UNSUPPORTED',
+      message: expect.stringMatching(
+        new RegExp(`'box' in this data directory has version 1.*${words}`),
+      ),
     });
-  const Euros = till(1);
-  const Cents = till(100, { previous: Euros, migrate: ({ sum }) => ({ sum: 100 * sum }) });
-  const { box, deploy, run, startWith, stop } = await releasing(Euros);
-  await run(box('a').pay(5));
-  await deploy('ab', Cents);
-  await stop('a');
-  await expect(startWith('a', till(100, { version: 2 }))).rejects.toMatchObject({
-    code: 'ERR_VERSION_UNSUPPORTED',
-    message: expect.stringMatching(/has version 1.*the version 2 that had a migration/),
-  });
-  await startWith('a', Cents);
-  await deploy('c', Cents);
-  expect(await run(box('a').pay(1))).toBe(6);
-  await deploy('a', till(100, { version: 2 }));
-  expect(await run(box('a').pay(1))).toBe(7);
-});
+    await startWith('a', Second);
+    expect(await run(box('a').seatOf('Zoe'))).toBe('1A');
+  },
+);
 
 test('an empty member needs no definition of a version that only the log still has', async () => {
   const options = { replaceAfterMs: 1000 };
@@ -117,7 +88,7 @@ test('after the release, callers of a changed or a removed command are refused',
     refusal(expect.stringMatching(/changed/)),
   );
   expect(await failureOf(box('w1').reset())).toMatchObject(
-    refusal(expect.stringMatching(/removed/)),
+    refusal(expect.stringMatching(/^reset: the leader's definition/)),
   );
   expect(await run(box('a').add({ n: 0 }))).toBe(5);
 });

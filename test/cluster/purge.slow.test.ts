@@ -1,4 +1,5 @@
 // A purge, on members with real data directories.
+
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createMemoryCluster, defineMachine } from 'coxswain';
@@ -8,6 +9,7 @@ import { previewRestore, recover, verify } from 'coxswain/maintenance';
 import { createTestCluster, ManualClock } from 'coxswain/testkit';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { runCli } from '../../src/cli/run.ts';
+import { damageable } from '../support/cluster/damageable.ts';
 import { filesWith } from '../support/disk/files-with.ts';
 import { historyOf, MemoryBackups, restored } from '../support/maintenance/archive.ts';
 import {
@@ -158,11 +160,11 @@ describe('a purge', () => {
   });
 
   test('is refused while a machine cannot be saved, and removes nothing', async () => {
-    const spoil = (state) => void Object.assign(state, { callback() {} });
-    const wallet = defineMachine({ ...PREPAID, commands: { ...PREPAID.commands, spoil } });
+    const { machine: wallet, state } = damageable(defineMachine(PREPAID));
     const { a, dataOf } = await members('a', { machines: { wallet } });
     plant(dataOf('a'), 'lost/wallet.first');
-    await a.machines.wallet.spoil();
+    await a.ready();
+    state().callback = () => undefined;
     await expect(a.node.takeSnapshot()).rejects.toThrow('cannot be saved');
     await expect(purge(a)).rejects.toMatchObject({ code: 'ERR_CONDITION', outcome: 'not-applied' });
     expect(existsSync(join(dataOf('a'), 'lost'))).toBe(true);

@@ -20,7 +20,6 @@ function begin(isCaughtUp = true) {
     node: { propose: async (command: unknown) => proposed.push(command) },
     isHistory: () => false,
     ended: () => undefined,
-    outranks: () => false,
     wake: () => undefined,
   } as never);
   const beginAt = (index: number) =>

@@ -1,15 +1,14 @@
 // `cluster.scan` over HTTP, and over the socket of a shared folder.
-import { LargeMap } from 'coxswain';
+import { defineMachine, LargeMap } from 'coxswain';
 import { expect, test } from 'vitest';
 import type { Untyped } from '../support/defined/bank.ts';
-import { defineInMode, IS_LEGACY } from '../support/machine-mode.ts';
 import { open } from '../support/open-cluster/members.ts';
 import { mounted, sharedFolder } from '../support/open-cluster/shared.ts';
 
 /** The row of a transactional machine has to fit in a log entry. */
-const LONG_TEXT = 'x'.repeat(IS_LEGACY ? 9_000_000 : 900_000);
+const LONG_TEXT = 'x'.repeat(900_000);
 const VALUES = [{ cents: 5n, at: new Date(5) }, LONG_TEXT, undefined, Buffer.of(1)];
-const Notes = defineInMode({
+const Notes = defineMachine({
   state: () => ({ notes: new LargeMap<unknown>(), empty: new LargeMap() }),
   commands: {
     fill: ({ notes }) => VALUES.forEach((value, at) => void notes.set(`\uD800${at}`, value)),

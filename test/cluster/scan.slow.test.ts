@@ -1,17 +1,19 @@
 // `cluster.scan` on members and workers in memory.
-import { LargeMap } from 'coxswain';
+
+import { defineMachine, LargeMap } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { IDLE_MS, MAX_SCANS } from '../../src/cluster/machines/scans/scan-views.ts';
+import { TransactionalMachine } from '../../src/machines/defined/index.ts';
 import { PageLoan } from '../../src/machines/defined/large-map/page.ts';
+import { damageable } from '../support/cluster/damageable.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 import type { Untyped } from '../support/defined/bank.ts';
-import { defineInMode, legacyTest } from '../support/machine-mode.ts';
 
 /** An hour has few heartbeats then. */
 const SLEEPY = { heartbeatMs: 10_000, electionTimeoutMs: [40_000, 50_000] };
 const SIZE = 400;
 const TEXT = 'x'.repeat(1000);
-const parts = (member = ''): Untyped => ({
+const parts = (): Untyped => ({
   state: () => ({ notes: new LargeMap<Untyped>(), plain: new Map(), count: 1 }),
   commands: {
     write({ notes }, round: number) {
@@ -21,13 +23,9 @@ const parts = (member = ''): Untyped => ({
       for (let at = 0; at < SIZE; at += 2) notes.delete(`${at}`);
       notes.set('new', 1n);
     },
-    differ: ({ notes }) => void notes.set('own', member),
-    overflow() {
-      if (member === 'c') throw new RangeError('Maximum call stack size exceeded');
-    },
   },
 });
-const Notes: Untyped = defineInMode(parts());
+const Notes: Untyped = defineMachine(parts());
 const written = (round: number) =>
   Array.from({ length: SIZE }, (_, at) => [`${at}`, { round, text: TEXT }]);
 
@@ -158,40 +156,35 @@ test('a slow loop keeps its scan, but not for over an hour', async () => {
   expect(count).toBeGreaterThan(70);
 });
 
-legacyTest.each(['differ', 'overflow'])(
-  'after %s, a member ends its scans, even once repaired',
-  async (name) => {
-    const { begun, box, clock, failureOf, run, said, scan, startWith, stop } = await filled();
-    await stop('c');
-    await startWith('c', defineInMode(parts('c')));
-    const entries = await begun('c');
-    await run(box('a')[name]());
-    await clock.advance(5000);
-    expect(said(/has taken the state/)).toHaveLength(1);
-    expect(await failureOf(rest(entries))).toMatchObject({ code: 'ERR_DIVERGED' });
-    expect(await run(rest(scan('c')))).toEqual(await run(rest(scan('a'))));
-  },
-);
+test('a member that has diverged ends its scans, even once repaired', async () => {
+  const { begun, box, clock, failureOf, run, said, scan, startWith, stop } = await filled();
+  const damaged = damageable(defineMachine(parts()));
+  await stop('c');
+  await startWith('c', damaged.machine);
+  const entries = await begun('c');
+  damaged.state().notes.set('own', 'c');
+  await run(box('a').write(1));
+  await clock.advance(5000);
+  expect(said(/has taken the state/)).toHaveLength(1);
+  expect(await failureOf(rest(entries))).toMatchObject({ code: 'ERR_DIVERGED' });
+  expect(await run(rest(scan('c')))).toEqual(await run(rest(scan('a'))));
+});
 
-legacyTest('a machine that is suspended on every member gives no scan', async () => {
-  const Fragile: Untyped = defineInMode(parts('c'));
+test('a machine that is suspended on every member gives no scan', async () => {
+  const Fragile: Untyped = defineMachine(parts());
   const { box, failureOf, member, run, workers } = await releasing(Fragile);
   await run(box('a').write(1));
-  await failureOf(box('a').overflow(undefined, { timeoutMs: 1000 }));
+  const commit = vi.spyOn(TransactionalMachine.prototype, 'commit').mockImplementation(() => {
+    throw new RangeError('Array buffer allocation failed');
+  });
+  onTestFinished(() => commit.mockRestore());
+  await failureOf(box('a').write(2, { timeoutMs: 1000 }));
   for (const each of [member('a'), member('b'), workers[0]] as Untyped[]) {
     expect(await failureOf(rest(each.scan('box', 'notes')))).toMatchObject({
       code: 'ERR_DIVERGED',
       message: expect.stringContaining("the machine 'box' is suspended"),
     });
   }
-});
-
-legacyTest('a stand-in whose state is not proven gives no scan', async () => {
-  const { box, deploy, failureOf, run, scan } = await filled();
-  await deploy('c', defineInMode({ ...parts(), version: 2 }));
-  await run(box('a').write(2));
-  expect(await failureOf(rest(scan('c')))).toMatchObject({ code: 'ERR_DIVERGED' });
-  expect(await run(rest(scan('b')))).toEqual(written(2));
 });
 
 test.each(['a', 'w1'])('closing %s ends its scan', async (id) => {

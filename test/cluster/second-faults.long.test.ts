@@ -195,7 +195,7 @@ describe('a voter that answers', () => {
 
 describe('a healing member', () => {
   test('holds back a release until an operator removes it', () =>
-    withHosts({ features: ['machine', 'logged-machine'] }, async (hosts) => {
+    withHosts({ features: ['machine', 'second-machine'] }, async (hosts) => {
       const { leader, one, other, until, world } = hosts;
       const waiting = () => world.leader.node.metrics().health.waitingVersions ?? [];
       await interruptHealing(hosts, other);

@@ -49,13 +49,6 @@ test.each(['a', 'b', 'w1'])('each command from %s has its own result and index',
   expect(indexes).toEqual([...new Set(indexes)].sort((one, other) => one - other));
 });
 
-test('a machine that logs commands has an entry for each', async () => {
-  const { applied, box, run } = await warm(defineMachine(NOTES));
-  const before = applied();
-  await run(Promise.all(upTo(100).map((n) => box('w1').note({ n }))));
-  expect(applied() - before).toBeGreaterThanOrEqual(100);
-});
-
 test.each([
   ['changes that fill several entries', () => ({ bytes: 12_000 })],
   ['a command that needs most of an entry', (n) => ({ bytes: n === 40 ? 1_000_000 : 2000 })],
@@ -185,8 +178,8 @@ test('the statistics count each command', async () => {
   expect(metrics).toMatch(/errors_total.*"note".* 3$/m);
 });
 
-test.each([false, true])('a close at once drops no command (transactional: %s)', async (is) => {
-  const machines = { box: defineMachine({ ...NOTES, transactional: is }) };
+test('a close at once drops no command', async () => {
+  const machines = { box: defineMachine(NOTES) };
   const options = { ...(await listOf('a'))('a'), machines };
   const first = await open(options);
   await first.machines.box.note({ n: 0 });

@@ -1,4 +1,5 @@
 // Several clusters on one folder: who runs the member, and what the others can do.
+
 import {
   chmodSync,
   mkdirSync,
@@ -11,13 +12,13 @@ import {
 } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join as joinPath } from 'node:path';
+import { defineMachine } from 'coxswain';
 import { openCluster } from 'coxswain/cluster';
 import { changeSettings } from 'coxswain/kv';
 import { expect, onTestFinished, test } from 'vitest';
 import { checkShared } from '../../src/cluster/options/check-shared.ts';
 import { ShortLog } from '../../src/cluster/shared-directory/short-log.ts';
 import { SocketFolder } from '../../src/cluster/shared-directory/socket-folder.ts';
-import { defineInMode } from '../support/machine-mode.ts';
 import { Bank, NewBank } from '../support/open-cluster/bank.ts';
 import { CheckedTotal, totalWith } from '../support/open-cluster/hand-written.ts';
 import {
@@ -164,7 +165,7 @@ test('early snapshots of a large state take at most a twentieth of the time', as
 });
 
 test('a lock, a watch, live keys, a live query, a timer and a job survive a takeover', async () => {
-  const Alarm = defineInMode({
+  const Alarm = defineMachine({
     state: () => ({ rings: 0 }),
     commands: { set: (_, ms: number, context) => context.after(ms, 'ring', undefined) },
     timers: { ring: (state) => state.rings++ },

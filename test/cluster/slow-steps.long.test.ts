@@ -137,10 +137,9 @@ describe('a lease', () => {
   });
 });
 
-describe.each([true, false])('at the quota, with transactional: %s', (transactional) => {
+describe('at the quota', () => {
   const page = (n) => `${n}`.padEnd(20_000, 'x');
   const Files = defineMachine({
-    transactional,
     state: () => ({ pages: new Map(), sent: 0 }),
     commands: {
       order(_, [name, count], { enqueue }) {

@@ -1,12 +1,11 @@
 // A snapshot file that stays open keeps its descriptor and its disk space after it is deleted.
-import { combineMachines, MemoryStorage } from 'coxswain';
+import { combineMachines, defineMachine, MemoryStorage, replayMachine } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { World } from '../support/cluster/nodes.ts';
 import { testCluster } from '../support/cluster/test-cluster.ts';
-import { defineInMode, legacyTest } from '../support/machine-mode.ts';
 
-const Counter = defineInMode({
+const Counter = defineMachine({
   state: () => ({ count: 0 }),
   commands: { add: (state) => ++state.count },
 });
@@ -48,10 +47,13 @@ test.each([
   expect(readers.open).toBe(0);
 });
 
-legacyTest.each([
+test.each([
   ['KvMachine', () => KvMachine.create()],
-  ['a defined machine', () => Counter.create()],
-  ['combined machines', () => combineMachines({ counter: Counter.create() }, [{ counter: 1 }])],
+  ['a defined machine', () => replayMachine(Counter)],
+  [
+    'combined machines',
+    () => combineMachines({ counter: replayMachine(Counter) }, [{ counter: 1 }]),
+  ],
 ])('a bare node with %s closes the snapshot from which it starts', async (_, create) => {
   const world = new World('a');
   onTestFinished(() => world.close());

@@ -6,9 +6,8 @@ import { releasing } from '../support/cluster/releasing.ts';
 
 afterEach(() => vi.restoreAllMocks());
 
-function prices(transactional = true, migrate = (euros) => euros.map((each) => each * 100)) {
+function prices(migrate = (euros) => euros.map((each) => each * 100)) {
   const parts = {
-    transactional,
     state: () => [],
     commands: { add: (all, price) => all.push(price) },
     queries: { all: (all) => [...all] },
@@ -31,15 +30,12 @@ async function restarted([first, next], beforeStart = () => undefined) {
   return { ...cluster, goOn, sole: await cluster.start('a', { machines: { box: next } }) };
 }
 
-test.each([true, false])(
-  'a sole member runs its first calls in order, in the new version (transactional: %s)',
-  async (transactional) => {
-    const { box, run } = await restarted(prices(transactional));
-    const [early] = await run(Promise.all([box('a').all(), box('a').add(500), box('a').add(600)]));
-    expect(early[0]).toBe(400);
-    expect(await run(box('a').all())).toEqual([400, 500, 600]);
-  },
-);
+test('a sole member runs its first calls in order, in the new version', async () => {
+  const { box, run } = await restarted(prices());
+  const [early] = await run(Promise.all([box('a').all(), box('a').add(500), box('a').add(600)]));
+  expect(early[0]).toBe(400);
+  expect(await run(box('a').all())).toEqual([400, 500, 600]);
+});
 
 test('a slow start holds ready and the calls of workers, but neither keys nor locks', async () => {
   const { box, clock, failureOf, goOn, run, sole, workers } = await restarted(
@@ -72,7 +68,7 @@ test.each([1, 2])('the old version serves if run %i of migrate throws', async (f
   const migrate = () => {
     if (++runs >= failing) throw new Error('a bad migration');
   };
-  const { box, run, said, sole } = await restarted(prices(true, migrate));
+  const { box, run, said, sole } = await restarted(prices(migrate));
   await run(Promise.all([sole.ready(), box('a').add(5)]));
   expect(await run(box('a').all())).toEqual([4, 5]);
   expect(said(/a bad migration/).length).toBeGreaterThan(0);

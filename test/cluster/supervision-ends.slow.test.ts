@@ -5,37 +5,32 @@ import { expect, test } from 'vitest';
 import { clusterWorld } from '../support/cluster/cluster-world.ts';
 import { testCluster } from '../support/cluster/test-cluster.ts';
 
-/** The command `count` goes wrong on the member that it names. */
-const shopOf = (id: string) =>
-  defineMachine({
-    state: () => ({ text: '', count: 0 }),
-    commands: {
-      fill(shop, length: number) {
-        shop.text = 'x'.repeat(length);
-      },
-      count(shop, wrong: string) {
-        shop.count += id === wrong ? 2 : 1;
-      },
-    },
-    queries: { counted: ({ count }) => count },
-  });
+const Shop = defineMachine({
+  state: () => ({ texts: [], count: 0 }),
+  commands: {
+    fill: ({ texts }, length: number) => texts.push('x'.repeat(length)),
+    count: (shop) => ++shop.count,
+  },
+  queries: { counted: ({ count }) => count },
+});
 
 test('a repair that outlasts many comparisons ends, and loses no command', async () => {
   const { clock, lines, run, startAll, world } = await clusterWorld({
     node: { limits: { maxCommandBytes: 8192 } },
   });
-  const members = await startAll((id) => ({ shop: shopOf(id) }));
+  const members = await startAll(() => ({ shop: Shop }));
   const leader = world.leader().cluster;
   const wrong = members.find((member) => member !== leader);
   const { shop } = leader.machines;
-  await run(shop.fill(400_000));
+  for (let left = 60; left > 0; left--) await run(shop.fill(7000));
   // Each chunk takes a round trip.
   world.network.delayMs = [5, 80];
-  await run(shop.count(wrong.node.id));
+  world.running.get(wrong.node.id).backend.member.machine.find('shop').machine.state.texts[0] = '';
+  await run(shop.count());
   const isRepaired = () => lines.some((line) => line.includes('has taken the state'));
   let count = 1;
   for (; !isRepaired() && count < 100; count++) {
-    await run(shop.count('nobody'));
+    await run(shop.count());
     await clock.advance(200);
   }
   expect(isRepaired()).toBe(true);
@@ -46,7 +41,7 @@ test('a repair that outlasts many comparisons ends, and loses no command', async
 test('a former leader whose entries were replaced lets an idle cluster log nothing', async () => {
   const { clock, crash, members, run, start } = await testCluster({
     workers: 0,
-    machines: { shop: shopOf('any') },
+    machines: { shop: Shop },
   });
   await run(members[0].machines.shop.count('nobody'));
   await clock.advance(3000);

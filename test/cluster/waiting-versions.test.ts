@@ -1,5 +1,5 @@
 // While a new version of the state machine waits, the members that lack it are named.
-import { createMemoryCluster, defineMachine } from 'coxswain';
+import { createMemoryCluster, defineMachine, replayMachine } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
 import { afterEach, expect, test } from 'vitest';
@@ -90,13 +90,13 @@ test('the error of a command or a query that needs the version names the old mem
   const later = { since: 2, run: () => 0 };
   const New = defineMachine({
     ...first,
-    version: 2,
+    previous: Old,
     commands: { ...first.commands, reset: later },
     queries: { resets: later },
   });
   const clock = new ManualClock();
   await using cluster = await createMemoryCluster({
-    stateMachine: (id) => (id === 'c' ? Old : New).create(),
+    stateMachine: (id) => replayMachine(id === 'c' ? Old : New),
     clock,
   });
   await clock.advance(2000);
@@ -115,7 +115,7 @@ test('the error of a command or a query that needs the version names the old mem
 test('a call that has waited in vain for its version is refused without a proposal', async () => {
   const clock = new ManualClock();
   const commands = { cancel: { since: 2, run: () => true } };
-  const Orders = defineMachine({ version: 2, state: () => ({}), commands });
+  const Orders = defineMachine({ previous: 1, state: () => ({}), commands });
   const machine = Orders.create();
   const proposed = [];
   const read = async (query) => machine.query(query);

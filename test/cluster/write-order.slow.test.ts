@@ -1,7 +1,7 @@
 // The writes of one process are applied in the order of their calls, although it awaits none.
+import { defineMachine } from 'coxswain';
 import { describe, expect, test } from 'vitest';
 import { testCluster } from '../support/cluster/test-cluster.ts';
-import { defineInMode } from '../support/machine-mode.ts';
 
 const LIST = {
   state: () => ({ items: [] as number[] }),
@@ -12,7 +12,7 @@ const LIST = {
     },
   },
 };
-const List = defineInMode(LIST);
+const List = defineMachine(LIST);
 
 /** Each resolves with the place of its write among all that were applied. A negative one fails. */
 const WRITES = {
@@ -68,7 +68,7 @@ test.each(['b', 'w1'])('on %s, an inactive command delays others by at most 2 s'
   const { clock, processOf, run, start, stop } = await testCluster({ machines: { list: List } });
   const commands = { ...LIST.commands, clear: { since: 2, run: ({ items }) => items.splice(0) } };
   await stop(id);
-  await start(id, { machines: { list: defineInMode({ ...LIST, commands, previous: List }) } });
+  await start(id, { machines: { list: defineMachine({ ...LIST, commands, previous: List }) } });
   const { add, clear } = processOf(id).machines.list;
   await run(add(1));
   const startMs = clock.now();

@@ -1,13 +1,14 @@
 // Every curl line and the Python program in the guide run, and print what their comments say.
+
 import { execFile, spawnSync } from 'node:child_process';
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { defineMachine } from 'coxswain';
 import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import { OWN_TOKEN } from '../support/http/own-token.ts';
 import { served } from '../support/http/served.ts';
-import { defineInMode } from '../support/machine-mode.ts';
 import { CheckedTotal, served as servedWith } from '../support/open-cluster/hand-written.ts';
 
 const read = (name) => readFile(new URL(`../../docs/guide/${name}`, import.meta.url), 'utf8');
@@ -26,7 +27,7 @@ function run(program, args, url, cwd) {
   );
 }
 
-const Stock = defineInMode({
+const Stock = defineMachine({
   state: () => new Map(),
   commands: {
     add: {

@@ -12,7 +12,11 @@ test("a session works if the codec's parts are getters of a class", async () => 
     }
   }
   const create = () => ({ apply: (n) => n + 1, snapshot: () => Uint8Array.of(0), restore() {} });
-  const { leader } = await startCluster({ create }, { size: 1, codec: new Codecs() });
+  const { leader } = await startCluster(undefined, {
+    size: 1,
+    stateMachine: create,
+    codec: new Codecs(),
+  });
   const session = await leader.openSession();
   expect((await session.propose(1)).result).toBe(2);
 });

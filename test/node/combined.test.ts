@@ -6,6 +6,7 @@ import {
   MemoryStorage,
   type Proposer,
   partOf,
+  replayMachine,
 } from 'coxswain';
 import { KvClient, KvMachine } from 'coxswain/kv';
 import { KeptLease } from 'coxswain/services';
@@ -115,7 +116,7 @@ test('a session calls a defined machine that is a part of a combined one', async
     state: () => ({ sum: 0 }),
     commands: { pay: (till, n) => (till.sum += n) },
   });
-  const stateMachine = () => combineMachines({ till: Till.create() }, [{ till: 1 }]);
+  const stateMachine = () => combineMachines({ till: replayMachine(Till) }, [{ till: 1 }]);
   await using cluster = await createMemoryCluster({ size: 1, stateMachine });
   const node = await cluster.leader();
   expect(await Till.on(partOf(await node.openSession(), 'till')).pay(5)).toBe(5);

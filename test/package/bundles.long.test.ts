@@ -50,10 +50,11 @@ test.each(['cjs', 'esm'] as const)('the %s bundle needs no optional package', as
 });
 
 test.each(['cjs', 'esm'] as const)('the %s bundle runs a defined machine', async (format) => {
-  const program = `import { createMemoryCluster, defineMachine } from './src/index.ts';
+  const program = `import { defineMachine } from './src/index.ts';
+    import { openCluster } from './src/cluster/index.ts';
     const Sum = defineMachine({ state: () => [0n], commands: { add: (sum, n) => (sum[0] += n) } });
-    createMemoryCluster({ size: 1, stateMachine: Sum.create }).then(async (cluster) => {
-      console.log(await Sum.on(await cluster.leader()).add(5n));
+    openCluster({ data: ':memory:', machines: { sum: Sum } }).then(async (cluster) => {
+      console.log(await cluster.machines.sum.add(5n));
       await cluster.close();
     });`;
   expect(await run(program, format)).toBe('5n\n');

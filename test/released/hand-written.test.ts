@@ -1,12 +1,10 @@
 // The folder from make-hand-written.ts.
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { banksOf } from '../support/open-cluster/bank.ts';
+import { Bank } from '../support/open-cluster/bank.ts';
 import { listOf, open } from '../support/open-cluster/members.ts';
 import { Notes } from './hand-written.ts';
 import { unpack } from './unpack.ts';
-
-const { Bank } = banksOf({ transactional: false });
 
 test('a machine written by hand opens from a snapshot, its changes and the log', async () => {
   const options = { ...(await listOf('a'))('a'), data: join(unpack('hand-written-1'), 'a') };

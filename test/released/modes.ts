@@ -51,7 +51,7 @@ export function bankOf(library: typeof Coxswain, mode: keyof typeof MODES) {
   });
 }
 
-/** A bare node runs only a legacy machine. `file` is the entry point `coxswain/file`. */
+/** Bare nodes have run only legacy machines. `file` is the entry point `coxswain/file`. */
 export async function openBareNode(library: typeof Coxswain, file, folder: string, clock?) {
   const self = { id: 'a', address: 'a' };
   const Bank = bankOf(library, 'legacy');
@@ -60,7 +60,7 @@ export async function openBareNode(library: typeof Coxswain, file, folder: strin
     cluster: 'bare',
     bootstrap: [self],
     clock,
-    stateMachine: Bank.create(),
+    stateMachine: library.replayMachine?.(Bank) ?? Bank.create(),
     storage: await file.FileStorage.open(folder),
     transport: new library.MemoryNetwork().transport('a'),
   });

@@ -12,7 +12,7 @@ const state = () => ({
   queue: [1n],
   isOpen: true,
 });
-const base = { transactional: true, state, commands: {} };
+const base = { state, commands: {} };
 
 test('each rule gets the rows and keys of its field, and the calls keep their types', () => {
   defineMachine({

@@ -40,6 +40,7 @@ describe('a definition with previous', () => {
     defineMachine({ previous: First, state: stateOf<{ cents: number | null }>, commands });
     defineMachine({ previous: First as AnyDefinedMachine, state, commands });
     defineMachine({ previous: First as PreviousMachine, state, commands });
+    // @ts-expect-error: a definition runs only its own version
     defineMachine({ previous: 'self', version: 2, state, commands });
   });
 

@@ -27,7 +27,6 @@ const KEYS = 6;
 const WAIT = { timeoutMs: 60_000 };
 
 const counter = defineMachine({
-  transactional: true,
   state: () => ({ count: 0 }),
   commands: { add: (state) => ++state.count },
   queries: { count: (state) => state.count },

@@ -167,12 +167,10 @@ const TESTS = {
     'test/cluster/state-views',
     'test/cluster/unknown-timers',
     'test/cluster/cluster-machine',
-    'test/cluster/forgotten-version',
     'test/cluster/previous',
     'test/cluster/read-leases',
     'test/cluster/repairs',
     'test/cluster/shared-calls',
-    'test/cluster/stand-ins',
     'test/cluster/key-schemas',
     'test/cluster/live-queries',
     'test/unit/http/live-queries',
@@ -183,11 +181,10 @@ const TESTS = {
     'test/cluster/outbox-control',
     'test/cluster/scan.',
     'test/cluster/transactional',
+    'test/released/conversions',
     'test/released/outbox',
     'test/unit/machines/defined/',
     'test/unit/encoding/msgpackr/values',
-    'test/sim/machine-mistakes',
-    'test/sim/releases',
     'test/sim/wallet',
   ],
   tcp: [
@@ -220,7 +217,7 @@ const TESTS = {
 
 /** The projects in vitest.config.ts. The long ones run only if the quick ones pass. */
 const QUICK_PROJECTS = ['shared', 'alone', 'databases', 'slow', 'slow-alone', 'legacy'];
-const LONG_PROJECTS = ['e2e', 'long', 'legacy-e2e', 'legacy-long'];
+const LONG_PROJECTS = ['e2e', 'long'];
 export const LONG_FILE: RegExp = /\.(e2e|long)\.test\.ts$/;
 
 export async function runLayer(

@@ -21,8 +21,6 @@ export const SECONDS: Readonly<Record<string, number>> = {
   'test/gates/mutants.long.test.ts': 100,
   'test/package/git-install.long.test.ts': 60,
   'test/released/quick-election.long.test.ts': 90,
-  'test/sim/machine-mistakes.long.test.ts': 30,
-  'test/sim/releases.long.test.ts': 40,
   'test/sim/simulator.long.test.ts': 50,
   'test/sim/sites.long.test.ts': 25,
   'test/sim/swarm.long.test.ts': 55,

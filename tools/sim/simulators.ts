@@ -21,7 +21,6 @@ export const SIMULATORS: Readonly<Record<string, Simulator>> = {
   },
   disk: { purpose: 'whole nodes on disks that fail', smoke: 10, nightly: [[30]] },
   bootstrap: { purpose: 'growth, lost stores and recreated clusters', smoke: 0, nightly: [[30]] },
-  'machine-mistakes': { purpose: "mistakes in a legacy machine's code", smoke: 2, nightly: [[24]] },
   'shallow-snapshots': { purpose: 'a machine on its own database', smoke: 2, nightly: [[20]] },
   sites: {
     purpose: 'replication between sites',
@@ -37,9 +36,8 @@ export const SIMULATORS: Readonly<Record<string, Simulator>> = {
     ],
   },
   fleet: { purpose: 'the default merge on devices that go offline', smoke: 12, nightly: [[36]] },
-  releases: { purpose: 'versions and repairs of legacy machines', smoke: 15, nightly: [[40]] },
   outbox: { purpose: 'an outbox, indexes, scans and patches', smoke: 3, nightly: [[30]] },
-  wallet: { purpose: 'a transactional machine that is edited', smoke: 1, nightly: [[40]] },
+  wallet: { purpose: 'a defined machine that is edited', smoke: 1, nightly: [[40]] },
   swarm: {
     purpose: 'random subsets of all features and faults',
     smoke: 0,

@@ -1,5 +1,5 @@
 // The transactional machine of a soak test. It moves money between accounts, and keeps the latest
-// payments. Each release stores the balances in another way, and every second one is strict.
+// payments. Each release stores the balances in another way.
 import { randomUUID } from 'node:crypto';
 import { defineMachine, LargeMap } from 'coxswain';
 import type { Payment, Statement } from './journal.ts';
@@ -53,8 +53,7 @@ function partsOf(version: number) {
       payments: Array.from(payments.range({ index: 'number', gt }), ([, payment]) => payment),
     }),
   };
-  const strict = version % 2 === 0;
-  return { transactional: true as const, strict, state, commands: { pay }, queries };
+  return { state, commands: { pay }, queries };
 }
 
 const First = defineMachine(partsOf(1));

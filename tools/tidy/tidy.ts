@@ -8,7 +8,6 @@ import { type Finding, sortFindings } from './finding.ts';
 import { checkFrontDoors } from './front-doors.ts';
 import { checkImports } from './import-rules.ts';
 import { checkLengths } from './lengths.ts';
-import { checkMainPath } from './main-path.ts';
 import { checkPurity } from './purity.ts';
 import { checkSpreads } from './spreads.ts';
 import type { Tree } from './tree.ts';
@@ -28,7 +27,6 @@ export function checkTree(tree: Tree, minimums?: Minimums): readonly Finding[] {
     ...checkTypeNames(tree),
     ...checkWords(tree),
     ...checkDocs(tree),
-    ...checkMainPath(tree),
     ...checkConflictMarkers(tree),
   ]);
 }

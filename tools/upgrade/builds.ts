@@ -16,8 +16,6 @@ export interface Build {
   readonly folder: string;
   /** The newest version of `KvMachine` that it knows. */
   readonly kvVersion: number;
-  /** The kind of the defined machine in the release on this build. Default: legacy. */
-  readonly mode?: 'legacy' | 'strict' | 'transactional';
   /** Its processes keep reading by lease, and its members have read leases if they are new. */
   readonly readsByLease?: boolean;
 }

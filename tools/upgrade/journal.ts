@@ -10,6 +10,9 @@ export const LOCAL = 'local';
 /** The key in `LOCAL` that each transaction increments. */
 export const COUNTER = 'counter';
 
+export const BOOKS = ['plain', 'transactional', 'raised'] as const;
+export type BookName = (typeof BOOKS)[number];
+
 export type Site = 'eu' | 'us';
 
 export type CallKind =
@@ -23,6 +26,8 @@ export type CallKind =
   | 'append'
   /** A command from version 2 of the defined machine. */
   | 'append-v2'
+  /** A command of a machine in `books.ts`. */
+  | `enter-${BookName}`
   | 'delete-prefix'
   /** The write that a run of a job returns. Its key is `job/NAME/DUE/ID`. */
   | 'job-run'
@@ -65,6 +70,20 @@ type Entry = Call<CallDetails> | Ending | Stage | Sighting | LeaseCount;
 
 export type JournalLine = Stamped<Entry>;
 
+export interface BookContents {
+  readonly ids: readonly string[];
+  /** How many commands have thrown, and have kept their change. */
+  readonly spoiled: number;
+  /** The first command deletes it. */
+  readonly cover?: string;
+}
+
+export interface BookState extends BookContents {
+  readonly name: BookName;
+  /** True if a command that has thrown at the end has changed nothing. */
+  readonly isConverted: boolean;
+}
+
 /** What one member has at the end. */
 export interface MemberState {
   readonly member: string;
@@ -73,6 +92,7 @@ export interface MemberState {
   readonly keys: Readonly<Record<string, { readonly value: unknown; readonly version: number }>>;
   /** The ids that the defined machine has appended. */
   readonly ledger: readonly string[];
+  readonly books: readonly BookState[];
 }
 
 export const openJournal = journalOf<Entry>;

@@ -23,9 +23,9 @@ export function judgeStates(
   const calls = endedCalls<CallDetails>(journal);
   const ofMembers = states.flatMap((state) => {
     const own = calls.filter(({ key, site }) => site === state.site || isShared(key));
-    const findings = [judgeKeys, judgeLedger, judgeCounter, judgeJobs].flatMap((judge) => [
-      ...judge(own, state),
-    ]);
+    const findings = [judgeKeys, judgeLedger, judgeBooks, judgeCounter, judgeJobs].flatMap(
+      (judge) => [...judge(own, state)],
+    );
     return findings.map((finding) => `${state.member}: ${finding}`);
   });
   return [...ofMembers, ...judgeEquality(states)];
@@ -82,15 +82,36 @@ function* judgeKeys(calls: readonly EndedCall[], { keys }: MemberState): Generat
   for (const key of unexplained) yield `${key} exists, and is in no journal`;
 }
 
-function* judgeLedger(calls: readonly EndedCall[], { ledger }: MemberState): Generator<string> {
-  const unexplained = groupBy(ledger, (id) => id);
-  for (const { id, kind, outcome } of calls) {
-    if (kind !== 'append' && kind !== 'append-v2') continue;
+function judgeLedger(calls: readonly EndedCall[], { ledger }: MemberState): Generator<string> {
+  const appends = calls.filter(({ kind }) => kind === 'append' || kind === 'append-v2');
+  return judgeIds('the ledger', appends, ledger);
+}
+
+function* judgeBooks(calls: readonly EndedCall[], { books }: MemberState): Generator<string> {
+  for (const { cover, ids, isConverted, name } of books) {
+    const title = `the book '${name}'`;
+    yield* judgeIds(
+      title,
+      calls.filter(({ kind }) => kind === `enter-${name}`),
+      ids,
+    );
+    if (!isConverted) yield `${title} keeps the changes of a command that throws`;
+    if (cover !== undefined) yield `${title} has its deleted field again`;
+  }
+}
+
+function* judgeIds(
+  title: string,
+  calls: readonly EndedCall[],
+  ids: readonly string[],
+): Generator<string> {
+  const unexplained = groupBy(ids, (id) => id);
+  for (const { id, outcome } of calls) {
     const count = unexplained.get(id)?.length ?? 0;
     unexplained.delete(id);
-    if (!fitsOutcome(outcome, count)) yield `the ledger has ${id} (${outcome}) ${count} times`;
+    if (!fitsOutcome(outcome, count)) yield `${title} has ${id} (${outcome}) ${count} times`;
   }
-  for (const id of unexplained.keys()) yield `the ledger has ${id}, which is in no journal`;
+  for (const id of unexplained.keys()) yield `${title} has ${id}, which is in no journal`;
 }
 
 /** Each transaction stores the count that it has reached, so the counts are 1, 2, 3 and so on. */
@@ -121,7 +142,10 @@ function* judgeEquality(states: readonly MemberState[]): Generator<string> {
     const isEqual =
       first === state
         ? isDeepStrictEqual(sharedOf(state), sharedOf(other))
-        : isDeepStrictEqual([state.keys, state.ledger], [other.keys, other.ledger]);
+        : isDeepStrictEqual(
+            [state.keys, state.ledger, state.books],
+            [other.keys, other.ledger, other.books],
+          );
     if (!isEqual) yield `${state.member} differs from ${other.member}`;
   }
 }

@@ -1,7 +1,16 @@
 // The calls of one process. Each is in its journal before it is made, and writes a key of its own.
 import { setTimeout } from 'node:timers/promises';
 import { CallRecorder } from '../processes/calls.ts';
-import { type CallDetails, type CallKind, COUNTER, LOCAL, openJournal, SHARED } from './journal.ts';
+import {
+  BOOKS,
+  type BookName,
+  type CallDetails,
+  type CallKind,
+  COUNTER,
+  LOCAL,
+  openJournal,
+  SHARED,
+} from './journal.ts';
 import type { ProcessSettings } from './messages.ts';
 import type { Service } from './open-service.ts';
 
@@ -94,6 +103,11 @@ export class Load {
     return [
       (stage) => this.#set('set', stage, SHARED),
       (stage) => this.#call('append', stage, append),
+      ...BOOKS.map(
+        (name): Step =>
+          (stage) =>
+            this.#enter(name, stage),
+      ),
       (stage) => all(BURST, () => this.#set('burst', stage, SHARED)),
       (stage) => this.#call('transaction', stage, count, (id) => `${LOCAL}/${id}`),
       (stage) => this.#set('long-ttl', stage, LOCAL, '', 3_600_000),
@@ -101,6 +115,13 @@ export class Load {
       ...(this.#settings.build.age === 'new' ? [appendV2] : []),
       (stage) => this.#deletePrefix(stage),
     ];
+  }
+
+  async #enter(name: BookName, stage: string | undefined): Promise<boolean> {
+    const book = this.#service.book(name);
+    // Until the conversion, such a command keeps its change, which all members must agree on.
+    await book.spoil().catch(() => undefined);
+    return all(3, () => this.#call(`enter-${name}`, stage, (id) => book.enter(id)));
   }
 
   #set(kind: CallKind, stage: string | undefined, namespace: string, prefix = '', ttlMs?: number) {

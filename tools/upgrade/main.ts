@@ -11,17 +11,14 @@ import { judgeStages } from './judge.ts';
 import { judgeReads, leasedReads } from './judge-reads.ts';
 import { RollingUpgrade } from './rolling-upgrade.ts';
 
-const USAGE = `npm run upgrade -- [COMMIT | --built FOLDER] [--legacy | --transactional] \
-[--leases] [--keep]
+const USAGE = `npm run upgrade -- [COMMIT | --built FOLDER] [--leases] [--keep]
 
 Takes two sites and their workers from an earlier build to this one, with a step back on the way.
-Their defined machine is strict by default.
+One defined machine gets a new version. Others come from the modes of 0.8.0, and are converted.
 
   COMMIT           the earlier commit, of 0.8.0 or later, which is built in a temporary folder;
                    by default the last release, ${LAST_RELEASE}
   --built FOLDER   a checkout that is built already, in place of COMMIT; it is only read
-  --legacy         both releases have a legacy machine
-  --transactional  the new release moves a legacy machine to transactional: true
   --leases         the new members have read leases, and all processes keep reading by lease
   --keep           keeps the journals, logs and data of a run without findings too`;
 
@@ -61,15 +58,10 @@ await runCommand(USAGE, async () => {
       built: { type: 'string' },
       keep: { type: 'boolean' },
       leases: { type: 'boolean' },
-      legacy: { type: 'boolean' },
-      transactional: { type: 'boolean' },
     },
   });
   if (positionals.length > (values.built === undefined ? 1 : 0)) {
     throw new UsageError('give either one commit or --built');
-  }
-  if (values.legacy && values.transactional) {
-    throw new UsageError('--legacy and --transactional exclude each other');
   }
   const current = await describeBuild('new', REPOSITORY);
   return runInFolder('upgrade', values.keep, async (folder) => {
@@ -80,10 +72,7 @@ await runCommand(USAGE, async () => {
       throw new UsageError('a rolling upgrade begins at 0.8.0 or later');
     }
     console.log(`From version ${old.kvVersion} of KvMachine to version ${current.kvVersion}.`);
-    const from = values.legacy || values.transactional ? 'legacy' : 'strict';
-    const to = values.transactional ? 'transactional' : from;
-    console.log(`From a ${from} machine to a ${to} one.`);
     const both = { readsByLease: values.leases === true };
-    return upgrade(folder, { ...old, ...both, mode: from }, { ...current, ...both, mode: to });
+    return upgrade(folder, { ...old, ...both }, { ...current, ...both });
   });
 });

@@ -1,11 +1,12 @@
 // The service that is upgraded, on the library of one build. Its new release also brings version 2
-// of its defined machine.
+// of its ledger.
 import type { RaftNode } from 'coxswain';
 import type { Cluster } from 'coxswain/cluster';
 import type { KvAnswer, KvClient, KvCommand, KvQuery, KvResult } from 'coxswain/kv';
 import { logger } from '../processes/answer-parent.ts';
-import { type Build, importFrom } from './builds.ts';
-import { SHARED } from './journal.ts';
+import { type Book, booksOf } from './books.ts';
+import { importFrom } from './builds.ts';
+import { type BookName, SHARED } from './journal.ts';
 import type { ProcessSettings } from './messages.ts';
 
 type Library = typeof import('coxswain');
@@ -20,6 +21,7 @@ interface Ledger {
 export interface Service {
   readonly cluster: Pick<Cluster, 'every' | 'transaction'>;
   readonly ledger: Ledger;
+  book(name: BookName): Book;
   keys(namespace: string): KvClient<unknown>;
   node(): RaftNode<KvCommand, KvResult, KvQuery, KvAnswer> | undefined;
   isReady(): Promise<boolean>;
@@ -39,7 +41,10 @@ export async function openService(
     build.folder,
     'cluster',
   );
-  const machines = { ledger: (build.age === 'old' ? ledgerV1 : ledgerV2)(library, build) };
+  const machines = {
+    ledger: (build.age === 'old' ? ledgerV1 : ledgerV2)(library),
+    ...booksOf(library, build),
+  };
   const role = member && {
     name: site,
     site,
@@ -59,6 +64,7 @@ export async function openService(
   return {
     cluster,
     ledger: cluster.machines.ledger as unknown as Ledger,
+    book: (name) => cluster.machines[name] as unknown as Book,
     keys: (namespace) => cluster.keys(namespace),
     node: () => cluster.node,
     isReady: async () => (await fetch(`http://${member?.http}/ready`, { method: 'HEAD' })).ok,
@@ -76,12 +82,11 @@ const state = (): LedgerState => ({ ids: [] });
 const append = ({ ids }: LedgerState, id: string) => ids.push(id);
 const queries = { ids: ({ ids }: LedgerState) => ids, size: ({ ids }: LedgerState) => ids.length };
 
-function ledgerV1({ defineMachine }: Library, { mode }: Build) {
-  const definition = { state, commands: { append }, queries };
-  return defineMachine({ ...definition, ...(mode === 'strict' && { strict: true }) });
+function ledgerV1({ defineMachine }: Library) {
+  return defineMachine({ strict: true, state, commands: { append }, queries });
 }
 
-function ledgerV2(library: Library, build: Build) {
+function ledgerV2(library: Library) {
   const { defineMachine } = library;
   const run = ({ counts, ids }: LedgerState, id: string) => {
     if (counts === undefined) throw new Error('the state was not migrated');
@@ -91,19 +96,5 @@ function ledgerV2(library: Library, build: Build) {
     ledger.counts = new Map();
   };
   const commands = { append, appendV2: { since: 2, run } };
-  const strict = build.mode === 'strict';
-  if (strict || build.mode === 'transactional') {
-    const previous = ledgerV1(library, build);
-    return defineMachine({
-      state,
-      previous,
-      transactional: true,
-      strict,
-      migrate,
-      commands,
-      queries,
-    });
-  }
-  // A stand-in would hand the lead back, and the upgrade has each build lead the other.
-  return defineMachine({ state, version: 2, previous: 'self', migrate, commands, queries });
+  return defineMachine({ state, previous: ledgerV1(library), migrate, commands, queries });
 }

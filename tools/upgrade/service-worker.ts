@@ -1,7 +1,14 @@
 // One process of an upgrade: a member or a worker, from either build. It answers its parent, and
 // closes at SIGTERM.
 import { answerParent, fail } from '../processes/answer-parent.ts';
-import { LOCAL, type MemberState, SHARED } from './journal.ts';
+import {
+  BOOKS,
+  type BookName,
+  type BookState,
+  LOCAL,
+  type MemberState,
+  SHARED,
+} from './journal.ts';
 import { Load } from './load.ts';
 import type { MemberStatus, ProcessSettings, Request } from './messages.ts';
 import { openService } from './open-service.ts';
@@ -25,7 +32,17 @@ async function readState(): Promise<MemberState> {
     }
   }
   const ledger = await service.ledger.ids(undefined, local);
-  return { member: settings.name, site: settings.site, keys, ledger };
+  const books = await Promise.all(BOOKS.map(readBook));
+  return { member: settings.name, site: settings.site, keys, ledger, books };
+}
+
+async function readBook(name: BookName): Promise<BookState> {
+  const book = service.book(name);
+  const before = await book.contents(undefined);
+  const refusal = await book.spoil().catch(({ message }: Error) => message);
+  const contents = await book.contents(undefined);
+  const isConverted = refusal === 'spoiled' && contents.spoiled === before.spoiled;
+  return { ...contents, name, isConverted };
 }
 
 async function answer(request: Request): Promise<unknown> {

@@ -21,7 +21,7 @@ export const SOURCE_FLAG: Flags = {
 const SHOWN_PROBLEMS = 10;
 
 const HISTORY_FLAGS: Flags = {
-  machine: { value: 'NAME', help: 'a machine with transactional: true', isRequired: true },
+  machine: { value: 'NAME', help: 'a machine from defineMachine', isRequired: true },
   path: { value: 'PATH', help: 'only changes at, below or above it, such as accounts/ann' },
   command: { value: 'NAME', help: 'only this command, timer or message' },
   by: { value: 'NAME', help: 'only calls with this token, or from this member' },
@@ -88,7 +88,7 @@ export function previewLines(preview: RestorePreview): readonly string[] {
       : []),
     'Timers that have become due since then fire at once, and pending messages are sent again.',
     'Your build must still define the version that each machine had at that time.',
-    'A machine without transactional: true needs the code that it had at that time.',
+    'A machine whose log holds commands needs the code that it had at that time.',
     ...(purgedAt === undefined
       ? []
       : [`Warning: entry ${purgedAt} is a purge. Erased data may come back, so erase it again.`]),

@@ -183,8 +183,8 @@ function checkOptions(options: MachineHistoryOptions): void {
 function noHistory(machine: string, versions: ReadonlyMap<string, number>): Error {
   if ((versions.get(machine) ?? 0) > 0) {
     return invalidArgument(
-      `the machine '${machine}' logs commands in this range, so its rows have no history. That ` +
-        'needs transactional: true. `coxswain log dump` lists its commands',
+      `the machine '${machine}' logs commands in this range, so its rows have no history. Only ` +
+        '0.8.0 and earlier releases log commands. `coxswain log dump` lists its commands',
     );
   }
   const known = [...versions.keys()].filter((name) => name !== machine).join(', ') || 'none';

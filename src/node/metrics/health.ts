@@ -98,7 +98,7 @@ export interface Health {
   readonly cluster: ClusterHealth;
   /** Is present while a new version of a state machine waits for other members. */
   readonly waitingVersions?: readonly WaitingVersion[];
-  /** Is present while a strict machine cannot get a field or an index that this build declares. */
+  /** Is present while a machine cannot get a field or an index that this build declares. */
   readonly blockedAdditions?: readonly BlockedAddition[];
 }
 

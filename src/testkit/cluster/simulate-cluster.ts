@@ -84,7 +84,6 @@ const RULES = {
  * import { simulateCluster } from 'coxswain/testkit';
  *
  * const Guests = defineMachine({
- *   strict: true,
  *   state: () => new Set<number>(),
  *   commands: { add: (guests, id: number) => guests.add(id).size },
  *   queries: { has: (guests, id: number) => guests.has(id) },

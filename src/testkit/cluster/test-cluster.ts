@@ -120,7 +120,6 @@ const RULES: Rules = {
  * import { createTestCluster } from 'coxswain/testkit';
  *
  * const Counter = defineMachine({
- *   strict: true,
  *   state: () => ({ count: 0 }),
  *   commands: { add: (counter) => ++counter.count },
  * });

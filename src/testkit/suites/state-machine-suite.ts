@@ -13,7 +13,6 @@ import {
   type Samples,
 } from './driven-machine.ts';
 import { SharedChanges } from './shared-changes.ts';
-import { warnOfWrongStandIn } from './stand-in-warning.ts';
 import { type Case, expectEqual, expectTrue } from './suite.ts';
 
 interface MachineFixture {
@@ -47,7 +46,6 @@ export function stateMachineSuite<C, R, Q, A>(
   return cases.map(([name, body]) => ({
     name,
     run: async () => {
-      if (body === isDeterministic) await warnOfWrongStandIn(make as () => Machine, samples);
       let made = 0;
       const changes = new SharedChanges();
       const start = async () => {

@@ -1,9 +1,8 @@
 // A machine whose state has every kind of collection, for the tests of operators' tools.
-import { LargeMap } from 'coxswain';
+import { defineMachine, LargeMap } from 'coxswain';
 import type { Untyped } from '../defined/bank.ts';
-import { defineInMode } from '../machine-mode.ts';
 
-export const officeParts = (member = ''): Untyped => ({
+export const officeParts = (): Untyped => ({
   state: () => ({
     bookings: new LargeMap<Untyped>([['4711', { email: 'ann', cents: 900n, tags: ['a', 'b'] }]], {
       sorted: true,
@@ -27,9 +26,6 @@ export const officeParts = (member = ''): Untyped => ({
     },
     remind: (_, delayMs: number, { after }) => after(delayMs, 'ring', BigInt(delayMs)),
     send: (_, input, { enqueue }) => enqueue('mail', input),
-    differ(state) {
-      state.own = member;
-    },
   },
   timers: { ring() {} },
   outbox: { mail: { attempts: 1 } },
@@ -39,4 +35,4 @@ export const officeParts = (member = ''): Untyped => ({
   },
 });
 
-export const Office: Untyped = defineInMode(officeParts());
+export const Office: Untyped = defineMachine(officeParts());

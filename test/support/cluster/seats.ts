@@ -32,27 +32,4 @@ const second = {
 };
 export const Second = defineMachine({ ...second, previous: First, migrate });
 export const Deleted = defineMachine({ ...second, previous: 1 });
-/** `previous` and `migrate` are deleted, and nothing says so. */
-export const Stripped = defineMachine({ ...second, version: 2 });
 export const secondWith = (more) => defineMachine({ ...second, previous: First, ...more });
-
-/** Its `book` takes the index for granted, which exists only after the migration. */
-export const Hasty = defineMachine({ ...second, state, version: 2, migrate });
-
-/** It lacks `previous` too, but is right on both states. A query shows which code answers. */
-export const Careful = defineMachine({
-  state,
-  version: 2,
-  migrate,
-  commands: { book: (box, it) => (box.byName ? bookWithIndex : book)(box, it), hold },
-  queries: { ...second.queries, expired: ({ expired }) => `${expired} by the new code` },
-  timers,
-});
-
-/** It changes what `book` stores, without a version. */
-export const Shouting = defineMachine({
-  state,
-  commands: { book: (box, [seat, name]) => book(box, [seat, name.toUpperCase()]), hold },
-  queries,
-  timers,
-});

@@ -1,6 +1,6 @@
 // A machine that enqueues what it is told to, and remembers how each message has ended.
+import { defineMachine } from 'coxswain';
 import type { Untyped } from '../defined/bank.ts';
-import { defineInMode } from '../machine-mode.ts';
 
 export const shopParts = (policy: object = {}): Untyped => ({
   state: () => ({ ends: [] as unknown[] }),
@@ -29,4 +29,4 @@ export const shopParts = (policy: object = {}): Untyped => ({
   queries: { ends: ({ ends }) => ends },
 });
 
-export const shopWith = (policy?: object): Untyped => defineInMode(shopParts(policy));
+export const shopWith = (policy?: object): Untyped => defineMachine(shopParts(policy));

@@ -1,5 +1,5 @@
 // A defined machine for tests, and a cluster that closes with its test.
-import { createMemoryCluster, defineMachine } from 'coxswain';
+import { createMemoryCluster, defineMachine, replayMachine } from 'coxswain';
 import { onTestFinished } from 'vitest';
 
 // biome-ignore lint/suspicious/noExplicitAny: tests pass what the types would refuse
@@ -23,9 +23,9 @@ export const Bank = defineMachine({
   },
 });
 
-/** `Machine` may be a function that returns the release which a member starts with. */
+/** Bare nodes, which log commands. `Machine` may be a function that returns a member's release. */
 export async function startCluster(Machine, options = {}) {
-  const stateMachine = (id) => (typeof Machine === 'function' ? Machine(id) : Machine).create();
+  const stateMachine = (id) => replayMachine(typeof Machine === 'function' ? Machine(id) : Machine);
   const cluster = await createMemoryCluster<Untyped, Untyped, Untyped, Untyped, Untyped>({
     stateMachine,
     ...options,

@@ -1,12 +1,14 @@
 // A machine whose outbox follows the newest rules, and which a test drives entry by entry.
+
 import { Readable } from 'node:stream';
+import { replayMachine } from 'coxswain';
 import { withIndexScope } from '../../../src/machines/defined/index.ts';
 import type { Untyped } from './bank.ts';
 
 export const ERROR = { name: 'Error', message: 'no', code: undefined };
 
 export function drivenOutbox(definition: Untyped, origin = 'birth shop') {
-  const machine = definition.create();
+  const machine = replayMachine(definition);
   machine.runner = { name: 'shop', fired: () => undefined, threw: () => undefined };
   const entry = { index: 0, term: 1, timeMs: 0, machineVersion: 1, random: () => 0, origin };
   const rules = { isRevised: true };

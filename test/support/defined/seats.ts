@@ -1,11 +1,9 @@
 // A machine for the tests of live queries, which counts how often each query runs.
-import { defineInMode } from '../machine-mode.ts';
+import { defineMachine } from 'coxswain';
 
-/** A bare node needs `{ transactional: false }`. */
-export function seatsMachine(mode = {}) {
+export function seatsMachine() {
   const runs = { count: 0, all: 0 };
-  const Seats = defineInMode({
-    ...mode,
+  const Seats = defineMachine({
     state: () => new Set<string>(),
     commands: {
       hold: (held, seat: string) => held.add(seat).size,

@@ -1,6 +1,5 @@
 // Two releases of a small machine.
 import { defineMachine } from 'coxswain';
-import { IS_LEGACY } from '../machine-mode.ts';
 
 const pay = (accounts: Map<string, bigint>, { cents, to }: { to: string; cents: bigint }) => {
   accounts.set(to, (accounts.get(to) ?? 0n) + cents);
@@ -11,16 +10,12 @@ const first = {
   queries: { balance: (accounts: Map<string, bigint>, of: string) => accounts.get(of) ?? 0n },
 };
 
-export function banksOf({ transactional }) {
-  const Bank = defineMachine({ ...first, transactional, commands: { pay } });
-  // This release opens an account for fees, and has one more command.
-  const NewBank = defineMachine({
-    ...first,
-    ...(transactional ? { transactional, previous: Bank } : { version: 2 }),
-    migrate: (accounts) => void accounts.set('fees', 1n),
-    commands: { pay, cancel: { since: 2, run: (accounts, of: string) => accounts.delete(of) } },
-  });
-  return { Bank, NewBank };
-}
+export const Bank = defineMachine({ ...first, commands: { pay } });
 
-export const { Bank, NewBank } = banksOf({ transactional: !IS_LEGACY });
+/** This release opens an account for fees, and has one more command. */
+export const NewBank = defineMachine({
+  ...first,
+  previous: Bank,
+  migrate: (accounts) => void accounts.set('fees', 1n),
+  commands: { pay, cancel: { since: 2, run: (accounts, of: string) => accounts.delete(of) } },
+});

@@ -341,7 +341,7 @@ describe('rights', () => {
     // The commands that need `openCluster` have their rights in their own test files.
     expect(
       [...COMMANDS.keys()].filter((name) => !TABLE[name] && !/^(serve|token|machine )/.test(name)),
-    ).toEqual(['purge', 'outbox', 'resolve', 'restore']);
+    ).toEqual(['purge', 'outbox', 'restore']);
   });
 
   it.each(Object.entries(TABLE))('decide which tokens may run %s', async (name, [rest, may]) => {

@@ -1,7 +1,7 @@
 // The commands `machine …` and their paths, on a member with tokens.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CoxswainError, LargeMap } from 'coxswain';
+import { CoxswainError, defineMachine, LargeMap } from 'coxswain';
 import { connect } from 'coxswain/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { patchOf } from '../../released/patches.ts';
@@ -9,7 +9,6 @@ import { start } from '../../support/cli.ts';
 import { Office } from '../../support/cluster/office.ts';
 import type { Untyped } from '../../support/defined/bank.ts';
 import { fetchSigned } from '../../support/http/own-token.ts';
-import { defineInMode, legacyTest } from '../../support/machine-mode.ts';
 import { open, PATIENTLY, tempFolder } from '../../support/open-cluster/members.ts';
 import { mounted } from '../../support/open-cluster/shared.ts';
 
@@ -61,7 +60,7 @@ test('an operator finds a booking, patches it, lists the patch and undoes it', a
 test('violations are listed across pages and tables, and a patch must repair its row', async () => {
   const rows = Array.from({ length: 5100 }, (_, at) => [`k${at}`, at % 5000 === 0 ? -1 : 1]);
   const isPositive = (row, { kind }) => kind === 'command' || row > 0;
-  const shop = defineInMode({
+  const shop = defineMachine({
     transactional: true,
     state: () => ({ large: new LargeMap(), list: [1, -1, -1], count: -1 }),
     constraints: { large: isPositive, list: isPositive, count: isPositive },
@@ -206,16 +205,6 @@ test('an operator passes the guard of an item', async () => {
   expect(await shop.get('orders')).toEqual([{ id: 1, paid: true }]);
 });
 
-legacyTest('an operator separates a shared object', async () => {
-  const { cli, shop } = await served();
-  await shop.freeze();
-  const reset = ['patch', 'rules/limits', '[]', '--old', '[1,2]', '--reason', 'x'] as const;
-  expect((await cli(...reset)).code).toBe(0);
-  const copy = ['patch', 'rules', '{"limits":[3]}', '--old', '{"limits":[]}'] as const;
-  expect((await cli(...copy, '--reason', 'x')).complaint).toContain('sameRules');
-  expect((await cli(...copy, '--reason', 'x', '--unshare')).code).toBe(0);
-});
-
 test('an export escapes control characters, and a listed path leads to its key', async () => {
   const { cli, shop } = await served();
   await shop.put(['odd', { 'a\u202e/b': '\u009b' }]);
@@ -226,43 +215,19 @@ test('an export escapes control characters, and a listed path leads to its key',
   expect((await cli('get', path)).out).toBe('"\\u009b"\n');
 });
 
-legacyTest(
-  'a command that has taken effect without a result exits with 3, and says so',
-  async () => {
-    const Shop = defineInMode({
-      state: () => ({ count: 0, rows: new LargeMap() }),
-      commands: {
-        stamp: (state) => [++state.count, () => 'a function cannot be sent'],
-        misuse: ({ rows }) => rows.set(1 as never, {}),
-      },
-      queries: { get: (state) => state.count },
-    });
-    const { cli, shop } = await served({ tokens, machines: { shop: Shop } });
-    const complaint = expect.stringContaining('has taken effect');
-    expect(await cli('call', 'stamp')).toMatchObject({ code: 3, complaint });
-    expect(await shop.get()).toBe(1);
-    const threw = expect.stringContaining('the command ran, and threw');
-    expect(await cli('call', 'misuse')).toMatchObject({ code: 2, complaint: threw });
-  },
-);
-
-test.each([false, true])(
-  'a failed condition in a call exits with 1, with transactional: %s',
-  async (transactional) => {
-    const refuse = () => {
-      throw new CoxswainError('ERR_CONDITION', 'sold out');
-    };
-    const indexes = { seat: { fields: ['seat'], unique: true } };
-    const Shop = defineInMode({
-      transactional,
-      state: () => ({ rows: new LargeMap([['a', { seat: 1 }]], { indexes }) }),
-      commands: { book: ({ rows }) => void rows.set('b', { seat: 1 }), refuse },
-      queries: { get: () => 0, ask: refuse },
-    });
-    const { cli } = await served({ tokens, machines: { shop: Shop } });
-    const complaint = expect.stringMatching(/^ERR_CONDITION: .*\n$/);
-    for (const name of ['book', 'refuse', 'ask']) {
-      expect(await cli('call', name)).toMatchObject({ code: 1, complaint });
-    }
-  },
-);
+test('a failed condition in a call exits with 1', async () => {
+  const refuse = () => {
+    throw new CoxswainError('ERR_CONDITION', 'sold out');
+  };
+  const indexes = { seat: { fields: ['seat'], unique: true } };
+  const Shop = defineMachine({
+    state: () => ({ rows: new LargeMap([['a', { seat: 1 }]], { indexes }) }),
+    commands: { book: ({ rows }) => void rows.set('b', { seat: 1 }), refuse },
+    queries: { get: () => 0, ask: refuse },
+  });
+  const { cli } = await served({ tokens, machines: { shop: Shop } });
+  const complaint = expect.stringMatching(/^ERR_CONDITION: .*\n$/);
+  for (const name of ['book', 'refuse', 'ask']) {
+    expect(await cli('call', name)).toMatchObject({ code: 1, complaint });
+  }
+});

@@ -109,8 +109,6 @@ test.each(TABLES)('each path admits exactly the tokens with its right, by %s', a
     ['GET /v1/machines', `other ${READ}`],
     ['GET /v1/machine-data/app', ADMIN],
     ['POST /v1/machine-data/app', ADMIN],
-    ['GET /v1/machine-states/app', ADMIN],
-    ['POST /v1/machine-states/app', ADMIN],
     ['GET /v1/keys/app/k?consistency=local', READ],
     ['GET /v1/keys/.own/k', 'reader admin'],
     ['GET /v1/watch/.jobs', 'reader admin'],

@@ -1,4 +1,4 @@
-import { defineMachine } from 'coxswain';
+import { defineMachine, replayMachine } from 'coxswain';
 import { connect } from 'coxswain/client';
 import { KvClient } from 'coxswain/kv';
 import { Locks, ServiceRegistry } from 'coxswain/services';
@@ -23,7 +23,7 @@ const range = (length) => Array.from({ length }, (_, at) => at);
 test('1,000 increments total 1,000 despite lost answers and killed leaders', async () => {
   const { cluster, mount, urls } = await served({
     size: 3,
-    stateMachine: Counter.create,
+    stateMachine: () => replayMachine(Counter),
     handler: { urls: [] },
   });
   let answers = 0;
@@ -304,7 +304,7 @@ test.each([['5000'], [{ toString: 1, valueOf: 1 }]])('a limit of %j is refused',
 });
 
 test('a command that the defined machine lacks never enters the log', async () => {
-  const { leader, url } = await served({ stateMachine: Counter.create });
+  const { leader, url } = await served({ stateMachine: () => replayMachine(Counter) });
   const client = await connected({ urls: url });
   await expect(client.propose(['subtract', 1, undefined])).rejects.toMatchObject({
     code: 'ERR_VERSION_UNSUPPORTED',

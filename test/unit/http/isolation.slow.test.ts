@@ -1,5 +1,5 @@
 // A client can harm neither another client nor the member, whatever it sends.
-import { defineMachine } from 'coxswain';
+import { defineMachine, replayMachine } from 'coxswain';
 import { KvClient } from 'coxswain/kv';
 import { expect, test, vi } from 'vitest';
 import { CLOSE, COMMAND, OPEN, QUERY } from '../../../src/http/protocol/index.ts';
@@ -93,13 +93,9 @@ test('a limit that is not a whole number still limits a list', async () => {
 });
 
 test('a call that understates the version of its command does not stop the members', async () => {
-  const Next = defineMachine({
-    version: 2,
-    state: () => ({}),
-    commands: { fresh: { since: 2, run: () => 1 } },
-  });
   const Old = defineMachine({ state: () => ({}), commands: {} });
-  const stateMachine = (id) => (id === 'c' ? Old : Next).create();
+  const Next = defineMachine({ previous: Old, state: () => ({}), commands: { fresh: () => 1 } });
+  const stateMachine = (id) => replayMachine(id === 'c' ? Old : Next);
   const { cluster, url } = await served({ size: 3, stateMachine, isUpgrading: true });
   const client = await connected({ urls: url });
   await expect(client.propose(['fresh', 1, undefined])).rejects.toMatchObject({

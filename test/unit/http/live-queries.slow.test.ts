@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { replayMachine } from 'coxswain';
 import { expect, test } from 'vitest';
 import { encodeValue, FAILED, WATCH } from '../../../src/http/protocol/index.ts';
 import { seatsMachine, valuesOf } from '../../support/defined/seats.ts';
@@ -10,8 +11,8 @@ const secret = (name: string) => `${name}-0123456789abcdef`;
 const lastOf = ({ values }, value) => until(() => expect(values.at(-1)).toEqual(value));
 
 async function servedSeats(options = {}) {
-  const { runs, Seats } = seatsMachine({ transactional: false });
-  const world = await served({ stateMachine: Seats.create, ...options });
+  const { runs, Seats } = seatsMachine();
+  const world = await served({ stateMachine: () => replayMachine(Seats), ...options });
   const through = async (urls) => Seats.on(await connected({ urls }));
   return { ...world, direct: Seats.on(world.leader), runs, Seats, through };
 }

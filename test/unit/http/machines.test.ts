@@ -1,14 +1,13 @@
 // `/v1/machines/`, as a program without this library sees it.
-import { LargeMap } from 'coxswain';
+import { defineMachine, LargeMap } from 'coxswain';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { exactJson } from '../../../src/http/paths/exact-json.ts';
 import { findInexactNumber } from '../../../src/lib/json-numbers.ts';
 import { fetchSigned } from '../../support/http/own-token.ts';
-import { defineInMode } from '../../support/machine-mode.ts';
 import { CheckedTotal, served, totalWith } from '../../support/open-cluster/hand-written.ts';
 
-const Shop = defineInMode({
+const Shop = defineMachine({
   state: () => ({ orders: [] as unknown[] }),
   commands: {
     order: ({ orders }, item: unknown) => orders.push(item),
@@ -100,7 +99,7 @@ test('an error of a command, and a result that is not JSON, say that it was appl
 });
 
 test('the error for a duplicate names its index', async () => {
-  const Users = defineInMode({
+  const Users = defineMachine({
     state: () => new LargeMap([], { indexes: { byEmail: { fields: ['email'], unique: true } } }),
     commands: { add: (users, id: string) => void users.set(id, { email: 'ann@example.org' }) },
   });

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { LargeMap } from 'coxswain';
+import { defineMachine, LargeMap } from 'coxswain';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { Browser, findBrowser } from '../../support/browser/browser.ts';
 import { Visitor } from '../../support/browser/visitor.ts';
@@ -13,7 +13,6 @@ import { tourKeys } from '../../support/inspector/key-tour.ts';
 import { tourMachines } from '../../support/inspector/machine-tour.ts';
 import { editableOffice } from '../../support/inspector/office.ts';
 import { confirm, DESK, look, MARKUP, PHONE, signIn } from '../../support/inspector/visits.ts';
-import { defineInMode, legacyTest } from '../../support/machine-mode.ts';
 import { tempFolder } from '../../support/open-cluster/members.ts';
 
 const path = findBrowser();
@@ -35,7 +34,7 @@ const goTo = ({ tab }: Visitor, path: string) =>
 /** The command `grow` builds the state on the member, because no command could carry it. */
 async function grown(grow: (state) => void) {
   const parts = officeParts();
-  const Grown = defineInMode({ ...parts, commands: { ...parts.commands, grow } });
+  const Grown = defineMachine({ ...parts, commands: { ...parts.commands, grow } });
   const member = await editableOffice({ machines: { office: Grown, [MARKUP]: Office } });
   await member.office.grow(undefined, { timeoutMs: 120_000 });
   return member;
@@ -47,41 +46,37 @@ test.each([DESK, PHONE])('a machine is browsed, searched and corrected at $width
 
 test('keys are imported, exported and deleted on a phone', () => tourKeys(browser, PHONE));
 
-legacyTest(
-  'of a million entries, the page holds one page, and finds any of them',
-  async () => {
-    const { read, url } = await grown((state) => {
-      state.notes = new LargeMap();
-      for (let at = 0; at < 1e6; at++) state.notes.set(`n${at}x`, { at });
-    });
-    const anna = await visit(url, 'anna', { path: 'notes' });
-    await anna.sees(/LargeMap \(1 000 000\).*Page 1/);
-    await anna.press('Next page');
-    const elements = () => anna.tab.read<number>(`document.querySelectorAll('*').length`);
-    await anna.sees(/Page 2/);
-    const before = await elements();
-    for (let page = 3; page <= 20; page++) {
-      await anna.enter();
-      await anna.sees(new RegExp(`Page ${page} `));
-    }
-    expect(await elements()).toBe(before);
-    await look(anna, 'million');
-    await anna.fill('Search for', 'n999998');
+test('of a million entries, the page holds one page, and finds any of them', async () => {
+  const { read, url } = await grown((state) => {
+    state.notes = new LargeMap();
+    for (let at = 0; at < 1e6; at++) state.notes.set(`n${at}x`, { at });
+  });
+  const anna = await visit(url, 'anna', { path: 'notes' });
+  await anna.sees(/LargeMap \(1 000 000\).*Page 1/);
+  await anna.press('Next page');
+  const elements = () => anna.tab.read<number>(`document.querySelectorAll('*').length`);
+  await anna.sees(/Page 2/);
+  const before = await elements();
+  for (let page = 3; page <= 20; page++) {
     await anna.enter();
-    await anna.sees(/Search Key at n999998x 999998 Edit Delete Read at/);
-    await anna.fill('Search for', 'n765432x');
-    await anna.enter();
-    await anna.press('Edit notes/n765432x');
-    await anna.fill('Value', '{"at":1}');
-    await anna.press('Review');
-    await confirm(anna, 'one of many');
-    await anna.sees(/Saved as patch 1.*n765432x 1 Edit/);
-    expect(await read('notes/n765432x')).toBe('{"at":1}');
-  },
-  180_000,
-);
+    await anna.sees(new RegExp(`Page ${page} `));
+  }
+  expect(await elements()).toBe(before);
+  await look(anna, 'million');
+  await anna.fill('Search for', 'n999998');
+  await anna.enter();
+  await anna.sees(/Search Key at n999998x 999998 Edit Delete Read at/);
+  await anna.fill('Search for', 'n765432x');
+  await anna.enter();
+  await anna.press('Edit notes/n765432x');
+  await anna.fill('Value', '{"at":1}');
+  await anna.press('Review');
+  await confirm(anna, 'one of many');
+  await anna.sees(/Saved as patch 1.*n765432x 1 Edit/);
+  expect(await read('notes/n765432x')).toBe('{"at":1}');
+}, 180_000);
 
-legacyTest.each([DESK, PHONE])(
+test.each([DESK, PHONE])(
   'odd data stays text, or is shown in part, at $width px',
   async (size) => {
     const { read, url } = await grown((state) => {

@@ -261,11 +261,8 @@ test('context.index repeats after no restore, even in a timer that is due at onc
   expect(second.timer).toBeGreaterThan(first.last);
 });
 
-test.each([
-  [true, 3],
-  [false, 2],
-])('with transactional: %s, a preview counts %d messages', async (transactional, count) => {
-  const code = { wallet: defineMachine({ ...NOTES, transactional }) };
+test('a preview counts the messages that are running too', async () => {
+  const code = { wallet: defineMachine(NOTES) };
   const { call, member, nextIndex, store } = await archiving({ code });
   let finish = () => undefined;
   const hang = () =>
@@ -278,7 +275,7 @@ test.each([
   for (const id of ['one', 'two', 'running']) await call('send', id);
   const { messagesHandedOut } = await previewRestore(store.folder(), { until });
   finish();
-  expect(messagesHandedOut).toBe(count);
+  expect(messagesHandedOut).toBe(3);
 });
 
 test('verify and dump read an archive whose newest backup is damaged', async () => {

@@ -417,12 +417,10 @@ describe('the history', () => {
 
   test.each([
     [{ machine: 'walet' }, 'it has: '],
-    [{ machine: 'plain' }, 'log dump'],
     [{ path: 'accounts/' }, 'empty step'],
     [{ from: 9, until: 5 }, 'ends before'],
   ])('refuses %o', async (options, text) => {
-    const plain = defineMachine({ ...WALLET, transactional: false });
-    const { store } = await archiving({ code: { ...machines, plain } });
+    const { store } = await archiving({ code: machines });
     await expect(historyOf(store.folder(), options)).rejects.toMatchObject(
       coded('ERR_INVALID_OPTION', text),
     );

@@ -1,5 +1,7 @@
 // A memory cluster whose process is paused. A pause is a jump of the system's two clocks.
+
 import { performance } from 'node:perf_hooks';
+import { replayMachine } from 'coxswain';
 import { afterEach, expect, test, vi } from 'vitest';
 import { openCluster } from '../../../src/cluster/index.ts';
 import { createMemoryCluster, defineMachine } from '../../../src/index.ts';
@@ -28,7 +30,7 @@ test.each([400, 11_000, 3_600_000])(
   'after a pause of %i ms at any turn, a memory cluster keeps its leader and fails no call',
   async (ms) => {
     const pause = pausing();
-    await using cluster = await createMemoryCluster({ stateMachine: Tickets.create });
+    await using cluster = await createMemoryCluster({ stateMachine: () => replayMachine(Tickets) });
     const electing = cluster.leader();
     pause(ms);
     const leader = await electing;
@@ -59,7 +61,7 @@ test("after a pause of an hour at any turn, a cluster in ':memory:' fails no cal
 
 test('a leader of a memory cluster does not answer by its lease after a pause', async () => {
   const pause = pausing();
-  await using cluster = await createMemoryCluster({ stateMachine: Tickets.create });
+  await using cluster = await createMemoryCluster({ stateMachine: () => replayMachine(Tickets) });
   const leader = await cluster.leader();
   const tickets = Tickets.on(leader);
   await tickets.next();
@@ -72,7 +74,7 @@ test('a leader of a memory cluster does not answer by its lease after a pause', 
 
 test('a memory cluster reports a pause as a stall if stall.loopMs is given', async () => {
   const pause = pausing();
-  const options = { size: 1, stateMachine: Tickets.create, stall: { loopMs: 1000 } };
+  const options = { size: 1, stateMachine: () => replayMachine(Tickets), stall: { loopMs: 1000 } };
   await using cluster = await createMemoryCluster(options);
   const leader = await cluster.leader();
   const stall = new Promise((resolve) => leader.once('stall', resolve));

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { defineMachine, partsOf } from 'coxswain';
 import { releaseSuite } from 'coxswain/testkit';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 
 const pay = {
   done: (state, { result }, { wallMs }) => void state.receipts.push({ result, wallMs }),
@@ -33,7 +33,6 @@ async function release(parts, samples = {}, Earlier = First) {
   const cases = releaseSuite(Earlier, Second, {
     ...calls,
     results: { pay: () => 'r' },
-    onWarning: (message) => expect.fail(message),
     ...samples,
   });
   for (const { run } of cases) await run();
@@ -52,16 +51,6 @@ test.each(['done', 'failed'])('releaseSuite finds that %s has another effect', a
   await expect(release({ outbox })).rejects.toThrow(`pay.${how}, 'all' gives`);
   for (const name of ['pay', `pay.${how}`, 'all']) await release({ outbox }, { changed: [name] });
 });
-
-test.each(['done', 'failed'])(
-  'by default, releaseSuite only warns of a changed %s',
-  async (how) => {
-    const warn = vi.spyOn(process, 'emitWarning');
-    onTestFinished(() => warn.mockRestore());
-    await release({ outbox: { pay: { ...pay, [how]() {} } } }, { onWarning: undefined });
-    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining(`pay.${how}`)]);
-  },
-);
 
 test('releaseSuite accepts a release that adds a message', async () => {
   await release({ outbox: { mail: {}, pay } });

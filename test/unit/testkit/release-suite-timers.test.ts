@@ -43,8 +43,8 @@ test('releaseSuite accepts a timer that throws in both builds, or on purpose', a
     },
   });
   await release({}, { commands: [First.call('schedule', 0)] });
-  await release(throwing(new FinalError('no longer due')));
-  await release(throwing(new Error('no longer due')), { changed: ['debit'] });
+  await release(throwing(new FinalError('no longer due')), { changed: ['pay'] });
+  await release(throwing(new Error('no longer due')), { changed: ['debit', 'pay'] });
 });
 
 test.each([

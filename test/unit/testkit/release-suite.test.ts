@@ -1,16 +1,8 @@
-// `releaseSuite`, and the warning of `stateMachineSuite` about a release without `previous`.
+// `releaseSuite` finds the mistakes of a release.
 import { defineMachine } from 'coxswain';
-import { releaseSuite, stateMachineSuite } from 'coxswain/testkit';
-import { expect, onTestFinished, test, vi } from 'vitest';
-import {
-  Deleted,
-  First,
-  Hasty,
-  Second,
-  Shouting,
-  Stripped,
-  secondWith,
-} from '../../support/cluster/seats.ts';
+import { releaseSuite } from 'coxswain/testkit';
+import { expect, test } from 'vitest';
+import { Deleted, First, Second, secondWith } from '../../support/cluster/seats.ts';
 
 const samples = {
   commands: [
@@ -35,36 +27,13 @@ test('a right release passes, and so does the same code', async () => {
 });
 
 test.each([
-  [Hasty, /before the migration, 'book' throws TypeError.*but the earlier build gives 1.*previous/],
-  [Shouting, /state.seats.get\('1A'\): 'ANN' in place of 'Ann'/],
   [Deleted, /Put it back as previous/],
-  [Stripped, /state.byName: Map\(0\) {} in place of nothing/],
   [secondWith({}), /has byName, but there is no migrate/],
   [secondWith({ migrate: () => Second.create().state }), /has byName, but migrate leaves it out/],
   [secondWith({ migrate: (box) => migrate({ ...box, seats: new Map() }) }), /behind 1 .*'owner'/],
   [secondWith({ migrate, timers: { expire: (box) => box.gone.n } }), /'expired'|timer 'expire'/],
 ])('mistake %# is found', async (Later, words) => {
   expect(await failuresOf(Later)).toMatch(words);
-});
-
-test('a command that is added without a version is found, though no sample calls it', async () => {
-  const counter = (commands = {}, more = {}) =>
-    defineMachine({
-      state: () => ({ n: 0 }),
-      commands: { add: (it) => ++it.n, ...commands },
-      ...more,
-    });
-  const Earlier = counter();
-  const before = (Later) =>
-    releaseSuite(Earlier, Later, { commands: [Earlier.call('add')] })[0].run();
-  const reset = (it) => (it.n = 0);
-  const words = "the command 'reset' is new, but can be called in version 1";
-  await expect(before(counter({ reset }))).rejects.toThrow(words);
-  await expect(before(counter({ reset }, { version: 2 }))).rejects.toThrow(words);
-  await before(counter({ reset: { since: 2, run: reset } }, { version: 2 }));
-  await before(counter({ reset }, { previous: Earlier }));
-  const removing = releaseSuite(counter({ reset }), Earlier, { commands: [Earlier.call('add')] });
-  await expect(removing[0].run()).rejects.toThrow("lacks the command 'reset' of version 1");
 });
 
 test('a difference that is listed passes, but a bug in that command does not', async () => {
@@ -97,28 +66,6 @@ test('releaseSuite refuses samples with which every release would pass', () => {
   expect(suiteOf([])).toThrow('commands is empty');
   expect(suiteOf([query])).toThrow("'expired' is a query");
   expect(suiteOf([command], [command])).toThrow("'hold' is a command");
-});
-
-const till = (more) =>
-  defineMachine({
-    state: () => ({ sum: 0 }),
-    version: 2,
-    migrate: ({ sum }) => ({ sum: 100 * sum }),
-    commands: { book: (it) => (it.sum += 100), hold() {} },
-    ...more,
-  });
-
-test.each([
-  [Hasty, /the command 'book' throws TypeError/],
-  [till({}), /another state than migrate and then its commands/],
-  [till({ previous: 'self' }), /^$/],
-  [till({ migrate: undefined }), /^$/],
-  [Second, /^$/],
-])('stateMachineSuite tries machine %# on the earlier state', async (Box, words) => {
-  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
-  onTestFinished(() => warn.mockRestore());
-  await stateMachineSuite(Box.create, { commands: samples.commands })[0].run();
-  expect(warn.mock.calls.map(([message]) => message).join()).toMatch(words);
 });
 
 test('the suite ends pending messages across the migration', async () => {
@@ -168,7 +115,7 @@ test.each([
   const Earlier = shopOf('buy', 'old', {});
   const Later = shopOf(command, 'new', { done }, Earlier);
   const run = (results?: object) =>
-    releaseSuite(Earlier, Later, { commands: [Earlier.call('buy')], results })[1].run();
+    releaseSuite(Earlier, Later, { commands: [Earlier.call('buy')], results })[0].run();
   await run();
   await run({ charge: () => ({ receipt: 7 }) });
   await expect(run({ charge: () => undefined })).rejects.toThrow('outbox.charge.done throws');

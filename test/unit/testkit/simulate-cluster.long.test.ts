@@ -1,7 +1,7 @@
 // `simulateCluster`, as a user calls it.
 import { simulateCluster } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
-import { First, Hasty, Second, secondWith } from '../../support/cluster/seats.ts';
+import { First, Second, secondWith } from '../../support/cluster/seats.ts';
 
 const search = (Later, more = {}) =>
   simulateCluster({
@@ -20,11 +20,6 @@ test('a right release passes, and a seed gives the same run again', async () => 
   expect(violation).toBeUndefined();
   expect(calls.length).toBeGreaterThan(50);
   expect((await search(Second, { seed: 7 })).events).toEqual(events);
-});
-
-test('a release that needs previous is reported, also without an invariant', async () => {
-  const { violation } = await search(Hasty, { invariant: undefined, faults: [] });
-  expect(violation).toMatch(/has logged: .*as previous/);
 });
 
 test('the invariant finds a migration that forgets data', async () => {

@@ -1,7 +1,6 @@
 import { createTestCluster, ManualClock } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
 import { testCluster } from '../../support/cluster/test-cluster.ts';
-import { defineInMode, legacyTest } from '../../support/machine-mode.ts';
 import { Bank, NewBank } from '../../support/open-cluster/bank.ts';
 
 const pay = { to: 'shop', cents: 5n };
@@ -67,21 +66,6 @@ test('a member with an empty disk is replaced, and gets the state', async () => 
   const empty = await start('c', { emptyDisk: true });
   await run(empty.ready());
   expect(await run(empty.machines.bank.balance('shop', { consistency: 'local' }))).toBe(5n);
-});
-
-legacyTest('an impure command is logged and repaired, as in openCluster', async () => {
-  let outside = 0;
-  const Impure = defineInMode({
-    state: () => ({ n: 0 }),
-    commands: { take: (state) => (state.n = ++outside) },
-    queries: { n: ({ n }) => n },
-  });
-  const { clock, lines, members, run } = await testCluster({ machines: { impure: Impure } });
-  const taken = await run(members[0].machines.impure.take());
-  await clock.advance(3000);
-  const read = (member) => run(member.machines.impure.n(undefined, { consistency: 'local' }));
-  for (const member of members) expect(await read(member)).toBe(taken);
-  expect(lines.join()).toContain("the command 'take' of the machine 'impure' had another outcome");
 });
 
 test('with a manual clock, the same seed gives the same run', async () => {

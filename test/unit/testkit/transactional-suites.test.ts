@@ -62,31 +62,6 @@ test('releaseSuite compares two transactional versions under the same random num
   );
 });
 
-test('releaseSuite finds a state that breaks the rules for rows before the move', async () => {
-  const Old = ticketsWith();
-  const Next = ticketsWith({ previous: Old, transactional: true });
-  await runAll(releaseSuite(Old, Next, { commands: [Old.call('take', 'ann')] }));
-  const [, migrating] = releaseSuite(Old, Next, { commands: [Old.call('share')] });
-  await expect(migrating.run()).rejects.toThrow(
-    /state\.tickets.*y.* and state\.tickets.*x.*same object/,
-  );
-});
-
-test.each([
-  ['tickets', /state\.tickets.*big.* takes \d+ bytes/],
-  ['history', /state\.history.*big.* takes \d+ bytes/],
-])('releaseSuite finds a row in %s that is too large for the move', async (table, words) => {
-  const state = () => {
-    const first = { tickets: new Map(), history: new LargeMap() };
-    first[table].set('big', 'x'.repeat(2 ** 20));
-    return first;
-  };
-  const Old = ticketsWith({ state });
-  const Next = ticketsWith({ state, previous: Old, transactional: true });
-  const [, migrating] = releaseSuite(Old, Next, { commands: [Old.call('take', 'ann')] });
-  await expect(migrating.run()).rejects.toThrow(words);
-});
-
 test('simulate, which runs bare nodes, names the simulation that takes such a machine', () => {
   const Tickets = ticketsWith({ transactional: true });
   const workload = { next: () => Tickets.call('take', 'ann') };

@@ -6,7 +6,7 @@ const STRICT: readonly Row[] = [
     'dropped-promise-passes',
     'a strict step is confirmed, although its write after an await is lost',
     'src/machines/defined/recorder/lost-writes.ts',
-    'if (promises?.hasFound) throw new CreatedPromise(CREATED_PROMISE);',
+    'if (promises.hasFound) throw new CreatedPromise(CREATED_PROMISE);',
     '',
   ],
   [

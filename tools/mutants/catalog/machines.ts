@@ -3,7 +3,7 @@ import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
 const OWN = 'src/cluster/machines/core/supervised-machine.ts';
 const SUPERVISOR = 'src/cluster/machines/supervision/supervisor.ts';
-const SNAPSHOTS = 'src/cluster/machines/legacy/early-snapshots.ts';
+const SNAPSHOTS = 'src/cluster/machines/supervision/early-snapshots.ts';
 const QUOTA = 'src/cluster/machines/state/machine-quota.ts';
 const GUIDE = 'docs/guide/machine-faults.md';
 
@@ -23,20 +23,6 @@ const ROWS: readonly Row[] = [
     'bytes >= 0 ||',
   ],
   [
-    'replay-is-not-compared',
-    'a replay to another state passes in silence',
-    'src/cluster/machines/supervision/comparisons.ts',
-    'member === self && isHistory(check)',
-    'false',
-  ],
-  [
-    'edited-command-is-not-named',
-    'a command whose text has changed without a version gives no warning',
-    'src/cluster/rules/code-changes.ts',
-    'others.has(label) && others.get(label) !== ones.get(label)',
-    'false',
-  ],
-  [
     'other-program-takes-the-folder',
     'a machine with none of the recorded commands is started on their state',
     'src/cluster/machines/supervision/machine-files.ts',
@@ -44,32 +30,11 @@ const ROWS: readonly Row[] = [
     'if (false)',
   ],
   [
-    'lacking-command-is-logged',
-    'the leader logs a command that a running member lacks',
-    'src/cluster/machines/legacy/member-guards.ts',
-    'return refusal ?? this.#code.refusalOf(call);',
-    'return refusal;',
-  ],
-  [
     'no-check-after-commands',
     'members are compared only after a start',
     SUPERVISOR,
     '    this.#checks.commanded(supervised.name);\n',
     '',
-  ],
-  [
-    'queries-are-trusted',
-    'a query that changes the state is not noticed while no command follows',
-    SUPERVISOR,
-    'machine.inForce.filter(isWorthALook)',
-    'machine.inForce.slice(0, 0)',
-  ],
-  [
-    'outcomes-cover-messages',
-    'members with different versions of Node.js are said to have different outcomes',
-    'src/cluster/machines/legacy/outcomes.ts',
-    'foldValue(foldValue(THREW, thrown.name), thrown.code)',
-    'foldValue(THREW, reply)',
   ],
   [
     'outvoted-member-answers',
@@ -82,7 +47,7 @@ const ROWS: readonly Row[] = [
     'unfit-leader-stays',
     'a leader whose machine is suspended does not hand over',
     'src/cluster/machines/supervision/leader-transfers.ts',
-    'this.isClosing ? [] : machine.inForce.filter(this.#isUnfit)',
+    'machine.inForce.filter(this.#isUnfit)',
     '[] as SupervisedMachine[]',
   ],
   [
@@ -103,7 +68,7 @@ const ROWS: readonly Row[] = [
     'repair-forgets-later-commands',
     'the commands that were applied during a repair are lost on its target',
     OWN,
-    '    this.#missed?.push([step, context, runsCode]);\n',
+    '    this.#missed?.push([step, context]);\n',
     '',
   ],
   [

@@ -14,16 +14,4 @@ export const RESUMPTION: readonly Mutant[] = [
       ],
     ]),
   ),
-  ...forProfile(
-    'releases',
-    fromRows('docs/guide/releases.md', [
-      [
-        'logged-version-never-starts',
-        'a new version of a machine that is not transactional never becomes active',
-        'src/cluster/machines/supervision/version-trials.ts',
-        'supervised === undefined || (await this.#passes(supervised, to))',
-        'supervised === undefined',
-      ],
-    ]),
-  ),
 ];

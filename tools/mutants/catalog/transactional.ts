@@ -172,8 +172,8 @@ const STARTS: readonly Row[] = [
     'snapshot-between-chunks',
     'a member that restarts from its snapshot lacks the first chunks of a version',
     CLUSTER,
-    'this.stages.snapshotObstacle ?? ',
-    '',
+    'return this.stages.snapshotObstacle;',
+    'return undefined;',
   ],
   [
     'repeated-chunk-is-added',

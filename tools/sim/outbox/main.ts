@@ -1,7 +1,8 @@
 // npm run sim -- outbox: takes a shop with an outbox, indexes and scans through a release and
 // faults.
-import { drawPlan } from '../releases/plan.ts';
+
 import { runStories } from '../story-command.ts';
+import { drawPlan } from './plan.ts';
 import { simulateShop } from './simulate-shop.ts';
 
 await runStories({

@@ -32,8 +32,8 @@ export interface ShopHistory {
   /** By the ID of the message. */
   readonly cancellations: ReadonlyMap<string, CancelOutcome>;
   readonly blamedForStops: ReadonlySet<string>;
-  /** By order: the outcome for which `done` or `failed` has thrown. */
-  readonly thrown: ReadonlyMap<number, string>;
+  /** By order: the outcomes for which `done` or `failed` has thrown. */
+  readonly thrown: ReadonlyMap<number, readonly string[]>;
   /** True if no process has crashed or was cut off, and a majority has always run. */
   readonly isCalm: boolean;
 }
@@ -87,8 +87,10 @@ function* inOutbox(
   if (ends.length > 1 || (cancel === 'not-applied' && !hasEnded)) {
     yield `order ${id} has ended ${ends.length} times`;
   }
-  if (hasEnded && outcome !== (thrown.get(id) ?? outcome)) {
-    yield `order ${id} has ended with ${outcome}, but its first end had ${thrown.get(id)}`;
+  // After a fault, the first end may have run on a leader whose entry was never committed.
+  const [first = outcome] = thrown.get(id) ?? [];
+  if (hasEnded && isCalm && outcome !== first) {
+    yield `order ${id} has ended with ${outcome}, but its first end had ${first}`;
   }
   if (hasEnded && times < (outcome === 'Error' ? ATTEMPTS : 1)) {
     yield `order ${id} has ended with ${outcome}, which its handlers gave ${times} times`;

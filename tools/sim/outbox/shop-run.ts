@@ -1,12 +1,12 @@
 // The cluster of the shop: a release forwards and back, and the moments of the faults meanwhile.
 import type { OwnMachines } from 'coxswain/cluster';
-import type { ReleasesPlan } from '../releases/plan.ts';
 import type { Stop } from '../swarm/history.ts';
 import { isUp, type StoryFault, StoryRun } from '../swarm/story-run.ts';
 import type { LogLine } from '../swarm/world/environment.ts';
 import type { Host } from '../swarm/world/host.ts';
 import type { HostProcess } from '../swarm/world/host-process.ts';
-import { shopOf } from './shop.ts';
+import type { ShopPlan } from './plan.ts';
+import { shopOf, type ThrownEnds } from './shop.ts';
 
 const ORDERLY: readonly StoryFault[] = ['snapshot', 'transfer-to'];
 const ON_WORKERS: readonly StoryFault[] = ['crash', 'isolate'];
@@ -20,17 +20,15 @@ const MEMBER = {
 };
 
 export class ShopRun extends StoryRun {
-  readonly #plan: ReleasesPlan;
-  /** The state of one member differs now and then. */
-  readonly #hasNoise: boolean;
+  readonly thrown: ThrownEnds = new Map();
+  readonly #plan: ShopPlan;
   /** The version that is being deployed. */
   #version = 1;
 
-  constructor(plan: ReleasesPlan) {
+  constructor(plan: ShopPlan) {
     const { seed, size } = plan;
     super({ seed, size, delayMs: [1, 6], workerIds: ['w1', 'w2'], member: MEMBER });
     this.#plan = plan;
-    this.#hasNoise = size > 2 && seed % 3 === 0;
   }
 
   async start(): Promise<void> {
@@ -58,13 +56,11 @@ export class ShopRun extends StoryRun {
   /** If the way back is refused, the operator starts the new release again. */
   protected machinesOf({ build, host: { id } }: HostProcess): OwnMachines {
     const wasRefused = this.world.history.stops.some(({ host }) => host === id);
-    const noise = Number(this.#hasNoise && id === 'b');
-    return { shop: shopOf(wasRefused ? 1 : build.version - 1, noise) };
+    return { shop: shopOf(wasRefused ? 1 : build.version - 1, this.thrown) };
   }
 
   protected logged({ level, message }: LogLine): void {
-    if (level === 'info' || !/differs|diverged/.test(message)) return;
-    this.counts['runs with a difference'] = 1;
+    if (level !== 'info' && /differs|diverged/.test(message)) this.alarm(message);
   }
 
   /** Only the first release can be refused, and no host starts that release after a refusal. */
@@ -95,9 +91,7 @@ export class ShopRun extends StoryRun {
     if (this.restarting.has(host) || !isUp(host.process)) return;
     if (fault === 'data-loss' && !this.mayLoseData(host)) return;
     if (fault !== 'crash' && fault !== 'data-loss') return this.inflict(fault, host, forMs);
-    // damage.md: a damaged member waits for an operator if the other members have diverged.
-    const end = fault === 'data-loss' && this.#hasNoise ? 'lost-disk' : fault;
     // A platform starts whatever is being deployed.
-    await this.restart(end, host, forMs, this.random() < 0.3 ? { version: this.#version } : {});
+    await this.restart(fault, host, forMs, this.random() < 0.3 ? { version: this.#version } : {});
   }
 }

@@ -32,16 +32,12 @@ export interface ShopCalls {
   order(order: NewOrder): Promise<Pick<ShopOrder, 'message' | 'step'>>;
   find(customer: string): Promise<FoundOrders>;
   all(): Promise<readonly ShopOrder[]>;
-  thrown(): Promise<ShopState['thrown']>;
   /** The keys of the orders with their notes, in the order of that index. */
   notes(): Promise<readonly (readonly [key: string, note: number])[]>;
 }
 
 interface ShopState {
   steps: number;
-  noise: number;
-  /** By order: the outcome for which `done` or `failed` has thrown. */
-  thrown: Map<number, string>;
   orders: LargeMap<ShopOrder & { readonly padding: string; readonly note: number }>;
 }
 
@@ -51,37 +47,37 @@ const PADDING = 'x'.repeat(1000);
 
 const state = (): ShopState => ({
   steps: 0,
-  noise: 0,
-  thrown: new Map(),
   orders: new LargeMap([], { sorted: true, indexes: { customer: 'customer', note: 'note' } }),
 });
 
+/** By order: the outcomes for which `done` or `failed` has thrown, on any member. */
+export type ThrownEnds = Map<number, string[]>;
+
 /** For some orders it throws at first, and works when an operator runs it again. */
-function end(shop: ShopState, { id }: NewOrder, outcome: string): void {
+function end(shop: ShopState, { id }: NewOrder, outcome: string, thrown: ThrownEnds): void {
   const order = shop.orders.get(`o${id}`);
   if (order === undefined) throw new TypeError(`a message has no order ${id}`);
-  if (id % 7 === 0 && !shop.thrown.has(id)) {
-    shop.thrown.set(id, outcome);
+  const earlier = thrown.get(id) ?? [];
+  if (id % 7 === 0 && !earlier.includes(outcome)) {
+    thrown.set(id, [...earlier, outcome]);
     throw new Error('the ledger is closed');
   }
   shop.orders.set(`o${id}`, { ...order, ends: [...order.ends, [++shop.steps, outcome]] });
 }
 
-/** A member with `noise` differs now and then, in nothing that a caller sees, and is repaired. */
-export function shopOf(release: number, noise: number): AnyDefinedMachine {
+export function shopOf(release: number, thrown: ThrownEnds): AnyDefinedMachine {
   const order = (shop: ShopState, given: NewOrder, { enqueue }: GivenContext) => {
     const placed = { step: ++shop.steps, message: enqueue('charge', given, { key: given.key }) };
     shop.orders.set(`o${given.id}`, { ...given, ...placed, ends: [], padding: PADDING, note: 0 });
-    if (given.id % 16 === 0) shop.noise += noise;
     return placed;
   };
   const charge = {
     attempts: ATTEMPTS,
     retryDelayMs: 200,
     done: (shop: ShopState, { input, result }: MessageDone<NewOrder, string>) =>
-      end(shop, input, result),
+      end(shop, input, result, thrown),
     failed: (shop: ShopState, { error, input }: MessageFailed<NewOrder>) =>
-      end(shop, input, error.name),
+      end(shop, input, error.name, thrown),
   };
   const queries = {
     find: ({ orders, steps }: ShopState, equals: string): FoundOrders => {
@@ -89,7 +85,6 @@ export function shopOf(release: number, noise: number): AnyDefinedMachine {
     },
     all: ({ orders }: ShopState) =>
       [...orders.range()].map(([, { note: _, padding: __, ...rest }]) => rest),
-    thrown: ({ thrown }: ShopState) => thrown,
     notes: ({ orders }: ShopState) =>
       [...orders.range({ index: 'note', gt: 0 })].map(([key, { note }]) => [key, note]),
   };

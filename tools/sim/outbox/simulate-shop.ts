@@ -4,9 +4,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { CoxswainError, FinalError } from 'coxswain';
 import type { Cluster, HandlerContext, OwnMachines } from 'coxswain/cluster';
 import { outcomeOf } from '../../../src/testkit/cluster/cluster-run.ts';
-import type { ReleasesPlan } from '../releases/plan.ts';
 import type { StoryReport } from '../story-command.ts';
 import { type OpenProcess, unlessKilled } from '../swarm/story-run.ts';
+import type { ShopPlan } from './plan.ts';
 import type { NewOrder, ShopCalls, ShopOrder } from './shop.ts';
 import {
   type HandlerRecord,
@@ -24,7 +24,7 @@ const THINKING_MS = 200;
 const WORKER_GRACE_MS = 100;
 const ENDING_MS = 120_000;
 
-export function simulateShop(plan: ReleasesPlan): Promise<StoryReport> {
+export function simulateShop(plan: ShopPlan): Promise<StoryReport> {
   const trial = new ShopTrial(plan);
   return trial.run.report(async () => {
     const finding = await trial.judge();
@@ -42,7 +42,7 @@ class ShopTrial {
   #isCalling = true;
   #isPlaying = true;
 
-  constructor(plan: ReleasesPlan) {
+  constructor(plan: ShopPlan) {
     this.#isCalm = plan.isOrderly && plan.size > 2;
     // Without faults, the lease has to outlast a member that is down in a release.
     const options = { concurrency: 3, leaseMs: this.#isCalm ? 10_000 : 2000 };
@@ -70,7 +70,7 @@ class ShopTrial {
     const [orders = [], ...others] = await this.#readAtTheEnd(support);
     support.isWorking = false;
     await supporting;
-    const thrown = await this.#shopOn('a').thrown();
+    const { thrown } = run;
     const { blamedForStops, cancellations } = support;
     if (!others.every((each) => isDeepStrictEqual(each, orders))) return 'the members differ';
     Object.assign(run.counts, {

@@ -222,7 +222,7 @@ export class History {
   calm: (Span & { readonly last: Sample; readonly voters: readonly string[] }) | undefined;
   /** What each process has read at the end, and the version that all of them have. */
   final: { readonly states: ReadonlyMap<string, State>; readonly version: number } | undefined;
-  /** The active version of the machine without `transactional` at the end. */
+  /** The active version of the second machine at the end. */
   finalTallyVersion: number | undefined;
   /** The end of a run with sick members. */
   sickUntilMs: number | undefined;

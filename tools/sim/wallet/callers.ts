@@ -152,8 +152,7 @@ export class Callers implements History {
       observation.outcome = 'threw';
       if (error.data !== undefined) {
         this.#run.count('errors with data');
-        if (error.data !== id || !this.#run.plan.isStrict)
-          this.#run.alarm(`'${id}' gets wrong data`);
+        if (error.data !== id) this.#run.alarm(`'${id}' gets wrong data`);
       }
       if (LOST_WRITE.test(error.message)) return this.#run.count('refused for a lost write');
       if (error.message.startsWith('{')) return this.#saw(observation, JSON.parse(error.message));

@@ -89,7 +89,6 @@ export class Faults {
     const run = this.#run;
     Object.assign(run.world.network, { drop: 0, duplicate: 0 });
     await run.finishTracked();
-    if (run.plan.versions.at(-1) !== 'transactional') return;
     for (const host of run.world.members) {
       if (host.build.edit === 0) await this.#restart('restart', host, { edit: 1 });
     }

@@ -52,7 +52,7 @@ export function* findingsIn(
 ): Findings {
   const { steps } = final;
   const state = firstState((steps[0]?.before ?? final.view).tag, plan.padding);
-  Object.assign(state, firstTables(plan, plan.versions.length));
+  Object.assign(state, firstTables(plan, plan.versions));
   const views = [viewOf(state)];
   if (state.last.tag < 0) yield 'the first state is from a replay of state()';
   for (const step of steps) {
@@ -81,15 +81,13 @@ function* compare(who: string, seen: View, right: View | undefined): Findings {
 function* judgeSteps(plan: WalletPlan, steps: readonly Step[], byId: StepsById): Findings {
   let previous: Step | undefined;
   for (const step of steps) {
-    const { id, index, isTransactional, kind, timeMs } = step;
+    const { id, index, kind, timeMs } = step;
     if (byId.get(id) !== step) yield `step '${id}' is applied twice`;
     if (kind === 'migrate') continue;
-    if (index < (previous?.index ?? 0) + Number(isTransactional)) {
+    if (index <= (previous?.index ?? 0)) {
       yield `context.index does not increase at step '${id}': ${previous?.index}, ${index}`;
     }
     if (timeMs < (previous?.timeMs ?? 0)) yield `context.timeMs goes back at step '${id}'`;
-    if (previous?.isTransactional && !isTransactional)
-      yield `step '${id}' runs the earlier version`;
     previous = step;
   }
   for (const version of plan.migrations) {

@@ -10,16 +10,13 @@ export interface LargeTables {
 
 const ROWS = 260;
 
-/** Only a plan with two transactional versions has the tables. */
+/** Only a plan with several versions has the tables. */
 export function firstTables({ versions }: WalletPlan, version: number): LargeTables {
-  if (versions.at(-2) !== 'transactional') return {};
+  if (versions === 1) return {};
   const keys = Array.from({ length: ROWS }, (_, at) => at);
   const rows = keys.map((at) => [`${at}`, { n: 0 }] as const);
   return {
-    tallies: new LargeMap<{ n: number }>(
-      rows,
-      version === versions.length ? { indexes: { n: 'n' } } : {},
-    ),
+    tallies: new LargeMap<{ n: number }>(rows, version === versions ? { indexes: { n: 'n' } } : {}),
     totals: new Map(keys.map((at) => [at, 0])),
   };
 }

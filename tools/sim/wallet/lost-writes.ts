@@ -1,12 +1,12 @@
-// The mistakes for which a strict wallet must refuse a step that is otherwise complete.
+// The mistakes for which the wallet must refuse a step that is otherwise complete.
 import type { GivenContext } from 'coxswain';
 import { keyOfStep, PARTS, type Step, type WalletState } from './wallet-state.ts';
 
 type Mistake = (state: WalletState, key: string, context: GivenContext) => unknown;
 
-/** Matches the error for each mistake, but no warning of a machine that is not strict. */
+/** Matches the error for each mistake. */
 export const LOST_WRITE: RegExp =
-  /(returned an object|changed after update|created a promise|caught that error)(?!.*With strict)/;
+  /(returned an object|changed after update|created a promise|caught that error)/;
 
 const MISTAKES: readonly Mistake[] = [
   ({ steps }, key) => steps.update(key, () => ({ isLost: true })),

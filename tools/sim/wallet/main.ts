@@ -1,4 +1,4 @@
-// npm run sim -- wallet: takes a transactional machine through edits, releases and faults, one seed
+// npm run sim -- wallet: takes a defined machine through edits, releases and faults, one seed
 // after another, or one seed with its trace.
 import { runStories } from '../story-command.ts';
 import { drawPlan, STORIES, type Story } from './plan.ts';

@@ -1,18 +1,14 @@
 // What one seed does: the versions of the wallet, the settings of its cluster, and the faults.
 import { createPrng, nextFloat } from '../../../src/lib/prng.ts';
 
-/** A `logged` version checks first. A `careless` one logs commands too, but throws halfway. */
-export type Version = 'logged' | 'careless' | 'transactional';
-
+/** The number of versions in each story. */
 export const STORIES = {
-  new: ['transactional'],
-  migrate: ['transactional', 'transactional'],
-  move: ['logged', 'transactional'],
-  'move-and-migrate': ['logged', 'transactional', 'transactional'],
-  // These two test the judge: the first must pass, and the second must fail.
-  logged: ['logged'],
-  careless: ['careless'],
-} as const satisfies Record<string, readonly Version[]>;
+  new: 1,
+  migrate: 2,
+  'migrate-twice': 3,
+  // It tests the judge, and must fail: a step returns halfway, where it should throw.
+  careless: 1,
+} as const satisfies Record<string, number>;
 
 export type Story = keyof typeof STORIES;
 
@@ -22,7 +18,7 @@ export type Padding = 'none' | 'chunks' | 'slices';
 export interface WalletPlan {
   readonly seed: number;
   readonly story: Story;
-  readonly versions: readonly Version[];
+  readonly versions: number;
   /** The versions that have a `migrate`. */
   readonly migrations: readonly number[];
   readonly size: number;
@@ -42,15 +38,15 @@ export interface WalletPlan {
   readonly padding: Padding;
   /** True if a command fills a `LargeMap` whose indexes are then built in slices. */
   readonly hasArchive: boolean;
-  /** True if every transactional release has constraints, which the edited releases often break. */
+  /** True if every release has constraints, which the edited releases often break. */
   readonly hasRules: boolean;
-  /** True for odd seeds, whose transactional releases are strict, and sometimes lose writes. */
-  readonly isStrict: boolean;
+  /** True for odd seeds, whose edited releases sometimes make a write that would be lost. */
+  readonly losesWrites: boolean;
   /** True if the cluster also runs `wishlist.ts`, whose editions add fields and indexes. */
   readonly hasAdditions: boolean;
 }
 
-const SEARCHED: readonly Story[] = ['new', 'new', 'migrate', 'migrate', 'move', 'move-and-migrate'];
+const SEARCHED: readonly Story[] = ['new', 'new', 'migrate', 'migrate', 'migrate', 'migrate-twice'];
 const SMALL_COMMAND_BYTES = 8192;
 
 export function drawPlan(seed: number, wanted?: Story): WalletPlan {
@@ -59,15 +55,15 @@ export function drawPlan(seed: number, wanted?: Story): WalletPlan {
   const pick = <T>(items: readonly T[]) => items[Math.floor(nextFloat(prng) * items.length)] as T;
   const drawn = pick(SEARCHED);
   const story = wanted ?? drawn;
-  const versions: readonly Version[] = STORIES[story];
+  const versions = STORIES[story];
   const isCalm = happens(0.15);
   const padding = happens(0.05) ? 'slices' : pick<Padding>(['none', 'chunks']);
-  const hasMoveWithoutMigrate = happens(0.5) && versions[0] === 'logged';
+  const skipsMigrate = happens(0.5) && versions === 3;
   return {
     seed,
     story,
     versions,
-    migrations: [2, 3].slice(Number(hasMoveWithoutMigrate), versions.length - 1),
+    migrations: [2, 3].slice(Number(skipsMigrate), versions - 1),
     size: pick([1, 3, 3, 3, 3, 3, 3, 3, 3, 5]),
     isCalm,
     delayMs: pick([
@@ -85,7 +81,7 @@ export function drawPlan(seed: number, wanted?: Story): WalletPlan {
     padding,
     hasArchive: happens(0.08) && padding === 'none',
     hasRules: happens(0.6),
-    isStrict: seed % 2 === 1,
+    losesWrites: seed % 2 === 1,
     hasAdditions: seed % 3 === 0 && SEARCHED.includes(story),
   };
 }

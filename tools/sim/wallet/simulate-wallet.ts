@@ -78,7 +78,7 @@ async function play(run: WalletRun): Promise<void> {
 async function releaseAll(run: WalletRun, faults: Faults): Promise<void> {
   await faults.awaitVersion(1);
   await run.wait(USE_MS);
-  for (let version = 2; version <= run.plan.versions.length; version++) {
+  for (let version = 2; version <= run.plan.versions; version++) {
     await faults.release(version);
   }
   await run.wait(USE_MS);

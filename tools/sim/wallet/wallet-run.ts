@@ -24,7 +24,6 @@ const HARMLESS = [
   /the index "from" on state.\w+ is stored, but not declared/,
 ];
 const DAMAGED = 'the data directory is damaged';
-const HEALTHY = ['sound', undefined];
 
 /** A clock on which each turn of the event loop takes time. */
 class SlowClock extends ManualClock {
@@ -66,9 +65,9 @@ export class WalletRun extends StoryRun {
     for (const { backend, host } of this.running) {
       const { id } = host;
       const supervised = backend?.member.machine.find('wallet');
-      const { fault, repairs = 0, status } = supervised ?? {};
+      const { fault, may, repairs = 0 } = supervised ?? {};
       if (repairs > 0) this.alarm(`the machine of ${id} was repaired`);
-      if (!HEALTHY.includes(status)) this.alarm(`the machine of ${id} is ${status}: ${fault}`);
+      if (may?.answer === false) this.alarm(`the machine of ${id} is not trusted: ${fault}`);
       this.#activeVersion = Math.max(this.#activeVersion, supervised?.version ?? 0);
     }
     return this.#activeVersion;
@@ -79,7 +78,7 @@ export class WalletRun extends StoryRun {
     const given = { version: build.version, edition: build.edit };
     const active = this.look();
     const begun = this.random() < 0.5 ? active : 0;
-    const mayDelete = begun === given.version && plan.versions[0] === 'transactional';
+    const mayDelete = begun === given.version;
     const wantsToDelete = mayDelete && begun > 1 && this.random() < 0.5;
     // A member that has not seen the version yet would rightly refuse to start.
     const [recorded] = disk.filesIn(`${DATA}/machines.json`).map((path) => disk.read(path));
@@ -102,7 +101,6 @@ export class WalletRun extends StoryRun {
     if (machine === 'wishlist' && EXPECTED_OF_WISHLIST.test(message)) return;
     if (level === 'info' || (level === 'warn' && machine === undefined)) return;
     if (message.includes('looks like a bug') && LOST_WRITE.test(String(err))) return;
-    if (this.plan.story === 'careless' && message.includes('transactional: true')) return;
     if (this.world.hosts.get(host)?.isDamaged && message.startsWith(DAMAGED)) return;
     if (!HARMLESS.some((words) => words.test(message))) this.alarm(`${host} logs: ${message}`);
   }

@@ -30,7 +30,6 @@ export interface Step {
   readonly chore: 'index' | 'archive' | undefined;
   /** How the step breaks a rule, so that it must never be committed. */
   readonly flaw?: string;
-  readonly isTransactional: boolean;
   readonly index: number;
   readonly timeMs: number;
   readonly wallMs: number;

@@ -1,5 +1,5 @@
-// The definitions of the wallet. The transactional ones use `Math.random` and `Date.now`, throw
-// halfway, and differ from process to process without a version.
+// The definitions of the wallet. They use `Math.random` and `Date.now`, throw halfway, and differ
+// from process to process without a version.
 import {
   type AnyDefinedMachine,
   defineMachine,
@@ -11,7 +11,7 @@ import {
 } from 'coxswain';
 import { firstTables, textOfTables } from './large-tables.ts';
 import { loseWrite } from './lost-writes.ts';
-import type { Version, WalletPlan } from './plan.ts';
+import type { WalletPlan } from './plan.ts';
 import { constraints, FLAWS, invariants } from './wallet-rules.ts';
 import {
   ACCOUNTS,
@@ -31,7 +31,7 @@ export interface WalletCode {
   readonly version: number;
   /** From 1 on, it has the command `give` and the timer `sooner`. Each moves other amounts. */
   readonly edition: number;
-  /** The tag of its first state, if that is transactional. */
+  /** The tag of its first state. */
   readonly tag: number;
   /** The log has the start of the versions up to this one, so `state` and `migrate` are broken. */
   readonly begun: number;
@@ -79,12 +79,8 @@ interface TimerInput {
   readonly throws: boolean;
 }
 
-interface Manner extends Pick<WalletCode, 'edition'> {
-  readonly version: Version;
-  readonly hasArchive: boolean;
-  readonly hasRules: boolean;
-  readonly isStrict: boolean;
-}
+type Manner = Pick<WalletCode, 'edition'> &
+  Pick<WalletPlan, 'hasArchive' | 'hasRules' | 'losesWrites' | 'story'>;
 
 /** The ID of an effect has that of its cause, so this ends each chain of effects. */
 const MAX_ID_LENGTH = 24;
@@ -94,25 +90,19 @@ export const endIdOf = (step: string): string => `end of ${step}`;
 
 export function walletOf(plan: WalletPlan, code: WalletCode): AnyDefinedMachine {
   let previous: AnyDefinedMachine | number | undefined;
-  for (const [at, version] of plan.versions.slice(0, code.version).entries()) {
-    const isTransactional = version === 'transactional';
-    const isBroken = isTransactional && at < code.begun;
-    const edition = isTransactional ? code.edition : 0;
-    const hasRules = isTransactional && plan.hasRules;
-    const isStrict = isTransactional && plan.isStrict;
-    const manner = { version, edition, hasRules, isStrict, hasArchive: plan.hasArchive };
-    const tag = isBroken ? -1 : isTransactional ? code.tag : 0;
+  const manner = { ...plan, edition: code.edition };
+  for (let at = 0; at < Math.min(plan.versions, code.version); at++) {
+    const isBroken = at < code.begun;
+    const tag = isBroken ? -1 : code.tag;
     const migrate = (state: WalletState, _from: number, context: GivenContext) => {
       code.migrating(isBroken);
       if (isBroken) throw new Error('migrate has run in a replay');
-      if (at + 1 === plan.versions.length) state.tallies?.addIndex('n', 'n');
+      if (at + 1 === plan.versions) state.tallies?.addIndex('n', 'n');
       takeStep(manner, state, { id: `v${at + 1}`, kind: 'migrate', throws: 0 }, context);
     };
     previous = defineMachine({
       ...partsFor(manner),
-      transactional: isTransactional,
-      strict: isStrict,
-      ...(hasRules && { constraints, invariants }),
+      ...(plan.hasRules && { constraints, invariants }),
       state: () => ({ ...firstState(tag, plan.padding), ...firstTables(plan, at + 1) }),
       ...(previous !== undefined && { previous: code.deletesPrevious ? at : previous }),
       ...(plan.migrations.includes(at + 1) && { migrate }),
@@ -126,7 +116,7 @@ function partsFor(manner: Manner): object {
     takeStep(manner, state, { id, kind: 'command', throws: 0.2 }, context);
   const breakIndex = (state: WalletState, id: string, context: GivenContext) => {
     const map = state.archive.size > 0 ? state.archive : state.steps;
-    if (manner.version !== 'transactional' || map.size <= ACCOUNTS) return viewOf(state);
+    if (map.size <= ACCOUNTS) return viewOf(state);
     pay(state, id, context);
     (map as WalletState['archive']).addIndex('unique' as 'from', {
       fields: ['from'],
@@ -168,14 +158,12 @@ function partsFor(manner: Manner): object {
 
 /** The message of an error that it throws on purpose is what it saw at its start. */
 function takeStep(manner: Manner, state: WalletState, order: Order, context: GivenContext): Step {
-  const { edition, hasArchive, version } = manner;
+  const { edition, hasArchive } = manner;
   const { id, kind, outcome } = order;
-  const isTransactional = version === 'transactional';
-  const random = isTransactional ? Math.random : context.random;
+  const { random } = Math;
   const below = (limit: number) => Math.floor(random() * limit);
   const before = viewOf(state);
   const throwsAt = random() < order.throws ? below(PARTS.length + 1) : undefined;
-  if (throwsAt !== undefined && version === 'logged') throw new Error(JSON.stringify(before));
   const chore = random() < 0.04 ? 'index' : hasArchive && random() < 0.1 ? 'archive' : undefined;
   const step: Step = {
     id,
@@ -186,21 +174,20 @@ function takeStep(manner: Manner, state: WalletState, order: Order, context: Giv
     to: below(ACCOUNTS),
     cents: 100 * edition + below(60),
     seat: below(SEATS),
-    catches: version === 'logged' || kind !== 'command' || random() < 0.7,
+    catches: kind !== 'command' || random() < 0.7,
     chore,
-    isTransactional,
     index: context.index,
     timeMs: context.timeMs,
-    wallMs: isTransactional ? Date.now() : context.wallMs,
+    wallMs: Date.now(),
     note: accountOf(state, 0).note,
     outcome,
     ...causeEffects(manner, state, { of: id, view: before }, { context, random }),
   };
   if (throwsAt !== undefined && manner.hasRules && edition > 0) return breakRule(state, step);
-  if (throwsAt !== undefined && manner.isStrict && edition > 0)
+  if (throwsAt !== undefined && manner.losesWrites && edition > 0)
     return loseWrite(state, step, context);
   for (const part of PARTS.slice(0, throwsAt)) part(state, step);
-  if (throwsAt === undefined) return step;
+  if (throwsAt === undefined || manner.story === 'careless') return step;
   throw Object.assign(new Error(JSON.stringify(before)), { data: id });
 }
 

@@ -1,4 +1,4 @@
-// A strict machine beside the wallet, whose editions declare more and more without a version.
+// A machine beside the wallet, whose editions declare more and more without a version.
 // They also edit an index, drop one, and give a field a default.
 // Each restart picks an edition, so additions meet rollbacks and alternating leaders.
 import { type AnyDefinedMachine, defineMachine, type GivenContext, LargeMap } from 'coxswain';
@@ -90,7 +90,6 @@ export function wishlistOf(edition: number): AnyDefinedMachine {
   };
   const filler = Array.from({ length: FILLER_ROWS }, (_, at) => [`${at}`, {}] as const);
   return defineMachine({
-    strict: true,
     state: () => ({
       wishes: new LargeMap(filler, { indexes } as never),
       ...(edition >= 1 && { tickets: FIRST_TICKET, ticketed: [] }),

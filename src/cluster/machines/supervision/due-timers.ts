@@ -1,6 +1,6 @@
 // Fires the timers of transactional machines. A tick cannot do that, because only the leader may
 // run their functions. So after a tick the leader proposes a call, which becomes a change set.
-// The additions of a strict machine count as a due timer, and the same call creates them.
+// The additions of a machine count as a due timer, and the same call creates them.
 import { MIGRATE } from '../../../machines/defined/index.ts';
 import type { NodeStatus } from '../../../node/index.ts';
 import type { SupervisionDeps } from './dependencies.ts';

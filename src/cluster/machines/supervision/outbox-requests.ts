@@ -27,7 +27,7 @@ export class OutboxRequests implements RequestAmender {
     this.#deps = deps;
   }
 
-  get mayAmend(): boolean {
+  get #mayAmend(): boolean {
     for (const { isFull } of this.#throttles.values()) if (isFull) return true;
     return !this.#leases.isEmpty;
   }
@@ -59,7 +59,7 @@ export class OutboxRequests implements RequestAmender {
   }
 
   amend(supervised: SupervisedMachine, call: MachineCall, entry: ApplyContext): MachineCall {
-    if (!this.mayAmend) return call;
+    if (!this.#mayAmend) return call;
     this.#leases.forgetEnded(entry.timeMs);
     const given = inputOfCall(call);
     if (!isBuiltIn(call) || !isOutboxRequest(given)) return call;

@@ -1,4 +1,4 @@
-// This member's part in storing the defaults of strict machines. It looks for the rows that lack
+// This member's part in storing the defaults of machines. It looks for the rows that lack
 // them, tells each rewrite of a full quota, and paces the attempts at a refused row.
 import { inBackground } from '../core/background-steps.ts';
 import type { DefinedPart } from '../core/defined-part.ts';

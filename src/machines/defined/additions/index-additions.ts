@@ -1,4 +1,4 @@
-// Makes the stored indexes of a strict machine equal to those that its `state` declares.
+// Makes the stored indexes of a machine equal to those that its `state` declares.
 //
 // The rules:
 // - A function reads the index that its own build declares: the stored one if that is equal, and

@@ -56,13 +56,13 @@ const DEFAULT_MS = 10_000;
 
 /** Returns `on` for one definition. */
 export function createBinder(definition: CheckedDefinition): (to: unknown) => object {
-  const { commands, queries, transactional } = definition;
+  const { commands, queries } = definition;
   const callers = new WeakMap<object, object>();
   return (target) => {
     checkArgument('on: proposer', target, PROPOSER);
     const known = callers.get(target as object);
     if (known !== undefined) return known;
-    const caller = new MachineCaller(target as CallTarget, transactional === true);
+    const caller = new MachineCaller(target as CallTarget);
     const { clock = systemClock, machineName } = target as CallTarget;
     const methods: [string, CallMethod][] = [];
     const checks = new InputChecks(machineName, clock, closeSignalOf(target as object));
@@ -103,11 +103,11 @@ class MachineCaller {
   /** The latest lookup of the commands, until the code that has caused it returns. */
   #lookup: (WaitOptions & { readonly done: Promise<void> }) | undefined;
 
-  constructor(target: CallTarget, isTransactional: boolean) {
+  constructor(target: CallTarget) {
     this.#target = target;
     this.#canRead = typeof target.read === 'function';
     this.#clock = target.clock ?? systemClock;
-    const mayTakeRaw = isTransactional && this.#canRead && target.machineName !== undefined;
+    const mayTakeRaw = this.#canRead && target.machineName !== undefined;
     this.#rawDueMs = mayTakeRaw ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
   }
 

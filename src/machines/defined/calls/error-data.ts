@@ -1,4 +1,4 @@
-// The `data` of an error that a strict machine has thrown, on its way to the caller.
+// The `data` of an error that a machine has thrown, on its way to the caller.
 //
 // The wrapped data is a fifth item in the reply. Releases up to 0.5.0 store and forward that item,
 // and read only the first four. So no version is needed.

@@ -7,8 +7,7 @@ import { type MachineReply, THREW } from './envelopes.ts';
 
 /**
  * An error that a command or a query of a defined machine has thrown, with its `name`, `message`
- * and `code`. In a `transactional` machine, the command has changed nothing. In any other machine,
- * what the command changed before the throw stays. Failures of the cluster, such as timeouts, are
+ * and `code`. The command has changed nothing. Failures of the cluster, such as timeouts, are
  * `CoxswainError`s instead.
  *
  * @category Defined machines
@@ -20,7 +19,7 @@ export class MachineError extends Error {
   declare readonly uniqueIndex?: string;
   /** The field in `constraints`, or the name in `invariants`, that has refused the changes. */
   declare readonly constraint?: string;
-  /** A copy of the thrown error's `data`, of up to 16 KiB. Only a `strict` machine sends it. */
+  /** A copy of the thrown error's `data`, of up to 16 KiB. */
   declare readonly data?: unknown;
 
   constructor(name: string, message: string, code?: string | number, data?: unknown) {

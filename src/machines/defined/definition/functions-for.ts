@@ -81,7 +81,7 @@ type TimersWith<S, Timers, Messages> = {
  * });
  * const seatTimers = timers({ release: ({ held }, seat) => held.delete(seat) });
  *
- * const Seats = defineMachine({ strict: true, state, commands: { hold }, timers: seatTimers });
+ * const Seats = defineMachine({ state, commands: { hold }, timers: seatTimers });
  * console.log(Seats.version); // 1
  * ```
  *

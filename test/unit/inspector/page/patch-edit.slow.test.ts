@@ -3,7 +3,6 @@ import { NO_SEARCH, StateBranch } from '../../../../src/inspector/page/machines/
 import { typeChanges } from '../../../../src/inspector/page/machines/typed-values.ts';
 import { loseRequest, loseResponse } from '../../../support/inspector/editing.ts';
 import { editableOffice } from '../../../support/inspector/office.ts';
-import { legacyTest } from '../../../support/machine-mode.ts';
 
 test('a patch whose request or response is lost deletes one of two equal items', async () => {
   const { api, begin, interceptors, office, read } = await editableOffice();
@@ -154,20 +153,6 @@ test('a row is not edited once another item has taken its position', async () =>
   await orders(1, 2);
   await (await begin(intent, 'true')).advance();
   expect(await read('orders')).toBe('[{"id":1,"paid":true},{"id":2,"paid":false}]');
-});
-
-legacyTest('the deletion of a field that holds a shared object needs consent to both', async () => {
-  const { begin, office } = await editableOffice();
-  await office.freeze();
-  const edit = await begin({ kind: 'delete', path: 'rules' });
-  await edit.advance();
-  expect(edit.changedTypes).toEqual([expect.stringMatching(/deletes the field rules.*type\.$/)]);
-  edit.hasConsent = true;
-  await edit.advance();
-  expect([edit.result, edit.sharing]).toEqual(['', expect.stringContaining('with sameRules')]);
-  edit.mayUnshare = true;
-  await edit.advance();
-  expect(edit.result).toBe('Saved as patch 1.');
 });
 
 test.each([

@@ -1,5 +1,12 @@
 // Calls of defined machines on clusters: values, errors, sessions and combined machines.
-import { combineMachines, defineMachine, MachineError, msgpackrCodec, partOf } from 'coxswain';
+import {
+  combineMachines,
+  defineMachine,
+  MachineError,
+  msgpackrCodec,
+  partOf,
+  replayMachine,
+} from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { describe, expect, test } from 'vitest';
 import { Bank, faultOf, startCluster, type Untyped } from '../../../support/defined/bank.ts';
@@ -77,8 +84,10 @@ describe('a defined machine', () => {
 
   test('is a part of a combined machine', async () => {
     const create = async () =>
-      combineMachines({ kv: await KvMachine.create(), bank: Bank.create() }, [{ kv: 17, bank: 1 }]);
-    const { cluster, leader } = await startCluster({ create }, { size: 1 });
+      combineMachines({ kv: await KvMachine.create(), bank: replayMachine(Bank) }, [
+        { kv: 17, bank: 1 },
+      ]);
+    const { cluster, leader } = await startCluster(Bank, { size: 1, stateMachine: create });
     const bankOn = (node) => Bank.on(partOf<Untyped, Untyped>(node, 'bank') as typeof leader);
     await bankOn(leader).pay({ to: 'shop', cents: 5n });
     await leader.takeSnapshot();
@@ -174,8 +183,8 @@ describe('an error in a defined machine', () => {
 
 describe('a wrong call of a defined machine', () => {
   test('is not logged if the member has another machine', async () => {
-    for (const other of [Shelf, KvMachine]) {
-      const { leader } = await startCluster(other === Shelf ? Shelf : () => KvMachine, { size: 1 });
+    for (const stateMachine of [() => replayMachine(Shelf), () => KvMachine.create()]) {
+      const { leader } = await startCluster(Bank, { size: 1, stateMachine });
       const paid = Bank.on(leader).pay({ to: 'shop', cents: 1n });
       await expect(paid).rejects.toMatchObject({ outcome: 'not-applied', index: undefined });
       expect(leader.status().running).toBe(true);

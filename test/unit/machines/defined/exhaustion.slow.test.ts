@@ -1,5 +1,5 @@
 // Which errors suspend a machine, because other members may not have met them.
-import { defineMachine } from 'coxswain';
+import { defineMachine, replayMachine } from 'coxswain';
 import { expect, test } from 'vitest';
 import { isExhaustion } from '../../../../src/machines/defined/calls/machine-error.ts';
 
@@ -50,7 +50,10 @@ test.each([
     throw Object.assign(new RangeError(text), { code });
   };
   const Form = defineMachine({ state: () => ({}), commands: { refuse } });
-  const reply = Form.create().apply(Form.call('refuse', input), { index: 1, machineVersion: 1 });
+  const reply = replayMachine(Form).apply(Form.call('refuse', input), {
+    index: 1,
+    machineVersion: 1,
+  });
   expect(reply).toEqual([1, 'RangeError', input.text, input.code]);
 });
 
@@ -64,7 +67,7 @@ test('a timer that throws the exact text of its input does not stop its machine'
       },
     },
   });
-  const machine = Form.create();
+  const machine = replayMachine(Form);
   const errors = [];
   machine.memberStarted({ logger: { error: ({ err }) => errors.push(err.message) } });
   const text = 'Maximum call stack size exceeded';

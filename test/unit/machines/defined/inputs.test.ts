@@ -1,13 +1,13 @@
 // Inputs of commands and queries that a Standard Schema checks.
+import { defineMachine } from 'coxswain';
 import * as v from 'valibot';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { startCluster, type Untyped } from '../../../support/defined/bank.ts';
-import { defineInMode, legacyTest } from '../../../support/machine-mode.ts';
 import { open } from '../../../support/open-cluster/members.ts';
 
 const listOf = (input): Untyped =>
-  defineInMode({
+  defineMachine({
     state: (): unknown[] => [],
     commands: {
       add: { input, run: (list, item: unknown) => list.push(item) },
@@ -46,17 +46,14 @@ test.each([
   },
 );
 
-legacyTest(
-  'a schema runs once, in the caller, and never on a member that applies the call',
-  async () => {
-    let runs = 0;
-    const List = listOf(schemaOf((value) => ({ value: value + ++runs })));
-    const { cluster, leader } = await startCluster(List);
-    await List.on(leader).add(10);
-    for (const node of cluster.nodes) expect(await List.on(node).all()).toEqual([11]);
-    expect(List.call('add', 10)).toEqual(['add', 1, 12]);
-  },
-);
+test('a schema runs once, in the caller, and never on a member that applies the call', async () => {
+  let runs = 0;
+  const List = listOf(schemaOf((value) => ({ value: value + ++runs })));
+  const { cluster, leader } = await startCluster(List);
+  await List.on(leader).add(10);
+  for (const node of cluster.nodes) expect(await List.on(node).all()).toEqual([11]);
+  expect(List.call('add', 10)).toEqual(['add', 1, 12]);
+});
 
 test.each([
   ['throws', () => JSON.parse('{')],

@@ -1,5 +1,5 @@
 // The bounds and the cursors of `LargeMap.range`, under the present rules and those of 0.3.
-import { defineMachine, LargeMap } from 'coxswain';
+import { defineMachine, LargeMap, replayMachine } from 'coxswain';
 import { expect, test, vi } from 'vitest';
 import type { Untyped } from '../../../support/defined/bank.ts';
 import { recordingScope } from '../../../support/defined/index-scopes.ts';
@@ -55,7 +55,7 @@ test('the commands of a bare RaftNode keep the first rule for bounds, and warn o
     state: () => mapOf({ a: 1 }),
     commands: { find: (map, lt) => keysOf(map.range({ index: 'v', lt })) },
   });
-  const [machine, warn] = [Machine.create() as Untyped, vi.fn()];
+  const [machine, warn] = [replayMachine(Machine) as Untyped, vi.fn()];
   machine.memberStarted({ logger: { warn } });
   const entry = { index: 1, term: 1, timeMs: 0, machineVersion: 1, random: () => 0 };
   for (const lt of ['x', 'y'])

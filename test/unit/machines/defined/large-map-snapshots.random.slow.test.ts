@@ -1,6 +1,6 @@
 import assert from 'node:assert';
 import { Readable } from 'node:stream';
-import { createMemoryCluster, defineMachine, LargeMap } from 'coxswain';
+import { createMemoryCluster, defineMachine, LargeMap, partsOf, replayMachine } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { ManualClock, simulate, stateMachineSuite } from 'coxswain/testkit';
 import { describe, expect, test } from 'vitest';
@@ -53,7 +53,9 @@ async function restoreChain(machine, parts: readonly Buffer[], meta = context) {
 }
 
 async function clusterMachine(Machine: Untyped = Shelves) {
-  const machine = new ClusterMachine(await KvMachine.create(), new Map([['m', Machine]]));
+  // Only logged commands can have a nested LargeMap, so the newest version has none.
+  const Next = defineMachine({ ...partsOf(Machine), previous: Machine, state: () => ({}) });
+  const machine = new ClusterMachine(await KvMachine.create(), new Map([['m', Next]]));
   // The keys track their changes once they have seen the version in force.
   await machine.tick(inCluster);
   machine.apply({ type: 'raise-machines', versions: [['m', 1]] }, inCluster);
@@ -79,14 +81,15 @@ describe('stateMachineSuite with LargeMaps', () => {
     call('set', ['c', 'k', 1]),
     call('later', ['c', 'k']),
   ];
-  for (const { name, run } of stateMachineSuite(Shelves.create, { commands })) test(name, run);
+  for (const { name, run } of stateMachineSuite(() => replayMachine(Shelves), { commands }))
+    test(name, run);
 });
 
 test('parts that are read late restore the LargeMaps as they were, after any changes', async () => {
   for (let seed = 1; seed <= howMany(1, 30); seed++) {
     const prng = createPrng(seed);
     const below = (count: number) => Math.floor(nextFloat(prng) * count);
-    const machine: Untyped = Shelves.create();
+    const machine: Untyped = replayMachine(Shelves);
     const taken = [];
     for (let part = 0; part < 12; part++) {
       for (let left = below(900); left > 0; left--) {
@@ -103,7 +106,7 @@ test('parts that are read late restore the LargeMaps as they were, after any cha
     const parts: Buffer[] = [];
     for (const { all, chunks, digest } of taken) {
       parts.push(await bytesOf(chunks));
-      const restored = await restoreChain(Shelves.create(), parts);
+      const restored = await restoreChain(replayMachine(Shelves), parts);
       assert.equal(restored.digest(), digest);
       assert.deepEqual(restored.query(call('all')), all);
     }
@@ -155,9 +158,9 @@ test('commands do not wait while a LargeMap and timers are saved or compared', a
 });
 
 test('a value from a LargeMap stays read-only in a plain state without that map', async () => {
-  const machine: Untyped = Shelves.create();
+  const machine: Untyped = replayMachine(Shelves);
   for (const name of ['keep', 'drop']) machine.apply(call(name, ['a', 'first']), context);
-  const restored = await restoreChain(Shelves.create(), [await bytesOf(machine.snapshot())]);
+  const restored = await restoreChain(replayMachine(Shelves), [await bytesOf(machine.snapshot())]);
   for (const each of [machine, restored]) {
     expect(each.apply(call('change'), context)[3]).toBe('ERR_INVALID_OPTION');
     each.apply(call('keep', ['a', 'first']), context);
@@ -168,28 +171,31 @@ test('a value from a LargeMap stays read-only in a plain state without that map'
 
 test('a LargeMap can be the state, come from migrate, and exist many times', async () => {
   const first = new LargeMap<Untyped>([['a', 1]]);
+  const commands = { set: (state) => void (state[0] ?? state).set('b', 2) };
   const Root = defineMachine({
-    state: (): Untyped => first,
-    version: 2,
+    state: (): Untyped => [],
+    previous: defineMachine({ state: (): Untyped => first, commands }),
     migrate: (old) => [
       old,
       old,
       ...Array.from({ length: 3000 }, (_, at) => new LargeMap([['n', at]])),
     ],
-    commands: { set: (state) => void (state[0] ?? state).set('b', 2) },
+    commands,
   });
-  const machine: Untyped = Root.create();
+  const machine: Untyped = replayMachine(Root);
   machine.apply(Root.call('set'), context);
   expect([machine.state.size, first.size]).toEqual([2, 1]);
   const parts = [await bytesOf(machine.snapshot())];
   machine.apply(Root.call('set'), { ...context, machineVersion: 2 });
   parts.push(await bytesOf(machine.changesSince(1)));
-  const { state } = await restoreChain(Root.create(), parts);
+  const { state } = await restoreChain(replayMachine(Root), parts);
   assert.deepStrictEqual(state, machine.state);
   expect(state[0]).toBe(state[1]);
-  await expect(restoreChain(Root.create(), parts.slice(1))).rejects.toThrow('not the part before');
+  await expect(restoreChain(replayMachine(Root), parts.slice(1))).rejects.toThrow(
+    'not the part before',
+  );
   const cut = [parts[0].subarray(0, -3)];
-  await expect(restoreChain(Root.create(), cut)).rejects.toThrow('ends too soon');
+  await expect(restoreChain(replayMachine(Root), cut)).rejects.toThrow('ends too soon');
 });
 
 test('a LargeMap in an input or a result, or with a property, is refused by path', async () => {
@@ -200,17 +206,24 @@ test('a LargeMap in an input or a result, or with a property, is refused by path
       assign: ({ map }) => void Object.assign(map, { ann: 1 }),
     },
   });
-  await using cluster = await createMemoryCluster({ size: 1, stateMachine: Leaky.create });
+  await using cluster = await createMemoryCluster({
+    size: 1,
+    stateMachine: () => replayMachine(Leaky),
+  });
   const leaky = Leaky.on(await cluster.leader());
   await expect(leaky.leak()).rejects.toThrow('result.map is an instance of LargeMap');
   await expect(leaky.leak([new LargeMap()])).rejects.toThrow('input[0] is an instance of LargeMap');
-  const machine = Leaky.create();
+  const machine = replayMachine(Leaky);
   machine.apply(Leaky.call('assign'), context);
   expect(() => machine.snapshot()).toThrow('state.map has the property "ann"');
 });
 
 test('a RaftNode restarts from incremental snapshots of a LargeMap', async () => {
-  const options = { size: 1, stateMachine: Shelves.create, snapshot: { maxParts: 4 } };
+  const options = {
+    size: 1,
+    stateMachine: () => replayMachine(Shelves),
+    snapshot: { maxParts: 4 },
+  };
   await using cluster = await createMemoryCluster(options);
   const node = await cluster.leader();
   for (const count of [1000, 3]) {
@@ -228,7 +241,11 @@ test('a RaftNode restarts from incremental snapshots of a LargeMap', async () =>
 test('the simulator runs a machine with LargeMaps through its faults', () => {
   const names = ['set', 'set', 'delete', 'keep', 'change', 'later'];
   const next = (draw) => call(draw.pick(names), ['a', draw.pick(['k', 'l', 'm']), 5]);
-  const { violation } = simulate({ seed: 3, machine: Shelves.create, workload: { next } });
+  const { violation } = simulate({
+    seed: 3,
+    machine: () => replayMachine(Shelves),
+    workload: { next },
+  });
   expect(violation).toBeUndefined();
 });
 
@@ -249,7 +266,7 @@ test('a walk finds the path of a huge object, and a symbol among its keys', asyn
 });
 
 test('a snapshot that the host takes itself leaves no gap in the next part', async () => {
-  const machine = Shelves.create();
+  const machine = replayMachine(Shelves);
   machine.snapshot();
   machine.apply(call('set', ['a', 'k', 1]), { ...context, index: 2 });
   machine.snapshot();

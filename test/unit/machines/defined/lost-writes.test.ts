@@ -1,4 +1,4 @@
-// A write that cannot be stored fails the step of a strict machine, and gets a warning in others.
+// A write that cannot be stored fails its step.
 import { promiseHooks } from 'node:v8';
 import { defineMachine, LargeMap, partsOf } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -20,13 +20,13 @@ const state = () => ({
 });
 
 /** Runs `write` after another change and a message. */
-function outcomeOf(write, strict) {
+function outcomeOf(write) {
   const go = (draft, _, context) => {
     context.enqueue('mail', draft.calls++);
     write({ ...draft, context });
   };
   const parts = { state, commands: { go }, outbox: { mail: {} }, timers: { ring() {} } };
-  const defined = defineMachine({ ...parts, transactional: true, strict });
+  const defined = defineMachine(parts);
   const machine = defined.create();
   const [before, warnings] = [machine.digest(), []];
   const scope = { ...bareScope((_, text) => warnings.push(text)), supports: () => true };
@@ -73,15 +73,13 @@ test.each([
   ['caught', caught(({ array }) => Object.assign(array, { name: 1 }))],
   ['caught', caught(({ context }) => context.enqueue('mail', new URL('a:b')))],
   ['caught', caught(({ context }) => context.after(Number.NaN, 'ring'))],
-])('lost write %# (%s) fails only a strict step', (text, write) => {
-  expect(outcomeOf(write, true)).toMatch(new RegExp(`^ERR_COMMAND_ENCODING: .*${text}`));
-  expect(outcomeOf(write, false)).toMatch(new RegExp(`^warned: .*${text}`));
+])('lost write %# (%s) fails its step', (text, write) => {
+  expect(outcomeOf(write)).toMatch(new RegExp(`^ERR_COMMAND_ENCODING: .*${text}`));
 });
 
 test('a strict step fails even if it catches the error for an oversized message', () => {
   const write = caught(({ context }) => context.enqueue('mail', 'x'.repeat(3e6)));
-  expect(outcomeOf(write, true)).toMatch(/^ERR_COMMAND_TOO_LARGE/);
-  expect(outcomeOf(write, false)).toMatch(/^warned/);
+  expect(outcomeOf(write)).toMatch(/^ERR_COMMAND_TOO_LARGE/);
 });
 
 test.each([
@@ -90,18 +88,16 @@ test.each([
   update((row) => ({ ...row, paidAt: 1 }), 'empty'),
   update((row) => ({ ...row, n: 0, paidAt: 7 }), 'one'),
   update((row) => ({ ...row, n: 0, before: row.n })),
-])('returned row %# is refused with and without strict', (write) => {
-  expect(outcomeOf(write, true)).toMatch(/^ERR_COMMAND_ENCODING/);
-  expect(outcomeOf(write, false)).toMatch(/^ERR_INVALID_OPTION/);
+])('returned row %# is refused', (write) => {
+  expect(outcomeOf(write)).toMatch(/^ERR_COMMAND_ENCODING/);
 });
 
 test.each([
   ['a promise', ({ array }) => [1].map(async (n) => array.push(n))],
   ['its own update', update((row, map) => map.set('k', { ...row, n: ++row.n }))],
   ['its own update', update((_, map) => map.update('k', (row) => row.n++))],
-])('write %# (%s) is reported only by a strict machine', (text, write) => {
-  expect(outcomeOf(write, true)).toContain(text);
-  expect(outcomeOf(write, false)).toBe('stored');
+])('write %# (%s) is reported', (text, write) => {
+  expect(outcomeOf(write)).toContain(text);
 });
 
 test.each([
@@ -114,7 +110,7 @@ test.each([
   afterUpdate((row, map) => row.n++ && map.delete('k')),
   caught(({ map }) => map.set('a', { id: 1 }).set('b', { id: 1 })),
 ])('correct write %# is stored without a warning', (write) => {
-  expect([outcomeOf(write, true), outcomeOf(write, false)]).toEqual(['stored', 'stored']);
+  expect(outcomeOf(write)).toBe('stored');
 });
 
 test('a dropped promise fails only its own call, and an async logger fails none', async () => {

@@ -1,12 +1,12 @@
 // The first mistakes of a machine's author: each message says what is wrong, and where.
+import { defineMachine } from 'coxswain';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { stderrLogger } from '../../../../src/host/stderr-logger.ts';
 import type { Untyped } from '../../../support/defined/bank.ts';
-import { defineInMode, IS_LEGACY } from '../../../support/machine-mode.ts';
 import { onManualClock } from '../../../support/open-cluster/members.ts';
 
 const shopOf = (more): Untyped =>
-  defineInMode({
+  defineMachine({
     state: () => ({ items: new Map() }),
     commands: { add: ({ items }, name: string) => items.set(name, 1).size },
     queries: { all: (state) => state },
@@ -67,26 +67,23 @@ describe('the default logger', () => {
 });
 
 describe('a migrate', () => {
-  test('that returns the field that it has added does not replace the state by it', async () => {
-    const migrate = (state) => (state.tags = []);
-    const { clock, lines, settled, shop } = await start({
-      transactional: false,
-      version: 2,
-      migrate,
-    });
-    await clock.advance(3000);
-    await expect(settled(shop.all())).rejects.toMatchObject({ code: 'ERR_STATE_MACHINE' });
-    expect(lines[0]).toMatch(/suspended.*migrate has returned state\.tags.*braces/);
+  function migrated(migrate, state = () => ({ items: new Map() })) {
+    const Shop = shopOf({ previous: shopOf({}), migrate, state });
+    const machine = Shop.create();
+    machine.tryMigration({ index: 1, term: 1, timeMs: 0, machineVersion: 2, random: () => 0 });
+    return machine.state;
+  }
+
+  test('that returns the field that it has added does not replace the state by it', () => {
+    expect(() => migrated((state) => (state.tags = []))).toThrow(/returned state\.tags.*braces/);
   });
 
   test.each([
     ['an old field', (state) => state.items, new Map()],
     ['a new object', () => ({ tags: [] }), { tags: [] }],
     ['the state', (state) => Object.assign(state, { n: 1 }), { items: new Map(), n: 1 }],
-  ])('may return %s as the next state', async (_, migrate, next) => {
-    const { clock, settled, shop } = await start({ transactional: false, version: 2, migrate });
-    await clock.advance(3000);
-    expect(await settled(shop.all())).toEqual(next);
+  ])('may return %s as the next state', (_, migrate, next) => {
+    expect(migrated(migrate, () => structuredClone(next))).toEqual(next);
   });
 });
 
@@ -102,15 +99,13 @@ test('a call with two inputs is told to put them into an object', async () => {
 });
 
 test('an iterator is called by that name, in a result and in the state', async () => {
-  const { lines, settled, shop } = await start({
+  const { settled, shop } = await start({
     commands: { keep: (state) => Reflect.set(state, 'names', state.items.keys()) },
     queries: { names: ({ items }) => items.keys() },
   });
   await expect(settled(shop.names())).rejects.toThrow('result is an iterator');
   const refusal = await settled(shop.keep().catch(({ message }) => message));
-  expect(IS_LEGACY ? lines : [refusal]).toEqual([
-    expect.stringContaining('state.names is an iterator'),
-  ]);
+  expect(refusal).toContain('state.names is an iterator');
 });
 
 test('a command that calls setTimeout gets a warning that names context.after', () => {

@@ -1,8 +1,7 @@
 // `LargeMap.update`, when its callback writes through the map.
-import { LargeMap } from 'coxswain';
+import { defineMachine, LargeMap, replayMachine } from 'coxswain';
 import { releaseSuite } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
-import { defineInMode, IS_LEGACY, legacyTest } from '../../../support/machine-mode.ts';
 
 const twoAccounts = () =>
   new LargeMap([
@@ -44,7 +43,7 @@ test.each([
   expect(credit(map, 'ann', 1) && map.get('ann')).toEqual({ cents: 11 });
 });
 
-const Bank = defineInMode({
+const Bank = defineMachine({
   state: twoAccounts,
   commands: {
     pay: (map, to) => map.update('ann', (ann) => credit(map, to, 3) && add(ann, -3)),
@@ -52,8 +51,8 @@ const Bank = defineInMode({
   queries: { balance: (map) => map.get('ann').cents },
 });
 
-legacyTest('outside openCluster, a log replays by the old rule of update, with one warning', () => {
-  const machine = Bank.create();
+test('outside openCluster, a log replays by the old rule of update, with one warning', () => {
+  const machine = replayMachine(Bank);
   const warnings = [];
   machine.memberStarted({ logger: { warn: (_, message) => warnings.push(message) } });
   for (const index of [1, 2]) machine.apply(Bank.call('pay', 'ann'), { index, machineVersion: 1 });
@@ -62,12 +61,12 @@ legacyTest('outside openCluster, a log replays by the old rule of update, with o
 });
 
 test('releaseSuite runs update by the rule of openCluster', async () => {
-  const Checked = defineInMode({
+  const Checked = defineMachine({
     previous: Bank,
     state: twoAccounts,
     commands: { pay: () => true },
   });
   const after = releaseSuite(Bank, Checked, { commands: [Bank.call('pay', 'ann')] }).at(-1);
-  const cause = IS_LEGACY ? 'has also written that key' : 'was written inside its own update';
+  const cause = 'was written inside its own update';
   await expect(after.run()).rejects.toThrow(new RegExp(`the earlier build throws .*${cause}`));
 });

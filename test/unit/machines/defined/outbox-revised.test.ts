@@ -8,7 +8,6 @@ import { drivenOutbox, ERROR } from '../../../support/defined/driven-outbox.ts';
 
 const Shop = defineMachine({
   ...shopParts({ attempts: 2, retryDelayMs: 100 }),
-  transactional: false,
 });
 const inputsOf = (handed: Untyped[]) => handed.map((message) => message[4]);
 const idsOf = (handed: Untyped[]) => handed.map((message) => message[2]);

@@ -8,7 +8,6 @@ import type { Untyped } from '../../../support/defined/bank.ts';
 
 const Shop = defineMachine({
   ...shopParts({ attempts: 2, retryDelayMs: 100 }),
-  transactional: false,
 });
 const ERROR = { name: 'Error', message: 'no', code: undefined };
 

@@ -39,7 +39,6 @@ test('a definition of nothing but reused parts has the same functions and settin
 
 test.each([
   [{ previous: Second }, [1, 1, 2, 2]],
-  [{ previous: 'self', version: 3 }, [1, 1, 2, 2]],
   [{ previous: 2 }, [3, 3, 3, 3]],
   [{}, [1, 1, 1, 1]],
 ])('a reused command has the since that its new definition needs: %#', (release, expected) => {

@@ -1,13 +1,12 @@
 // What a patch does to each kind of value, and when it is refused.
+import { replayMachine } from 'coxswain';
 import { expect, test } from 'vitest';
 import { pageOf, patchCallOf } from '../../../../src/machines/defined/index.ts';
 import { patchRequestOf } from '../../../../src/machines/defined/inspection/patch-calls.ts';
 import { entryAt } from '../../../released/outbox.ts';
 import { Office } from '../../../support/cluster/office.ts';
-import { legacyTest } from '../../../support/machine-mode.ts';
 
-function office(fields = {}) {
-  const machine = Office.create();
+function office(fields = {}, machine = Office.create()) {
   Object.assign(machine.state, fields);
   const patch = (order) => {
     const call = patchCallOf(patchRequestOf({ by: 'ann', reason: 'why', ...order }, 1), true);
@@ -113,26 +112,27 @@ test('the list keeps 1,000 patches, and fewer long ones', () => {
   expect([patches.get(1005), patches.get(1006)?.id]).toEqual([undefined, 1006]);
 });
 
-legacyTest(
-  'a patch within a frozen object shows at all its paths, as after a restore',
-  async () => {
-    const plan = Object.freeze({ limit: 1 });
-    const account = Object.freeze({ plan });
-    const names = Object.freeze(new Map([['a', 1]]));
-    const holders = { list: [account], keyed: new Map([[plan, account]]), set: new Set([1, plan]) };
-    const one = office({ plan, account, ...holders, again: { ...holders }, names, alias: names });
-    const other = office();
-    await other.machine.restore(one.machine.snapshot());
-    for (const { patch } of [one, other]) {
-      patch({ path: 'set/~#1/limit', old: '1', value: '2' });
-      patch({ path: 'list/0/paid', value: 'true' });
-      patch({ path: 'names/a', old: '1', value: '2' });
-    }
-    expect(one.get('account')).toBe('{"plan":{"limit":2},"paid":true}');
-    expect(one.machine.digest()).toBe(other.machine.digest());
-    expect(one.machine.state.keyed.get(one.machine.state.plan)).toBe(one.machine.state.account);
-  },
-);
+// Only a state from logged commands can share objects.
+test('a patch within a frozen object shows at all its paths, as after a restore', async () => {
+  const plan = Object.freeze({ limit: 1 });
+  const account = Object.freeze({ plan });
+  const names = Object.freeze(new Map([['a', 1]]));
+  const holders = { list: [account], keyed: new Map([[plan, account]]), set: new Set([1, plan]) };
+  const one = office(
+    { plan, account, ...holders, again: { ...holders }, names, alias: names },
+    replayMachine(Office),
+  );
+  const other = office({}, replayMachine(Office));
+  await other.machine.restore(one.machine.snapshot());
+  for (const { patch } of [one, other]) {
+    patch({ path: 'set/~#1/limit', old: '1', value: '2' });
+    patch({ path: 'list/0/paid', value: 'true' });
+    patch({ path: 'names/a', old: '1', value: '2' });
+  }
+  expect(one.get('account')).toBe('{"plan":{"limit":2},"paid":true}');
+  expect(one.machine.digest()).toBe(other.machine.digest());
+  expect(one.machine.state.keyed.get(one.machine.state.plan)).toBe(one.machine.state.account);
+});
 
 test('a repeated undo is refused, also after a restore, and if the value is back', async () => {
   const [one, other] = [office({ queue: [1, 2, 3] }), office()];

@@ -1,8 +1,7 @@
-// What `defineMachine` accepts as `previous`, and what it does on a bare node.
-import { createMemoryCluster, defineMachine } from 'coxswain';
+// What `defineMachine` accepts as `previous`, and what `replayMachine` does with it.
+import { createMemoryCluster, defineMachine, replayMachine } from 'coxswain';
 import { expect, test } from 'vitest';
-import { Deleted, First, Hasty, Second, secondWith } from '../../../support/cluster/seats.ts';
-import { recordingLogger } from '../../../support/open-cluster/members.ts';
+import { Deleted, First, Second, secondWith } from '../../../support/cluster/seats.ts';
 
 const entry = (machineVersion) => ({
   index: 1,
@@ -16,7 +15,8 @@ const least = { state: () => ({}), commands: {} };
 test.each([
   [{ previous: {} }, 'previous'],
   [{ previous: 0 }, 'previous'],
-  [{ previous: 'self' }, '2 or more'],
+  [{ previous: 'self', version: 2 }, "In place of 'self', give the earlier definition"],
+  [{ version: 3 }, /previous is undefined.*or the number 2/],
   [{ previous: 1, version: 3 }, '2, which follows previous'],
   [{ previous: First }, 'timers.expire'],
 ])('%o is refused', (more, words) => {
@@ -49,25 +49,16 @@ test('a chain of three migrates step by step, each with its own migrate', () => 
 
 test('the commands and snapshots of a deleted definition are refused by name', async () => {
   const call = First.call('book', ['1A', 'Ann']);
-  expect(() => Deleted.create().apply(call, entry(1))).toThrow('Put it back as previous');
+  expect(() => replayMachine(Deleted).apply(call, entry(1))).toThrow('Put it back as previous');
   async function* chunks() {
-    yield* First.create().snapshot();
+    yield* replayMachine(First).snapshot();
   }
   await expect(Deleted.create().restore(chunks())).rejects.toThrow('Put it back as previous');
 });
 
 test.each([Second, Deleted])('a new cluster of bare nodes gets the newest state', async (Box) => {
-  await using cluster = await createMemoryCluster({ stateMachine: Box.create });
+  await using cluster = await createMemoryCluster({ stateMachine: () => replayMachine(Box) });
   const box = Box.on(await cluster.leader());
   await box.book(['1A', 'Ann']);
   expect(await box.seatOf('Ann')).toBe('1A');
-});
-
-test('a bare node warns once when a command meets the earlier state without previous', () => {
-  const { lines, logger } = recordingLogger();
-  for (const machine of [Hasty.create(), Second.create()]) {
-    machine.memberStarted({ logger });
-    for (const seat of ['1A', '2A']) machine.apply(First.call('book', [seat, 'Ann']), entry(1));
-  }
-  expect(JSON.stringify(lines).match(/as previous/g)).toHaveLength(1);
 });

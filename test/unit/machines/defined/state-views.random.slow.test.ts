@@ -13,10 +13,10 @@ const nextTurn = () => new Promise(setImmediate);
 function supervise(machine) {
   const [clock, ignore] = [{ now: () => 0, soon: setImmediate }, () => undefined];
   const deps = { clock, observer: ignore, progressed: ignore, changed: ignore };
-  return new SupervisedMachine('box', machine, 0, {
-    ...deps,
-    counts: { add: ignore, addTime: ignore },
-  });
+  const counts = { add: ignore, addTime: ignore };
+  const supervised = new SupervisedMachine('box', machine, { ...deps, counts });
+  supervised.isTransactional = true;
+  return supervised;
 }
 
 test.each(['fields', 'map', 'set', 'list'])(

@@ -1,16 +1,18 @@
 // The testkit takes a defined machine as it is, and finds its mistakes.
-import { defineMachine } from 'coxswain';
+import { defineMachine, replayMachine } from 'coxswain';
 import { simulate, stateMachineSuite } from 'coxswain/testkit';
 import { describe, expect, test } from 'vitest';
 import { Bank, type Untyped } from '../../../support/defined/bank.ts';
 
 const pay = (cents: bigint) => Bank.call('pay', { to: 'shop', cents });
 const withCommand = (run: (log: Untyped[], input: Untyped, context: Untyped) => unknown) =>
-  defineMachine({ state: (): Untyped[] => [], version: 2, commands: { run: { since: 2, run } } });
+  defineMachine({ state: (): Untyped[] => [], commands: { run } });
 
 async function failuresOf(Machine): Promise<string> {
   const commands = [1, 2, 3].map((n) => Machine.call('run', { n }));
-  const runs = stateMachineSuite(Machine.create, { commands }).map(({ run }) => run());
+  const runs = stateMachineSuite(() => replayMachine(Machine), { commands }).map(({ run }) =>
+    run(),
+  );
   return (await Promise.allSettled(runs))
     .map((each: Untyped) => each.reason?.message ?? '')
     .join('');
@@ -23,7 +25,7 @@ function violationOf(Machine) {
     members: 3,
     faults: [],
     durationMs: 500,
-    machine: Machine.create,
+    machine: () => replayMachine(Machine),
     workload,
   }).violation;
 }
@@ -47,12 +49,12 @@ describe('stateMachineSuite with a defined machine', () => {
   });
 });
 
-describe('the testkit', () => {
+describe('the testkit, with replayMachine', () => {
   test.each([
     ['Date.now()', () => Date.now()],
     ['new Date()', () => new Date()],
     ['Math.random()', () => Math.random()],
-  ])('finds %s in a command of a later version', async (_name, read) => {
+  ])('finds %s in a command', async (_name, read) => {
     const Machine = withCommand((log) => log.push(read()));
     expect(await failuresOf(Machine)).toContain('differs');
     expect(violationOf(Machine)?.message).toContain('the machines differ');
@@ -68,7 +70,7 @@ describe('the testkit', () => {
     const { violation } = simulate({
       seed: 2,
       faults: [],
-      machine: Bank.create,
+      machine: () => replayMachine(Bank),
       workload: {
         next: (draw) => draw.pick([pay(1n), balance]),
         isRead: (call) => call === balance,

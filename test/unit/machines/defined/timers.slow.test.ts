@@ -1,12 +1,19 @@
 // Timers of defined machines: on the machine alone, on nodes, in `openCluster` and in the testkit.
-import { combineMachines, createMemoryCluster, defineMachine, partOf } from 'coxswain';
+
+import {
+  combineMachines,
+  createMemoryCluster,
+  defineMachine,
+  partOf,
+  replayMachine,
+} from 'coxswain';
 import { ManualClock, simulate, stateMachineSuite } from 'coxswain/testkit';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { createPrng, nextFloat } from '../../../../src/lib/prng.ts';
 import { PendingTimers } from '../../../../src/machines/defined/timers.ts';
+import { releasing } from '../../../support/cluster/releasing.ts';
 import { testCluster } from '../../../support/cluster/test-cluster.ts';
 import type { Untyped } from '../../../support/defined/bank.ts';
-import { IS_LEGACY, legacyTest } from '../../../support/machine-mode.ts';
 import {
   freeAddress,
   onManualClock,
@@ -44,7 +51,7 @@ const set = (machine, timeMs, ...input) => machine.apply(Alarm.call('set', input
 
 async function copyOf(machine, Machine = Alarm) {
   const bytes = Buffer.concat([...machine.snapshot()]);
-  const copy = Machine.create();
+  const copy = replayMachine(Machine);
   await copy.restore(
     (async function* () {
       for (let from = 0; from < bytes.length; from += 7) yield bytes.subarray(from, from + 7);
@@ -55,7 +62,7 @@ async function copyOf(machine, Machine = Alarm) {
 
 describe('the timers of a machine', () => {
   test('fire once, never early, by due time and then in the order of their creation', () => {
-    const machine = Alarm.create();
+    const machine = replayMachine(Alarm);
     for (const [ms, name] of [
       [30, 'd'],
       [20, 'a'],
@@ -70,7 +77,7 @@ describe('the timers of a machine', () => {
   });
 
   test('can be cancelled only while they are pending', () => {
-    const machine = Alarm.create();
+    const machine = replayMachine(Alarm);
     const cancel = (timer) => machine.apply(Alarm.call('cancel', timer), at(5))[1];
     const [early, late] = [set(machine, 0, 5, 'early'), set(machine, 0, 9, 'late')];
     expect([early, late, late, undefined].map(cancel)).toEqual([false, true, false, false]);
@@ -79,7 +86,7 @@ describe('the timers of a machine', () => {
   });
 
   test('fire in bounded portions', () => {
-    const machine = Alarm.create();
+    const machine = replayMachine(Alarm);
     machine.apply(Alarm.call('setMany', 2500), at(0));
     const counts = [1, 2, 3].map(() => machine.tick(at(10)) ?? machine.state.length);
     expect(counts).toEqual([1000, 2000, 2500]);
@@ -87,7 +94,7 @@ describe('the timers of a machine', () => {
   });
 
   test('are in the snapshot and the digest, and no id is given out twice', async () => {
-    const machine = Alarm.create();
+    const machine = replayMachine(Alarm);
     const input = new Map([[1n, new Date(5)]]);
     set(machine, 0, 5, input);
     const copy = await copyOf(machine);
@@ -97,7 +104,7 @@ describe('the timers of a machine', () => {
       [5, 'other'],
       [5, input, 'fail'],
     ]) {
-      const differing = Alarm.create();
+      const differing = replayMachine(Alarm);
       set(differing, 0, ...other);
       expect(differing.digest()).not.toBe(machine.digest());
     }
@@ -117,14 +124,14 @@ describe('the timers of a machine', () => {
       },
       timers: { look: (state, item: { count: number }) => (state.seen = item.count) },
     });
-    const machine = Keeper.create();
+    const machine = replayMachine(Keeper);
     machine.apply(Keeper.call('go'), at(0));
     machine.tick(at(1));
     expect(machine.state.seen).toBe(1);
   });
 
   test('stay pending when the code lacks their function', async () => {
-    const machine = alarmOf({ old() {} }).create();
+    const machine = replayMachine(alarmOf({ old() {} }));
     set(machine, 0, 5, 1, 'old');
     const copy = await copyOf(machine);
     expect(() => copy.tick(at(5))).toThrow("the timer 'old' is due, but this code lacks it");
@@ -132,7 +139,9 @@ describe('the timers of a machine', () => {
   });
 
   test('do not make an idle tick migrate the state, which earlier releases would not do', () => {
-    const machine = alarmOf({}, { version: 2, migrate: (rung) => void rung.push(2) }).create();
+    const machine = replayMachine(
+      alarmOf({}, { previous: Alarm, migrate: (rung) => void rung.push(2) }),
+    );
     const digest = machine.digest();
     machine.tick({ ...at(5), machineVersion: 2 });
     expect(machine.digest()).toBe(digest);
@@ -147,7 +156,7 @@ describe('the timers of a machine', () => {
 
   test('cannot be set through a context that was kept', () => {
     let kept: Untyped;
-    const machine = alarmOf({ keep: (_, __, context) => (kept = context) }).create();
+    const machine = replayMachine(alarmOf({ keep: (_, __, context) => (kept = context) }));
     set(machine, 0, 0, 0, 'keep');
     machine.tick(at(0));
     expect(() => kept.after(1, 'ring')).toThrow('outside of its command');
@@ -187,7 +196,7 @@ describe('timers on nodes', () => {
   }
 
   test('fire once on every member after the leader that set them is gone', async () => {
-    const { clock, cluster, leader, settled } = await start(Alarm.create);
+    const { clock, cluster, leader, settled } = await start(() => replayMachine(Alarm));
     await settled(Alarm.on(leader).set([5000, 'once']));
     await settled(leader.takeSnapshot());
     await settled(cluster.stop(leader.id));
@@ -200,7 +209,7 @@ describe('timers on nodes', () => {
   });
 
   test('that throw are logged by the node, also in a combined machine', async () => {
-    const stateMachine = () => combineMachines({ alarm: Alarm.create() }, [{ alarm: 1 }]);
+    const stateMachine = () => combineMachines({ alarm: replayMachine(Alarm) }, [{ alarm: 1 }]);
     const { clock, leader, lines, settled } = await start(stateMachine);
     const alarm = Alarm.on(partOf(leader, 'alarm'));
     await settled(Promise.all([alarm.set([100, 1, 'fail']), alarm.set([100, 'next'])]));
@@ -211,8 +220,7 @@ describe('timers on nodes', () => {
 });
 
 describe('timers in openCluster', () => {
-  const mode = { transactional: !IS_LEGACY };
-  const Alarm = alarmOf({}, mode);
+  const Alarm = alarmOf({});
 
   test.each([
     ['an unknown timer', 'set', [1, 0, 'rung'], /alarm\.set: .*name is 'rung'; accepted: ring/],
@@ -220,12 +228,7 @@ describe('timers in openCluster', () => {
     ['an endless delay', 'set', [Infinity], /alarm\.set: .*delayMs is Infinity/],
     ['a delay that is NaN', 'set', [Number.NaN], /alarm\.set: .*delayMs is NaN/],
     ['a delay as text', 'set', ['5'], /alarm\.set: .*delayMs is '5'/],
-    [
-      'an unsavable input',
-      'setFunction',
-      0,
-      IS_LEGACY ? /alarm\.setFunction: .*'ring'.*input\.list\[0\]/ : /input\.list\[0\]/,
-    ],
+    ['an unsavable input', 'setFunction', 0, /input\.list\[0\]/],
     ['a name in place of an id', 'cancel', 'ring', /alarm\.cancel: .*timer is 'ring'/],
   ])('%s gives a typed error, and the machine goes on', async (_, call, input, message) => {
     const { cluster, settled }: Untyped = await onManualClock(0, { machines: { alarm: Alarm } });
@@ -246,16 +249,16 @@ describe('timers in openCluster', () => {
     expect(cluster.node.status().applied).toBe(applied);
     expect(lines).toEqual([
       expect.stringMatching(/timer 'fail' of the machine 'alarm'.*no bell/),
-      ...(IS_LEGACY ? [] : [expect.stringContaining('dead letters')]),
+      expect.stringContaining('dead letters'),
     ]);
   });
 
-  legacyTest('a migration may set one', async () => {
+  test('a migration may set one', async () => {
     const migrate = (_, __, { after }) => void after(100, 'ring', 'migrated');
-    const alarm = alarmOf({}, { version: 2, migrate });
-    const { clock, cluster, settled }: Untyped = await onManualClock(0, { machines: { alarm } });
+    const { box, clock, deploy, run } = await releasing(Alarm, { size: 1 });
+    await deploy('a', alarmOf({}, { previous: Alarm, migrate }));
     await clock.advance(3000);
-    expect(await settled(cluster.machines.alarm.rung())).toEqual(['migrated']);
+    expect(await run(box('a').rung())).toEqual(['migrated']);
   });
 
   test('they survive a restart, a year is not too long, and an edit is named', async () => {
@@ -265,7 +268,7 @@ describe('timers in openCluster', () => {
     await first.machines.alarm.set([300, 'soon']);
     await first.close();
     const { lines, logger } = recordingLogger();
-    const alarm = alarmOf({ fail() {} }, mode);
+    const alarm = alarmOf({ fail() {} });
     const second: Untyped = await open({
       data,
       members,
@@ -274,13 +277,13 @@ describe('timers in openCluster', () => {
     });
     await expect.poll(() => second.machines.alarm.rung(), PATIENTLY).toEqual(['soon']);
     expect(await second.machines.alarm.cancel(1)).toBe(true);
-    expect(lines).toEqual(IS_LEGACY ? [expect.stringMatching(/its timer 'fail' differs/)] : []);
+    expect(lines).toEqual([]);
   });
 });
 
 describe('timers on three members and a worker', () => {
   const ring = (rung, input, { timeMs }) => void rung.push([input, timeMs]);
-  const machines = { alarm: alarmOf({ ring }, { transactional: !IS_LEGACY }) };
+  const machines = { alarm: alarmOf({ ring }) };
 
   test('fire once, in order and in time, after the leader has crashed', async () => {
     const { clock, crash, processOf, run, start }: Untyped = await testCluster({ machines });
@@ -326,7 +329,7 @@ describe('timers on three members and a worker', () => {
   });
 
   test('fire in portions of 1,000', async () => {
-    const alarm = alarmOf({}, { transactional: !IS_LEGACY });
+    const alarm = alarmOf({});
     const { clock, members, run }: Untyped = await testCluster({ machines: { alarm }, size: 1 });
     const { rung, setMany } = members[0].machines.alarm;
     await run(setMany(2001));
@@ -340,7 +343,7 @@ describe('timers on three members and a worker', () => {
   });
 
   test('fill the quota, and still fire', async () => {
-    const Counter = alarmOf({ ring: (rung) => void rung.push(1) }, { transactional: !IS_LEGACY });
+    const Counter = alarmOf({ ring: (rung) => void rung.push(1) });
     const options = { machines: { alarm: Counter }, size: 1, memoryBytes: 16 * 1024 * 1024 };
     const { clock, run, workers }: Untyped = await testCluster(options);
     const { alarm } = workers[0].machines;
@@ -361,7 +364,7 @@ describe('the testkit', () => {
   const commands = [Alarm.call('set', [20, 'a']), Alarm.call('setMany', 1200)];
   const Clocked = alarmOf({ ring: (rung) => rung.push(Math.random()) });
   const failures = async (Machine) => {
-    const cases = stateMachineSuite(Machine.create, { commands });
+    const cases = stateMachineSuite(() => replayMachine(Machine), { commands });
     const results = await Promise.allSettled(cases.map(({ run }) => run()));
     return results.filter(({ status }) => status === 'rejected').length;
   };
@@ -374,7 +377,13 @@ describe('the testkit', () => {
   test('runs timers in its simulator', () => {
     const run = (Machine, invariant?) => {
       const workload = { next: () => commands[0] };
-      return simulate({ machine: Machine.create, workload, invariant, seed: 1, members: 3 });
+      return simulate({
+        machine: () => replayMachine(Machine),
+        workload,
+        invariant,
+        seed: 1,
+        members: 3,
+      });
     };
     expect(run(Alarm).violation).toBeUndefined();
     expect(run(Clocked).violation).toBeDefined();

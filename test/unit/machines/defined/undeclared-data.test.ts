@@ -5,10 +5,10 @@ import { DEFINITION } from '../../../../src/machines/defined/definition/check-de
 import { migrateOnce } from '../../../../src/machines/defined/migration.ts';
 
 /** The stored field is `users`, but both versions share a state that calls it `customers`. */
-function migrated(migrate, { declared = {}, strict = true, users = ['ada'], ...own } = {}) {
+function migrated(migrate, { declared = {}, users = ['ada'], ...own } = {}) {
   const state = () => ({ customers: [], ...declared });
   const parts = { transactional: true, state, commands: { rest() {} } };
-  const next = defineMachine({ ...parts, strict, previous: defineMachine(parts), migrate, ...own });
+  const next = defineMachine({ ...parts, previous: defineMachine(parts), migrate, ...own });
   return migrateOnce(next[DEFINITION], { users }, 1, {});
 }
 
@@ -26,11 +26,6 @@ test.each([
 test.each([
   ['is declared as undefined', { declared: { users: undefined } }],
   ['is empty', { users: [] }],
-  ['belongs to a machine that is not strict', { strict: false }],
-  [
-    'comes from a legacy version',
-    { previous: defineMachine({ state: () => ({ customers: [] }), commands: { rest() {} } }) },
-  ],
 ])('a field that %s may be overlooked', (_, options) => {
   expect(migrated(overlook, options)).toEqual({ customers: [] });
 });

@@ -1,5 +1,5 @@
-// Releases of a defined machine: `version`, `since` and `migrate`.
-import { combineMachines, defineMachine, partOf } from 'coxswain';
+// Releases of a defined machine in `replayMachine`: `version`, `since` and `migrate`.
+import { combineMachines, defineMachine, partOf, replayMachine } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { describe, expect, test } from 'vitest';
 import { faultOf, startCluster, type Untyped } from '../../../support/defined/bank.ts';
@@ -8,14 +8,17 @@ const state = () => ({ total: 0, steps: [] as number[] });
 const add = (sums, amount: number) => (sums.total += amount);
 const clear = (sums) => (sums.total = 0);
 const First = defineMachine({ state, commands: { add }, queries: { all: (sums) => sums } });
+const Second = defineMachine({
+  state: () => ({ total: 0, steps: [1] }),
+  previous: First,
+  migrate: (sums, from) => void sums.steps.push(from),
+  commands: { add, clear },
+  queries: { all: (sums) => sums },
+});
 const Third = defineMachine({
-  state,
-  version: 3,
-  migrate(sums, from) {
-    if (from === 2) return { total: sums.total * 100, steps: [...sums.steps, from] };
-    sums.steps.push(from);
-    return undefined;
-  },
+  state: () => ({ total: 0, steps: [1, 2] }),
+  previous: Second,
+  migrate: (sums, from) => ({ total: sums.total * 100, steps: [...sums.steps, from] }),
   commands: { add, clear: { since: 2, run: clear } },
   queries: { all: (sums) => sums, cents: { since: 3, run: (sums) => sums.total } },
 });
@@ -56,10 +59,10 @@ describe('a new version of a defined machine', () => {
 
   test('migrates in an idle combined machine whose other part logs a command first', async () => {
     const create = async () => {
-      const parts = { kv: await KvMachine.create({ keepVersions: 3 }), sums: Third.create() };
+      const parts = { kv: await KvMachine.create({ keepVersions: 3 }), sums: replayMachine(Third) };
       return combineMachines(parts, [{ kv: 17, sums: 3 }]);
     };
-    const { leader } = await startCluster({ create }, { size: 1 });
+    const { leader } = await startCluster(Third, { size: 1, stateMachine: create });
     expect(await Third.on(partOf<Untyped, Untyped>(leader, 'sums') as typeof leader).cents()).toBe(
       0,
     );

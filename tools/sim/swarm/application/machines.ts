@@ -14,7 +14,7 @@ interface Machines {
 const STEP_MS = 20;
 const MIGRATIONS_MS = [500, 4000, 15_000, 25_000];
 const NO_SHOP: ShopContents = { version: 0, count: 0, orders: [], indexed: undefined };
-/** A machine without `transactional`, whose versions are activated in another way. */
+/** A second machine, whose versions start beside those of the shop. */
 const TALLY = {
   state: () => ({ count: 0 }),
   commands: { add: (tally: { count: number }) => ++tally.count },
@@ -25,8 +25,6 @@ export function machinesOf(process: HostProcess): OwnMachines {
   const migrationMs = new Random(world.plan.seed, 'migration').pick(MIGRATIONS_MS);
   const parts = {
     build,
-    // The seed's remainder chooses the profile, and each profile needs both kinds.
-    isStrict: new Random(world.plan.seed, 'strict').pick([false, true]),
     hasIndex: world.has('index'),
     hasReleases: world.plan.events.some(({ kind }) => kind === 'release'),
     trueMs: () => loop.now(),
@@ -35,7 +33,7 @@ export function machinesOf(process: HostProcess): OwnMachines {
   };
   return {
     ...(world.has('machine') && { shop: defineShop(parts) }),
-    ...(world.has('logged-machine') && { tally: defineVersions(TALLY, build, () => undefined) }),
+    ...(world.has('second-machine') && { tally: defineVersions(TALLY, build, () => undefined) }),
     ...(world.has('hand-written') && { counter: () => counterOf(process) }),
   };
 }

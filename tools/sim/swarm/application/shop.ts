@@ -1,4 +1,4 @@
-// The transactional machine of the simulation, in all its builds. Such a machine need not be
+// The main machine of the simulation, in all its builds. Such a machine need not be
 // deterministic, so it stores the true time of each step, which the checks read at the end.
 import {
   type AnyDefinedMachine,
@@ -59,7 +59,6 @@ export interface ShopCalls {
 
 export interface ShopParts {
   readonly build: Build;
-  readonly isStrict: boolean;
   readonly hasIndex: boolean;
   /** Adds the table `recent`. */
   readonly hasReleases: boolean;
@@ -83,8 +82,7 @@ export const RECENT_ROWS = 256;
 export const REFUSAL = 'the shop refuses this order';
 
 export function defineShop(parts: ShopParts): AnyDefinedMachine {
-  const mode = { transactional: true, strict: parts.isStrict };
-  const definition = { ...mode, ...stepsOf(parts), ...dataOf(parts, 1) } as const;
+  const definition = { ...stepsOf(parts), ...dataOf(parts, 1) } as const;
   const migrate = ({ count, recent }: Shop, from: number) => {
     recent?.dropIndex(`v${from}`);
     recent?.addIndex(`v${from + 1}`, 'place');

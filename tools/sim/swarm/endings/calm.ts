@@ -45,7 +45,7 @@ export async function playCalm(world: World, sampler: Sampler): Promise<void> {
   await finishWork(world);
   const tallyVersion = () =>
     world.leader?.process?.backend?.member.machine.find('tally')?.version ?? 0;
-  const hasTally = world.has('logged-machine');
+  const hasTally = world.has('second-machine');
   if (hasTally) await world.until(() => tallyVersion() >= world.deployment.build.version, STUCK_MS);
   // Without a final state, most checks have nothing to read, so `recovers` must see a relapse.
   if (!(await world.until(isWhole, RECOVERY_MS))) return recordCalm();

@@ -87,7 +87,7 @@ export async function problemsOn(image: Image): Promise<string[]> {
 }
 
 async function startRecovered(old: World, image: Image): Promise<Recovered> {
-  const features = (['machine', 'index', 'logged-machine', 'hand-written'] as const).filter(
+  const features = (['machine', 'index', 'second-machine', 'hand-written'] as const).filter(
     (each) => old.has(each),
   );
   const world = new World(

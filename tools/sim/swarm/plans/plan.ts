@@ -8,7 +8,7 @@ export const FEATURES = [
   'jobs',
   'workers',
   'hand-written',
-  'logged-machine',
+  'second-machine',
   'machine',
   'timers',
   'outbox',

@@ -116,7 +116,7 @@ const CHOICES = {
   },
   releases: {
     ...NARROW,
-    always: ['logged-machine', 'slow-handlers', 'slow-migration'],
+    always: ['second-machine', 'slow-handlers', 'slow-migration'],
     often: ['outbox', 'quick-replace'],
     required: [['release'], ['flip-stopped', 'lost-disk', 'crash']],
     variants: ['new-version', 'new-message', 'abandoned-version'],

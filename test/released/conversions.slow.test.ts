@@ -1,0 +1,166 @@
+// The conversion of the machines that 0.8.0 has written with make-conversions.ts.
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import * as library from 'coxswain';
+import { describe, expect, test, vi } from 'vitest';
+import { freeAddress, open, PATIENTLY, recordingLogger } from '../support/open-cluster/members.ts';
+import { doorOf, HOUR_MS, tillOf, usersOf } from './conversions.ts';
+import { clockAfter, unpack } from './unpack.ts';
+
+/** The till has paid 9 with a fee of 1, and has lost 100 in a command that threw. */
+const CENTS = 890;
+
+/** Returns a function that opens a member, and the lines that all members have logged. */
+async function stored({ laterMs = 0, ids = 'a' } = {}) {
+  const root = unpack('conversions-2510727');
+  vi.unstubAllEnvs();
+  const { madeMs } = JSON.parse(readFileSync(join(root, 'expected.json'), 'utf8'));
+  const clock = clockAfter(madeMs + laterMs);
+  const members = [];
+  for (const id of ids) members.push({ id, address: await freeAddress() });
+  const { lines, logger } = recordingLogger();
+  const start = (folder, box, more = {}) => {
+    const place = { name: 'old', id: 'a', data: join(root, folder), members };
+    return open({ ...place, clock, logger, machines: { box }, ...more });
+  };
+  return { lines, root, start };
+}
+
+const keysVersionOf = (cluster) => cluster.node.status().machineVersion;
+
+async function expectConverted({ machines: { box } }, cents = CENTS) {
+  await expect(box.spoil()).rejects.toThrow('spoiled');
+  expect(await box.cents()).toBe(cents);
+}
+
+describe('logged commands', () => {
+  test('replay as they ran, and the next build may edit them', async () => {
+    const { start } = await stored();
+    const first = await start('killed', tillOf(library));
+    await expectConverted(first);
+    await first.close();
+    const second = await start('killed', tillOf(library, { fee: 2 }));
+    expect(await second.machines.box.pay(8)).toBe(CENTS - 10);
+  });
+
+  test.each([
+    ["the command 'pay'", { fee: 2 }],
+    ['the initial state', { first: 5000 }],
+  ])('do not run if %s is edited, and stay in the log', async (what, edit) => {
+    const { start } = await stored();
+    // The second start must not take the first one's code for the original.
+    for (let left = 2; left > 0; left--) {
+      const edited = await start('killed', tillOf(library, edit));
+      await expect(edited.machines.box.pay(1)).rejects.toMatchObject({
+        code: 'ERR_STATE_MACHINE',
+        message: expect.stringMatching(`${what}.*replayEditedCommands`),
+      });
+      await edited.keys('app').set('works', true);
+      expect(keysVersionOf(edited)).toBe(17);
+      await edited.close();
+    }
+    await expectConverted(await start('killed', tillOf(library)));
+  });
+
+  test('run through edited functions with replayEditedCommands', async () => {
+    const { start } = await stored();
+    const edited = tillOf(library, { fee: 2 });
+    await expectConverted(await start('killed', edited, { replayEditedCommands: true }), CENTS - 1);
+  });
+});
+
+describe('after a clean close, edited functions', () => {
+  const Edited = tillOf(library, { fee: 2 });
+
+  test('open, and a timer that is due fires after the conversion', async () => {
+    const { lines, start } = await stored({ laterMs: 2 * HOUR_MS });
+    const cluster = await start('closed', Edited);
+    await expect.poll(() => cluster.machines.box.cents(), PATIENTLY).toBe(CENTS - 2);
+    await expectConverted(cluster, CENTS - 2);
+    expect(lines).toEqual([]);
+  });
+
+  test('take no call and fire no timer until the last member is back', async () => {
+    const { lines, start } = await stored({ laterMs: 2 * HOUR_MS, ids: 'abc' });
+    const [a] = await Promise.all([...'ab'].map((id) => start(id, Edited, { id })));
+    await expect.poll(() => a.keys('app').get('brief'), PATIENTLY).toBeUndefined();
+    await expect(a.machines.box.pay(1, { timeoutMs: 1000 })).rejects.toBeDefined();
+    expect(await a.machines.box.cents()).toBe(CENTS);
+    await start('c', Edited, { id: 'c' });
+    await expect.poll(() => a.machines.box.cents(), PATIENTLY).toBeLessThan(CENTS);
+    await expect(a.machines.box.spoil()).rejects.toThrow('spoiled');
+    expect(await a.machines.box.cents()).toBeGreaterThan(CENTS - 100);
+    expect(lines.filter((line) => /suspended|diverged/.test(line))).toEqual([]);
+  });
+});
+
+test('an object in two rows blocks the conversion, until migrate repairs that', async () => {
+  const { lines, start } = await stored();
+  const blocked = await start('shared', usersOf(library));
+  const words = /cannot be converted.*state\.by(Id|Mail)\.get.*same object/;
+  await expect(blocked.machines.box.add({ id: 2, mail: 'bo' })).rejects.toThrow(words);
+  expect((await blocked.machines.box.all()).byId.size).toBe(1);
+  expect(lines).toEqual([expect.stringMatching(words)]);
+  expect(keysVersionOf(blocked)).toBe(17);
+  await blocked.close();
+
+  const migrate = ({ byId, byMail }) => ({
+    byId,
+    byMail: new Map([...byMail].map(([mail, { id }]) => [mail, id])),
+  });
+  const repaired = await start('shared', usersOf(library, { previous: usersOf(library), migrate }));
+  expect((await repaired.machines.box.all()).byMail).toEqual(new Map([['ann@example.com', 1]]));
+  await expect.poll(() => keysVersionOf(repaired), PATIENTLY).toBeGreaterThan(17);
+});
+
+describe('a field that a command has deleted', () => {
+  const optional = { state: () => ({ visits: 0, lock: undefined }) };
+
+  test('blocks the conversion, until it is declared as undefined', async () => {
+    const { start } = await stored();
+    const blocked = await start('legacy', doorOf(library));
+    await expect(blocked.machines.box.visit()).rejects.toThrow(/state\.lock.*as undefined/);
+    expect(await blocked.machines.box.all()).toStrictEqual({ visits: 0 });
+    await blocked.close();
+    expect(await (await start('legacy', doorOf(library, optional))).machines.box.visit()).toBe(1);
+  });
+
+  test('does not return in a transactional machine, while a new field is created', async () => {
+    const { lines, start } = await stored();
+    const Door = doorOf(library, { state: () => ({ visits: 0, lock: 'closed', added: 7 }) });
+    for (const visits of [1, 2, 3]) {
+      const cluster = await start('transactional', Door);
+      await expect.poll(() => keysVersionOf(cluster), PATIENTLY).toBeGreaterThan(17);
+      expect(await cluster.machines.box.visit()).toBe(visits);
+      expect(await cluster.machines.box.all()).toStrictEqual({ visits, added: 7 });
+      await expect.poll(() => lines.join(), PATIENTLY).toMatch(/state\.lock is declared, but/);
+      await cluster.close();
+    }
+  });
+
+  test('does not return on a member that has only a snapshot', async () => {
+    const { root, start } = await stored();
+    const first = await start('transactional', doorOf(library));
+    await first.machines.box.visit();
+    await first.node.takeSnapshot();
+    await first.close();
+    rmSync(join(root, 'transactional', 'machines.json'));
+    expect(await (await start('transactional', doorOf(library))).machines.box.visit()).toBe(2);
+  });
+
+  test('does not return in the next version', async () => {
+    const { start } = await stored();
+    const cluster = await start('transactional', doorOf(library, { previous: doorOf(library) }));
+    expect(await cluster.machines.box.visit()).toBe(1);
+    expect(await cluster.machines.box.all()).toStrictEqual({ visits: 1 });
+  });
+
+  test('is created again by a later release, once it has been declared as undefined', async () => {
+    const { root, start } = await stored();
+    const first = await start('transactional', doorOf(library, optional));
+    const record = () => readFileSync(join(root, 'transactional', 'machines.json'), 'utf8');
+    await expect.poll(record, PATIENTLY).toContain('"deletedFields":[]');
+    await first.close();
+    expect(await (await start('transactional', doorOf(library))).machines.box.visit()).toBe(0);
+  });
+});

@@ -1,2 +1,0 @@
-export { drawAuthorsPlan, MISTAKES } from './plan.ts';
-export { simulateAuthors } from './run.ts';
