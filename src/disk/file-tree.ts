@@ -20,8 +20,6 @@ export interface FileTree {
   makeFolders(path: string): Promise<void>;
   /** Renames a file or a directory atomically. */
   move(from: string, to: string): Promise<void>;
-  /** Copies a file or a directory, except for the paths that `filter` rejects. Syncs nothing. */
-  copy(from: string, to: string, filter: (path: string) => boolean): Promise<void>;
   /** Removes a file, or a directory with its contents. The path need not exist. */
   remove(path: string): Promise<void>;
 }

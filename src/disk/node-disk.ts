@@ -1,6 +1,6 @@
 // The real system: files by node:fs, and the monotonic clock.
 import { existsSync, readdirSync } from 'node:fs';
-import { cp, type FileHandle, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
+import { type FileHandle, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { performance } from 'node:perf_hooks';
 import type { FileTree, TreeSystem } from './file-tree.ts';
 import { lockFolder } from './folder-lock.ts';
@@ -40,7 +40,6 @@ const tree: FileTree = {
   readText: (path) => readFile(path, 'utf8'),
   makeFolders: async (path) => void (await mkdir(path, { recursive: true, mode: 0o700 })),
   move: (from, to) => rename(from, to),
-  copy: (from, to, filter) => cp(from, to, { recursive: true, filter }),
   remove: (path) => rm(path, { recursive: true, force: true }),
 };
 

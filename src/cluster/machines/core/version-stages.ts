@@ -75,7 +75,7 @@ export class VersionStage {
       return nextTurn(clock);
     };
     try {
-      await this.#received?.restore(this.entry, betweenChunks);
+      await this.#received?.restore(betweenChunks);
       this.isLoaded = true;
       return undefined;
     } catch (cause) {

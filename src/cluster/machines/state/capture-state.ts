@@ -1,5 +1,4 @@
 // Encodes the state of a custom machine, and lets the event loop run between slices.
-import { createHash } from 'node:crypto';
 import type { Clock } from '../../../contracts/index.ts';
 import { messageOf } from '../../../lib/error-helpers.ts';
 import type {
@@ -7,32 +6,15 @@ import type {
   CapturedState,
   CapturePurpose,
   CaptureSteps,
-  FunctionMachine,
+  TransactionalMachine,
 } from '../../../machines/defined/index.ts';
 import { inBackground } from '../core/background-steps.ts';
 
-/**
- * The machine from `create`. It lacks the members of `FunctionMachine` if the host has wrapped it.
- */
-export type Instance = Omit<ReturnType<AnyDefinedMachine['create']>, 'apply'> &
-  Pick<FunctionMachine, 'apply'> &
-  Partial<
-    Pick<
-      FunctionMachine,
-      | 'beginAt'
-      | 'capture'
-      | 'code'
-      | 'contents'
-      | 'load'
-      | 'loader'
-      | 'outbox'
-      | 'pendingTimers'
-      | 'position'
-      | 'runner'
-      | 'state'
-      | 'tryMigration'
-      | 'whenFull'
-    >
+/** The machine from `create`, with the optional methods that a host may have added. */
+export type Instance = TransactionalMachine &
+  Pick<
+    ReturnType<AnyDefinedMachine['create']>,
+    'isAllowedOverQuota' | 'memberClosing' | 'memberEnded' | 'quotas'
   >;
 
 export type { CapturedState };
@@ -49,7 +31,6 @@ export function captureState(
   purpose: CapturePurpose,
   deps: CaptureDeps,
 ): CapturedState | Promise<CapturedState> {
-  if (machine.capture === undefined) return captureWhole(machine);
   return runCapture(machine.capture(purpose), deps);
 }
 
@@ -73,20 +54,6 @@ export function runCapture(
 }
 
 /** Calls `snapshot` of a wrapped machine. It blocks the event loop. */
-function captureWhole(machine: Instance): CapturedState {
-  try {
-    const source = machine.snapshot() as Uint8Array | Iterable<Uint8Array>;
-    const chunks = source instanceof Uint8Array ? [source] : [...source];
-    const hash = createHash('sha256');
-    for (const chunk of chunks) hash.update(chunk);
-    const items = chunks.reduce((sum, { length }) => sum + length, 0);
-    const size = { items, heapBytes: items, externalBytes: 0 };
-    return { ...size, fault: undefined, digest: hash.digest('hex'), chunks };
-  } catch (error) {
-    return failed(error);
-  }
-}
-
 function failed(error: unknown): CapturedState {
   const fault = messageOf(error);
   return { items: 0, heapBytes: 0, externalBytes: 0, fault, digest: 'failed', chunks: [] };

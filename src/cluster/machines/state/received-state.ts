@@ -1,6 +1,6 @@
 // The state that a repair brings, chunk by chunk. Timers and each `LargeMap` are decoded as they
 // arrive, so the commands after the last chunk wait only for the plain part of the state.
-import type { ApplyContext, Clock, SnapshotMeta } from '../../../contracts/index.ts';
+import type { Clock, SnapshotMeta } from '../../../contracts/index.ts';
 import { nextTurn } from '../../../host/index.ts';
 import type { SnapshotLoader } from '../../../machines/defined/index.ts';
 import type { Instance } from './capture-state.ts';
@@ -8,7 +8,7 @@ import type { Instance } from './capture-state.ts';
 export class ReceivedState {
   readonly #machine: Instance;
   readonly #clock: Pick<Clock, 'soon'>;
-  readonly #loader: SnapshotLoader | undefined;
+  readonly #loader: SnapshotLoader;
   readonly #decodesAll: boolean;
   /** The chunks that are not decoded yet. */
   #queued: Uint8Array[] = [];
@@ -32,7 +32,7 @@ export class ReceivedState {
     this.#decodesAll = decodesAll;
     this.#machine = machine;
     this.#clock = clock;
-    this.#loader = machine.loader?.();
+    this.#loader = machine.loader();
   }
 
   add(chunk: Uint8Array): void {
@@ -40,21 +40,20 @@ export class ReceivedState {
   }
 
   /** Replaces the machine's state. `pause` is awaited between chunks. */
-  async restore(context: ApplyContext, pause: () => Promise<void>): Promise<void> {
+  async restore(pause: () => Promise<void>): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure.cause;
     const chunks = paced(this.#queued, pause);
     this.#queued = [];
-    if (this.#loader === undefined) await this.#machine.restore(chunks, context);
-    else await this.#machine.load?.(this.#loader, chunks);
+    await this.#machine.load(this.#loader, chunks);
   }
 
   /** One chunk in a turn, because a member that catches up applies many at once. */
   #decodeNext(): void {
-    const mayDecode = this.#loader !== undefined && (this.#decodesAll || !this.#loader.isAtSlices);
+    const mayDecode = this.#decodesAll || !this.#loader.isAtSlices;
     const chunk = mayDecode ? this.#queued.shift() : undefined;
     if (chunk === undefined) return;
     try {
-      this.#loader?.add(chunk);
+      this.#loader.add(chunk);
     } catch (cause) {
       this.#failure ??= { cause };
     }

@@ -16,7 +16,7 @@ export class DueTimers {
   /** For how long the machine's oldest timer has been due. Undefined unless it is active. */
   overdueMs(name: string): number | undefined {
     const { clock, machine } = this.#deps;
-    const timers = machine.find(name)?.machine.contents?.timers;
+    const timers = machine.find(name)?.machine.contents.timers;
     const logTimeMs = clock.wallMs() - machine.wallOffsetMs;
     return timers && Math.max(0, Math.floor(logTimeMs - (timers.first?.dueMs ?? logTimeMs)));
   }

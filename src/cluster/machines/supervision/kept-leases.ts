@@ -46,7 +46,7 @@ export class KeptLeases {
   /** The renewals that the outbox of this machine does not have yet. */
   missingIn(supervised: SupervisedMachine): readonly LeaseExtension[] {
     if (this.isEmpty) return [];
-    const leases = supervised.machine.contents?.messages.leases;
+    const leases = supervised.machine.contents.messages.leases;
     const missing: LeaseExtension[] = [];
     for (const [consumer, { machine, untilMs }] of this.#renewals) {
       // A wrapped machine does not show its leases.

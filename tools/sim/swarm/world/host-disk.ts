@@ -105,7 +105,6 @@ export class HostDisk {
       readText: (path) => process.call('read', path, () => this.read(path).toString()),
       makeFolders: (path) => process.call('makeFolder', path, () => volume.makeFolder(path)),
       move: (from, to) => process.call('rename', from, () => this.#move(from, to)),
-      copy: (from, to, filter) => process.call('write', to, () => this.#copy(from, to, filter)),
       remove: (path) => process.call('remove', path, () => this.#remove(path)),
     };
   }
@@ -128,16 +127,6 @@ export class HostDisk {
       ...[from, to, ...paths].map((path) => [path, undefined] as const),
       ...paths.map((path) => [path.replace(from, to), names.get(path)] as const),
     ]);
-  }
-
-  #copy(from: string, to: string, filter: (path: string) => boolean): void {
-    if (!this.#exists(from)) throw systemError('ENOENT', 'no such file', from);
-    for (const folder of this.#foldersIn(from)) this.#volume.makeFolder(folder.replace(from, to));
-    for (const path of this.filesIn(from).filter(filter)) {
-      const copy = new SimulatedFile();
-      copy.write(0, this.read(path));
-      this.#create(path.replace(from, to), copy);
-    }
   }
 
   #remove(root: string): void {
