@@ -3,7 +3,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineMachine } from 'coxswain';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { TransactionalMachine } from '../../src/machines/defined/index.ts';
+import { damageable } from '../support/cluster/damageable.ts';
 import { valuesOf } from '../support/defined/seats.ts';
 import {
   allReady,
@@ -39,11 +41,13 @@ async function three(machineOf: (id: string) => unknown) {
 }
 
 test('an outvoted member gives its watchers nothing, and then the repaired state', async () => {
-  const { clusters, worker } = await three((id) => counterOf(() => (id === 'c' ? 100 : 1)));
+  const damaged = damageable(Counter);
+  const { clusters, worker } = await three((id) => (id === 'c' ? damaged.machine : Counter));
   const [a, , c] = clusters.map(({ machines }) => machines.counter);
   const isTroubled = () => clusters[2].node.metrics().health.reasons.includes('machine-differs');
   const early = valuesOf(c.total.watch());
   await lastOf(early, 0);
+  damaged.state().stray = true;
   await a.add();
   await expect.poll(isTroubled, { ...PATIENTLY, interval: 1 }).toBe(true);
   const late = [valuesOf(c.total.watch()), valuesOf((await worker('c')).total.watch())];
@@ -78,11 +82,14 @@ test('a watch of a worker only rises while members restart, and sees a migration
 });
 
 test('a machine that is suspended on all members fails its watches with the cause', async () => {
-  const endless = (): number => endless() + 1;
-  const { clusters, worker } = await three(() => counterOf(endless));
+  const { clusters, worker } = await three(() => Counter);
   const { counter } = clusters[0].machines;
   const watches = [valuesOf(counter.total.watch()), valuesOf((await worker('abc')).total.watch())];
   for (const watch of watches) await lastOf(watch, 0);
+  const commit = vi.spyOn(TransactionalMachine.prototype, 'commit').mockImplementation(() => {
+    throw new RangeError('Array buffer allocation failed');
+  });
+  onTestFinished(() => commit.mockRestore());
   await counter.add(undefined, { timeoutMs: 500 }).catch(() => undefined);
   for (const { ended } of watches) expect(await ended).toMatchObject({ code: 'ERR_STATE_MACHINE' });
 });

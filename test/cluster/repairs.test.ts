@@ -8,7 +8,7 @@ function begin(isCaughtUp = true) {
   const supervised = {
     may: { answer: true },
     condition: {},
-    machine: {},
+    machine: { loader: vi.fn() },
     capture: vi.fn(),
     expectState: vi.fn(),
   };

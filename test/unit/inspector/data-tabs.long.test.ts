@@ -2,11 +2,12 @@
 import { execFileSync } from 'node:child_process';
 import { utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { defineMachine, LargeMap } from 'coxswain';
+import { LargeMap } from 'coxswain';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { Browser, findBrowser } from '../../support/browser/browser.ts';
 import { Visitor } from '../../support/browser/visitor.ts';
-import { Office, officeParts } from '../../support/cluster/office.ts';
+import { damageable } from '../../support/cluster/damageable.ts';
+import { Office } from '../../support/cluster/office.ts';
 import { listen } from '../../support/http/served.ts';
 import { loseRequest, loseResponse, secret } from '../../support/inspector/editing.ts';
 import { tourKeys } from '../../support/inspector/key-tour.ts';
@@ -31,12 +32,13 @@ const visit = (url: string, name: string, place = {}, size = DESK) =>
 const goTo = ({ tab }: Visitor, path: string) =>
   tab.read(`location.hash = '${new URLSearchParams({ tab: 'Machines', path })}'`);
 
-/** The command `grow` builds the state on the member, because no command could carry it. */
+/** `grow` changes the state on the sole member, because no command could log so much. */
 async function grown(grow: (state) => void) {
-  const parts = officeParts();
-  const Grown = defineMachine({ ...parts, commands: { ...parts.commands, grow } });
-  const member = await editableOffice({ machines: { office: Grown, [MARKUP]: Office } });
-  await member.office.grow(undefined, { timeoutMs: 120_000 });
+  const { machine, state } = damageable(Office);
+  const member = await editableOffice({ machines: { office: machine, [MARKUP]: Office } });
+  await member.office.put(['count', 1]);
+  grow(state());
+  await member.office.put(['count', 1]);
   return member;
 }
 

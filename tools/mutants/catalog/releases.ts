@@ -62,7 +62,7 @@ const ROWS: readonly Row[] = [
     'migrate-is-not-tried',
     'a migration that throws ends the way back',
     'src/cluster/machines/supervision/version-trials.ts',
-    'copy.tryMigration?.(entry)',
+    'copy.tryMigration(entry)',
     'undefined',
   ],
   [
