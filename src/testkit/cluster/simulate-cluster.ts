@@ -47,7 +47,7 @@ export interface ClusterSimulation {
   readonly events: readonly SimulatedEvent[];
 }
 
-export const CLUSTER_FAULTS: readonly ClusterFault[] = [
+const CLUSTER_FAULTS: readonly ClusterFault[] = [
   'crash',
   'partition',
   'lost-disk',
@@ -55,7 +55,7 @@ export const CLUSTER_FAULTS: readonly ClusterFault[] = [
   'election',
   'rollback',
 ];
-export const RUN_LIMIT_MS = 3_600_000;
+const RUN_LIMIT_MS = 3_600_000;
 const SETTLING_MS = 5000;
 const RULES = {
   releases: {
