@@ -5,7 +5,7 @@ import { type ClientWiring, createClient } from '../../client/internal.ts';
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import { formatAddress } from '../../host/index.ts';
-import { OWN_USER, type SiteNames } from '../../http/internal.ts';
+import { Authenticator, OWN_USER, type SiteNames } from '../../http/internal.ts';
 import type { KvProposer } from '../../kv/index.ts';
 import type { Backend } from '../backend.ts';
 import { workerAddresses } from '../cluster-addresses.ts';
@@ -16,8 +16,7 @@ import type { WorkerSettings } from '../options/settings.ts';
 
 const TAKEN =
   'another process has the port in COXSWAIN_HTTP, so this worker serves no probes and no metrics';
-const OF_WORKER =
-  "Send this worker's token as the bearer token. If it has none, `npx coxswain token` prints it.";
+const OF_WORKER = "Send this worker's token as the bearer token.";
 
 export class WorkerBackend implements Backend {
   readonly proposer: Backend['proposer'];
@@ -42,6 +41,7 @@ export class WorkerBackend implements Backend {
     const { http, logger, mayBeTaken } = settings;
     const backend = new WorkerBackend(settings);
     try {
+      if (http !== undefined) backend.endpoints.prepare();
       // The port alone must not keep a script from ending.
       backend.#server = (await listenForHttp(settings, backend.endpoints))?.unref();
     } catch (error) {
@@ -72,7 +72,10 @@ export class WorkerBackend implements Backend {
       // An outage of the cluster must not take every worker out of its load balancer.
       obstacle: () => (this.#isClosing ? 'this worker is closing' : undefined),
       sites: undefined,
-      tokens: workerTokens(this.#client),
+      tokens:
+        connect.token === undefined
+          ? new Authenticator({}, clock, logger)
+          : givenToken(this.#client),
       lives: this.lives,
       isMember: false,
     });
@@ -119,7 +122,7 @@ export class WorkerBackend implements Backend {
 }
 
 /** A worker knows no token but the one that it sends. */
-function workerTokens(client: ReturnType<typeof createClient>): EndpointsParts['tokens'] {
+function givenToken(client: ReturnType<typeof createClient>): EndpointsParts['tokens'] {
   return {
     bearerOf: ({ headers }) => (client.isOwnToken(headers.authorization) ? OWN_USER : undefined),
     explainRefusal: () => OF_WORKER,

@@ -213,8 +213,10 @@ test('a search for the beginning of a number in an index says how to find it', a
   const { url } = await grown((state) => {
     state.rows = new LargeMap([['r', { seat: 12 }]], { indexes: { seat: { fields: ['seat'] } } });
   });
-  const anna = await visit(url, 'anna', { path: 'rows', index: 'seat', find: '12' });
-  await anna.sees(/Nothing was found\. Only a text has a beginning/);
+  const anna = await visit(url, 'anna', { path: 'rows', index: 'seat' });
+  await anna.fill('Search for', '12');
+  await anna.enter();
+  await anna.sees(/For a number, use equals/);
   await anna.choose('Match', 1);
   await anna.press('Search');
   await anna.sees(/Key seat r 12/);

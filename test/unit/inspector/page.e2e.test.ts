@@ -200,7 +200,7 @@ describe('the page of the inspector', () => {
 
 describe('a page over several servers', () => {
   /** An inspector for each member, at an address of its own, as in processes of their own. */
-  async function serveEach(access: InspectorOptions['access'] = 'loopback') {
+  async function serveEach(access: InspectorOptions['access'] = () => true) {
     const { ids } = cluster;
     const ports = await freePorts(ids.length);
     const servers = new Map(

@@ -35,7 +35,6 @@ const MATCHES = [
 ] as const;
 const AS_JSON =
   'A number or other JSON is searched as that. To search for a text, put it in quotes.';
-const ONLY_TEXTS = 'Only a text has a beginning. For a number, choose "equals".';
 /** The page is drawn twice a second, and its values are parsed once. */
 const columnsOfPages = new WeakMap<SeenPage, Columns | undefined>();
 
@@ -156,14 +155,12 @@ export class StatePanel implements MachinePanel {
     const none = next === undefined ? 'Nothing was found.' : 'Nothing was found so far.';
     const unlisted = level === 1 ? '' : printable(partial ?? '');
     const empty = isSearch || next ? none : size === undefined ? unlisted : 'It is empty.';
-    const { index, match, text } = this.#search;
-    const hint = isSearch && index !== '' && text !== '' && match === 'prefix' ? ONLY_TEXTS : '';
     const row = (entry: SeenEntry) => this.#row(branch, entry, level);
     const columns = branch.page && columnsOfPage(branch.page);
     const list = columns
       ? this.#table(branch, columns, level)
       : html`<ul class="tree" aria-busy=${branch.isLoading}>${repeat(entries, identity, row)}</ul>`;
-    return html`${list}${entries.length === 0 ? html`<p class="soft">${empty} ${hint}</p>` : ''}
+    return html`${list}${entries.length === 0 ? html`<p class="soft">${empty}</p>` : ''}
       ${pagerButtons(branch, level === 1 ? '' : branch.path)}`;
   }
 

@@ -27,9 +27,10 @@ export function refuseMistypedBounds(
     if (!holds(begin().startOfType(false).copy(), begin().endOfType('').copy())) return;
     if (!follows('boundTypes')) return;
     const option = at < fixed.length ? 'equals' : bound;
+    const remedy = option === 'prefix' ? 'For a number, use equals' : 'Convert the bound first';
     const message =
       `LargeMap: range: ${option} is a ${sortTypeOf(value)}, but ${titleOf(name)} has only ` +
-      'values of other types there. Convert the bound first';
+      `values of other types there. ${remedy}`;
     throw invalidArgument(message);
   }
 }
