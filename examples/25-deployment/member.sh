@@ -8,6 +8,8 @@ export COXSWAIN_SECRET_FILE="/etc/coxswain/secret"
 export COXSWAIN_HTTP=0.0.0.0:7480
 export COXSWAIN_HTTP_URLS=https://a.internal:7480,https://b.internal:7480,https://c.internal:7480
 export COXSWAIN_TOKENS="/etc/coxswain/tokens.json"
+# A private authority of cert.pem, whose expiry the member then announces.
+export COXSWAIN_CA_FILE="/etc/coxswain/ca.pem"
 
 # A backup every day, and the log every ten seconds. Mount this directory from other hardware.
 export COXSWAIN_BACKUP_FOLDER="/backup/config"
@@ -20,7 +22,6 @@ export COXSWAIN_BACKUP_LOG_EVERY_MS=10000
 # export COXSWAIN_PEERS=us=https://config.us.internal
 # export COXSWAIN_PEER_SECRET_FILE="/etc/coxswain/peer-secret"
 # export COXSWAIN_REPLICATE=prod.shop,prod.stock
-# export COXSWAIN_CA_FILE="/etc/coxswain/ca.pem"
 
 # Without npx in between, SIGTERM reaches the member.
 exec node_modules/.bin/coxswain serve --edit --cert "/etc/coxswain/cert.pem" --key "/etc/coxswain/key.pem"

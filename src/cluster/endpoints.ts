@@ -38,6 +38,8 @@ export interface EndpointsParts {
 }
 
 const PLAIN_TEXT = 'text/plain; charset=utf-8';
+const OF_ALL = '/live, /ready, /metrics';
+const OF_MEMBER = `${OF_ALL}, /v1/, /inspector/`;
 const NO_TOKEN = 'Send a bearer token that has `metrics: true`, or is not limited to namespaces.';
 
 export class Endpoints {
@@ -87,7 +89,7 @@ export class Endpoints {
       say(
         response,
         404,
-        'Not found. The endpoints are /live, /ready, /metrics, /v1/, /inspector/.',
+        `Not found. The endpoints are ${this.#parts.isMember ? OF_MEMBER : OF_ALL}.`,
       );
   };
 

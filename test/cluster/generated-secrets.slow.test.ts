@@ -62,6 +62,12 @@ describe('the generated token', () => {
     expect((await ask((await serving()).url, 'GET /v1/status', { token })).status).toBe(200);
   });
 
+  test('that was replaced needs a restart, which the refusal says', async () => {
+    const { url } = await serving();
+    writeFileSync(fileOf('token'), GIVEN);
+    await expect(connect({ urls: url })).rejects.toThrow('restart it');
+  });
+
   test('admits a worker that has started before the file existed', async () => {
     const http = await freeAddress();
     const worker = await open({ urls: `http://${http}` });
@@ -217,6 +223,17 @@ describe('the generated secret', () => {
     const joined = await open(optionsOf('c'));
     await joined.ready({ timeoutMs: 50_000 });
     expect((await joined.keys('app').get('k')).content).toBe(1);
+  });
+
+  test('is replaced in a rolling restart, like any other secret', async () => {
+    const optionsOf = await listOf('ab');
+    const all = [await open(optionsOf('a')), await open(optionsOf('b'))];
+    await allReady(all);
+    await untilAuthenticated(optionsOf('a'));
+    await all[1].close();
+    all[1] = await open({ ...optionsOf('b'), secret: [generated('secret'), GIVEN] });
+    await allReady(all);
+    expect(await all[1].keys('app').set('k', 1)).toMatchObject({ version: 1 });
   });
 
   test('is no fallback for a member that was given a secret', async () => {

@@ -106,6 +106,9 @@ test('a worker follows neither a stranger nor the cluster that was replaced', as
   await world.start('stranger');
   await world.restore(await world.backup(), 'child-of-stranger');
   await expect(worker.keys('shop').get('a')).rejects.toMatchObject(refused);
+  await world.start('blue');
+  await world.restore(await world.backup(), 'child-of-namesake');
+  await expect(worker.keys('shop').get('a')).rejects.toMatchObject(refused);
   await world.restore(file, 'green');
   expect((await worker.keys('shop').get('a')).content).toBe(1);
   await world.start('blue');
