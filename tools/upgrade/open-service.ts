@@ -28,6 +28,9 @@ export interface Service {
   close(drain: () => Promise<unknown>): Promise<void>;
 }
 
+/** Members and workers of both builds have it, so it stays valid throughout. */
+const TOKEN = 'the-token-of-the-rolling-upgrade';
+
 /** A short log, so that a member that was down needs a snapshot from the other build. */
 const SNAPSHOT = { keepEntries: 1, keepBytes: 0 };
 
@@ -59,7 +62,7 @@ export async function openService(
     node: { snapshot: SNAPSHOT },
     ...(build.age === 'new' && build.readsByLease && { readLeaseMs: 100 }),
   };
-  const cluster = await openCluster({ ...(role ?? { urls }), machines, logger });
+  const cluster = await openCluster({ ...(role ?? { urls }), machines, logger, token: TOKEN });
   cluster.closed.catch(fail);
   return {
     cluster,
