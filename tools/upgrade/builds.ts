@@ -18,6 +18,7 @@ export interface Build {
   readonly kvVersion: number;
   /** Its processes keep reading by lease, and its members have read leases if they are new. */
   readonly readsByLease?: boolean;
+  readonly lacksSecret?: boolean;
 }
 
 /** Imports an entry point of a build, such as `kv`, or `.` for the main one. */

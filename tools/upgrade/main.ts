@@ -11,7 +11,7 @@ import { judgeStages } from './judge.ts';
 import { judgeReads, leasedReads } from './judge-reads.ts';
 import { RollingUpgrade } from './rolling-upgrade.ts';
 
-const USAGE = `npm run upgrade -- [COMMIT | --built FOLDER] [--leases] [--keep]
+const USAGE = `npm run upgrade -- [COMMIT | --built FOLDER] [--leases] [--no-secret] [--keep]
 
 Takes two sites and their workers from an earlier build to this one, with a step back on the way.
 One defined machine gets a new version. Others come from the modes of 0.8.0, and are converted.
@@ -20,6 +20,7 @@ One defined machine gets a new version. Others come from the modes of 0.8.0, and
                    by default the last release, ${LAST_RELEASE}
   --built FOLDER   a checkout that is built already, in place of COMMIT; it is only read
   --leases         the new members have read leases, and all processes keep reading by lease
+  --no-secret      the members are given no secret, so the old ones speak plain text
   --keep           keeps the journals, logs and data of a run without findings too`;
 
 /** Members of an older release cannot serve beside this build. */
@@ -58,6 +59,7 @@ await runCommand(USAGE, async () => {
       built: { type: 'string' },
       keep: { type: 'boolean' },
       leases: { type: 'boolean' },
+      'no-secret': { type: 'boolean' },
     },
   });
   if (positionals.length > (values.built === undefined ? 1 : 0)) {
@@ -72,7 +74,10 @@ await runCommand(USAGE, async () => {
       throw new UsageError('a rolling upgrade begins at 0.8.0 or later');
     }
     console.log(`From version ${old.kvVersion} of KvMachine to version ${current.kvVersion}.`);
-    const both = { readsByLease: values.leases === true };
+    const both = {
+      readsByLease: values.leases === true,
+      lacksSecret: values['no-secret'] === true,
+    };
     return upgrade(folder, { ...old, ...both }, { ...current, ...both });
   });
 });

@@ -55,7 +55,7 @@ export async function openService(
     data: member.data,
     members: member.members,
     http: member.http,
-    secret: member.secret,
+    ...(build.lacksSecret !== true && { secret: member.secret }),
     peers: [member.peer],
     peerSecret: member.secret,
     replicate: SHARED,
