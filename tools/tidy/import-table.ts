@@ -73,6 +73,8 @@ export const IMPORT_TABLE: ImportTable = {
       'machines/abilities',
       'machines/combined',
       'machines/defined',
+      'machines/define-machine.ts',
+      'released',
       'encoding/msgpackr',
       'node',
       'memory',
@@ -131,6 +133,15 @@ export const IMPORT_TABLE: ImportTable = {
     ],
     types: ['machines/abilities'],
     packages: ['node:crypto', 'node:util'],
+  },
+  released: {
+    imports: ['machines/defined', 'host', ...LEAVES],
+    types: ['contracts'],
+    packages: [],
+  },
+  'machines/define-machine.ts': {
+    imports: ['machines/defined', 'released', 'host', ...LEAVES],
+    packages: [],
   },
   host: { imports: LEAVES, types: ['contracts'], packages: ['eventemitter3', 'node:*'] },
   formats: {

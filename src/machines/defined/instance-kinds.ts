@@ -1,10 +1,10 @@
 // Recognises the instances of defined machines. `instanceof` would miss those from another copy of
 // this library.
 import { isObject } from '../../lib/check-arguments.ts';
-import type { FunctionMachine } from './function-machine.ts';
+import type { MachineBase } from './machine-base.ts';
 import type { TransactionalMachine } from './transactions/transactional-machine.ts';
 
-export function isFunctionMachine(machine: unknown): machine is FunctionMachine {
+export function isFunctionMachine(machine: unknown): machine is MachineBase {
   return isObject(machine) && 'runner' in machine && 'tryMigration' in machine;
 }
 

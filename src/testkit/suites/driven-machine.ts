@@ -6,8 +6,8 @@ import { HostMistakes, silentLogger } from '../../host/index.ts';
 import { joinBytes } from '../../lib/bytes.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import {
-  type FunctionMachine,
   isTransactionalMachine,
+  type MachineBase,
   type MachineCall,
   MIGRATE,
 } from '../../machines/defined/index.ts';
@@ -150,7 +150,7 @@ export class DrivenMachine implements AppliedPosition {
   /** Brings a defined machine to its newest version, as a trial does. A blocked addition throws. */
   async migrate(): Promise<void> {
     const { machine } = this as {
-      machine: Machine & Partial<Pick<FunctionMachine, 'tryMigration'>>;
+      machine: Machine & Partial<Pick<MachineBase, 'tryMigration'>>;
     };
     this.version = machine.version ?? 1;
     const context = this.#context();

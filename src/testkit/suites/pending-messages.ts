@@ -2,9 +2,9 @@
 import {
   type AttemptEnd,
   type ExchangeReply,
-  type FunctionMachine,
   type HandedMessage,
   libraryCommand,
+  type MachineBase,
   type MachineReply,
   openReply,
   unwrap,
@@ -20,7 +20,7 @@ const ROOM = 100;
 const FAILURE = { name: 'FinalError', message: 'the handler has given up', code: undefined };
 
 export function messageNamesOf({ machine }: DrivenMachine): readonly string[] {
-  return (machine as Partial<FunctionMachine>).outbox?.map(({ name }) => name) ?? [];
+  return (machine as Partial<MachineBase>).outbox?.map(({ name }) => name) ?? [];
 }
 
 /**
@@ -33,7 +33,7 @@ export function watchEnqueued(
   changed: readonly string[],
 ): () => string | undefined {
   const pendingIn = ({ machine }: DrivenMachine, name: string) =>
-    (machine as Partial<FunctionMachine>).outbox?.find((it) => it.name === name)?.pending ?? 0;
+    (machine as Partial<MachineBase>).outbox?.find((it) => it.name === name)?.pending ?? 0;
   const starts = messageNamesOf(earlier)
     .filter((name) => !changed.includes(name))
     .map((name) => [name, pendingIn(earlier, name), pendingIn(later, name)] as const);
@@ -49,7 +49,7 @@ export function watchEnqueued(
 
 /** `name` is that of a message or a timer. */
 export function hasDeadLetter({ machine }: DrivenMachine, name: string): boolean {
-  const { outbox = [] } = machine as Partial<FunctionMachine>;
+  const { outbox = [] } = machine as Partial<MachineBase>;
   return outbox.some((counts) => counts.name === name && counts.dead > 0);
 }
 

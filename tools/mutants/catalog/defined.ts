@@ -2,7 +2,7 @@
 import { fromRows, type Mutant } from '../mutant.ts';
 
 const LOADER = 'src/machines/defined/snapshot-loader.ts';
-const MACHINE = 'src/machines/defined/function-machine.ts';
+const MACHINE = 'src/machines/defined/machine-base.ts';
 
 export const DEFINED: readonly Mutant[] = fromRows('docs/guide/state-machines.md', [
   [

@@ -5,14 +5,14 @@ const ROWS: readonly Row[] = [
   [
     'trial-ignores-declared-shape',
     'a migration that drops a field or an index passes its trial',
-    'src/machines/defined/function-machine.ts',
+    'src/machines/defined/machine-base.ts',
     "this.#migrate(entry, 'trial');\n    check(this.#state);",
     "this.#migrate(entry, 'trial');",
   ],
   [
     'old-migration-fails-in-replay',
     'a migration that an earlier release has logged fails when it is replayed',
-    'src/machines/defined/function-machine.ts',
+    'src/machines/defined/machine-base.ts',
     "indexScope()?.supports('declaredShape') === true",
     'true',
   ],
@@ -54,7 +54,7 @@ const ROWS: readonly Row[] = [
   [
     'old-caller-meets-new-input',
     'a changed command runs with the input of an old caller',
-    'src/machines/defined/function-machine.ts',
+    'src/machines/defined/machine-base.ts',
     'since < handler.since && handler.refusesEarlier',
     'false',
   ],

@@ -1,7 +1,7 @@
 // Bugs in the timers and the checked inputs of defined machines.
 import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
-const MACHINE = 'src/machines/defined/function-machine.ts';
+const MACHINE = 'src/machines/defined/machine-base.ts';
 const TIMERS = 'src/machines/defined/timers.ts';
 
 const ROWS: readonly Row[] = [

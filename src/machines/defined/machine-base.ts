@@ -1,5 +1,5 @@
-// The state of a defined machine, with its queries, snapshots and migrations. `apply` and `tick`
-// read the logs of 0.8.0 and earlier, which hold commands: they run those exactly as they ran then.
+// The state of a defined machine, with its queries, snapshots, patches and migrations. It runs no
+// command: `TransactionalMachine` does that, or a `CommandReader` for the log of an earlier release.
 
 import type {
   ApplyContext,
@@ -20,7 +20,6 @@ import {
   kindOfCall,
   MALFORMED,
   type MachineCall,
-  type MachineCallKind,
   type MachineDescription,
   type MachineReply,
   MIGRATE,
@@ -29,7 +28,6 @@ import {
   REFUSED,
   RETURNED,
   replyOf,
-  sinceOfCall,
   subjectOf,
   unwrap,
 } from './calls/envelopes.ts';
@@ -54,7 +52,7 @@ import {
   setIndexScope,
   withIndexScope,
 } from './large-map/index-scope.ts';
-import { callIn, type FiredKind, type MachineRunner, type StepFailure } from './machine-runner.ts';
+import { callIn, type MachineRunner } from './machine-runner.ts';
 import {
   type CapturePurpose,
   type CaptureSteps,
@@ -64,30 +62,27 @@ import {
 } from './machine-snapshot.ts';
 import { checkOfMigration, migrateOnce, requireNewFields } from './migration.ts';
 import { causeOfEntry } from './outbox/message-id.ts';
-import {
-  cancellationDeadlineOf,
-  endCancellations,
-  type OutboxStats,
-  outlookOf,
-  statsOf,
-} from './outbox/outbox.ts';
-import { isOutboxRequest } from './outbox/outbox-calls.ts';
-import { type FiredFunction, serveOutbox } from './outbox/serve-outbox.ts';
+import { cancellationDeadlineOf, type OutboxStats, outlookOf, statsOf } from './outbox/outbox.ts';
 import type { StateOutline } from './outlines/state-outline.ts';
 import { isRunDiscarded } from './recorder/read-watch.ts';
 import { SnapshotLoader } from './snapshot-loader.ts';
 import { StepEffects } from './step-effects.ts';
-import { isPromised, lacksPending, outdated } from './step-faults.ts';
+import { isPromised } from './step-faults.ts';
 import type { ChangePosition } from './transactions/change-position.ts';
 
-/**
- * A leader logs at most one tick in a heartbeat. Each command fires some due timers too, so timers
- * do not fall behind when commands set them faster than ticks fire them.
- */
-const TIMERS_PER_TICK = 1000;
-const TIMERS_PER_COMMAND = 4;
+/** Applies the entries of a log that holds commands, after the migration that each has caused. */
+export interface CommandReader {
+  command(
+    machine: MachineBase,
+    call: MachineCall,
+    entry: ApplyContext,
+    keepsMessages: boolean,
+  ): MachineReply;
+  outbox(machine: MachineBase, request: unknown, entry: ApplyContext): MachineReply;
+  tick(machine: MachineBase, entry: ApplyContext): void;
+}
 
-export class FunctionMachine
+export class MachineBase
   implements StateMachine<MachineCall, MachineReply, MachineCall, MachineReply>
 {
   readonly version: number;
@@ -100,33 +95,35 @@ export class FunctionMachine
   outline: StateOutline | undefined;
   /** The version of the package, for a member that is given a wrapper without the definition. */
   readonly release: string;
-  readonly #newest: CheckedDefinition;
+  readonly newest: CheckedDefinition;
   /** The definition that runs the version of the state. */
-  #definition: CheckedDefinition;
-  readonly #effects: StepEffects;
-  #mistakes = new HostMistakes(silentLogger);
-  readonly #bareScope = bareScope((kind, message) => this.#mistakes.warn(kind, message));
+  definition: CheckedDefinition;
+  readonly effects: StepEffects;
+  mistakes: HostMistakes = new HostMistakes(silentLogger);
+  readonly #bareScope = bareScope((kind, message) => this.mistakes.warn(kind, message));
+  readonly #reader: CommandReader;
   readonly #snapshots = new MachineSnapshots();
   /** Between two parts of a snapshot that is being restored: the maps of the first. */
   #restoring: readonly EntryStore[] | undefined;
   #state: unknown;
   /** The version to which the state has been migrated. */
-  #stateVersion = 1;
+  stateVersion = 1;
   /** The last entry that was applied. */
   #index = 0;
 
   /** Throws ERR_INVALID_OPTION if the first state is no object, or cannot be saved. */
-  constructor(definition: CheckedDefinition) {
-    this.#newest = definition;
+  constructor(definition: CheckedDefinition, reader: CommandReader) {
+    this.#reader = reader;
+    this.newest = definition;
     this.release = definition.release;
-    this.#definition = definitionFor(definition, 1);
-    this.#effects = new StepEffects(this.#definition, (call) => subjectOf(this.runner?.name, call));
+    this.definition = definitionFor(definition, 1);
+    this.effects = new StepEffects(this.definition, (call) => subjectOf(this.runner?.name, call));
     this.version = definition.version;
-    this.#state = copyFirstState(this.#definition.state).state;
+    this.#state = copyFirstState(this.definition.state).state;
     // Queries would otherwise see the old state until somebody happens to send a command.
     if (this.version > 1) {
       this.ownCommand = ({ machineVersion }) =>
-        machineVersion > this.#stateVersion ? MIGRATE : undefined;
+        machineVersion > this.stateVersion ? MIGRATE : undefined;
     }
   }
 
@@ -135,21 +132,21 @@ export class FunctionMachine
   }
 
   get pendingTimers(): number {
-    return this.#effects.timers.size;
+    return this.effects.timers.size;
   }
 
   /** Has each name that the newest definition or a stored message has. */
   get outbox(): readonly OutboxStats[] {
-    return statsOf(this.#effects.messages, this.#newest.outbox);
+    return statsOf(this.effects.messages, this.newest.outbox);
   }
 
   get code(): MachineCode {
-    return codeOf(this.#newest);
+    return codeOf(this.newest);
   }
 
   /** The names of the commands that may be logged when the state has reached its quota. */
   get whenFull(): readonly string[] {
-    return [...this.#definition.commands].flatMap(([name, each]) => (each.whenFull ? [name] : []));
+    return [...this.definition.commands].flatMap(([name, each]) => (each.whenFull ? [name] : []));
   }
 
   /**
@@ -157,23 +154,23 @@ export class FunctionMachine
    * migrate. Call it before all else. Throws ERR_VERSION_UNSUPPORTED if that definition is deleted.
    */
   beginAt(version: number): void {
-    if (isDeleted(this.#newest, version)) throw deletedTooEarly('the log', version);
-    const definition = definitionFor(this.#newest, version);
+    if (isDeleted(this.newest, version)) throw deletedTooEarly('the log', version);
+    const definition = definitionFor(this.newest, version);
     if (version === 1) return;
-    if (definition !== this.#definition) this.#state = copyFirstState(definition.state).state;
+    if (definition !== this.definition) this.#state = copyFirstState(definition.state).state;
     this.#setVersion(version);
   }
 
   /** Migrates a copy as an entry would. Throws unless the result is like a new cluster's state. */
   tryMigration(entry: ApplyContext): void {
     const declared = (from: number) => {
-      const fresh = new FunctionMachine(this.#newest);
+      const fresh = new MachineBase(this.newest, this.#reader);
       fresh.beginAt(from);
       fresh.#migrate(entry, 'sample');
       return fresh.#state;
     };
     const check = checkOfMigration(
-      this.#newest,
+      this.newest,
       this.contents,
       entry.machineVersion,
       false,
@@ -198,41 +195,27 @@ export class FunctionMachine
 
   #apply(call: MachineCall, context: ApplyContext, keepsMessages: boolean): MachineReply {
     this.#index = context.index;
-    if (context.machineVersion > this.#stateVersion) this.#migrate(context);
+    if (context.machineVersion > this.stateVersion) this.#migrate(context);
     if (!isCall(call)) return MALFORMED;
     const kind = kindOfCall(call);
-    const input = inputOfCall(call);
-    if (kind !== 'command') return this.#applyOther(kind, call, context);
-    const name = nameOfCall(call);
-    const since = sinceOfCall(call);
-    if (since > this.#stateVersion) return notActive(since, this.#stateVersion);
-    if (isDeleted(this.#newest, this.#stateVersion))
-      throw deletedTooEarly('the log', this.#stateVersion);
-    const handler = this.#definition.commands.get(name);
-    if (handler === undefined || handler.since > this.#stateVersion)
-      return this.#lacks(name, since);
-    if (since < handler.since && handler.refusesEarlier) return outdated('changed', handler.since);
-    this.#fireTimers(context, TIMERS_PER_COMMAND);
-    const { session } = context;
-    try {
-      const given = this.#effects.begin(name, context, session);
-      const isStored = session !== undefined && !keepsMessages;
-      return this.#run('command', name, handler, input, given, isStored);
-    } finally {
-      this.#effects.end();
-    }
+    if (kind === 'command') return this.#reader.command(this, call, context, keepsMessages);
+    if (kind === 'outbox') return this.#reader.outbox(this, inputOfCall(call), context);
+    if (kind === 'migrate') return [RETURNED, undefined];
+    if (kind === 'patch') return this.#patch(inputOfCall(call), context);
+    // The simulator sends some reads through the log.
+    return this.query(call);
   }
 
   query(call: MachineCall): MachineReply {
     if (!isCall(call)) return MALFORMED;
     const name = nameOfCall(call);
     const input = inputOfCall(call);
-    const machineVersion = this.#stateVersion;
+    const machineVersion = this.stateVersion;
     if (kindOfCall(call) === 'outlook') {
-      return [RETURNED, outlookOf(this.#effects.messages, input as string)];
+      return [RETURNED, outlookOf(this.effects.messages, input as string)];
     }
     if (isBuiltIn(call)) {
-      const commands = allCommandsOf(this.#newest);
+      const commands = allCommandsOf(this.newest);
       const description: MachineDescription = {
         version: machineVersion,
         commands: [...commands.keys()],
@@ -240,9 +223,9 @@ export class FunctionMachine
       };
       return [RETURNED, description];
     }
-    const handler = this.#definition.queries.get(name);
+    const handler = this.definition.queries.get(name);
     if (handler === undefined) {
-      const { since = 0 } = this.#newest.queries.get(name) ?? {};
+      const { since = 0 } = this.newest.queries.get(name) ?? {};
       if (since > machineVersion) return notActive(since, machineVersion);
       return [REFUSED, 'unknown', 'the state machine of this member has no such query'];
     }
@@ -250,7 +233,7 @@ export class FunctionMachine
     const parsed = parseRawCall(call, handler.input, this.runner?.name);
     if ('refusal' in parsed) return parsed.refusal;
     const query = this.guarded(handler);
-    return this.#run('query', name, query, inputOfCall(parsed.call), { machineVersion }, false);
+    return this.run('query', name, query, inputOfCall(parsed.call), { machineVersion }, false);
   }
 
   protected guarded(query: NamedFunction): NamedFunction {
@@ -258,7 +241,7 @@ export class FunctionMachine
   }
 
   nextDeadlineMs(): number | undefined {
-    const { messages, timers } = this.#effects;
+    const { messages, timers } = this.effects;
     const timerMs = timers.first?.dueMs ?? Number.POSITIVE_INFINITY;
     const dueMs = Math.min(timerMs, cancellationDeadlineOf(messages));
     return Number.isFinite(dueMs) ? dueMs : undefined;
@@ -270,13 +253,12 @@ export class FunctionMachine
     const scope = this.#missingScope();
     if (scope !== undefined) return withIndexScope(scope, () => this.tick(context), 0);
     this.#index = context.index;
-    if (context.machineVersion > this.#stateVersion) this.#migrate(context);
-    endCancellations(this.#effects.messages, context);
-    this.#fireTimers(context, TIMERS_PER_TICK);
+    if (context.machineVersion > this.stateVersion) this.#migrate(context);
+    this.#reader.tick(this, context);
   }
 
   memberStarted(member?: StartedMemberInfo): void {
-    if (member !== undefined) this.#mistakes = new HostMistakes(member.logger);
+    if (member !== undefined) this.mistakes = new HostMistakes(member.logger);
   }
 
   snapshot(): Iterable<Uint8Array> {
@@ -311,16 +293,16 @@ export class FunctionMachine
     this.#restoring = contents === undefined ? loader.stores : undefined;
     if (contents === undefined) return;
     // The changes of a deleted version can still be applied, but its commands cannot.
-    if (contents.position === undefined && isDeleted(this.#newest, contents.version)) {
+    if (contents.position === undefined && isDeleted(this.newest, contents.version)) {
       throw deletedTooEarly('the snapshot', contents.version);
     }
     this.position = contents.position;
     this.#index = 0;
     this.#state = contents.state;
     this.#setVersion(contents.version);
-    this.#effects.timers = contents.timers;
-    this.#effects.messages = contents.messages;
-    this.#effects.patches = contents.patches;
+    this.effects.timers = contents.timers;
+    this.effects.messages = contents.messages;
+    this.effects.patches = contents.patches;
   }
 
   digest(): string {
@@ -328,36 +310,13 @@ export class FunctionMachine
   }
 
   get contents(): MachineContents {
-    const { messages, patches, timers } = this.#effects;
+    const { messages, patches, timers } = this.effects;
     const { position } = this;
-    return { version: this.#stateVersion, state: this.#state, timers, messages, patches, position };
-  }
-
-  #applyOther(kind: MachineCallKind, call: MachineCall, context: ApplyContext): MachineReply {
-    if (kind === 'migrate') return [RETURNED, undefined];
-    if (kind === 'patch') return this.#patch(inputOfCall(call), context);
-    if (kind === 'outbox') return this.#serveOutbox(inputOfCall(call), context);
-    // The simulator sends some reads through the log.
-    return this.query(call);
+    return { version: this.stateVersion, state: this.#state, timers, messages, patches, position };
   }
 
   #missingScope(): IndexScope | undefined {
     return indexScope() === undefined && this.runner === undefined ? this.#bareScope : undefined;
-  }
-
-  /** A portion is a number of timers, because a time limit would differ between members. */
-  #fireTimers(entry: ApplyContext, most: number): void {
-    const { timers } = this.#effects;
-    for (let left = most; left > 0; left--) {
-      const timer = timers.first;
-      if (timer === undefined || timer.dueMs > entry.timeMs) return;
-      const handler = this.#definition.timers.get(timer.name);
-      if (handler === undefined) throw lacksPending('timer', timer.name);
-      timers.delete(timer.id);
-      const { cause = `timer ${timer.id} ${causeOfEntry(entry)}`, input, name } = timer;
-      const fired = { name, run: handler.run, input: () => unwrap(input), wrapped: input, cause };
-      this.#fire('timer', fired, entry);
-    }
   }
 
   #patch(request: unknown, entry: ApplyContext): MachineReply {
@@ -373,41 +332,8 @@ export class FunctionMachine
     }
   }
 
-  /** Before the first message it changes nothing, as in releases that have no outbox. */
-  #serveOutbox(request: unknown, entry: ApplyContext): MachineReply {
-    const store = this.#effects.messages;
-    if (store.lastNumber === 0) return [RETURNED, undefined];
-    if (!isOutboxRequest(request)) return MALFORMED;
-    const kinds = this.#definition.outbox;
-    const fire = (fired: FiredFunction) => this.#fire('message', fired, entry);
-    const lacks = (name: string) => lacksPending('message', name);
-    return [RETURNED, serveOutbox({ store, entry, kinds, fire, lacks }, request)];
-  }
-
-  /** Runs a function that has no caller, so its error is logged. */
-  #fire(kind: FiredKind, fired: FiredFunction, entry: ApplyContext): StepFailure | undefined {
-    const { cause, input, name, run } = fired;
-    let failure: StepFailure | undefined;
-    try {
-      const context = this.#effects.begin(name, entry, undefined, cause);
-      if (isPromised(callIn(this.runner, kind, name, run, this.#state, input(), context))) {
-        const what = kind === 'timer' ? 'timers' : 'done and failed';
-        failure = { error: new TypeError(`it returned a promise; ${what} must be synchronous`) };
-      }
-    } catch (error) {
-      if (isExhaustion(error, fired.wrapped)) throw error;
-      failure = { error };
-    } finally {
-      this.#effects.end();
-    }
-    if (this.runner !== undefined) this.runner.fired(kind, name, entry.index, failure);
-    else if (failure !== undefined) {
-      this.#mistakes.tell(`a ${kind} threw, and is not retried`, failure.error, { [kind]: name });
-    }
-    return failure;
-  }
-
-  #run(
+  /** Runs a function of the user on the state itself. */
+  run(
     kind: 'command' | 'query',
     name: string,
     { run }: NamedFunction,
@@ -450,15 +376,15 @@ export class FunctionMachine
     const checksFields = use === undefined ? this.runner !== undefined : use === 'trial';
     const isStrict = checksFields && indexScope()?.supports('declaredShape') === true;
     const check =
-      isStrict && checkOfMigration(this.#newest, this.contents, entry.machineVersion, isReplay);
+      isStrict && checkOfMigration(this.newest, this.contents, entry.machineVersion, isReplay);
     try {
       const cause = `migrate ${causeOfEntry(entry)}`;
-      const context = this.#effects.begin('migrate', entry, undefined, cause);
-      for (let from = this.#stateVersion; from < entry.machineVersion; from++) {
-        const next = definitionFor(this.#newest, from + 1);
-        this.#effects.names = next;
+      const context = this.effects.begin('migrate', entry, undefined, cause);
+      for (let from = this.stateVersion; from < entry.machineVersion; from++) {
+        const next = definitionFor(this.newest, from + 1);
+        this.effects.names = next;
         // No command of a deleted version has run, so this is still the first state of a later one.
-        if (!isDeleted(this.#newest, from)) {
+        if (!isDeleted(this.newest, from)) {
           const migrate = () =>
             migrateOnce(next, this.#state, from, context, this.outline, isReplay);
           this.#state = this.outline?.sealedDuring(this.#state, migrate) ?? migrate();
@@ -468,26 +394,13 @@ export class FunctionMachine
       }
       if (check) check(this.#state);
     } finally {
-      this.#effects.end();
+      this.effects.end();
     }
   }
 
   #setVersion(version: number): void {
-    this.#stateVersion = version;
-    this.#definition = definitionFor(this.#newest, version);
-    this.#effects.names = this.#definition;
-  }
-
-  /** Throws unless a later definition has removed the command. */
-  #lacks(name: string, since: number): MachineReply {
-    const definition = this.#definition;
-    const isEarlier = since < definition.version || allCommandsOf(definition).has(name);
-    if (definition.version > 1 && isEarlier) return outdated('removed', definition.version);
-    // Other members may know the command and run it, so no answer would be the same on all.
-    const message =
-      `the log has the command '${name}', which version ${this.#stateVersion} lacks in this ` +
-      'build; start this member with the build that sent it. A new command needs a new version ' +
-      'and since, and an old one must not be removed';
-    throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
+    this.stateVersion = version;
+    this.definition = definitionFor(this.newest, version);
+    this.effects.names = this.definition;
   }
 }

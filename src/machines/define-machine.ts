@@ -1,33 +1,37 @@
 // Creates a state machine and its typed calls from plain functions.
 
-import { HostMistakes, invalidOption, silentLogger } from '../../../host/index.ts';
-import { invalidArgument } from '../../../lib/error-helpers.ts';
-import { createBinder } from '../calls/calls.ts';
-import { callOf, QUERY } from '../calls/envelopes.ts';
-import { checkAtOnce } from '../calls/input-checks.ts';
-import { findDroppedRules } from '../constraints/dropped-rules.ts';
-import type { MessageTypes } from '../outbox/outbox-types.ts';
-import { TransactionalMachine } from '../transactions/transactional-machine.ts';
-import { checkDefinition, DEFINITION } from './check-definition.ts';
-import type {
-  CommandHandlers,
-  DefinedMachine,
-  MachineDefinition,
-  MessageHandlers,
-  QueryContext,
-  QueryHandlers,
-  TimerHandlers,
-} from './definition.ts';
-import type { InferredDefinition, Signature } from './inference.ts';
-import { findUnrepeatable } from './machine-code.ts';
-import type { MachineParts, ReusedFunction, ReusedMessage } from './machine-parts.ts';
-import type {
-  IfWrong,
-  MigrationCheck,
-  SchemaCheck,
-  StateDiffersFromPrevious,
-  StateFitsPrevious,
-} from './type-checks.ts';
+import { HostMistakes, invalidOption, silentLogger } from '../host/index.ts';
+import { invalidArgument } from '../lib/error-helpers.ts';
+import { commandReader } from '../released/index.ts';
+import {
+  type CommandHandlers,
+  callOf,
+  checkAtOnce,
+  checkDefinition,
+  createBinder,
+  DEFINITION,
+  type DefinedMachine,
+  findDroppedRules,
+  findUnrepeatable,
+  type IfWrong,
+  type InferredDefinition,
+  type MachineDefinition,
+  type MachineParts,
+  type MessageHandlers,
+  type MessageTypes,
+  type MigrationCheck,
+  QUERY,
+  type QueryContext,
+  type QueryHandlers,
+  type ReusedFunction,
+  type ReusedMessage,
+  type SchemaCheck,
+  type Signature,
+  type StateDiffersFromPrevious,
+  type StateFitsPrevious,
+  type TimerHandlers,
+  TransactionalMachine,
+} from './defined/index.ts';
 
 /**
  * Keeps TypeScript from inferring `X` from the expected type of a result, which would settle the
@@ -196,6 +200,6 @@ export function defineMachine(definition: unknown): unknown {
       checkAtOnce(name, handler, input),
     );
   };
-  const create = () => new TransactionalMachine(checked);
+  const create = () => new TransactionalMachine(checked, commandReader);
   return { version, create, call, on: createBinder(checked), [DEFINITION]: checked };
 }

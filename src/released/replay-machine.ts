@@ -1,9 +1,14 @@
 // Opens what a defined machine has stored on a bare `RaftNode`, with 0.8.0 or earlier.
-import { invalidOption } from '../../host/index.ts';
-import { isObject } from '../../lib/check-arguments.ts';
-import { type CheckedDefinition, checkRelease, DEFINITION } from './definition/check-definition.ts';
-import type { AnyDefinedMachine } from './definition/definition.ts';
-import { FunctionMachine } from './function-machine.ts';
+import { invalidOption } from '../host/index.ts';
+import { isObject } from '../lib/check-arguments.ts';
+import {
+  type AnyDefinedMachine,
+  type CheckedDefinition,
+  checkRelease,
+  DEFINITION,
+  MachineBase,
+} from '../machines/defined/index.ts';
+import { commandReader } from './command-reader.ts';
 
 /**
  * Returns a `StateMachine` that continues what a defined machine has stored on a bare `RaftNode`
@@ -28,5 +33,5 @@ export function replayMachine<M extends AnyDefinedMachine>(machine: M): ReturnTy
     const accepted = 'one without constraints, invariants and defaults, which need openCluster';
     throw invalidOption('replayMachine: machine', machine, accepted);
   }
-  return new FunctionMachine(definition) as unknown as ReturnType<M['create']>;
+  return new MachineBase(definition, commandReader) as unknown as ReturnType<M['create']>;
 }
