@@ -2,19 +2,8 @@
 // Each check is intersected with a parameter of `defineMachine`. It is `unknown` for a correct
 // definition, and otherwise a type that names the mistake in the compiler's error.
 import type { StandardSchema } from '../../../host/index.ts';
+import type { IfWrong } from '../if-wrong.ts';
 import type { PreviousMachine, RunOf } from './definition.ts';
-
-/**
- * Becomes `Demand` if `Verdict` is `'wrong'`, and `unknown` if it is `string`. In a generic
- * function, TypeScript may be unable to decide the verdict. A conditional type would then refuse
- * every argument, while this lookup falls back to `string`, and accepts it.
- *
- * @category Inferred types
- */
-export type IfWrong<Verdict extends string, Demand> = {
-  readonly [verdict: string]: unknown;
-  readonly wrong: Demand;
-}[Verdict];
 
 /**
  * Requires `migrate` unless the state `Old` of `previous` is also a valid state `S`.

@@ -1,6 +1,6 @@
 // Lets the compiler refuse a range that cannot match any entry, because a bound has the wrong type.
 // A bound of a wider type, such as `IndexValue`, may be right, and is accepted.
-import type { IfWrong } from '../definition/type-checks.ts';
+import type { IfWrong } from '../if-wrong.ts';
 import type { HasNoFields } from './index-types.ts';
 import type { RangeOptions } from './range-bounds.ts';
 import type { IndexValue } from './sort-key.ts';
