@@ -1,5 +1,5 @@
 // The state of a defined machine, with its queries, snapshots, patches and migrations. It runs no
-// command: `TransactionalMachine` does that, or a `CommandReader` for the log of an earlier release.
+// command: `TransactionalMachine` does that, or a `CommandReader` for the log of an older release.
 
 import type {
   ApplyContext,

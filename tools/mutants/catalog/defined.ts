@@ -8,15 +8,15 @@ export const DEFINED: readonly Mutant[] = fromRows('docs/guide/state-machines.md
   [
     'command-runs-before-its-version',
     'a new command runs although its version is not in force, so members differ',
-    MACHINE,
-    'if (since > this.#stateVersion) return notActive(since, this.#stateVersion);',
-    'Object.assign(this.#definition.commands.get(name) ?? {}, { since: 1 });',
+    'src/released/command-reader.ts',
+    'if (since > stateVersion) return notActive(since, stateVersion);',
+    'Object.assign(machine.definition.commands.get(name) ?? {}, { since: 1 });',
   ],
   [
     'unknown-command-is-skipped',
     'a member skips a command that its code lacks, while the others run it',
-    MACHINE,
-    'return this.#lacks(name, since);',
+    'src/released/command-reader.ts',
+    'return lacks(machine, name, since);',
     'return MALFORMED;',
   ],
   [
@@ -30,7 +30,7 @@ export const DEFINED: readonly Mutant[] = fromRows('docs/guide/state-machines.md
     'restore-forgets-the-timers',
     'the timers that were pending in a snapshot never fire',
     MACHINE,
-    'this.#effects.timers = contents.timers;',
+    'this.effects.timers = contents.timers;',
     '',
   ],
   [

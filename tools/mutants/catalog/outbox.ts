@@ -38,7 +38,7 @@ const ROWS: readonly Row[] = [
     'restore-forgets-the-outbox',
     'the messages that were pending in a snapshot are never handed out',
     'src/machines/defined/machine-base.ts',
-    'this.#effects.messages = contents.messages;',
+    'this.effects.messages = contents.messages;',
     '',
   ],
   [

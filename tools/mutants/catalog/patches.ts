@@ -29,7 +29,7 @@ const ROWS: readonly Row[] = [
     'restore-forgets-the-patches',
     'a restored member lists no patch, and refuses the undo that others apply',
     'src/machines/defined/machine-base.ts',
-    'this.#effects.patches = contents.patches;',
+    'this.effects.patches = contents.patches;',
     '',
   ],
   [

@@ -54,7 +54,7 @@ const ROWS: readonly Row[] = [
   [
     'old-caller-meets-new-input',
     'a changed command runs with the input of an old caller',
-    'src/machines/defined/machine-base.ts',
+    'src/released/command-reader.ts',
     'since < handler.since && handler.refusesEarlier',
     'false',
   ],

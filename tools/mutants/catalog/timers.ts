@@ -1,7 +1,6 @@
 // Bugs in the timers and the checked inputs of defined machines.
 import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
-const MACHINE = 'src/machines/defined/machine-base.ts';
 const TIMERS = 'src/machines/defined/timers.ts';
 
 const ROWS: readonly Row[] = [
@@ -22,9 +21,9 @@ const ROWS: readonly Row[] = [
   [
     'all-due-timers-at-once',
     'one tick fires every due timer, and blocks the event loop',
-    MACHINE,
-    'this.#fireTimers(context, TIMERS_PER_TICK);',
-    'this.#fireTimers(context, 1e9);',
+    'src/released/command-reader.ts',
+    'fireTimers(machine, entry, TIMERS_PER_TICK);',
+    'fireTimers(machine, entry, 1e9);',
   ],
   [
     'repair-misses-a-tick',
