@@ -1,7 +1,8 @@
 // Puts a `Cluster` on top of the backend of a member or of a worker.
+
+import { handWrittenCalls } from '../machines/hosting/hand-written/calls.ts';
 import { BackedCluster, type CallSettings } from './backed-cluster.ts';
 import type { Cluster } from './cluster.ts';
-import { handWrittenCalls } from './machines/hand-written/calls.ts';
 import type { MemberBackend } from './member/member-backend.ts';
 import type { MachineSettings } from './options/check-machines.ts';
 import type { OwnMachines } from './options/options.ts';

@@ -3,9 +3,9 @@
 import type { Clock, Logger, WaitOptions } from '../contracts/index.ts';
 import type { ScanChannel } from '../http/internal.ts';
 import type { KvProposer, WatchedMachine } from '../kv/index.ts';
+import type { ClusterProposer } from '../machines/hosting/core/commands.ts';
 import type { GrantFeed } from '../services/index.ts';
 import type { OpenLives } from './keys/open-lives.ts';
-import type { ClusterProposer } from './machines/core/commands.ts';
 
 /** The changes of keys and the grants of locks, as they reach this process. */
 export type ChangeFeed = WatchedMachine & GrantFeed;

@@ -13,7 +13,19 @@ import type {
   NamespaceInfo,
 } from '../kv/index.ts';
 import type { JobStatus } from '../kv/job-status/index.ts';
-import type { CallsOf, DeadMessages } from '../machines/defined/index.ts';
+import type { HandWrittenCalls } from '../machines/hosting/hand-written/machine-factory.ts';
+import type {
+  ConsumeOptions,
+  ConsumerHandle,
+  HandlerOf,
+  MessagesOf,
+} from '../machines/hosting/outbox/consume-options.ts';
+import type {
+  ScannedField,
+  ScannedValue,
+  StateOfMachine,
+} from '../machines/hosting/scans/read-scan.ts';
+import type { CallsOf, DeadMessages } from '../machines/index.ts';
 import type { RaftNode } from '../node/index.ts';
 import type { Locks, ServiceRegistry } from '../services/index.ts';
 import type { SyncEngine } from '../sync/index.ts';
@@ -29,14 +41,6 @@ import type {
   ValuesOfSchemas,
 } from './keys/live-keys.ts';
 import type { TransactionOptions, TransactionWork } from './keys/transactions/transaction.ts';
-import type { HandWrittenCalls } from './machines/hand-written/machine-factory.ts';
-import type {
-  ConsumeOptions,
-  ConsumerHandle,
-  HandlerOf,
-  MessagesOf,
-} from './machines/outbox/consume-options.ts';
-import type { ScannedField, ScannedValue, StateOfMachine } from './machines/scans/read-scan.ts';
 import type { OwnMachines } from './options/options.ts';
 
 /** The options of `Cluster.keys`: the author of all writes, and a codec instead of JSON. */

@@ -14,7 +14,7 @@ import type { Clock, Proposed, WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { isThenable, SendOrder, withDeadline } from '../host/index.ts';
 import { isOutOfOrder } from '../lib/error-helpers.ts';
-import type { MachineCall } from '../machines/defined/index.ts';
+import type { MachineCall } from '../machines/index.ts';
 import type { SequenceName } from '../raft/index.ts';
 import type { ServedNode } from './options.ts';
 

@@ -31,7 +31,7 @@ import {
   type StateFitsPrevious,
   type TimerHandlers,
   TransactionalMachine,
-} from './defined/index.ts';
+} from './index.ts';
 
 /**
  * Keeps TypeScript from inferring `X` from the expected type of a result, which would settle the

@@ -8,7 +8,7 @@ import {
   isCall,
   type LoggedChanges,
   unwrap,
-} from '../machines/defined/index.ts';
+} from '../machines/index.ts';
 import type { Conversion } from './convert.ts';
 import type { DumpedEntry } from './dump.ts';
 import type { RecoverOptions, Recovery } from './recover.ts';

@@ -29,7 +29,7 @@ import {
   serveOutbox,
   sinceOfCall,
   unwrap,
-} from '../machines/defined/index.ts';
+} from '../machines/index.ts';
 
 /** Portions are numbers of timers, because a time limit would differ between members. */
 const TIMERS_PER_TICK = 1000;

@@ -7,7 +7,7 @@ import {
   checkRelease,
   DEFINITION,
   MachineBase,
-} from '../machines/defined/index.ts';
+} from '../machines/index.ts';
 import { commandReader } from './command-reader.ts';
 
 /**

@@ -1,9 +1,9 @@
 // What waits while the members build an index that a release has added, and what goes on.
 import { ManualClock } from 'coxswain/testkit';
 import { afterEach, expect, test, vi } from 'vitest';
-import { Additions } from '../../src/machines/defined/additions/additions.ts';
-import { IndexAdditions } from '../../src/machines/defined/additions/index-additions.ts';
-import { MapIndex } from '../../src/machines/defined/large-map/map-index.ts';
+import { Additions } from '../../src/machines/releases/additions/additions.ts';
+import { IndexAdditions } from '../../src/machines/releases/additions/index-additions.ts';
+import { MapIndex } from '../../src/machines/values/large-map/map-index.ts';
 import { CITY, EMAIL, openShop, shopWith } from '../support/cluster/growing-shop.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 import { ISSUES, trackerWith, unique } from '../support/cluster/tracker.ts';

@@ -1,7 +1,7 @@
 // A member whose state is damaged, and the entries that its repair leaves in the log.
 import { defineMachine, RaftNode } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { SupervisedMachine } from '../../src/cluster/machines/core/supervised-machine.ts';
+import { SupervisedMachine } from '../../src/machines/hosting/core/supervised-machine.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 
 const Bank = defineMachine({

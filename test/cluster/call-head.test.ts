@@ -1,6 +1,6 @@
 import { msgpackCodec } from 'coxswain';
 import { expect, test } from 'vitest';
-import { headBytesOfCall } from '../../src/cluster/machines/core/commands.ts';
+import { headBytesOfCall } from '../../src/machines/hosting/core/commands.ts';
 
 function headOf(machine: string, name: string, since: number, input: unknown): string {
   const call = msgpackCodec().command.encode({

@@ -1,8 +1,8 @@
 // Which commands share a call, with a leader whose answers the test gives.
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
-import { CallSharer } from '../../src/cluster/machines/calls/call-sharer.ts';
-import { callsIn } from '../../src/machines/defined/index.ts';
+import { CallSharer } from '../../src/machines/hosting/calls/call-sharer.ts';
+import { callsIn } from '../../src/machines/index.ts';
 
 const upTo = (count) => Array.from({ length: count }, (_, n) => n);
 

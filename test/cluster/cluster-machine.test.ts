@@ -4,8 +4,8 @@ import { defineMachine } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test, vi } from 'vitest';
-import { ClusterMachine } from '../../src/cluster/machines/core/cluster-machine.ts';
-import { ReceivedState } from '../../src/cluster/machines/state/received-state.ts';
+import { ClusterMachine } from '../../src/machines/hosting/core/cluster-machine.ts';
+import { ReceivedState } from '../../src/machines/hosting/state/received-state.ts';
 import { EntryContext } from '../../src/node/machine/entry-context.ts';
 import { Bank, NewBank } from '../support/open-cluster/bank.ts';
 

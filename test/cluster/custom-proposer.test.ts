@@ -1,8 +1,8 @@
 import { CoxswainError } from 'coxswain';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
-import { CustomProposer } from '../../src/cluster/machines/calls/custom-proposer.ts';
 import { pause } from '../../src/host/index.ts';
+import { CustomProposer } from '../../src/machines/hosting/calls/custom-proposer.ts';
 
 function awaitActivation(afterMs: number, readMs: number, options?: { timeoutMs: number }) {
   const clock = new ManualClock();

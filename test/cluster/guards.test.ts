@@ -7,8 +7,8 @@ import { machineHistory, previewRestore } from 'coxswain/maintenance';
 import { SyncObserver, VersionManager } from 'coxswain/sync';
 import { afterAll, expect, test } from 'vitest';
 import { tableOf } from '../../src/http/access/tokens.ts';
-import { bareScope } from '../../src/machines/defined/bare-scope.ts';
-import { withIndexScope } from '../../src/machines/defined/large-map/index-scope.ts';
+import { bareScope } from '../../src/machines/values/bare-scope.ts';
+import { withIndexScope } from '../../src/machines/values/large-map/index-scope.ts';
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 const Rows = defineMachine({

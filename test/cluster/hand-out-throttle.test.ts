@@ -1,6 +1,6 @@
 // A full machine holds back messages for what their results add, and not for what timers add.
 import { expect, test } from 'vitest';
-import { HandOutThrottle } from '../../src/cluster/machines/supervision/hand-out-throttle.ts';
+import { HandOutThrottle } from '../../src/machines/hosting/supervision/hand-out-throttle.ts';
 
 test.each([
   [100, -100, false],

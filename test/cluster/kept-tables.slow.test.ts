@@ -5,12 +5,12 @@ import { isMap, isSet } from 'node:util/types';
 import { defineMachine, LargeMap } from 'coxswain';
 import cloneDeep from 'lodash/cloneDeep.js';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { DefinedPart } from '../../src/cluster/machines/core/defined-part.ts';
-import { NextStates } from '../../src/cluster/machines/supervision/next-states.ts';
-import { Notices } from '../../src/cluster/machines/supervision/notices.ts';
-import { VersionTrials } from '../../src/cluster/machines/supervision/version-trials.ts';
-import { TransactionalMachine } from '../../src/machines/defined/index.ts';
-import { MapIndex } from '../../src/machines/defined/large-map/map-index.ts';
+import { DefinedPart } from '../../src/machines/hosting/core/defined-part.ts';
+import { NextStates } from '../../src/machines/hosting/supervision/next-states.ts';
+import { Notices } from '../../src/machines/hosting/supervision/notices.ts';
+import { VersionTrials } from '../../src/machines/hosting/supervision/version-trials.ts';
+import { TransactionalMachine } from '../../src/machines/index.ts';
+import { MapIndex } from '../../src/machines/values/large-map/map-index.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 
 const ROWS = 260;

@@ -3,7 +3,7 @@ import { defineMachine, LargeMap } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
-import { ClusterMachine } from '../../src/cluster/machines/core/cluster-machine.ts';
+import { ClusterMachine } from '../../src/machines/hosting/core/cluster-machine.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 import type { Untyped } from '../support/defined/bank.ts';
 

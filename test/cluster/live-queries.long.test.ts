@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineMachine } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { TransactionalMachine } from '../../src/machines/defined/index.ts';
+import { TransactionalMachine } from '../../src/machines/index.ts';
 import { damageable } from '../support/cluster/damageable.ts';
 import { valuesOf } from '../support/defined/seats.ts';
 import {

@@ -1,8 +1,8 @@
 // The pure rules for custom machines: whose state holds, and which edits keep a log from replay.
 import { defineMachine } from 'coxswain';
 import { expect, test } from 'vitest';
-import { Comparisons } from '../../src/cluster/machines/supervision/comparisons.ts';
 import { compareStates, editedCalls, editedStart } from '../../src/cluster/rules/index.ts';
+import { Comparisons } from '../../src/machines/hosting/supervision/comparisons.ts';
 
 /** One report for each of a to d. `-`: none yet; `!`: suspended; `x?`: unsaved; `x~`: outvoted. */
 function verdictOf(states: string, leader = 'a') {

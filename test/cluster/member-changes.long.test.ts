@@ -1,7 +1,7 @@
 // Changes of the members that meet a member which is down, sick or healing.
 import { KvMachine } from 'coxswain/kv';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { Supervisor } from '../../src/cluster/machines/supervision/supervisor.ts';
+import { Supervisor } from '../../src/machines/hosting/supervision/supervisor.ts';
 import { AMPLE_BYTES } from '../../tools/sim/swarm/world/host-disk.ts';
 import { memberOf } from '../../tools/sim/swarm/world/member-options.ts';
 import {

@@ -2,7 +2,7 @@ import { CoxswainError } from 'coxswain';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test, vi } from 'vitest';
 import { MemberSession } from '../../src/cluster/member/member-session.ts';
-import { withheld } from '../../src/machines/defined/index.ts';
+import { withheld } from '../../src/machines/index.ts';
 
 const WITHHELD = withheld('this member differs');
 

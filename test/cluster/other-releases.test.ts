@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { defineMachine, partsOf } from 'coxswain';
 import { openCluster } from 'coxswain/cluster';
 import { expect, test } from 'vitest';
-import { DEFINITION } from '../../src/machines/defined/index.ts';
+import { DEFINITION } from '../../src/machines/index.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 
 const { version } = JSON.parse(readFileSync('package.json', 'utf8'));

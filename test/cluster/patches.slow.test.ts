@@ -2,10 +2,10 @@
 
 import { defineMachine } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { CustomProposer } from '../../src/cluster/machines/calls/custom-proposer.ts';
-import type { MachineData } from '../../src/cluster/machines/inspection/machine-data.ts';
-import { Comparisons } from '../../src/cluster/machines/supervision/comparisons.ts';
 import { MemberBackend } from '../../src/cluster/member/member-backend.ts';
+import { CustomProposer } from '../../src/machines/hosting/calls/custom-proposer.ts';
+import type { MachineData } from '../../src/machines/hosting/inspection/machine-data.ts';
+import { Comparisons } from '../../src/machines/hosting/supervision/comparisons.ts';
 import { damageable } from '../support/cluster/damageable.ts';
 import { Office, officeParts } from '../support/cluster/office.ts';
 import { releasing } from '../support/cluster/releasing.ts';

@@ -2,15 +2,15 @@
 // leases are turned on and observed.
 import { defineMachine, LargeMap } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { changesEntry } from '../../src/cluster/machines/core/change-entries.ts';
-import { DefinedPart } from '../../src/cluster/machines/core/defined-part.ts';
-import { footprintOf, writtenFor } from '../../src/cluster/machines/core/footprints.ts';
-import { SupervisedMachine } from '../../src/cluster/machines/core/supervised-machine.ts';
 import {
   checkClusterOptions,
   checkWorkerOptions,
 } from '../../src/cluster/options/check-options.ts';
-import { readsNone, unpackChanges } from '../../src/machines/defined/index.ts';
+import { changesEntry } from '../../src/machines/hosting/core/change-entries.ts';
+import { DefinedPart } from '../../src/machines/hosting/core/defined-part.ts';
+import { footprintOf, writtenFor } from '../../src/machines/hosting/core/footprints.ts';
+import { SupervisedMachine } from '../../src/machines/hosting/core/supervised-machine.ts';
+import { readsNone, unpackChanges } from '../../src/machines/index.ts';
 import { nodeMetrics } from '../../src/monitor/index.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 import { ISSUES, trackerWith } from '../support/cluster/tracker.ts';

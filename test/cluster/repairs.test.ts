@@ -1,6 +1,6 @@
 // The member `a` wants to repair `c`, while `b` is already sending its state.
 import { expect, test, vi } from 'vitest';
-import { Repairs } from '../../src/cluster/machines/supervision/repairs.ts';
+import { Repairs } from '../../src/machines/hosting/supervision/repairs.ts';
 
 function begin(isCaughtUp = true) {
   const clock = { ms: 0, now: () => clock.ms };

@@ -2,9 +2,9 @@
 
 import { defineMachine, LargeMap } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { IDLE_MS, MAX_SCANS } from '../../src/cluster/machines/scans/scan-views.ts';
-import { TransactionalMachine } from '../../src/machines/defined/index.ts';
-import { PageLoan } from '../../src/machines/defined/large-map/page.ts';
+import { IDLE_MS, MAX_SCANS } from '../../src/machines/hosting/scans/scan-views.ts';
+import { TransactionalMachine } from '../../src/machines/index.ts';
+import { PageLoan } from '../../src/machines/values/large-map/page.ts';
 import { damageable } from '../support/cluster/damageable.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 import type { Untyped } from '../support/defined/bank.ts';

@@ -3,7 +3,7 @@ import { CoxswainError } from 'coxswain';
 import { ManualClock } from 'coxswain/testkit';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { sendState } from '../../src/cluster/machines/supervision/send-state.ts';
+import { sendState } from '../../src/machines/hosting/supervision/send-state.ts';
 import { howMany } from '../support/how-many.ts';
 
 const STATE = Array.from({ length: 100 }, (_, n) => n);

@@ -1,7 +1,7 @@
 // The commands that one process sends to a transactional machine in one turn share a log entry.
 import { defineMachine, LargeMap } from 'coxswain';
 import { expect, test } from 'vitest';
-import { sharedCallOf } from '../../src/machines/defined/index.ts';
+import { sharedCallOf } from '../../src/machines/index.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 import { fetchSigned } from '../support/http/own-token.ts';
 import { listen } from '../support/http/served.ts';

@@ -1,7 +1,7 @@
 // A release edits indexes without a migration, and a cluster gets it together with a version.
 import { defineMachine, LargeMap } from 'coxswain';
 import { expect, test } from 'vitest';
-import { withIndexScope } from '../../src/machines/defined/large-map/index-scope.ts';
+import { withIndexScope } from '../../src/machines/values/large-map/index-scope.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 import { blockedOn, trackerWith, unique } from '../support/cluster/tracker.ts';
 

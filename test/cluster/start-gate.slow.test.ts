@@ -1,7 +1,7 @@
 // What `ready()` and calls wait for while a member activates the version in its code.
 import { defineMachine } from 'coxswain';
 import { afterEach, expect, test, vi } from 'vitest';
-import { VersionTrials } from '../../src/cluster/machines/supervision/version-trials.ts';
+import { VersionTrials } from '../../src/machines/hosting/supervision/version-trials.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 
 afterEach(() => vi.restoreAllMocks());

@@ -1,10 +1,10 @@
 // Calls go on while a transactional state is encoded from a view, however long that takes.
 import { defineMachine } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { inBackground } from '../../src/cluster/machines/core/background-steps.ts';
-import { SupervisedMachine } from '../../src/cluster/machines/core/supervised-machine.ts';
 import { MemberBackend } from '../../src/cluster/member/member-backend.ts';
-import { StateExport } from '../../src/machines/defined/index.ts';
+import { inBackground } from '../../src/machines/hosting/core/background-steps.ts';
+import { SupervisedMachine } from '../../src/machines/hosting/core/supervised-machine.ts';
+import { StateExport } from '../../src/machines/index.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 import { testCluster } from '../support/cluster/test-cluster.ts';
 

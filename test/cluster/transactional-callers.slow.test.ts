@@ -2,9 +2,9 @@
 import { defineMachine } from 'coxswain';
 import { dump } from 'coxswain/maintenance';
 import { expect, test } from 'vitest';
-import { checksumOfCall, signCall } from '../../src/cluster/machines/core/change-entries.ts';
 import { msgpack } from '../../src/formats/index.ts';
 import { fingerprint } from '../../src/lib/fingerprint.ts';
+import { checksumOfCall, signCall } from '../../src/machines/hosting/core/change-entries.ts';
 import { freeAddress, open, tempFolder } from '../support/open-cluster/members.ts';
 import { mounted, sharedFolder } from '../support/open-cluster/shared.ts';
 

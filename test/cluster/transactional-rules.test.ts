@@ -1,14 +1,14 @@
 // Rules of transactional machines that a simulation rarely needs, since other rules cover them.
 import { defineMachine, RaftNode } from 'coxswain';
 import { afterEach, expect, test, vi } from 'vitest';
-import { SupervisedMachine } from '../../src/cluster/machines/core/supervised-machine.ts';
-import { VersionStage } from '../../src/cluster/machines/core/version-stages.ts';
-import { ReceivedState } from '../../src/cluster/machines/state/received-state.ts';
-import { StartGate } from '../../src/cluster/machines/supervision/start-gate.ts';
-import { RETURNED, STALE } from '../../src/machines/defined/index.ts';
-import { MessageStore } from '../../src/machines/defined/outbox/message-store.ts';
-import { addMessage } from '../../src/machines/defined/outbox/outbox.ts';
-import { UndoLog } from '../../src/machines/defined/transactions/undo-log.ts';
+import { MessageStore } from '../../src/machines/effects/outbox/message-store.ts';
+import { addMessage } from '../../src/machines/effects/outbox/outbox.ts';
+import { SupervisedMachine } from '../../src/machines/hosting/core/supervised-machine.ts';
+import { VersionStage } from '../../src/machines/hosting/core/version-stages.ts';
+import { ReceivedState } from '../../src/machines/hosting/state/received-state.ts';
+import { StartGate } from '../../src/machines/hosting/supervision/start-gate.ts';
+import { RETURNED, STALE } from '../../src/machines/index.ts';
+import { UndoLog } from '../../src/machines/values/undo-log.ts';
 import { clusterWorld } from '../support/cluster/cluster-world.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 

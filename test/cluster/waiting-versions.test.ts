@@ -3,7 +3,7 @@ import { createMemoryCluster, defineMachine, replayMachine } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
 import { afterEach, expect, test } from 'vitest';
-import { ClusterMachine } from '../../src/cluster/machines/core/cluster-machine.ts';
+import { ClusterMachine } from '../../src/machines/hosting/core/cluster-machine.ts';
 import { Checked, Diverging } from '../support/cluster/diverging.ts';
 import { recordingLogger } from '../support/open-cluster/members.ts';
 

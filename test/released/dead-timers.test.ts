@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { msgpack } from '../../src/formats/index.ts';
-import { libraryCommand } from '../../src/machines/defined/index.ts';
+import { libraryCommand } from '../../src/machines/index.ts';
 import { entryAt, holdsOf, RETRY_ALL, saveDeadTimers } from './dead-timers.ts';
 
 const stored = JSON.parse(readFileSync(new URL('dead-timers-0.5.json', import.meta.url), 'utf8'));

@@ -1,6 +1,6 @@
 // A machine whose log has everything that version 14 of the keys has added to change sets.
 import { defineMachine } from 'coxswain';
-import { libraryCommand, MIGRATE } from '../../src/machines/defined/index.ts';
+import { libraryCommand, MIGRATE } from '../../src/machines/index.ts';
 
 export const holdsOf = (hasBug: boolean, define = defineMachine) =>
   define({

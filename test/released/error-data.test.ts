@@ -1,8 +1,8 @@
 // The reply for an error with data, as 0.6.0 logs, stores and sends it.
 import { expect, test } from 'vitest';
-import { addErrorData } from '../../src/machines/defined/calls/error-data.ts';
-import { replyToError } from '../../src/machines/defined/calls/machine-error.ts';
-import { openReply } from '../../src/machines/defined/calls/open-reply.ts';
+import { replyToError } from '../../src/machines/envelopes/machine-error.ts';
+import { openReply } from '../../src/machines/envelopes/open-reply.ts';
+import { addErrorData } from '../../src/machines/machine/error-data.ts';
 
 const STORED = [1, 'Error', 'sold out', 'SOLD_OUT', { left: 2 }];
 const FIELDS = { code: 'SOLD_OUT', data: { left: 2 } };

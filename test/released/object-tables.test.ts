@@ -2,7 +2,7 @@
 // biome-ignore-all lint/suspicious/noAssignInExpressions: users write commands like these.
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { applyRows, PendingState } from '../../src/machines/defined/recorder/index.ts';
+import { applyRows, PendingState } from '../../src/machines/recorder/index.ts';
 
 const file = new URL('object-tables-0.9.json', import.meta.url);
 const { rows } = JSON.parse(readFileSync(file, 'utf8'));

@@ -5,8 +5,8 @@ import { gunzipSync } from 'node:zlib';
 import * as library from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { expect, test } from 'vitest';
-import { ClusterMachine } from '../../src/cluster/machines/core/cluster-machine.ts';
 import { msgpack } from '../../src/formats/index.ts';
+import { ClusterMachine } from '../../src/machines/hosting/core/cluster-machine.ts';
 import { applyEntry, rulesOf } from './refusals.ts';
 
 const path = new URL('refusals-2510727.json.gz', import.meta.url);

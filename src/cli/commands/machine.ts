@@ -10,12 +10,7 @@ import {
 import { clip } from '../../lib/clip.ts';
 import { checkJson, explainJson } from '../../lib/json-syntax.ts';
 import { shellWord } from '../../lib/shell-word.ts';
-import type {
-  DataListPage,
-  PatchRecord,
-  StatePage,
-  ViolatingRow,
-} from '../../machines/defined/index.ts';
+import type { DataListPage, PatchRecord, StatePage, ViolatingRow } from '../../machines/index.ts';
 import { CONNECTION_FLAGS, connectionFlags } from '../connection.ts';
 import { intact } from '../intact.ts';
 import { printableLines } from '../output.ts';

@@ -11,9 +11,9 @@ import {
   runRecordIn,
 } from '../../kv/job-status/index.ts';
 import { withoutCredentials } from '../../lib/check-arguments.ts';
+import { CLUSTER_NAMESPACE } from '../../lib/cluster-namespace.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import type { Backend } from '../backend.ts';
-import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';
 import type { JobSchedule } from './schedule.ts';
 
 export type RecorderBackend = Pick<Backend, 'clock' | 'logger' | 'proposer'>;

@@ -2,7 +2,7 @@
 // resolved count, and only if the storage promises that those calls erase.
 import type { SnapshotStore, Storage, StoredLog } from '../../contracts/index.ts';
 import { FileSnapshotStore } from '../../disk/index.ts';
-import { Mutex } from '../machines/core/mutex.ts';
+import { Mutex } from '../../machines/hosting/core/mutex.ts';
 import type { OldData, OldFiles } from './old-files.ts';
 
 export class CustomErasure implements OldData {

@@ -11,9 +11,9 @@ import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import { Deque } from '../../lib/deque.ts';
 import { isOutOfOrder } from '../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
-import { isWithheld } from '../../machines/defined/index.ts';
+import type { ClusterCommand } from '../../machines/hosting/core/commands.ts';
+import { isWithheld } from '../../machines/index.ts';
 import type { RaftNode } from '../../node/index.ts';
-import type { ClusterCommand } from '../machines/core/commands.ts';
 
 type SessionNode = Pick<RaftNode<ClusterCommand, unknown>, 'relay' | 'status'>;
 type SessionResult = Promise<Proposed<unknown>>;

@@ -2,7 +2,7 @@
 // after the id of the cluster: a cluster that was recovered from a backup begins without records.
 import type { WaitOptions } from '../../contracts/index.ts';
 import { KvClient, type KvMachine, type KvProposer } from '../../kv/index.ts';
-import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';
+import { CLUSTER_NAMESPACE } from '../../lib/cluster-namespace.ts';
 import type { MemberRecord } from '../rules/index.ts';
 
 export interface StoredRecords {

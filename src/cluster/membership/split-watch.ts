@@ -8,13 +8,13 @@
 // other cluster refuses calls for as long as it hears a listed process of another cluster. It still
 // adds empty members, so the split ends when the operator empties the other data directories.
 import { pause, Wakeup } from '../../host/index.ts';
-import type { RaftNode } from '../../node/index.ts';
-import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';
+import { CLUSTER_NAMESPACE } from '../../lib/cluster-namespace.ts';
 import {
   type ClusterCommand,
   type ClusterQuery,
   isSupervision,
-} from '../machines/core/commands.ts';
+} from '../../machines/hosting/core/commands.ts';
+import type { RaftNode } from '../../node/index.ts';
 import type { AnnouncingTransport } from './announcing-transport.ts';
 import type { MemberList } from './member-list.ts';
 import { RECORDS_PREFIX } from './member-records.ts';

@@ -3,8 +3,8 @@
 import { checkText, invalidOption, isThenable } from '../../host/index.ts';
 import { withMethods } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
-import { type AnyDefinedMachine, checkRelease } from '../../machines/defined/index.ts';
-import type { MachineFactory } from '../machines/hand-written/machine-factory.ts';
+import type { MachineFactory } from '../../machines/hosting/hand-written/machine-factory.ts';
+import { type AnyDefinedMachine, checkRelease } from '../../machines/index.ts';
 import type { OwnMachines } from './options.ts';
 
 export interface MachineSettings {

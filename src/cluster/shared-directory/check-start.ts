@@ -1,8 +1,8 @@
 // Checks the options that only the start of a member would check. Otherwise a process with a
 // mistake would look healthy during a reload, and fail when the last good one has gone.
 import { KvMachine, type KvProposer } from '../../kv/index.ts';
+import { ClusterMachine } from '../../machines/hosting/core/cluster-machine.ts';
 import { TcpTransport } from '../../tcp/index.ts';
-import { ClusterMachine } from '../machines/core/cluster-machine.ts';
 import { loadSites } from '../member/load-sites.ts';
 import { MembersSecret } from '../member/members-secret.ts';
 import type { ClusterSettings } from '../options/settings.ts';

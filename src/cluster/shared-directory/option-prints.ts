@@ -5,8 +5,8 @@
 import { CoxswainError } from '../../errors.ts';
 import { secretDigest } from '../../http/common/index.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
-import type { MachineVersions } from '../machines/core/commands.ts';
-import { requireMachines } from '../machines/core/require-machine.ts';
+import type { MachineVersions } from '../../machines/hosting/core/commands.ts';
+import { requireMachines } from '../../machines/hosting/core/require-machine.ts';
 import { OPTION_ROWS } from '../options/option-table.ts';
 import type { ClusterSettings } from '../options/settings.ts';
 

@@ -3,8 +3,8 @@
 import type { IncomingMessage } from 'node:http';
 import { withDeadline } from '../../host/index.ts';
 import { nodeHttp, readStream } from '../../http/common/index.ts';
+import type { MachineVersions } from '../../machines/hosting/core/commands.ts';
 import { PausingClock } from '../../memory/index.ts';
-import type { MachineVersions } from '../machines/core/commands.ts';
 import type { Contender } from '../rules/index.ts';
 import type { OptionPrints } from './option-prints.ts';
 

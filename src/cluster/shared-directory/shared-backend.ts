@@ -8,11 +8,11 @@ import type { Cancel, Clock, Logger, WaitOptions } from '../../contracts/index.t
 import { systemClock, withDeadline } from '../../host/index.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import { wasClosed } from '../../lib/error-helpers.ts';
+import { handWrittenCalls, type UntypedCalls } from '../../machines/hosting/hand-written/calls.ts';
 import type { Backend } from '../backend.ts';
 import type { Cluster } from '../cluster.ts';
 import { memberAddresses } from '../cluster-addresses.ts';
 import { OpenLives } from '../keys/open-lives.ts';
-import { handWrittenCalls, type UntypedCalls } from '../machines/hand-written/calls.ts';
 import { LOCKS_GRACE_MS } from '../member/close-node.ts';
 import type { HttpServer } from '../member/http-server.ts';
 import { OBSTACLE_LOOK_MS } from '../member/member-proposer.ts';

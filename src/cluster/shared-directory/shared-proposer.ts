@@ -5,14 +5,18 @@ import type { ClusterClient } from '../../client/index.ts';
 import type { Proposed, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { closeSignalOf, outageOf } from '../../host/index.ts';
+import type {
+  ClusterCommand,
+  ClusterProposer,
+  ClusterQuery,
+} from '../../machines/hosting/core/commands.ts';
+import { SelfCallGuard } from '../../machines/hosting/hand-written/self-calls.ts';
 import {
   type QueryFeed,
   queryFeedOf,
   type WatchableProposer,
 } from '../../machines/live-queries/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
-import type { ClusterCommand, ClusterProposer, ClusterQuery } from '../machines/core/commands.ts';
-import { SelfCallGuard } from '../machines/hand-written/self-calls.ts';
 import type { Succession } from './succession.ts';
 
 export class SharedProposer implements ClusterProposer, WatchableProposer {

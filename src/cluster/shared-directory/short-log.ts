@@ -4,7 +4,7 @@
 // write a large state over and over. So this takes one after a few thousand, and then pauses for a
 // multiple of the time that it took: a small state is saved often, and a large one seldom.
 import type { Clock, Logger } from '../../contracts/index.ts';
-import { PAUSE_FACTOR } from '../machines/supervision/dependencies.ts';
+import { PAUSE_FACTOR } from '../../machines/hosting/supervision/dependencies.ts';
 import type { MemberNode } from '../member/member-proposer.ts';
 
 export type SnapshotNode = Pick<MemberNode, 'status' | 'takeSnapshot'>;

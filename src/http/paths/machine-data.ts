@@ -8,7 +8,7 @@ import {
   type PatchOrder,
   type RangeOptions,
   readTypedInput,
-} from '../../machines/defined/index.ts';
+} from '../../machines/index.ts';
 import { requireRight } from '../access/rights.ts';
 import { badRequest, HttpError, type OutgoingResponse, wrongMethod } from '../common/index.ts';
 import { type ApiExchange, bodyText, readBody, readFields } from '../exchange.ts';

@@ -13,7 +13,7 @@ import {
   replyToError,
   TypedJsonWriter,
   titleOfPath,
-} from '../../machines/defined/index.ts';
+} from '../../machines/index.ts';
 import { isAllowed, requireNamespace } from '../access/rights.ts';
 import type { OutgoingResponse } from '../common/index.ts';
 import { badRequest, HttpError } from '../common/index.ts';

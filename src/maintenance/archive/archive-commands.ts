@@ -9,7 +9,7 @@ import {
   parseTime,
 } from '../../host/argument-parser/index.ts';
 import { withoutUndefined } from '../../lib/without-undefined.ts';
-import { type HistoryRecord, TypedJsonWriter } from '../../machines/defined/index.ts';
+import { type HistoryRecord, TypedJsonWriter } from '../../machines/index.ts';
 import { entryLines } from '../wording.ts';
 import { type HistorySummary, machineHistory } from './machine-history.ts';
 import type { RestorePreview } from './preview-restore.ts';

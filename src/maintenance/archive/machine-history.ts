@@ -10,7 +10,7 @@ import {
   pathFilter,
   requireSteps,
   type StepObserver,
-} from '../../machines/defined/index.ts';
+} from '../../machines/index.ts';
 import { type Archive, usableFromMs } from './archive.ts';
 import type { ArchivedBackup } from './archive-files.ts';
 import { noArchive, openTarget } from './preview-restore.ts';

@@ -6,7 +6,7 @@ import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
 import { createPrng, nextFloat } from '../../lib/prng.ts';
-import { MachineError } from '../../machines/defined/index.ts';
+import { MachineError } from '../../machines/index.ts';
 import { ManualClock } from '../manual-clock.ts';
 import { ClusterWorld } from './cluster-world.ts';
 

@@ -10,7 +10,7 @@ import {
   type MachineBase,
   type MachineCall,
   MIGRATE,
-} from '../../machines/defined/index.ts';
+} from '../../machines/index.ts';
 import { EntryContext } from '../../node/index.ts';
 import { migrated, Sandbox } from '../simulator/index.ts';
 import type { SharedChanges } from './shared-changes.ts';

@@ -9,7 +9,7 @@ import {
   openReply,
   unwrap,
   wrap,
-} from '../../machines/defined/index.ts';
+} from '../../machines/index.ts';
 import type { DrivenMachine } from './driven-machine.ts';
 
 export type SampleHandlers = Readonly<Record<string, (input: never) => unknown>>;

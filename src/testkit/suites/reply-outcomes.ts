@@ -7,7 +7,7 @@ import {
   nameOfCall,
   openReply,
   refusalIn,
-} from '../../machines/defined/index.ts';
+} from '../../machines/index.ts';
 
 export function differenceOf(call: MachineCall, one: unknown, other: unknown): string | undefined {
   const [before, after] = [outcomeOf(one), outcomeOf(other)];

@@ -10,7 +10,7 @@ import {
   MIGRATE,
   RECORDED_CALLS,
   type TransactionalMachine,
-} from '../../machines/defined/index.ts';
+} from '../../machines/index.ts';
 
 export class SharedChanges {
   readonly #codec = msgpack<unknown>();

@@ -1,7 +1,7 @@
 // What every StateMachine must do, as far as it can be seen from outside.
 import type { SnapshotSource, StateMachine } from '../../contracts/index.ts';
 import { msgpack } from '../../formats/index.ts';
-import { isTransactionalMachine } from '../../machines/defined/index.ts';
+import { isTransactionalMachine } from '../../machines/index.ts';
 import {
   type AppliedPosition,
   cut,

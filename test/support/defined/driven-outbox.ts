@@ -2,7 +2,7 @@
 
 import { Readable } from 'node:stream';
 import { replayMachine } from 'coxswain';
-import { withIndexScope } from '../../../src/machines/defined/index.ts';
+import { withIndexScope } from '../../../src/machines/index.ts';
 import type { Untyped } from './bank.ts';
 
 export const ERROR = { name: 'Error', message: 'no', code: undefined };

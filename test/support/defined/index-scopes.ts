@@ -1,5 +1,5 @@
 // Runs code as a step of a machine would run under some version of the keys.
-import { IndexBuilds } from '../../../src/cluster/machines/core/index-builds.ts';
+import { IndexBuilds } from '../../../src/machines/hosting/core/index-builds.ts';
 
 export function recordingScope(keysVersion: number) {
   const warnings: string[] = [];

@@ -1,5 +1,5 @@
 // Records a step as the leader does, which runs its function again if the recorder asks for that.
-import { type PendingState, RunAgain } from '../../../src/machines/defined/recorder/index.ts';
+import { type PendingState, RunAgain } from '../../../src/machines/recorder/index.ts';
 
 export function recordStep(pending: PendingState, run, check?, mode?) {
   try {

@@ -3,9 +3,9 @@ import { MemoryNetwork, MemoryStorage, type RaftNode } from 'coxswain';
 import { KvClient } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
 import { onTestFinished } from 'vitest';
-import { processGauge } from '../../../src/cluster/machines/state/process-gauge.ts';
 import { ClusterMember } from '../../../src/cluster/member/cluster-member.ts';
 import type { KvAnswer, KvCommand, KvQuery, KvResult } from '../../../src/kv/index.ts';
+import { processGauge } from '../../../src/machines/hosting/state/process-gauge.ts';
 
 type Node = RaftNode<KvCommand, KvResult, KvQuery, KvAnswer>;
 export const REPLACE_AFTER_MS = 3000;

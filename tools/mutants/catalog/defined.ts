@@ -1,8 +1,8 @@
 // Bugs in the versions, snapshots and results of defined machines.
 import { fromRows, type Mutant } from '../mutant.ts';
 
-const LOADER = 'src/machines/defined/snapshot-loader.ts';
-const MACHINE = 'src/machines/defined/machine-base.ts';
+const LOADER = 'src/machines/state/snapshot-loader.ts';
+const MACHINE = 'src/machines/machine/machine-base.ts';
 
 export const DEFINED: readonly Mutant[] = fromRows('docs/guide/state-machines.md', [
   [
@@ -64,7 +64,7 @@ export const DEFINED: readonly Mutant[] = fromRows('docs/guide/state-machines.md
   [
     'result-shares-the-state',
     'a nested object in a result is the one in the state, so a caller changes one member',
-    'src/machines/defined/calls/plain-copy.ts',
+    'src/machines/envelopes/plain-copy.ts',
     'copy[key] = item;',
     'copy[key] = property.value;',
   ],

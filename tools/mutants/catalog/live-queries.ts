@@ -10,7 +10,7 @@ export const LIVE_QUERIES: readonly Mutant[] = [
     source: GUIDE,
     edits: [
       {
-        file: 'src/machines/defined/calls/watches.ts',
+        file: 'src/machines/calls/watches.ts',
         find: 'read(DESCRIBE, wait)',
         replace: "read(DESCRIBE, { ...wait, consistency: 'local' })",
       },

@@ -1,10 +1,10 @@
 // Bugs in how `openCluster` supervises the custom machines.
 import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
-const OWN = 'src/cluster/machines/core/supervised-machine.ts';
-const SUPERVISOR = 'src/cluster/machines/supervision/supervisor.ts';
-const SNAPSHOTS = 'src/cluster/machines/supervision/early-snapshots.ts';
-const QUOTA = 'src/cluster/machines/state/machine-quota.ts';
+const OWN = 'src/machines/hosting/core/supervised-machine.ts';
+const SUPERVISOR = 'src/machines/hosting/supervision/supervisor.ts';
+const SNAPSHOTS = 'src/machines/hosting/supervision/early-snapshots.ts';
+const QUOTA = 'src/machines/hosting/state/machine-quota.ts';
 const GUIDE = 'docs/guide/machine-faults.md';
 
 const ROWS: readonly Row[] = [
@@ -25,7 +25,7 @@ const ROWS: readonly Row[] = [
   [
     'other-program-takes-the-folder',
     'a machine with none of the recorded commands is started on their state',
-    'src/cluster/machines/supervision/machine-files.ts',
+    'src/cluster/member/machine-files.ts',
     'if (isOtherMachine(before, later))',
     'if (false)',
   ],
@@ -46,7 +46,7 @@ const ROWS: readonly Row[] = [
   [
     'unfit-leader-stays',
     'a leader whose machine is suspended does not hand over',
-    'src/cluster/machines/supervision/leader-transfers.ts',
+    'src/machines/hosting/supervision/leader-transfers.ts',
     'machine.inForce.filter(this.#isUnfit)',
     '[] as SupervisedMachine[]',
   ],
@@ -88,7 +88,7 @@ const ROWS: readonly Row[] = [
   [
     'unsavable-state-is-saved',
     'a snapshot stores a state without the values that it cannot hold',
-    'src/machines/defined/slices/state-walk.ts',
+    'src/machines/values/slices/state-walk.ts',
     'this.#fault ??= ',
     'void ',
   ],
@@ -116,7 +116,7 @@ const ROWS: readonly Row[] = [
   [
     'digest-covers-identity',
     'a restarted member differs for ever, because it holds a copy of a constant',
-    'src/machines/defined/slices/state-walk.ts',
+    'src/machines/values/slices/state-walk.ts',
     'this.digest.known(known);',
     'this.digest.word(known);',
   ],

@@ -1,9 +1,9 @@
 // Bugs in the outbox of defined machines, and in its consumers.
 import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
-const RULES = 'src/machines/defined/outbox/outbox.ts';
-const ENDS = 'src/machines/defined/outbox/attempt-ends.ts';
-const CONSUMER = 'src/cluster/machines/outbox/consumer.ts';
+const RULES = 'src/machines/effects/outbox/outbox.ts';
+const ENDS = 'src/machines/effects/outbox/attempt-ends.ts';
+const CONSUMER = 'src/machines/hosting/outbox/consumer.ts';
 
 const ROWS: readonly Row[] = [
   [
@@ -30,21 +30,21 @@ const ROWS: readonly Row[] = [
   [
     'messages-of-a-key-overtake',
     'a message is handed out while an earlier one of its key waits for a retry',
-    'src/machines/defined/outbox/message-store.ts',
+    'src/machines/effects/outbox/message-store.ts',
     'if (key !== undefined) this.#lastOfKey.set(key, node);',
     '',
   ],
   [
     'restore-forgets-the-outbox',
     'the messages that were pending in a snapshot are never handed out',
-    'src/machines/defined/machine-base.ts',
+    'src/machines/machine/machine-base.ts',
     'this.effects.messages = contents.messages;',
     '',
   ],
   [
     'twins-share-the-ids-of-messages',
     'a twin of the cluster gives out the same idempotency key',
-    'src/cluster/machines/core/machine-context.ts',
+    'src/machines/hosting/core/machine-context.ts',
     'this.#instanceId = birth;',
     '',
   ],
@@ -79,7 +79,7 @@ const ROWS: readonly Row[] = [
   [
     'cancelled-message-keeps-running',
     'the cancellation of a running message is confirmed, but its done runs',
-    'src/machines/defined/outbox/operator-requests.ts',
+    'src/machines/effects/outbox/operator-requests.ts',
     '{ isCancelled: true }',
     '{ isCancelled: false }',
   ],
@@ -94,7 +94,7 @@ export const OUTBOX: readonly Mutant[] = [
     profile: 'releases',
     edits: [
       {
-        file: 'src/cluster/machines/outbox/own-lease.ts',
+        file: 'src/machines/hosting/outbox/own-lease.ts',
         find: 'if (!this.#isKeeping) void this.#keep(nowMs);',
         replace: '',
       },

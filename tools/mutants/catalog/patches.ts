@@ -1,7 +1,7 @@
 // Bugs in the patches and exports of defined machines.
 import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
-const APPLY = 'src/machines/defined/inspection/apply-patch.ts';
+const APPLY = 'src/machines/inspection/apply-patch.ts';
 
 const ROWS: readonly Row[] = [
   [
@@ -28,14 +28,14 @@ const ROWS: readonly Row[] = [
   [
     'restore-forgets-the-patches',
     'a restored member lists no patch, and refuses the undo that others apply',
-    'src/machines/defined/machine-base.ts',
+    'src/machines/machine/machine-base.ts',
     'this.effects.patches = contents.patches;',
     '',
   ],
   [
     'patch-during-a-release',
     'a patch for the earlier shape is taken while a migration waits',
-    'src/cluster/machines/supervision/patch-refusal.ts',
+    'src/machines/hosting/supervision/patch-refusal.ts',
     'ahead.length > 0',
     'ahead.length < 0',
   ],

@@ -1,13 +1,13 @@
 // Bugs in the timers and the checked inputs of defined machines.
 import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
-const TIMERS = 'src/machines/defined/timers.ts';
+const TIMERS = 'src/machines/effects/timers.ts';
 
 const ROWS: readonly Row[] = [
   [
     'timers-fire-in-any-order',
     'timers with the same due time do not fire in the order of their creation',
-    'src/machines/defined/due-heap.ts',
+    'src/machines/values/due-heap.ts',
     ' || (one.dueMs === other.dueMs && one.id < other.id)',
     '',
   ],
@@ -28,14 +28,14 @@ const ROWS: readonly Row[] = [
   [
     'repair-misses-a-tick',
     'a member that is being repaired leaves out a tick at which its own timers were not due',
-    'src/cluster/machines/core/supervised-machine.ts',
+    'src/machines/hosting/core/supervised-machine.ts',
     'isIdle && this.#missed === undefined',
     'isIdle',
   ],
   [
     'command-overtakes-a-schema',
     'a command is sent before an earlier one whose asynchronous schema still runs',
-    'src/machines/defined/calls/input-checks.ts',
+    'src/machines/definition/input-checks.ts',
     '!isThenable(call) && !this.#order.isBusy',
     '!isThenable(call)',
   ],

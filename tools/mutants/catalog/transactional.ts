@@ -3,15 +3,15 @@ import { type Edit, fromRows, type Mutant, type Row } from '../mutant.ts';
 
 const SOURCE = 'docs/guide/transactional.md';
 const EVALUATION = 'src/node/requests/evaluation.ts';
-const EVALUATOR = 'src/cluster/machines/calls/call-evaluator.ts';
-const MACHINE = 'src/machines/defined/transactions/transactional-machine.ts';
-const TURN = 'src/machines/defined/transactions/turn.ts';
-const STAGES = 'src/cluster/machines/core/version-stages.ts';
-const CLUSTER = 'src/cluster/machines/core/cluster-machine.ts';
-const SHARER = 'src/cluster/machines/calls/call-sharer.ts';
-const PART = 'src/cluster/machines/core/defined-part.ts';
-const RULE_CHECK = 'src/machines/defined/constraints/rule-check.ts';
-const WRITTEN = 'src/machines/defined/recorder/written-rows.ts';
+const EVALUATOR = 'src/machines/hosting/calls/call-evaluator.ts';
+const MACHINE = 'src/machines/machine/transactional-machine.ts';
+const TURN = 'src/machines/machine/turn.ts';
+const STAGES = 'src/machines/hosting/core/version-stages.ts';
+const CLUSTER = 'src/machines/hosting/core/cluster-machine.ts';
+const SHARER = 'src/machines/hosting/calls/call-sharer.ts';
+const PART = 'src/machines/hosting/core/defined-part.ts';
+const RULE_CHECK = 'src/machines/definition/constraints/rule-check.ts';
+const WRITTEN = 'src/machines/recorder/written-rows.ts';
 
 const edit = (file: string, find: string, replace: string): Edit => ({ file, find, replace });
 
@@ -104,28 +104,28 @@ const TURNS: readonly Row[] = [
   [
     'failed-step-keeps-its-effects',
     'later steps of a turn see the timers and messages of a step that has thrown',
-    'src/machines/defined/transactions/step-recorder.ts',
+    'src/machines/machine/step-recorder.ts',
     'undo.rollBackTo(savepoint);',
     '',
   ],
   [
     'session-hashes-the-changes',
     'the retry of a call is refused as another command',
-    'src/cluster/machines/core/change-entries.ts',
+    'src/machines/hosting/core/change-entries.ts',
     '!begins(bytes, at, CHANGES_START) && ',
     '',
   ],
   [
     'snapshot-forgets-the-base',
     'a member that has restored a snapshot refuses the change sets that the others apply',
-    'src/machines/defined/transactions/change-position.ts',
+    'src/machines/state/change-position.ts',
     'block.writeDoubleBE(this.head, 0);',
     '',
   ],
   [
     'undo-reorders-messages',
     'a message whose end is undone moves behind later messages, on the leader only',
-    'src/machines/defined/outbox/message-store.ts',
+    'src/machines/effects/outbox/message-store.ts',
     'node.isDeleted = false;',
     `node.isDeleted = false;
     this.#nodes.delete(message.number);
@@ -199,7 +199,7 @@ const STARTS: readonly Row[] = [
   [
     'call-follows-a-logged-pause',
     'calls fail, since they have run before a logged pause was applied',
-    'src/cluster/machines/core/change-entries.ts',
+    'src/machines/hosting/core/change-entries.ts',
     "if (begins(bytes, at, PAUSE_START)) return 'barrier';",
     '',
   ],
@@ -213,14 +213,14 @@ const STARTS: readonly Row[] = [
   [
     'move-skips-the-comparison',
     'a member that has diverged gives its state to all members',
-    'src/cluster/machines/supervision/version-starts.ts',
+    'src/machines/hosting/supervision/version-starts.ts',
     'isCurrent() && !this.#areEqual(part.supervised, entry.index)',
     'false',
   ],
   [
     'lost-chunk-ends-a-start',
     'a chunk that is lost is sent again only after the other members have given up',
-    'src/cluster/machines/supervision/send-state.ts',
+    'src/machines/hosting/supervision/send-state.ts',
     '{ signal, timeoutMs }',
     '{ signal }',
   ],

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { CoxswainError } from 'coxswain';
 import type { ServedData } from '../../../src/http/internal.ts';
-import type { PatchRecord } from '../../../src/machines/defined/index.ts';
+import type { PatchRecord } from '../../../src/machines/index.ts';
 import type { ShopCalls } from './shop.ts';
 import type { ShopRun } from './shop-run.ts';
 

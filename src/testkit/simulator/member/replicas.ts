@@ -5,7 +5,7 @@ import type { Codec } from '../../../contracts/index.ts';
 import { msgpack } from '../../../formats/index.ts';
 import { isThenable, silentLogger } from '../../../host/index.ts';
 import { messageOf } from '../../../lib/error-helpers.ts';
-import { isFunctionMachine, MIGRATE } from '../../../machines/defined/index.ts';
+import { isFunctionMachine, MIGRATE } from '../../../machines/index.ts';
 import { EntryContext, type LogSays } from '../../../node/index.ts';
 import { type SimulatedMachine, type Subject, SubjectError } from '../plan/subject.ts';
 import { show } from '../show.ts';

@@ -7,9 +7,9 @@ import fc from 'fast-check';
 import * as packing from 'msgpackr/pack';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { msgpack } from '../../../../src/formats/index.ts';
-import { unwrap, wrap } from '../../../../src/machines/defined/calls/envelopes.ts';
-import { encodeSlices } from '../../../../src/machines/defined/slices/encode-slices.ts';
-import { SnapshotLoader } from '../../../../src/machines/defined/snapshot-loader.ts';
+import { unwrap, wrap } from '../../../../src/machines/envelopes/envelopes.ts';
+import { SnapshotLoader } from '../../../../src/machines/state/snapshot-loader.ts';
+import { encodeSlices } from '../../../../src/machines/values/slices/encode-slices.ts';
 import type { Untyped } from '../../../support/defined/bank.ts';
 import { howMany } from '../../../support/how-many.ts';
 

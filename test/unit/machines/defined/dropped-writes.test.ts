@@ -2,9 +2,9 @@
 // biome-ignore-all lint/suspicious/noAssignInExpressions: users write commands like these.
 import { defineMachine, LargeMap } from 'coxswain';
 import { expect, test } from 'vitest';
-import { bareScope } from '../../../../src/machines/defined/bare-scope.ts';
-import { openReply } from '../../../../src/machines/defined/calls/open-reply.ts';
-import { withIndexScope } from '../../../../src/machines/defined/large-map/index-scope.ts';
+import { openReply } from '../../../../src/machines/envelopes/open-reply.ts';
+import { bareScope } from '../../../../src/machines/values/bare-scope.ts';
+import { withIndexScope } from '../../../../src/machines/values/large-map/index-scope.ts';
 
 const ROW = { cents: 5, limit: 6, paid: true, tags: new Set(['a']), deep: { list: [1] } };
 const entryAt = (index, machineVersion = 1) => ({ index, term: 1, timeMs: 1, machineVersion });

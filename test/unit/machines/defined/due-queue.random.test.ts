@@ -1,7 +1,7 @@
 // `DueQueue` beside a sorted list.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { DueQueue } from '../../../../src/machines/defined/outbox/due-queue.ts';
+import { DueQueue } from '../../../../src/machines/effects/outbox/due-queue.ts';
 
 const compare = (one, other) => one.dueMs - other.dueMs || one.id - other.id;
 

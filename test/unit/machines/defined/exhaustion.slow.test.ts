@@ -1,7 +1,7 @@
 // Which errors suspend a machine, because other members may not have met them.
 import { defineMachine, replayMachine } from 'coxswain';
 import { expect, test } from 'vitest';
-import { isExhaustion } from '../../../../src/machines/defined/calls/machine-error.ts';
+import { isExhaustion } from '../../../../src/machines/envelopes/machine-error.ts';
 
 function thrownBy(run) {
   try {

@@ -2,29 +2,23 @@
 import { defineMachine, LargeMap, msgpack } from 'coxswain';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { MsgpackReader, MsgpackWriter } from '../../../../src/encoding/msgpack/index.ts';
+import { readOnlyView } from '../../../../src/encoding/msgpackr/index.ts';
 import {
   changesEntry,
   projectionOfCommand,
-} from '../../../../src/cluster/machines/core/change-entries.ts';
-import { MsgpackReader, MsgpackWriter } from '../../../../src/encoding/msgpack/index.ts';
-import { readOnlyView } from '../../../../src/encoding/msgpackr/index.ts';
-import { copyEntry, encodeEntry } from '../../../../src/machines/defined/large-map/entry-codec.ts';
-import {
-  ChangeWriter,
-  decodeChanges,
-} from '../../../../src/machines/defined/recorder/change-format.ts';
+} from '../../../../src/machines/hosting/core/change-entries.ts';
+import { packChanges, unpackChanges } from '../../../../src/machines/machine/logged-changes.ts';
+import { ChangeWriter, decodeChanges } from '../../../../src/machines/recorder/change-format.ts';
 import {
   applyRows,
   checkRows,
   PendingState,
   readOnly,
-} from '../../../../src/machines/defined/recorder/index.ts';
-import { encodeSlices } from '../../../../src/machines/defined/slices/encode-slices.ts';
-import { utf8Text } from '../../../../src/machines/defined/slices/utf8-text.ts';
-import {
-  packChanges,
-  unpackChanges,
-} from '../../../../src/machines/defined/transactions/logged-changes.ts';
+} from '../../../../src/machines/recorder/index.ts';
+import { copyEntry, encodeEntry } from '../../../../src/machines/values/large-map/entry-codec.ts';
+import { encodeSlices } from '../../../../src/machines/values/slices/encode-slices.ts';
+import { utf8Text } from '../../../../src/machines/values/slices/utf8-text.ts';
 import type { Untyped } from '../../../support/defined/bank.ts';
 import { contentsOf } from '../../../support/defined/row-programs.ts';
 import { howMany } from '../../../support/how-many.ts';

@@ -1,7 +1,7 @@
 // The search for rows that lack a default.
 import { expect, test } from 'vitest';
-import { LackingRows } from '../../../../src/machines/defined/additions/lacking-rows.ts';
-import { RowFiller } from '../../../../src/machines/defined/recorder/row-filler.ts';
+import { RowFiller } from '../../../../src/machines/recorder/row-filler.ts';
+import { LackingRows } from '../../../../src/machines/releases/additions/lacking-rows.ts';
 
 test('the walk takes several slices, and finds more lacking rows than it keeps keys for', () => {
   const table = new Map(Array.from({ length: 6000 }, (_, key) => [key, { size: 2 }]));

@@ -4,9 +4,9 @@ import { createMemoryCluster, defineMachine, LargeMap, partsOf, replayMachine } 
 import { KvMachine } from 'coxswain/kv';
 import { ManualClock, simulate, stateMachineSuite } from 'coxswain/testkit';
 import { describe, expect, test } from 'vitest';
-import { ClusterMachine } from '../../../../src/cluster/machines/core/cluster-machine.ts';
-import { ReceivedState } from '../../../../src/cluster/machines/state/received-state.ts';
 import { createPrng, nextFloat } from '../../../../src/lib/prng.ts';
+import { ClusterMachine } from '../../../../src/machines/hosting/core/cluster-machine.ts';
+import { ReceivedState } from '../../../../src/machines/hosting/state/received-state.ts';
 import type { Untyped } from '../../../support/defined/bank.ts';
 import { howMany } from '../../../support/how-many.ts';
 

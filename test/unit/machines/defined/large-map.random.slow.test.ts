@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { defineMachine, LargeMap, msgpackr } from '../../../../src/index.ts';
 import { createPrng, nextFloat } from '../../../../src/lib/prng.ts';
-import type { EntryStore } from '../../../../src/machines/defined/large-map/entry-store.ts';
+import type { EntryStore } from '../../../../src/machines/values/large-map/entry-store.ts';
 import { howMany } from '../../../support/how-many.ts';
 
 const storeOf = (map: object) => LargeMap.storeOf(map) as EntryStore;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { LaterWrites } from '../../../../src/machines/defined/outlines/later-writes.ts';
+import { LaterWrites } from '../../../../src/machines/releases/outlines/later-writes.ts';
 
 test('a busy list with the newest item first causes no full check of another table', () => {
   const writes = new LaterWrites(['feed', 'orders'], undefined);

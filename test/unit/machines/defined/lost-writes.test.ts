@@ -2,11 +2,11 @@
 import { promiseHooks } from 'node:v8';
 import { defineMachine, LargeMap, partsOf } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { bareScope } from '../../../../src/machines/defined/bare-scope.ts';
-import { openReply } from '../../../../src/machines/defined/calls/open-reply.ts';
-import { DEFINITION } from '../../../../src/machines/defined/definition/check-definition.ts';
-import { withIndexScope } from '../../../../src/machines/defined/large-map/index-scope.ts';
-import { migrateOnce } from '../../../../src/machines/defined/migration.ts';
+import { DEFINITION } from '../../../../src/machines/definition/check-definition.ts';
+import { openReply } from '../../../../src/machines/envelopes/open-reply.ts';
+import { migrateOnce } from '../../../../src/machines/releases/migration.ts';
+import { bareScope } from '../../../../src/machines/values/bare-scope.ts';
+import { withIndexScope } from '../../../../src/machines/values/large-map/index-scope.ts';
 import { onManualClock, recordingLogger } from '../../../support/open-cluster/members.ts';
 
 const ENTRY = { index: 1, term: 1, timeMs: 0, machineVersion: 1, random: () => 0 };

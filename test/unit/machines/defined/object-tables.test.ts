@@ -3,17 +3,17 @@
 import { defineMachine } from 'coxswain';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { bareScope } from '../../../../src/machines/defined/bare-scope.ts';
-import { withIndexScope } from '../../../../src/machines/defined/large-map/index-scope.ts';
 import {
   applyRows,
   checkRows,
   PendingState,
   readOnly,
-} from '../../../../src/machines/defined/recorder/index.ts';
-import { readsNone, takeReadWatch } from '../../../../src/machines/defined/recorder/read-watch.ts';
-import { encodeSlices } from '../../../../src/machines/defined/slices/encode-slices.ts';
-import { viewOfState } from '../../../../src/machines/defined/slices/state-view.ts';
+} from '../../../../src/machines/recorder/index.ts';
+import { readsNone, takeReadWatch } from '../../../../src/machines/recorder/read-watch.ts';
+import { bareScope } from '../../../../src/machines/values/bare-scope.ts';
+import { withIndexScope } from '../../../../src/machines/values/large-map/index-scope.ts';
+import { encodeSlices } from '../../../../src/machines/values/slices/encode-slices.ts';
+import { viewOfState } from '../../../../src/machines/values/slices/state-view.ts';
 import { recordStep } from '../../../support/defined/record-step.ts';
 import { onManualClock } from '../../../support/open-cluster/members.ts';
 

@@ -9,7 +9,7 @@ import {
   copyOf,
   PendingState,
   readOnly,
-} from '../../../../src/machines/defined/recorder/index.ts';
+} from '../../../../src/machines/recorder/index.ts';
 import { recordStep } from '../../../support/defined/record-step.ts';
 import { howMany } from '../../../support/how-many.ts';
 

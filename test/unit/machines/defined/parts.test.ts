@@ -2,7 +2,7 @@
 import { defineMachine, partsOf } from 'coxswain';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { DEFINITION } from '../../../../src/machines/defined/definition/check-definition.ts';
+import { DEFINITION } from '../../../../src/machines/definition/check-definition.ts';
 
 const First = defineMachine({
   state: () => ({ n: 0 }),

@@ -1,6 +1,6 @@
 // The patches that a member refuses before it logs them, and the guards of positions.
 import { expect, test } from 'vitest';
-import { checkPatch, pageOf, patchCallOf } from '../../../../src/machines/defined/index.ts';
+import { checkPatch, pageOf, patchCallOf } from '../../../../src/machines/index.ts';
 import { entryAt } from '../../../released/outbox.ts';
 import { patchOf } from '../../../released/patches.ts';
 import { Office } from '../../../support/cluster/office.ts';

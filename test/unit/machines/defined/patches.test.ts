@@ -1,8 +1,8 @@
 // What a patch does to each kind of value, and when it is refused.
 import { replayMachine } from 'coxswain';
 import { expect, test } from 'vitest';
-import { pageOf, patchCallOf } from '../../../../src/machines/defined/index.ts';
-import { patchRequestOf } from '../../../../src/machines/defined/inspection/patch-calls.ts';
+import { pageOf, patchCallOf } from '../../../../src/machines/index.ts';
+import { patchRequestOf } from '../../../../src/machines/inspection/patch-calls.ts';
 import { entryAt } from '../../../released/outbox.ts';
 import { Office } from '../../../support/cluster/office.ts';
 

@@ -1,7 +1,7 @@
 // An index that is built ahead, under writes and undos, equals one that is built at once.
 import { expect, test } from 'vitest';
-import { encodeKey } from '../../../../src/machines/defined/large-map/entry-codec.ts';
-import { LargeMap } from '../../../../src/machines/defined/large-map/large-map.ts';
+import { encodeKey } from '../../../../src/machines/values/large-map/entry-codec.ts';
+import { LargeMap } from '../../../../src/machines/values/large-map/large-map.ts';
 import { howMany } from '../../../support/how-many.ts';
 import { seededRandom } from '../../../support/seed.ts';
 

@@ -10,7 +10,7 @@ import {
   PendingState,
   RowError,
   readOnly,
-} from '../../../../src/machines/defined/recorder/index.ts';
+} from '../../../../src/machines/recorder/index.ts';
 import type { Untyped } from '../../../support/defined/bank.ts';
 import { recordStep } from '../../../support/defined/record-step.ts';
 

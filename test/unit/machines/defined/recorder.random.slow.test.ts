@@ -1,14 +1,14 @@
 // Random programs in turns: redo the pending recordings, record new programs, and drop everything.
 import assert from 'node:assert/strict';
 import { expect, test } from 'vitest';
-import { MachineSnapshots } from '../../../../src/machines/defined/machine-snapshot.ts';
 import {
   applyRows,
   checkRows,
   PendingState,
   RowError,
   readOnly,
-} from '../../../../src/machines/defined/recorder/index.ts';
+} from '../../../../src/machines/recorder/index.ts';
+import { MachineSnapshots } from '../../../../src/machines/state/machine-snapshot.ts';
 import type { Untyped } from '../../../support/defined/bank.ts';
 import {
   breaksARule,

@@ -2,14 +2,14 @@
 import { createHash } from 'node:crypto';
 import { LargeMap } from 'coxswain';
 import { describe, expect, test, vi } from 'vitest';
-import { withIndexScope } from '../../../../src/machines/defined/index.ts';
-import { decodeChanges } from '../../../../src/machines/defined/recorder/change-format.ts';
+import { withIndexScope } from '../../../../src/machines/index.ts';
+import { decodeChanges } from '../../../../src/machines/recorder/change-format.ts';
 import {
   applyRows,
   PendingState,
   readOnly,
   StateDamaged,
-} from '../../../../src/machines/defined/recorder/index.ts';
+} from '../../../../src/machines/recorder/index.ts';
 import type { Untyped } from '../../../support/defined/bank.ts';
 import { contentsOf, marksOf } from '../../../support/defined/row-programs.ts';
 

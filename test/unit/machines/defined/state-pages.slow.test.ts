@@ -1,7 +1,7 @@
 // Pages and exports of a state.
 import { LargeMap } from 'coxswain';
 import { expect, test } from 'vitest';
-import { pageOf, StateExport } from '../../../../src/machines/defined/index.ts';
+import { pageOf, StateExport } from '../../../../src/machines/index.ts';
 import { Office } from '../../../support/cluster/office.ts';
 
 const pairs = (count) => Array.from({ length: count }, (_, at) => [`k${at}`, { at }] as const);

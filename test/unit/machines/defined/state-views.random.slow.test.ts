@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import * as coxswain from 'coxswain';
 import { expect, test } from 'vitest';
-import { SupervisedMachine } from '../../../../src/cluster/machines/core/supervised-machine.ts';
-import { patchCallOf } from '../../../../src/machines/defined/index.ts';
+import { SupervisedMachine } from '../../../../src/machines/hosting/core/supervised-machine.ts';
+import { patchCallOf } from '../../../../src/machines/index.ts';
 import { churning, DIGESTS_OF_0_5, summaryOf } from '../../../support/defined/churn.ts';
 import { howMany } from '../../../support/how-many.ts';
 import { seededRandom } from '../../../support/seed.ts';

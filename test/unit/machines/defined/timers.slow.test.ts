@@ -10,7 +10,7 @@ import {
 import { ManualClock, simulate, stateMachineSuite } from 'coxswain/testkit';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { createPrng, nextFloat } from '../../../../src/lib/prng.ts';
-import { PendingTimers } from '../../../../src/machines/defined/timers.ts';
+import { PendingTimers } from '../../../../src/machines/effects/timers.ts';
 import { releasing } from '../../../support/cluster/releasing.ts';
 import { testCluster } from '../../../support/cluster/test-cluster.ts';
 import type { Untyped } from '../../../support/defined/bank.ts';

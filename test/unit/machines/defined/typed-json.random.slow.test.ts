@@ -1,13 +1,9 @@
 // Typed JSON gives back exactly what it was given, and refuses what is ambiguous.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import {
-  NotWhole,
-  readTypedInput,
-  TypedJsonWriter,
-} from '../../../../src/machines/defined/index.ts';
-import { areEqual } from '../../../../src/machines/defined/inspection/compare-values.ts';
-import { encodeSlices } from '../../../../src/machines/defined/slices/encode-slices.ts';
+import { NotWhole, readTypedInput, TypedJsonWriter } from '../../../../src/machines/index.ts';
+import { areEqual } from '../../../../src/machines/values/compare-values.ts';
+import { encodeSlices } from '../../../../src/machines/values/slices/encode-slices.ts';
 import { howMany } from '../../../support/how-many.ts';
 
 const write = (value) => new TypedJsonWriter({ maxLength: 1e6 }).write(value, 'at');

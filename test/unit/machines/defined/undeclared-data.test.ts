@@ -1,8 +1,8 @@
 // What the migration of a strict machine may do with a field that `previous` does not declare.
 import { defineMachine, LargeMap } from 'coxswain';
 import { expect, test } from 'vitest';
-import { DEFINITION } from '../../../../src/machines/defined/definition/check-definition.ts';
-import { migrateOnce } from '../../../../src/machines/defined/migration.ts';
+import { DEFINITION } from '../../../../src/machines/definition/check-definition.ts';
+import { migrateOnce } from '../../../../src/machines/releases/migration.ts';
 
 /** The stored field is `users`, but both versions share a state that calls it `customers`. */
 function migrated(migrate, { declared = {}, users = ['ada'], ...own } = {}) {

@@ -2,8 +2,8 @@
 import { CoxswainError } from 'coxswain';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test, vi } from 'vitest';
-import { replyOf } from '../../../../src/machines/defined/calls/envelopes.ts';
-import { MachineWatches } from '../../../../src/machines/defined/calls/watches.ts';
+import { MachineWatches } from '../../../../src/machines/calls/watches.ts';
+import { replyOf } from '../../../../src/machines/envelopes/envelopes.ts';
 import { answerOf } from '../../../../src/machines/live-queries/answer.ts';
 
 test.each([

@@ -2,8 +2,8 @@
 import { LargeMap } from 'coxswain';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { RuleCheck } from '../../../../src/machines/defined/constraints/rule-check.ts';
-import { PendingState } from '../../../../src/machines/defined/recorder/index.ts';
+import { RuleCheck } from '../../../../src/machines/definition/constraints/rule-check.ts';
+import { PendingState } from '../../../../src/machines/recorder/index.ts';
 
 const pairs = (n) => [0, 1, 2].map((at) => [`k${at}`, { n: n + at }]);
 const FRESH = [

@@ -1,0 +1,175 @@
+// The files about the custom machines in a member's folder. Earlier releases ignore them.
+//
+//   machines.json                  the code that ran last, and the active versions
+//   lost/NAME.first, NAME.last     states that a repair has replaced
+import { createHash } from 'node:crypto';
+import type { Logger } from '../../contracts/index.ts';
+import { jsonFileText } from '../../disk/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import type { ClusterMachine } from '../../machines/hosting/core/cluster-machine.ts';
+import { Mutex } from '../../machines/hosting/core/mutex.ts';
+import { requireMachines } from '../../machines/hosting/core/require-machine.ts';
+import type { MachineArchive } from '../../machines/hosting/supervision/dependencies.ts';
+import { deletedTooEarly } from '../../machines/index.ts';
+import {
+  areCodePrints,
+  type CodePrints,
+  isDeletedIn,
+  isMigrationEdited,
+  isOtherMachine,
+  printsFor,
+} from '../rules/index.ts';
+import type { SideFiles } from '../side-files.ts';
+
+interface MachineRecord {
+  readonly name: string;
+  readonly inForce: number;
+  readonly isHandWritten?: true | undefined;
+  readonly code?: CodePrints | undefined;
+  /** See `EarlierBuild`. 0.8.0 and earlier releases write no such list, not even an empty one. */
+  readonly deletedFields?: readonly string[] | undefined;
+}
+
+interface RecordFile {
+  readonly machines: readonly MachineRecord[];
+}
+
+const RECORDS = 'machines.json';
+const FORMAT = 1;
+const MAX_NAME_LENGTH = 100;
+
+export class MachineFiles implements MachineArchive {
+  readonly #files: SideFiles;
+  readonly #machine: ClusterMachine;
+  readonly #logger: Logger;
+  readonly #writes = new Mutex();
+  #records: readonly MachineRecord[] = [];
+  readonly #warned = new Set<string>();
+
+  constructor(files: SideFiles, machine: ClusterMachine, logger: Logger) {
+    this.#files = files;
+    this.#machine = machine;
+    this.#logger = logger;
+  }
+
+  /**
+   * Compares this code with that of the last start. It writes nothing. Rejects with
+   * ERR_VERSION_UNSUPPORTED or ERR_STORE_CORRUPT.
+   */
+  async checkCode(): Promise<void> {
+    const files = this.#files;
+    const stored = files.hasStore ? await files.readJson(RECORDS, FORMAT, isRecordFile) : undefined;
+    this.#records = stored?.machines ?? [];
+    for (const { code: earlier, deletedFields, inForce, isHandWritten, name } of this.#records) {
+      requireMachines(this.#machine.supported, [
+        isHandWritten ? [name, inForce, { hasDigest: false }] : [name, inForce],
+      ]);
+      const part = this.#machine.definedPart(name);
+      const later = part?.code;
+      if (later !== undefined && isDeletedIn(later, inForce)) {
+        throw deletedTooEarly(`the machine '${name}' in this data directory`, inForce);
+      }
+      if (part === undefined || later === undefined) continue;
+      for (const field of deletedFields ?? []) part.earlier.deletedFields.add(field);
+      if (earlier === undefined) continue;
+      // A definition that is not active yet may be corrected or taken back.
+      const before = printsFor(earlier, inForce);
+      if (isOtherMachine(before, later)) throw otherMachine(name, before);
+      if (deletedFields === undefined) part.noteDeclaredBy(earlier, inForce);
+      if (before.transactional !== true) {
+        part.earlier.code = earlier;
+        part.holdsKeys = true;
+      } else if (isMigrationEdited(earlier, later, inForce)) this.#warnOfMigration(name, inForce);
+    }
+  }
+
+  /** Records the active machines, with this code. A replay passes through earlier versions. */
+  record(): void {
+    const names = [
+      ...this.#records.map(({ name }) => name),
+      ...this.#machine.versions.map(([n]) => n),
+    ];
+    const records = [...new Set(names)].sort().map((name) => {
+      const recorded = this.#records.find((each) => each.name === name)?.inForce ?? 0;
+      const inForce = Math.max(
+        recorded,
+        this.#machine.versions.find(([n]) => n === name)?.[1] ?? 0,
+      );
+      const isHandWritten =
+        this.#machine.supported.some(([each, , kind]) => each === name && kind !== undefined) ||
+        undefined;
+      const part = this.#machine.definedPart(name);
+      // Until the conversion, the record stays that of the code which has run the logged commands.
+      const kept = this.#records.find((each) => each.name === name)?.code;
+      const code = part?.supervised?.isTransactional ? part.code : kept;
+      const deletedFields = part && [...part.earlier.deletedFields];
+      return { name, inForce, isHandWritten, code, deletedFields };
+    });
+    if (JSON.stringify(records) === JSON.stringify(this.#records)) return;
+    this.#records = records;
+    const text = jsonFileText({ format: FORMAT, machines: records });
+    void this.#writes.run(() =>
+      this.#files.write(RECORDS, text).catch((err: unknown) => {
+        this.#logger.warn(
+          { err },
+          `${RECORDS} could not be written, so a changed build may go unnoticed`,
+        );
+      }),
+    );
+  }
+
+  keepLostState(machine: string, chunks: Iterable<Uint8Array>): Promise<string> {
+    return this.#keep(`lost/${fileNameOf(machine)}.`, (name) => this.#files.write(name, chunks));
+  }
+
+  /** Resolves when nothing is being written. */
+  async settled(): Promise<void> {
+    await this.#writes.run(() => undefined);
+  }
+
+  /** The next start finds this build in the record, and says nothing. */
+  #warnOfMigration(machine: string, version: number): void {
+    if (this.#warned.has(machine)) return;
+    this.#warned.add(machine);
+    const message =
+      `migrate of the machine '${machine}' has changed, but version ${version} is already ` +
+      'active, so it does not run again. If this release corrects a refused migration, another ' +
+      'member may have run the new code. Otherwise, if the rows need that change, write a ' +
+      'new version';
+    this.#logger.warn({ machine, version }, message);
+  }
+
+  /** The first copy stays, and each later one replaces the last. */
+  async #keep(prefix: string, write: (name: string) => Promise<void>): Promise<string> {
+    return this.#writes.run(async () => {
+      const name = prefix + (this.#files.has(`${prefix}first`) ? 'last' : 'first');
+      await write(name);
+      return this.#files.pathOf(name);
+    });
+  }
+}
+
+function isRecordFile({ machines }: Partial<RecordFile>): boolean {
+  const isRecord = ({ code, deletedFields = [], inForce, name }: MachineRecord) =>
+    Array.isArray(deletedFields) &&
+    typeof name === 'string' &&
+    inForce > 0 &&
+    (code === undefined || areCodePrints(code));
+  return Array.isArray(machines) && machines.every(isRecord);
+}
+
+function otherMachine(name: string, { commands }: CodePrints): CoxswainError {
+  const names = commands.map(([each]) => each).join(', ');
+  const message =
+    `the machine '${name}' in this data directory has the commands ${names}, and this build has ` +
+    'none of them. Is it the data directory of another program? If you have renamed them all, ' +
+    'keep one of the old ones for one release';
+  return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { outcome: 'not-applied' });
+}
+
+/** A name may be long, and may hold any character. Some file systems ignore the case. */
+function fileNameOf(machine: string): string {
+  if (/^[a-z\d_-]+$/.test(machine) && machine.length <= MAX_NAME_LENGTH) return machine;
+  const hash = createHash('sha256').update(machine).digest('hex').slice(0, 8);
+  return `${machine.replace(/[^\w-]/g, '_').slice(0, MAX_NAME_LENGTH)}-${hash}`;
+}

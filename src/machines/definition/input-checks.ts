@@ -1,0 +1,185 @@
+// Checks the input of a call by its schema, in the caller and before anything is sent. The call
+// gets both forms of its input, since only its sender knows whether the leader parses a raw one.
+//
+// A schema may be asynchronous. Commands must be sent in the order in which they were called, so
+// while one is being checked, later ones wait behind it, with or without a schema of their own.
+import type { Clock, ReadOptions, WaitOptions } from '../../contracts/index.ts';
+import {
+  andThen,
+  checkBySchema,
+  isThenable,
+  SendOrder,
+  type StandardSchema,
+  withWaitOptions,
+} from '../../host/index.ts';
+import { ANYTHING, WAIT, wrongArgument } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
+import {
+  callOf,
+  inputOfCall,
+  type MachineCall,
+  QUERY,
+  rawCallOf,
+  subjectOf,
+} from '../envelopes/envelopes.ts';
+import type { NamedFunction } from './check-definition.ts';
+import { ignoredFields } from './raw-input.ts';
+
+export type CallMethod = (input?: unknown, options?: ReadOptions) => Promise<unknown>;
+
+export interface CheckedCall {
+  readonly parsed: MachineCall;
+  /** The same as `parsed` if the schema is asynchronous, or only its output can be encoded. */
+  readonly raw: MachineCall;
+}
+
+type SendCall = (call: CheckedCall, options?: ReadOptions) => Promise<unknown>;
+
+/** As long as a request of a node may take by default. */
+const CHECK_MS = 10_000;
+const NO_FIELDS: readonly string[] = [];
+const READ = { ...WAIT, consistency: ANYTHING };
+
+export class InputChecks {
+  readonly #machine: string | undefined;
+  readonly #clock: Clock;
+  readonly #closing: AbortSignal | undefined;
+  readonly #order = new SendOrder();
+
+  constructor(machine: string | undefined, clock: Clock, closing: AbortSignal | undefined) {
+    this.#closing = closing;
+    this.#clock = clock;
+    this.#machine = machine;
+  }
+
+  command(name: string, { input: schema, since }: NamedFunction, send: SendCall): CallMethod {
+    const subject = subjectOf(this.#machine, name);
+    const check = this.checkOf(name, since, schema, subject);
+    return marked(schema, (input, options) => {
+      try {
+        if (isSecondInput(options)) throw secondInput(subject, options);
+        // The call has a copy of the input, so the caller may change its own while this waits.
+        const call = check(input);
+        if (!isThenable(call) && !this.#order.isBusy) return send(call, options);
+        const startMs = this.#clock.now();
+        return this.#order.send(
+          (earlier) =>
+            inTime(subject, Promise.all([call, earlier]), options, this.#clock, this.#closing),
+          ([checked]) => send(checked, remaining(options, startMs, this.#clock)),
+        );
+      } catch (error) {
+        return Promise.reject(error);
+      }
+    });
+  }
+
+  query(name: string, schema: StandardSchema | undefined, send: SendCall): CallMethod {
+    const subject = subjectOf(this.#machine, name);
+    const check = this.checkOf(name, QUERY, schema, subject);
+    const checkAndSend: CallMethod = async (input, options) => {
+      const call = check(input);
+      if (!isThenable(call)) return send(call, options);
+      const startMs = this.#clock.now();
+      return send(
+        await inTime(subject, call, options, this.#clock, this.#closing),
+        remaining(options, startMs, this.#clock),
+      );
+    };
+    return marked(schema, (input, options) =>
+      isSecondInput(options)
+        ? Promise.reject(secondInput(subject, options))
+        : checkAndSend(input, options),
+    );
+  }
+
+  checkOf(
+    name: string,
+    since: number,
+    schema: StandardSchema | undefined,
+    subject: string,
+  ): (input: unknown) => CheckedCall | PromiseLike<CheckedCall> {
+    const toCall = (input: unknown) => callOf(name, since, input, this.#machine);
+    const onlyParsed = (output: unknown) => {
+      const parsed = toCall(output);
+      return { parsed, raw: parsed };
+    };
+    return (input) => {
+      if (schema === undefined) {
+        const parsed = toCall(input);
+        return { parsed, raw: rawCallOf(parsed, NO_FIELDS) };
+      }
+      // A schema may change its input.
+      const given = unlessRefused(toCall, input);
+      const output = checkBySchema(schema, input, subject, 'input');
+      if (given === undefined || isThenable(output)) return andThen(output, onlyParsed);
+      const ignored = ignoredFields(schema, inputOfCall(given), output);
+      return { parsed: toCall(output), raw: rawCallOf(given, ignored) };
+    };
+  }
+}
+
+/** A schema may turn a value that cannot be encoded, such as a `URL`, into plain data. */
+function unlessRefused(
+  toCall: (input: unknown) => MachineCall,
+  input: unknown,
+): MachineCall | undefined {
+  try {
+    return toCall(input);
+  } catch {
+    return undefined;
+  }
+}
+
+/** A member limits the input of a request that will meet a schema, and sees only these methods. */
+function marked(schema: StandardSchema | undefined, method: CallMethod): CallMethod {
+  return Object.defineProperty(method, 'hasSchema', { value: schema !== undefined });
+}
+
+function isSecondInput(options: unknown): boolean {
+  return options !== undefined && typeof options !== 'object';
+}
+
+function secondInput(subject: string, options: unknown): Error {
+  const accepted = 'options. A call has one input, so put several values into an object';
+  return wrongArgument(`${subject}: the second argument`, options, accepted);
+}
+
+/** Returns the output of the schema. Throws ERR_INVALID_INPUT, or ERR_INVALID_OPTION. */
+export function checkAtOnce(
+  name: string,
+  { input: schema }: NamedFunction,
+  input: unknown,
+): unknown {
+  if (schema === undefined) return input;
+  const checked = checkBySchema(schema, input, name, 'input');
+  if (!isThenable(checked)) return checked;
+  Promise.resolve(checked).catch(() => undefined);
+  const message = `call: the schema of '${name}' is asynchronous, so use on(proposer) instead`;
+  throw invalidArgument(message);
+}
+
+export function inTime<T>(
+  subject: string,
+  checking: PromiseLike<T>,
+  given: ReadOptions | undefined,
+  clock: Clock,
+  closing?: AbortSignal,
+): Promise<T> {
+  // If the signal is aborted already, nothing else handles a rejection of this promise.
+  checking.then(undefined, () => undefined);
+  const options = { ...given, timeoutMs: given?.timeoutMs ?? CHECK_MS };
+  const cause = () => new Error('the input of this call or of an earlier one is being checked');
+  const limits = { cause, clock, closing, outcome: 'not-applied', rules: READ } as const;
+  return withWaitOptions(subject, options, limits, () => checking);
+}
+
+/** The same options, with what is left of their time. */
+export function remaining<O extends WaitOptions>(
+  options: O | undefined,
+  startMs: number,
+  clock: Clock,
+): O | undefined {
+  if (options?.timeoutMs === undefined) return options;
+  const timeoutMs = Math.max(1, Math.ceil(options.timeoutMs - (clock.now() - startMs)));
+  return Object.assign({}, options, { timeoutMs });
+}

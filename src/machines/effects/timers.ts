@@ -1,0 +1,163 @@
+// The pending timers of one machine, which are a part of its replicated state.
+//
+// Each name has a binary heap, which orders its timers by due time and then by id. So a leader can
+// pass over a name that it lacks, however many timers have it. The digest and the size are running
+// sums, and a timer never changes. So with a million timers a comparison costs nothing, and a
+// snapshot only copies the heaps' arrays before commands go on.
+//
+// A block of a snapshot is a list in MessagePack: the last id that was given out, and then the id,
+// due time, name and input of each of its timers. A timer with a cause has the list of its name and
+// its cause in the place of the name.
+
+import { MsgpackReader, MsgpackWriter } from '../../encoding/msgpack/index.ts';
+import { frameError } from '../../lib/bytes.ts';
+import { DueHeap, type HeapItem, isDueBefore } from '../values/due-heap.ts';
+import { bytesOf, foldValue } from '../values/fold-value.ts';
+import type { UndoLog } from '../values/undo-log.ts';
+
+export interface PendingTimer {
+  readonly id: number;
+  /** In log time. */
+  readonly dueMs: number;
+  readonly name: string;
+  /** As `wrap` returns it. */
+  readonly input: unknown;
+  /** Stands for the step that has set it, unless that ran under the first rules of the outbox. */
+  readonly cause: string | undefined;
+}
+
+type TimerNode = PendingTimer & HeapItem;
+
+const FIELDS = 4;
+/** A block ends once its timers take this much memory. */
+const BLOCK_BYTES = 512 * 1024;
+/** What V8 needs for a node, with its places in the heap and in the map. */
+const NODE_BYTES = 150;
+const CAUSE_BYTES = 72;
+
+export class PendingTimers {
+  /** Is set while a leader changes the timers ahead of the commit. */
+  undo: UndoLog | undefined;
+  readonly #heaps = new Map<string, DueHeap<TimerNode>>();
+  readonly #byId = new Map<number, TimerNode>();
+  #lastId = 0;
+  #hash = 0;
+  #heapBytes = 0;
+
+  get size(): number {
+    return this.#byId.size;
+  }
+
+  /** 0 if no timer was ever set. */
+  get lastId(): number {
+    return this.#lastId;
+  }
+
+  /** The timer that fires next. */
+  get first(): PendingTimer | undefined {
+    return this.firstOf(anyName);
+  }
+
+  /** The next timer among those whose name is wanted. */
+  firstOf(isWanted: (name: string) => boolean): PendingTimer | undefined {
+    let next: TimerNode | undefined;
+    for (const { first } of this.#heaps.values()) {
+      if (first === undefined || !isWanted(first.name)) continue;
+      if (next === undefined || isDueBefore(first, next)) next = first;
+    }
+    return next;
+  }
+
+  get digest(): string {
+    return `${this.#lastId}-${this.size}-${(this.#hash >>> 0).toString(16)}`;
+  }
+
+  get heapBytes(): number {
+    return this.#heapBytes;
+  }
+
+  get(id: number): PendingTimer | undefined {
+    return this.#byId.get(id);
+  }
+
+  /** Returns the id of the new timer. */
+  add(dueMs: number, name: string, input: unknown, cause?: string): number {
+    this.#insert({ id: ++this.#lastId, dueMs, name, input, cause, at: 0 });
+    this.undo?.add(() => this.delete(this.#lastId--));
+    return this.#lastId;
+  }
+
+  /** Returns false if no such timer is pending. */
+  delete(id: number): boolean {
+    const node = this.#byId.get(id);
+    if (node === undefined) return false;
+    this.#byId.delete(id);
+    this.#count(node, -1);
+    this.#heaps.get(node.name)?.delete(node);
+    this.undo?.add(() => this.#insert(node));
+    return true;
+  }
+
+  /** In no useful order. */
+  copy(): readonly PendingTimer[] {
+    return ([] as TimerNode[]).concat(...[...this.#heaps.values()].map((heap) => heap.copy()));
+  }
+
+  /** The timers as they are now. Each block is encoded when it is read. */
+  view(): Iterable<Uint8Array> {
+    const lastId = this.#lastId;
+    const timers = this.copy();
+    return { [Symbol.iterator]: () => blocksOf(lastId, timers) };
+  }
+
+  /** Adds a block of a view. Throws ERR_FRAME. */
+  load(block: Uint8Array): void {
+    const list = new MsgpackReader().read(block);
+    if (!Array.isArray(list) || list.length % FIELDS !== 1) {
+      throw frameError('the timers of a defined machine are malformed');
+    }
+    this.#lastId = list[0];
+    let name = '';
+    for (let at = 1; at < list.length; at += FIELDS) {
+      const [own, cause] = Array.isArray(list[at + 2]) ? list[at + 2] : [list[at + 2]];
+      // Equal names share one string.
+      if (own !== name) name = own;
+      this.#insert({ id: list[at], dueMs: list[at + 1], name, input: list[at + 3], cause, at: 0 });
+    }
+  }
+
+  #insert(node: TimerNode): void {
+    this.#byId.set(node.id, node);
+    this.#count(node, 1);
+    const heap = this.#heaps.get(node.name) ?? new DueHeap();
+    if (heap.size === 0) this.#heaps.set(node.name, heap);
+    heap.add(node);
+  }
+
+  #count({ cause, dueMs, id, input, name }: PendingTimer, sign: 1 | -1): void {
+    let hash = foldValue(foldValue(foldValue(foldValue(0, id), dueMs), name), input);
+    if (cause !== undefined) hash = foldValue(hash, cause);
+    this.#hash = (this.#hash + sign * Math.imul(hash, hash | 1)) | 0;
+    this.#heapBytes += sign * (NODE_BYTES + bytesOf(input) + (cause ? CAUSE_BYTES : 0));
+  }
+}
+
+function anyName(): boolean {
+  return true;
+}
+
+function* blocksOf(lastId: number, timers: readonly PendingTimer[]): Generator<Uint8Array, void> {
+  const writer = new MsgpackWriter();
+  let list: unknown[] = [lastId];
+  let bytes = 0;
+  for (const { cause, dueMs, id, input, name } of timers) {
+    if (bytes >= BLOCK_BYTES) {
+      yield writer.write(list);
+      list = [lastId];
+      bytes = 0;
+    }
+    list.push(id, dueMs, cause === undefined ? name : [name, cause], input);
+    bytes += NODE_BYTES + bytesOf(input);
+  }
+  yield writer.write(list);
+}

@@ -1,0 +1,57 @@
+// Most inputs and results are small trees of plain values. The default codec carries those exactly,
+// and a copy costs far less than bytes within bytes.
+import { isDense, isSafeText } from '../../encoding/msgpackr/index.ts';
+
+/** The value needs msgpackr. */
+export const NOT_PLAIN: unique symbol = Symbol('not plain');
+
+/** It bounds the search for shared references, and the depth, which the default codec limits. */
+const MAX_OBJECTS = 24;
+
+/** Returns a deep copy, or `NOT_PLAIN`. The choice is the same on every member. */
+export function plainCopy(value: unknown, seen?: object[]): unknown {
+  switch (typeof value) {
+    case 'string':
+      return isSafeText(value) ? value : NOT_PLAIN;
+    case 'number':
+    case 'boolean':
+    case 'undefined':
+      return value;
+    case 'object':
+      return value === null ? null : copyObject(value, seen ?? []);
+    default:
+      return NOT_PLAIN;
+  }
+}
+
+function copyObject(value: object, seen: object[]): unknown {
+  if (seen.length === MAX_OBJECTS || seen.includes(value)) return NOT_PLAIN;
+  seen.push(value);
+  const prototype: unknown = Object.getPrototypeOf(value);
+  if (Array.isArray(value))
+    return prototype === Array.prototype ? copyArray(value, seen) : NOT_PLAIN;
+  if (prototype !== Object.prototype || Object.getOwnPropertySymbols(value).length > 0)
+    return NOT_PLAIN;
+  const copy: Record<string, unknown> = {};
+  for (const key of Object.getOwnPropertyNames(value)) {
+    if (key === '__proto__' || !isSafeText(key)) return NOT_PLAIN;
+    const property = Object.getOwnPropertyDescriptor(value, key) as PropertyDescriptor;
+    if (property.enumerable !== true || property.writable === undefined) return NOT_PLAIN;
+    const item = plainCopy(property.value, seen);
+    if (item === NOT_PLAIN) return NOT_PLAIN;
+    copy[key] = item;
+  }
+  return copy;
+}
+
+function copyArray(value: readonly unknown[], seen: object[]): unknown {
+  const copy: unknown[] = [];
+  for (const each of value) {
+    const item = plainCopy(each, seen);
+    if (item === NOT_PLAIN) return NOT_PLAIN;
+    copy.push(item);
+    // A hole reads as undefined, and an array with holes may be billions of items long.
+    if (each === undefined && !(copy.length - 1 in value)) return NOT_PLAIN;
+  }
+  return isDense(value) ? copy : NOT_PLAIN;
+}

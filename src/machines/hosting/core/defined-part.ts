@@ -1,0 +1,461 @@
+// A defined machine, as a part of `ClusterMachine`. It creates a `SupervisedMachine` when it comes
+// into force, and another one for each snapshot or transactional version that replaces the state.
+
+import {
+  type CodePrints,
+  isDeletedIn,
+  type MachineVersion,
+  printsFor,
+} from '../../../cluster/rules/index.ts';
+import type { ApplyContext, OwnCommandContext, Quota } from '../../../contracts/index.ts';
+import { CoxswainError } from '../../../errors.ts';
+import { andThen, type Eventually } from '../../../host/index.ts';
+import { KV_SINCE } from '../../../kv/internal.ts';
+import { isPlainObject } from '../../../lib/check-arguments.ts';
+import { invalidArgument } from '../../../lib/error-helpers.ts';
+import type { MachineStats } from '../../../monitor/internal.ts';
+import { SnapshotDeferred } from '../../abilities/index.ts';
+import {
+  ADDITION,
+  type Additions,
+  type AnyDefinedMachine,
+  type ChangeSet,
+  callsIn,
+  DEFINITION,
+  type DeclaredMaps,
+  declaredMapsOf,
+  definitionFor,
+  deletedTooEarly,
+  fieldsOf,
+  isBuiltIn,
+  isQuery,
+  kindOfCall,
+  type LoggedChanges,
+  type MachineCall,
+  type MachineReply,
+  MIGRATE,
+  nameOfCall,
+  REWRITE,
+  repliesIn,
+  replyOfStep,
+  requireOwnRelease,
+  STALE,
+  titleOfChanges,
+  unpackChanges,
+} from '../../index.ts';
+import { CallCounts } from '../calls/call-counts.ts';
+import type { Instance } from '../state/capture-state.ts';
+import { sizeOf } from '../state/machine-quota.ts';
+import type {
+  CapturedPart,
+  CaptureRequest,
+  MachineNotes,
+  MachinePart,
+  RestoredPart,
+} from './cluster-part.ts';
+import type { ClusterCommand, CustomCall } from './commands.ts';
+import { EarlierBuild, editedSinceLogged } from './earlier-build.ts';
+import { beginState } from './index-builds.ts';
+import { MachineContext } from './machine-context.ts';
+import { SupervisedMachine, type SupervisedMachineDeps } from './supervised-machine.ts';
+import { takeOver } from './take-over.ts';
+import type { VersionStage, VersionStages } from './version-stages.ts';
+
+export interface DefinedPartDeps extends Omit<SupervisedMachineDeps, 'counts'> {
+  /** The id of this member. */
+  readonly self: string;
+  readonly stages: VersionStages;
+  readonly replayEditedCommands: boolean;
+  readonly quotasOf: (supervised: SupervisedMachine) => readonly Quota[];
+}
+
+export class DefinedPart implements MachinePart {
+  readonly name: string;
+  readonly supported: MachineVersion;
+  readonly code: CodePrints;
+  readonly earlier: EarlierBuild;
+  /** True while its log holds commands, until the trial of its conversion has passed. */
+  holdsKeys = false;
+  readonly returnsCopies: boolean;
+  /** Creates another instance, which the cluster does not run. */
+  readonly createCopy: () => Instance;
+  readonly inner = undefined;
+  /** The node does not compare it: `../supervision` does. */
+  readonly isComparable = true;
+  /** Undefined until it is active. */
+  supervised: SupervisedMachine | undefined;
+  /** The log time of the last tick. */
+  #tickedMs = 0;
+  /** The indexes of the newest version. */
+  readonly #declared: DeclaredMaps;
+  readonly #definition: AnyDefinedMachine;
+  readonly #deps: DefinedPartDeps & Pick<SupervisedMachineDeps, 'counts'>;
+
+  /** Throws ERR_INVALID_OPTION for a machine whose first state is not accepted. */
+  constructor(name: string, definition: AnyDefinedMachine, deps: DefinedPartDeps) {
+    const sample = definition.create() as Instance;
+    if ('runner' in sample) requireOwnRelease(`machines.${name}`, sample as object);
+    this.name = name;
+    this.supported = [name, definition.version];
+    this.code = sample.code;
+    this.returnsCopies = sample.returnsCopies === true;
+    this.earlier = new EarlierBuild(this.code, deps.replayEditedCommands);
+    this.createCopy = () => {
+      const copy = definition.create() as Instance;
+      copy.keepDeleted(this.earlier.deletedFields);
+      return copy;
+    };
+    this.#definition = definition;
+    this.#deps = { ...deps, counts: new CallCounts(deps.clock) };
+    if (!('beginTurn' in sample)) {
+      throw invalidArgument(
+        `machines.${name}: create must not be wrapped. Pass the result of defineMachine as it is`,
+      );
+    }
+    sample.beginAt(definition.version);
+    this.#declared = declaredMapsOf(sample.state);
+  }
+
+  /** True while this code has a version that is not active yet, or the log still holds commands. */
+  get waitsForStart(): boolean {
+    const { isTransactional = false, version = 0 } = this.supervised ?? {};
+    return !isTransactional || version < this.#definition.version;
+  }
+
+  /** True if its log holds commands, and this build has edited one. As the leader, it logs none. */
+  get isEdited(): boolean {
+    const { supervised } = this;
+    if (supervised?.isTransactional !== false || !supervised.may.apply) return false;
+    return this.earlier.editedCalls(supervised.version).length > 0;
+  }
+
+  /** True until an entry keeps ticks from firing the timers of an edited machine. */
+  get mustHoldTimers(): boolean {
+    if (!this.isEdited || this.#running.condition.timerTerm !== undefined) return false;
+    return this.#running.machine.nextDeadlineMs() !== undefined;
+  }
+
+  /** An index that the waiting version declares, and that this member has yet to build ahead. */
+  get unbuiltIndex(): { build(): boolean } | undefined {
+    const { machine, meter } = this.supervised ?? {};
+    if (!this.waitsForStart || meter?.views === undefined) return undefined;
+    return machine?.unbuiltIndex(this.#declared);
+  }
+
+  /** True if a tick has passed the deadline of a transactional machine. */
+  get hasDueTimers(): boolean {
+    if (this.supervised?.isTransactional !== true) return false;
+    return (this.nextDeadlineMs() ?? Number.POSITIVE_INFINITY) <= this.#tickedMs;
+  }
+
+  /** Exists once it is active, unless its log holds commands. */
+  get additions(): Additions | undefined {
+    return this.supervised?.machine.additions;
+  }
+
+  get rewrites(): Additions['rewrites'] {
+    return this.additions?.rewrites ?? [];
+  }
+
+  /** Notes the fields that this code of 0.8.0 or an earlier release has declared. */
+  noteDeclaredBy(earlier: CodePrints, version: number): void {
+    const [before, now] = [printsFor(earlier, version), printsFor(this.code, version)];
+    // The prints list no fields if there are many, or if they are from the first releases.
+    const fields =
+      before.fields ?? (before.state === now.state ? this.declaredFields(version) : []);
+    for (const field of fields) this.earlier.deletedFields.add(field);
+  }
+
+  /** The top-level fields to which the `state` of this version gives a value. */
+  declaredFields(version: number): readonly string[] {
+    const state = definitionFor(Reflect.get(this.#definition, DEFINITION), version).state();
+    return isPlainObject(state) ? fieldsOf(state) : [];
+  }
+
+  get inForce(): MachineVersion | undefined {
+    return this.supervised && [this.name, this.supervised.version];
+  }
+
+  get bytes(): number {
+    return sizeOf(this.supervised?.measured).totalBytes;
+  }
+
+  apply({ call }: CustomCall, context: ApplyContext): unknown {
+    const running = this.#running;
+    // Members of 0.8.0 and earlier may send a query through the log.
+    if (isQuery(call) && context.machineVersion >= KV_SINCE.standIns) return running.answer(call);
+    // The leader holds the calls of a paused machine, and logs changes for a transactional one.
+    if (this.#isPaused) return STALE;
+    const isRefused = running.isTransactional && kindOfCall(call) !== 'patch';
+    return running.apply(
+      call,
+      new MachineContext(context, running),
+      isRefused ? refuse : undefined,
+    );
+  }
+
+  /** Applies a change set. */
+  commit(logged: LoggedChanges, context: ApplyContext): unknown {
+    const running = this.supervised;
+    if (running?.isTransactional !== true || this.#isPaused) return STALE;
+    const set = unpackChanges(logged);
+    const step = (entry: ApplyContext) => {
+      for (const { rows } of set.steps) running.meter.rowBytes += rows?.length ?? 0;
+      return running.machine.commit(logged, entry);
+    };
+    const reply = running.apply(titleOfChanges(set), new MachineContext(context, running), step);
+    if (set.steps[0]?.name === ADDITION) {
+      void andThen(reply, (given) => given !== STALE && this.#reportAdditions(set, context));
+    }
+    if (set.steps[0]?.name === REWRITE || set.declarations) this.#deps.observer()?.wake();
+    return set.isShared ? andThen(reply, (given) => countShared(running, set, given)) : reply;
+  }
+
+  startVersion(stage: VersionStage, index: number): void {
+    const { version } = stage.pause;
+    const earlier = this.supervised;
+    const running = this.#create(stage.machine);
+    running.isTransactional = true;
+    this.supervised = running;
+    this.#deps.changed(this.name);
+    running.activate(version);
+    void running.betweenSteps(() =>
+      takeOver(running, earlier, stage, this.#deps).then(
+        () => running.restored(),
+        (cause) => running.suspend(cause, index),
+      ),
+    );
+  }
+
+  query({ call }: CustomCall): unknown {
+    return this.#running.query(call);
+  }
+
+  nextDeadlineMs(): number | undefined {
+    const { condition, machine, may } = this.#running;
+    const mayTick = may.apply && !condition.refusesTicks && !this.#isPaused;
+    return mayTick ? machine.nextDeadlineMs() : undefined;
+  }
+
+  tick(context: ApplyContext): void {
+    const running = this.#running;
+    this.#tickedMs = context.timeMs;
+    if (this.hasDueTimers) this.#deps.observer()?.wake();
+    if (!running.isTransactional && !this.#isPaused)
+      running.tick(new MachineContext(context, running));
+  }
+
+  ownCommand({ members }: OwnCommandContext): ClusterCommand | undefined {
+    if (this.mustHoldTimers) return { type: 'hold-timers', machine: this.name, isHeld: true };
+    const { isBusy, isTransactional, machine, may, version } = this.#running;
+    if (isBusy || !may.answer) return undefined;
+    if (isTransactional) {
+      // Unlike a proposal, this command gets past a queue that is full of calls which wait for it.
+      const isDue = !this.#isPaused && this.additions?.isDue === true;
+      return isDue ? { type: 'machine', machine: this.name, call: MIGRATE } : undefined;
+    }
+    const call = machine.ownCommand?.({ machineVersion: version, members }) as MachineCall;
+    return call === undefined ? undefined : { type: 'machine', machine: this.name, call };
+  }
+
+  quotas(): readonly Quota[] {
+    const { machine } = this.#running;
+    const quotas = this.#deps.quotasOf(this.#running);
+    return machine.quotas === undefined ? quotas : [...quotas, ...machine.quotas()];
+  }
+
+  isAllowedOverQuota({ call }: CustomCall): boolean {
+    const { machine } = this.#running;
+    // The commands of a shared call are then sent singly.
+    if (isQuery(call) || isBuiltIn(call)) return callsIn(call) === undefined;
+    if (machine.whenFull.includes(nameOfCall(call))) return true;
+    return machine.isAllowedOverQuota?.(call) === true;
+  }
+
+  /** True for a command that the definition lists in `whenFull`. */
+  frees({ call }: CustomCall): boolean {
+    return (
+      !isBuiltIn(call) && this.supervised?.machine.whenFull.includes(nameOfCall(call)) === true
+    );
+  }
+
+  /** A node stops if its digest differs too often, which no mistake in this machine may cause. */
+  digest(): undefined {
+    return undefined;
+  }
+
+  snapshotObstacle(): CoxswainError | undefined {
+    const { fault, may, measured, name } = this.#running;
+    const unsaved = measured?.fault && `the machine '${name}' cannot be saved: ${measured.fault}`;
+    const why = fault?.message ?? unsaved;
+    if (!why && may.answer) return undefined;
+    const message = `no snapshot can be taken, because ${why || `the machine '${name}' differs`}`;
+    const details = { outcome: 'not-applied', retryable: !why } as const;
+    return new CoxswainError('ERR_STATE_MACHINE', message, details);
+  }
+
+  capture({ since }: CaptureRequest): CapturedPart {
+    const purpose = since === undefined ? 'snapshot' : 'changes';
+    const capture = this.#running.capture(purpose);
+    const { isTransactional } = this.#running;
+    let size: MachineNotes['size'];
+    const { deletedFields } = this.earlier;
+    const notes: MachineNotes = {
+      member: this.#deps.self,
+      provenance: { unprovenAt: 0, differedIn: 0, codes: [], answers: [] },
+      timerTerm: this.#running.condition.timerTerm,
+      ...(deletedFields.size > 0 && { deletedFields: [...deletedFields] }),
+    };
+    async function* source(): AsyncIterable<Uint8Array> {
+      const captured = await capture;
+      if (captured === undefined || captured.fault !== undefined) throw new SnapshotDeferred();
+      if (isTransactional) size = sizeOf(captured);
+      yield* captured.chunks;
+    }
+    return { source: source(), notes: () => ({ ...notes, size }) };
+  }
+
+  restoreNotes({ deletedFields = [], provenance, size, timerTerm }: MachineNotes): void {
+    for (const field of deletedFields) this.earlier.deletedFields.add(field);
+    this.#running.meter.firstSize = size;
+    // A build without `previous` has changed this state, so only a comparison can confirm it.
+    if (provenance.unprovenAt > 0) this.#running.note({ type: 'lost' });
+    this.#running.note({ type: 'timers-restored', term: timerTerm });
+  }
+
+  beginRestore(restored: MachineVersion | undefined, isIncremental: boolean): void {
+    const [, version = 0] = restored ?? [];
+    const canAdd = isIncremental && this.supervised !== undefined;
+    // The old state is dropped first, so that it need not fit beside the new one.
+    if (version === 0) this.supervised = undefined;
+    else if (!canAdd) this.supervised = this.#create();
+    this.supervised?.activate(version);
+  }
+
+  restore({ chunks, isIncremental, meta }: RestoredPart): unknown {
+    const running = this.#running;
+    const { machine, version: machineVersion } = running;
+    // An incremental snapshot may begin in a version that its later parts have left behind.
+    const isDeleted = meta.hasMore !== true && this.#isDeleted(machineVersion);
+    const suspend = () => {
+      if (!running.may.apply) return;
+      running.suspend(deletedTooEarly('the snapshot', machineVersion), meta.index);
+    };
+    const method = isIncremental ? 'restoreChanges' : 'restore';
+    const restoring = machine[method]?.(chunks, { ...meta, machineVersion });
+    const restored = () => {
+      running.isTransactional = machine.position !== undefined;
+      running.restored();
+    };
+    if (!isDeleted) return andThen(restoring, restored);
+    // The changes of a deleted version can still be applied, but its commands cannot.
+    return Promise.resolve(restoring).then(restored, (error) =>
+      error?.code === 'ERR_VERSION_UNSUPPORTED' ? suspend() : Promise.reject(error),
+    );
+  }
+
+  /** Only 0.8.0 and earlier releases raise a defined machine, and log its commands afterwards. */
+  raise([, version]: MachineVersion, context: ApplyContext): void {
+    if (version <= (this.supervised?.version ?? 0)) return;
+    const isNew = this.supervised === undefined;
+    const edited = this.earlier.editedStart(this.supervised?.version ?? 0, version);
+    this.#deps.stages.end(this.name);
+    this.supervised ??= this.#create();
+    const running = this.supervised;
+    running.activate(version);
+    running.note({ type: 'timers-held', isHeld: false });
+    const begin = () => {
+      running.machine.beginWithCommands(version);
+      return running.machine.state;
+    };
+    // It migrates by its own command. Applied here, no query can precede that.
+    const migrate = (entry: ApplyContext) => {
+      if (edited !== undefined) throw editedSinceLogged(edited);
+      if (isNew) beginState(context.machineVersion, begin);
+      const migration = running.machine.ownCommand?.({ machineVersion: version, members: 1 });
+      if (migration) running.machine.apply(migration as MachineCall, entry);
+    };
+    running.change(migrate, new MachineContext(context, running));
+  }
+
+  stats(): MachineStats {
+    const { name, supervised } = this;
+    const { fault, machine, measured, version = 0 } = supervised ?? {};
+    const isMeasured = measured !== undefined && measured.digest !== 'failed';
+    return {
+      name,
+      isHandWritten: false,
+      state: stateOf(supervised),
+      fault: fault?.message ?? measured?.fault,
+      version,
+      codeVersion: this.#definition.version,
+      bytes: isMeasured ? this.bytes : undefined,
+      pendingTimers: machine?.pendingTimers,
+      outbox: machine?.outbox,
+      calls: this.#deps.counts.read(),
+    };
+  }
+
+  started(): void {
+    this.supervised = undefined;
+  }
+
+  closing(): Eventually<void> {
+    return this.supervised?.machine.memberClosing?.();
+  }
+
+  ended(fault: Error | undefined): void {
+    this.supervised?.machine.memberEnded?.(fault);
+    this.#deps.changed(this.name);
+  }
+
+  get #running(): SupervisedMachine {
+    return this.supervised as SupervisedMachine;
+  }
+
+  #reportAdditions({ steps }: ChangeSet, entry: ApplyContext): void {
+    for (const { input } of steps) this.#deps.observer()?.added(this.name, String(input), entry);
+  }
+
+  #isDeleted(version: number): boolean {
+    return isDeletedIn(this.code, version);
+  }
+
+  get #isPaused(): boolean {
+    return this.#deps.stages.of(this.name) !== undefined;
+  }
+
+  #create(machine: Instance = this.createCopy()): SupervisedMachine {
+    machine.memberStarted();
+    machine.buildAdditionsAhead();
+    return new SupervisedMachine(this.name, machine, this.#deps);
+  }
+}
+
+/** The statistics and the memory quota count commands, however many share an entry. */
+function countShared(
+  running: SupervisedMachine,
+  set: ChangeSet,
+  reply: MachineReply,
+): MachineReply {
+  const count = repliesIn(reply)?.length ?? 0;
+  if (count === 0) return reply;
+  running.commands += count - 1;
+  if (!running.isNews) return reply;
+  for (const [at, { name }] of set.steps.entries()) {
+    const own = replyOfStep(set, at);
+    if (own !== undefined) running.counts.add('command', name, own);
+  }
+  return reply;
+}
+
+function refuse(): MachineReply {
+  return STALE;
+}
+
+function stateOf(supervised: SupervisedMachine | undefined): MachineStats['state'] {
+  if (supervised === undefined) return 'waiting';
+  if (supervised.fault !== undefined) return 'suspended';
+  if (!supervised.may.answer) return 'outvoted';
+  return supervised.measured?.fault === undefined ? 'ok' : 'unsaved';
+}

@@ -1,0 +1,177 @@
+// Knows from their announcements which versions the other members have, and who lacks one.
+
+import {
+  type Announcement,
+  type CodePrints,
+  isTransactionalIn,
+  versionIn,
+} from '../../../cluster/rules/index.ts';
+import { pause } from '../../../host/index.ts';
+import type { NodeStatus } from '../../../node/index.ts';
+import type { WaitingVersion } from '../../abilities/index.ts';
+import type { SupervisedMachine } from '../core/supervised-machine.ts';
+import { NEVER, type SupervisionDeps } from './dependencies.ts';
+
+/** What the members tell each other about their builds. */
+export interface Announcements {
+  onHeard: ((from: string, announcement: Announcement) => void) | undefined;
+  ask(id: string): void;
+}
+
+const ASK_MS = 1000;
+/** A member that has been asked twice without an answer counts as stopped. */
+const SILENT_MS = 2.5 * ASK_MS;
+const POLL_MS = 5;
+
+export class PeerVersions {
+  readonly #deps: SupervisionDeps;
+  readonly #transport: Announcements;
+  readonly #heard = new Map<string, Announcement>();
+  readonly #heardMs = new Map<string, number>();
+  #askedMs = Number.NEGATIVE_INFINITY;
+  /** The versions that were waiting at the last step. */
+  #waited = '';
+
+  constructor(deps: SupervisionDeps, transport: Announcements) {
+    this.#deps = deps;
+    this.#transport = transport;
+    transport.onHeard = (from, announcement) => this.#hear(from, announcement);
+  }
+
+  /** The versions of this member's code that are not active, with the members that lack them. */
+  waiting(): readonly WaitingVersion[] {
+    const { machine } = this.#deps;
+    return machine.supported.flatMap((supported) => {
+      const [name, version] = supported;
+      if (version <= versionIn(machine.versions, supported)) return [];
+      return [{ machine: name, version, lacking: this.lacking(name, version) }];
+    });
+  }
+
+  whoLacks(machine: string, version: number): string {
+    const lacking = this.lacking(machine, version);
+    return lacking.length === 0 ? '' : `. It waits for ${lacking.join(', ')}`;
+  }
+
+  /** The highest version of a defined machine that all members have. 0 if one has been silent. */
+  commonVersion(machine: string, withinMs: number = SILENT_MS): number {
+    const { self } = this.#deps;
+    const versionOf = (id: string) =>
+      id === self || this.silentMs(id) <= withinMs ? (this.codeOf(id, machine)?.version ?? 0) : 0;
+    return Math.min(...this.members.map(versionOf));
+  }
+
+  /** Asks all members again. Resolves with true if each of them answers that it has the version. */
+  async confirm(machine: string, version: number): Promise<boolean> {
+    const { clock, signal } = this.#deps;
+    const askedMs = clock.now();
+    this.announce();
+    while (this.commonVersion(machine, clock.now() - askedMs) < version) {
+      if (signal.aborted || clock.now() >= askedMs + ASK_MS) return false;
+      await pause(clock, POLL_MS, signal);
+    }
+    return true;
+  }
+
+  /** True if the member has announced code that runs the active version by logging its commands. */
+  logsCommands(id: string, { name, version }: SupervisedMachine): boolean {
+    const code = this.codeOf(id, name);
+    return code !== undefined && !isTransactionalIn(code, version);
+  }
+
+  /** True once no member runs the version by logging its commands, as 0.8.0 may. */
+  areTransactional(machine: string, version: number): boolean {
+    return this.members.every((id) => {
+      const code = this.codeOf(id, machine);
+      return code !== undefined && isTransactionalIn(code, version);
+    });
+  }
+
+  /** The latest announcement of each member that has been heard. */
+  get heard(): ReadonlyMap<string, Announcement> {
+    return this.#heard;
+  }
+
+  /** All members, this one included. */
+  get members(): readonly string[] {
+    return [this.#deps.self, ...this.#others()];
+  }
+
+  codeOf(id: string, machine: string): CodePrints | undefined {
+    const code = id === this.#deps.self ? this.#deps.machine.code : this.#heard.get(id)?.code;
+    return code?.find(([name]) => name === machine)?.[1];
+  }
+
+  /** How long ago the member has last announced itself. */
+  silentMs(id: string): number {
+    return this.#deps.clock.now() - (this.#heardMs.get(id) ?? Number.NEGATIVE_INFINITY);
+  }
+
+  /** The members, this one included, whose code has a later version than the active one. */
+  aheadOf({ name, version }: SupervisedMachine): readonly string[] {
+    return this.members.filter((id) => (this.codeOf(id, name)?.version ?? 0) > version);
+  }
+
+  /** Tells all members which code this one runs, and asks for theirs. */
+  announce(): void {
+    for (const id of this.#others()) this.#transport.ask(id);
+  }
+
+  /** Asks the members whose code is not known, or may be about to change. */
+  step(status: NodeStatus): number {
+    const { clock, notices } = this.#deps;
+    const waiting = this.waiting();
+    const others = this.#others();
+    const isMoving =
+      waiting.length > 0 || this.#deps.machine.defined.some((each) => each.waitsForStart);
+    const asked = isMoving ? others : others.filter((id) => !this.#heard.has(id));
+    if (asked.length === 0) return NEVER;
+    if (clock.now() < this.#askedMs + ASK_MS) return this.#askedMs + ASK_MS;
+    this.#askedMs = clock.now();
+    for (const id of asked) this.#transport.ask(id);
+    // The members of a new cluster need a moment to hear each other.
+    const waited = status.leader === undefined ? '' : JSON.stringify(waiting);
+    for (const { lacking, machine, version } of waited !== '' && waited === this.#waited
+      ? waiting
+      : []) {
+      if (lacking.length === 0) continue;
+      const members = lacking.join(', ');
+      const message = `version ${version} of the machine '${machine}' waits for ${members}`;
+      notices.once('warn', { machine, version, members: lacking }, message);
+    }
+    this.#waited = waited;
+    return this.#askedMs + ASK_MS;
+  }
+
+  /** The members that have not announced the version, or that the leader does not hear. */
+  lacking(machine: string, version: number): readonly string[] {
+    const { machine: cluster, node, self } = this.#deps;
+    const status = node.status();
+    const wanted = cluster.supported.find(([name]) => name === machine) ?? [machine, version];
+    const has = (versions: Announcement['machines'] = []) => versionIn(versions, wanted) >= version;
+    const isDown = (id: string) =>
+      node.owner.absent.ids.includes(id) ||
+      status.followers.some(
+        (each) => each.id === id && each.silentMs > status.electionTimeoutMs[1],
+      );
+    const others = this.#others().filter((id) => !has(this.#heard.get(id)?.machines) || isDown(id));
+    return has(cluster.supported) ? others : [self, ...others];
+  }
+
+  #others(): readonly string[] {
+    const { node, self } = this.#deps;
+    return node.owner.absent.neededForVersions.filter((id) => id !== self);
+  }
+
+  #hear(from: string, announcement: Announcement): void {
+    // A process that has no node yet does not say which code it has.
+    if (announcement.phase === 'empty') return;
+    const { wake } = this.#deps;
+    const before = this.#heard.get(from);
+    this.#heard.set(from, announcement);
+    this.#heardMs.set(from, this.#deps.clock.now());
+    if (String(before?.indexing) !== String(announcement.indexing)) wake();
+    if (JSON.stringify(before?.code) === JSON.stringify(announcement.code)) return;
+    wake();
+  }
+}

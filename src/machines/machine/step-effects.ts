@@ -1,0 +1,231 @@
+// Gives each step its context, with `after`, `cancel` and `enqueue`, and checks their arguments.
+import type { ApplyContext } from '../../contracts/index.ts';
+import { isSafeText, UnsupportedValue } from '../../encoding/msgpackr/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { invalidOption } from '../../host/index.ts';
+import { ANYTHING, checkOptions } from '../../lib/check-arguments.ts';
+import type { CheckedDefinition } from '../definition/check-definition.ts';
+import type { GivenContext } from '../definition/definition.ts';
+import type { EnqueueOptions } from '../definition/outbox-types.ts';
+import { cancelDeadTimer } from '../effects/outbox/dead-timers.ts';
+import { causeOfEntry, causeOfTimer } from '../effects/outbox/message-id.ts';
+import { MessageStore } from '../effects/outbox/message-store.ts';
+import { enqueue } from '../effects/outbox/outbox.ts';
+import { PendingTimers } from '../effects/timers.ts';
+import { wrap } from '../envelopes/envelopes.ts';
+import { PatchLog } from '../state/patch-log.ts';
+import { bytesOf } from '../values/fold-value.ts';
+import { indexScope, refusedWrite } from '../values/large-map/index-scope.ts';
+import { requireStackRoom } from '../values/stack-room.ts';
+import * as RECORDED from './change-set.ts';
+
+const DELAY = `a number of ms from 0 to ${Number.MAX_SAFE_INTEGER}`;
+/** The reply that hands out a message must fit into a frame and a session. */
+const MAX_INPUT_BYTES = 2 * 1024 * 1024;
+const MAX_KEY_LENGTH = 4096;
+const ENQUEUE = { key: ANYTHING };
+
+type AddTimer = (delayMs: number, name: string, input?: unknown) => number;
+type AddMessage = (name: string, input?: unknown, options?: EnqueueOptions) => string;
+type DeclaredNames = Pick<CheckedDefinition, 'outbox' | 'timers'>;
+
+/** Records the effects of a transactional step. */
+export interface EffectListener {
+  /** Returns a copy that holds no draft of the state. */
+  detach(input: unknown): unknown;
+  happened(effect: RECORDED.RecordedEffect): void;
+}
+
+export class StepEffects {
+  listener: EffectListener | undefined;
+  timers: PendingTimers = new PendingTimers();
+  messages: MessageStore = new MessageStore();
+  patches: PatchLog = new PatchLog();
+  /** The definition that runs. */
+  names: DeclaredNames;
+  readonly #subjectOf: (call: string) => string;
+  /** The function that is running, and its entry. */
+  #call: string | undefined;
+  #entry: ApplyContext | undefined;
+  #cause: string | undefined;
+  /** How many messages and timers with each name the function has added. */
+  #positions: Map<string, number> | undefined;
+
+  /** `subjectOf` returns how an error about this call begins. */
+  constructor(names: DeclaredNames, subjectOf: (call: string) => string) {
+    this.names = names;
+    this.#subjectOf = subjectOf;
+  }
+
+  /**
+   * Returns the context for one function. It can have effects until `end` is called. The entry is
+   * the cause of a command. Any other function needs its own `cause`, as it may share the entry.
+   */
+  begin(
+    call: string,
+    entry: ApplyContext,
+    session: number | undefined,
+    cause?: string,
+  ): GivenContext {
+    this.#call = call;
+    this.#entry = entry;
+    this.#cause = cause;
+    this.#positions = undefined;
+    return new StepContext(entry, session, this);
+  }
+
+  end(): void {
+    this.#entry = undefined;
+  }
+
+  readonly after: AddTimer = asWrite((delayMs, name, input) => {
+    const entry = this.#requireCall('after');
+    if (!(typeof delayMs === 'number' && delayMs >= 0 && delayMs <= Number.MAX_SAFE_INTEGER)) {
+      throw invalidOption(this.#named('context.after: delayMs'), delayMs, DELAY);
+    }
+    if (!this.names.timers.has(name)) {
+      const accepted =
+        [...this.names.timers.keys()].join(', ') || 'a name in timers, which is empty';
+      throw invalidOption(this.#named('context.after: name'), name, accepted);
+    }
+    const kept = this.#kept('timer', name, input);
+    // A machine without an outbox stores the cause too, because a later version may get one.
+    const source = this.#nextSource(entry, `timer ${name}`);
+    const cause = source && causeOfTimer(source[0], name, source[1]);
+    const dueMs = Math.ceil(entry.timeMs + delayMs);
+    const id = this.timers.add(dueMs, name, kept, cause);
+    this.listener?.happened([RECORDED.SET_TIMER, dueMs, name, kept, cause]);
+    return id;
+  });
+
+  readonly cancel = (timer: number | undefined): boolean => {
+    this.#requireCall('cancel');
+    if (typeof timer === 'number') {
+      const wasPending =
+        this.timers.delete(timer) || cancelDeadTimer(this.messages, timer, this.#cause);
+      if (wasPending) this.listener?.happened([RECORDED.DELETE_TIMER, timer]);
+      return wasPending;
+    }
+    if (timer === undefined || timer === null) return false;
+    const path = this.#named('context.cancel: timer');
+    throw refusedWrite(invalidOption(path, timer, 'a result of context.after'));
+  };
+
+  readonly enqueue: AddMessage = asWrite((name, given, options) => {
+    const entry = this.#requireCall('enqueue');
+    const { outbox } = this.names;
+    if (!outbox.has(name)) {
+      const accepted = [...outbox.keys()].join(', ') || 'a name in outbox, which is empty';
+      throw invalidOption(this.#named('context.enqueue: name'), name, accepted);
+    }
+    const key = options === undefined ? undefined : this.#keyIn(options);
+    const input = this.#kept('message', name, given);
+    if (bytesOf(input) > MAX_INPUT_BYTES) {
+      const message = `the message '${name}' takes more than 2 MiB. Let its handler read the data`;
+      throw new CoxswainError('ERR_COMMAND_TOO_LARGE', this.#named(message));
+    }
+    if (this.messages.lastNumber === 0) indexScope()?.admit(this.#named(`the message '${name}'`));
+    const source = this.#nextSource(entry, `message ${name}`);
+    const { lastNumber } = this.messages;
+    const id = enqueue(this.messages, entry, { name, key, input }, source);
+    const isAdded = this.messages.lastNumber > lastNumber;
+    if (isAdded) this.listener?.happened([RECORDED.ENQUEUE, id, name, key, input]);
+    return id;
+  });
+
+  /** Counts a message or a timer. Returns undefined under the first rules of the outbox. */
+  #nextSource(entry: ApplyContext, effect: string): [cause: string, position: number] | undefined {
+    if (indexScope()?.supports('revisedOutbox') !== true) return undefined;
+    this.#cause ??= causeOfEntry(entry);
+    this.#positions ??= new Map();
+    const position = this.#positions.get(effect) ?? 0;
+    this.#positions.set(effect, position + 1);
+    return [this.#cause, position];
+  }
+
+  #keyIn(options: EnqueueOptions): string | undefined {
+    checkOptions(this.#named('context.enqueue'), options, ENQUEUE);
+    const { key } = options;
+    if (key === undefined) return undefined;
+    if (typeof key === 'string' && key.length <= MAX_KEY_LENGTH && isSafeText(key)) return key;
+    const accepted = `well-formed text of up to ${MAX_KEY_LENGTH} characters`;
+    throw invalidOption(this.#named('context.enqueue: key'), key, accepted);
+  }
+
+  #kept(kind: 'message' | 'timer', name: string, input: unknown): unknown {
+    try {
+      const wrapped = wrap(
+        this.listener === undefined ? input : this.listener.detach(input),
+        'input',
+      );
+      // The bytes may be a view of a buffer that is much longer.
+      return wrapped instanceof Uint8Array ? new Uint8Array(wrapped) : wrapped;
+    } catch (cause) {
+      if (!(cause instanceof UnsupportedValue)) throw cause;
+      const message = this.#named(`the ${kind} '${name}' cannot be saved: ${cause.message}`);
+      throw new CoxswainError('ERR_COMMAND_ENCODING', message, { cause });
+    }
+  }
+
+  /** Precedes each effect. Outside of a step, only this member would have the effect. */
+  #requireCall(method: string): ApplyContext {
+    if (this.listener !== undefined) requireStackRoom();
+    if (this.#entry !== undefined) return this.#entry;
+    const message = `${this.#subjectOf(`context.${method}`)} was called outside of its command`;
+    throw new CoxswainError('ERR_INVALID_OPTION', message);
+  }
+
+  #named(text: string): string {
+    return `${this.#subjectOf(this.#call ?? '')}: ${text}`;
+  }
+}
+
+/** Lets the step know of each error from `write`, even if the step's function catches it. */
+function asWrite<A extends unknown[], R>(write: (...args: A) => R): (...args: A) => R {
+  return (...args) => {
+    try {
+      return write(...args);
+    } catch (error) {
+      throw refusedWrite(error);
+    }
+  };
+}
+
+/** The functions are getters, so they can be destructured, and a copy of the context is data. */
+class StepContext implements GivenContext {
+  readonly index: number;
+  readonly term: number;
+  readonly timeMs: number;
+  readonly wallMs: number;
+  readonly machineVersion: number;
+  readonly session: number | undefined;
+  readonly #entry: ApplyContext;
+  readonly #effects: StepEffects;
+
+  constructor(entry: ApplyContext, session: number | undefined, effects: StepEffects) {
+    this.index = entry.index;
+    this.term = entry.term;
+    this.timeMs = entry.timeMs;
+    this.wallMs = entry.wallMs ?? entry.timeMs;
+    this.machineVersion = entry.machineVersion;
+    this.session = session;
+    this.#entry = entry;
+    this.#effects = effects;
+  }
+
+  get random(): () => number {
+    return () => this.#entry.random();
+  }
+
+  get after(): GivenContext['after'] {
+    return this.#effects.after;
+  }
+
+  get cancel(): GivenContext['cancel'] {
+    return this.#effects.cancel;
+  }
+
+  get enqueue(): GivenContext['enqueue'] {
+    return this.#effects.enqueue;
+  }
+}

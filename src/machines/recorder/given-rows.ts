@@ -1,0 +1,138 @@
+// Watches the objects that one LargeMap has copied during a step. The map stores neither a later
+// change to such an object, nor what the callback of `update` returns.
+import { shownKey } from '../../encoding/msgpackr/index.ts';
+import { isObject } from '../../lib/check-arguments.ts';
+import {
+  type ObservedUpdate,
+  refusedWrite,
+  type WriteObserver,
+} from '../values/large-map/index-scope.ts';
+import { LargeMap } from '../values/large-map/large-map.ts';
+import { DRAFT } from '../values/slices/state-walk.ts';
+import { RowError } from './refusals.ts';
+import { pathOfRow } from './shapes.ts';
+import { UpdateWatch } from './update-watch.ts';
+import { partsIn, WatchedValue } from './watched-value.ts';
+
+export interface UpdateTracker {
+  isTracked(key: string): boolean;
+  /** Returns false if the function cannot run again. */
+  trackNextTime(key: string): boolean;
+}
+
+interface UpdatedRow {
+  readonly key: string;
+  readonly watched: WatchedValue;
+  /** The last `set` of the key before this update. A later `set` replaces the whole row. */
+  readonly set: WatchedValue | undefined;
+}
+
+export class GivenRows implements WriteObserver {
+  readonly #tracker: UpdateTracker;
+  /** Undefined unless the map is a draft. */
+  readonly #field: string | null | undefined;
+  readonly #maxWatched: number;
+  /** The last object that was set for each key. */
+  #set: Map<string, WatchedValue> | undefined;
+  #updated: UpdatedRow[] | undefined;
+  /** The keys in `#updated`, if there is a limit. Their `set` counts even beyond that limit. */
+  readonly #updatedKeys: Set<string> | undefined;
+  /** The first key whose update has returned an object that is no part of the row. */
+  #returnedKey: string | undefined;
+  /** The first key whose update has returned a primitive, and has assigned nothing. */
+  #unassignedKey: string | undefined;
+
+  constructor(tracker: UpdateTracker, field: string | null | undefined, maxWatched?: number) {
+    this.#tracker = tracker;
+    this.#field = field;
+    this.#maxWatched = maxWatched ?? Number.POSITIVE_INFINITY;
+    this.#updatedKeys = maxWatched === undefined ? undefined : new Set();
+  }
+
+  wasSet(key: string, value: unknown): void {
+    this.#set ??= new Map();
+    const isFull = this.#set.size >= this.#maxWatched;
+    if (isFull && !this.#set.has(key) && !this.#updatedKeys?.has(key)) return;
+    this.#set.set(key, new WatchedValue(value));
+  }
+
+  wasUpdated(key: string, row: object): void {
+    this.#updated ??= [];
+    if (this.#updated.length >= this.#maxWatched) return;
+    this.#updated.push({ key, watched: new WatchedValue(row), set: this.#set?.get(key) });
+    this.#updatedKeys?.add(key);
+  }
+
+  runUpdate(update: ObservedUpdate, change: (row: object) => unknown): unknown {
+    const { draft: row, key } = update;
+    const tracker = this.#tracker;
+    const isTracked = tracker.isTracked(key);
+    const watch = new UpdateWatch(row, isTracked);
+    const result = watch.originalOf(change(watch.shown));
+    const isDoubtful = update.written === undefined && watch.mayHaveDropped(result);
+    if (!isDoubtful || tracker.trackNextTime(key)) return result;
+    // Without tracking, true may be from `delete`, and a value in the row from an assignment.
+    if (isTracked || !(result === true || partsIn(row).includes(result))) {
+      this.#unassignedKey ??= key;
+    }
+    return result;
+  }
+
+  checkNestedWrite(key: string): void {
+    const message =
+      `${this.#pathOf(key)} was written inside its own update, so one write could overwrite the ` +
+      'other. Make the second write after update has returned';
+    throw refusedWrite(new RowError(message));
+  }
+
+  checkResult(key: string, row: object, result: unknown): void {
+    // `set` and `add` return their table, which is not a row.
+    if (!isObject(result) || result instanceof LargeMap) return;
+    if (result === row || partsIn(row).includes(result)) return;
+    if (!(DRAFT in result)) this.#returnedKey ??= key;
+  }
+
+  /** Reports the lost writes. `field` is where the map is at the end of the step. */
+  finish(field: string | null, map: LargeMap<unknown>): void {
+    if (this.#unassignedKey !== undefined) {
+      const message =
+        `the callback of update for ${pathOfRow(field, 'largeMap', this.#unassignedKey)} has ` +
+        'assigned nothing, and has returned a value that is not stored. Assign to the row, as in ' +
+        'row.cents += 1. If nothing is to change, put the body of the callback in braces';
+      throw new RowError(message);
+    }
+    if (this.#returnedKey !== undefined) {
+      const message =
+        `the callback of update for ${pathOfRow(field, 'largeMap', this.#returnedKey)} has ` +
+        'returned an object that is not stored. Change the row in place and put the body of the ' +
+        'callback in braces, or use set';
+      throw new RowError(message);
+    }
+    if (this.#set !== undefined) {
+      for (const [key, watched] of this.#set) {
+        if (watched.isChanged && map.has(key)) return this.#reportChange(field, key, 'set');
+      }
+    }
+    if (this.#updated === undefined) return;
+    for (const { key, set, watched } of this.#updated) {
+      const isLost = watched.isChanged && this.#set?.get(key) === set && map.has(key);
+      if (isLost) return this.#reportChange(field, key, 'update');
+    }
+  }
+
+  #reportChange(field: string | null, key: string, method: 'set' | 'update'): void {
+    const advice =
+      method === 'set'
+        ? 'Call set after the last change, or give set a copy that shares no array, date or object'
+        : 'Make the change inside the callback, or change a copy';
+    const message =
+      `the object for ${pathOfRow(field, 'largeMap', key)} was changed after ${method}, and a ` +
+      `LargeMap does not store such a change. ${advice}`;
+    throw new RowError(message);
+  }
+
+  #pathOf(key: string): string {
+    if (this.#field === undefined) return `the key ${shownKey(key)}`;
+    return pathOfRow(this.#field, 'largeMap', key);
+  }
+}
