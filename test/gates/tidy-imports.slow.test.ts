@@ -68,11 +68,19 @@ describe('the import table', () => {
 
   it('lets hand-written machines import the machine of a cluster, but not the reverse', () => {
     const files = {
-      'src/cluster/machines/hand-written/part.ts': "import '../core/machine.ts';",
-      'src/cluster/machines/core/machine.ts':
+      'src/machines/hosting/hand-written/part.ts': "import '../core/machine.ts';",
+      'src/machines/hosting/core/machine.ts':
         "import type { Part } from '../hand-written/part.ts';",
     };
-    expect(placesWith(files)).toEqual(['src/cluster/machines/core/machine.ts:1 import-table']);
+    expect(placesWith(files)).toEqual(['src/machines/hosting/core/machine.ts:1 import-table']);
+  });
+
+  it('lets no import within machines point backwards, not even of a type', () => {
+    const files = {
+      'src/machines/recorder/draft.ts': "import type { Turn } from '../machine/turn.ts';",
+      'src/machines/machine/turn.ts': "import '../recorder/draft.ts';",
+    };
+    expect(placesWith(files)).toEqual(['src/machines/recorder/draft.ts:1 import-table']);
   });
 
   it('lets no import within sync point upwards', () => {

@@ -351,7 +351,7 @@ describe('the start of a member', () => {
     /src.sync.(engine|checker|observer)\b/,
     /src.services.(balancing|health|pooling|recovery)\b/,
     /src.monitor.alerts\b/,
-    /src.machines.defined.machine-base/,
+    /src.machines.machine.machine-base/,
   ];
 
   it('loads few files, and no code or package of a feature that it does not use', () => {

@@ -19,7 +19,9 @@ export function testsFor(changed: readonly string[], files: readonly string[]): 
 
 /** A file without tests of its own is tested by those of its folder, or of the folder above. */
 function nearestTests(folder: string, name: string, files: readonly string[]): readonly string[] {
-  const tests = folder === 'cluster' ? 'test/cluster' : `test/unit/${folder}`;
+  const tests = ['cluster', 'machines/hosting'].includes(folder)
+    ? 'test/cluster'
+    : `test/unit/${folder}`;
   const own = files.filter((file) => isTestOf(file, `${tests}/${name}`));
   if (own.length > 0) return own;
   const inFolder = files.filter((file) => isTestIn(file, `${tests}/`));

@@ -7,7 +7,7 @@ import {
   IMPORT_TABLE,
   type ImportRow,
   type ImportTable,
-  SYNC_LAYERS,
+  LAYERS,
 } from './import-table.ts';
 import { type Import, listImports, packageOf } from './imports.ts';
 import type { Source, Tree } from './tree.ts';
@@ -79,12 +79,14 @@ function judgeFolder(path: string, target: string): string | undefined {
 }
 
 function judgeLayer(path: string, target: string): string | undefined {
-  if (![path, target].every((each) => each.startsWith('src/sync/'))) return undefined;
+  const [, folder = ''] = path.split('/');
+  const layers = LAYERS[folder];
+  if (layers === undefined || !target.startsWith(`src/${folder}/`)) return undefined;
   const layerOf = (file: string) =>
-    SYNC_LAYERS.findIndex((layer) => `${file}/`.startsWith(`src/sync/${layer}/`));
+    layers.findIndex((layer) => `${file}/`.startsWith(`src/${folder}/${layer}/`));
   const [from, to] = [layerOf(path), layerOf(target)];
-  if (from < 0 || to < 0) return 'a folder of src/sync is missing from SYNC_LAYERS';
-  return from < to ? `sync/${SYNC_LAYERS[from]} may not import sync/${SYNC_LAYERS[to]}` : undefined;
+  if (from < 0 || to < 0) return `a folder of src/${folder} is missing from LAYERS`;
+  return from < to ? `${folder}/${layers[from]} may not import ${folder}/${layers[to]}` : undefined;
 }
 
 function judgePart(

@@ -21,8 +21,7 @@ export type ImportTable = Readonly<Record<string, ImportRow>>;
 /** The compiler adds this import (`importHelpers`), so any part may have it. */
 export const IMPLICIT_PACKAGES: readonly string[] = ['tslib'];
 
-/** The folders of src/sync. Each may import only those before it, also for types. */
-export const SYNC_LAYERS: readonly string[] = [
+const SYNC_LAYERS: readonly string[] = [
   'protocol/formats',
   'protocol/lineage',
   'protocol/dead-letters',
@@ -57,12 +56,37 @@ export const SYNC_LAYERS: readonly string[] = [
   'index.ts',
 ];
 
+const MACHINE_LAYERS: readonly string[] = [
+  'abilities',
+  'combined',
+  'live-queries',
+  'values',
+  'envelopes',
+  'recorder',
+  'definition',
+  'effects',
+  'state',
+  'inspection',
+  'releases',
+  'machine',
+  'calls',
+  'index.ts',
+  'define-machine.ts',
+  'hosting',
+];
+
+/** The subfolders of these folders. Each may import only those before it, also for types. */
+export const LAYERS: Readonly<Record<string, readonly string[]>> = {
+  machines: MACHINE_LAYERS,
+  sync: SYNC_LAYERS,
+};
+
 /** Folders within one part that must not import each other: the first may not import the second. */
 export const FORBIDDEN_IMPORTS: readonly (readonly [from: string, to: string])[] = [
-  ['cluster/machines/calls', 'cluster/machines/hand-written'],
-  ['cluster/machines/core', 'cluster/machines/hand-written'],
-  ['cluster/machines/history', 'cluster/machines/hand-written'],
-  ['cluster/machines/state', 'cluster/machines/hand-written'],
+  ['machines/hosting/calls', 'machines/hosting/hand-written'],
+  ['machines/hosting/core', 'machines/hosting/hand-written'],
+  ['machines/hosting/history', 'machines/hosting/hand-written'],
+  ['machines/hosting/state', 'machines/hosting/hand-written'],
 ];
 
 const LEAVES = ['lib', 'errors.ts'] as const;
@@ -72,7 +96,7 @@ export const IMPORT_TABLE: ImportTable = {
     imports: [
       'machines/abilities',
       'machines/combined',
-      'machines/defined',
+      'machines',
       'machines/define-machine.ts',
       'released',
       'encoding/msgpackr',
@@ -122,7 +146,7 @@ export const IMPORT_TABLE: ImportTable = {
     types: ['machines/abilities', 'contracts'],
     packages: ['node:crypto'],
   },
-  'machines/defined': {
+  machines: {
     imports: [
       'machines/live-queries',
       'encoding/msgpack',
@@ -134,13 +158,30 @@ export const IMPORT_TABLE: ImportTable = {
     types: ['machines/abilities'],
     packages: ['node:crypto', 'node:util'],
   },
+  'machines/hosting': {
+    open: true,
+    imports: [
+      'machines',
+      'machines/abilities',
+      'machines/combined',
+      'machines/live-queries',
+      'cluster/rules',
+      'formats',
+      'host',
+      'kv',
+      'node',
+      ...LEAVES,
+    ],
+    types: ['contracts', 'http', 'kv/purge', 'monitor'],
+    packages: ['node:*'],
+  },
   released: {
-    imports: ['machines/defined', 'host', ...LEAVES],
+    imports: ['machines', 'host', ...LEAVES],
     types: ['contracts'],
     packages: [],
   },
   'machines/define-machine.ts': {
-    imports: ['machines/defined', 'released', 'host', ...LEAVES],
+    imports: ['machines', 'released', 'host', ...LEAVES],
     packages: [],
   },
   host: { imports: LEAVES, types: ['contracts'], packages: ['eventemitter3', 'node:*'] },
@@ -180,7 +221,7 @@ export const IMPORT_TABLE: ImportTable = {
       'host/argument-parser',
       'backups',
       'cluster',
-      'machines/defined',
+      'machines',
       'node',
       'raft',
       'file',
@@ -284,7 +325,7 @@ export const IMPORT_TABLE: ImportTable = {
       'http/common',
       'http/protocol',
       'encoding/framing',
-      'machines/defined',
+      'machines',
       'machines/live-queries',
       'kv',
       'formats',
@@ -322,13 +363,14 @@ export const IMPORT_TABLE: ImportTable = {
       'client',
       'http',
       'cluster/rules',
+      'machines/hosting',
       'backups',
       'carriers',
       'machines/abilities',
       'machines/combined',
       'conflicts',
       'contracts',
-      'machines/defined',
+      'machines',
       'disk',
       'file',
       'formats',
@@ -371,7 +413,7 @@ export const IMPORT_TABLE: ImportTable = {
       'http',
       'http/protocol',
       'kv',
-      'machines/defined',
+      'machines',
       'maintenance',
       'kv/purge',
       'services',

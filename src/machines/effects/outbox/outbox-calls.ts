@@ -35,7 +35,7 @@ export interface AttemptError extends MessageError {
 export type LeaseExtension = readonly [consumer: string, untilMs: number];
 
 interface AnyRequest {
-  /** The leader adds it. `cluster/machines/supervision/kept-leases.ts` says why. */
+  /** The leader adds it. `hosting/supervision/kept-leases.ts` says why. */
   readonly kept?: readonly LeaseExtension[];
 }
 

@@ -1,4 +1,4 @@
-// This member's part in the additions of defined machines (`machines/defined/additions`): it builds
+// This member's part in the additions of defined machines (`releases/additions`): it builds
 // their indexes ahead, and reports what cannot be added. `due-timers.ts` proposes the call in which
 // the leader logs them. For any machine, it also warns once of how `state` differs from the data.
 

@@ -1,7 +1,7 @@
 // Creates the state with which a transactional version begins, for its trial and for its start.
 //
 // Wherever it can, it migrates only an outline of the earlier state, which omits the large tables
-// that `migrate` does not read (`machines/defined/outlines`).
+// that `migrate` does not read (`releases/outlines`).
 import type { ApplyContext } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
 import { messageOf } from '../../../lib/error-helpers.ts';
